@@ -20,7 +20,6 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/key/material.c src/crypto/key/material.h \
 	src/crypto/key/material_load.c \
 	src/crypto/key/parts.h \
-	src/crypto/key/pkcs8.c \
 	src/crypto/key/pq.c src/crypto/key/pq.h \
 	src/crypto/key/pq_set.c src/crypto/key/pq_set.h \
 	src/crypto/key/rsa.c \

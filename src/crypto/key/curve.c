@@ -155,26 +155,26 @@ static bool is_seed(struct bytes written, const EC_GROUP *group)
     return written.size == 0 || own.size == 0 || bytes_compare(written, own) == 0;
 }
 
-static enum qh_err compare(const struct written *written, const struct curve *curve, bool *ret_same)
+/* Errors: QH_ECURVE if it is another curve, QH_ENOMEM. */
+static enum qh_err compare(const struct written *written, const struct curve *curve)
 {
     const EC_GROUP *group = curve_group(curve);
-    BN_CTX *ctx = BN_CTX_new();
-    BIGNUM *prime = BN_new(), *a = BN_new(), *b = BN_new();
+    SCOPED_BY(BN_CTX_free) BN_CTX *ctx = BN_CTX_new();
+    SCOPED_BY(BN_free) BIGNUM *prime = BN_new();
+    SCOPED_BY(BN_free) BIGNUM *a = BN_new();
+    SCOPED_BY(BN_free) BIGNUM *b = BN_new();
     enum qh_err err = QH_ENOMEM;
 
     if (group != NULL && ctx != NULL && prime != NULL && a != NULL && b != NULL &&
         EC_GROUP_get_curve(group, prime, a, b, ctx) == 1) {
-        *ret_same = is_number(written->prime, prime) && is_number(written->a, a) &&
+        bool same = is_number(written->prime, prime) && is_number(written->a, a) &&
                     is_number(written->b, b) &&
                     is_number(written->order, EC_GROUP_get0_order(group)) &&
                     is_number(written->cofactor, EC_GROUP_get0_cofactor(group)) &&
                     is_seed(written->seed, group) && is_generator(written->generator, group, ctx);
-        err = QH_OK;
+
+        err = same ? QH_OK : QH_ECURVE;
     }
-    BN_free(prime);
-    BN_free(a);
-    BN_free(b);
-    BN_CTX_free(ctx);
     ERR_clear_error(); /* an invalid point leaves an error */
     return err;
 }
@@ -182,26 +182,20 @@ static enum qh_err compare(const struct written *written, const struct curve *cu
 static enum qh_err find_written(struct bytes ec_params, const struct curve **ret_curve)
 {
     struct written written;
+    enum qh_err err = QH_ECURVE;
 
     if (!read_written(ec_params, &written)) {
         return QH_ECURVE;
     }
-    for (size_t i = 0; i < CURVES; i++) {
-        bool same = false;
-        enum qh_err err = QH_OK;
-
+    for (size_t i = 0; err == QH_ECURVE && i < CURVES; i++) {
         if (curves[i].type == CKK_EC && curves[i].size == written.prime.size) {
-            err = compare(&written, &curves[i], &same);
+            err = compare(&written, &curves[i]);
         }
-        if (err != QH_OK) {
-            return err;
-        }
-        if (same) {
+        if (err == QH_OK) {
             *ret_curve = &curves[i];
-            return QH_OK;
         }
     }
-    return QH_ECURVE;
+    return err;
 }
 
 /* ---- */

@@ -1,8 +1,12 @@
-/* Builds keys from the components in PKCS#11 templates, and splits them again. */
+/* Builds keys from the components in PKCS#11 templates or from PKCS#8, and splits them again. */
 
 #include "crypto/core/der.h"
 #include "crypto/key/key.h"
 #include "crypto/key/material.h"
+#include "crypto/key/pq.h"
+#include "crypto/key/pq_set.h"
+
+#define PADDING_MAX 7u /* bytes */
 
 QH_RESULT key_import_rsa_private(const struct key_rsa_parts *parts, struct secret **ret_private,
                                  struct key_public *ret_public)
@@ -11,7 +15,7 @@ QH_RESULT key_import_rsa_private(const struct key_rsa_parts *parts, struct secre
     SECRET_SCOPED struct secret *room = NULL;
     struct bytes list[MATERIAL_RSA_PARTS];
     size_t missing = 0;
-    enum qh_err err = material_check_rsa(parts, KEY_RSA_WEAK_BITS_MIN);
+    enum qh_err err = material_check_rsa(parts);
 
     if (err != QH_OK) {
         return err;
@@ -61,7 +65,7 @@ QH_RESULT key_import_ec_private(CK_KEY_TYPE type, struct bytes ec_params, struct
 QH_RESULT key_import_rsa_public(struct bytes n, struct bytes e, struct key_public *ret_public)
 {
     struct material material = {.type = CKK_RSA, .rsa = {.n = n, .e = e}};
-    enum qh_err err = material_check_rsa(&material.rsa, KEY_RSA_WEAK_BITS_MIN);
+    enum qh_err err = material_check_rsa(&material.rsa);
 
     if (err != QH_OK) {
         return err;
@@ -81,10 +85,7 @@ QH_RESULT key_import_ec_public(CK_KEY_TYPE type, struct bytes ec_params, struct 
         return err;
     }
     raw = material_unwrap_point(material.curve, ec_point);
-    if (raw.size == 0) {
-        return QH_EATTRVALUE;
-    }
-    err = material_check_point(material.curve, raw, point);
+    err = raw.size > 0 ? material_check_point(material.curve, raw, point) : QH_EATTRVALUE;
     if (err != QH_OK) {
         return err;
     }
@@ -95,7 +96,7 @@ QH_RESULT key_import_ec_public(CK_KEY_TYPE type, struct bytes ec_params, struct 
 QH_RESULT key_private_parts(CK_KEY_TYPE type, struct bytes material, struct key_rsa_parts *ret_rsa,
                             struct bytes *ret_ec_value, struct secret **ret_block)
 {
-    struct secret *block = NULL;
+    SECRET_SCOPED struct secret *block = NULL;
     struct material parsed;
     enum qh_err err;
 
@@ -106,17 +107,53 @@ QH_RESULT key_private_parts(CK_KEY_TYPE type, struct bytes material, struct key_
         return QH_EMALFORMED;
     }
     err = secret_from(material.base, material.size, &block);
+    if (err == QH_OK) {
+        err = material_parse_private(type, (struct bytes){secret_view(block), secret_size(block)},
+                                     &parsed);
+    }
+    if (err == QH_OK) {
+        *ret_rsa = parsed.rsa;
+        *ret_ec_value = type == CKK_EC ? der_trim(parsed.value) : parsed.value;
+    }
+    return scoped_give(err, &block, ret_block);
+}
+
+/* SoftHSM 2.6 pads a private key with zeroes to a multiple of eight bytes before it wraps the key
+ * with CKM_AES_KEY_WRAP_PAD, which adds its own padding. */
+static struct bytes without_padding(struct bytes pkcs8)
+{
+    struct bytes_reader reader;
+    uint8_t bits = 0;
+
+    bytes_reader_init(&reader, pkcs8.base, pkcs8.size);
+    (void)der_read(&reader, DER_SEQUENCE);
+    if (reader.failed || reader.left > PADDING_MAX) {
+        return pkcs8;
+    }
+    for (size_t i = 0; i < reader.left; i++) {
+        bits |= reader.next[i];
+    }
+    return bits == 0 ? (struct bytes){pkcs8.base, pkcs8.size - reader.left} : pkcs8;
+}
+
+/* The key is checked as if its components came one by one, and is encoded again, so that nothing of
+ * the foreign encoding remains. */
+QH_RESULT key_import_pkcs8(CK_KEY_TYPE type, struct bytes pkcs8, struct secret **ret_private,
+                           struct key_public *ret_public)
+{
+    struct material material;
+    enum qh_err err;
+
+    if (pq_set_is_type(type)) {
+        return key_pq_import_pkcs8(type, without_padding(pkcs8), ret_private, ret_public);
+    }
+    err = material_parse_private(type, without_padding(pkcs8), &material);
     if (err != QH_OK) {
         return err;
     }
-    err = material_parse_private(type, (struct bytes){secret_view(block), secret_size(block)},
-                                 &parsed);
-    if (err != QH_OK) {
-        secret_free(block);
-        return err;
+    if (type == CKK_RSA) {
+        return key_import_rsa_private(&material.rsa, ret_private, ret_public);
     }
-    *ret_rsa = parsed.rsa;
-    *ret_ec_value = type == CKK_EC ? der_trim(parsed.value) : parsed.value;
-    *ret_block = block;
-    return QH_OK;
+    return key_import_ec_private(type, material.curve->names[0], material.value, ret_private,
+                                 ret_public);
 }

@@ -46,7 +46,7 @@ static enum qh_err check_numbers(const struct material *material, bool private)
     enum qh_err err = QH_OK;
 
     if (material->type == CKK_RSA) {
-        err = material_check_rsa(&material->rsa, KEY_RSA_WEAK_BITS_MIN);
+        err = material_check_rsa(&material->rsa);
     } else if (private) {
         err = material_check_value(material->curve, material->value);
     }

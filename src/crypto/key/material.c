@@ -77,12 +77,12 @@ static bool is_odd(struct bytes number)
     return number.size > 0 && (number.base[number.size - 1] & 1) != 0;
 }
 
-QH_RESULT material_check_rsa(const struct key_rsa_parts *rsa, unsigned bits_min)
+QH_RESULT material_check_rsa(const struct key_rsa_parts *rsa)
 {
     struct bytes list[MATERIAL_RSA_PARTS];
     unsigned bits = material_bits(rsa->n);
 
-    if (bits < bits_min || bits > KEY_RSA_BITS_MAX) {
+    if (bits < KEY_RSA_WEAK_BITS_MIN || bits > KEY_RSA_BITS_MAX) {
         return QH_EKEYSIZE;
     }
     if (!is_odd(rsa->n) || !is_odd(rsa->e) || material_bits(rsa->e) < 2 ||
@@ -107,37 +107,63 @@ static struct bytes oid_of(CK_KEY_TYPE type)
     return (struct bytes){oid_ec, sizeof oid_ec};
 }
 
-/* Parse an AlgorithmIdentifier, which gives the key's type and curve. */
-static enum qh_err parse_algorithm(CK_KEY_TYPE type, struct bytes_reader *outer,
-                                   struct material *material)
+struct material_envelope material_open_pkcs8(struct bytes pkcs8)
 {
-    struct bytes_reader reader;
-    struct bytes start, oid;
-    enum qh_err err = QH_OK;
+    struct material_envelope envelope = {.algorithm.failed = true};
+    struct bytes_reader reader, outer;
+    struct bytes version;
 
-    der_enter(outer, DER_SEQUENCE, &reader);
-    start.base = reader.next;
-    start.size = reader.left;
-    oid = der_read(&reader, DER_OID);
+    bytes_reader_init(&reader, pkcs8.base, pkcs8.size);
+    der_enter(&reader, DER_SEQUENCE, &outer);
+    version = der_read_uint(&outer);
+    if (outer.failed || !der_done(&reader) || version.size != 1 || version.base[0] > 1) {
+        return envelope;
+    }
+    der_enter(&outer, DER_SEQUENCE, &envelope.algorithm);
+    envelope.key = der_read(&outer, DER_OCTET_STRING);
+    /* Skip the attributes, and the public key of version 1, that other programs add. */
+    if (der_next_is(&outer, DER_CONTEXT + 0)) {
+        (void)der_read(&outer, DER_CONTEXT + 0);
+    }
+    if (version.base[0] == 1 && der_next_is(&outer, 0x81)) {
+        (void)der_read(&outer, 0x81);
+    }
+    envelope.whole = der_done(&outer);
+    return envelope;
+}
+
+struct material_envelope material_open_spki(struct bytes spki)
+{
+    struct material_envelope envelope;
+    struct bytes_reader reader, outer;
+
+    bytes_reader_init(&reader, spki.base, spki.size);
+    der_enter(&reader, DER_SEQUENCE, &outer);
+    der_enter(&outer, DER_SEQUENCE, &envelope.algorithm);
+    envelope.key = der_read_bits(&outer);
+    envelope.whole = der_done(&outer) && der_done(&reader);
+    return envelope;
+}
+
+/* The algorithm gives the key's type and curve. */
+static enum qh_err parse_algorithm(struct bytes_reader reader, struct material *material)
+{
+    CK_KEY_TYPE type = material->type;
+    struct bytes all = {reader.next, reader.left}, oid = der_read(&reader, DER_OID);
+
     if (reader.failed) {
         return QH_EMALFORMED;
     }
     if (type != CKK_RSA && type != CKK_EC) {
-        err = curve_find(type, start, &material->curve);
-        return err == QH_OK ? err : QH_EKEYTYPE;
+        return curve_find(type, all, &material->curve) == QH_OK ? QH_OK : QH_EKEYTYPE;
     }
     if (bytes_compare(oid, oid_of(type)) != 0) {
         return QH_EKEYTYPE;
     }
     if (type == CKK_RSA) {
-        if (der_read(&reader, DER_NULL).size != 0 || !der_done(&reader)) {
-            err = QH_EMALFORMED;
-        }
-        return err;
+        return der_read(&reader, DER_NULL).size == 0 && der_done(&reader) ? QH_OK : QH_EMALFORMED;
     }
-    start.base = reader.next;
-    start.size = reader.left;
-    return curve_find(type, start, &material->curve);
+    return curve_find(type, (struct bytes){reader.next, reader.left}, &material->curve);
 }
 
 static enum qh_err parse_rsa_private(struct bytes_reader *reader, struct material *material)
@@ -193,22 +219,18 @@ static enum qh_err parse_ec_private(struct bytes_reader *reader, struct material
 QH_RESULT material_parse_private(CK_KEY_TYPE type, struct bytes pkcs8,
                                  struct material *ret_material)
 {
+    struct material_envelope envelope = material_open_pkcs8(pkcs8);
     struct material material = {.type = type};
-    struct bytes_reader reader, outer, inner;
-    struct bytes version;
-    enum qh_err err;
+    struct bytes_reader inner;
+    enum qh_err err = parse_algorithm(envelope.algorithm, &material);
 
-    bytes_reader_init(&reader, pkcs8.base, pkcs8.size);
-    der_enter(&reader, DER_SEQUENCE, &outer);
-    version = der_read_uint(&outer);
-    if (outer.failed || !der_done(&reader) || version.size != 1 || version.base[0] > 1) {
-        return QH_EMALFORMED;
-    }
-    err = parse_algorithm(type, &outer, &material);
     if (err != QH_OK) {
         return err;
     }
-    der_enter(&outer, DER_OCTET_STRING, &inner);
+    if (!envelope.whole) {
+        return QH_EMALFORMED;
+    }
+    bytes_reader_init(&inner, envelope.key.base, envelope.key.size);
     if (type == CKK_RSA) {
         err = parse_rsa_private(&inner, &material);
     } else if (type == CKK_EC) {
@@ -218,21 +240,10 @@ QH_RESULT material_parse_private(CK_KEY_TYPE type, struct bytes pkcs8,
         err =
             der_done(&inner) && material.value.size == material.curve->size ? QH_OK : QH_EMALFORMED;
     }
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        *ret_material = material;
     }
-    /* Skip the attributes, and the public key of version 1, that other programs add. */
-    if (der_next_is(&outer, DER_CONTEXT + 0)) {
-        (void)der_read(&outer, DER_CONTEXT + 0);
-    }
-    if (version.base[0] == 1 && der_next_is(&outer, 0x81)) {
-        (void)der_read(&outer, 0x81);
-    }
-    if (!der_done(&outer)) {
-        return QH_EMALFORMED;
-    }
-    *ret_material = material;
-    return QH_OK;
+    return err;
 }
 
 /* A point is uncompressed or compressed. Edwards and Montgomery curves have only one form. */
@@ -265,30 +276,26 @@ struct bytes material_unwrap_point(const struct curve *curve, struct bytes point
 
 QH_RESULT material_parse_public(CK_KEY_TYPE type, struct bytes spki, struct material *ret_material)
 {
+    struct material_envelope envelope = material_open_spki(spki);
     struct material material = {.type = type};
-    struct bytes_reader reader, outer, inner;
-    struct bytes bits;
-    enum qh_err err;
+    struct bytes_reader reader, inner;
+    enum qh_err err = parse_algorithm(envelope.algorithm, &material);
 
-    bytes_reader_init(&reader, spki.base, spki.size);
-    der_enter(&reader, DER_SEQUENCE, &outer);
-    err = parse_algorithm(type, &outer, &material);
     if (err != QH_OK) {
         return err;
     }
-    bits = der_read_bits(&outer);
-    if (!der_done(&outer) || !der_done(&reader)) {
+    if (!envelope.whole) {
         return QH_EMALFORMED;
     }
     if (type == CKK_RSA) {
-        bytes_reader_init(&reader, bits.base, bits.size);
+        bytes_reader_init(&reader, envelope.key.base, envelope.key.size);
         der_enter(&reader, DER_SEQUENCE, &inner);
         material.rsa.n = der_read_uint(&inner);
         material.rsa.e = der_read_uint(&inner);
         err = der_done(&inner) && der_done(&reader) ? QH_OK : QH_EMALFORMED;
     } else {
-        material.point = bits;
-        err = bits.size == material.curve->point_size ? QH_OK : QH_EMALFORMED;
+        material.point = envelope.key;
+        err = envelope.key.size == material.curve->point_size ? QH_OK : QH_EMALFORMED;
     }
     if (err == QH_OK) {
         *ret_material = material;
@@ -300,14 +307,12 @@ static void write_algorithm(struct der_writer *writer, const struct material *ma
 {
     size_t mark = der_mark(writer);
 
-    if (material->type != CKK_RSA && material->type != CKK_EC) {
-        der_write_raw(writer, material->curve->names[0]);
+    if (material->type == CKK_RSA) {
+        der_write(writer, DER_NULL, (struct bytes){NULL, 0});
     } else {
-        if (material->type == CKK_RSA) {
-            der_write(writer, DER_NULL, (struct bytes){NULL, 0});
-        } else {
-            der_write_raw(writer, material->curve->names[0]);
-        }
+        der_write_raw(writer, material->curve->names[0]);
+    }
+    if (material->type == CKK_RSA || material->type == CKK_EC) {
         der_write(writer, DER_OID, oid_of(material->type));
     }
     der_wrap(writer, DER_SEQUENCE, mark);

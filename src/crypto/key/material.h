@@ -27,15 +27,24 @@ struct material {
     struct bytes point;        /* raw, without a DER wrapper; empty if unknown */
 };
 
+/* The envelope of a key, which is alike for all types. A wrong type is reported before a fault
+ * that comes after the algorithm, so the parser of a type looks at @whole last. */
+struct material_envelope {
+    struct bytes_reader algorithm; /* the content of AlgorithmIdentifier; failed if there is none */
+    struct bytes key;
+    bool whole;
+};
+struct material_envelope material_open_pkcs8(struct bytes pkcs8);
+struct material_envelope material_open_spki(struct bytes spki);
+
 /* Errors of both: QH_EMALFORMED, QH_EKEYTYPE if it is a key of another type, QH_ECURVE. */
 QH_RESULT material_parse_private(CK_KEY_TYPE type, struct bytes pkcs8,
                                  struct material *ret_material);
 QH_RESULT material_parse_public(CK_KEY_TYPE type, struct bytes spki, struct material *ret_material);
 
 /* Check the sizes of RSA numbers, and that they are odd where they must be. Do this before any
- * other use of the numbers. @bits_min: one of KEY_RSA_...BITS_MIN. Errors: QH_EKEYSIZE,
- * QH_EATTRVALUE. */
-QH_RESULT material_check_rsa(const struct key_rsa_parts *rsa, unsigned bits_min);
+ * other use of the numbers. Errors: QH_EKEYSIZE, QH_EATTRVALUE. */
+QH_RESULT material_check_rsa(const struct key_rsa_parts *rsa);
 unsigned material_bits(struct bytes number);
 
 /* @ec_params: as asked for, see key_generate_ec(). Owns: free(ret_public->block). */

@@ -120,15 +120,11 @@ static enum qh_err load_ec(const struct material *material, bool private, EVP_PK
 static enum qh_err load_raw(const struct material *material, bool private, EVP_PKEY **ret_pkey)
 {
     const char *name = material->curve->name;
-    EVP_PKEY *pkey;
+    struct bytes raw = private ? material->value : material->point;
+    EVP_PKEY *pkey =
+        private ? EVP_PKEY_new_raw_private_key_ex(library_context(), name, NULL, raw.base, raw.size)
+                : EVP_PKEY_new_raw_public_key_ex(library_context(), name, NULL, raw.base, raw.size);
 
-    if (private) {
-        pkey = EVP_PKEY_new_raw_private_key_ex(library_context(), name, NULL, material->value.base,
-                                               material->value.size);
-    } else {
-        pkey = EVP_PKEY_new_raw_public_key_ex(library_context(), name, NULL, material->point.base,
-                                              material->point.size);
-    }
     if (pkey == NULL) {
         return material_error(QH_ENOMEM); /* any bytes of this size are a key */
     }

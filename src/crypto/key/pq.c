@@ -54,24 +54,19 @@ bool key_pq_available(void)
 
 /* ---- DER ---- */
 
-static enum qh_err parse_algorithm(CK_KEY_TYPE type, struct bytes_reader *outer,
-                                   const struct pq_set **ret_set)
+static enum qh_err parse_envelope(CK_KEY_TYPE type, struct material_envelope envelope,
+                                  const struct pq_set **ret_set)
 {
-    const struct pq_set *set;
-    struct bytes_reader reader;
-    struct bytes oid;
+    const struct pq_set *set = pq_set_of_oid(der_read(&envelope.algorithm, DER_OID));
 
-    der_enter(outer, DER_SEQUENCE, &reader);
-    oid = der_read(&reader, DER_OID);
-    if (reader.failed) {
+    if (envelope.algorithm.failed) {
         return QH_EMALFORMED;
     }
-    set = pq_set_of_oid(oid);
     if (set == NULL || set->type != type) {
         return QH_EKEYTYPE;
     }
     *ret_set = set;
-    return der_done(&reader) ? QH_OK : QH_EMALFORMED;
+    return der_done(&envelope.algorithm) && envelope.whole ? QH_OK : QH_EMALFORMED;
 }
 
 static bool sizes_fit(const struct parts *parts)
@@ -108,60 +103,17 @@ static enum qh_err parse_value(struct bytes content, struct parts *parts)
 
 static enum qh_err parse_private(CK_KEY_TYPE type, struct bytes pkcs8, struct parts *ret_parts)
 {
-    struct bytes_reader reader, outer;
-    struct bytes version, content;
+    struct material_envelope envelope = material_open_pkcs8(pkcs8);
     struct parts parts = {.set = NULL};
-    enum qh_err err;
+    enum qh_err err = parse_envelope(type, envelope, &parts.set);
 
-    bytes_reader_init(&reader, pkcs8.base, pkcs8.size);
-    der_enter(&reader, DER_SEQUENCE, &outer);
-    version = der_read_uint(&outer);
-    if (outer.failed || !der_done(&reader) || version.size != 1 || version.base[0] > 1) {
-        return QH_EMALFORMED;
+    if (err == QH_OK) {
+        err = parse_value(envelope.key, &parts);
     }
-    err = parse_algorithm(type, &outer, &parts.set);
-    if (err != QH_OK) {
-        return err;
-    }
-    content = der_read(&outer, DER_OCTET_STRING);
-    /* Skip the attributes and the public key that other programs add. */
-    if (der_next_is(&outer, DER_CONTEXT + 0)) {
-        (void)der_read(&outer, DER_CONTEXT + 0);
-    }
-    if (version.base[0] == 1 && der_next_is(&outer, 0x81)) {
-        (void)der_read(&outer, 0x81);
-    }
-    if (!der_done(&outer)) {
-        return QH_EMALFORMED;
-    }
-    err = parse_value(content, &parts);
     if (err == QH_OK) {
         *ret_parts = parts;
     }
     return err;
-}
-
-static enum qh_err parse_public(CK_KEY_TYPE type, struct bytes spki, const struct pq_set **ret_set,
-                                struct bytes *ret_value)
-{
-    struct bytes_reader reader, outer;
-    const struct pq_set *set = NULL;
-    struct bytes value;
-    enum qh_err err;
-
-    bytes_reader_init(&reader, spki.base, spki.size);
-    der_enter(&reader, DER_SEQUENCE, &outer);
-    err = parse_algorithm(type, &outer, &set);
-    if (err != QH_OK) {
-        return err;
-    }
-    value = der_read_bits(&outer);
-    if (!der_done(&outer) || !der_done(&reader) || value.size != set->public_size) {
-        return QH_EMALFORMED;
-    }
-    *ret_set = set;
-    *ret_value = value;
-    return QH_OK;
 }
 
 bool key_pq_is_pkcs8(struct bytes bytes)
@@ -266,6 +218,13 @@ static enum qh_err load_private(const struct parts *parts, EVP_PKEY **ret_pkey)
     return parts->seed.size > 0
                ? load(parts->set, PARAM_SEED, parts->seed, true, ret_pkey)
                : load(parts->set, OSSL_PKEY_PARAM_PRIV_KEY, parts->value, true, ret_pkey);
+}
+
+static enum qh_err load_public(const struct pq_set *set, struct bytes value, EVP_PKEY **ret_pkey)
+{
+    return value.size == set->public_size
+               ? load(set, OSSL_PKEY_PARAM_PUB_KEY, value, false, ret_pkey)
+               : QH_EMALFORMED;
 }
 
 static enum qh_err get_part(EVP_PKEY *pkey, const char *name, uint8_t *room, size_t size)
@@ -416,12 +375,8 @@ QH_RESULT key_pq_import_public(CK_KEY_TYPE type, CK_ULONG parameter_set, struct 
 {
     const struct pq_set *set = pq_set_find(type, parameter_set);
     SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
-    enum qh_err err;
+    enum qh_err err = set != NULL ? load_public(set, value, &pkey) : QH_EATTRVALUE;
 
-    if (set == NULL || value.size != set->public_size) {
-        return QH_EATTRVALUE;
-    }
-    err = load(set, OSSL_PKEY_PARAM_PUB_KEY, value, false, &pkey);
     if (err != QH_OK) {
         return err == QH_EMALFORMED ? QH_EATTRVALUE : err;
     }
@@ -445,7 +400,6 @@ QH_RESULT key_pq_import_pkcs8(CK_KEY_TYPE type, struct bytes pkcs8, struct secre
 enum qh_err key_pq_open(struct key *key, struct bytes material)
 {
     struct parts parts = {.set = NULL};
-    struct bytes value;
     enum qh_err err;
 
     if (key->object_class == CKO_PRIVATE_KEY) {
@@ -454,9 +408,11 @@ enum qh_err key_pq_open(struct key *key, struct bytes material)
             err = load_private(&parts, &key->pkey);
         }
     } else {
-        err = parse_public(key->type, material, &parts.set, &value);
+        struct material_envelope envelope = material_open_spki(material);
+
+        err = parse_envelope(key->type, envelope, &parts.set);
         if (err == QH_OK) {
-            err = load(parts.set, OSSL_PKEY_PARAM_PUB_KEY, value, false, &key->pkey);
+            err = load_public(parts.set, envelope.key, &key->pkey);
         }
     }
     if (err == QH_OK) {
@@ -488,7 +444,7 @@ static enum qh_err compute_value(const struct parts *parts, uint8_t *room, size_
 QH_RESULT key_pq_parts(CK_KEY_TYPE type, struct bytes material, struct bytes *ret_seed,
                        struct bytes *ret_value, struct secret **ret_block)
 {
-    struct secret *block = NULL;
+    SECRET_SCOPED struct secret *block = NULL;
     struct parts parts;
     size_t value_size = 0;
     enum qh_err err = parse_private(type, material, &parts);
@@ -509,11 +465,9 @@ QH_RESULT key_pq_parts(CK_KEY_TYPE type, struct bytes material, struct bytes *re
         err = compute_value(&parts, secret_bytes(block) + PQ_SEED_SIZE_MAX, &value_size);
     }
     if (err != QH_OK) {
-        secret_free(block);
         return err;
     }
     *ret_seed = (struct bytes){secret_view(block), parts.seed.size};
     *ret_value = (struct bytes){secret_view(block) + PQ_SEED_SIZE_MAX, value_size};
-    *ret_block = block;
-    return QH_OK;
+    return scoped_give(QH_OK, &block, ret_block);
 }

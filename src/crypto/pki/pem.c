@@ -71,15 +71,12 @@ QH_RESULT pki_request_to_pem(struct bytes csr, struct buffer *ret_pem)
 QH_RESULT pki_key_to_pem(const struct secret *key, struct secret **ret_pem)
 {
     struct bytes der = {secret_view(key), secret_size(key)};
-    struct secret *pem;
-    enum qh_err err = secret_new(pem_size(PEM_KEY_LABEL, der.size) + 1, &pem);
+    enum qh_err err = secret_new(pem_size(PEM_KEY_LABEL, der.size) + 1, ret_pem);
 
-    if (err != QH_OK) {
-        return err == QH_ELIMIT ? QH_ESYSTEM : err;
+    if (err == QH_OK) {
+        pem_write(PEM_KEY_LABEL, der, secret_bytes(*ret_pem));
     }
-    pem_write(PEM_KEY_LABEL, der, secret_bytes(pem));
-    *ret_pem = pem;
-    return QH_OK;
+    return err == QH_ELIMIT ? QH_ESYSTEM : err;
 }
 
 /* Find the text between the PEM markers. Returns false if there is none. */

@@ -389,10 +389,7 @@ bool pki_cert_fits(struct bytes cert, struct bytes csr)
 
 QH_RESULT pki_fingerprint(struct bytes cert, uint8_t ret_fingerprint[FINGERPRINT_SIZE])
 {
-    if (crypto_hash_sha256(ret_fingerprint, cert.base, cert.size) != 0) {
-        return QH_ESYSTEM;
-    }
-    return QH_OK;
+    return crypto_hash_sha256(ret_fingerprint, cert.base, cert.size) == 0 ? QH_OK : QH_ESYSTEM;
 }
 
 /* ---- texts that the authority has signed ---- */
