@@ -1,10 +1,12 @@
 /* The access keys of Signature Version 4. See access_key.h. */
-#include "base/base64.h"
 #include "hsm/access_key.h"
 
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "base/base64.h"
+#include "base/number.h"
 
 #define VARIANT sodium_base64_VARIANT_ORIGINAL_NO_PADDING
 #define RANDOM_SIZE 32u
@@ -28,11 +30,8 @@ _Static_assert(ACCESS_KEY_SIGNING_SIZE == crypto_auth_hmacsha256_BYTES, "the key
 void access_key_id(const uint8_t credential[CREDENTIAL_ID_SIZE],
                    char ret_text[ACCESS_KEY_ID_LENGTH + 1])
 {
-    uint64_t bits = 0;
+    uint64_t bits = number_get_big(credential, CREDENTIAL_ID_SIZE);
 
-    for (unsigned i = 0; i < CREDENTIAL_ID_SIZE; i++) {
-        bits = bits << 8 | credential[i];
-    }
     memcpy(ret_text, id_prefix, sizeof id_prefix);
     for (size_t i = LENGTH(id_prefix); i < ACCESS_KEY_ID_LENGTH; i++, bits <<= 5) {
         ret_text[i] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"[bits >> 59];

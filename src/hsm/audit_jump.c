@@ -37,14 +37,13 @@ static QH_RESULT load_head(const struct keyring *keyring, const struct store *st
 {
     static const uint8_t zeroes[AUDIT_LINK_SIZE];
     struct record_key key = record_key_audit();
-    Quadhsm__AuditHead first;
+    Quadhsm__AuditHead first = QUADHSM__AUDIT_HEAD__INIT;
     enum qh_err err =
         record_load(keyring, store, &key, &quadhsm__audit_head__descriptor, ret_message, NULL);
 
     if (err != QH_ENOTFOUND) {
         return err;
     }
-    quadhsm__audit_head__init(&first);
     first.link = wire_lend((struct bytes){zeroes, sizeof zeroes});
     return wire_copy(&first.base, ret_message);
 }

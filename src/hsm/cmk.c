@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "crypto/core/password.h"
+#include "crypto/core/scoped.h"
 #include "crypto/core/seal.h"
 #include "hsm/keyring.h"
 
@@ -35,16 +36,14 @@ static struct seal_place place_of(const uint8_t cluster[CMK_CLUSTER_SIZE],
 static QH_RESULT derive(enum cmk_method method, const struct secret *unlock,
                         const uint8_t salt[CMK_SALT_SIZE], struct secret **ret_key)
 {
-    struct secret *key;
     enum qh_err err;
 
     if (method == CMK_PASSPHRASE) {
         return password_derive(unlock, salt, ret_key);
     }
-    err = secret_new(SEAL_KEY_SIZE, &key);
+    err = secret_new(SEAL_KEY_SIZE, ret_key);
     if (err == QH_OK) {
-        seal_mac(unlock, (struct bytes){salt, CMK_SALT_SIZE}, secret_bytes(key));
-        *ret_key = key;
+        seal_mac(unlock, (struct bytes){salt, CMK_SALT_SIZE}, secret_bytes(*ret_key));
     }
     return err;
 }
@@ -102,9 +101,7 @@ QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const ui
     QH_ASSERT(CMK_HEADER_SIZE + size + CMK_CHECKSUM_SIZE == CMK_SEALED_SIZE);
     checksum(base, base + CMK_HEADER_SIZE + size);
     *ret_sealed = (struct buffer){base, CMK_SEALED_SIZE};
-    *ret_derived = key;
-    key = NULL;
-    return QH_OK;
+    return scoped_give(QH_OK, &key, ret_derived);
 }
 
 /* Check the version before size and checksum, because these may differ in another version. */
@@ -158,12 +155,8 @@ QH_RESULT cmk_open(const struct secret *unlock, const uint8_t cluster[16], struc
     inner = (struct bytes){sealed.base + CMK_HEADER_SIZE,
                            CMK_SEALED_SIZE - CMK_HEADER_SIZE - CMK_CHECKSUM_SIZE};
     err = seal_open_secret(key, &place, inner, ret_cmk);
-    if (err == QH_OK) {
-        *ret_derived = key;
-        key = NULL;
-    }
     /* The checksum was right, so nothing is damaged and the key is wrong. */
-    return err == QH_ECORRUPT ? QH_EPIN : err;
+    return scoped_give(err == QH_ECORRUPT ? QH_EPIN : err, &key, ret_derived);
 }
 
 bool cmk_has_method(struct bytes sealed, enum cmk_method method)

@@ -54,9 +54,7 @@ bool directory_copy_bytes(uint8_t *ret_bytes, size_t size, ProtobufCBinaryData d
 
 bool directory_id_is_key(struct bytes key, ProtobufCBinaryData data)
 {
-    struct bytes id = {data.data, data.len};
-
-    return bytes_compare((struct bytes){key.base + 2, key.size - 2}, id) == 0;
+    return bytes_compare((struct bytes){key.base + 2, key.size - 2}, wire_span(data)) == 0;
 }
 
 /* ---- reading one kind of record ---- */
@@ -124,7 +122,7 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
                                 const Qhrec__Partition *message,
                                 struct directory_partition *partition)
 {
-    struct bytes wrapped = {message->wrapped_key.data, message->wrapped_key.len};
+    struct bytes wrapped = wire_span(message->wrapped_key);
     struct store_record marked;
     struct record_key mark;
     enum qh_err err;
@@ -150,8 +148,7 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
     }
     err = keyring_partition_open(build->keyring, partition->id, wrapped, &partition->key);
     if (err == QH_OK && message->marked.len > 0) {
-        err = buffer_copy((struct bytes){message->marked.data, message->marked.len},
-                          &partition->marked);
+        err = buffer_copy(wire_span(message->marked), &partition->marked);
         if (err != QH_OK) {
             secret_free(partition->key);
         }
@@ -347,17 +344,13 @@ static bool visit(void *data, const struct store_record *record)
  * there is no memory. */
 static void *room_for(const struct build *build, const char *letter, size_t size)
 {
-    struct record_key prefix = record_prefix(letter);
-
-    return calloc(store_count_prefix(build->store, record_key_bytes(&prefix)) + 1, size);
+    return calloc(record_count(build->store, record_prefix(letter)) + 1, size);
 }
 
 static QH_RESULT scan(struct build *build, struct list list)
 {
-    struct record_key prefix = record_prefix(list.letter);
-
     build->list = list;
-    store_scan(build->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, build);
+    record_scan(build->store, record_prefix(list.letter), visit, build);
     return build->err;
 }
 
@@ -451,20 +444,21 @@ static QH_RESULT load_all_logins(struct build *build)
 
 static int client_order(const void *left, const void *right)
 {
-    const struct directory_client *one = left;
-    const struct directory_client *two = right;
+    const struct directory_client *one = left, *two = right;
 
-    return bytes_compare((struct bytes){one->fingerprint, FINGERPRINT_SIZE},
-                         (struct bytes){two->fingerprint, FINGERPRINT_SIZE});
+    return memcmp(one->fingerprint, two->fingerprint, FINGERPRINT_SIZE);
+}
+
+static int fingerprint_order(const void *fingerprint, const void *element)
+{
+    const struct directory_certificate *certificate = element;
+
+    return memcmp(fingerprint, certificate->fingerprint, FINGERPRINT_SIZE);
 }
 
 static int certificate_order(const void *left, const void *right)
 {
-    const struct directory_certificate *one = left;
-    const struct directory_certificate *two = right;
-
-    return bytes_compare((struct bytes){one->fingerprint, FINGERPRINT_SIZE},
-                         (struct bytes){two->fingerprint, FINGERPRINT_SIZE});
+    return fingerprint_order(((const struct directory_certificate *)left)->fingerprint, right);
 }
 
 static void add_certificate(struct directory *directory, const uint8_t *fingerprint,
@@ -538,20 +532,19 @@ static QH_RESULT load_sealed(struct build *build)
 QH_RESULT directory_build(const struct keyring *keyring, const struct store *store,
                           struct directory **ret_directory)
 {
-    struct build build = {.keyring = keyring, .store = store};
+    struct directory *directory = calloc(1, sizeof *directory);
+    struct build build = {.keyring = keyring, .store = store, .directory = directory};
     enum qh_err err = QH_ENOMEM;
 
-    build.directory = calloc(1, sizeof *build.directory);
-    if (build.directory == NULL) {
+    if (directory == NULL) {
         return QH_ENOMEM;
     }
-    build.directory->revision = store_revision(store);
-    build.directory->nodes = room_for(&build, "n", sizeof *build.directory->nodes);
-    build.directory->removed = room_for(&build, "x", sizeof *build.directory->removed);
-    if (build.directory->nodes == NULL || build.directory->removed == NULL) {
-        goto out;
+    directory->revision = store_revision(store);
+    directory->nodes = room_for(&build, "n", sizeof *directory->nodes);
+    directory->removed = room_for(&build, "x", sizeof *directory->removed);
+    if (directory->nodes != NULL && directory->removed != NULL) {
+        err = scan(&build, (struct list){"n", &qhrec__node__descriptor, add_node});
     }
-    err = scan(&build, (struct list){"n", &qhrec__node__descriptor, add_node});
     if (err == QH_OK) {
         err = scan(&build, (struct list){"x", &qhrec__removed_node__descriptor, add_removed});
     }
@@ -561,17 +554,14 @@ QH_RESULT directory_build(const struct keyring *keyring, const struct store *sto
     if (err == QH_OK && keyring != NULL) {
         err = load_sealed(&build);
     }
-    if (err != QH_OK) {
-        goto out;
-    }
-    build.directory->nodes_revision +=
-        ((uint64_t)build.directory->node_count + build.directory->removed_count) << 48;
-    *ret_directory = build.directory;
-    build.directory = NULL;
-out:
     secret_free(build.room);
-    directory_free(build.directory);
-    return err;
+    if (err != QH_OK) {
+        directory_free(directory);
+        return err;
+    }
+    directory->nodes_revision += ((uint64_t)directory->node_count + directory->removed_count) << 48;
+    *ret_directory = directory;
+    return QH_OK;
 }
 
 void directory_free(struct directory *directory)
@@ -599,10 +589,7 @@ void directory_free(struct directory *directory)
 
 static int partition_order(const void *id, const void *element)
 {
-    const struct directory_partition *partition = element;
-
-    return bytes_compare((struct bytes){id, PARTITION_ID_SIZE},
-                         (struct bytes){partition->id, PARTITION_ID_SIZE});
+    return memcmp(id, ((const struct directory_partition *)element)->id, PARTITION_ID_SIZE);
 }
 
 const struct directory_partition *directory_partition(const struct directory *directory,
@@ -624,14 +611,6 @@ const struct directory_partition *directory_partition_by_name(const struct direc
         }
     }
     return NULL;
-}
-
-static int fingerprint_order(const void *fingerprint, const void *element)
-{
-    const struct directory_certificate *certificate = element;
-
-    return bytes_compare((struct bytes){fingerprint, FINGERPRINT_SIZE},
-                         (struct bytes){certificate->fingerprint, FINGERPRINT_SIZE});
 }
 
 static struct directory_certificate *find_certificate(const struct directory *directory,
@@ -760,24 +739,14 @@ unsigned directory_guarded(const struct directory *directory)
 
 bool directory_concerns(struct bytes record_key)
 {
+    static const uint8_t letters[] = {'n', 'x', 'a', 'p', 'l', 'w'};
     struct record_key settings = record_key_settings();
     struct record_key format = record_key_format();
 
     if (record_key.size < 2 || record_key.base[1] != '/') {
         return false;
     }
-    switch (record_key.base[0]) {
-    case 'n':
-    case 'x':
-    case 'a':
-    case 'p':
-    case 'l':
-    case 'w':
-        return true;
-    case 'c':
-        return bytes_compare(record_key, record_key_bytes(&settings)) == 0 ||
-               bytes_compare(record_key, record_key_bytes(&format)) == 0;
-    default:
-        return false;
-    }
+    return memchr(letters, record_key.base[0], sizeof letters) != NULL ||
+           bytes_compare(record_key, record_key_bytes(&settings)) == 0 ||
+           bytes_compare(record_key, record_key_bytes(&format)) == 0;
 }

@@ -285,9 +285,8 @@ static void read_authority(struct survey *survey)
         open_record(survey, record_key_bytes(&key), &qhrec__authority__descriptor);
     const Qhrec__Authority *authority = (const Qhrec__Authority *)message;
 
-    survey->facts.authority =
-        authority != NULL && authority->key.len > 0 &&
-        pki_cert_valid((struct bytes){authority->certificate.data, authority->certificate.len});
+    survey->facts.authority = authority != NULL && authority->key.len > 0 &&
+                              pki_cert_valid(wire_span(authority->certificate));
 }
 
 static void read_shares(struct survey *survey)
@@ -458,20 +457,17 @@ static bool is_key(struct bytes key, struct record_key other)
 static bool matters(struct survey *before, struct bytes key)
 {
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
-    bool found;
 
     if (has_prefix(key, "w")) {
         message = open_record(before, key, &qhrec__user__descriptor);
-        found = is_officer(message);
-    } else if (has_prefix(key, "a")) {
-        message = open_record(before, key, &qhrec__client__descriptor);
-        found = is_administrator(message);
-    } else {
-        found = has_prefix(key, "n") || has_prefix(key, "m") ||
-                is_key(key, record_key_settings()) || is_key(key, record_key_unlock()) ||
-                is_key(key, record_key_authority());
+        return is_officer(message);
     }
-    return found;
+    if (has_prefix(key, "a")) {
+        message = open_record(before, key, &qhrec__client__descriptor);
+        return is_administrator(message);
+    }
+    return has_prefix(key, "n") || has_prefix(key, "m") || is_key(key, record_key_settings()) ||
+           is_key(key, record_key_unlock()) || is_key(key, record_key_authority());
 }
 
 /* The breaches that @after has, and that @before does not have or has to a lesser degree. */

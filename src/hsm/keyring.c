@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/explain.h"
 #include "base/scoped.h"
+#include "crypto/core/scoped.h"
 #include "crypto/core/seal.h"
 
 #define KEYRING_CLUSTER_SIZE 16u
@@ -94,12 +95,23 @@ const struct secret *keyring_audit_key(const struct keyring *keyring)
 
 /* ---- sealed records ---- */
 
+static QH_RESULT seal(const struct secret *key, const struct seal_place *place, struct bytes plain,
+                      struct buffer *ret_value)
+{
+    enum qh_err err = buffer_new(plain.size + SEAL_OVERHEAD, ret_value);
+
+    if (err == QH_OK) {
+        /* This cannot fail, because there is enough room. */
+        QH_ASSERT(seal_close(key, place, plain, ret_value->base, ret_value->size,
+                             &ret_value->size) == QH_OK);
+    }
+    return err;
+}
+
 QH_RESULT keyring_seal(const struct keyring *keyring, struct bytes record_key, uint64_t counter,
                        struct bytes plain, struct buffer *ret_value)
 {
     struct seal_place place = {keyring->cluster, record_key, counter};
-    uint8_t *base;
-    size_t size;
 
     if (plain.size == 0) {
         return QH_EINVAL;
@@ -107,15 +119,7 @@ QH_RESULT keyring_seal(const struct keyring *keyring, struct bytes record_key, u
     if (plain.size > STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD) {
         return explain_limit(NULL, "a record has at most %u bytes", STORE_VALUE_SIZE_MAX);
     }
-    base = malloc(plain.size + SEAL_OVERHEAD);
-    if (base == NULL) {
-        return QH_ENOMEM;
-    }
-    /* This cannot fail, because there is enough room. */
-    QH_ASSERT(seal_close(keyring->keys[RECORDS], &place, plain, base, plain.size + SEAL_OVERHEAD,
-                         &size) == QH_OK);
-    *ret_value = (struct buffer){base, size};
-    return QH_OK;
+    return seal(keyring->keys[RECORDS], &place, plain, ret_value);
 }
 
 QH_RESULT keyring_open_in(const struct keyring *keyring, struct bytes record_key,
@@ -192,7 +196,7 @@ QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record
                               struct bytes value, struct bytes *ret_plain)
 {
     struct bytes plain;
-    struct buffer data;
+    SCOPED(buffer_free) struct buffer data = {0};
     enum qh_err err = QH_OK;
 
     if (value.size < SEAL_MAC_SIZE || value.size > STORE_VALUE_SIZE_MAX) {
@@ -201,11 +205,10 @@ QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record
     plain = (struct bytes){value.base + SEAL_MAC_SIZE, value.size - SEAL_MAC_SIZE};
     if (keyring != NULL) {
         err = signed_data(keyring, record_key, plain, &data);
-        if (err == QH_OK) {
-            err = seal_mac_check(keyring->keys[MEMBERS], buffer_bytes(data),
-                                 (struct bytes){value.base, SEAL_MAC_SIZE});
-            buffer_free(&data);
-        }
+    }
+    if (keyring != NULL && err == QH_OK) {
+        err = seal_mac_check(keyring->keys[MEMBERS], buffer_bytes(data),
+                             (struct bytes){value.base, SEAL_MAC_SIZE});
     }
     if (err == QH_OK) {
         *ret_plain = plain;
@@ -220,26 +223,15 @@ QH_RESULT keyring_partition_new(const struct keyring *keyring,
                                 struct buffer *ret_wrapped)
 {
     struct seal_place place = {keyring->cluster, {partition, PARTITION_ID_SIZE}, 0};
-    struct secret *key = NULL;
-    uint8_t *wrapped = NULL;
-    size_t size;
+    SECRET_SCOPED struct secret *key = NULL;
     enum qh_err err = secret_new(SEAL_KEY_SIZE, &key);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        randombytes_buf(secret_bytes(key), SEAL_KEY_SIZE);
+        err = seal(keyring->keys[WRAPPING], &place, (struct bytes){secret_view(key), SEAL_KEY_SIZE},
+                   ret_wrapped);
     }
-    wrapped = malloc(SEAL_KEY_SIZE + SEAL_OVERHEAD);
-    if (wrapped == NULL) {
-        secret_free(key);
-        return QH_ENOMEM;
-    }
-    randombytes_buf(secret_bytes(key), SEAL_KEY_SIZE);
-    QH_ASSERT(seal_close(keyring->keys[WRAPPING], &place,
-                         (struct bytes){secret_view(key), SEAL_KEY_SIZE}, wrapped,
-                         SEAL_KEY_SIZE + SEAL_OVERHEAD, &size) == QH_OK);
-    *ret_key = key;
-    *ret_wrapped = (struct buffer){wrapped, size};
-    return QH_OK;
+    return scoped_give(err, &key, ret_key);
 }
 
 QH_RESULT keyring_partition_open(const struct keyring *keyring,

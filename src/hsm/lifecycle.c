@@ -43,10 +43,7 @@ bool lifecycle_is_used(const struct object *object)
 
 struct bytes lifecycle_tags(const struct object *object)
 {
-    const struct attribute *tags =
-        object != NULL ? object_attribute(object, CKA_QUADHSM_TAGS) : NULL;
-
-    return tags != NULL ? tags->value : (struct bytes){NULL, 0};
+    return object != NULL ? object_bytes(object, CKA_QUADHSM_TAGS) : (struct bytes){NULL, 0};
 }
 
 /* The number of the day of a CK_DATE, counted from an epoch whose years begin in March. */

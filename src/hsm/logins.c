@@ -140,9 +140,8 @@ QH_RESULT logins_seal(const struct keyring *keyring, const struct record_key *ke
 {
     Qhrec__Logins__ByClient clients[CLIENTS_ROOM];
     Qhrec__Logins__ByClient *list[CLIENTS_ROOM];
-    Qhrec__Logins message;
+    Qhrec__Logins message = QHREC__LOGINS__INIT;
 
-    qhrec__logins__init(&message);
     message.failed = logins->failed;
     message.blocked_until_unix_ms = logins->blocked_until_unix_ms;
     message.n_clients = logins->client_count;

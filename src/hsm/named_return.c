@@ -15,8 +15,9 @@
 
 _Static_assert(NAMED_SPARES_MAX <= 99, "the number has two digits");
 
-void named_return_owner(const struct object *head, const struct object *part,
-                        uint8_t ret_id[OBJECT_ID_SIZE])
+/* The id of the key of the version that @part of @head belongs to. */
+static void owner_of(const struct object *head, const struct object *part,
+                     uint8_t ret_id[OBJECT_ID_SIZE])
 {
     struct bytes owner = object_bytes(part, NAMED_RETURN_OWNER);
 
@@ -216,7 +217,7 @@ static struct entry entry_of(const struct object *head, const struct object *par
 {
     uint8_t id[OBJECT_ID_SIZE];
 
-    named_return_owner(head, part, id);
+    owner_of(head, part, id);
     return (struct entry){.version = (uint32_t)named_version(part),
                           .owner = object_number_of((struct bytes){id, sizeof id}),
                           .state = (uint8_t)lifecycle_state(part),

@@ -23,10 +23,6 @@
  * from the backup has not arrived yet. */
 #define NAMED_RETURN_EARLY (CKA_VENDOR_DEFINED | 0x5148002aUL)
 
-/* The id of the key of the version that @part of @head belongs to. */
-void named_return_owner(const struct object *head, const struct object *part,
-                        uint8_t ret_id[OBJECT_ID_SIZE]);
-
 /* The label for a newest version that finds no other one to take it from. */
 struct bytes named_return_label(const struct object *head);
 /* Has @key that label? This is assumed if @head states none. */

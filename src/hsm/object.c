@@ -99,12 +99,9 @@ CK_ULONG object_number_of(struct bytes value)
 
 CK_ULONG object_ulong(const struct object *object, CK_ATTRIBUTE_TYPE type, CK_ULONG otherwise)
 {
-    const struct attribute *attribute = object_attribute(object, type);
+    struct bytes value = object_bytes(object, type);
 
-    if (attribute == NULL || attribute->value.size != sizeof(uint64_t)) {
-        return otherwise;
-    }
-    return object_number_of(attribute->value);
+    return value.size == sizeof(uint64_t) ? object_number_of(value) : otherwise;
 }
 
 bool object_matches(const struct object *object, struct attributes template)
@@ -178,13 +175,9 @@ static QH_RESULT open_parts(const struct object *object, struct parts *ret_parts
     }
     if (pq_set_is_type(object->key_type)) {
         err = key_pq_parts(object->key_type, material, &seed, &value, &ret_parts->block);
-        if (err == QH_OK) {
-            add_part(ret_parts, CKA_VALUE, value);
-            add_part(ret_parts, CKA_SEED, seed);
-        }
-        return err;
+    } else {
+        err = key_private_parts(object->key_type, material, &rsa, &value, &ret_parts->block);
     }
-    err = key_private_parts(object->key_type, material, &rsa, &value, &ret_parts->block);
     if (err != QH_OK) {
         return err;
     }
@@ -195,6 +188,7 @@ static QH_RESULT open_parts(const struct object *object, struct parts *ret_parts
     add_part(ret_parts, CKA_EXPONENT_1, rsa.dp);
     add_part(ret_parts, CKA_EXPONENT_2, rsa.dq);
     add_part(ret_parts, CKA_COEFFICIENT, rsa.qinv);
+    add_part(ret_parts, CKA_SEED, seed);
     return QH_OK;
 }
 

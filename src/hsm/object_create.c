@@ -48,17 +48,6 @@ static QH_RESULT import_pq_private(struct draft *draft, struct attributes templa
                         : err;
 }
 
-static QH_RESULT import_pq_public(const struct draft *draft, struct attributes template,
-                                  struct key_public *ret_public)
-{
-    CK_ULONG set;
-    enum qh_err err = template_ulong(template, CKA_PARAMETER_SET, &set);
-
-    return err == QH_OK ? key_pq_import_public(draft->key_type, set,
-                                               template_bytes(template, CKA_VALUE), ret_public)
-                        : err;
-}
-
 static QH_RESULT import_private(struct draft *draft, struct attributes template,
                                 struct key_public *ret_public)
 {
@@ -80,13 +69,18 @@ static QH_RESULT import_private(struct draft *draft, struct attributes template,
 static QH_RESULT import_public(struct draft *draft, struct attributes template,
                                struct key_public *ret_public)
 {
+    CK_ULONG set;
     enum qh_err err;
 
     if (draft->key_type == CKK_RSA) {
         err = key_import_rsa_public(template_bytes(template, CKA_MODULUS),
                                     template_bytes(template, CKA_PUBLIC_EXPONENT), ret_public);
     } else if (pq_set_is_type(draft->key_type)) {
-        err = import_pq_public(draft, template, ret_public);
+        err = template_ulong(template, CKA_PARAMETER_SET, &set);
+        if (err == QH_OK) {
+            err = key_pq_import_public(draft->key_type, set, template_bytes(template, CKA_VALUE),
+                                       ret_public);
+        }
     } else {
         err = key_import_ec_public(draft->key_type, template_bytes(template, CKA_EC_PARAMS),
                                    template_bytes(template, CKA_EC_POINT), ret_public);
@@ -132,23 +126,20 @@ static QH_RESULT create_certificate(struct draft *draft, struct attributes templ
 {
     struct bytes value = template_bytes(template, CKA_VALUE);
     uint8_t hash[MECH_DIGEST_SIZE_MAX];
-    struct mech_digest *digest;
+    struct mech_digest *digest = NULL;
     enum qh_err err = check_url(template);
     size_t size;
 
     if (err == QH_OK && value.size == 0) {
-        err = template_bytes(template, CKA_CHECK_VALUE).size > 0 ? QH_EATTRVALUE : QH_OK;
         draft_remove(draft, CKA_CHECK_VALUE);
-        return err;
+        return template_bytes(template, CKA_CHECK_VALUE).size > 0 ? QH_EATTRVALUE : QH_OK;
     }
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = mech_digest_new(CKM_SHA_1, &digest);
     }
-    err = mech_digest_new(CKM_SHA_1, &digest);
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = mech_digest_update(digest, value);
     }
-    err = mech_digest_update(digest, value);
     if (err == QH_OK) {
         err = mech_digest_final(digest, hash, &size);
     }
@@ -156,21 +147,17 @@ static QH_RESULT create_certificate(struct draft *draft, struct attributes templ
     return err == QH_OK ? draft_check_value(draft, (struct bytes){hash, 3}) : err;
 }
 
-static QH_RESULT create_secret(struct draft *draft, struct attributes template)
-{
-    enum qh_err err = draft_put_secret(draft, template_bytes(template, CKA_VALUE));
-
-    return err == QH_EMALFORMED ? QH_EATTRVALUE : err;
-}
-
 static QH_RESULT create_material(struct draft *draft, struct attributes template,
                                  struct key_public *public)
 {
+    enum qh_err err;
+
     switch (draft->object_class) {
     case CKO_CERTIFICATE:
         return create_certificate(draft, template);
     case CKO_SECRET_KEY:
-        return create_secret(draft, template);
+        err = draft_put_secret(draft, template_bytes(template, CKA_VALUE));
+        return err == QH_EMALFORMED ? QH_EATTRVALUE : err;
     case CKO_PRIVATE_KEY:
     case CKO_PUBLIC_KEY:
         return create_half(draft, template, public);
@@ -182,29 +169,21 @@ static QH_RESULT create_material(struct draft *draft, struct attributes template
 QH_RESULT object_create(struct attributes template, bool officer, struct object **ret_object)
 {
     struct key_public public = {0};
-    CK_OBJECT_CLASS object_class;
-    CK_KEY_TYPE key_type;
-    struct draft draft;
-    enum qh_err err = template_check(template);
+    SCOPED(draft_close) struct draft draft = {0};
+    enum qh_err err = draft_init_as(&draft, template);
 
     if (err == QH_OK) {
-        err = template_class(template, &object_class, &key_type);
+        err = draft_take(&draft, template, MAKING_CREATED, officer);
     }
-    if (err != QH_OK) {
-        return err;
-    }
-    draft_init(&draft, object_class, key_type);
-    err = draft_take(&draft, template, MAKING_CREATED, officer);
     if (err == QH_OK) {
         err = create_material(&draft, template, &public);
     }
     if (err == QH_OK) {
-        if (object_class_is_key(object_class)) {
+        if (object_class_is_key(draft.object_class)) {
             draft_put_foreign(&draft);
         }
         err = draft_finish(&draft, ret_object);
     }
-    draft_close(&draft);
     free(public.block);
     return err;
 }

@@ -77,7 +77,7 @@ static QH_RESULT generate_rsa(struct attributes template, struct secret **ret_pr
 {
     static const uint8_t f4[] = {0x01, 0x00, 0x01};
     const struct attribute *exponent = template_find(template, CKA_PUBLIC_EXPONENT);
-    struct bytes value = {f4, sizeof f4};
+    struct bytes value = exponent != NULL ? exponent->value : (struct bytes){f4, sizeof f4};
     CK_ULONG bits;
     enum qh_err err = template_ulong(template, CKA_MODULUS_BITS, &bits);
 
@@ -86,9 +86,6 @@ static QH_RESULT generate_rsa(struct attributes template, struct secret **ret_pr
     }
     if (bits < KEY_RSA_BITS_MIN || bits > KEY_RSA_BITS_MAX) {
         return QH_EKEYSIZE;
-    }
-    if (exponent != NULL) {
-        value = exponent->value;
     }
     return key_generate_rsa((unsigned)bits, value, ret_private, ret_public);
 }
@@ -149,7 +146,8 @@ static QH_RESULT generate_pair(const struct mech_info *generator, struct attribu
                                struct attributes private_template, struct object **ret_public,
                                struct object **ret_private)
 {
-    struct draft public, private;
+    SCOPED(draft_close) struct draft public;
+    SCOPED(draft_close) struct draft private;
     struct key_public parts = {0};
     struct object *public_object = NULL;
     uint8_t id[KEY_ID_SIZE];
@@ -177,11 +175,9 @@ static QH_RESULT generate_pair(const struct mech_info *generator, struct attribu
     }
     if (err == QH_OK) {
         *ret_public = public_object;
-        public_object = NULL;
+    } else {
+        object_free(public_object);
     }
-    object_free(public_object);
-    draft_close(&public);
-    draft_close(&private);
     free(parts.block);
     return err;
 }

@@ -43,9 +43,7 @@ static enum qh_err demand(struct object_inherited *inherited, CK_ATTRIBUTE_TYPE 
  * none. */
 static bool names(const struct object *key, CK_MECHANISM_TYPE type)
 {
-    const struct attribute *list = object_attribute(key, CKA_ALLOWED_MECHANISMS);
-
-    return list != NULL && list->value.size > 0 && object_allows(key, type);
+    return object_bytes(key, CKA_ALLOWED_MECHANISMS).size > 0 && object_allows(key, type);
 }
 
 static enum qh_err check_allowed(const struct object *key, struct attributes template)

@@ -43,16 +43,8 @@ bool object_is_weak(const struct object *object)
 
 static bool is_released_type(CK_KEY_TYPE type)
 {
-    switch (type) {
-    case CKK_DES3:
-    case CKK_SHA3_224_HMAC:
-    case CKK_SHA3_256_HMAC:
-    case CKK_SHA3_384_HMAC:
-    case CKK_SHA3_512_HMAC:
-        return false;
-    default:
-        return true;
-    }
+    return type != CKK_DES3 && type != CKK_SHA3_224_HMAC && type != CKK_SHA3_256_HMAC &&
+           type != CKK_SHA3_384_HMAC && type != CKK_SHA3_512_HMAC;
 }
 
 unsigned object_format(const struct object *object)

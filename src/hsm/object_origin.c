@@ -23,8 +23,7 @@ static const struct {
 
 static struct bytes value_of(const struct object *object, CK_ATTRIBUTE_TYPE type, size_t size_max)
 {
-    const struct attribute *attribute = object_attribute(object, type);
-    struct bytes value = attribute != NULL ? attribute->value : (struct bytes){NULL, 0};
+    struct bytes value = object_bytes(object, type);
 
     value.size = value.size < size_max ? value.size : size_max;
     return value;
@@ -60,11 +59,10 @@ void object_origins(const struct object *object, struct origins *ret_origins)
 
 bool object_as_origin(const struct object *object, struct origin *ret_origin)
 {
-    if (!object->token ||
-        !object_unique_id(value_of(object, CKA_UNIQUE_ID, SIZE_MAX), ret_origin->id)) {
+    if (!object->token || !object_unique_id(object_bytes(object, CKA_UNIQUE_ID), ret_origin->id)) {
         return false;
     }
-    ret_origin->is_root = value_of(object, OBJECT_WAS_TOKEN, SIZE_MAX).size == 0;
+    ret_origin->is_root = object_bytes(object, OBJECT_WAS_TOKEN).size == 0;
     ret_origin->label = value_of(object, CKA_LABEL, ORIGIN_LABEL_SIZE_MAX);
     ret_origin->key_id = value_of(object, CKA_ID, ORIGIN_ID_SIZE_MAX);
     return true;

@@ -97,10 +97,9 @@ const struct attribute_rule *object_rule(CK_OBJECT_CLASS object_class, CK_KEY_TY
 QH_RESULT object_no_rule(CK_ATTRIBUTE_TYPE type);
 bool object_rule_concerns(const struct attribute_rule *rule, CK_OBJECT_CLASS object_class,
                           CK_KEY_TYPE key_type);
+bool object_class_is_key(CK_OBJECT_CLASS object_class);
 /* Do this class and this key type exist, and fit together? The key type of an object that is not a
  * key is CK_UNAVAILABLE_INFORMATION. */
-bool object_class_exists(CK_OBJECT_CLASS object_class);
-bool object_class_is_key(CK_OBJECT_CLASS object_class);
 bool object_key_type_fits(CK_OBJECT_CLASS object_class, CK_KEY_TYPE key_type);
 bool object_value_fits(const struct attribute_rule *rule, struct bytes value);
 /* May a client give this value? The rules are stricter than for stored values. */
@@ -171,9 +170,9 @@ QH_RESULT draft_put_secret(struct draft *draft, struct bytes value);
 QH_RESULT draft_put_public(struct draft *draft, const struct key_public *public);
 /* Put the attributes about the origin of a key that was not generated here. */
 void draft_put_foreign(struct draft *draft);
-/* CKA_CLASS and CKA_KEY_TYPE of a template. Errors: QH_EINCOMPLETE, QH_EATTRVALUE. */
-QH_RESULT template_class(struct attributes template, CK_OBJECT_CLASS *ret_class,
-                         CK_KEY_TYPE *ret_key_type);
+/* Check @template, and begin a draft with its CKA_CLASS and CKA_KEY_TYPE.
+ * Errors: those of template_check(), QH_EINCOMPLETE, QH_EATTRVALUE. */
+QH_RESULT draft_init_as(struct draft *draft, struct attributes template);
 
 /* Fill in the defaults, look for contradictions and make the object; the material goes to it.
  * Errors: QH_ETEMPLATE, QH_ELIMIT (ATTRIBUTES_MAX), QH_ENOMEM. */

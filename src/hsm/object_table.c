@@ -229,13 +229,6 @@ static unsigned key_set(CK_KEY_TYPE key_type)
     return 0;
 }
 
-bool object_class_exists(CK_OBJECT_CLASS object_class)
-{
-    unsigned keys;
-
-    return class_set(object_class, &keys) != 0;
-}
-
 bool object_class_is_key(CK_OBJECT_CLASS object_class)
 {
     unsigned keys;

@@ -309,11 +309,9 @@ static QH_RESULT take_one(struct draft *draft, const struct attribute *attribute
     if (given_of(rule, making) == GIVEN_NEVER) {
         return QH_EREADONLY;
     }
-    if (rule->kind == ATTRIBUTE_NESTED) {
-        err = nested_check(attribute->type, attribute->value);
-        if (err != QH_OK) {
-            return err;
-        }
+    err = rule->kind == ATTRIBUTE_NESTED ? nested_check(attribute->type, attribute->value) : QH_OK;
+    if (err != QH_OK) {
+        return err;
     }
     if (!object_value_may_be_given(rule, attribute->value)) {
         return QH_EATTRVALUE;
@@ -365,26 +363,26 @@ QH_RESULT draft_take(struct draft *draft, struct attributes template, enum makin
     return err == QH_OK ? look_for_missing(draft, template, making) : err;
 }
 
-QH_RESULT template_class(struct attributes template, CK_OBJECT_CLASS *ret_class,
-                         CK_KEY_TYPE *ret_key_type)
+QH_RESULT draft_init_as(struct draft *draft, struct attributes template)
 {
-    enum qh_err err = template_ulong(template, CKA_CLASS, ret_class);
+    CK_OBJECT_CLASS object_class = CK_UNAVAILABLE_INFORMATION;
+    CK_KEY_TYPE key_type = CK_UNAVAILABLE_INFORMATION;
+    enum qh_err err = template_check(template);
 
-    *ret_key_type = CK_UNAVAILABLE_INFORMATION;
+    if (err == QH_OK) {
+        err = template_ulong(template, CKA_CLASS, &object_class);
+    }
+    if (err == QH_OK && object_class_is_key(object_class)) {
+        err = template_ulong(template, CKA_KEY_TYPE, &key_type);
+    }
     if (err != QH_OK) {
         return err;
     }
-    if (!object_class_exists(*ret_class)) {
+    if (!object_key_type_fits(object_class, key_type)) {
         return QH_EATTRVALUE;
     }
-    if (!object_class_is_key(*ret_class)) {
-        return QH_OK;
-    }
-    err = template_ulong(template, CKA_KEY_TYPE, ret_key_type);
-    if (err != QH_OK) {
-        return err;
-    }
-    return object_key_type_fits(*ret_class, *ret_key_type) ? QH_OK : QH_EATTRVALUE;
+    draft_init(draft, object_class, key_type);
+    return QH_OK;
 }
 
 /* KMIP shows the digest of a key. A generic secret may be a password, which anybody who sees the
@@ -522,7 +520,7 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
                              ATTRIBUTES_MAX);
     }
     for (unsigned i = 0; i < draft->count; i++) {
-        size += OBJECT_ATTRIBUTE_SIZE + draft->list[i].value.size;
+        size += object_attribute_size(OBJECT_WIDE, &draft->list[i]);
     }
     block = malloc(size);
     if (block == NULL) {
@@ -530,9 +528,7 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
     }
     bytes_writer_init(&writer, block, size);
     for (unsigned i = 0; i < draft->count; i++) {
-        bytes_write_u64(&writer, draft->list[i].type);
-        bytes_write_u32(&writer, (uint32_t)draft->list[i].value.size);
-        bytes_write_span(&writer, draft->list[i].value.base, draft->list[i].value.size);
+        object_write_attribute(&writer, OBJECT_WIDE, &draft->list[i]);
     }
     QH_ASSERT(!writer.failed);
     err = object_from_block(block, size, draft->count, &object);

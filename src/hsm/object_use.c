@@ -19,19 +19,16 @@ static const struct {
 /* An empty or missing list allows all mechanisms. */
 bool object_allows(const struct object *object, CK_MECHANISM_TYPE type)
 {
-    const struct attribute *list = object_attribute(object, CKA_ALLOWED_MECHANISMS);
+    struct bytes list = object_bytes(object, CKA_ALLOWED_MECHANISMS);
     struct bytes_reader reader;
 
-    if (list == NULL || list->value.size == 0) {
-        return true;
-    }
-    bytes_reader_init(&reader, list->value.base, list->value.size);
+    bytes_reader_init(&reader, list.base, list.size);
     while (reader.left > 0) {
         if (bytes_read_u64(&reader) == type && !reader.failed) {
             return true;
         }
     }
-    return false;
+    return list.size == 0;
 }
 
 /* RSA signatures with message recovery have an attribute of their own, CKA_SIGN_RECOVER. */

@@ -75,13 +75,10 @@ static QH_RESULT check_disguise(struct bytes material)
 
 static QH_RESULT unwrap_secret(struct draft *draft, struct bytes material)
 {
-    enum qh_err err;
+    enum qh_err err = draft->key_type != CKK_AES ? check_disguise(material) : QH_OK;
 
-    if (draft->key_type != CKK_AES) {
-        err = check_disguise(material);
-        if (err != QH_OK) {
-            return err;
-        }
+    if (err != QH_OK) {
+        return err;
     }
     err = draft_put_secret(draft, material);
     return err == QH_EKEYSIZE || err == QH_EMALFORMED ? QH_EWRAPPED : err;
@@ -101,54 +98,38 @@ static QH_RESULT unwrap_private(struct draft *draft, struct bytes material,
     return draft_put_public(draft, public);
 }
 
-static QH_RESULT unwrapped_class(struct attributes template, CK_OBJECT_CLASS *ret_class,
-                                 CK_KEY_TYPE *ret_key_type)
+static QH_RESULT begin_unwrapped(struct draft *draft, struct attributes template,
+                                 bool may_be_private)
 {
-    enum qh_err err = template_check(template);
+    enum qh_err err = draft_init_as(draft, template);
 
-    if (err == QH_OK) {
-        err = template_class(template, ret_class, ret_key_type);
-    }
     if (err != QH_OK) {
         return err;
     }
-    return *ret_class == CKO_SECRET_KEY || *ret_class == CKO_PRIVATE_KEY ? QH_OK : QH_ETEMPLATE;
+    if (draft->object_class != CKO_SECRET_KEY &&
+        (draft->object_class != CKO_PRIVATE_KEY || !may_be_private)) {
+        return QH_ETEMPLATE;
+    }
+    return draft_take(draft, template, MAKING_UNWRAPPED, false);
 }
 
 QH_RESULT object_unwrap_check(const struct mech_params *mechanism, struct attributes template)
 {
-    CK_OBJECT_CLASS object_class;
-    CK_KEY_TYPE key_type;
     SCOPED(draft_close) struct draft draft = {0};
-    enum qh_err err = unwrapped_class(template, &object_class, &key_type);
 
-    if (err == QH_OK && object_class == CKO_PRIVATE_KEY && !may(mechanism, MECH_WRAPS_PRIVATE)) {
-        err = QH_ETEMPLATE;
-    }
-    if (err == QH_OK) {
-        draft_init(&draft, object_class, key_type);
-        err = draft_take(&draft, template, MAKING_UNWRAPPED, false);
-    }
-    return err;
+    return begin_unwrapped(&draft, template, may(mechanism, MECH_WRAPS_PRIVATE));
 }
 
 QH_RESULT object_unwrap(struct bytes material, struct attributes template,
                         struct object **ret_object)
 {
     struct key_public public = {0};
-    CK_OBJECT_CLASS object_class;
-    CK_KEY_TYPE key_type;
     SCOPED(draft_close) struct draft draft = {0};
-    enum qh_err err = unwrapped_class(template, &object_class, &key_type);
+    enum qh_err err = begin_unwrapped(&draft, template, true);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    draft_init(&draft, object_class, key_type);
-    err = draft_take(&draft, template, MAKING_UNWRAPPED, false);
     if (err == QH_OK) {
-        err = object_class == CKO_SECRET_KEY ? unwrap_secret(&draft, material)
-                                             : unwrap_private(&draft, material, &public);
+        err = draft.object_class == CKO_SECRET_KEY ? unwrap_secret(&draft, material)
+                                                   : unwrap_private(&draft, material, &public);
     }
     if (err == QH_OK) {
         draft_put_foreign(&draft);
@@ -235,19 +216,18 @@ static void put_history(struct draft *draft, struct object_history base)
 /* PKCS#11 leaves the default of CKA_EXTRACTABLE to the token (4.10). A generic secret of a session
  * is readable by default, because applications use such a shared secret in their own libraries. For
  * example, Java's KeyAgreement sets neither attribute, and reads the value. */
-static void choose_extractable(struct draft *draft)
+static void choose_extractable(struct draft *draft, bool is_shared)
 {
     if (draft_find(draft, CKA_EXTRACTABLE) == NULL) {
         draft_put_flag(draft, CKA_EXTRACTABLE,
-                       draft->key_type == CKK_GENERIC_SECRET && !draft_is_sensitive(draft) &&
-                           !draft_flag(draft, CKA_TOKEN));
+                       is_shared || (draft->key_type == CKK_GENERIC_SECRET &&
+                                     !draft_is_sensitive(draft) && !draft_flag(draft, CKA_TOKEN)));
     }
 }
 
-/* Finish a new secret key. @extractable: the default, or NULL for that of derived keys. */
-static QH_RESULT make_secret(struct object_history base, const bool *extractable,
-                             struct bytes value, struct attributes template,
-                             struct object **ret_object)
+/* Finish a new secret key. A shared key is extractable by default. */
+static QH_RESULT make_secret(struct object_history base, bool is_shared, struct bytes value,
+                             struct attributes template, struct object **ret_object)
 {
     CK_KEY_TYPE key_type;
     SCOPED(draft_close) struct draft draft = {0};
@@ -263,10 +243,7 @@ static QH_RESULT make_secret(struct object_history base, const bool *extractable
     }
     if (err == QH_OK) {
         draft_put_foreign(&draft);
-        if (extractable != NULL && draft_find(&draft, CKA_EXTRACTABLE) == NULL) {
-            draft_put_flag(&draft, CKA_EXTRACTABLE, *extractable);
-        }
-        choose_extractable(&draft);
+        choose_extractable(&draft, is_shared);
         put_history(&draft, base);
         err = draft_finish(&draft, ret_object);
     }
@@ -276,14 +253,13 @@ static QH_RESULT make_secret(struct object_history base, const bool *extractable
 QH_RESULT object_derive(struct object_history base, struct bytes value, struct attributes template,
                         struct object **ret_object)
 {
-    return make_secret(base, NULL, value, template, ret_object);
+    return make_secret(base, false, value, template, ret_object);
 }
 
 /* The other side has the same key, so it was never only here. */
 QH_RESULT object_shared(struct bytes value, struct attributes template, struct object **ret_object)
 {
     const struct object_history shared = {.always_sensitive = false, .never_extractable = false};
-    const bool extractable = true;
 
-    return make_secret(shared, &extractable, value, template, ret_object);
+    return make_secret(shared, true, value, template, ret_object);
 }

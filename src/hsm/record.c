@@ -220,20 +220,17 @@ static bool key_is_signed(struct bytes key)
 static QH_RESULT message_pack(const ProtobufCMessage *message, struct secret **ret_plain)
 {
     size_t size = protobuf_c_message_get_packed_size(message);
-    struct secret *plain;
     enum qh_err err;
 
     if (size >= STORE_VALUE_SIZE_MAX) {
         return explain_limit(NULL, "a record has at most %u bytes", STORE_VALUE_SIZE_MAX);
     }
-    err = secret_new(1 + size, &plain);
-    if (err != QH_OK) {
-        return err;
+    err = secret_new(1 + size, ret_plain);
+    if (err == QH_OK) {
+        secret_bytes(*ret_plain)[0] = RECORD_VERSION;
+        (void)protobuf_c_message_pack(message, secret_bytes(*ret_plain) + 1);
     }
-    secret_bytes(plain)[0] = RECORD_VERSION;
-    (void)protobuf_c_message_pack(message, secret_bytes(plain) + 1);
-    *ret_plain = plain;
-    return QH_OK;
+    return err;
 }
 
 static QH_RESULT message_unpack(struct bytes plain, const ProtobufCMessageDescriptor *type,
