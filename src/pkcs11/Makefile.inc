@@ -23,9 +23,7 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/login_user.c src/pkcs11/login_user.h \
 	src/pkcs11/mechanism.c src/pkcs11/mechanism.h \
 	src/pkcs11/message.c src/pkcs11/message.h \
-	src/pkcs11/message_cipher.c src/pkcs11/message_cipher.h \
-	src/pkcs11/message_decrypt.c \
-	src/pkcs11/message_encrypt.c \
+	src/pkcs11/message_cipher.c \
 	src/pkcs11/message_sign.c \
 	src/pkcs11/message_verify.c \
 	src/pkcs11/module.c src/pkcs11/module.h \

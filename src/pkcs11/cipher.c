@@ -198,7 +198,6 @@ static CKR_RESULT stream_part(struct session *session, struct operation *operati
     if (operation_answer_size(output->to, output->size, data.size, data.size, &rv)) {
         return rv;
     }
-    rv = CKR_OK;
     for (size_t at = 0; at < data.size && rv == CKR_OK; at += size) {
         size = OPERATION_DATA_SIZE_MAX - operation->chain_used;
         size = data.size - at < size ? data.size - at : size;

@@ -1,4 +1,5 @@
 /* C_DeriveKey. */
+#include "base/scoped.h"
 #include "pkcs11/access.h"
 #include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
@@ -84,41 +85,31 @@ static CKR_RESULT find_keys(struct session *session, struct mechanism *mechanism
     return rv;
 }
 
-static CKR_RESULT derive_with(struct session *session, struct mechanism *mechanism,
-                              struct derivation *what)
+static void close_derivation(struct derivation *what)
 {
-    CK_RV rv = find_keys(session, mechanism, what);
-
-    if (rv == CKR_OK) {
-        repair_derived(&mechanism->params, what->base_key->object, &what->template);
-        template_take_token(&what->template, what->base_key->object, CKA_DERIVE_TEMPLATE);
-    }
-    if (rv == CKR_OK && !access_may_make(session, &what->template)) {
-        rv = CKR_SESSION_READ_ONLY;
-    }
-    if (rv == CKR_OK) {
-        rv = derive_in_cluster(session, mechanism, what);
-    }
     objects_value_unref(what->base_key);
     objects_value_unref(what->other_key);
-    return rv;
+    template_close(&what->template);
 }
 
 CK_RV impl_C_DeriveKey(struct session *session, CK_MECHANISM_PTR from, CK_OBJECT_HANDLE base_key,
                        CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
 {
-    struct derivation what = {.base = base_key, .ret_handle = key};
-    struct mechanism mechanism;
+    SCOPED(mechanism_close) struct mechanism mechanism = {0};
+    SCOPED(close_derivation) struct derivation what = {.base = base_key, .ret_handle = key};
     CK_RV rv = key != NULL ? mechanism_open(from, CKF_DERIVE, &mechanism) : CKR_ARGUMENTS_BAD;
 
+    if (rv == CKR_OK) {
+        rv = template_open(list, count, &what.template);
+    }
+    if (rv == CKR_OK) {
+        rv = find_keys(session, &mechanism, &what);
+    }
     if (rv != CKR_OK) {
         return rv;
     }
-    rv = template_open(list, count, &what.template);
-    if (rv == CKR_OK) {
-        rv = derive_with(session, &mechanism, &what);
-        template_close(&what.template);
-    }
-    mechanism_close(&mechanism);
-    return rv;
+    repair_derived(&mechanism.params, what.base_key->object, &what.template);
+    template_take_token(&what.template, what.base_key->object, CKA_DERIVE_TEMPLATE);
+    return access_may_make(session, &what.template) ? derive_in_cluster(session, &mechanism, &what)
+                                                    : CKR_SESSION_READ_ONLY;
 }

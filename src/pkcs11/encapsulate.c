@@ -1,5 +1,6 @@
 /* C_EncapsulateKey, C_DecapsulateKey. Both are done in the cluster, because the shared secret
  * becomes a key there. */
+#include "base/scoped.h"
 #include "client/api/parameter_set.h"
 #include "pkcs11/access.h"
 #include "pkcs11/context_login.h"
@@ -76,16 +77,12 @@ CK_RV impl_C_EncapsulateKey(struct session *session, CK_MECHANISM_PTR mechanism,
                             CK_BYTE_PTR ciphertext, CK_ULONG_PTR ciphertext_size,
                             CK_OBJECT_HANDLE_PTR key)
 {
-    struct sharing what = {.handle = public_key, .ret_handle = key};
+    SCOPED(close_sharing) struct sharing what = {.handle = public_key, .ret_handle = key};
     CK_RV rv = ciphertext_size == NULL
                    ? CKR_ARGUMENTS_BAD
                    : open_sharing(session, mechanism, CKF_ENCAPSULATE, list, count, &what);
 
-    if (rv == CKR_OK) {
-        rv = encapsulate(session, &what, ciphertext, ciphertext_size);
-    }
-    close_sharing(&what);
-    return rv;
+    return rv == CKR_OK ? encapsulate(session, &what, ciphertext, ciphertext_size) : rv;
 }
 
 /* ---- C_DecapsulateKey ---- */
@@ -116,14 +113,11 @@ CK_RV impl_C_DecapsulateKey(struct session *session, CK_MECHANISM_PTR mechanism,
                             CK_BYTE_PTR ciphertext, CK_ULONG ciphertext_size,
                             CK_OBJECT_HANDLE_PTR key)
 {
-    struct sharing what = {.handle = private_key, .ret_handle = key};
+    SCOPED(close_sharing) struct sharing what = {.handle = private_key, .ret_handle = key};
     CK_RV rv = ciphertext == NULL || key == NULL
                    ? CKR_ARGUMENTS_BAD
                    : open_sharing(session, mechanism, CKF_DECAPSULATE, list, count, &what);
 
-    if (rv == CKR_OK) {
-        rv = decapsulate(session, &what, (struct bytes){ciphertext, ciphertext_size});
-    }
-    close_sharing(&what);
-    return rv;
+    return rv == CKR_OK ? decapsulate(session, &what, (struct bytes){ciphertext, ciphertext_size})
+                        : rv;
 }

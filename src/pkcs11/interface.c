@@ -85,20 +85,13 @@ MODULE_API CK_RV C_GetInterfaceList(CK_INTERFACE_PTR list, CK_ULONG_PTR count)
     return CKR_OK;
 }
 
-/* All function lists begin with their version. */
-static CK_VERSION version_of(const CK_INTERFACE *interface)
-{
-    CK_VERSION version;
-
-    memcpy(&version, interface->pFunctionList, sizeof version);
-    return version;
-}
-
 static bool interface_is(const CK_INTERFACE *interface, const CK_UTF8CHAR *name,
                          const CK_VERSION *version, CK_FLAGS flags)
 {
-    CK_VERSION has = version_of(interface);
+    CK_VERSION has;
 
+    /* All function lists begin with their version. */
+    memcpy(&has, interface->pFunctionList, sizeof has);
     if (name != NULL && strcmp((const char *)name, (const char *)interface->pInterfaceName) != 0) {
         return false;
     }

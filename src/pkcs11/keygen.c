@@ -30,16 +30,12 @@ CK_RV impl_C_GenerateKey(struct session *session, CK_MECHANISM_PTR from, CK_ATTR
 {
     SCOPED(mechanism_close) struct mechanism mechanism = {0};
     SCOPED(template_close) struct template template = {0};
-    CK_RV rv;
+    CK_RV rv =
+        ret_handle != NULL ? mechanism_open(from, CKF_GENERATE, &mechanism) : CKR_ARGUMENTS_BAD;
 
-    if (ret_handle == NULL) {
-        return CKR_ARGUMENTS_BAD;
+    if (rv == CKR_OK) {
+        rv = template_open(list, count, &template);
     }
-    rv = mechanism_open(from, CKF_GENERATE, &mechanism);
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = template_open(list, count, &template);
     return rv == CKR_OK ? generate_key(session, &mechanism, &template, ret_handle) : rv;
 }
 

@@ -51,17 +51,6 @@ static bool is_tagged(const struct mech_info *info)
     return info != NULL && (info->traits & MECH_TAGGED) != 0;
 }
 
-static const void *keep(uint8_t *block, size_t *at, const void *base, size_t size)
-{
-    uint8_t *place = block + *at;
-
-    if (size > 0) {
-        memcpy(place, base, size);
-    }
-    *at += size;
-    return place;
-}
-
 static CKR_RESULT keep_spans(struct mechanism *mechanism)
 {
     struct quadhsm_mechanism *params = &mechanism->params;
@@ -77,8 +66,8 @@ static CKR_RESULT keep_spans(struct mechanism *mechanism)
         {&params->hkdf_salt, params->hkdf_salt_size, MECH_DERIVE_DATA_SIZE_MAX},
         {&params->info, params->info_size, MECH_DERIVE_DATA_SIZE_MAX},
     };
+    struct bytes_writer writer;
     size_t size = 1;
-    size_t at = 0;
 
     for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
         if (spans[i].size > spans[i].size_max || (spans[i].size > 0 && *spans[i].base == NULL)) {
@@ -90,15 +79,14 @@ static CKR_RESULT keep_spans(struct mechanism *mechanism)
     if (mechanism->block == NULL) {
         return CKR_HOST_MEMORY;
     }
+    bytes_writer_init(&writer, mechanism->block, size);
     for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
-        *spans[i].base = keep(mechanism->block, &at, *spans[i].base, spans[i].size);
+        const uint8_t *copy = mechanism->block + writer.size;
+
+        bytes_write_span(&writer, *spans[i].base, spans[i].size);
+        *spans[i].base = copy;
     }
     return CKR_OK;
-}
-
-static bool is_message_cipher(CK_FLAGS use)
-{
-    return use == CKF_MESSAGE_ENCRYPT || use == CKF_MESSAGE_DECRYPT;
 }
 
 /* Copy a parsed parameter into memory that the mechanism owns. */
@@ -133,8 +121,9 @@ CKR_RESULT mechanism_open(const CK_MECHANISM *from, CK_FLAGS use, struct mechani
         return CKR_MECHANISM_INVALID;
     }
     parameter.params.type = given.mechanism;
-    rv = is_message_cipher(use) ? parameter_parse_message(&given)
-                                : parameter_parse(&given, info, use, &parameter);
+    rv = use == CKF_MESSAGE_ENCRYPT || use == CKF_MESSAGE_DECRYPT
+             ? parameter_parse_message(&given)
+             : parameter_parse(&given, info, use, &parameter);
     return rv == CKR_OK ? open_parsed(&parameter, info, ret_mechanism) : rv;
 }
 
@@ -167,7 +156,7 @@ void mechanism_close(struct mechanism *mechanism)
 
 struct mech_params mechanism_local(const struct quadhsm_mechanism *params)
 {
-    struct mech_params local = {
+    return (struct mech_params){
         .type = (CK_MECHANISM_TYPE)params->type,
         .hash = (CK_MECHANISM_TYPE)params->hash,
         .mgf = (CK_RSA_PKCS_MGF_TYPE)params->mgf,
@@ -178,8 +167,6 @@ struct mech_params mechanism_local(const struct quadhsm_mechanism *params)
         .tag_bits = params->tag_bits,
         .counter_bits = params->counter_bits,
     };
-
-    return local;
 }
 
 /* ---- keys ---- */

@@ -1,13 +1,32 @@
-/* Implements the code that message encryption and message decryption share. */
-#include "pkcs11/message_cipher.h"
-
+/* C_MessageEncryptInit, C_MessageDecryptInit and the calls that follow them. The mechanism is
+ * AES-GCM. Each message has its own IV, which the application gives or the module makes
+ * (message.h), and a tag that is separate from the ciphertext (PKCS#11 v3.0, 5.9 and 5.11, and
+ * 2.12.3 of the mechanisms).
+ *
+ * A message can be encrypted in parts, and each part of the plaintext gives its ciphertext at once.
+ * For this the module gets the key stream of the message from a node. It asks for twice as much as
+ * it needs each time, so that few requests are enough. At the end another request gets the tag. The
+ * module keeps the key stream until the message ends. It reveals nothing to an application that
+ * knows plaintext and ciphertext. A decryption returns the plaintext only at the end, after the tag
+ * was verified. */
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "pkcs11/message.h"
+#include "pkcs11/operation.h"
 #include "pkcs11/parameter.h"
 #include "pkcs11/template.h"
+
+#define STREAM_SIZE_MIN 4096u /* bytes of key stream that are asked for */
+
+/* The application's arguments. */
+struct message_call {
+    struct bytes parameter; /* CK_GCM_MESSAGE_PARAMS */
+    struct bytes aad, data;
+    CK_BYTE *out;
+    CK_ULONG *out_size;
+};
 
 static bool is_encryption(const struct operation *operation)
 {
@@ -148,7 +167,7 @@ static CKR_RESULT check_all(const struct operation *operation, const struct mess
     }
     rv = check_aad(call->aad);
     if (rv == CKR_OK) {
-        rv = parameter_gcm_message(call->parameter, call->parameter_size, ret_params);
+        rv = parameter_gcm_message(call->parameter.base, call->parameter.size, ret_params);
     }
     return rv == CKR_OK ? too_long(operation, 0, call->data.size) : rv;
 }
@@ -176,14 +195,15 @@ static CKR_RESULT use_all(struct session *session, struct operation *operation,
     return rv;
 }
 
-CK_RV message_all(const struct message_call *call)
+static CKR_RESULT message_all(struct session *session, enum module_operation kind,
+                              const struct message_call *call)
 {
     struct operation *operation;
-    CK_RV rv = operation_take_message(call->session, call->kind, false, &operation);
+    CK_RV rv = operation_take_message(session, kind, false, &operation);
 
     if (rv == CKR_OK) {
-        rv = use_all(call->session, operation, call);
-        operation_put(call->session, operation);
+        rv = use_all(session, operation, call);
+        operation_put(session, operation);
     }
     return rv;
 }
@@ -196,7 +216,7 @@ static CKR_RESULT begin(struct operation *operation, const struct message_call *
     CK_RV rv = check_aad(call->aad);
 
     if (rv == CKR_OK) {
-        rv = parameter_gcm_message(call->parameter, call->parameter_size, &params);
+        rv = parameter_gcm_message(call->parameter.base, call->parameter.size, &params);
     }
     if (rv == CKR_OK) {
         rv = begin_message(operation, &params);
@@ -209,14 +229,15 @@ static CKR_RESULT begin(struct operation *operation, const struct message_call *
     return rv;
 }
 
-CK_RV message_begin(const struct message_call *call)
+static CKR_RESULT message_begin(struct session *session, enum module_operation kind,
+                                const struct message_call *call)
 {
     struct operation *operation;
-    CK_RV rv = operation_take_message(call->session, call->kind, false, &operation);
+    CK_RV rv = operation_take_message(session, kind, false, &operation);
 
     if (rv == CKR_OK) {
         rv = begin(operation, call);
-        operation_put(call->session, operation);
+        operation_put(session, operation);
     }
     return rv;
 }
@@ -226,7 +247,7 @@ static CKR_RESULT find_tag(const struct operation *operation, const struct messa
                            uint8_t **ret_tag)
 {
     CK_GCM_MESSAGE_PARAMS params;
-    CK_RV rv = parameter_gcm_message(call->parameter, call->parameter_size, &params);
+    CK_RV rv = parameter_gcm_message(call->parameter.base, call->parameter.size, &params);
 
     if (rv == CKR_OK && params.ulTagBits != operation->message->tag_bits) {
         rv = CKR_ARGUMENTS_BAD;
@@ -241,10 +262,9 @@ static CKR_RESULT find_tag(const struct operation *operation, const struct messa
  * parts within a few times the message's length. */
 static size_t stream_wanted(size_t size)
 {
-    size_t most = USE_GCM_SIZE_MAX;
-    size_t wanted = size < MESSAGE_STREAM_SIZE_MIN / 2 ? MESSAGE_STREAM_SIZE_MIN : 2 * size;
+    size_t wanted = size < STREAM_SIZE_MIN / 2 ? STREAM_SIZE_MIN : 2 * size;
 
-    return wanted < most ? wanted : most;
+    return wanted < USE_GCM_SIZE_MAX ? wanted : USE_GCM_SIZE_MAX;
 }
 
 /* Get GCM's key stream by encrypting zeroes. */
@@ -343,19 +363,104 @@ static CKR_RESULT next(struct session *session, struct operation *operation,
     return rv;
 }
 
-CK_RV message_next(const struct message_call *call, CK_FLAGS flags)
+static CKR_RESULT message_next(struct session *session, enum module_operation kind,
+                               const struct message_call *call, CK_FLAGS flags)
 {
     bool last = (flags & CKF_END_OF_MESSAGE) != 0;
     struct operation *operation;
-    CK_RV rv = operation_take_message(call->session, call->kind, true, &operation);
+    CK_RV rv = operation_take_message(session, kind, true, &operation);
 
     if (rv == CKR_OK) {
-        rv = next(call->session, operation, call, last);
+        rv = next(session, operation, call, last);
         if (!operation_goes_on(rv, call->out) && (last || rv != CKR_OK)) {
             operation_end_message(operation);
             message_forget_stream(operation->message);
         }
-        operation_put(call->session, operation);
+        operation_put(session, operation);
     }
     return rv;
+}
+
+/* ---- encryption ---- */
+
+CK_RV impl_C_MessageEncryptInit(struct session *session, CK_MECHANISM_PTR mechanism,
+                                CK_OBJECT_HANDLE key)
+{
+    return operation_begin(session, OPERATION_MESSAGE_ENCRYPT, mechanism, key);
+}
+
+CK_RV impl_C_EncryptMessage(struct session *session, CK_VOID_PTR parameter, CK_ULONG parameter_size,
+                            CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR data, CK_ULONG size,
+                            CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    const struct message_call call = {
+        {parameter, parameter_size}, {aad, aad_size}, {data, size}, out, out_size};
+
+    return message_all(session, OPERATION_MESSAGE_ENCRYPT, &call);
+}
+
+CK_RV impl_C_EncryptMessageBegin(struct session *session, CK_VOID_PTR parameter,
+                                 CK_ULONG parameter_size, CK_BYTE_PTR aad, CK_ULONG aad_size)
+{
+    const struct message_call call = {.parameter = {parameter, parameter_size},
+                                      .aad = {aad, aad_size}};
+
+    return message_begin(session, OPERATION_MESSAGE_ENCRYPT, &call);
+}
+
+CK_RV impl_C_EncryptMessageNext(struct session *session, CK_VOID_PTR parameter,
+                                CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
+                                CK_BYTE_PTR out, CK_ULONG_PTR out_size, CK_FLAGS flags)
+{
+    const struct message_call call = {
+        {parameter, parameter_size}, {NULL, 0}, {data, size}, out, out_size};
+
+    return message_next(session, OPERATION_MESSAGE_ENCRYPT, &call, flags);
+}
+
+CK_RV impl_C_MessageEncryptFinal(struct session *session)
+{
+    return operation_end(session, OPERATION_MESSAGE_ENCRYPT);
+}
+
+/* ---- decryption ---- */
+
+CK_RV impl_C_MessageDecryptInit(struct session *session, CK_MECHANISM_PTR mechanism,
+                                CK_OBJECT_HANDLE key)
+{
+    return operation_begin(session, OPERATION_MESSAGE_DECRYPT, mechanism, key);
+}
+
+CK_RV impl_C_DecryptMessage(struct session *session, CK_VOID_PTR parameter, CK_ULONG parameter_size,
+                            CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR data, CK_ULONG size,
+                            CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    const struct message_call call = {
+        {parameter, parameter_size}, {aad, aad_size}, {data, size}, out, out_size};
+
+    return message_all(session, OPERATION_MESSAGE_DECRYPT, &call);
+}
+
+CK_RV impl_C_DecryptMessageBegin(struct session *session, CK_VOID_PTR parameter,
+                                 CK_ULONG parameter_size, CK_BYTE_PTR aad, CK_ULONG aad_size)
+{
+    const struct message_call call = {.parameter = {parameter, parameter_size},
+                                      .aad = {aad, aad_size}};
+
+    return message_begin(session, OPERATION_MESSAGE_DECRYPT, &call);
+}
+
+CK_RV impl_C_DecryptMessageNext(struct session *session, CK_VOID_PTR parameter,
+                                CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
+                                CK_BYTE_PTR out, CK_ULONG_PTR out_size, CK_FLAGS flags)
+{
+    const struct message_call call = {
+        {parameter, parameter_size}, {NULL, 0}, {data, size}, out, out_size};
+
+    return message_next(session, OPERATION_MESSAGE_DECRYPT, &call, flags);
+}
+
+CK_RV impl_C_MessageDecryptFinal(struct session *session)
+{
+    return operation_end(session, OPERATION_MESSAGE_DECRYPT);
 }

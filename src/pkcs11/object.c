@@ -15,12 +15,8 @@ CK_RV impl_C_CreateObject(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULO
     uint64_t login = login_current(session->slot);
     struct quadhsm_object *object = NULL;
     SCOPED(template_close) struct template template = {0};
-    CK_RV rv;
+    CK_RV rv = ret_handle != NULL ? template_open(list, count, &template) : CKR_ARGUMENTS_BAD;
 
-    if (ret_handle == NULL) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    rv = template_open(list, count, &template);
     if (rv != CKR_OK) {
         return rv;
     }
@@ -64,16 +60,11 @@ CK_RV impl_C_CopyObject(struct session *session, CK_OBJECT_HANDLE from, CK_ATTRI
 {
     struct objects_value *value = NULL;
     SCOPED(template_close) struct template template = {0};
-    CK_RV rv;
+    CK_RV rv = ret_handle != NULL ? template_open(list, count, &template) : CKR_ARGUMENTS_BAD;
 
-    if (ret_handle == NULL) {
-        return CKR_ARGUMENTS_BAD;
+    if (rv == CKR_OK) {
+        rv = access_object(session, from, ABOUT_OBJECT, true, &value);
     }
-    rv = template_open(list, count, &template);
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = access_object(session, from, ABOUT_OBJECT, true, &value);
     if (rv == CKR_OK) {
         rv = copy_as(session, from, value, &template, ret_handle);
         objects_value_unref(value);
@@ -199,10 +190,9 @@ CK_RV impl_C_SetAttributeValue(struct session *session, CK_OBJECT_HANDLE handle,
     SCOPED(template_close) struct template template = {0};
     CK_RV rv = template_open(list, count, &template);
 
-    if (rv != CKR_OK) {
-        return rv;
+    if (rv == CKR_OK) {
+        rv = access_object(session, handle, ABOUT_OBJECT, false, &value);
     }
-    rv = access_object(session, handle, ABOUT_OBJECT, false, &value);
     if (rv == CKR_OK) {
         rv = change(session, handle, value->object, &template);
         objects_value_unref(value);

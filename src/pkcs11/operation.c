@@ -69,15 +69,13 @@ struct operation *operation_take(struct session *session, enum module_operation 
 
 void operation_put(struct session *session, struct operation *operation)
 {
-    struct operation *extra = operation;
-
     module_lock();
     if (session->operations[operation->kind] == NULL) {
         session->operations[operation->kind] = operation;
-        extra = NULL;
+        operation = NULL;
     }
     module_unlock();
-    operation_free(extra);
+    operation_free(operation);
 }
 
 bool operation_goes_on(CK_RV rv, const void *out)
@@ -188,9 +186,7 @@ struct operation *operation_take_private(const struct slot *slot)
     struct operation *list = NULL;
 
     for (size_t i = 0; i < table->bucket_count; i++) {
-        struct handle_item *item;
-
-        for (item = table->buckets[i]; item != NULL; item = item->next) {
+        for (struct handle_item *item = table->buckets[i]; item != NULL; item = item->next) {
             struct session *session = (struct session *)item;
 
             if (session->slot == slot) {
@@ -379,7 +375,6 @@ CKR_RESULT operation_append(struct operation *operation, const void *data, size_
 
 static CKR_RESULT hash(struct operation *operation, const void *data, size_t size)
 {
-    struct bytes span = {data, size};
     struct bytes before = {operation->data, operation->size};
     enum qh_err err = QH_OK;
 
@@ -391,7 +386,7 @@ static CKR_RESULT hash(struct operation *operation, const void *data, size_t siz
         drop_data(operation);
     }
     if (err == QH_OK && size > 0) {
-        err = mech_digest_update(operation->digest, span);
+        err = mech_digest_update(operation->digest, (struct bytes){data, size});
     }
     return ckr_from_error((int)err, ABOUT_CALL);
 }

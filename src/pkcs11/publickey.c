@@ -8,13 +8,9 @@
 static struct bytes attribute_bytes(const struct quadhsm_object *object, CK_ATTRIBUTE_TYPE type)
 {
     const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-    struct bytes span = {NULL, 0};
 
-    if (attribute != NULL) {
-        span.base = attribute->value;
-        span.size = attribute->size;
-    }
-    return span;
+    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
+                             : (struct bytes){NULL, 0};
 }
 
 /* Build the key from its components, which every RSA and EC public key has. */
@@ -57,13 +53,8 @@ static QH_RESULT open_key(const struct quadhsm_object *object, struct key **ret_
 /* Take the cached key, or open a new one while another thread uses it. */
 static QH_RESULT take(struct objects_value *value, struct key **ret_key)
 {
-    struct key *key = atomic_exchange(&value->key, NULL);
-
-    if (key != NULL) {
-        *ret_key = key;
-        return QH_OK;
-    }
-    return open_key(value->object, ret_key);
+    *ret_key = atomic_exchange(&value->key, NULL);
+    return *ret_key != NULL ? QH_OK : open_key(value->object, ret_key);
 }
 
 static void give_back(struct objects_value *value, struct key *key)

@@ -10,7 +10,7 @@
 #define ATTRIBUTE_HEADER_SIZE 16u /* type and size */
 
 struct cached {
-    uint8_t *bytes; /* the encoded template */
+    uint8_t *bytes; /* the encoded template; it follows the handles */
     size_t size;
     uint64_t slot, login, revision, until_ms;
     size_t count;
@@ -48,26 +48,19 @@ QH_RESULT search_template_copy(const struct template *template, struct search_te
         bytes_write_u64(&writer, from->size);
         copy.attributes[i] = (struct quadhsm_attribute){
             .type = from->type, .value = copy.bytes + writer.size, .size = from->size};
-        if (from->size > 0) {
-            bytes_write_span(&writer, from->value, from->size);
-        }
+        bytes_write_span(&writer, from->value, from->size);
     }
     *ret_copy = copy;
     return QH_OK;
 }
 
-/* A search template may contain a secret value. */
-static void wipe(uint8_t *bytes, size_t size)
-{
-    if (bytes != NULL) {
-        sodium_memzero(bytes, size);
-    }
-    free(bytes);
-}
-
 void search_template_close(struct search_template *template)
 {
-    wipe(template->bytes, template->size);
+    /* A search template may contain a secret value. */
+    if (template->bytes != NULL) {
+        sodium_memzero(template->bytes, template->size);
+    }
+    free(template->bytes);
     free(template->attributes);
     *template = (struct search_template){.count = 0};
 }
@@ -91,7 +84,7 @@ static uint64_t hash_of(const struct search_template *template)
 static void drop(struct cached **place)
 {
     if (*place != NULL) {
-        wipe((*place)->bytes, (*place)->size);
+        sodium_memzero((*place)->bytes, (*place)->size);
         free(*place);
         *place = NULL;
     }
@@ -186,15 +179,11 @@ void search_cache_put(const struct search_cache_key *key, uint64_t until_ms,
         return;
     }
     place = take_place(key);
-    entry = calloc(1, sizeof *entry + count * sizeof *handles);
+    entry = calloc(1, sizeof *entry + count * sizeof *handles + template->size);
     if (entry == NULL) {
         return;
     }
-    entry->bytes = malloc(template->size + 1);
-    if (entry->bytes == NULL) {
-        free(entry);
-        return;
-    }
+    entry->bytes = (uint8_t *)(entry->handles + count);
     if (template->size > 0) {
         memcpy(entry->bytes, template->bytes, template->size);
     }

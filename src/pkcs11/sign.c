@@ -42,7 +42,7 @@ CK_RV sign_all(struct session *session, enum module_operation kind, const CK_BYT
                CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size)
 {
     struct operation *operation = operation_take(session, kind);
-    CK_RV rv;
+    CK_RV rv = CKR_ARGUMENTS_BAD;
 
     if (operation == NULL) {
         return CKR_OPERATION_NOT_INITIALIZED;
@@ -51,12 +51,10 @@ CK_RV sign_all(struct session *session, enum module_operation kind, const CK_BYT
         operation_free(operation);
         return CKR_OPERATION_ACTIVE;
     }
-    if (out_size == NULL || (data == NULL && size > 0)) {
-        operation_free(operation);
-        return CKR_ARGUMENTS_BAD;
+    if (out_size != NULL && (data != NULL || size == 0)) {
+        rv = sign_finish(session, operation, data != NULL ? data : (const CK_BYTE *)"", size, out,
+                         out_size);
     }
-    rv = sign_finish(session, operation, data != NULL ? data : (const CK_BYTE *)"", size, out,
-                     out_size);
     operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;
 }

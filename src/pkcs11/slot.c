@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/number.h"
 #include "client/api/client.h"
 #include "client/core/reason.h"
 #include "pkcs11/allowed_info.h"
@@ -16,21 +17,7 @@
 
 #define LIST_FRESH_MS 1000u  /* how long the list of partitions is cached */
 #define EVENT_EVERY_MS 2000u /* how often a blocking C_WaitForSlotEvent looks */
-
-/* The preferred number of a partition. */
-static CK_SLOT_ID slot_id_of(const uint8_t partition_id[QUADHSM_PARTITION_ID_SIZE])
-{
-    const uint8_t *low = partition_id + QUADHSM_PARTITION_ID_SIZE - 4;
-
-    return ((CK_SLOT_ID)(low[0] & 0x7f) << 24) | ((CK_SLOT_ID)low[1] << 16) |
-           ((CK_SLOT_ID)low[2] << 8) | low[3];
-}
-
-/* The next number to try if another partition already has @id. */
-static CK_SLOT_ID slot_id_after(CK_SLOT_ID id)
-{
-    return (id + 1) & 0x7fffffffu;
-}
+#define ID_MASK 0x7fffffffu  /* of the end of a partition's id, which is its preferred slot id */
 
 /* ---- the list ---- */
 
@@ -59,10 +46,11 @@ static struct slot *find_id(CK_SLOT_ID id)
 /* The caller holds the lock. */
 static QH_RESULT add_slot(struct slot *slot)
 {
-    slot->id = slot_id_of(slot->partition.id);
+    slot->id =
+        (CK_SLOT_ID)number_get_big(slot->partition.id + QUADHSM_PARTITION_ID_SIZE - 4, 4) & ID_MASK;
     /* Slots are added in the cluster's fixed order, so the older partition wins a collision. */
     while (find_id(slot->id) != NULL) {
-        slot->id = slot_id_after(slot->id);
+        slot->id = (slot->id + 1) & ID_MASK;
     }
     return module_add_slot(slot);
 }
@@ -286,12 +274,9 @@ CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_P
     }
     module_lock();
     known = known || module_slot_count() > 0; /* a child has its parent's slots */
-    module_unlock();
-    if (rv != CKR_OK && !known) {
-        return rv;
+    if (rv == CKR_OK || known) {
+        rv = copy_list(list, count);
     }
-    module_lock();
-    rv = copy_list(list, count);
     module_unlock();
     return rv;
 }
@@ -458,12 +443,8 @@ CK_RV impl_C_GetMechanismList(CK_SLOT_ID id, CK_MECHANISM_TYPE_PTR list, CK_ULON
     CK_ULONG room;
     CK_ULONG offered = 0;
     struct allowed allowed;
-    CK_RV rv;
+    CK_RV rv = count != NULL ? find_allowed(id, &allowed) : CKR_ARGUMENTS_BAD;
 
-    if (count == NULL) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    rv = find_allowed(id, &allowed);
     if (rv != CKR_OK) {
         return rv;
     }
@@ -556,12 +537,8 @@ static CKR_RESULT wait_for_event(CK_FLAGS flags, CK_SLOT_ID *ret_slot)
 
 CK_RV impl_C_WaitForSlotEvent(CK_FLAGS flags, CK_SLOT_ID_PTR slot, CK_VOID_PTR reserved)
 {
-    CK_RV rv;
+    CK_RV rv = reserved == NULL ? module_enter() : CKR_ARGUMENTS_BAD;
 
-    if (reserved != NULL) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    rv = module_enter();
     if (rv == CKR_OK) {
         rv = wait_for_event(flags, slot);
         module_leave();

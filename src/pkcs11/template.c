@@ -148,18 +148,12 @@ static CKR_RESULT check_value(const CK_ATTRIBUTE *attribute)
 /* Return the size of the translated value, or 0 if the application's value is used as it is. */
 static size_t plain_size(const CK_ATTRIBUTE *attribute)
 {
-    switch (kind_of(attribute->type)) {
-    case FLAG:
-        return 1;
-    case NUMBER:
-    case NUMBERS:
+    enum kind kind = kind_of(attribute->type);
+
+    if (kind == NUMBER || kind == NUMBERS) {
         return attribute->ulValueLen / sizeof(CK_ULONG) * NUMBER_SIZE;
-    case BYTES:
-    case NESTED:
-    case UNKNOWN_ARRAY:
-        break;
     }
-    return 0;
+    return kind == FLAG ? 1 : 0;
 }
 
 static void write_plain(const CK_ATTRIBUTE *from, struct bytes_writer *writer)
@@ -183,9 +177,7 @@ static void write_plain(const CK_ATTRIBUTE *from, struct bytes_writer *writer)
     case BYTES:
     case NESTED:
     case UNKNOWN_ARRAY:
-        if (from->ulValueLen > 0) {
-            bytes_write_span(writer, value, from->ulValueLen);
-        }
+        bytes_write_span(writer, value, from->ulValueLen);
         break;
     }
 }
@@ -361,9 +353,7 @@ void template_close(struct template *template)
 {
     free(template->attributes);
     free(template->numbers);
-    template->attributes = NULL;
-    template->numbers = NULL;
-    template->count = 0;
+    *template = (struct template){0};
 }
 
 const struct quadhsm_attribute *template_get(const struct template *template, uint64_t type)
@@ -445,10 +435,8 @@ bool template_matches(const struct template *template, const struct quadhsm_obje
         const struct quadhsm_attribute *wanted = &template->attributes[i];
         const struct quadhsm_attribute *has = quadhsm_object_attribute(object, wanted->type);
 
-        if (has == NULL || has->size != wanted->size) {
-            return false;
-        }
-        if (wanted->size > 0 && memcmp(has->value, wanted->value, wanted->size) != 0) {
+        if (has == NULL || bytes_compare((struct bytes){has->value, has->size},
+                                         (struct bytes){wanted->value, wanted->size}) != 0) {
             return false;
         }
     }
@@ -459,14 +447,9 @@ bool template_matches(const struct template *template, const struct quadhsm_obje
 
 static bool class_is(const struct quadhsm_object *object, CK_OBJECT_CLASS object_class)
 {
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, CKA_CLASS);
-    struct bytes_reader reader;
+    uint64_t own;
 
-    if (attribute == NULL) {
-        return false;
-    }
-    bytes_reader_init(&reader, attribute->value, attribute->size);
-    return bytes_read_u64(&reader) == object_class && !reader.failed;
+    return quadhsm_object_number(object, CKA_CLASS, &own) && own == object_class;
 }
 
 /* Return true if a key of this class has the attribute even when the cluster withholds it. */

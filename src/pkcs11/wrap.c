@@ -130,16 +130,11 @@ CK_RV impl_C_WrapKey(struct session *session, CK_MECHANISM_PTR from, CK_OBJECT_H
 {
     struct wrapping what = {wrapping_key, key, NULL, NULL, out, out_size};
     SCOPED(mechanism_close) struct mechanism mechanism = {0};
-    CK_RV rv;
+    CK_RV rv = out_size != NULL ? mechanism_open(from, CKF_WRAP, &mechanism) : CKR_ARGUMENTS_BAD;
 
-    if (out_size == NULL) {
-        return CKR_ARGUMENTS_BAD;
+    if (rv == CKR_OK) {
+        rv = wrap_with(session, &mechanism, &what);
     }
-    rv = mechanism_open(from, CKF_WRAP, &mechanism);
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = wrap_with(session, &mechanism, &what);
     if (rv == CKR_OK && out != NULL) {
         wrap_give_iv(&mechanism);
     }

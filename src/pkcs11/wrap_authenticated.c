@@ -77,8 +77,7 @@ static CKR_RESULT unwrap(struct session *session, const struct mechanism *mechan
                          const CK_ATTRIBUTE *list, CK_ULONG count, struct unwrapping *what)
 {
     struct bytes wrapped = what->wrapped;
-    uint8_t *both;
-    CK_RV rv;
+    MEMORY_SCOPED uint8_t *both = NULL;
 
     if (wrapped.size > WRAPPED_SIZE_MAX) {
         return CKR_WRAPPED_KEY_LEN_RANGE;
@@ -90,9 +89,7 @@ static CKR_RESULT unwrap(struct session *session, const struct mechanism *mechan
     memcpy(both, wrapped.base, wrapped.size);
     memcpy(both + wrapped.size, mechanism->aead.tag, tag_size(mechanism));
     what->wrapped = (struct bytes){both, wrapped.size + tag_size(mechanism)};
-    rv = unwrap_with(session, mechanism, list, count, what);
-    free(both);
-    return rv;
+    return unwrap_with(session, mechanism, list, count, what);
 }
 
 CK_RV impl_C_UnwrapKeyAuthenticated(struct session *session, CK_MECHANISM_PTR mechanism,

@@ -9,9 +9,7 @@
 
 void handle_table_init(struct handle_table *table, size_t count_max)
 {
-    struct handle_table empty = {.count_max = count_max, .last = table->last};
-
-    *table = empty;
+    *table = (struct handle_table){.count_max = count_max, .last = table->last};
 }
 
 void handle_table_close(struct handle_table *table)

@@ -312,9 +312,7 @@ void objects_remove(struct objects *objects, struct objects_entry *entry)
         list_remove(&objects->session, entry);
     } else {
         index_remove(objects, entry);
-        if (entry->value != NULL) {
-            list_remove(&objects->kept, entry);
-        }
+        objects_forget(objects, entry);
     }
     handle_remove(&objects->handles, &entry->item);
     objects_value_unref(entry->value);
