@@ -152,14 +152,6 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
     return err;
 }
 
-static struct quadhsm_place object_place(const struct quadhsm_object *object)
-{
-    struct quadhsm_place place = {.created = object->created};
-
-    memcpy(place.id, object->id, sizeof place.id);
-    return place;
-}
-
 static QH_RESULT find_all(struct quadhsm_token *token, struct message_template *template,
                           size_t limit, struct found *found)
 {
@@ -171,7 +163,8 @@ static QH_RESULT find_all(struct quadhsm_token *token, struct message_template *
         err = find_page(token, template, found->count > 0 ? &after : NULL,
                         limit == 0 ? 0 : limit - found->count, found, &more);
         if (found->count > 0) {
-            after = object_place(found->list[found->count - 1]);
+            after.created = found->list[found->count - 1]->created;
+            memcpy(after.id, found->list[found->count - 1]->id, sizeof after.id);
         }
     }
     return err;
@@ -301,20 +294,31 @@ int impl_quadhsm_create(struct quadhsm_token *token, const struct quadhsm_attrib
                             ret_object);
 }
 
+/* Generate @count objects. A single key has no private template. */
 static int generate(struct quadhsm_token *token, const struct quadhsm_mechanism *mechanism,
-                    struct message_template *public_template,
-                    struct message_template *private_template, size_t count,
-                    struct quadhsm_object *ret_objects[])
+                    const struct quadhsm_attribute *attributes, size_t attribute_count,
+                    const struct quadhsm_attribute *private_attributes, size_t private_count,
+                    size_t count, struct quadhsm_object *ret_objects[])
 {
     Quadhsm__Generate message = QUADHSM__GENERATE__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(GENERATE, generate, &message);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
+    struct message_template template, private_template;
+    enum qh_err err;
 
+    error_clear();
+    err = message_template(attributes, attribute_count, &template);
+    if (err == QH_OK) {
+        err = message_template(private_attributes, private_count, &private_template);
+    }
+    if (err != QH_OK) {
+        return error_public(err);
+    }
     message.mechanism = &how;
-    message.template_ = public_template->list;
-    message.n_template_ = public_template->count;
-    message.private_template = private_template->list;
-    message.n_private_template = private_template->count;
+    message.template_ = template.list;
+    message.n_template_ = template.count;
+    message.private_template = private_template.list;
+    message.n_private_template = private_template.count;
     return object_call(token, &request, count, ret_objects);
 }
 
@@ -322,15 +326,7 @@ int impl_quadhsm_generate(struct quadhsm_token *token, const struct quadhsm_mech
                           const struct quadhsm_attribute *attributes, size_t count,
                           struct quadhsm_object **ret_object)
 {
-    struct message_template template, none = {.count = 0};
-    enum qh_err err;
-
-    error_clear();
-    err = message_template(attributes, count, &template);
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    return generate(token, mechanism, &template, &none, 1, ret_object);
+    return generate(token, mechanism, attributes, count, NULL, 0, 1, ret_object);
 }
 
 int impl_quadhsm_generate_pair(struct quadhsm_token *token,
@@ -341,20 +337,10 @@ int impl_quadhsm_generate_pair(struct quadhsm_token *token,
                                size_t private_count, struct quadhsm_object **ret_public,
                                struct quadhsm_object **ret_private)
 {
-    struct message_template public_template, private_template;
     struct quadhsm_object *pair[2];
-    enum qh_err err;
-    int error;
+    int error = generate(token, mechanism, public_attributes, public_count, private_attributes,
+                         private_count, 2, pair);
 
-    error_clear();
-    err = message_template(public_attributes, public_count, &public_template);
-    if (err == QH_OK) {
-        err = message_template(private_attributes, private_count, &private_template);
-    }
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    error = generate(token, mechanism, &public_template, &private_template, 2, pair);
     if (error == QUADHSM_OK) {
         *ret_public = pair[0];
         *ret_private = pair[1];

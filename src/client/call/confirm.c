@@ -11,6 +11,7 @@
 #include "client/call/call_private.h"
 #include "client/core/error.h"
 #include "client/core/haste.h"
+#include "client/core/message.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -59,14 +60,12 @@ static bool is_worth_waiting(const Quadhsm__ClusterState *state)
 static QH_RESULT ask(struct quadhsm *handle, uint64_t end_ms, Quadhsm__Response **response)
 {
     Quadhsm__ClusterStatus status = QUADHSM__CLUSTER_STATUS__INIT;
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(CLUSTER_STATUS, cluster_status, &status);
     Quadhsm__Response *answer = NULL;
     struct haste usual = haste_of_thread();
     enum qh_err err;
 
     status.confirm = last.place.revision;
-    request.op_case = QUADHSM__REQUEST__OP_CLUSTER_STATUS;
-    request.cluster_status = &status;
     haste_set((struct haste){.end_ms = end_ms});
     err = client_call_node(handle, last.node[0] != '\0' ? last.node : NULL, &request, &answer);
     haste_set(usual);
@@ -151,7 +150,7 @@ QH_RESULT confirm_wait(struct quadhsm *handle, Quadhsm__Response **ret_response,
 
 QH_RESULT confirm_wait_names(struct quadhsm *handle, char *ret_names, size_t room)
 {
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     struct confirm_place place;
     enum qh_err err = confirm_wait(handle, &response, &place);
 
@@ -166,6 +165,5 @@ QH_RESULT confirm_wait_names(struct quadhsm *handle, char *ret_names, size_t roo
             (void)text_join(ret_names, room, ", ", "%s", node->node);
         }
     }
-    wire_message_free(&response->base);
     return QH_OK;
 }

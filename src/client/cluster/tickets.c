@@ -111,14 +111,12 @@ void tickets_renewal_request(const struct tickets_renewal *renewal, Quadhsm__Req
 {
     const struct client_ticket *ticket = &renewal->ticket;
 
-    quadhsm__request__init(ret_request);
+    *ret_request = MESSAGE_REQUEST(LOGIN, login, ret_login);
     quadhsm__login__init(ret_login);
     ret_login->role = (Quadhsm__Role)renewal->role;
     ret_request->partition = message_bytes(ticket->partition, sizeof ticket->partition);
     ret_request->ticket = message_bytes(ticket->ticket, ticket->ticket_size);
     ret_request->ticket_left_ms = tickets_left_ms(ticket);
-    ret_request->op_case = QUADHSM__REQUEST__OP_LOGIN;
-    ret_request->login = ret_login;
 }
 
 void tickets_renewal_end(struct quadhsm *handle, uint64_t number, const Quadhsm__Response *response)

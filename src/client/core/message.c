@@ -19,12 +19,7 @@ struct block {
 ProtobufCBinaryData message_bytes(const void *base, size_t size)
 {
     /* The field is not const because unpacking also uses it. Packing only reads it. */
-    union {
-        const void *in;
-        uint8_t *out;
-    } pointer = {.in = base};
-
-    return (ProtobufCBinaryData){.data = size > 0 ? pointer.out : NULL, .len = size};
+    return (ProtobufCBinaryData){.data = size > 0 ? (uint8_t *)(uintptr_t)base : NULL, .len = size};
 }
 
 QH_RESULT message_template(const struct quadhsm_attribute *attributes, size_t count,

@@ -7,6 +7,12 @@
 #include "base/os/fork.h"
 #include "base/os/memory.h"
 
+struct renewal_post {
+    uint8_t sum[RENEWAL_BOARD_SUM_SIZE];
+    volatile uint32_t size; /* a reader loads it once, because another process may change it */
+    uint8_t der[RENEWAL_BOARD_SIZE_MAX];
+};
+
 /* ---- certificates; inside the gate ---- */
 
 static uint64_t unix_s(const ASN1_TIME *time)
@@ -55,7 +61,8 @@ void renewal_state_open(struct renewal *renewal, X509 *certificate)
     (void)X509_up_ref(certificate);
     fork_gate_leave();
     renewal->current = certificate;
-    renewal_board_init(&renewal->board);
+    renewal->board =
+        (struct renewal_board){.shared = memory_new_shared(sizeof(struct renewal_post))};
 }
 
 void renewal_state_close(struct renewal *renewal)
@@ -64,7 +71,10 @@ void renewal_state_close(struct renewal *renewal)
     X509_free(renewal->current);
     X509_free(renewal->next);
     fork_gate_leave();
-    renewal_board_close(&renewal->board);
+    if (renewal->board.shared != NULL) {
+        memory_free_shared(renewal->board.shared, sizeof(struct renewal_post));
+    }
+    renewal->board.shared = NULL;
 }
 
 void renewal_state_replace(struct renewal *renewal, X509 *certificate)
@@ -137,25 +147,6 @@ uint64_t renewal_state_ends_unix_s(const struct renewal *renewal)
 }
 
 /* ---- the board ---- */
-
-struct renewal_post {
-    uint8_t sum[RENEWAL_BOARD_SUM_SIZE];
-    volatile uint32_t size; /* a reader loads it once, because another process may change it */
-    uint8_t der[RENEWAL_BOARD_SIZE_MAX];
-};
-
-void renewal_board_init(struct renewal_board *board)
-{
-    *board = (struct renewal_board){.shared = memory_new_shared(sizeof *board->shared)};
-}
-
-void renewal_board_close(struct renewal_board *board)
-{
-    if (board->shared != NULL) {
-        memory_free_shared(board->shared, sizeof *board->shared);
-    }
-    board->shared = NULL;
-}
 
 void renewal_board_post(struct renewal_board *board, struct bytes der)
 {

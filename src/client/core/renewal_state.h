@@ -28,9 +28,6 @@ struct renewal_board {
     uint8_t seen[RENEWAL_BOARD_SUM_SIZE]; /* the checksum of the post that was last read */
 };
 
-void renewal_board_init(struct renewal_board *board);
-void renewal_board_close(struct renewal_board *board);
-
 /* Replace the post by @der. A certificate above RENEWAL_BOARD_SIZE_MAX is not posted. */
 void renewal_board_post(struct renewal_board *board, struct bytes der);
 
