@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/text.h"
 #include "client/core/error.h"
+#include "client/core/reference.h"
 #include "gateway/core/absence.h"
 #include "gateway/core/jsonmem.h"
 
@@ -147,12 +148,7 @@ const char *proxy_call_text(struct proxy_call *call, const json_t *object, const
 
 void proxy_call_refer(struct proxy_call *call, const char *id)
 {
-    size_t length = 0;
-
-    for (; id[length] != '\0' && length < QUADHSM_REFERENCE_SIZE_MAX; length++) {
-        call->reference[length] = (char)(id[length] >= ' ' && id[length] <= '~' ? id[length] : '?');
-    }
-    call->reference[length] = '\0';
+    call->reference[reference_clean(id, (uint8_t *)call->reference)] = '\0';
     quadhsm_set_reference(call->reference);
 }
 

@@ -38,6 +38,8 @@ struct port {
 
 /* ---- links ---- */
 
+static void watch(struct port_link *link, int events);
+
 static void on_event(uv_poll_t *poll, int status, int events)
 {
     struct port_link *link = poll->data;
@@ -50,7 +52,12 @@ static void on_event(uv_poll_t *poll, int status, int events)
     }
     TAILQ_REMOVE(&link->port->links, link, in_port);
     TAILQ_INSERT_TAIL(&link->port->links, link, in_port);
-    link->port->hooks.ready(link);
+    if (link->phase == PORT_HANDLING) {
+        /* Most clients send nothing now, so the link is only paused if one does. */
+        watch(link, link->gone ? 0 : UV_DISCONNECT);
+    } else {
+        link->port->hooks.ready(link);
+    }
 }
 
 static void watch(struct port_link *link, int events)
@@ -70,11 +77,6 @@ void port_await(struct port_link *link, bool more)
 void port_refuse(const struct port_link *link, const struct refusal *refusal)
 {
     refusal_log(refusal, link->port->hooks.protocol, link->address, link->source, link->tls);
-}
-
-void port_pause(struct port_link *link)
-{
-    watch(link, link->gone ? 0 : UV_DISCONNECT);
 }
 
 static ptrdiff_t after_plain(struct port_link *link, ptrdiff_t result, int event)

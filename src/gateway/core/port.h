@@ -70,7 +70,7 @@ struct port_hooks {
     unsigned message_ms;  /* for the rest of a request, and for its answer */
     uint64_t memory_max;
     void *data;
-    void (*ready)(struct port_link *link);  /* the event that the link waits for has come */
+    void (*ready)(struct port_link *link);  /* its event has come; never in PORT_HANDLING */
     void (*closed)(struct port_link *link); /* release what the protocol's struct owns */
     const char *plain_answer;               /* for HTTP that comes in place of a handshake */
     bool needs_certificate;                 /* the handshake fails if the client sends none */
@@ -121,8 +121,6 @@ ptrdiff_t port_write(struct port_link *link, const void *base, size_t size);
 bool port_flush(struct port_link *link, struct bytes output, size_t *written);
 /* Wait for input. With @more, or if TLS has buffered input, the link is ready in the next turn. */
 void port_await(struct port_link *link, bool more);
-/* Wait for nothing but the peer's end. */
-void port_pause(struct port_link *link);
 /* The link now belongs to this caller, who has logged in. */
 void port_assign(struct port_link *link, uint64_t caller);
 /* The link must not be in PORT_HANDLING. @reason is a static word for the metrics, or NULL for a

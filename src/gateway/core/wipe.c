@@ -15,7 +15,8 @@ void wipe_free(void *block)
     }
 }
 
-void *wipe_realloc(void *block, size_t size)
+/* Like realloc(), but wipe the old block. */
+static void *wipe_realloc(void *block, size_t size)
 {
     void *moved = malloc(size > 0 ? size : 1);
 

@@ -8,8 +8,6 @@
 #include <stdint.h>
 
 void wipe_free(void *block); /* NULL is allowed */
-/* Like realloc(), but wipe the old block. */
-void *wipe_realloc(void *block, size_t size);
 
 /* Let OpenSSL wipe all that it releases. Returns false if OpenSSL has already
  * allocated memory. Thread: before any other. */

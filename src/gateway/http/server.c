@@ -212,23 +212,14 @@ static void on_ready(struct port_link *link)
 {
     struct exchange *exchange = (struct exchange *)link;
 
-    switch (exchange->link.phase) {
-    case PORT_HANDLING:
-        /* Most clients send nothing now, so the link is only paused if one does. */
-        port_pause(link);
-        break;
-    case PORT_ANSWERING:
+    if (link->phase == PORT_ANSWERING) {
         write_answer(exchange);
-        break;
-    case PORT_LINGERING:
-        wipe_clear(&exchange->ahead);
-        read_request(exchange);
-        break;
-    case PORT_READING:
-    case PORT_READING_REST:
-        read_request(exchange);
-        break;
+        return;
     }
+    if (link->phase == PORT_LINGERING) {
+        wipe_clear(&exchange->ahead);
+    }
+    read_request(exchange);
 }
 
 QH_RESULT server_admit_stranger(struct exchange *exchange)

@@ -49,12 +49,10 @@ struct use {
 static void leave_event(const struct item *item, bool encrypts)
 {
     const struct quadhsm_mechanism mechanism = quadhsm_mechanism_gcm_random(NULL, 0);
-    uint64_t state = QUADHSM_ACTIVE;
     uint8_t out[OUTPUT_EXTRA];
     size_t size;
 
-    (void)quadhsm_object_number(item->object, QUADHSM_CKA_STATE, &state);
-    if (state != QUADHSM_ACTIVE) {
+    if (attribute_number(item->object, QUADHSM_CKA_STATE, QUADHSM_ACTIVE) != QUADHSM_ACTIVE) {
         (void)(encrypts ? quadhsm_encrypt : quadhsm_decrypt)(item->token, item->object, &mechanism,
                                                              NULL, 0, out, sizeof out, &size);
     }

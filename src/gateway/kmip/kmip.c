@@ -360,23 +360,12 @@ static void on_ready(struct port_link *link)
 {
     struct connection *connection = (struct connection *)link;
 
-    switch (connection->link.phase) {
-    case PORT_HANDLING:
-        /* Most clients send nothing now, so the link is only paused if one does. */
-        port_pause(link);
-        break;
-    case PORT_ANSWERING:
+    if (link->phase == PORT_ANSWERING) {
         write_response(connection);
-        break;
-    case PORT_LINGERING:
-        if (read_piece(connection, READ_SIZE) < 0) {
-            port_close(link, NULL);
-        }
-        break;
-    case PORT_READING:
-    case PORT_READING_REST:
+    } else if (link->phase != PORT_LINGERING) {
         read_request(connection);
-        break;
+    } else if (read_piece(connection, READ_SIZE) < 0) {
+        port_close(link, NULL);
     }
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "base/text.h"
 
 #define PREFIX_SIZE 5u /* of a message: a flag for compression, and a big-endian size */
@@ -280,12 +281,7 @@ static void check_headers(struct grpc *grpc, struct stream *stream)
 /* The size that the prefix announces, or 0 while the prefix is incomplete. */
 static uint32_t announced_size(const struct stream *stream)
 {
-    uint32_t size = 0;
-
-    for (unsigned i = 1; i < PREFIX_SIZE && stream->size >= PREFIX_SIZE; i++) {
-        size = size << 8 | stream->body[i];
-    }
-    return size;
+    return stream->size >= PREFIX_SIZE ? (uint32_t)number_get_big(stream->body + 1, 4) : 0;
 }
 
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *base,
@@ -465,9 +461,7 @@ void grpc_answer(struct grpc *grpc, const struct grpc_call *call, uint64_t now_m
         refuse(grpc, stream, "200", call->status, call->text);
         return;
     }
-    for (unsigned i = 1; i < PREFIX_SIZE; i++) {
-        stream->body[i] = (uint8_t)(call->size >> 8 * (PREFIX_SIZE - 1 - i));
-    }
+    number_put_big(stream->body + 1, 4, call->size);
     memcpy(stream->body + PREFIX_SIZE, call->message, call->size);
     stream->size = PREFIX_SIZE + call->size;
     begin_answer(grpc, stream, headers, sizeof headers / sizeof headers[0], &body);

@@ -336,13 +336,11 @@ static int generate_secret(const struct call *call, const struct kind *kind, uin
         quadhsm_flag(QUADHSM_CKA_UNWRAP, false),
         quadhsm_flag(QUADHSM_CKA_DERIVE, false),
     };
-    struct quadhsm_object *key;
+    struct quadhsm_object *key = NULL;
     int err = quadhsm_generate(call->login->token, &mechanism, attributes,
                                sizeof attributes / sizeof *attributes, &key);
 
-    if (err == QUADHSM_OK) {
-        quadhsm_object_free(key);
-    }
+    quadhsm_object_free(key);
     return err;
 }
 
@@ -375,15 +373,13 @@ static int generate_pair(const struct call *call, const struct kind *kind, uint3
         quadhsm_flag(QUADHSM_CKA_UNWRAP, false),
         quadhsm_flag(QUADHSM_CKA_DERIVE, false),
     };
-    struct quadhsm_object *public_key, *private_key;
+    struct quadhsm_object *public_key = NULL, *private_key = NULL;
     int err = quadhsm_generate_pair(call->login->token, &mechanism, public,
                                     sizeof public / sizeof *public, private,
                                     sizeof private / sizeof *private, &public_key, &private_key);
 
-    if (err == QUADHSM_OK) {
-        quadhsm_object_free(public_key);
-        quadhsm_object_free(private_key);
-    }
+    quadhsm_object_free(public_key);
+    quadhsm_object_free(private_key);
     return err;
 }
 

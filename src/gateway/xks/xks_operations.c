@@ -56,9 +56,7 @@ static struct quadhsm_mechanism mechanism_for(struct sealed *sealed)
     }
     *at++ = METADATA_SIZE;
     *at++ = METADATA_FORM;
-    for (int shift = 24; shift >= 0; shift -= 8) {
-        *at++ = (uint8_t)(sealed->version >> shift);
-    }
+    number_put_big(at, METADATA_SIZE - 1, sealed->version);
     return quadhsm_mechanism_gcm_random(sealed->whole_aad, whole_aad_size(sealed));
 }
 
