@@ -248,8 +248,10 @@ bool token_has_approvals(const struct quadhsm_token *token)
     Quadhsm__Request request = MESSAGE_REQUEST(CLUSTER_STATUS, cluster_status, &status);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
 
-    return client_call(token->handle, &request, &response) == QH_OK &&
-           response->result_case == QUADHSM__RESPONSE__RESULT_CLUSTER &&
+    if (client_call(token->handle, &request, &response) != QH_OK) {
+        return false;
+    }
+    return response->result_case == QUADHSM__RESPONSE__RESULT_CLUSTER &&
            response->cluster->audit != NULL && response->cluster->audit->held;
 }
 
@@ -260,11 +262,12 @@ int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, 
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err = client_call(handle, &request, &response);
 
-    if (err == QH_OK) {
-        err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS
-                  ? describe_all(response->slots, ret_list, ret_count)
-                  : QH_EMALFORMED;
+    if (err != QH_OK) {
+        return error_public(err);
     }
+    err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS
+              ? describe_all(response->slots, ret_list, ret_count)
+              : QH_EMALFORMED;
     return error_public(err);
 }
 
@@ -301,14 +304,18 @@ int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
     if (error != QUADHSM_OK) {
         return error;
     }
+    error = QUADHSM_ENOTFOUND;
     for (size_t i = 0; i < count; i++) {
         if (strcmp(list[i].name, name) == 0) {
-            return quadhsm_token_open(handle, list[i].id, ret_token);
+            error = quadhsm_token_open(handle, list[i].id, ret_token);
+            break;
         }
     }
-    error_set_detail("this client may use no partition \"%s\"", name);
-    handle_name_client(handle, QH_ENOTFOUND);
-    return QUADHSM_ENOTFOUND;
+    if (error == QUADHSM_ENOTFOUND) {
+        error_set_detail("this client may use no partition \"%s\"", name);
+        handle_name_client(handle, QH_ENOTFOUND);
+    }
+    return error;
 }
 
 /* ---- logins ---- */
@@ -588,6 +595,21 @@ static void find_user(struct quadhsm_token *token, enum quadhsm_role role,
     handle_unlock(token->handle);
 }
 
+/* @user is not "". */
+static QH_RESULT set_password(struct quadhsm_token *token, enum quadhsm_role role, char *user,
+                              ProtobufCBinaryData old_password, ProtobufCBinaryData new_password)
+{
+    Quadhsm__UserPasswd passwd;
+    Quadhsm__Request request = MESSAGE_REQUEST(USER_PASSWD, user_passwd, &passwd);
+
+    quadhsm__user_passwd__init(&passwd);
+    passwd.name = user;
+    passwd.role = (Quadhsm__Role)role;
+    passwd.old_password = old_password;
+    passwd.new_password = new_password;
+    return token_call(token, &request, NULL);
+}
+
 int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *old_pin,
                   size_t old_size, const void *new_pin, size_t new_size, uint32_t overlap_s)
 {
@@ -616,8 +638,6 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
 int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *old_pin,
                          size_t old_size, const void *new_pin, size_t new_size)
 {
-    Quadhsm__UserPasswd passwd = QUADHSM__USER_PASSWD__INIT;
-    Quadhsm__Request request = MESSAGE_REQUEST(USER_PASSWD, user_passwd, &passwd);
     char user[USER_NAME_LENGTH_MAX + 1];
     enum qh_err err;
 
@@ -629,11 +649,8 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
     if (old_size > PIN_SIZE_MAX || new_size > PIN_SIZE_MAX) {
         return QUADHSM_EPINRANGE;
     }
-    passwd.name = user;
-    passwd.role = (Quadhsm__Role)role;
-    passwd.old_password = message_bytes(old_pin, old_size);
-    passwd.new_password = message_bytes(new_pin, new_size);
-    err = token_call(token, &request, NULL);
+    err = set_password(token, role, user, message_bytes(old_pin, old_size),
+                       message_bytes(new_pin, new_size));
     if (err == QH_OK && quadhsm_token_role(token) == role) {
         log_in_again(token, role, user, new_pin, new_size);
     }
@@ -643,7 +660,7 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
 int impl_quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_size,
                             const char *label)
 {
-    Quadhsm__PartitionInit init = QUADHSM__PARTITION_INIT__INIT;
+    Quadhsm__PartitionInit init;
     Quadhsm__Request request = MESSAGE_REQUEST(PARTITION_INIT, partition_init, &init);
     char name[PARTITION_NAME_LENGTH_MAX + 1] = "";
     enum qh_err err;
@@ -660,6 +677,7 @@ int impl_quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t
         }
         memcpy(name, label, length);
     }
+    quadhsm__partition_init__init(&init);
     init.pin = message_bytes(pin, pin_size);
     init.label = name;
     err = token_call(token, &request, NULL);
