@@ -5,23 +5,44 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
+
 struct library {
     struct access access; /* first */
-    struct quadhsm *handle;
-    struct quadhsm_token *token;
+    struct access_library own;
 };
 
-static struct library *library_of(struct access *access)
+static struct quadhsm_token *token_of(struct access *access)
 {
-    return (struct library *)access;
+    return ((struct library *)access)->own.token;
+}
+
+int access_connect(const struct access_options *options, bool linearizable,
+                   const struct secret *pin, struct access_library *library)
+{
+    int error = quadhsm_open(options->config, &library->handle);
+
+    if (error == QUADHSM_OK) {
+        quadhsm_set_level(library->handle, linearizable ? QUADHSM_LINEARIZABLE : QUADHSM_SESSION);
+        error = quadhsm_token_open_name(library->handle, options->partition, &library->token);
+    }
+    if (error == QUADHSM_OK && pin != NULL) {
+        error = quadhsm_login(library->token, QUADHSM_CO, secret_view(pin), secret_size(pin));
+    }
+    return error;
+}
+
+void access_disconnect(struct access_library *library)
+{
+    quadhsm_token_close(library->token);
+    quadhsm_close(library->handle);
 }
 
 void access_label(struct tag value, char ret_label[ACCESS_LABEL_ROOM])
 {
     char text[TAG_TEXT_ROOM];
 
-    tag_text(value, text);
-    (void)snprintf(ret_label, ACCESS_LABEL_ROOM, "%s%s", ACCESS_LABEL, text);
+    (void)snprintf(ret_label, ACCESS_LABEL_ROOM, "%s%s", ACCESS_LABEL, tag_text(value, text));
 }
 
 bool access_label_parse(const void *label, size_t size, struct tag *ret_value)
@@ -87,8 +108,7 @@ void access_note(struct line_call *call, int error)
 
 static void library_login(struct access *access, const struct secret *pin, struct line_call *call)
 {
-    int error =
-        quadhsm_login(library_of(access)->token, QUADHSM_CO, secret_view(pin), secret_size(pin));
+    int error = quadhsm_login(token_of(access), QUADHSM_CO, secret_view(pin), secret_size(pin));
 
     /* QUADHSM_EEXIST means that another thread of this client has already logged in. */
     access_note(call, error == QUADHSM_EEXIST ? QUADHSM_OK : error);
@@ -137,7 +157,7 @@ static void library_create(struct access *access, struct line_call *call,
 
     tag_text(call->key, id);
     access_label(call->value, label);
-    access_note(call, generate(library_of(access)->token, id, label, &ret_object->found));
+    access_note(call, generate(token_of(access), id, label, &ret_object->found));
     if (call->outcome == LINE_OK) {
         note_public(call, ret_object->found);
     }
@@ -152,15 +172,15 @@ static void library_change(struct access *access, union access_object object,
 
     access_label(call->value, label);
     attribute = quadhsm_text(QUADHSM_CKA_LABEL, label);
-    access_note(call, quadhsm_set_attributes(library_of(access)->token, object.found, &attribute, 1,
-                                             &changed));
+    access_note(call,
+                quadhsm_set_attributes(token_of(access), object.found, &attribute, 1, &changed));
     quadhsm_object_free(changed);
 }
 
 static void library_destroy(struct access *access, union access_object object,
                             struct line_call *call)
 {
-    access_note(call, quadhsm_destroy(library_of(access)->token, object.found->id));
+    access_note(call, quadhsm_destroy(token_of(access), object.found->id));
 }
 
 bool access_value_of(const struct quadhsm_object *object, struct tag *ret_value)
@@ -175,13 +195,11 @@ static void library_read(struct access *access, struct line_call *call,
 {
     char id[TAG_TEXT_ROOM];
     struct quadhsm_object **list = NULL;
-    struct quadhsm_attribute attribute;
+    const struct quadhsm_attribute attribute =
+        quadhsm_text(QUADHSM_CKA_ID, tag_text(call->key, id));
     size_t count = 0;
-    int error;
+    int error = quadhsm_find(token_of(access), &attribute, 1, 0, &list, &count);
 
-    tag_text(call->key, id);
-    attribute = quadhsm_text(QUADHSM_CKA_ID, id);
-    error = quadhsm_find(library_of(access)->token, &attribute, 1, 0, &list, &count);
     access_note(call, error == QUADHSM_OK && count == 0 ? QUADHSM_ENOTFOUND : error);
     call->count = (unsigned)count;
     if (call->outcome == LINE_OK) {
@@ -201,7 +219,7 @@ static void library_list(struct access *access, struct line_call *call,
     struct quadhsm_object **list = NULL;
     size_t count = 0;
 
-    access_note(call, quadhsm_find(library_of(access)->token, &attribute, 1, 0, &list, &count));
+    access_note(call, quadhsm_find(token_of(access), &attribute, 1, 0, &list, &count));
     for (size_t i = 0; i < count && call->found_count < LINE_FOUND_MAX; i++) {
         const struct quadhsm_attribute *id = quadhsm_object_attribute(list[i], QUADHSM_CKA_ID);
         struct line_pair *pair = &call->found[call->found_count];
@@ -220,7 +238,7 @@ static void library_sign(struct access *access, union access_object object, cons
 {
     const struct quadhsm_mechanism mechanism = quadhsm_mechanism_of(QUADHSM_CKM_ECDSA_SHA256);
     size_t signature_size = 0;
-    int error = quadhsm_sign(library_of(access)->token, object.found, &mechanism, data, size,
+    int error = quadhsm_sign(token_of(access), object.found, &mechanism, data, size,
                              call->signature, sizeof call->signature, &signature_size);
 
     access_note(call, error);
@@ -234,11 +252,8 @@ static void library_forget(union access_object object)
 
 static void library_close(struct access *access)
 {
-    struct library *library = library_of(access);
-
-    quadhsm_token_close(library->token);
-    quadhsm_close(library->handle);
-    free(library);
+    access_disconnect(&((struct library *)access)->own);
+    free(access);
 }
 
 static const struct access_methods methods = {
@@ -264,11 +279,7 @@ QH_RESULT access_open_library(const struct access_options *options, bool lineari
     }
     library->access.methods = &methods;
     library->access.linearizable = linearizable;
-    error = quadhsm_open(options->config, &library->handle);
-    if (error == QUADHSM_OK) {
-        quadhsm_set_level(library->handle, linearizable ? QUADHSM_LINEARIZABLE : QUADHSM_SESSION);
-        error = quadhsm_token_open_name(library->handle, options->partition, &library->token);
-    }
+    error = access_connect(options, linearizable, NULL, &library->own);
     if (error != QUADHSM_OK) {
         (void)fprintf(stderr, "quadhsm-history: opening partition %s: %s. %s\n", options->partition,
                       quadhsm_error_message(error), quadhsm_error_detail());
@@ -287,20 +298,14 @@ void access_probe(const struct access_options *options, const struct secret *pin
     char *id = name + strlen(name);
     struct quadhsm_attribute attribute;
     struct quadhsm_object **list = NULL;
-    struct library library = {0};
+    SCOPED(access_disconnect) struct access_library library = {0};
     size_t count = 0, size = 0;
-    int error = quadhsm_open(options->config, &library.handle);
+    int error = access_connect(options, false, pin, &library);
 
     tag_text(call->key, id);
     attribute = options->kmip != NULL || options->transit != NULL
                     ? quadhsm_text(QUADHSM_CKA_LABEL, name)
                     : quadhsm_text(QUADHSM_CKA_ID, id);
-    if (error == QUADHSM_OK) {
-        error = quadhsm_token_open_name(library.handle, options->partition, &library.token);
-    }
-    if (error == QUADHSM_OK) {
-        error = quadhsm_login(library.token, QUADHSM_CO, secret_view(pin), secret_size(pin));
-    }
     if (error == QUADHSM_OK) {
         error = quadhsm_find(library.token, &attribute, 1, 0, &list, &count);
     }
@@ -310,6 +315,4 @@ void access_probe(const struct access_options *options, const struct secret *pin
     }
     access_note(call, error == QUADHSM_OK && count == 0 ? QUADHSM_ENOTFOUND : error);
     quadhsm_objects_free(list, count);
-    quadhsm_token_close(library.token);
-    quadhsm_close(library.handle);
 }

@@ -67,6 +67,18 @@ struct access_options {
     const char *tls_ca, *tls_certificate, *tls_key, *token_file;
 };
 
+/* An instance of the client library, with the workload's partition. */
+struct access_library {
+    struct quadhsm *handle;
+    struct quadhsm_token *token;
+};
+
+/* Open the partition, and log in as co unless @pin is NULL. Returns the library's error.
+ * Owns: access_disconnect() of the zeroed @library, whatever is returned. */
+int access_connect(const struct access_options *options, bool linearizable,
+                   const struct secret *pin, struct access_library *library);
+void access_disconnect(struct access_library *library);
+
 /* Open a separate instance of the client library. Failures are explained on standard error.
  * Errors: QH_ESYSTEM, QH_ENOMEM. Owns: the close method of *ret_access. */
 QH_RESULT access_open_library(const struct access_options *options, bool linearizable,

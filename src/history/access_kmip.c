@@ -165,14 +165,6 @@ static void put_text(struct ttlv_writer *out, const char *name, const char *text
     ttlv_close(out, attribute);
 }
 
-static void put_value(struct ttlv_writer *out, struct tag value)
-{
-    char text[TAG_TEXT_ROOM];
-
-    tag_text(value, text);
-    put_text(out, VALUE_ATTRIBUTE, text);
-}
-
 static void put_name(struct ttlv_writer *out, struct tag key)
 {
     char name[NAME_ROOM] = ACCESS_NAME;
@@ -222,6 +214,7 @@ static void kmip_create(struct access *access, struct line_call *call,
                         union access_object *ret_object)
 {
     struct ttlv_writer *out = begin(kmip_of(access), CREATE, NULL);
+    char value[TAG_TEXT_ROOM];
     size_t template;
 
     ttlv_put_number(out, KMIP_OBJECT_TYPE, TTLV_ENUMERATION, WORDS_SYMMETRIC_KEY);
@@ -233,7 +226,7 @@ static void kmip_create(struct access *access, struct line_call *call,
     put_number(out, "Extractable", TTLV_BOOLEAN, false);
     put_text(out, "Object Group", GROUP);
     put_name(out, call->key);
-    put_value(out, call->value);
+    put_text(out, VALUE_ATTRIBUTE, tag_text(call->value, value));
     ttlv_close(out, template);
     ret_object->id = copy_id(ttlv_find(ask(kmip_of(access), call), KMIP_UNIQUE_IDENTIFIER));
     if (call->outcome == LINE_OK && ret_object->id == NULL) {
@@ -243,7 +236,10 @@ static void kmip_create(struct access *access, struct line_call *call,
 
 static void kmip_change(struct access *access, union access_object object, struct line_call *call)
 {
-    put_value(begin(kmip_of(access), MODIFY_ATTRIBUTE, object.id), call->value);
+    char value[TAG_TEXT_ROOM];
+
+    put_text(begin(kmip_of(access), MODIFY_ATTRIBUTE, object.id), VALUE_ATTRIBUTE,
+             tag_text(call->value, value));
     (void)ask(kmip_of(access), call);
 }
 

@@ -17,7 +17,6 @@ static CK_FUNCTION_LIST_PTR loaded;
 
 struct module {
     struct access access; /* first */
-    CK_FUNCTION_LIST_PTR functions;
     CK_SESSION_HANDLE session;
 };
 
@@ -54,8 +53,8 @@ static void note(struct line_call *call, CK_RV rv)
 static void module_login(struct access *access, const struct secret *pin, struct line_call *call)
 {
     struct module *module = module_of(access);
-    CK_RV rv = module->functions->C_Login(
-        module->session, CKU_USER, (CK_UTF8CHAR_PTR)(uintptr_t)secret_view(pin), secret_size(pin));
+    CK_RV rv = loaded->C_Login(module->session, CKU_USER,
+                               (CK_UTF8CHAR_PTR)(uintptr_t)secret_view(pin), secret_size(pin));
 
     /* The login of another thread counts for the whole process. */
     note(call, rv == CKR_USER_ALREADY_LOGGED_IN ? CKR_OK : rv);
@@ -73,7 +72,7 @@ static CK_RV read_object(const struct module *module, CK_OBJECT_HANDLE object, s
         {CKA_LABEL, label, sizeof label},
         {CKA_PUBLIC_KEY_INFO, call->public_key, sizeof call->public_key},
     };
-    CK_RV rv = module->functions->C_GetAttributeValue(module->session, object, attributes, 3);
+    CK_RV rv = loaded->C_GetAttributeValue(module->session, object, attributes, 3);
 
     if (rv == CKR_OK) {
         call->public_size = attributes[2].ulValueLen;
@@ -97,7 +96,7 @@ static void module_create(struct access *access, struct line_call *call,
 
     tag_text(call->key, id);
     access_label(call->value, label);
-    rv = module->functions->C_GenerateKeyPair(
+    rv = loaded->C_GenerateKeyPair(
         module->session, &mechanism,
         (CK_ATTRIBUTE[]){{CKA_TOKEN, &no, sizeof no}, {CKA_EC_PARAMS, p256, sizeof p256}}, 2,
         (CK_ATTRIBUTE[]){{CKA_TOKEN, &yes, sizeof yes},
@@ -109,46 +108,42 @@ static void module_create(struct access *access, struct line_call *call,
     note(call, rv);
     if (rv == CKR_OK) {
         (void)read_object(module, ret_object->module, &key, &value, call);
-        (void)module->functions->C_DestroyObject(module->session, public_key);
+        (void)loaded->C_DestroyObject(module->session, public_key);
     }
 }
 
 static void module_change(struct access *access, union access_object object, struct line_call *call)
 {
-    struct module *module = module_of(access);
     char label[ACCESS_LABEL_ROOM];
     CK_ATTRIBUTE attribute = {CKA_LABEL, label, 0};
 
     access_label(call->value, label);
     attribute.ulValueLen = strlen(label);
     note(call,
-         module->functions->C_SetAttributeValue(module->session, object.module, &attribute, 1));
+         loaded->C_SetAttributeValue(module_of(access)->session, object.module, &attribute, 1));
 }
 
 static void module_destroy(struct access *access, union access_object object,
                            struct line_call *call)
 {
-    struct module *module = module_of(access);
-
-    note(call, module->functions->C_DestroyObject(module->session, object.module));
+    note(call, loaded->C_DestroyObject(module_of(access)->session, object.module));
 }
 
 /* A module may return the objects in several parts. */
 static CK_RV find(const struct module *module, CK_ATTRIBUTE *attribute, CK_OBJECT_HANDLE *ret_list,
                   CK_ULONG room, CK_ULONG *ret_count)
 {
-    CK_RV rv = module->functions->C_FindObjectsInit(module->session, attribute, 1);
+    CK_RV rv = loaded->C_FindObjectsInit(module->session, attribute, 1);
     CK_ULONG count = 0, more = 1;
 
     if (rv != CKR_OK) {
         return rv;
     }
     while (rv == CKR_OK && more > 0 && count < room) {
-        rv = module->functions->C_FindObjects(module->session, ret_list + count, room - count,
-                                              &more);
+        rv = loaded->C_FindObjects(module->session, ret_list + count, room - count, &more);
         count += rv == CKR_OK ? more : 0;
     }
-    (void)module->functions->C_FindObjectsFinal(module->session);
+    (void)loaded->C_FindObjectsFinal(module->session);
     *ret_count = count;
     return rv;
 }
@@ -205,11 +200,11 @@ static void module_sign(struct access *access, union access_object object, const
     struct module *module = module_of(access);
     CK_MECHANISM mechanism = {CKM_ECDSA_SHA256, NULL, 0};
     CK_ULONG signature_size = sizeof call->signature;
-    CK_RV rv = module->functions->C_SignInit(module->session, &mechanism, object.module);
+    CK_RV rv = loaded->C_SignInit(module->session, &mechanism, object.module);
 
     if (rv == CKR_OK) {
-        rv = module->functions->C_Sign(module->session, (CK_BYTE_PTR)(uintptr_t)data, size,
-                                       call->signature, &signature_size);
+        rv = loaded->C_Sign(module->session, (CK_BYTE_PTR)(uintptr_t)data, size, call->signature,
+                            &signature_size);
     }
     note(call, rv);
     call->has_signature = rv == CKR_OK && signature_size == sizeof call->signature;
@@ -222,12 +217,8 @@ static void module_forget(union access_object object)
 
 static void module_close(struct access *access)
 {
-    struct module *module = module_of(access);
-
-    if (module->session != CK_INVALID_HANDLE) {
-        (void)module->functions->C_CloseSession(module->session);
-    }
-    free(module);
+    (void)loaded->C_CloseSession(module_of(access)->session);
+    free(access);
 }
 
 static const struct access_methods methods = {
@@ -309,7 +300,6 @@ QH_RESULT access_open_module(const struct access_options *options, struct access
         return QH_ENOMEM;
     }
     module->access.methods = &methods;
-    module->functions = loaded;
     if (!succeeded(loaded->C_OpenSession(slot, CKF_SERIAL_SESSION | CKF_RW_SESSION, NULL, NULL,
                                          &module->session),
                    "C_OpenSession")) {

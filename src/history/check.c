@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "history/known.h"
 #include "history/linear.h"
 
@@ -260,21 +261,18 @@ static QH_RESULT allow_losses(struct check *check, struct trace *view)
     return QH_OK;
 }
 
-static QH_RESULT open_state(struct check *check, const struct trace *trace, struct state *ret_state)
+static QH_RESULT open_state(struct state *state)
 {
-    struct state *state = ret_state;
+    const struct trace *trace = state->trace;
     uint32_t largest = 0;
 
-    *state = (struct state){.check = check, .trace = trace};
     state->writers = calloc((size_t)trace->values.count + 1, sizeof *state->writers);
     state->named = calloc((size_t)trace->values.count + 1, sizeof *state->named);
     if (state->writers == NULL || state->named == NULL) {
         return QH_ENOMEM;
     }
     for (uint32_t i = 0; i < trace->call_count; i++) {
-        if ((line_is_change(trace->calls[i].operation) ||
-             trace->calls[i].operation == LINE_ROTATE) &&
-            trace->calls[i].value != TAGS_NONE) {
+        if (line_is_write(trace->calls[i].operation) && trace->calls[i].value != TAGS_NONE) {
             state->writers[trace->calls[i].value] = &trace->calls[i];
         }
     }
@@ -289,7 +287,7 @@ static QH_RESULT open_state(struct check *check, const struct trace *trace, stru
     if (state->linear == NULL || state->sources == NULL) {
         return QH_ENOMEM;
     }
-    return known_open(trace, check->faults, state->writers, check->limit_us, largest,
+    return known_open(trace, state->check->faults, state->writers, state->check->limit_us, largest,
                       &state->known);
 }
 
@@ -305,17 +303,16 @@ static void close_state(struct state *state)
 QH_RESULT check_run(struct check *check)
 {
     struct trace view = *check->trace;
-    struct state state = {0};
+    SCOPED(close_state) struct state state = {.check = check, .trace = &view};
     enum qh_err err = allow_losses(check, &view);
 
     if (err == QH_OK) {
-        err = open_state(check, &view, &state);
+        err = open_state(&state);
     }
     if (err == QH_OK) {
         check_all(&state);
         err = signatures_check(check->trace, &check->findings, &check->signatures);
     }
-    close_state(&state);
     if (err != QH_OK || check->findings.out_of_memory) {
         return QH_ENOMEM;
     }

@@ -144,14 +144,13 @@ bool faults_reset(const struct faults *faults, const char *node, uint64_t from_u
 {
     for (size_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->list[i];
+        bool erases =
+            strncmp(fault->fault, "power", 5) == 0 || strncmp(fault->fault, "replace", 7) == 0;
+        bool hits = fault->target[0] == '\0' || strcmp(fault->target, "all") == 0 ||
+                    names_node(fault->target, node);
 
-        if (fault->start_us <= to_us && fault->end_us >= from_us && faults_lose_changes(fault)) {
-            return true;
-        }
         if (fault->start_us <= to_us && fault->end_us >= from_us &&
-            (strncmp(fault->fault, "power", 5) == 0 || strncmp(fault->fault, "replace", 7) == 0) &&
-            (fault->target[0] == '\0' || strcmp(fault->target, "all") == 0 ||
-             names_node(fault->target, node))) {
+            (faults_lose_changes(fault) || (erases && hits))) {
             return true;
         }
     }

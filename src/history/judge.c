@@ -18,16 +18,6 @@ static const int exits[] = {[CHECK_CORRECT] = JUDGE_CORRECT,
                             [CHECK_WRONG] = JUDGE_WRONG,
                             [CHECK_UNDECIDED] = JUDGE_UNDECIDED};
 
-static uint64_t count_calls(const struct trace *trace)
-{
-    uint64_t count = 0;
-
-    for (uint32_t i = 0; i < trace->call_count; i++) {
-        count += !trace->calls[i].listed;
-    }
-    return count;
-}
-
 static void print_calls(const char *what, const struct pauses_calls *calls)
 {
     (void)printf("%u %s, %u failed, longest pause %.2f s", calls->count, what, calls->failures,
@@ -52,7 +42,7 @@ static void print(const struct check *check, const struct pauses *pauses)
 
     findings_print(&check->findings, trace, stdout);
     (void)printf("%s\n  %" PRIu64 " calls of %u runs, %u keys, %u PINs, %" PRIu64 " signatures\n",
-                 verdicts[check->verdict], count_calls(trace), trace->run_count, check->keys,
+                 verdicts[check->verdict], trace_count_calls(trace), trace->run_count, check->keys,
                  check->pins, check->signatures.right + check->signatures.wrong);
     print_pauses(pauses);
     if (trace->slack_us > 0) {
@@ -126,7 +116,7 @@ static void print_json(const struct check *check, const struct pauses *pauses)
     }
     object = json_pack(
         "{s:s, s:I, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:I, s:o}", "verdict",
-        names[check->verdict], "calls", (json_int_t)count_calls(check->trace), "runs",
+        names[check->verdict], "calls", (json_int_t)trace_count_calls(check->trace), "runs",
         (int)check->trace->run_count, "keys", (json_int_t)check->keys, "undecided",
         (json_int_t)check->undecided, "unchecked_keys", (json_int_t)check->foreign, "signatures",
         (json_int_t)(check->signatures.right + check->signatures.wrong), "clock_error_us",

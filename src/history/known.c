@@ -237,13 +237,10 @@ static void note_end(const struct sweep *sweep, uint32_t index)
     if (state == NULL || call->operation == LINE_PROBE) {
         return;
     }
-    if (sweep->scope == SCOPE_CLIENT && may_go_back(sweep->known, call)) {
-        state->seen = (struct known_seen){.since_us = TRACE_NEVER};
-        return;
-    }
-    if (sweep->scope == SCOPE_NODE && before->since_us != TRACE_NEVER &&
-        faults_reset(sweep->known->faults, trace->nodes[call->node], before->since_us,
-                     call->end_us)) {
+    if ((sweep->scope == SCOPE_CLIENT && may_go_back(sweep->known, call)) ||
+        (sweep->scope == SCOPE_NODE && before->since_us != TRACE_NEVER &&
+         faults_reset(sweep->known->faults, trace->nodes[call->node], before->since_us,
+                      call->end_us))) {
         state->seen = (struct known_seen){.since_us = TRACE_NEVER};
         return;
     }
@@ -297,17 +294,10 @@ void known_check(struct known *known, const struct subject *subject, struct find
     }
 }
 
-/* ---- false answers ---- */
+/* ---- losses ---- */
 
 /* A PKCS#11 module may answer from its cache for some seconds. */
 #define MODULE_CACHE_US 10000000u
-
-/* ---- losses ---- */
-
-static bool writes(const struct trace_call *call)
-{
-    return line_is_change(call->operation) || call->operation == LINE_ROTATE;
-}
 
 static bool overlaps(const struct trace *trace, const struct trace_call *call,
                      const struct fault *fault, uint64_t longer_us)
@@ -320,9 +310,10 @@ static bool overlaps(const struct trace *trace, const struct trace_call *call,
 static bool may_lose(const struct trace *trace, const struct trace_call *call,
                      const struct fault *fault)
 {
-    return writes(call) && ((call->outcome == LINE_OK && overlaps(trace, call, fault, 0)) ||
-                            (call->outcome == LINE_UNKNOWN &&
-                             call->start_us <= fault->end_us + 2 * trace->slack_us));
+    return line_is_write(call->operation) &&
+           ((call->outcome == LINE_OK && overlaps(trace, call, fault, 0)) ||
+            (call->outcome == LINE_UNKNOWN &&
+             call->start_us <= fault->end_us + 2 * trace->slack_us));
 }
 
 void truth_allow_losses(const struct trace *trace, const struct faults *faults,
@@ -340,7 +331,7 @@ void truth_allow_losses(const struct trace *trace, const struct faults *faults,
         }
         for (uint32_t k = 0; k < count && doubtful; k++) {
             struct trace_call *call = &calls[k];
-            bool cached = !writes(call) && trace_through_module(trace, call);
+            bool cached = !line_is_write(call->operation) && trace_through_module(trace, call);
 
             if (overlaps(trace, call, fault, cached ? MODULE_CACHE_US : 0)) {
                 call->outcome = may_lose(trace, call, fault) ? LINE_UNKNOWN : LINE_REFUSED;
@@ -355,7 +346,7 @@ static void check_refusal(const struct known *known, const struct trace_call *ca
                           const struct subject *subject, const struct trace_call *created,
                           struct findings *findings)
 {
-    const struct trace_call *writer = call->value != TAGS_NONE ? known->writers[call->value] : NULL;
+    const struct trace_call *writer = writer_of(known, call);
     uint64_t slack_us = 2 * known->trace->slack_us;
 
     if (subject->destroyed != NULL && subject->destroyed->start_us <= call->end_us + slack_us) {

@@ -39,12 +39,17 @@ bool line_is_change(enum line_operation operation)
            operation == LINE_SET_PIN;
 }
 
+bool line_is_write(enum line_operation operation)
+{
+    return line_is_change(operation) || operation == LINE_ROTATE;
+}
+
 size_t line_signed_data(const struct line_call *call, char ret_data[LINE_DATA_ROOM])
 {
     char client[TAG_TEXT_ROOM];
 
-    tag_text(call->client, client);
-    return (size_t)snprintf(ret_data, LINE_DATA_ROOM, "%s/%" PRIu64, client, call->number);
+    return (size_t)snprintf(ret_data, LINE_DATA_ROOM, "%s/%" PRIu64, tag_text(call->client, client),
+                            call->number);
 }
 
 /* ---- writing ---- */
@@ -59,8 +64,7 @@ static void put_tag(json_t *object, const char *name, struct tag tag)
     char text[TAG_TEXT_ROOM];
 
     if (!tag_is_none(tag)) {
-        tag_text(tag, text);
-        put_text(object, name, text);
+        put_text(object, name, tag_text(tag, text));
     }
 }
 
@@ -82,8 +86,7 @@ static void put_found(json_t *object, const struct line_call *call)
     char key[TAG_TEXT_ROOM];
 
     for (unsigned i = 0; i < call->found_count; i++) {
-        tag_text(call->found[i].key, key);
-        put_tag(found, key, call->found[i].value);
+        put_tag(found, tag_text(call->found[i].key, key), call->found[i].value);
     }
     (void)json_object_set_new(object, "found", found);
 }

@@ -106,5 +106,7 @@ size_t line_signed_data(const struct line_call *call, char ret_data[LINE_DATA_RO
 const char *line_operation_name(enum line_operation operation);
 const char *line_outcome_name(enum line_outcome outcome);
 bool line_is_change(enum line_operation operation);
+/* Is it a change or a rotation? */
+bool line_is_write(enum line_operation operation);
 
 #endif

@@ -2,6 +2,7 @@
 #include "history/linear.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define STATE_NOTHING (UINT32_MAX - 1)
 #define STATE_GONE (UINT32_MAX - 2)
@@ -241,9 +242,7 @@ static bool end(struct search *search, size_t call)
     }
     search->open &= ~(UINT64_C(1) << slot);
     search->now.count = search->next.count;
-    for (size_t i = 0; i < search->next.count; i++) {
-        search->now.list[i] = search->next.list[i];
-    }
+    memcpy(search->now.list, search->next.list, search->next.count * sizeof search->now.list[0]);
     return search->now.count > 0;
 }
 

@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
+
 struct place {
-    struct quadhsm *handle;
-    struct quadhsm_token *token;
+    struct access_library library;
     struct quadhsm_object **list;
     size_t count;
 };
@@ -15,40 +16,26 @@ struct place {
 static void place_close(struct place *place)
 {
     quadhsm_objects_free(place->list, place->count);
-    quadhsm_token_close(place->token);
-    quadhsm_close(place->handle);
+    access_disconnect(&place->library);
 }
 
-static QH_RESULT place_fail(struct place *place, const struct access_options *options, int error)
+static QH_RESULT place_fail(const struct access_options *options, int error)
 {
     (void)fprintf(stderr, "quadhsm-history: partition %s: %s. %s\n", options->partition,
                   quadhsm_error_message(error), quadhsm_error_detail());
-    place_close(place);
     return QH_ESYSTEM;
 }
 
 /* Log in and list all objects. The read is linearizable, so it misses no other client's change. */
 static QH_RESULT place_open(const struct access_options *options, const struct secret *pin,
-                            struct place *ret_place)
+                            struct place *place)
 {
-    struct place place = {0};
-    int error = quadhsm_open(options->config, &place.handle);
+    int error = access_connect(options, true, pin, &place->library);
 
     if (error == QUADHSM_OK) {
-        quadhsm_set_level(place.handle, QUADHSM_LINEARIZABLE);
-        error = quadhsm_token_open_name(place.handle, options->partition, &place.token);
+        error = quadhsm_find(place->library.token, NULL, 0, 0, &place->list, &place->count);
     }
-    if (error == QUADHSM_OK) {
-        error = quadhsm_login(place.token, QUADHSM_CO, secret_view(pin), secret_size(pin));
-    }
-    if (error == QUADHSM_OK) {
-        error = quadhsm_find(place.token, NULL, 0, 0, &place.list, &place.count);
-    }
-    if (error != QUADHSM_OK) {
-        return place_fail(&place, options, error);
-    }
-    *ret_place = place;
-    return QH_OK;
+    return error == QUADHSM_OK ? QH_OK : place_fail(options, error);
 }
 
 /* The labels of a name's objects are the name, perhaps with a colon and more. */
@@ -111,12 +98,9 @@ static QH_RESULT find_id(struct quadhsm *handle, const char *name,
 QH_RESULT own_check(const struct access_options *options, const struct secret *pin,
                     uint8_t ret_partition[PARTITION_ID_SIZE])
 {
-    struct place place;
+    SCOPED(place_close) struct place place = {0};
     enum qh_err err = place_open(options, pin, &place);
 
-    if (err != QH_OK) {
-        return err;
-    }
     for (size_t i = 0; err == QH_OK && i < place.count; i++) {
         if (!is_own(place.list[i])) {
             (void)fprintf(stderr,
@@ -128,17 +112,13 @@ QH_RESULT own_check(const struct access_options *options, const struct secret *p
             err = QH_EREFUSED;
         }
     }
-    if (err == QH_OK) {
-        err = find_id(place.handle, options->partition, ret_partition);
-    }
-    place_close(&place);
-    return err;
+    return err == QH_OK ? find_id(place.library.handle, options->partition, ret_partition) : err;
 }
 
 QH_RESULT own_clean(const struct access_options *options, const struct secret *pin,
                     unsigned *ret_count)
 {
-    struct place place;
+    SCOPED(place_close) struct place place = {0};
     enum qh_err err = place_open(options, pin, &place);
     unsigned count = 0;
 
@@ -149,15 +129,14 @@ QH_RESULT own_clean(const struct access_options *options, const struct secret *p
     for (size_t i = 0; i < 2 * place.count; i++) {
         const struct quadhsm_object *object = place.list[i % place.count];
         int error = is_own(object) && is_data(object) == (i >= place.count)
-                        ? quadhsm_destroy(place.token, object->id)
+                        ? quadhsm_destroy(place.library.token, object->id)
                         : QUADHSM_ENOTFOUND;
 
         if (error != QUADHSM_OK && error != QUADHSM_ENOTFOUND) {
-            return place_fail(&place, options, error);
+            return place_fail(options, error);
         }
         count += error == QUADHSM_OK;
     }
-    place_close(&place);
     *ret_count = count;
     return QH_OK;
 }

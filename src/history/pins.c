@@ -6,6 +6,7 @@
 #include <sys/random.h>
 
 #include "base/os/thread.h"
+#include "base/scoped.h"
 #include "client/api/token.h"
 #include "history/splitmix.h"
 
@@ -15,8 +16,8 @@
 
 /* A client library that sets and tries PINs. */
 struct pin_client {
-    struct quadhsm *handle;
-    struct quadhsm_token *officer, *user;
+    struct access_library user;
+    struct quadhsm_token *officer;
     struct tag client;
 };
 
@@ -39,58 +40,47 @@ struct pins {
 static void client_close(struct pin_client *client)
 {
     quadhsm_token_close(client->officer);
-    quadhsm_token_close(client->user);
-    quadhsm_close(client->handle);
+    access_disconnect(&client->user);
 }
 
-/* With @po_pin the client can set PINs. */
+/* With @po_pin the client can set PINs. Owns: client_close(), whatever is returned. */
 static QH_RESULT client_open(const struct access_options *options, const struct secret *po_pin,
-                             struct pin_client *ret_client)
+                             struct pin_client *client)
 {
-    struct pin_client client = {0};
-    int error = quadhsm_open(options->config, &client.handle);
+    int error = access_connect(options, false, NULL, &client->user);
 
-    if (error == QUADHSM_OK) {
-        error = quadhsm_token_open_name(client.handle, options->partition, &client.user);
-    }
-    if (error == QUADHSM_OK && token_configured_user(client.user) != NULL) {
+    if (error == QUADHSM_OK && token_configured_user(client->user.token) != NULL) {
         (void)fprintf(stderr, "quadhsm-history: --po-pin-file tests the shared PIN of cu: leave it "
                               "out, or use a configuration without user:\n");
-        client_close(&client);
         return QH_ESYSTEM;
     }
     if (error == QUADHSM_OK && po_pin != NULL) {
-        error = quadhsm_token_open_name(client.handle, options->partition, &client.officer);
+        error = quadhsm_token_open_name(client->user.handle, options->partition, &client->officer);
     }
     if (error == QUADHSM_OK && po_pin != NULL) {
-        error = quadhsm_login(client.officer, QUADHSM_PO, secret_view(po_pin), secret_size(po_pin));
+        error =
+            quadhsm_login(client->officer, QUADHSM_PO, secret_view(po_pin), secret_size(po_pin));
     }
     if (error != QUADHSM_OK) {
         (void)fprintf(stderr, "quadhsm-history: logging in as po: %s. %s\n",
                       quadhsm_error_message(error), quadhsm_error_detail());
-        client_close(&client);
         return QH_ESYSTEM;
     }
-    *ret_client = client;
     return QH_OK;
 }
 
 QH_RESULT pins_check(const struct access_options *access)
 {
-    struct pin_client client;
+    SCOPED(client_close) struct pin_client client = {0};
     enum qh_err err = client_open(access, NULL, &client);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    if (token_has_approvals(client.user)) {
+    if (err == QH_OK && token_has_approvals(client.user.token)) {
         (void)fprintf(stderr,
                       "quadhsm-history: this cluster has approvals, so officers would have to "
                       "approve each new PIN: leave out --po-pin-file and --cu-pin-file (for "
                       "quadhsm-chaos, po_pin_file: and cu_pin_file:)\n");
         err = QH_EAPPROVAL;
     }
-    client_close(&client);
     return err;
 }
 
@@ -115,11 +105,11 @@ static void try_pin(struct pins *pins, const struct pin_client *client, const st
         return;
     }
     begin(pins, &call, LINE_LOGIN, client, pin->value);
-    access_note(&call, quadhsm_login(client->user, QUADHSM_CU, secret_view(pin->pin),
+    access_note(&call, quadhsm_login(client->user.token, QUADHSM_CU, secret_view(pin->pin),
                                      secret_size(pin->pin)));
     record_end(pins->record, &call);
     if (call.outcome == LINE_OK) {
-        quadhsm_logout(client->user);
+        quadhsm_logout(client->user.token);
     }
 }
 
@@ -194,7 +184,7 @@ static bool change_back(const struct pins *pins, const struct secret *old)
     const struct secret *pin = pins->options->cu_pin;
 
     return old != NULL &&
-           quadhsm_set_pin(pins->setter.user, QUADHSM_CU, secret_view(old), secret_size(old),
+           quadhsm_set_pin(pins->setter.user.token, QUADHSM_CU, secret_view(old), secret_size(old),
                            secret_view(pin), secret_size(pin)) == QUADHSM_OK;
 }
 
@@ -222,6 +212,7 @@ QH_RESULT pins_run(const struct pins_options *options, struct record *record,
     enum qh_err err = client_open(options->access, options->po_pin, &pins.setter);
 
     if (err != QH_OK) {
+        client_close(&pins.setter);
         return err;
     }
     err = client_open(options->access, NULL, &pins.other);
@@ -244,13 +235,13 @@ QH_RESULT pins_run(const struct pins_options *options, struct record *record,
 
 static bool has_pin(const struct pin_client *client, const struct secret *pin)
 {
-    return quadhsm_login(client->user, QUADHSM_CU, secret_view(pin), secret_size(pin)) ==
+    return quadhsm_login(client->user.token, QUADHSM_CU, secret_view(pin), secret_size(pin)) ==
            QUADHSM_OK;
 }
 
 QH_RESULT pins_restore(const struct pins_options *options)
 {
-    struct pin_client client;
+    SCOPED(client_close) struct pin_client client = {0};
     enum qh_err err = client_open(options->access, options->po_pin, &client);
     int error = QUADHSM_OK;
 
@@ -258,7 +249,7 @@ QH_RESULT pins_restore(const struct pins_options *options)
         return err;
     }
     /* Officers are not asked to approve a PIN that cu already has. */
-    if (!token_has_approvals(client.user) || !has_pin(&client, options->cu_pin)) {
+    if (!token_has_approvals(client.user.token) || !has_pin(&client, options->cu_pin)) {
         error = quadhsm_init_pin(client.officer, QUADHSM_CU, secret_view(options->cu_pin),
                                  secret_size(options->cu_pin));
     }
@@ -267,6 +258,5 @@ QH_RESULT pins_restore(const struct pins_options *options)
                       quadhsm_error_message(error), quadhsm_error_detail());
         err = QH_ESYSTEM;
     }
-    client_close(&client);
     return err;
 }

@@ -59,16 +59,6 @@ static void print_figure(FILE *file, const char *name, uint64_t number)
     (void)fprintf(file, "<div><dt>%s</dt><dd>%s</dd></div>", name, report_number(number, text));
 }
 
-static uint64_t count_calls(const struct stats *stats)
-{
-    uint64_t count = 0;
-
-    for (uint32_t i = 0; i < stats->client_count; i++) {
-        count += stats->clients[i].calls;
-    }
-    return count;
-}
-
 /* Print the limits of the verdict. */
 static void print_limits(const struct check *check, FILE *file)
 {
@@ -110,7 +100,7 @@ static void print_verdict(const struct report *report, FILE *file)
     (void)fprintf(file, "<div class=\"card verdict %s\"><strong>%s</strong><p>%s</p><dl>",
                   verdicts[check->verdict].class, verdicts[check->verdict].title,
                   verdicts[check->verdict].text);
-    print_figure(file, "Calls", count_calls(report->stats));
+    print_figure(file, "Calls", trace_count_calls(report->trace));
     print_figure(file, "Clients", report->pauses->count);
     print_figure(file, "Keys", check->keys);
     print_figure(file, "Right signatures", check->signatures.right);

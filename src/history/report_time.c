@@ -297,7 +297,6 @@ static void print_client(const struct report *report, const struct stats_client 
     char median[REPORT_TIME_ROOM], p99[REPORT_TIME_ROOM], longest[REPORT_TIME_ROOM];
     char pause[REPORT_TIME_ROOM], clock[REPORT_TIME_ROOM];
 
-    tag_text(trace->clients.list[client->client], tag);
     (void)fputs("<div class=\"client\"><div><b>", file);
     html_text(file, report->pauses->list[client->file].name);
     (void)fputs(" on ", file);
@@ -312,7 +311,8 @@ static void print_client(const struct report *report, const struct stats_client 
                   report_time(client->pause.length_us, pause),
                   report_clock(client->pause.start_us, clock));
     print_track(report->stats, client, file);
-    (void)fprintf(file, "<code class=\"dim\">%s</code></div>\n", tag);
+    (void)fprintf(file, "<code class=\"dim\">%s</code></div>\n",
+                  tag_text(trace->clients.list[client->client], tag));
 }
 
 void report_clients(const struct report *report, FILE *file)

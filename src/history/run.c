@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/os/file.h"
+#include "base/scoped.h"
 #include "history/own.h"
 #include "history/pins.h"
 #include "base/os/process.h"
@@ -35,7 +36,7 @@ struct stream {
     bool broken;
 };
 
-/* Errors: QH_ESYSTEM, which is explained on standard error. Owns: stream_close(). */
+/* Errors: QH_ESYSTEM, which is explained on standard error. Owns: close() its file. */
 static QH_RESULT stream_open(struct stream *ret_stream)
 {
     int file = memfd_create("history", MFD_CLOEXEC);
@@ -47,12 +48,6 @@ static QH_RESULT stream_open(struct stream *ret_stream)
     *ret_stream = (struct stream){.file = file};
     (void)snprintf(ret_stream->path, sizeof ret_stream->path, "/proc/self/fd/%d", file);
     return QH_OK;
-}
-
-static void stream_close(struct stream *stream)
-{
-    (void)close(stream->file);
-    stream->file = -1;
 }
 
 /* Write the new part of the file, and free its memory. Returns false if any part is lost. */
@@ -151,23 +146,18 @@ static void pins_close(struct pins_of_run *pins)
     secret_cleanup(&pins->cu);
 }
 
-static QH_RESULT pins_open(const struct run_options *options, struct pins_of_run *ret_pins)
+/* Owns: pins_close(), whatever is returned. */
+static QH_RESULT pins_open(const struct run_options *options, struct pins_of_run *pins)
 {
-    struct pins_of_run pins = {0};
-    enum qh_err err = read_pin(options->pin_file, &pins.co);
+    enum qh_err err = read_pin(options->pin_file, &pins->co);
 
     if (err == QH_OK && options->po_pin_file != NULL) {
-        err = read_pin(options->po_pin_file, &pins.po);
+        err = read_pin(options->po_pin_file, &pins->po);
     }
     if (err == QH_OK && options->cu_pin_file != NULL) {
-        err = read_pin(options->cu_pin_file, &pins.cu);
+        err = read_pin(options->cu_pin_file, &pins->cu);
     }
-    if (err != QH_OK) {
-        pins_close(&pins);
-        return err;
-    }
-    *ret_pins = pins;
-    return QH_OK;
+    return err;
 }
 
 /* Memory locks are not inherited across fork(), so a child copies each secret. */
@@ -220,45 +210,36 @@ static enum line_through through_of(const struct access_options *options)
     return options->module != NULL ? LINE_PKCS11 : LINE_LIBRARY;
 }
 
-/* Each thread of the process @number has its own connection. */
-static QH_RESULT open_gateways(struct recorder *recorder, unsigned number)
-{
-    const struct run_options *options = recorder->options;
-
-    for (unsigned i = 0; i < options->threads; i++) {
-        enum qh_err err = (options->access.kmip != NULL ? access_open_kmip : access_open_transit)(
-            &options->access, recorder->record, number * options->threads + i,
-            &recorder->accesses[i]);
-
-        if (err != QH_OK) {
-            return err;
-        }
-        recorder->access_count++;
-    }
-    return QH_OK;
-}
-
 /* Threads share one client library, as in an application. A second library instance reads
  * linearizably. With the PKCS#11 module, each thread has a session, and all sessions count as one
- * client. */
-static QH_RESULT open_accesses(struct recorder *recorder)
+ * client. With gateways, each thread of the process @number has its own connection. */
+static QH_RESULT open_accesses(struct recorder *recorder, unsigned number)
 {
     const struct run_options *options = recorder->options;
-    bool module = options->access.module != NULL;
-    unsigned count = module ? options->threads : options->threads > 1 ? 2 : 1;
-    struct tag client = record_new_tag(recorder->record);
+    enum line_through through = through_of(&options->access);
+    unsigned count = through != LINE_LIBRARY ? options->threads : options->threads > 1 ? 2 : 1;
 
     for (unsigned i = 0; i < count; i++) {
-        enum qh_err err =
-            module ? access_open_module(&options->access, &recorder->accesses[i])
-                   : access_open_library(&options->access, i > 0, &recorder->accesses[i]);
+        struct access **access = &recorder->accesses[i];
+        enum qh_err err;
 
+        if (through >= LINE_KMIP) {
+            err = (through == LINE_KMIP ? access_open_kmip : access_open_transit)(
+                &options->access, recorder->record, number * options->threads + i, access);
+        } else if (through == LINE_PKCS11) {
+            err = access_open_module(&options->access, access);
+        } else {
+            err = access_open_library(&options->access, i > 0, access);
+        }
         if (err != QH_OK) {
             return err;
         }
         recorder->access_count++;
-        recorder->accesses[i]->client =
-            module || i == 0 ? client : record_new_tag(recorder->record);
+        if (through == LINE_PKCS11 && i > 0) {
+            (*access)->client = recorder->accesses[0]->client;
+        } else if (through < LINE_KMIP) {
+            (*access)->client = record_new_tag(recorder->record);
+        }
     }
     return QH_OK;
 }
@@ -343,8 +324,7 @@ static int run_process(struct recorder *recorder, unsigned number, const sigset_
         err = QH_ESYSTEM;
     }
     if (err == QH_OK) {
-        err = through_of(&recorder->options->access) >= LINE_KMIP ? open_gateways(recorder, number)
-                                                                  : open_accesses(recorder);
+        err = open_accesses(recorder, number);
     }
     if (err == QH_OK) {
         err = start_threads(recorder, number);
@@ -425,26 +405,19 @@ static int run_processes(struct recorder *recorder)
 
 static int record_to(const struct run_options *options, const char *path, struct stream *stream)
 {
-    struct recorder *recorder = calloc(1, sizeof *recorder);
-    struct line_run run = {.through = through_of(&options->access)};
     struct record record;
+    struct recorder recorder = {.options = options, .record = &record, .stream = stream};
+    struct line_run run = {.through = through_of(&options->access)};
     int status = EXIT_FAILURE;
 
-    if (recorder == NULL || pins_open(options, &recorder->pins) != QH_OK) {
-        free(recorder);
-        return EXIT_FAILURE;
-    }
-    if (own_check(&options->access, recorder->pins.co, run.partition) == QH_OK &&
-        (recorder->pins.po == NULL || pins_check(&options->access) == QH_OK) &&
+    if (pins_open(options, &recorder.pins) == QH_OK &&
+        own_check(&options->access, recorder.pins.co, run.partition) == QH_OK &&
+        (recorder.pins.po == NULL || pins_check(&options->access) == QH_OK) &&
         record_open(path, &run, &record) == QH_OK) {
-        recorder->options = options;
-        recorder->record = &record;
-        recorder->stream = stream;
-        status = run_processes(recorder);
+        status = run_processes(&recorder);
         record_close(&record);
     }
-    pins_close(&recorder->pins);
-    free(recorder);
+    pins_close(&recorder.pins);
     return status;
 }
 
@@ -463,14 +436,14 @@ int run_record(const struct run_options *options)
     if (!stream_flush(&stream)) {
         status = EXIT_FAILURE;
     }
-    stream_close(&stream);
+    (void)close(stream.file);
     return status;
 }
 
 int run_clean(const struct run_options *options)
 {
     struct pins_options restore = {.access = &options->access};
-    struct pins_of_run pins = {0};
+    SCOPED(pins_close) struct pins_of_run pins = {0};
     enum qh_err err = pins_open(options, &pins);
     unsigned count = 0;
 
@@ -485,6 +458,5 @@ int run_clean(const struct run_options *options)
         restore.cu_pin = pins.cu;
         err = pins_restore(&restore);
     }
-    pins_close(&pins);
     return err == QH_OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }

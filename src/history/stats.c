@@ -15,26 +15,12 @@ struct moment {
     uint16_t file;
 };
 
-enum stats_group stats_group_of(const struct trace_call *call)
+static enum stats_group group_of(const struct trace_call *call)
 {
-    switch ((enum line_operation)call->operation) {
-    case LINE_CREATE:
-    case LINE_CHANGE:
-    case LINE_DESTROY:
-    case LINE_SET_PIN:
-    case LINE_ROTATE:
+    if (line_is_write(call->operation)) {
         return STATS_CHANGES;
-    case LINE_SIGN:
-        return STATS_USES;
-    case LINE_READ:
-    case LINE_LIST:
-    case LINE_LOGIN:
-    case LINE_VERIFY:
-    case LINE_PROBE:
-    case LINE_OPERATIONS:
-        break;
     }
-    return STATS_READS;
+    return call->operation == LINE_SIGN ? STATS_USES : STATS_READS;
 }
 
 bool stats_has_failed(const struct trace_call *call)
@@ -75,9 +61,7 @@ static void find_times(const struct trace *trace, struct stats *stats)
         if (i == 0 || call->start_us < stats->start_us) {
             stats->start_us = call->start_us;
         }
-        if (call->end_us > stats->end_us) {
-            stats->end_us = call->end_us;
-        }
+        stats->end_us = number_max(stats->end_us, call->end_us);
     }
 }
 
@@ -87,7 +71,7 @@ static void add_series(const struct trace *trace, struct stats *stats)
 
     for (uint32_t i = 0; i < trace->call_count; i++) {
         const struct trace_call *call = &trace->calls[i];
-        struct stats_series *series = &stats->series[stats_group_of(call)];
+        struct stats_series *series = &stats->series[group_of(call)];
         size_t bin = (size_t)((call->end_us - stats->start_us) * STATS_BINS / length_us);
 
         if (call->listed) {
@@ -100,24 +84,22 @@ static void add_series(const struct trace *trace, struct stats *stats)
             series->done[bin]++;
             series->count++;
         }
-        if (call->end_us - call->start_us > stats->longest_us[bin]) {
-            stats->longest_us[bin] = call->end_us - call->start_us;
-        }
+        stats->longest_us[bin] = number_max(stats->longest_us[bin], call->end_us - call->start_us);
     }
 }
 
 /* ---- clients ---- */
 
-static void add_client(struct stats *stats, const struct moment *moments, uint32_t count,
-                       struct stats_client *client)
+static void add_client(struct stats *stats, const struct moment *moments, uint32_t count)
 {
+    struct stats_client *client = &stats->clients[stats->client_count++];
+
     client->client = moments[0].client;
     client->file = moments[0].file;
     client->calls = count;
     client->median_us = moments[count / 2].took_us;
     client->p99_us = moments[(uint64_t)count * 99 / 100].took_us;
     client->longest_us = moments[count - 1].took_us;
-    stats->client_count++;
 }
 
 /* Compute the latencies of each client. @moments is scratch space. */
@@ -143,7 +125,7 @@ static QH_RESULT add_clients(const struct trace *trace, struct stats *stats, str
     for (uint32_t i = 0; i < count; i = end) {
         for (end = i; end < count && moments[end].client == moments[i].client; end++) {
         }
-        add_client(stats, &moments[i], end - i, &stats->clients[stats->client_count]);
+        add_client(stats, &moments[i], end - i);
     }
     return QH_OK;
 }
@@ -218,15 +200,10 @@ QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats)
     return err;
 }
 
-void stats_sort_ends(uint64_t *ends, uint32_t count)
-{
-    if (count > 0) {
-        qsort(ends, count, sizeof *ends, number_compare);
-    }
-}
-
-struct stats_pause stats_find_pause(const uint64_t *ends, uint32_t count, uint64_t from_us,
-                                    uint64_t to_us)
+/* Return the longest pause that overlaps the time from @from_us to @to_us. @ends are the sorted end
+ * times of successful calls. */
+static struct stats_pause find_pause(const uint64_t *ends, uint32_t count, uint64_t from_us,
+                                     uint64_t to_us)
 {
     uint32_t low = 0, high = count;
 
@@ -265,11 +242,6 @@ static void name_application(const char *path, char ret_name[PAUSES_NAME_ROOM])
     (void)snprintf(ret_name, PAUSES_NAME_ROOM, "%.*s", (int)length, name);
 }
 
-static struct pauses_calls *calls_of(const struct pauses *pauses, const struct trace_call *call)
-{
-    return &pauses->list[call->file].groups[stats_group_of(call)];
-}
-
 static QH_RESULT add_call(struct pauses_calls *calls, const struct trace_call *call)
 {
     uint64_t took_us = call->end_us - call->start_us;
@@ -290,12 +262,6 @@ static QH_RESULT add_call(struct pauses_calls *calls, const struct trace_call *c
     return QH_OK;
 }
 
-static void find_pause(struct pauses_calls *calls)
-{
-    stats_sort_ends(calls->ends, calls->count);
-    calls->pause = stats_find_pause(calls->ends, calls->count, calls->from_us, calls->to_us);
-}
-
 QH_RESULT pauses_open(const struct trace *trace, struct pauses *ret_pauses)
 {
     struct pauses pauses = {calloc((size_t)trace->file_count + 1, sizeof *pauses.list),
@@ -307,7 +273,8 @@ QH_RESULT pauses_open(const struct trace *trace, struct pauses *ret_pauses)
     for (uint32_t i = 0; i < trace->call_count; i++) {
         const struct trace_call *call = &trace->calls[i];
 
-        if (!call->listed && add_call(calls_of(&pauses, call), call) != QH_OK) {
+        if (!call->listed &&
+            add_call(&pauses.list[call->file].groups[group_of(call)], call) != QH_OK) {
             pauses_close(&pauses);
             return QH_ENOMEM;
         }
@@ -315,7 +282,12 @@ QH_RESULT pauses_open(const struct trace *trace, struct pauses *ret_pauses)
     for (unsigned i = 0; i < pauses.count; i++) {
         name_application(trace->files[i], pauses.list[i].name);
         for (unsigned group = 0; group < STATS_GROUPS; group++) {
-            find_pause(&pauses.list[i].groups[group]);
+            struct pauses_calls *calls = &pauses.list[i].groups[group];
+
+            if (calls->count > 0) {
+                qsort(calls->ends, calls->count, sizeof *calls->ends, number_compare);
+            }
+            calls->pause = find_pause(calls->ends, calls->count, calls->from_us, calls->to_us);
         }
     }
     *ret_pauses = pauses;
@@ -341,8 +313,8 @@ static struct stats_pause find_pause_during(const struct pauses_calls *calls, ui
     bool before = calls->count == 0 || from_us < calls->ends[0];
     bool after = calls->count == 0 || to_us > calls->ends[calls->count - 1];
 
-    return stats_find_pause(calls->ends, calls->count, before ? calls->from_us : from_us,
-                            after ? calls->to_us : to_us);
+    return find_pause(calls->ends, calls->count, before ? calls->from_us : from_us,
+                      after ? calls->to_us : to_us);
 }
 
 const struct pauses_application *pauses_find_longest(const struct pauses *pauses,

@@ -43,15 +43,8 @@ struct stats {
 QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats);
 void stats_close(struct stats *stats);
 
-enum stats_group stats_group_of(const struct trace_call *call);
 /* The answers "no such key" and "wrong PIN" are not failures. */
 bool stats_has_failed(const struct trace_call *call);
-
-void stats_sort_ends(uint64_t *ends, uint32_t count);
-/* Return the longest pause that overlaps the time from @from_us to @to_us. @ends are the sorted end
- * times of successful calls. */
-struct stats_pause stats_find_pause(const uint64_t *ends, uint32_t count, uint64_t from_us,
-                                    uint64_t to_us);
 
 /* Computes how long each application of a trace had to wait for signatures and for changes. An
  * application is one history file, whatever the number of its processes and threads. quadhsm-chaos

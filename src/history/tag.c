@@ -8,9 +8,10 @@
 #include "base/number.h"
 #include "history/splitmix.h"
 
-void tag_text(struct tag tag, char ret_text[TAG_TEXT_ROOM])
+const char *tag_text(struct tag tag, char ret_text[TAG_TEXT_ROOM])
 {
     (void)snprintf(ret_text, TAG_TEXT_ROOM, "%016" PRIx64 "-%" PRIu64, tag.run, tag.number);
+    return ret_text;
 }
 
 bool tag_run_parse(const char *text, size_t length, uint64_t *ret_run)

@@ -18,7 +18,8 @@ struct tag {
 #define TAG_RUN_LENGTH 16u /* digits */
 #define TAG_TEXT_ROOM 38u
 
-void tag_text(struct tag tag, char ret_text[TAG_TEXT_ROOM]);
+/* Returns @ret_text. */
+const char *tag_text(struct tag tag, char ret_text[TAG_TEXT_ROOM]);
 /* Returns false if @text is not in the format of tag_text(). */
 bool tag_parse(const char *text, size_t length, struct tag *ret_tag);
 bool tag_run_parse(const char *text, size_t length, uint64_t *ret_run);

@@ -28,28 +28,6 @@ void trace_close(struct trace *trace)
     *trace = (struct trace){0};
 }
 
-/* Make room for the element at @index. New elements are 0. */
-static QH_RESULT reserve(void **base, uint32_t *room, uint32_t index, size_t size)
-{
-    uint32_t wanted = *room > 0 ? *room : 1024;
-    uint8_t *grown;
-
-    if (index < *room) {
-        return QH_OK;
-    }
-    while (wanted <= index) {
-        wanted *= 2;
-    }
-    grown = realloc(*base, wanted * size);
-    if (grown == NULL) {
-        return QH_ENOMEM;
-    }
-    memset(grown + *room * size, 0, (wanted - *room) * size);
-    *base = grown;
-    *room = wanted;
-    return QH_OK;
-}
-
 /* ---- runs, nodes and clients ---- */
 
 static QH_RESULT add_run(struct trace *trace, const struct line_run *run, const char **ret_why)
@@ -112,17 +90,17 @@ static QH_RESULT put_client(struct trace *trace, struct tag tag, uint32_t *ret_c
     if (err != QH_OK || *ret_client < known) {
         return err;
     }
+    if (!ARRAY_GROW(trace->client_list, known)) {
+        return QH_ENOMEM;
+    }
+    trace->client_list[known] = (struct trace_client){0};
     run = find_run(trace, tag.run);
     if (run == NULL) {
         *ret_why = "no line before it describes the run of the client";
         return QH_EMALFORMED;
     }
-    err = reserve((void **)&trace->client_list, &trace->client_room, *ret_client,
-                  sizeof *trace->client_list);
-    if (err == QH_OK) {
-        trace->client_list[*ret_client].run = (uint32_t)(run - trace->runs);
-    }
-    return err;
+    trace->client_list[known].run = (uint32_t)(run - trace->runs);
+    return QH_OK;
 }
 
 /* ---- calls ---- */
@@ -142,6 +120,7 @@ static struct tag key_of(const struct trace *trace, const struct line_call *call
 static QH_RESULT put_names(struct trace *trace, struct tag key, struct tag value,
                            struct trace_call *call)
 {
+    uint32_t known = trace->keys.count;
     enum qh_err err = QH_OK;
 
     call->key = call->value = TAGS_NONE;
@@ -151,24 +130,25 @@ static QH_RESULT put_names(struct trace *trace, struct tag key, struct tag value
     if (err == QH_OK && !tag_is_none(value)) {
         err = tags_put(&trace->values, value, &call->value);
     }
-    if (err == QH_OK && call->key != TAGS_NONE) {
-        err = reserve((void **)&trace->public_keys, &trace->key_room, call->key,
-                      sizeof *trace->public_keys);
+    if (err == QH_OK && call->key == known) {
+        if (!ARRAY_GROW(trace->public_keys, known)) {
+            return QH_ENOMEM;
+        }
+        trace->public_keys[known] = (struct trace_public){0};
     }
     return err;
 }
 
 static QH_RESULT push(struct trace *trace, const struct trace_call *call)
 {
-    enum qh_err err = trace->call_count == TRACE_CALLS_MAX
-                          ? QH_ELIMIT
-                          : reserve((void **)&trace->calls, &trace->call_room, trace->call_count,
-                                    sizeof *trace->calls);
-
-    if (err == QH_OK) {
-        trace->calls[trace->call_count++] = *call;
+    if (trace->call_count == TRACE_CALLS_MAX) {
+        return QH_ELIMIT;
     }
-    return err;
+    if (!ARRAY_GROW(trace->calls, trace->call_count)) {
+        return QH_ENOMEM;
+    }
+    trace->calls[trace->call_count++] = *call;
+    return QH_OK;
 }
 
 /* A change is stored with an unknown outcome until the line with its end replaces it. */
@@ -177,19 +157,18 @@ static QH_RESULT push_change(struct trace *trace, const struct trace_call *call,
     uint32_t known = trace->begun.count, index;
     enum qh_err err = tags_put(&trace->begun, (struct tag){call->client, number}, &index);
 
-    if (err == QH_OK && index < known) {
+    if (err != QH_OK) {
+        return err;
+    }
+    if (index < known) {
         trace->calls[trace->begun_calls[index]] = *call;
         return QH_OK;
     }
-    if (err == QH_OK) {
-        err = reserve((void **)&trace->begun_calls, &trace->begun_room, index,
-                      sizeof *trace->begun_calls);
+    if (!ARRAY_GROW(trace->begun_calls, index)) {
+        return QH_ENOMEM;
     }
-    if (err == QH_OK) {
-        trace->begun_calls[index] = trace->call_count;
-        err = push(trace, call);
-    }
-    return err;
+    trace->begun_calls[index] = trace->call_count;
+    return push(trace, call);
 }
 
 static QH_RESULT push_found(struct trace *trace, const struct line_call *line,
@@ -214,20 +193,18 @@ static QH_RESULT push_found(struct trace *trace, const struct line_call *line,
 static QH_RESULT push_signature(struct trace *trace, const struct line_call *line,
                                 const struct trace_call *call)
 {
-    struct trace_signature *signature;
-    enum qh_err err = reserve((void **)&trace->signatures, &trace->signature_room,
-                              trace->signature_count, sizeof *trace->signatures);
+    struct trace_signature signature = {.key = call->key,
+                                        .client = call->client,
+                                        .line = call->line,
+                                        .file = call->file,
+                                        .number = line->number};
 
-    if (err == QH_OK) {
-        signature = &trace->signatures[trace->signature_count++];
-        signature->key = call->key;
-        signature->client = call->client;
-        signature->line = call->line;
-        signature->file = call->file;
-        signature->number = line->number;
-        memcpy(signature->bytes, line->signature, sizeof signature->bytes);
+    if (!ARRAY_GROW(trace->signatures, trace->signature_count)) {
+        return QH_ENOMEM;
     }
-    return err;
+    memcpy(signature.bytes, line->signature, sizeof signature.bytes);
+    trace->signatures[trace->signature_count++] = signature;
+    return QH_OK;
 }
 
 static void note_public(struct trace *trace, const struct line_call *line,
@@ -429,6 +406,16 @@ void trace_finish(struct trace *trace, uint64_t clock_error_us)
     if (trace->call_count > 0) {
         qsort(trace->calls, trace->call_count, sizeof *trace->calls, compare_calls);
     }
+}
+
+uint64_t trace_count_calls(const struct trace *trace)
+{
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; i < trace->call_count; i++) {
+        count += !trace->calls[i].listed;
+    }
+    return count;
 }
 
 bool trace_has_run(const struct trace *trace, struct tag tag)

@@ -60,14 +60,12 @@ struct trace {
     struct trace_client *client_list; /* by client */
     struct trace_public *public_keys; /* by key */
     struct trace_call *calls;
-    uint32_t call_count, call_room;
+    uint32_t call_count;
     struct trace_signature *signatures;
-    uint32_t signature_count, signature_room;
+    uint32_t signature_count;
     uint64_t slack_us; /* see above; 0 with one host */
-    uint32_t client_room, key_room;
     struct tags begun; /* client and number of changes */
     uint32_t *begun_calls;
-    uint32_t begun_room;
 };
 
 void trace_close(struct trace *trace);
@@ -87,6 +85,9 @@ QH_RESULT trace_add_line(struct trace *trace, const struct line *line, uint32_t 
  * @clock_error_us is the clock error of each host, or TRACE_NEVER to use the errors in the
  * files. */
 void trace_finish(struct trace *trace, uint64_t clock_error_us);
+
+/* Count the calls, without the reads that are derived from lists. */
+uint64_t trace_count_calls(const struct trace *trace);
 
 /* Was the run of @tag recorded in these files? */
 bool trace_has_run(const struct trace *trace, struct tag tag);

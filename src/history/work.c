@@ -81,7 +81,7 @@ static void end(struct work *work, struct line_call *call)
 {
     record_end(work->record, call);
     work->failed = (call->outcome == LINE_REFUSED || call->outcome == LINE_UNKNOWN) &&
-                   !line_is_change(call->operation) && call->operation != LINE_ROTATE;
+                   !line_is_write(call->operation);
     if (access_needs_login(call)) {
         log_in(work);
     }
