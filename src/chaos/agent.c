@@ -146,12 +146,6 @@ static QH_RESULT act_check(struct site *site, enum fault_kind kind)
     return err == QH_OK && queues ? firewall_check_queue(site) : err;
 }
 
-/* Apply the task's fault, which act_check() must have allowed. */
-static QH_RESULT act_begin(struct site *site)
-{
-    return acts[site->task->fault.kind].begin(site);
-}
-
 /* Undo the fault, even if it was applied only in part or by another process. A second call is not
  * an error. */
 static QH_RESULT act_end(struct site *site)
@@ -392,7 +386,7 @@ static int hold_fault(struct site *site, int signals)
     if (note_fault(site, &noted, &record) != QH_OK) {
         return answer_failed(site->error);
     }
-    err = act_begin(site);
+    err = acts[site->task->fault.kind].begin(site);
     if (err == QH_OK) {
         answer(
             json_pack("{s:s, s:s}", "state", "begun", "role", node_kind_name(site->config->kind)));

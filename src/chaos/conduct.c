@@ -259,7 +259,7 @@ static void print_begun(const struct fault *fault)
 }
 
 /* Fork. The parent exits, and the child stays in contact with the agents. */
-static bool leave_to_child(void)
+static void leave_to_child(void)
 {
     pid_t child = fork();
 
@@ -273,7 +273,7 @@ static bool leave_to_child(void)
     for (int fd = 0; fd < 3 && null >= 0; fd++) {
         (void)dup2(null, fd);
     }
-    return setsid() > 0;
+    (void)setsid();
 }
 
 /* Set the target to the name of the only node that is hit. Returns false if there are several. */
@@ -329,7 +329,7 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
     if (begun) {
         print_begun(fault);
         if (conduct->background) {
-            (void)leave_to_child();
+            leave_to_child();
         }
         unsent = fault->kind == FAULT_REPLACE && !rebuild_node(conduct->plan, before, contacts);
     }

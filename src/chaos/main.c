@@ -23,9 +23,12 @@
 
 static volatile sig_atomic_t stop;
 
+/* The options that take a text. getopt_long() returns TEXT_FIRST plus these numbers. */
+enum { TEXT_FOR, TEXT_BY, TEXT_TO, TEXT_DIRECTION, TEXT_OUT, TEXTS, TEXT_FIRST = 256 };
+
 struct options {
     int allow_loss, background, clients, root_disk; /* flags that getopt_long() sets */
-    const char *duration, *by, *to, *direction, *out;
+    const char *texts[TEXTS];                       /* NULL: not given */
     bool seeded;
     unsigned seed;
     int count; /* of words[]: the command, the file, and the rest */
@@ -127,31 +130,31 @@ static int result_status(enum conduct_result result)
 /* Apply the options to @fault. Returns an exit status. */
 static int read_details(const struct options *options, const struct plan *plan, struct fault *fault)
 {
+    const char *duration = options->texts[TEXT_FOR], *by = options->texts[TEXT_BY];
+    const char *to = options->texts[TEXT_TO], *way = options->texts[TEXT_DIRECTION];
     unsigned direction = FAULT_BOTH;
 
-    if (options->duration != NULL && (!duration_parse(options->duration, &fault->duration_s) ||
-                                      fault->duration_s > FAULT_DURATION_MAX_S)) {
-        return misuse("--for takes 1s to 1d, not ", options->duration);
+    if (duration != NULL && (!duration_parse(duration, &fault->duration_s) ||
+                             fault->duration_s > FAULT_DURATION_MAX_S)) {
+        return misuse("--for takes 1s to 1d, not ", duration);
     }
-    if (options->by != NULL && !fault_read_amount(fault->kind, options->by, &fault->amount)) {
+    if (by != NULL && !fault_read_amount(fault->kind, by, &fault->amount)) {
         const char *help = fault_amount_help(fault->kind);
 
         return help[0] != '\0' ? misuse("--by takes here ", help)
                                : misuse("--by is not for ", fault_name(fault->kind));
     }
-    if (options->direction != NULL &&
-        !fault_find(fault_directions, options->direction, &direction)) {
-        return misuse("--direction takes both, in or out, not ", options->direction);
+    if (way != NULL && !fault_find(fault_directions, way, &direction)) {
+        return misuse("--direction takes both, in or out, not ", way);
     }
-    if (!fault_is_network(fault->kind) &&
-        (options->to != NULL || options->direction != NULL || options->clients)) {
+    if (!fault_is_network(fault->kind) && (to != NULL || way != NULL || options->clients)) {
         return misuse("--to, --direction and --clients are not for ", fault_name(fault->kind));
     }
-    if (options->to != NULL) {
-        if (!plan_has_target(plan, options->to)) {
-            return misuse("the file has no node or region ", options->to);
+    if (to != NULL) {
+        if (!plan_has_target(plan, to)) {
+            return misuse("the file has no node or region ", to);
         }
-        (void)snprintf(fault->to, sizeof(fault->to), "%s", options->to);
+        (void)snprintf(fault->to, sizeof(fault->to), "%s", to);
     }
     fault->direction = (enum fault_direction)direction;
     fault->clients = options->clients;
@@ -189,8 +192,8 @@ static const char *choose_folder(const struct options *options, char room[PATH_M
 {
     char stamp[32];
 
-    if (options->out != NULL) {
-        return options->out;
+    if (options->texts[TEXT_OUT] != NULL) {
+        return options->texts[TEXT_OUT];
     }
     (void)text_time((uint64_t)time(NULL), "%Y%m%d-%H%M%S", stamp, sizeof(stamp));
     (void)snprintf(room, PATH_MAX, "%s.%s", options->words[1], stamp);
@@ -244,7 +247,7 @@ static int do_run(const struct options *options, struct plan *plan)
     if (plan->fault_count + plan->random.rounds == 0) {
         return misuse("the file has neither faults: nor random:", "");
     }
-    if (options->out != NULL && plan->workload.client_count == 0) {
+    if (options->texts[TEXT_OUT] != NULL && plan->workload.client_count == 0) {
         return misuse("--out needs a file with workload:", "");
     }
     for (unsigned i = 0; i < plan->fault_count; i++) {
@@ -309,46 +312,14 @@ static int do_command(const struct options *options)
     return status;
 }
 
-/* Returns false for a wrong option, after an error message has been printed. */
-static bool read_option(int option, struct options *options)
-{
-    switch (option) {
-    case 'f':
-        options->duration = optarg;
-        return true;
-    case 'y':
-        options->by = optarg;
-        return true;
-    case 't':
-        options->to = optarg;
-        return true;
-    case 'd':
-        options->direction = optarg;
-        return true;
-    case 'o':
-        options->out = optarg;
-        return true;
-    case 's':
-        options->seeded = number_parse(optarg, 0, UINT32_MAX, &options->seed);
-        if (!options->seeded) {
-            (void)misuse("--seed takes a number, not ", optarg);
-        }
-        return options->seeded;
-    case 0: /* a flag */
-        return true;
-    default:
-        return false;
-    }
-}
-
 int main(int argc, char **argv)
 {
     struct options options = {.seed = 0};
     const struct option names[] = {
-        {"for", required_argument, NULL, 'f'},
-        {"by", required_argument, NULL, 'y'},
-        {"to", required_argument, NULL, 't'},
-        {"direction", required_argument, NULL, 'd'},
+        {"for", required_argument, NULL, TEXT_FIRST + TEXT_FOR},
+        {"by", required_argument, NULL, TEXT_FIRST + TEXT_BY},
+        {"to", required_argument, NULL, TEXT_FIRST + TEXT_TO},
+        {"direction", required_argument, NULL, TEXT_FIRST + TEXT_DIRECTION},
         {"clients", no_argument, &options.clients, 1},
         {"root-disk", no_argument, &options.root_disk, 1},
         {"allow-loss", no_argument, &options.allow_loss, 1},
@@ -356,7 +327,7 @@ int main(int argc, char **argv)
         {"seed", required_argument, NULL, 's'},
         {"help", no_argument, NULL, 'h'},
         {"version", no_argument, NULL, 'v'},
-        {"out", required_argument, NULL, 'o'},
+        {"out", required_argument, NULL, TEXT_FIRST + TEXT_OUT},
         {NULL, 0, NULL, 0},
     };
     int option;
@@ -370,7 +341,14 @@ int main(int argc, char **argv)
             (void)printf("quadhsm-chaos %s\n", version_text());
             return EXIT_SUCCESS;
         }
-        if (!read_option(option, &options)) {
+        if (option >= TEXT_FIRST) {
+            options.texts[option - TEXT_FIRST] = optarg;
+        } else if (option == 's') {
+            options.seeded = number_parse(optarg, 0, UINT32_MAX, &options.seed);
+            if (!options.seeded) {
+                return misuse("--seed takes a number, not ", optarg);
+            }
+        } else if (option != 0) { /* 0 is a flag */
             return EXIT_USAGE;
         }
     }

@@ -18,14 +18,9 @@
 #define BACKUP ".chaos-backup"
 #define FILES_OPEN_MAX 16
 
-static void name_old(const struct site *site, char ret_path[PATH_MAX])
+static const char *name_beside(const struct site *site, const char *end, char ret_path[PATH_MAX])
 {
-    (void)snprintf(ret_path, PATH_MAX, "%s" OLD, site->config->data);
-}
-
-static const char *name_backup(const struct site *site, char ret_path[PATH_MAX])
-{
-    (void)snprintf(ret_path, PATH_MAX, "%s" BACKUP, site->config->data);
+    (void)snprintf(ret_path, PATH_MAX, "%s%s", site->config->data, end);
     return ret_path;
 }
 
@@ -51,16 +46,15 @@ QH_RESULT replace_check(struct site *site)
     char parent[PATH_MAX], old[PATH_MAX];
     struct stat data, above;
 
-    name_old(site, old);
-    (void)snprintf(parent, sizeof(parent), "%s/..", site->config->data);
-    if (stat(site->config->data, &data) != 0 || stat(parent, &above) != 0) {
+    if (stat(site->config->data, &data) != 0 ||
+        stat(name_beside(site, "/..", parent), &above) != 0) {
         return site_fail_errno(site, site->config->data);
     }
     if (data.st_dev != above.st_dev) {
         return site_fail(site, "%s is a file system of its own, which cannot be moved away",
                          site->config->data);
     }
-    if (access(old, F_OK) == 0) {
+    if (access(name_beside(site, OLD, old), F_OK) == 0) {
         return site_fail(site, "%s is there already: move it away", old);
     }
     return access(parent, W_OK) == 0
@@ -78,8 +72,7 @@ QH_RESULT replace_begin(struct site *site)
     if (err != QH_OK) {
         return err;
     }
-    name_old(site, old);
-    if (stat(path, &data) != 0 || rename(path, old) != 0 ||
+    if (stat(path, &data) != 0 || rename(path, name_beside(site, OLD, old)) != 0 ||
         mkdir(path, data.st_mode & 07777) != 0 || chown(path, data.st_uid, data.st_gid) != 0) {
         return site_fail_errno(site, path);
     }
@@ -91,12 +84,9 @@ QH_RESULT replace_begin(struct site *site)
 static QH_RESULT discard_old(struct site *site)
 {
     char old[PATH_MAX], replaced[PATH_MAX];
-    enum qh_err err;
+    enum qh_err err = remove_folder(site, name_beside(site, REPLACED, replaced));
 
-    name_old(site, old);
-    (void)snprintf(replaced, sizeof(replaced), "%s" REPLACED, site->config->data);
-    err = remove_folder(site, replaced);
-    if (err == QH_OK && rename(old, replaced) != 0) {
+    if (err == QH_OK && rename(name_beside(site, OLD, old), replaced) != 0) {
         err = site_fail_errno(site, old);
     }
     return err == QH_OK ? remove_folder(site, replaced) : err;
@@ -106,7 +96,7 @@ QH_RESULT replace_back_up(struct site *site)
 {
     char backup[PATH_MAX];
     const char *const arguments[] = {
-        judge_command(),       "backup", "create", name_backup(site, backup), "--control",
+        judge_command(),       "backup", "create", name_beside(site, BACKUP, backup), "--control",
         site->config->control, NULL};
 
     return site_run(site, arguments, NULL);
@@ -129,7 +119,7 @@ static QH_RESULT run_stopped(struct site *site, const char *const *words)
 static QH_RESULT restore(struct site *site, const char *secret_path)
 {
     char backup[PATH_MAX];
-    const char *const words[] = {"backup",     "restore",   name_backup(site, backup),
+    const char *const words[] = {"backup",     "restore",   name_beside(site, BACKUP, backup),
                                  "--recovery", secret_path, NULL};
     enum qh_err err = replace_begin(site);
 
@@ -166,9 +156,8 @@ QH_RESULT replace_end(struct site *site)
     char old[PATH_MAX], backup[PATH_MAX];
     enum qh_err err = QH_OK;
 
-    (void)unlink(name_backup(site, backup));
-    name_old(site, old);
-    if (access(old, F_OK) == 0) {
+    (void)unlink(name_beside(site, BACKUP, backup));
+    if (access(name_beside(site, OLD, old), F_OK) == 0) {
         err = site_stop(site, SIGKILL);
         if (err == QH_OK) {
             err = remove_folder(site, site->config->data);

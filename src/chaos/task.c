@@ -86,21 +86,6 @@ static bool read_peers(const json_t *list, struct task *task)
     return true;
 }
 
-static bool read_fault(const char *kind, const char *target, json_int_t duration_s,
-                       struct fault *fault)
-{
-    unsigned index;
-
-    if (!fault_find(fault_names(), kind, &index) || strlen(target) >= sizeof(fault->target) ||
-        duration_s < 0 || duration_s > FAULT_DURATION_MAX_S) {
-        return false;
-    }
-    fault->kind = (enum fault_kind)index;
-    memcpy(fault->target, target, strlen(target) + 1);
-    fault->duration_s = (uint32_t)duration_s;
-    return true;
-}
-
 static bool read_json(json_t *json, struct task *task)
 {
     struct task_place *place = &task->place;
@@ -108,7 +93,7 @@ static bool read_json(json_t *json, struct task *task)
     int every_kind, clients, root_disk;
     json_int_t amount, duration_s;
     json_t *start, *peers;
-    unsigned index, way;
+    unsigned index, way, which;
 
     if (json_unpack(
             json, "{s:s, s:s, s:s, s?s, s:o, s:s, s:s, s:I, s:I, s:b, s:s, s:b, s:b, s:o, s:i}",
@@ -118,15 +103,19 @@ static bool read_json(json_t *json, struct task *task)
             "root_disk", &root_disk, "peers", &peers, "pid", &task->pid) != 0 ||
         !fault_find(fault_directions, direction, &way) || !read_peers(peers, task) ||
         !fault_find(actions, action, &index) || !read_words(start, place->start) ||
-        !read_fault(kind, target, duration_s, &task->fault)) {
+        !fault_find(fault_names(), kind, &which) || strlen(target) >= sizeof(task->fault.target) ||
+        duration_s < 0 || duration_s > FAULT_DURATION_MAX_S) {
         return false;
     }
     task->action = (enum task_action)index;
-    task->fault.amount = amount;
     task->every_kind = every_kind != 0;
-    task->fault.direction = (enum fault_direction)way;
-    task->fault.clients = clients != 0;
-    task->fault.root_disk = root_disk != 0;
+    task->fault = (struct fault){.kind = (enum fault_kind)which,
+                                 .direction = (enum fault_direction)way,
+                                 .clients = clients != 0,
+                                 .root_disk = root_disk != 0,
+                                 .amount = amount,
+                                 .duration_s = (uint32_t)duration_s};
+    memcpy(task->fault.target, target, strlen(target) + 1);
     return place->unit != NULL || place->start[0] != NULL;
 }
 
