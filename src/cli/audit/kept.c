@@ -49,9 +49,8 @@ json_t *audit_kept_json(const struct audit_checker *trail)
 
 void audit_kept_exported(struct cli *cli, const struct audit_checker *trail)
 {
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__AuditExported exported = {.last_event = trail->events};
-    enum qh_err err = cli_try(cli, CLI_OP(audit_exported, &exported), CLI_ANY_RESULT, &answer);
+    enum qh_err err = cli_try(cli, CLI_OP(audit_exported, &exported), CLI_ANY_RESULT, NULL);
 
     /* A cluster with older nodes keeps no record of exports, and does not warn either. */
     if (err != QH_OK && err != QH_EUNSUPPORTED) {

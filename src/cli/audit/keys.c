@@ -56,8 +56,7 @@ static void describe(const Quadhsm__AuditEvent *event, size_t index,
 static bool has_name(const struct audit_keys *keys, struct bytes name)
 {
     for (size_t i = 0; i < keys->name_count; i++) {
-        if (name.size == strlen(keys->names[i]) &&
-            memcmp(name.base, keys->names[i], name.size) == 0) {
+        if (text_equals(name, keys->names[i])) {
             return true;
         }
     }

@@ -91,14 +91,10 @@ static size_t list_backups(const char *path, const char *cluster, char ***ret_na
 
 static bool remove_one(const struct output *output, const char *folder, const char *name)
 {
-    MEMORY_SCOPED char *path = NULL;
-    bool removed;
+    MEMORY_SCOPED char *path = cli_path(folder, name);
+    bool removed = path != NULL && unlink(path) == 0;
 
-    if (asprintf(&path, "%s/%s", folder, name) < 0) {
-        return false;
-    }
-    removed = unlink(path) == 0;
-    if (!removed) {
+    if (path != NULL && !removed) {
         (void)fprintf(output->err, "quadhsm: warning: cannot remove %s: %s\n", path,
                       strerror(errno));
     }

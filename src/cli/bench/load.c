@@ -81,28 +81,19 @@ static void add(struct bench_result *total, const struct bench_result *part)
     }
 }
 
-/* Returns how many threads there are. */
-static unsigned start_all(struct run *run, struct worker *workers, unsigned threads)
-{
-    unsigned started = 0;
-
-    while (started < threads &&
-           pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0) {
-        started++;
-    }
-    atomic_store(&run->stopping, started < threads);
-    return started;
-}
-
 static QH_RESULT measure(struct run *run, struct worker *workers, unsigned threads,
                          unsigned seconds, struct bench_result *ret_result)
 {
     const struct timespec time = {.tv_sec = seconds};
     uint64_t from_ns;
-    unsigned started;
+    unsigned started = 0;
 
     (void)pthread_mutex_lock(&run->gate);
-    started = start_all(run, workers, threads);
+    while (started < threads &&
+           pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0) {
+        started++;
+    }
+    atomic_store(&run->stopping, started < threads);
     from_ns = clock_monotonic_ns();
     (void)pthread_mutex_unlock(&run->gate);
     if (started == threads) {

@@ -1,5 +1,4 @@
 /* `quadhsm doctor` asks each node about its setup, and prints what needs.c makes of the answers. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/checkup/checkup.h"

@@ -37,7 +37,8 @@ void checkup_folder_user(struct checkup_report *report)
 struct client_config *checkup_folder_config(struct checkup_report *report, const char *path)
 {
     struct client_config *config = NULL;
-    char *text = NULL, *rest = NULL;
+    MEMORY_SCOPED char *text = NULL;
+    char *rest = NULL;
     enum qh_err err = client_config_load(path, &config, &text);
     const char *advice = err == QH_ECONFIG
                              ? "correct the file; quadhsm.yaml(5) explains the keys"
@@ -57,7 +58,6 @@ struct client_config *checkup_folder_config(struct checkup_report *report, const
          line = strtok_r(NULL, "\n", &rest)) {
         checkup_report_add(report, "configuration", FINDING_CRITICAL, advice, "%s", line);
     }
-    free(text);
     return NULL;
 }
 

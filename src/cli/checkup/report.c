@@ -23,23 +23,19 @@ void checkup_report_add(struct checkup_report *report, const char *name, enum fi
                                           "advice", cli_json_maybe_text(advice)));
 }
 
-static const char *field(const json_t *check, const char *name)
-{
-    return json_string_value(json_object_get(check, name));
-}
-
 static void print_check(const struct output *output, const json_t *check)
 {
-    const char *status = field(check, "status");
-    const char *advice = field(check, "advice");
+    const char *status = cli_json_field_text(check, "status");
+    const char *what = cli_json_field_text(check, "what");
+    const char *advice = json_string_value(json_object_get(check, "advice"));
     enum output_style style = strcmp(status, faults_level_name(FINDING_OK)) == 0        ? STYLE_GOOD
                               : strcmp(status, faults_level_name(FINDING_WARNING)) == 0 ? STYLE_WARN
                                                                                         : STYLE_BAD;
     char safe[TEXT_ROOM];
 
-    output_safe(field(check, "what"), strlen(field(check, "what")), safe, sizeof safe);
+    output_safe(what, strlen(what), safe, sizeof safe);
     (void)fprintf(output->out, "%s%-8s%s  %-13s  %s\n", output_style(output, style), status,
-                  output_plain(output), field(check, "check"), safe);
+                  output_plain(output), cli_json_field_text(check, "check"), safe);
     if (advice != NULL) {
         output_safe(advice, strlen(advice), safe, sizeof safe);
         (void)fprintf(output->out, "%25s%s\n", "", safe);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/core/ask.h"
 #include "client/cluster/lookup.h"
 #include "wire/frame.h"
 
@@ -37,23 +38,17 @@ static void end(struct survey_visit *visit, enum qh_err err, const char *text)
 
 static void ask_next(struct survey_visit *visit)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Ping ping = QUADHSM__PING__INIT;
-    Quadhsm__Endpoints endpoints = QUADHSM__ENDPOINTS__INIT;
-    Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
+    Quadhsm__Ping ping = {0};
+    Quadhsm__Endpoints endpoints = {.nodes_max = NODES_MAX};
+    Quadhsm__Slots slots = {0};
+    const Quadhsm__Request questions[SURVEY_QUESTIONS] = {
+        [SURVEY_PING] = CLI_OP(ping, &ping).message,
+        [SURVEY_ENDPOINTS] = CLI_OP(endpoints, &endpoints).message,
+        [SURVEY_SLOTS] = CLI_OP(slots, &slots).message,
+    };
+    Quadhsm__Request request = questions[visit->asked];
     struct buffer frame;
 
-    if (visit->asked == SURVEY_PING) {
-        request.op_case = QUADHSM__REQUEST__OP_PING;
-        request.ping = &ping;
-    } else if (visit->asked == SURVEY_ENDPOINTS) {
-        request.op_case = QUADHSM__REQUEST__OP_ENDPOINTS;
-        request.endpoints = &endpoints;
-        endpoints.nodes_max = NODES_MAX;
-    } else {
-        request.op_case = QUADHSM__REQUEST__OP_SLOTS;
-        request.slots = &slots;
-    }
     request.id = ++visit->asked;
     if (wire_pack(&request.base, &frame) != QH_OK) {
         end(visit, QH_ENOMEM, err_message(QH_ENOMEM));
@@ -287,9 +282,7 @@ void survey_close(struct survey *survey)
 {
     for (size_t i = 0; i < survey->visit_count; i++) {
         for (unsigned k = 0; k < SURVEY_QUESTIONS; k++) {
-            if (survey->visits[i].answers[k] != NULL) {
-                wire_message_free(&survey->visits[i].answers[k]->base);
-            }
+            cli_answer_cleanup(&survey->visits[i].answers[k]);
         }
     }
 }

@@ -58,43 +58,39 @@ QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT
 
 /* ---- what comes out as a key ---- */
 
-#define SECRET_ATTRIBUTES 6u
-
-/* The template of a session object whose value can be read. If @size is 0, the unwrapped data
- * determines the size. */
-struct readable {
-    CK_OBJECT_CLASS object_class;
-    CK_KEY_TYPE key_type;
-    CK_BBOOL yes, no;
-    CK_ULONG size;
-    CK_ATTRIBUTE template[SECRET_ATTRIBUTES];
-    CK_ULONG count;
-};
-
-static void describe_readable(struct readable *readable, size_t size)
+/* Unwrap @wrapped, or derive a key of @size bytes if @wrapped is NULL. The result is a session
+ * object whose value can be read. If @size is 0, the data determines the size. */
+static enum qh_err make_and_read(const struct source *source, CK_OBJECT_HANDLE key,
+                                 CK_MECHANISM mechanism, const struct bytes *wrapped, CK_ULONG size,
+                                 struct secret **ret_value)
 {
-    *readable = (struct readable){.object_class = CKO_SECRET_KEY,
-                                  .key_type = CKK_GENERIC_SECRET,
-                                  .yes = CK_TRUE,
-                                  .no = CK_FALSE,
-                                  .size = (CK_ULONG)size,
-                                  .count = size > 0 ? SECRET_ATTRIBUTES : SECRET_ATTRIBUTES - 1};
-    readable->template[0] =
-        (CK_ATTRIBUTE){CKA_CLASS, &readable->object_class, sizeof(readable->object_class)};
-    readable->template[1] =
-        (CK_ATTRIBUTE){CKA_KEY_TYPE, &readable->key_type, sizeof(readable->key_type)};
-    readable->template[2] = (CK_ATTRIBUTE){CKA_TOKEN, &readable->no, sizeof(readable->no)};
-    readable->template[3] = (CK_ATTRIBUTE){CKA_SENSITIVE, &readable->no, sizeof(readable->no)};
-    readable->template[4] = (CK_ATTRIBUTE){CKA_EXTRACTABLE, &readable->yes, sizeof(readable->yes)};
-    readable->template[5] = (CK_ATTRIBUTE){CKA_VALUE_LEN, &readable->size, sizeof(readable->size)};
-}
-
-static enum qh_err take_value(const struct source *source, CK_OBJECT_HANDLE made,
-                              struct secret **ret_value)
-{
+    CK_OBJECT_CLASS object_class = CKO_SECRET_KEY;
+    CK_KEY_TYPE key_type = CKK_GENERIC_SECRET;
+    CK_BBOOL yes = CK_TRUE, no = CK_FALSE;
+    CK_ATTRIBUTE template[] = {
+        {CKA_CLASS, &object_class, sizeof(object_class)},
+        {CKA_KEY_TYPE, &key_type, sizeof(key_type)},
+        {CKA_TOKEN, &no, sizeof(no)},
+        {CKA_SENSITIVE, &no, sizeof(no)},
+        {CKA_EXTRACTABLE, &yes, sizeof(yes)},
+        {CKA_VALUE_LEN, &size, sizeof(size)}, /* last, so that it can be left out */
+    };
+    CK_ULONG count = (CK_ULONG)(sizeof(template) / sizeof(template[0])) - (size == 0 ? 1u : 0u);
+    CK_OBJECT_HANDLE made = CK_INVALID_HANDLE;
     struct secret *value = NULL;
-    enum qh_err err = source_read(source, made, CKA_VALUE, &value);
+    enum qh_err err;
+    CK_RV rv;
 
+    if (wrapped != NULL) {
+        rv = source->module->C_UnwrapKey(source->session, &mechanism, key, unconst(*wrapped),
+                                         (CK_ULONG)wrapped->size, template, count, &made);
+    } else {
+        rv = source->module->C_DeriveKey(source->session, &mechanism, key, template, count, &made);
+    }
+    if (rv != CKR_OK) {
+        return use_error(rv);
+    }
+    err = source_read(source, made, CKA_VALUE, &value);
     (void)source->module->C_DestroyObject(source->session, made);
     if (err == QH_OK && value != NULL) {
         *ret_value = value;
@@ -106,26 +102,11 @@ static enum qh_err take_value(const struct source *source, CK_OBJECT_HANDLE made
 QH_RESULT source_derive(const struct source *source, CK_OBJECT_HANDLE key, CK_MECHANISM mechanism,
                         size_t size, struct secret **ret_value)
 {
-    struct readable readable;
-    CK_OBJECT_HANDLE made = CK_INVALID_HANDLE;
-    CK_RV rv;
-
-    describe_readable(&readable, size);
-    rv = source->module->C_DeriveKey(source->session, &mechanism, key, readable.template,
-                                     readable.count, &made);
-    return rv == CKR_OK ? take_value(source, made, ret_value) : use_error(rv);
+    return make_and_read(source, key, mechanism, NULL, (CK_ULONG)size, ret_value);
 }
 
 QH_RESULT source_unwrap(const struct source *source, CK_OBJECT_HANDLE key, CK_MECHANISM mechanism,
                         struct bytes wrapped, struct secret **ret_value)
 {
-    struct readable readable;
-    CK_OBJECT_HANDLE made = CK_INVALID_HANDLE;
-    CK_RV rv;
-
-    describe_readable(&readable, 0);
-    rv = source->module->C_UnwrapKey(source->session, &mechanism, key, unconst(wrapped),
-                                     (CK_ULONG)wrapped.size, readable.template, readable.count,
-                                     &made);
-    return rv == CKR_OK ? take_value(source, made, ret_value) : use_error(rv);
+    return make_and_read(source, key, mechanism, &wrapped, 0, ret_value);
 }

@@ -2,7 +2,6 @@
 #include "cli/key/commands.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

@@ -18,11 +18,6 @@
 
 /* ---- list and show ---- */
 
-static json_t *keys_json(struct quadhsm_object *const *objects, size_t count)
-{
-    return CLI_JSON_LIST(objects, count, keyinfo_object_json);
-}
-
 /* Read the objects page by page, so that only one page of their attributes is in memory. */
 static int read_pages(struct cli *cli, struct quadhsm_token *token, struct listing *listing)
 {
@@ -87,7 +82,7 @@ static int run_show(struct cli *cli)
         status = keyfind_fail_none(cli, &found, name);
     }
     if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output, keys_json(found.objects, found.count));
+        output_json(&cli->output, CLI_JSON_LIST(found.objects, found.count, keyinfo_object_json));
     }
     for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
         keyinfo_print(found.objects[i], &cli->output);
@@ -119,7 +114,7 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
         return cli_fail(cli, err, "%s", text);
     }
     if (cli->output.json) {
-        output_json(&cli->output, keys_json(objects, count));
+        output_json(&cli->output, CLI_JSON_LIST(objects, count, keyinfo_object_json));
     } else if (listing_add(&listing, objects, count) == QH_OK) {
         listing_print(&listing, &cli->output);
     }

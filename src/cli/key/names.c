@@ -197,23 +197,19 @@ static int list_names(struct cli *cli, struct quadhsm_token *token)
     struct quadhsm_object **heads = NULL;
     size_t count = 0;
     int err = quadhsm_find_names(token, &heads, &count);
-    json_t *rows;
 
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "listing the names");
     }
-    rows = json_array();
     for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(rows, head_json(heads[i]));
         warn_if_overdue(cli, heads[i]);
     }
-    quadhsm_objects_free(heads, count);
     if (count == 0 && !cli->output.json) {
-        json_decref(rows);
         output_say(&cli->output, "none yet: `quadhsm key generate --name` makes one");
     } else {
-        output_rows(&cli->output, head_columns, rows);
+        output_rows(&cli->output, head_columns, CLI_JSON_LIST(heads, count, head_json));
     }
+    quadhsm_objects_free(heads, count);
     return EXIT_DONE;
 }
 
@@ -254,7 +250,6 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
     size_t count = 0;
     int status = find_head(cli, token, text, &head), err;
     char name[NAME_ROOM];
-    json_t *rows;
 
     if (status != EXIT_DONE) {
         return status;
@@ -264,15 +259,11 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "listing the versions of %s", name);
     }
-    rows = json_array();
-    for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(rows, keyinfo_object_json(keys[i]));
-    }
     if (!cli->output.json) {
         print_head(cli, head);
         output_say(&cli->output, "%s", "");
     }
-    output_rows(&cli->output, columns, rows);
+    output_rows(&cli->output, columns, CLI_JSON_LIST(keys, count, keyinfo_object_json));
     warn_if_overdue(cli, head);
     quadhsm_objects_free(keys, count);
     return EXIT_DONE;

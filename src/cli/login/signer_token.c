@@ -179,10 +179,8 @@ int signer_token_open(struct cli *cli, const struct cli_signer_place *place, boo
         return status;
     }
     id = (struct bytes){uri.id, uri.id_size};
-    if (!private &&
-        find(&ret_token->source, CKO_PUBLIC_KEY, uri.object, id, &ret_token->key) == 1) {
-        status = EXIT_DONE; /* the public key needs no login */
-    } else {
+    /* The public key needs no login. */
+    if (private || find(&ret_token->source, CKO_PUBLIC_KEY, uri.object, id, &ret_token->key) != 1) {
         status = ret_token->source.login_required ? log_in(cli, place, &uri, ret_token) : EXIT_DONE;
         if (status == EXIT_DONE) {
             status = find_key(cli, &ret_token->source, &uri, CKO_PRIVATE_KEY, &ret_token->key);

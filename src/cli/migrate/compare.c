@@ -307,14 +307,6 @@ static const struct {
     {{CKK_SHA3_512_HMAC, CKA_SIGN, CKM_SHA3_512_HMAC, 0, 0}, by_both, "HMAC"},
 };
 
-static enum qh_err open_public(struct pair *pair)
-{
-    return attrlist_class_is(pair->ours, CKO_PRIVATE_KEY)
-               ? key_open(CKO_PUBLIC_KEY, pair->key_type,
-                          attrlist_bytes_of(pair->ours, CKA_PUBLIC_KEY_INFO), &pair->public)
-               : QH_OK;
-}
-
 /* Some modules have quirks in a mechanism, so a mismatch counts only if no other mechanism shows a
  * match. */
 static struct migrate_comparison compare(struct pair *pair)
@@ -352,7 +344,9 @@ int migrate_compare(const struct source *source, CK_OBJECT_HANDLE theirs,
     struct migrate_comparison result = {.verdict = VERDICT_NONE};
 
     pair.key_type = attrlist_number_of(ours, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
-    if (open_public(&pair) == QH_OK) {
+    if (!attrlist_class_is(ours, CKO_PRIVATE_KEY) ||
+        key_open(CKO_PUBLIC_KEY, pair.key_type, attrlist_bytes_of(ours, CKA_PUBLIC_KEY_INFO),
+                 &pair.public) == QH_OK) {
         result = compare(&pair);
     }
     key_free(pair.public);

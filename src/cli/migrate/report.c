@@ -128,7 +128,6 @@ static void report_json(const struct migration *migration, const struct tally *t
 
     for (unsigned i = 0; i < FATES; i++) {
         lists[i] = json_array();
-        (void)json_object_set_new(counts, names[i], json_integer(0));
     }
     for (size_t i = 0; i < tally->count; i++) {
         (void)json_array_append_new(lists[tally->items[i].fate],

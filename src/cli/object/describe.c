@@ -41,30 +41,28 @@ static const char *class_name(uint64_t object_class)
 
 static const char *key_type_name(uint64_t key_type)
 {
-    switch (key_type) {
-    case CKK_RSA:
-        return "RSA";
-    case CKK_EC:
-        return "EC";
-    case CKK_EC_EDWARDS:
-        return "EdDSA";
-    case CKK_EC_MONTGOMERY:
-        return "XDH";
-    case CKK_AES:
-        return "AES";
-    case CKK_DES3:
-        return "3DES";
-    case CKK_GENERIC_SECRET:
-        return "HMAC";
-    case CKK_ML_DSA:
-        return "ML-DSA";
-    case CKK_ML_KEM:
-        return "ML-KEM";
-    case CKK_SLH_DSA:
-        return "SLH-DSA";
-    default:
-        return "key";
+    static const struct {
+        uint64_t type;
+        const char *name;
+    } names[] = {
+        {CKK_RSA, "RSA"},
+        {CKK_EC, "EC"},
+        {CKK_EC_EDWARDS, "EdDSA"},
+        {CKK_EC_MONTGOMERY, "XDH"},
+        {CKK_AES, "AES"},
+        {CKK_DES3, "3DES"},
+        {CKK_GENERIC_SECRET, "HMAC"},
+        {CKK_ML_DSA, "ML-DSA"},
+        {CKK_ML_KEM, "ML-KEM"},
+        {CKK_SLH_DSA, "SLH-DSA"},
+    };
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (names[i].type == key_type) {
+            return names[i].name;
+        }
     }
+    return "key";
 }
 
 /* Format the size: bits, the curve, or the suffix of a parameter set's name, such as "65". */

@@ -51,13 +51,6 @@ void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *com
 
 /* ---- asking ---- */
 
-static int ask(struct trash_asking *asking, struct cli_request request, const char *doing,
-               Quadhsm__Response **ret_answer)
-{
-    request.token = asking->token;
-    return cli_ask(asking->cli, request, CLI_RESULT(KEPT), doing, ret_answer);
-}
-
 /* The query owns @response afterwards. */
 static int keep(struct trash_asking *asking, Quadhsm__Response *response)
 {
@@ -95,9 +88,12 @@ int trash_ask_all(struct trash_asking *asking)
     int status;
 
     do {
+        struct cli_request request = CLI_OP(kept_list, &list);
         Quadhsm__Response *response = NULL;
 
-        status = ask(asking, CLI_OP(kept_list, &list), "asking what was deleted", &response);
+        request.token = asking->token;
+        status =
+            cli_ask(asking->cli, request, CLI_RESULT(KEPT), "asking what was deleted", &response);
         if (status == EXIT_DONE) {
             status = take_page(asking, response);
         }
@@ -194,18 +190,13 @@ int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, si
     return status;
 }
 
-json_t *trash_rows_of(const struct trash_asking *asking, size_t count,
-                      json_t *(*row)(const Quadhsm__KeptInfo *info))
-{
-    return CLI_JSON_LIST(asking->found, count, row);
-}
-
 int trash_compare_ids(const Quadhsm__KeptInfo *a, const Quadhsm__KeptInfo *b)
 {
     return bytes_compare(wire_span(a->id), wire_span(b->id));
 }
 
-int trash_compare_rows(const void *left, const void *right)
+/* Partitions have a name, and keys have a label. */
+static int compare_rows(const void *left, const void *right)
 {
     const Quadhsm__KeptInfo *a = *(Quadhsm__KeptInfo *const *)left;
     const Quadhsm__KeptInfo *b = *(Quadhsm__KeptInfo *const *)right;
@@ -218,6 +209,21 @@ int trash_compare_rows(const void *left, const void *right)
     }
     return order != 0 ? order
                       : (a->object_class < b->object_class) - (a->object_class > b->object_class);
+}
+
+int trash_list(struct trash_asking *asking, const struct column *columns,
+               json_t *(*row)(const Quadhsm__KeptInfo *info), const char *none)
+{
+    const struct output *output = &asking->cli->output;
+    int status = trash_ask_all(asking);
+
+    if (status == EXIT_DONE && asking->count == 0) {
+        status = output_result(output, json_array(), "%s", none);
+    } else if (status == EXIT_DONE) {
+        qsort(asking->found, asking->count, sizeof asking->found[0], compare_rows);
+        output_rows(output, columns, CLI_JSON_LIST(asking->found, asking->count, row));
+    }
+    return status;
 }
 
 void trash_cell_until(struct table *table, const json_t *unix_s)
@@ -248,16 +254,9 @@ int trash_run_partitions(struct cli *cli)
         {.head = NULL},
     };
     SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
-    int status = trash_ask_all(&asking);
 
-    if (status == EXIT_DONE && asking.count == 0) {
-        status = output_result(&cli->output, json_array(),
-                               "none: `quadhsm backup keep` says how long deleted ones are kept");
-    } else if (status == EXIT_DONE) {
-        qsort(asking.found, asking.count, sizeof asking.found[0], trash_compare_rows);
-        output_rows(&cli->output, columns, trash_rows_of(&asking, asking.count, partition_json));
-    }
-    return status;
+    return trash_list(&asking, columns, partition_json,
+                      "none: `quadhsm backup keep` says how long deleted ones are kept");
 }
 
 static const char *explain_not_deleted(struct cli *cli, const char *name)

@@ -71,14 +71,8 @@ int trash_run_keys(struct cli *cli)
     int status = cli_open_logged_in(cli, QUADHSM_PO, &asking.token);
 
     if (status == EXIT_DONE) {
-        status = trash_ask_all(&asking);
-    }
-    if (status == EXIT_DONE && asking.count == 0) {
-        status = output_result(&cli->output, json_array(),
-                               "none: `quadhsm backup keep` says how long destroyed ones are kept");
-    } else if (status == EXIT_DONE) {
-        qsort(asking.found, asking.count, sizeof asking.found[0], trash_compare_rows);
-        output_rows(&cli->output, columns, trash_rows_of(&asking, asking.count, key_json));
+        status = trash_list(&asking, columns, key_json,
+                            "none: `quadhsm backup keep` says how long destroyed ones are kept");
     }
     return status;
 }
@@ -281,7 +275,7 @@ static void say_changed(struct trash_asking *asking, json_t *present, bool disca
         returned_add_shared(&returned, asking->responses[i]->kept);
     }
     if (output->json) {
-        json_t *rows = trash_rows_of(asking, asking->count, key_json);
+        json_t *rows = CLI_JSON_LIST(asking->found, asking->count, key_json);
 
         if (returned.shared != NULL) {
             (void)json_object_set(json_array_get(rows, 0), "shared_names", returned.shared);

@@ -25,12 +25,10 @@ void trash_close_asking(struct trash_asking *asking);
 int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, size_t count,
                        bool discard, const char *rename);
 
-/* The first @count items as a JSON array. */
-json_t *trash_rows_of(const struct trash_asking *asking, size_t count,
-                      json_t *(*row)(const Quadhsm__KeptInfo *info));
+/* Ask for all items, and print a @row for each, or else the sentence @none. */
+int trash_list(struct trash_asking *asking, const struct column *columns,
+               json_t *(*row)(const Quadhsm__KeptInfo *info), const char *none);
 int trash_compare_ids(const Quadhsm__KeptInfo *a, const Quadhsm__KeptInfo *b);
-/* For qsort(). Partitions have a name, and keys have a label. */
-int trash_compare_rows(const void *left, const void *right);
 void trash_cell_until(struct table *table, const json_t *unix_s);
 
 #endif

@@ -27,20 +27,17 @@ static json_t *role_json(const Quadhsm__RoleInfo *role)
 static json_t *partition_json(const Quadhsm__PartitionInfo *info)
 {
     struct rules rules = partition_rules_of(info);
-    json_t *roles = json_array();
     json_t *partition =
         json_pack("{s:o, s:o, s:o, s:I, s:I}", "name", cli_json_text(info->name), "id",
                   cli_json_hex(info->partition.data, info->partition.len), "serial",
                   cli_json_text(info->serial), "keys", (json_int_t)info->object_count, "revision",
                   (json_int_t)info->revision);
 
-    for (size_t i = 0; i < info->n_roles; i++) {
-        (void)json_array_append_new(roles, role_json(info->roles[i]));
-    }
     partition_rules_add_json(&rules, true, partition);
     (void)json_object_set_new(partition, "claimable", json_boolean(info->claimable));
     (void)json_object_set_new(partition, "restoring", json_boolean(info->returning));
-    (void)json_object_set_new(partition, "roles", roles);
+    (void)json_object_set_new(partition, "roles",
+                              CLI_JSON_LIST(info->roles, info->n_roles, role_json));
     return partition;
 }
 

@@ -177,7 +177,7 @@ static void ask_leader(struct quadhsm *handle, ProtobufCBinaryData ticket,
  * @state may be NULL. Returns 0 if none is known. */
 static unsigned longest_round_trip_ms(struct quadhsm *handle, const Quadhsm__ClusterState *state)
 {
-    struct quadhsm_endpoint *endpoints = NULL;
+    MEMORY_SCOPED struct quadhsm_endpoint *endpoints = NULL;
     size_t count = 0;
     double longest_ms = state != NULL ? state->round_trip_ms : 0;
 
@@ -188,7 +188,6 @@ static unsigned longest_round_trip_ms(struct quadhsm *handle, const Quadhsm__Clu
                 longest_ms = endpoints[i].round_trip_ms;
             }
         }
-        free(endpoints);
     }
     return (unsigned)longest_ms;
 }

@@ -17,15 +17,12 @@
 
 static bool concerns(const char *const *partitions, const char *name)
 {
-    if (partitions[0] == NULL) {
-        return true;
-    }
-    for (; *partitions != NULL; partitions++) {
-        if (strcmp(*partitions, name) == 0) {
+    for (const char *const *at = partitions; *at != NULL; at++) {
+        if (strcmp(*at, name) == 0) {
             return true;
         }
     }
-    return false;
+    return partitions[0] == NULL;
 }
 
 /* Return the largest maximum staleness of @partitions, or 0 if one has no limit or none is

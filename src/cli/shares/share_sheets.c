@@ -148,16 +148,21 @@ int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secr
     return status;
 }
 
-static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
-                     struct shamir_set *set)
+static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
+                      struct shamir_set *set)
 {
+    MEMORY_SCOPED char *path = path_of(cli, number);
     SECRET_SCOPED struct secret *share = NULL;
     SECRET_SCOPED struct secret *whole = NULL;
     struct share_input input;
     const char *detail = "it has no share";
-    int status = share_input_open(cli, path, &input);
     enum qh_err err = QH_EMALFORMED;
+    int status;
 
+    if (path == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
+    }
+    status = share_input_open(cli, path, &input);
     if (status == EXIT_DONE) {
         status = share_input_next(cli, &input, &share, &whole);
     }
@@ -168,15 +173,6 @@ static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
     return status != EXIT_DONE || err == QH_OK
                ? status
                : output_fail(&cli->output, err, detail, "reading %s", path);
-}
-
-static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
-                      struct shamir_set *set)
-{
-    MEMORY_SCOPED char *path = path_of(cli, number);
-
-    return path != NULL ? read_file(cli, path, kind, set)
-                        : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
 }
 
 static bool is_missing(const struct cli *cli, unsigned number)

@@ -131,33 +131,22 @@ static void ask_unreported(struct gathering *gathering)
     client_restore_timeout(gathering->handle, timeout);
 }
 
-/* cluster_state_ask_as() has already measured which nodes are reachable. */
-static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *state,
-                           struct facts *ret_view)
-{
-    MEMORY_SCOPED struct quadhsm_endpoint *endpoints = NULL;
-    size_t count = 0;
-    int err = quadhsm_endpoints(handle, false, &endpoints, &count);
-
-    if (err != QUADHSM_OK) {
-        return (enum qh_err)err;
-    }
-    fill_facts(state, endpoints, count, ret_view);
-    note_unresolved(endpoints, count, ret_view);
-    return QH_OK;
-}
-
 QH_RESULT status_gather(struct quadhsm *handle, ProtobufCBinaryData ticket, struct facts *ret_view)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    MEMORY_SCOPED struct quadhsm_endpoint *endpoints = NULL;
+    size_t count = 0;
     enum qh_err err = cluster_state_ask_as(handle, ticket, &answer);
 
     if (err == QH_OK) {
-        err = fill_view(handle, answer->cluster, ret_view);
+        /* cluster_state_ask_as() has already measured which nodes are reachable. */
+        err = (enum qh_err)quadhsm_endpoints(handle, false, &endpoints, &count);
     }
     if (err == QH_OK) {
         struct gathering gathering = {handle, ticket, ret_view};
 
+        fill_facts(answer->cluster, endpoints, count, ret_view);
+        note_unresolved(endpoints, count, ret_view);
         ping_nodes(&gathering);
         ask_unreported(&gathering);
     }

@@ -452,16 +452,6 @@ json_t *status_view_nodes_json(const struct facts *facts)
     return nodes;
 }
 
-static json_t *preferred_json(const struct facts *facts)
-{
-    json_t *regions = json_array();
-
-    for (unsigned i = 0; i < facts->preferred_count; i++) {
-        (void)json_array_append_new(regions, cli_json_text(facts->preferred[i]));
-    }
-    return regions;
-}
-
 json_t *status_view_json(const struct facts *facts, const struct verdict *verdict)
 {
     const struct outlook *outlook = &verdict->outlook;
@@ -497,8 +487,9 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         cli_json_text(facts->client_ends), "store_bytes", (json_int_t)facts->store_size,
         "store_bytes_max", (json_int_t)facts->store_size_max, "owner_ends_unix_s",
         cli_json_nonzero(facts->owner_ends_unix_s), "findings",
-        faults_json(facts, &verdict->findings), "preferred", preferred_json(facts),
-        "repair_after_s", (json_int_t)facts->repair_after_s, "replicas",
-        (int)facts_count(outlook->replicas), "replicas_ready",
-        (int)facts_count(outlook->replicas_ready), "gateways", faults_gateways_json(facts));
+        faults_json(facts, &verdict->findings), "preferred",
+        CLI_JSON_LIST(facts->preferred, facts->preferred_count, cli_json_text), "repair_after_s",
+        (json_int_t)facts->repair_after_s, "replicas", (int)facts_count(outlook->replicas),
+        "replicas_ready", (int)facts_count(outlook->replicas_ready), "gateways",
+        faults_gateways_json(facts));
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "base/version.h"
 #include "cli/support/bundle.h"
 #include "config/client_config.h"
@@ -78,8 +79,8 @@ static void add_versions(struct support_bundle *bundle)
 {
     static const char *const places[] = {"/usr/sbin/quadhsmd", "/usr/local/sbin/quadhsmd"};
     static const char what[] = "versions of Quadhsm and of the system";
-    char *daemon = NULL;
-    char *system = NULL;
+    MEMORY_SCOPED char *daemon = NULL;
+    MEMORY_SCOPED char *system = NULL;
     char *text = NULL;
     size_t size = 0;
 
@@ -98,8 +99,6 @@ static void add_versions(struct support_bundle *bundle)
     } else {
         (void)support_add(bundle, "versions.txt", what, text, strlen(text));
     }
-    free(daemon);
-    free(system);
 }
 
 /* ---- configurations ---- */
@@ -124,11 +123,10 @@ static void add_client_config(struct support_bundle *bundle, const struct suppor
 {
     static const char what[] = "the client's configuration, without comments";
     struct client_config *config = NULL;
-    char *error = NULL;
+    MEMORY_SCOPED char *error = NULL;
 
     if (client_config_load(places->client_config, &config, &error) != QH_OK) {
         support_add_missing(bundle, "client.yaml", what, "%s", error);
-        free(error);
         return;
     }
     add_config(bundle, "client.yaml", what, config->path);
@@ -252,13 +250,12 @@ static void add_node(struct support_bundle *bundle, const struct support_places 
 {
     static const char what[] = "the node's configuration, without comments";
     struct node_config *config = NULL;
-    char *error = NULL;
+    MEMORY_SCOPED char *error = NULL;
 
     if (places->node_config == NULL ||
         node_config_load(places->node_config, &config, &error) != QH_OK) {
         support_add_missing(bundle, "node.yaml", what, "%s",
                             places->node_config != NULL ? error : "this machine has none");
-        free(error);
         add_system(bundle, NULL, places->control);
         return;
     }

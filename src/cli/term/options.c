@@ -236,11 +236,8 @@ static QH_RESULT take_option(struct options *options, const char *text, const ch
                    ? take_value(options, spec, NULL, ret_error)
                    : refuse(options->command, ret_error, "--%s takes no value", spec->name);
     }
-    if (equals != NULL) {
-        return take_value(options, spec, equals + 1, ret_error);
-    }
-    if (spec->kind == OPTION_MAYBE) {
-        return take_value(options, spec, NULL, ret_error);
+    if (equals != NULL || spec->kind == OPTION_MAYBE) {
+        return take_value(options, spec, equals != NULL ? equals + 1 : NULL, ret_error);
     }
     if (next == NULL) {
         return refuse(options->command, ret_error, "--%s lacks its %s", spec->name,
@@ -343,9 +340,7 @@ bool options_flag(const struct options *options, const char *name)
 
 bool options_maybe_given(const struct options *options, const char *name)
 {
-    const struct option_spec *spec = find_spec(options->command, name);
-
-    return spec != NULL && given(options, spec);
+    return given(options, find_spec(options->command, name));
 }
 
 unsigned options_number(const struct options *options, const char *name, unsigned otherwise)
@@ -364,11 +359,6 @@ const char *options_argument(const struct options *options, unsigned index)
 {
     QH_ASSERT(index < options->command->arguments_max);
     return index < options->argument_count ? options->arguments[index] : NULL;
-}
-
-static const char *value_form(const struct option_spec *spec)
-{
-    return spec->kind == OPTION_MAYBE ? "=" : " ";
 }
 
 void options_print_usage(const struct command *command, FILE *file)
@@ -396,9 +386,8 @@ static void print_option(const struct option_spec *spec, FILE *file)
     if (spec->kind == OPTION_FLAG) {
         (void)snprintf(left, sizeof(left), "--%s", spec->name);
     } else {
-        (void)snprintf(left, sizeof(left), "--%s%s%s%s%s", spec->name,
-                       spec->kind == OPTION_MAYBE ? "[" : "", value_form(spec), spec->argument,
-                       spec->kind == OPTION_MAYBE ? "]" : "");
+        (void)snprintf(left, sizeof(left), spec->kind == OPTION_MAYBE ? "--%s[=%s]" : "--%s %s",
+                       spec->name, spec->argument);
     }
     (void)fprintf(file, "  %-*s %s%s\n", HELP_COLUMN, left, spec->help,
                   spec->kind == OPTION_MANY ? " (may be repeated)" : "");

@@ -94,7 +94,8 @@ void output_safe(const char *text, size_t length, char *ret_text, size_t room)
     ret_text[at] = '\0';
 }
 
-size_t output_width(const char *text)
+/* The number of columns on a terminal, counted as code points. */
+static size_t output_width(const char *text)
 {
     size_t width = 0;
 

@@ -52,8 +52,6 @@ const char *output_plain(const struct output *output);
 /* Copy text from outside (names, labels) so that it cannot move the cursor: control characters and
  * bytes that are not UTF-8 become \xNN. The copy is cut to fit. */
 void output_safe(const char *text, size_t length, char *ret_text, size_t room);
-/* The number of columns on a terminal, counted as code points. */
-size_t output_width(const char *text);
 
 enum time_form {
     TIME_DAY,    /* 2026-12-31 */

@@ -26,19 +26,15 @@ uint64_t spool_size(const struct spool *spool)
     return spool->stored + spool->used;
 }
 
-static bool open_file(struct spool *spool)
-{
-    spool->fd = staged_open_scratch();
-    spool->has_file = spool->fd >= 0;
-    return spool->has_file;
-}
-
 static QH_RESULT store(struct spool *spool)
 {
     struct bytes bytes = {spool->memory, spool->used};
 
-    if ((!spool->has_file && !open_file(spool)) ||
-        file_write_at(spool->fd, bytes, spool->stored) != QH_OK) {
+    if (!spool->has_file) {
+        spool->fd = staged_open_scratch();
+        spool->has_file = spool->fd >= 0;
+    }
+    if (!spool->has_file || file_write_at(spool->fd, bytes, spool->stored) != QH_OK) {
         return QH_EIO;
     }
     spool->stored += spool->used;
