@@ -67,5 +67,9 @@ limits:
 #   local: 127.0.0.1:7602       # plain HTTP, for everybody on this machine
 #   hardware: false             # temperatures, fans and power supplies
 
+# /livez and /readyz over plain HTTP, for an orchestrator.
+# probe:
+#   listen: 10.0.0.1:7603
+
 log: info
 log_format: text

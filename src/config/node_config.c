@@ -106,6 +106,20 @@ static void check_metrics(const struct config_value *section)
     }
 }
 
+static void check_probe(const struct config_value *section)
+{
+    const struct node_config *config = section->field;
+    const struct config_address *probe = &config->probe_listen;
+
+    if (same_address(probe, &config->client_listen) || same_address(probe, &config->peer_listen) ||
+        same_address(probe, &config->metrics_listen) ||
+        same_address(probe, &config->metrics_local)) {
+        config_complain(
+            section, "listen",
+            "clients, peers or metrics have this address; write another port, such as 7603");
+    }
+}
+
 static void check_node(const struct config_value *root)
 {
     /* The path of a Unix socket has a lower length limit than other paths. */
@@ -192,6 +206,11 @@ static const struct config_key metrics_keys[] = {
     {0},
 };
 
+static const struct config_key probe_keys[] = {
+    {"listen", value_address, FIELD(probe_listen), .required = true, .example = "0.0.0.0:7603"},
+    {0},
+};
+
 static const struct config_key node_keys[] = {
     {"node", value_name, FIELD(node), .required = true, .example = "alpha"},
     {"region", value_name, FIELD(region), .required = true, .example = "east"},
@@ -206,6 +225,7 @@ static const struct config_key node_keys[] = {
     {"threads", .keys = threads_keys},
     {"limits", .keys = limits_keys},
     {"metrics", .keys = metrics_keys, .check = check_metrics},
+    {"probe", .keys = probe_keys, .check = check_probe},
     {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
     {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
     {0},

@@ -42,6 +42,7 @@ struct node_config {
     unsigned request_timeout_ms;     /* 100 to 600,000 */
     struct config_address metrics_listen, metrics_local; /* host "": not used */
     bool metrics_hardware;
+    struct config_address probe_listen; /* host "": not used */
     enum log_level log_level;
     enum log_format log_format;
 };

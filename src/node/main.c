@@ -21,6 +21,7 @@
 #include "node/dispatch.h"
 #include "node/harden.h"
 #include "node/jobs/soundness.h"
+#include "node/life/probe.h"
 #include "node/life/thread.h"
 #include "node/life/watchdog.h"
 #include "node/login/pincache.h"
@@ -302,6 +303,9 @@ static int run(struct node_config *config)
     err = check_kernel();
     if (err == QH_OK) {
         err = prepare(config);
+    }
+    if (err == QH_OK) {
+        err = probe_start(&node);
     }
     if (err == QH_OK && node_kind_serves(config->kind)) {
         soundness_start(use_batch_used(config));

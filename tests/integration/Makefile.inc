@@ -25,6 +25,7 @@ INTEGRATION = \
 	tests/integration/run-offline.sh \
 	tests/integration/run-outputs.sh \
 	tests/integration/run-pair.sh \
+	tests/integration/run-probes.sh \
 	tests/integration/run-reasons.sh \
 	tests/integration/run-reserve.sh \
 	tests/integration/run-room.sh \

@@ -27,6 +27,10 @@ static const struct option_spec join_options[] = {
     OPT_NODE_PASSPHRASE,
     OPT_END,
 };
+static const struct option_spec node_status_options[] = {
+    OPT_FLAG("ready", "print one word, and fail unless the node is ready, as /readyz does"),
+    OPT_END,
+};
 static const struct option_spec yes_options[] = {OPT_YES, OPT_END};
 static const struct option_spec replace_options[] = {JOIN_TOKEN_OPTIONS, OPT_YES, OPT_END};
 static const struct option_spec node_check_options[] = {OFFLINE_CONFIG_OPTION,
@@ -72,7 +76,7 @@ const struct command node_commands[] = {
      "Further lines say if its disk or that of a peer has stalled, how far it has caught\n"
      "up, which host names it cannot resolve, which nodes it does not hear, and which of\n"
      "its connections the network has lately forgotten.",
-     "quadhsm node status", NULL, node_socket_options, node_run_status},
+     "quadhsm node status", node_status_options, node_socket_options, node_run_status},
     {"node", "list", "", 0, 0, "List the cluster's nodes.", NULL, "quadhsm node list --json", NULL,
      cli_client_options, cluster_run_nodes},
     {"node", "remove", "NAME", 1, 1, "Remove a node from the cluster, dead or alive.",

@@ -266,12 +266,30 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     }
 }
 
+/* @word is the detail of the node's answer, and the same as at /readyz. */
+static int tell_ready(struct cli *cli, const char *word)
+{
+    bool ready = strcmp(word, "ready") == 0;
+
+    if (word[0] == '\0') {
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           "the node runs an older build: upgrade it, or leave --ready out",
+                           "asking whether the node is ready");
+    }
+    (void)output_result(&cli->output,
+                        json_pack("{s:b, s:o}", "ready", (int)ready, "state", cli_json_text(word)),
+                        "%s", word);
+    return ready ? EXIT_DONE : EXIT_FAILED;
+}
+
 int node_run_status(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     int status = cli_ask_node_state(cli, &answer);
 
-    if (status == EXIT_DONE && cli->output.json) {
+    if (status == EXIT_DONE && options_maybe_given(&cli->options, "ready")) {
+        status = tell_ready(cli, answer->detail);
+    } else if (status == EXIT_DONE && cli->output.json) {
         output_json(&cli->output, faults_add_node_json(answer->node, state_json(answer->node)));
     } else if (status == EXIT_DONE) {
         print_state(cli, answer->node);

@@ -37,6 +37,8 @@ struct control {
     struct replica *replica; /* NULL before init or join */
     uint64_t log_end;        /* the last index on the disk when the replica started */
     bool log_read;           /* all entries up to @log_end are applied again */
+    uint64_t first_commit;   /* the first commit index that a leader has told since the start */
+    bool caught_up;          /* the node has led, or has applied @first_commit */
     bool joining; /* The node catches up for the first time, so its records are old states. */
     bool alone;   /* the last state that was logged */
     uint64_t lost_revision; /* control_lost_revision() */

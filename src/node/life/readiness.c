@@ -65,6 +65,52 @@ void readiness_publish(struct control *control)
     atomic_store(&control->node->readiness, (int)readiness);
 }
 
+/* Clients may use a node that has heard no leader since its start, but a rolling restart must wait
+ * for it. A later loss of the majority changes nothing, because keys still work. */
+static const char *membership_word(struct control *control)
+{
+    const struct replica_peer_status *self;
+    struct replica_status status;
+
+    replica_status(control->replica, &status);
+    if (control->first_commit == 0) {
+        control->first_commit = replica_lag(control->replica).leader_commit;
+    }
+    if (status.ready ||
+        (control->first_commit != 0 && status.applied_index >= control->first_commit)) {
+        control->caught_up = true;
+    }
+    self = replica_status_peer(&status, status.id);
+    if (self == NULL || !(self->voter || self->standby)) {
+        return "nonmember";
+    }
+    return control->caught_up ? "ready" : "starting";
+}
+
+static const char *probe_word(struct control *control)
+{
+    switch (atomic_load(&control->node->readiness)) {
+    case QUADHSM__READINESS__READINESS_READY:
+        return membership_word(control);
+    case QUADHSM__READINESS__READINESS_UNINITIALIZED:
+        return "uninitialized";
+    case QUADHSM__READINESS__READINESS_LOCKED:
+        return "locked";
+    case QUADHSM__READINESS__READINESS_DRAINING:
+        return control->state == CONTROL_STOPPING ? "stopping" : "drained";
+    case QUADHSM__READINESS__READINESS_STALE:
+        return "stale";
+    default:
+        return "starting";
+    }
+}
+
+void readiness_tell_probes(struct control *control, uint64_t now_ms)
+{
+    atomic_store(&control->node->tick_ms, now_ms);
+    atomic_store(&control->node->probe_word, probe_word(control));
+}
+
 static void tell_alone(struct control *control, const struct replica_status *status)
 {
     bool alone = control_is_alone(control->node);

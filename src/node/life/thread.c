@@ -144,6 +144,7 @@ static void on_tick(uv_timer_t *timer)
     job_tick_all(control, now_ms);
     view_tick(control->node->view);
     control_wait_tick(control, now_ms);
+    readiness_tell_probes(control, now_ms);
 }
 
 static void on_posted(void *data, struct request *posted)

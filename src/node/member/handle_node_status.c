@@ -18,6 +18,7 @@
 #include "node/control/observe.h"
 #include "node/disk/quorum_contact.h"
 #include "node/jobs/announce.h"
+#include "node/life/probe.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -200,6 +201,10 @@ static void run_node_status(struct request *request)
         return;
     }
     node_state_fill(request->node, state);
+    if (request->origin == REQUEST_FROM_CONTROL) { /* for `quadhsm node status --ready` */
+        request->response->detail =
+            wire_string(probe_readiness(request->node, clock_monotonic_ms()));
+    }
     request_answer(request, QH_OK, NULL);
 }
 

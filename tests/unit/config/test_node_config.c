@@ -149,8 +149,9 @@ START_TEST(all_unknown_and_missing_keys_are_named_at_once)
 {
     refuses("nod: alpha\nregion: east\ndata: /d\npeer:\n  listn: 1\n",
             "n.yaml:1: nod: is not a known key here; use one of node, region, role, data, "
-            "control, timing, client, peer, unlock, audit, threads, limits, metrics, log, "
-            "log_format\n"
+            "control, timing, client, peer, unlock, audit, threads, limits, metrics, "
+            "probe, "
+            "log, log_format\n"
             "n.yaml:5: peer.listn: is not a known key here; use one of listen, advertise, "
             "source\n"
             "n.yaml:1: node: is missing; write for example node: alpha\n"
@@ -271,6 +272,17 @@ START_TEST(metrics_without_a_certificate_stay_on_the_machine)
             "n.yaml:11: metrics.local: 10.0.0.1 is not a loopback address");
     refuses(SMALL "metrics:\n  local: 0.0.0.0:7602\n", "n.yaml:11: metrics.local: 0.0.0.0 is not");
     refuses(SMALL "metrics:\n  local: localhost:7602\n", "n.yaml:11: metrics.local: localhost is");
+}
+END_TEST
+
+START_TEST(probes_need_a_port_of_their_own)
+{
+    struct node_config *config = takes(SMALL "probe:\n  listen: 0.0.0.0:7603\n");
+
+    ck_assert_uint_eq(config->probe_listen.port, 7603);
+    node_config_free(config);
+    refuses(SMALL "probe:\n  listen: 127.0.0.1:7602\nmetrics:\n  local: 127.0.0.1:7602\n",
+            "n.yaml:11: probe.listen: clients, peers or metrics have this address");
 }
 END_TEST
 
@@ -571,6 +583,7 @@ TEST_MAIN()
     tcase_add_test(parse, numbers_must_be_plain_and_in_range);
     tcase_add_test(parse, metrics_are_off_unless_an_address_is_set);
     tcase_add_test(parse, metrics_without_a_certificate_stay_on_the_machine);
+    tcase_add_test(parse, probes_need_a_port_of_their_own);
     tcase_add_test(parse, metrics_need_a_port_of_their_own);
     tcase_add_test(parse, metrics_of_a_witness_are_local_alone);
     tcase_add_test(parse, default_threads_are_one_a_processor_up_to_the_limit);

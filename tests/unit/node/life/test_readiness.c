@@ -5,6 +5,7 @@
 #include "config/node_config.h"
 #include "node/control/control_private.h"
 #include "node/control/wait.h"
+#include "node/life/probe.h"
 #include "tests/lib/test.h"
 
 #define LOG_END 50u
@@ -56,6 +57,35 @@ static bool is_ready(void)
     readiness_publish(&control);
     return atomic_load(&node.readiness) == QUADHSM__READINESS__READINESS_READY;
 }
+
+static const char *probed(void)
+{
+    readiness_publish(&control);
+    readiness_tell_probes(&control, 1);
+    return probe_readiness(&node, 1);
+}
+
+START_TEST(probes_wait_for_a_role_and_for_the_first_commit_of_a_leader)
+{
+    status.reapplied = true;
+    ck_assert_str_eq(probed(), "nonmember");
+    status.peer_count = 1;
+    status.peers[0].id = status.id = 1;
+    status.peers[0].standby = true;
+    ck_assert_str_eq(probed(), "starting");
+    lag.leader_commit = status.applied_index + 1;
+    ck_assert_str_eq(probed(), "starting");
+    lag.leader_commit++;
+    status.applied_index++;
+    ck_assert_str_eq(probed(), "ready");
+    ck_assert_str_eq(probe_readiness(&node, PROBE_STUCK_MS), "ready");
+    ck_assert_str_eq(probe_readiness(&node, PROBE_STUCK_MS + 1), "stuck");
+    lag.behind = true;
+    ck_assert_str_eq(probed(), "starting");
+    control.left_out = true;
+    ck_assert_str_eq(probed(), "stale");
+}
+END_TEST
 
 START_TEST(a_node_that_applied_again_what_it_had_applied_is_ready_at_once)
 {
@@ -138,6 +168,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("readiness");
 
     tcase_add_checked_fixture(tcase, setup, NULL);
+    tcase_add_test(tcase, probes_wait_for_a_role_and_for_the_first_commit_of_a_leader);
     tcase_add_test(tcase, a_node_that_applied_again_what_it_had_applied_is_ready_at_once);
     tcase_add_test(tcase, a_node_that_does_not_know_what_it_had_applied_first_reads_its_whole_log);
     tcase_add_test(tcase, without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one);
