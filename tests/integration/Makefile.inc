@@ -14,6 +14,7 @@ INTEGRATION = \
 	tests/integration/run-formats.sh \
 	tests/integration/run-frozen.sh \
 	tests/integration/run-import.sh \
+	tests/integration/run-init-request.sh \
 	tests/integration/run-join.sh \
 	tests/integration/run-keys.sh \
 	tests/integration/run-kinds.sh \

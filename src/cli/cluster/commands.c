@@ -13,7 +13,8 @@
 static const struct option_spec init_options[] = {
     OPT_REQUIRED("cluster", "NAME", "the new cluster's name"),
     OPT_REQUIRED("admin", "NAME", "the name of the first client, which is an administrator"),
-    OPT_OUT_CLIENT,
+    OPT_TEXT("out", "DIR", "the folder for its certificate, key and configuration"),
+    OPT_TEXT("csr", "FILE", "its certificate request, instead of --out (-: standard input)"),
     OPT_TEXT("password-file", "FILE", "the security officer's new password (-: standard input)"),
     OPT_TEXT("ca-cert", "FILE",
              "an authority of your own that signs the cluster's certificates (default: a new one)"),
@@ -58,7 +59,10 @@ const struct command node_commands[] = {
      "The password has at least 8 bytes. The client's private key never leaves DIR. If the\n"
      "node unlocks with a passphrase, the command asks for a new one. The certificate of\n"
      "--ca-cert needs CA:TRUE and the key usage keyCertSign, and may be an intermediate\n"
-     "one.",
+     "one.\n\n"
+     "With --csr, prints the certificate and then ca.crt, and writes no file. Repeated with\n"
+     "the same request, it changes nothing and prints the same. On standard input, the\n"
+     "request follows the password's line.",
      "quadhsm node init --cluster prod --admin alice --out ~/.config/quadhsm", init_options,
      node_socket_options, node_run_init},
     {"node", "join", "", 0, 0, "Join this new node to a cluster.",

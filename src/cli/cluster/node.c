@@ -14,6 +14,7 @@
 #include "cli/status/faults.h"
 #include "health/digest.h"
 #include "health/facts.h"
+#include "wire/frame.h"
 #include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
@@ -346,11 +347,22 @@ static int read_authority(struct cli *cli, struct init_answers *answers)
     return status == EXIT_DONE ? pemfile_read_key(cli, key_file, &answers->ca_key) : status;
 }
 
+static int ask_secrets(struct cli *cli, const Quadhsm__NodeState *state,
+                       struct init_answers *answers)
+{
+    int status = cli_password(cli, "password-file", "new password of the security officer", true,
+                              PASSWORD_SIZE_MIN, &answers->password);
+
+    return status == EXIT_DONE ? ask_passphrase(cli, state, true, &answers->passphrase) : status;
+}
+
 static int send_init(struct cli *cli, const struct credentials *credentials,
                      struct init_answers *answers, Quadhsm__Response **ret_response)
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
+        {QH_EEXIST, "to repeat an init, unlock the node and give the same names and request; a new "
+                    "cluster needs an empty data directory"},
         {QH_OK, NULL},
     };
     Quadhsm__NodeInit init = {
@@ -402,11 +414,7 @@ static int init_node(struct cli *cli, const Quadhsm__NodeState *state,
                                    options_text(&cli->options, "admin"), credentials);
     }
     if (status == EXIT_DONE) {
-        status = cli_password(cli, "password-file", "new password of the security officer", true,
-                              PASSWORD_SIZE_MIN, &answers.password);
-    }
-    if (status == EXIT_DONE) {
-        status = ask_passphrase(cli, state, true, &answers.passphrase);
+        status = ask_secrets(cli, state, &answers);
     }
     if (status == EXIT_DONE) {
         status = send_init(cli, credentials, &answers, &response);
@@ -417,6 +425,63 @@ static int init_node(struct cli *cli, const Quadhsm__NodeState *state,
         status = take_init(cli, credentials, response, state->client_address);
     }
     return status;
+}
+
+static int print_init(struct cli *cli, const Quadhsm__ClientCertificate *answer,
+                      const char *address)
+{
+    SCOPED(buffer_free) struct buffer cert = {0};
+    SCOPED(buffer_free) struct buffer ca = {0};
+
+    if (pki_cert_to_pem(wire_span(answer->certificate), &cert) != QH_OK ||
+        pki_cert_to_pem(wire_span(answer->ca), &ca) != QH_OK) {
+        return cli_malformed(cli, "reading the certificates");
+    }
+    if (cli->output.json) {
+        output_json(&cli->output,
+                    json_pack("{s:o, s:o, s:o, s:s, s:s}", "cluster",
+                              cli_json_text(options_text(&cli->options, "cluster")), "admin",
+                              cli_json_text(options_text(&cli->options, "admin")), "endpoint",
+                              cli_json_text(address), "certificate", (const char *)cert.base, "ca",
+                              (const char *)ca.base));
+        return EXIT_DONE;
+    }
+    (void)fprintf(cli->output.out, "%s%s", (const char *)cert.base, (const char *)ca.base);
+    cli_notice(cli,
+               "save the first certificate as client.crt and the second as ca.crt, beside the "
+               "request's key; client.yaml needs the endpoint %s",
+               address);
+    return EXIT_DONE;
+}
+
+/* The request is read last, so that standard input can have the secrets before it. A repeated init
+ * sets no secrets, and the PEM parser skips their lines. */
+static int init_for_request(struct cli *cli, const Quadhsm__NodeState *state)
+{
+    bool again = state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    struct init_answers answers = {0};
+    struct credentials request = {0};
+    int status = again ? EXIT_DONE : read_authority(cli, &answers);
+
+    if (status == EXIT_DONE && !again) {
+        status = ask_secrets(cli, state, &answers);
+    }
+    if (status == EXIT_DONE) {
+        status = pemfile_read_request(cli, options_text(&cli->options, "csr"), &request.csr);
+    }
+    if (status == EXIT_DONE) {
+        status = send_init(cli, &request, &answers, &response);
+    }
+    init_answers_close(&answers);
+    credentials_close(&request, true);
+    if (status == EXIT_DONE && again) {
+        cli_notice(cli,
+                   "the cluster exists already, so nothing has changed, and no password was set");
+    }
+    return status == EXIT_DONE
+               ? print_init(cli, response->client_certificate, state->client_address)
+               : status;
 }
 
 /* An interrupted command has made the cluster, and has lost the administrator's certificate. Get
@@ -463,13 +528,17 @@ int node_run_init(struct cli *cli)
 {
     struct credentials credentials = {0};
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    bool sent = false;
-    int status = cli_ask_node_state(cli, &response);
+    bool sent = false, has_request = cli_given(cli, "csr");
+    int status = has_request != cli_given(cli, "out")
+                     ? cli_ask_node_state(cli, &response)
+                     : output_misuse(&cli->output, "give either --out DIR or --csr FILE");
 
-    if (status != EXIT_DONE) {
+    if (status != EXIT_DONE || response == NULL) {
         return status;
     }
-    if (was_interrupted(cli, response->node)) {
+    if (has_request) {
+        status = init_for_request(cli, response->node);
+    } else if (was_interrupted(cli, response->node)) {
         status = finish_init(cli, response->node);
     } else if (response->node->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
         status = output_fail(

@@ -3,11 +3,13 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/os/file.h"
 #include "cli/keyfile/pem.h"
 
-#define FILE_SIZE_MAX 65536u /* bytes */
+#define FILE_SIZE_MAX 65536u         /* bytes */
+#define REQUEST_FILE_SIZE_MAX 32768u /* A container may allow only 64 KiB of locked memory. */
 
 /* Undo what mail or an editor has done to PEM. The parser of the caller judges any other file. */
 static void clean(struct secret **text, size_t *size)
@@ -24,10 +26,11 @@ static void clean(struct secret **text, size_t *size)
 }
 
 /* Read into a secret, because the file may hold a key. */
-static int read_all(struct cli *cli, const char *path, struct secret **ret_text, size_t *ret_size)
+static int read_all(struct cli *cli, const char *path, size_t room, struct secret **ret_text,
+                    size_t *ret_size)
 {
     SECRET_SCOPED struct secret *text = NULL;
-    enum qh_err err = secret_new(FILE_SIZE_MAX, &text);
+    enum qh_err err = secret_new(room, &text);
 
     if (err != QH_OK) {
         return output_fail(
@@ -35,7 +38,8 @@ static int read_all(struct cli *cli, const char *path, struct secret **ret_text,
             "memory cannot be locked: the limit of locked memory may be too low (ulimit -l)",
             "reading %s", path);
     }
-    err = file_read_into(path, secret_bytes(text), FILE_SIZE_MAX, ret_size);
+    err = strcmp(path, "-") == 0 ? file_read_full(STDIN_FILENO, secret_bytes(text), room, ret_size)
+                                 : file_read_into(path, secret_bytes(text), room, ret_size);
     if (err != QH_OK) {
         return output_fail(&cli->output, err, strerror(errno), "reading %s", path);
     }
@@ -45,13 +49,13 @@ static int read_all(struct cli *cli, const char *path, struct secret **ret_text,
     return EXIT_DONE;
 }
 
-static int read_as(struct cli *cli, const char *path, const char *help,
+static int read_as(struct cli *cli, const char *path, size_t room, const char *help,
                    enum qh_err (*parse)(struct bytes text, struct buffer *ret_der),
                    struct buffer *ret_der)
 {
     SECRET_SCOPED struct secret *text = NULL;
     size_t size = 0;
-    int status = read_all(cli, path, &text, &size);
+    int status = read_all(cli, path, room, &text, &size);
     enum qh_err err;
 
     if (status != EXIT_DONE) {
@@ -65,13 +69,14 @@ static int read_as(struct cli *cli, const char *path, const char *help,
 
 int pemfile_read_certificate(struct cli *cli, const char *path, struct buffer *ret_cert)
 {
-    return read_as(cli, path, "it must hold a certificate as PEM (BEGIN CERTIFICATE)",
-                   pki_cert_from_pem, ret_cert);
+    return read_as(cli, path, FILE_SIZE_MAX,
+                   "it must hold a certificate as PEM (BEGIN CERTIFICATE)", pki_cert_from_pem,
+                   ret_cert);
 }
 
 int pemfile_read_request(struct cli *cli, const char *path, struct buffer *ret_csr)
 {
-    return read_as(cli, path,
+    return read_as(cli, path, REQUEST_FILE_SIZE_MAX,
                    "it must hold a certificate request (BEGIN CERTIFICATE REQUEST), which `quadhsm "
                    "client request` makes",
                    pki_request_from_file, ret_csr);
@@ -81,7 +86,7 @@ int pemfile_read_key(struct cli *cli, const char *path, struct secret **ret_key)
 {
     SECRET_SCOPED struct secret *text = NULL;
     size_t size = 0;
-    int status = read_all(cli, path, &text, &size);
+    int status = read_all(cli, path, FILE_SIZE_MAX, &text, &size);
     enum qh_err err;
 
     if (status != EXIT_DONE) {

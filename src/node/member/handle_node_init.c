@@ -26,6 +26,8 @@
 
 #define INIT_MS 60000u /* limit for a whole init, even on a slow disk */
 
+#define IN_A_CLUSTER "this node is in a cluster already, or about to be"
+
 /* The keys and certificates that init makes on a worker, before anything is written. */
 struct init_state {
     struct control *control;
@@ -75,8 +77,8 @@ static bool text_proper(const char *text, size_t length_max)
 static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *init,
                             const char **ret_detail)
 {
-    if (control_replica(node->control) != NULL || control_is_booting(node->control)) {
-        *ret_detail = "this node is in a cluster already, or about to be";
+    if (control_is_booting(node->control)) {
+        *ret_detail = IN_A_CLUSTER;
         return QH_EEXIST;
     }
     if (!node_kind_has_master_key(node->config->kind)) {
@@ -322,6 +324,18 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     return err;
 }
 
+/* A repeated init answers with this record. */
+static QH_RESULT put_issued(struct request *request, struct change_list *list)
+{
+    struct init_state *state = request->state;
+    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
+
+    issued.certificate = wire_lend(buffer_bytes(state->admin_cert));
+    return formats_current() >= formats_version(FEATURE_RENEWAL)
+               ? put_message(request, list, record_key_issued(state->admin_id), &issued.base)
+               : QH_OK;
+}
+
 static enum qh_err build_founding(struct request *request, const struct store *store,
                                   struct change_list *list, const char **ret_detail)
 {
@@ -341,6 +355,9 @@ static enum qh_err build_founding(struct request *request, const struct store *s
     err = put_settings(request, list);
     if (err == QH_OK) {
         err = put_format(request, list);
+    }
+    if (err == QH_OK) {
+        err = put_issued(request, list);
     }
     return err == QH_OK ? put_node_and_admin(request, list) : err;
 }
@@ -415,12 +432,89 @@ static enum qh_err admit_init(struct request *request, const char **ret_detail)
     return QH_OK;
 }
 
+/* ---- a repeated init ---- */
+
+static bool find_admin(const struct node *node, const Quadhsm__NodeInit *init,
+                       uint8_t ret_id[CLIENT_ID_SIZE])
+{
+    const struct directory *directory;
+    const struct directory_client *client = NULL;
+    bool found;
+
+    view_enter();
+    directory = view_directory(node->view);
+    if (directory != NULL && strcmp(directory->cluster_name, init->cluster_name) == 0) {
+        client = directory_client_by_name(directory, init->admin_name);
+    }
+    found = client != NULL && client->admin;
+    if (found) {
+        memcpy(ret_id, client->id, CLIENT_ID_SIZE);
+    }
+    view_leave();
+    return found;
+}
+
+/* Answer with the administrator's certificate if it is for the request's key. This needs no
+ * password, because it changes nothing and certificates are public. */
+static QH_RESULT repeat_init(struct request *request, const char **ret_detail)
+{
+    const struct control *control = request->node->control;
+    const Quadhsm__NodeInit *init = request->message->node_init;
+    MESSAGE_SCOPED ProtobufCMessage *issued = NULL;
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
+    Quadhsm__ClientCertificate *answer;
+    uint8_t id[CLIENT_ID_SIZE];
+    struct record_key key;
+    struct bytes cert;
+    enum qh_err err;
+
+    *ret_detail = IN_A_CLUSTER;
+    if (control_keyring(control) == NULL || !find_admin(request->node, init, id)) {
+        return QH_EEXIST;
+    }
+    key = record_key_issued(id);
+    if (control_load_record(control, &key, &quadhsm__issued_certificate__descriptor, &issued) !=
+        QH_OK) {
+        return QH_EEXIST;
+    }
+    cert = wire_span(((Quadhsm__IssuedCertificate *)issued)->certificate);
+    if (!pki_cert_fits(cert, wire_span(init->admin_csr))) {
+        return QH_EEXIST;
+    }
+    *ret_detail = NULL;
+    err = admin_load_authority(control_keyring(control), control_store(control), &authority,
+                               ret_detail);
+    if (err != QH_OK) {
+        return err;
+    }
+    answer = request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+    if (answer == NULL) {
+        return QH_ENOMEM;
+    }
+    answer->certificate = wire_bytes(cert);
+    answer->ca = wire_bytes(wire_span(authority->certificate));
+    answer->client = wire_bytes((struct bytes){id, sizeof id});
+    return QH_OK;
+}
+
+static void handle_node_init(struct request *request)
+{
+    bool again = control_replica(request->node->control) != NULL;
+    const char *detail = NULL;
+    enum qh_err err = again ? repeat_init(request, &detail) : admit_init(request, &detail);
+
+    if (err != QH_OK || again) {
+        request_answer(request, err, detail);
+    } else {
+        request_run_on(request, REQUEST_SLOW, prepare_init);
+    }
+}
+
 const struct descriptor descriptor_node_init = {
     .shape =
         SHAPE(FIELD(NodeInit, cluster_name, LIMIT_NAME), FIELD(NodeInit, admin_name, LIMIT_NAME),
               FIELD(NodeInit, admin_csr, LIMIT_CSR), FIELD(NodeInit, so_password, LIMIT_NEW_PIN),
               FIELD(NodeInit, passphrase, LIMIT_NEW_PIN),
               FIELD(NodeInit, ca_certificate, LIMIT_FRAME), FIELD(NodeInit, ca_key, LIMIT_FRAME)),
-    .admit = admit_init,
-    .on_slow = prepare_init,
+    .handle = handle_node_init,
 };
