@@ -18,6 +18,7 @@ node: alpha                     # [node]
 region: east                    # [node]
 role: hsm
 data: /var/lib/quadhsm
+# state: /var/lib/quadhsm-state # for NODE.tls-key and NODE.counters, if this file's folder is read-only
 control: /run/quadhsm/control.sock
 # Tolerates longer hiccups of the network between the regions.
 timing: cross-region

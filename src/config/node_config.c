@@ -39,6 +39,25 @@ static void check_advertise(const struct config_value *section, const struct con
     }
 }
 
+static void check_state(const struct config_value *value)
+{
+    const struct node_config *config = value->file->config;
+    size_t length;
+
+    if (config->data == NULL || config->state == NULL) {
+        return;
+    }
+    length = strlen(config->data);
+    while (length > 0 && config->data[length - 1] == '/') {
+        length--;
+    }
+    if (strncmp(config->state, config->data, length) == 0 &&
+        (config->state[length] == '/' || config->state[length] == '\0')) {
+        config_refuse(value, "is in the data directory, whose copies must not have these files; "
+                             "write another folder");
+    }
+}
+
 static void check_client(const struct config_value *section)
 {
     struct node_config *config = section->field;
@@ -216,6 +235,8 @@ static const struct config_key node_keys[] = {
     {"region", value_name, FIELD(region), .required = true, .example = "east"},
     {"role", value_choice, FIELD(kind), .choices = node_kind_names, .preset = "hsm"},
     {"data", value_absolute_path, FIELD(data), .required = true, .example = "/var/lib/quadhsm"},
+    {"state", value_absolute_path, FIELD(state), .example = "/var/lib/quadhsm-state",
+     .check = check_state},
     {"control", value_absolute_path, FIELD(control), .example = "/run/quadhsm/control.sock"},
     {"timing", value_choice, FIELD(cross_region), .choices = timings, .preset = "region"},
     {"client", .keys = client_keys, .check = check_client},
@@ -274,6 +295,7 @@ void node_config_free(struct node_config *config)
     }
     free(config->path);
     free(config->data);
+    free(config->state);
     free(config->control);
     free(config->unlock_file);
     free(config->audit_file);

@@ -24,6 +24,7 @@ struct node_config {
     enum node_kind kind;
     bool cross_region;
     char *data;
+    char *state; /* for NODE.tls-key and NODE.counters; NULL: they are beside other files */
     char *control;
     struct config_address client_listen, client_advertise; /* host "" on a witness */
     struct config_address peer_listen, peer_advertise;

@@ -32,6 +32,7 @@ INTEGRATION = \
 	tests/integration/run-room.sh \
 	tests/integration/run-single.sh \
 	tests/integration/run-stale.sh \
+	tests/integration/run-state.sh \
 	tests/integration/run-tls-keys.sh \
 	tests/integration/run-unlock.sh \
 	tests/integration/run-releases.sh \

@@ -157,6 +157,7 @@
     "'') [ ! -e /var/lib/quadhsm/tls/node.key.sealed ] || [ -e /var/lib/quadhsm/tls/node.key ] " \
     "||\n"                                                                                       \
     "    [ -s /etc/quadhsm/$name.tls-key ] || [ -s /etc/quadhsm/node-keys/$name.tls-key ] ||\n"  \
+    "    { [ $keep = yes ] && grep -q ^state: /etc/quadhsm/node.yaml; } ||\n"                    \
     "    printf %s $name.tls-key ;;\n"                                                           \
     "esac\n"
 

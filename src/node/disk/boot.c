@@ -30,14 +30,17 @@
 #define CMK_NEXT_NAME "cmk.next"
 #define TLS_DIR "tls"
 #define CMK_FILE_SIZE_MAX 4096u /* bytes */
+#define NO_TLS_KEY_FILE \
+    "the key file for the node's TLS key cannot be made or read: see the node's log"
 
-/* The file is next to the unlock key, or else next to the configuration, so that a copy of the data
- * directory does not include it. The folder of a credential or a mounted secret is read-only. */
+/* Without `state`, the file is next to the unlock key or the configuration, so that a copy of the
+ * data directory does not include it. The folder of a credential or a mounted secret is read-only.
+ */
 QH_RESULT boot_counters_path(const struct node_config *config, char **ret_path)
 {
     char *path;
 
-    if (config->unlock_file != NULL) {
+    if (config->state == NULL && config->unlock_file != NULL) {
         if (path_beside(config->unlock_file, config->node, ".counters", &path) != QH_OK) {
             return QH_ENOMEM;
         }
@@ -47,7 +50,7 @@ QH_RESULT boot_counters_path(const struct node_config *config, char **ret_path)
         }
         free(path);
     }
-    return path_beside(config->path, config->node, ".counters", ret_path);
+    return path_in_state(config, ".counters", ret_path);
 }
 
 QH_RESULT boot_tls_open(const struct node_config *config, const uint8_t cluster[16],
@@ -366,15 +369,45 @@ static QH_RESULT seal_cmk(const struct node_config *config, const uint8_t cluste
     return cmk_seal(CMK_PASSPHRASE, passphrase, cluster, cmk, ret_sealed, ret_derived);
 }
 
+static QH_RESULT check_state(const struct node_config *config, const char **ret_detail)
+{
+    FD_SCOPED int fd = -1;
+
+    if (config->state == NULL ||
+        (folder_open(config->state, NULL, &fd) == QH_OK &&
+         faccessat(AT_FDCWD, config->state, W_OK | X_OK, AT_EACCESS) == 0)) {
+        return QH_OK;
+    }
+    *ret_detail =
+        "the folder of state: in the node's configuration is missing or cannot be written: "
+        "make or mount it for the node's user";
+    log_error("%s dir=%s", *ret_detail, config->state);
+    return QH_ECONFIG;
+}
+
+QH_RESULT boot_prepare_state(const struct node_config *config, const char **ret_detail)
+{
+    enum qh_err err = check_state(config, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = tls_key_prepare(config);
+    if (err != QH_OK) {
+        *ret_detail = NO_TLS_KEY_FILE;
+    }
+    return err;
+}
+
 QH_RESULT boot_seal(const struct node_config *config, const uint8_t cluster[16],
                     const struct secret *cmk, const struct secret *tls_key,
                     const struct secret *passphrase, struct boot_keys *keys,
                     const char **ret_detail)
 {
     SECRET_SCOPED struct secret *derived = NULL;
-    enum qh_err err = QH_OK;
+    enum qh_err err = check_state(config, ret_detail);
 
-    if (cmk != NULL) {
+    if (err == QH_OK && cmk != NULL) {
         err = seal_cmk(config, cluster, cmk, passphrase, &keys->cmk, &derived, ret_detail);
     }
     if (err == QH_OK && cmk != NULL && config->unlock != CONFIG_UNLOCK_MEMBER) {
@@ -388,8 +421,7 @@ QH_RESULT boot_seal(const struct node_config *config, const uint8_t cluster[16],
     }
     err = tls_key_seal(config, cluster, tls_key, &keys->tls_key);
     if (err != QH_OK) {
-        *ret_detail =
-            "the key file for the node's TLS key cannot be made or read: see the node's log";
+        *ret_detail = NO_TLS_KEY_FILE;
     }
     return err;
 }

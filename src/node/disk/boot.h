@@ -23,6 +23,11 @@
  * QH_ENOMEM. Owns: free(). */
 QH_RESULT boot_counters_path(const struct node_config *config, char **ret_path);
 
+/* Check the folder of `state`, and make NODE.tls-key if the node needs it. A join calls this before
+ * it spends its token. Errors: QH_ECONFIG, and those of tls_key_prepare(); logged, and with a
+ * detail. */
+QH_RESULT boot_prepare_state(const struct node_config *config, const char **ret_detail);
+
 /* The certificates and the key that identify the node to peers and clients. */
 struct boot_tls {
     char *ca_file, *cert_file; /* PEM */

@@ -48,6 +48,20 @@ QH_RESULT path_beside(const char *path, const char *name, const char *suffix, ch
     return QH_OK;
 }
 
+QH_RESULT path_in_state(const struct node_config *config, const char *suffix, char **ret_path)
+{
+    char *path;
+
+    if (config->state == NULL) {
+        return path_beside(config->path, config->node, suffix, ret_path);
+    }
+    if (asprintf(&path, "%s/%s%s", config->state, config->node, suffix) < 0) {
+        return QH_ENOMEM;
+    }
+    *ret_path = path;
+    return QH_OK;
+}
+
 bool path_folder_is_writable(const char *path)
 {
     MEMORY_SCOPED char *folder = NULL;

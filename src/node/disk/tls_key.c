@@ -29,7 +29,7 @@
 QH_RESULT tls_key_path(const struct node_config *config, char **ret_path)
 {
     if (config->unlock_file == NULL) {
-        return path_beside(config->path, config->node, ".tls-key", ret_path);
+        return path_in_state(config, ".tls-key", ret_path);
     }
     *ret_path = strdup(config->unlock_file);
     return *ret_path != NULL ? QH_OK : QH_ENOMEM;
@@ -63,7 +63,8 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
     } else if (err != QH_OK) {
         log_error(
             "cannot make or read the key file for the node's TLS key: %s file=%s; let this user "
-            "write to its folder, or make the file with 'openssl rand -hex 32', for this user "
+            "write to its folder, name another folder with state:, or make the file with 'openssl "
+            "rand -hex 32', for this user "
             "and with mode 0400",
             err_message(err), path);
     } else if (is_in_data(config, path)) {
@@ -73,6 +74,13 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
             path, is_unlock_file ? "the file" : "the file and the configuration");
     }
     return err;
+}
+
+QH_RESULT tls_key_prepare(const struct node_config *config)
+{
+    SECRET_SCOPED struct secret *outside = NULL;
+
+    return config->unlock_file == NULL ? obtain(config, &outside) : QH_OK;
 }
 
 QH_RESULT tls_key_seal(const struct node_config *config, const uint8_t cluster[16],

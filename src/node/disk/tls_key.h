@@ -2,7 +2,7 @@
  * keys there (doc/decisions/0010-tls-keys-on-disk.md). These files are in DIR/tls:
  *
  *   node.key.sealed   sealed with a key file outside the data directory (key_file.h), which is the
- *                     file of unlock.file, or else NODE.tls-key beside the configuration
+ *                     file of unlock.file, or else NODE.tls-key (path_in_state())
  *   node.key.next     sealed for the configuration that the node gets after `quadhsm node rekey`
  *   node.key          the key in clear, as PEM, for builds that read only format version 1
  *
@@ -26,6 +26,9 @@
 
 /* The key file outside the data directory. Errors: QH_ENOMEM. Owns: free(). */
 QH_RESULT tls_key_path(const struct node_config *config, char **ret_path);
+
+/* Create and read NODE.tls-key, if the node needs it. Errors: as tls_key_seal(). */
+QH_RESULT tls_key_prepare(const struct node_config *config);
 
 /* Seal @key, which is PKCS#8 DER. NODE.tls-key is created if it does not exist, but unlock.file
  * must exist.

@@ -144,10 +144,13 @@ static void prepare_join(struct request *request)
     const char *detail = NULL;
 
     if (names_await(request->node->config)) {
-        state->err = ask_member(request, state);
+        state->err = boot_prepare_state(request->node->config, &detail);
     } else {
         state->err = QH_ECONFIG;
         detail = NAMES_CANNOT_LISTEN;
+    }
+    if (state->err == QH_OK) {
+        state->err = ask_member(request, state);
     }
     if (state->err == QH_OK) {
         state->err = boot_seal(request->node->config, state->token.cluster, state->cmk,

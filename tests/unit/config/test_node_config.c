@@ -148,7 +148,7 @@ END_TEST
 START_TEST(all_unknown_and_missing_keys_are_named_at_once)
 {
     refuses("nod: alpha\nregion: east\ndata: /d\npeer:\n  listn: 1\n",
-            "n.yaml:1: nod: is not a known key here; use one of node, region, role, data, "
+            "n.yaml:1: nod: is not a known key here; use one of node, region, role, data, state, "
             "control, timing, client, peer, unlock, audit, threads, limits, metrics, "
             "probe, "
             "log, log_format\n"
