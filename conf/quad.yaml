@@ -56,6 +56,10 @@ threads:
   # also does this for P-256 signatures. `quadhsm node status` says whether the node uses such batches.
   rsa_batches: true
 
+# A container that may lock too little memory can do without, if the machine has no swap space.
+# memory:
+#   lock: true
+
 limits:
   connections: 4096
   # The limit for one client certificate. The default is a quarter of all connections, but at least 64.

@@ -187,7 +187,7 @@ static QH_RESULT map(size_t size, uint8_t **ret_bytes)
     if (bytes == NULL) {
         return QH_ENOMEM;
     }
-    if (sodium_mlock(bytes, size) != 0 &&
+    if (sodium_mlock(bytes, size) != 0 && memory_needs_locks() &&
         (!memory_raise_lock_limit(size) || sodium_mlock(bytes, size) != 0)) {
         sodium_free(bytes);
         return QH_ESYSTEM;

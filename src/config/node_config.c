@@ -208,6 +208,20 @@ static const struct config_key threads_keys[] = {
     {0},
 };
 
+/* The field is inverted, so that a zeroed configuration locks its memory. */
+static void read_lock(const struct config_value *value)
+{
+    bool *unlocked = value->field;
+
+    value_bool(value);
+    *unlocked = !*unlocked;
+}
+
+static const struct config_key memory_keys[] = {
+    {"lock", read_lock, FIELD(memory_unlocked), .preset = "true"},
+    {0},
+};
+
 static const struct config_key limits_keys[] = {
     {"connections", value_number, FIELD(connections_max), .min = 1, .max = CONNECTIONS_MAX,
      .preset = "4096"},
@@ -244,6 +258,7 @@ static const struct config_key node_keys[] = {
     {"unlock", .keys = unlock_keys, .check = check_unlock},
     {"audit", .keys = audit_keys},
     {"threads", .keys = threads_keys},
+    {"memory", .keys = memory_keys},
     {"limits", .keys = limits_keys},
     {"metrics", .keys = metrics_keys, .check = check_metrics},
     {"probe", .keys = probe_keys, .check = check_probe},

@@ -37,6 +37,7 @@ struct node_config {
     unsigned service_threads, worker_threads; /* 1 to NODE_THREADS_MAX */
     bool threads_chosen; /* the configuration states them; the defaults may be lowered */
     bool rsa_batches;
+    bool memory_unlocked; /* memory.lock is false */
     unsigned connections_max;
     bool connections_chosen;
     unsigned client_connections_max; /* of one certificate; may be above connections_max */

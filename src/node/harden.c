@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/os/daemon.h"
+#include "base/os/memory.h"
 #include "base/secret.h"
 #include "node/syscalls.h"
 #include "node/view/key_memory.h"
@@ -32,7 +33,9 @@ QH_RESULT harden_process(void)
 QH_RESULT harden_heap(size_t size)
 {
     /* A result of 2 means that the heap exists but is not locked. */
-    if (CRYPTO_secure_malloc_init(size, KEY_MEMORY_BLOCK_MIN) == 1) {
+    int result = CRYPTO_secure_malloc_init(size, KEY_MEMORY_BLOCK_MIN);
+
+    if (result == 1 || (result == 2 && !memory_needs_locks())) {
         return QH_OK;
     }
     log_error("cannot lock %zu KiB of memory for private keys; raise LimitMEMLOCK= in the systemd "

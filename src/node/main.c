@@ -406,6 +406,10 @@ int main(int argc, char **argv)
     if (named != NULL && path_beside(named, basename(named), "", &config->unlock_file) == QH_OK) {
         free(named);
     }
+    if (config->memory_unlocked && resources_forgo_locks(resources_has_swap()) != QH_OK) {
+        node_config_free(config);
+        return 1;
+    }
     if (options.offline != NULL || options.backup != NULL || options.restore_tls_key != NULL) {
         status = run_offline(config, &options);
         node_config_free(config);

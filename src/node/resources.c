@@ -12,6 +12,7 @@
 
 #include "base/log.h"
 #include "base/os/file.h"
+#include "base/os/memory.h"
 #include "base/text.h"
 #include "node/object/use_batch.h"
 #include "node/request/streams.h"
@@ -212,6 +213,10 @@ static QH_RESULT check_memory(const struct node_config *config, const struct res
                        "K in the systemd unit (elsewhere memlock in limits.conf)%s",
                        locked >> 10, allowed->locked_size >> 10, locked >> 10,
                        advise_threads(config, allowed));
+        if (!allowed->swaps) {
+            (void)text_append(ret_why, RESOURCES_WHY_ROOM,
+                              "; in a pod, write lock: false below memory: in the configuration");
+        }
         return QH_ELIMIT;
     }
     if (mappings > allowed->mappings) {
@@ -410,11 +415,24 @@ static uint64_t raise_locked(uint64_t wanted)
     return allowed == RLIM_INFINITY || (allowed < wanted && may_lock(wanted)) ? wanted : allowed;
 }
 
-static bool has_swap(void)
+bool resources_has_swap(void)
 {
     struct sysinfo machine;
 
     return sysinfo(&machine) != 0 || machine.totalswap > 0;
+}
+
+QH_RESULT resources_forgo_locks(bool swaps)
+{
+    if (swaps) {
+        log_error("memory.lock is false, but this machine has swap space, which could get keys; "
+                  "switch it off with swapoff, or remove that line");
+        return QH_ECONFIG;
+    }
+    memory_forgo_locks();
+    log_warning("memory is not locked, because memory.lock is false; do not add swap space while "
+                "the node runs");
+    return QH_OK;
 }
 
 static void log_lock(const struct node_config *config, enum resources_lock lock,
@@ -472,9 +490,10 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
     resources_want(config, &wanted);
     allowed = (struct resources){
         .descriptors = raise_limit(RLIMIT_NOFILE, wanted.descriptors),
-        .locked_size = raise_locked(wanted.locked_size),
+        .locked_size =
+            config->memory_unlocked ? wanted.locked_size : raise_locked(wanted.locked_size),
         .mappings = read_mappings_max(),
-        .swaps = has_swap(),
+        .swaps = resources_has_swap(),
         /* The kernel does not apply this limit to root. */
         .threads = geteuid() == 0 ? UINT64_MAX : raise_limit(RLIMIT_NPROC, wanted.threads),
     };
@@ -487,11 +506,14 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
     log_info("resources: descriptors=%" PRIu64 " locked_kib=%" PRIu64
              " secure_heap_kib=%zu cached_secrets=%u threads=%" PRIu64
              " (%u service, %u workers, %u for other tasks)",
-             MIN(wanted.descriptors, allowed.descriptors), ret_plan->locked_size >> 10,
-             ret_plan->heap_size >> 10, ret_plan->cached_secrets, count_threads(config),
+             MIN(wanted.descriptors, allowed.descriptors),
+             config->memory_unlocked ? 0 : ret_plan->locked_size >> 10, ret_plan->heap_size >> 10,
+             ret_plan->cached_secrets, count_threads(config),
              node_kind_serves(config->kind) ? config->service_threads : 0, config->worker_threads,
              SLOW_WORKERS + PROCESS_THREADS);
     log_descriptors(wanted.descriptors, allowed.descriptors);
-    log_lock(config, ret_plan->lock, &allowed);
+    if (!config->memory_unlocked) {
+        log_lock(config, ret_plan->lock, &allowed);
+    }
     return QH_OK;
 }

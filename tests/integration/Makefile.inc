@@ -22,6 +22,7 @@ INTEGRATION = \
 	tests/integration/run-library.sh \
 	tests/integration/run-limits.sh \
 	tests/integration/run-locked.sh \
+	tests/integration/run-memory.sh \
 	tests/integration/run-migrate.sh \
 	tests/integration/run-offline.sh \
 	tests/integration/run-outputs.sh \

@@ -14,6 +14,11 @@ size_t memory_page_size(void);
  * cannot be locked. The address is a number, because no pointer leads to the unused stack. */
 bool memory_lock(uintptr_t begin, size_t size);
 
+/* From now on, memory that cannot be locked is no error in this process. Only a node without swap
+ * space calls this, before it has threads. Linux only. */
+void memory_forgo_locks(void);
+bool memory_needs_locks(void);
+
 /* Let this process lock @size more bytes. Returns false if only its owner can raise the limit. */
 bool memory_raise_lock_limit(size_t size);
 

@@ -11,9 +11,21 @@ size_t memory_page_size(void)
     return (size_t)sysconf(_SC_PAGESIZE);
 }
 
+static bool needs_locks = true;
+
+void memory_forgo_locks(void)
+{
+    needs_locks = false;
+}
+
+bool memory_needs_locks(void)
+{
+    return needs_locks;
+}
+
 bool memory_lock(uintptr_t begin, size_t size)
 {
-    return mlock((const void *)begin, size) == 0 &&
+    return (mlock((const void *)begin, size) == 0 || !needs_locks) &&
            madvise((void *)begin, size, MADV_DONTDUMP) == 0;
 }
 

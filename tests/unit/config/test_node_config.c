@@ -149,7 +149,7 @@ START_TEST(all_unknown_and_missing_keys_are_named_at_once)
 {
     refuses("nod: alpha\nregion: east\ndata: /d\npeer:\n  listn: 1\n",
             "n.yaml:1: nod: is not a known key here; use one of node, region, role, data, state, "
-            "control, timing, client, peer, unlock, audit, threads, limits, metrics, "
+            "control, timing, client, peer, unlock, audit, threads, memory, limits, metrics, "
             "probe, "
             "log, log_format\n"
             "n.yaml:5: peer.listn: is not a known key here; use one of listen, advertise, "

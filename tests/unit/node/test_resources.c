@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/os/memory.h"
 #include "node/harden.h"
 #include "node/view/keycache.h"
 #include "tests/lib/test.h"
@@ -278,6 +279,13 @@ START_TEST(a_heap_that_cannot_be_locked_is_an_error)
 }
 END_TEST
 
+START_TEST(a_machine_with_swap_space_cannot_forgo_locks)
+{
+    ck_assert_int_eq(resources_forgo_locks(true), QH_ECONFIG);
+    ck_assert(memory_needs_locks());
+}
+END_TEST
+
 static Suite *make_suite(void)
 {
     Suite *suite = suite_create("resources");
@@ -298,6 +306,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, the_log_has_the_threads_that_are_left);
     tcase_add_test(group, the_soft_limit_of_descriptors_is_raised);
     tcase_add_test(group, a_heap_that_cannot_be_locked_is_an_error);
+    tcase_add_test(group, a_machine_with_swap_space_cannot_forgo_locks);
     suite_add_tcase(suite, group);
     return suite;
 }

@@ -22,6 +22,11 @@ bool memory_raise_lock_limit(size_t size)
            SetProcessWorkingSetSize(GetCurrentProcess(), least + more, most + more);
 }
 
+bool memory_needs_locks(void)
+{
+    return true;
+}
+
 bool memory_lock(uintptr_t begin, size_t size)
 {
     return VirtualLock((void *)begin, size) ||
