@@ -126,6 +126,24 @@ static int read_add(struct cli *cli, Quadhsm__CredentialAdd *add)
     return status == EXIT_DONE ? read_duration(cli, "overlap", &add->overlap_s) : status;
 }
 
+/* Overwrite the random @token with the one of --token-file. */
+static int read_token(struct cli *cli, const Quadhsm__CredentialAdd *add, struct secret *token)
+{
+    SECRET_SCOPED struct secret *line = NULL;
+    int status = cli_password(cli, "token-file", "token", false, 1, &line);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (add->kind != KIND(TOKEN) ||
+        !bearer_is_token((struct bytes){secret_view(line), secret_size(line)})) {
+        return output_misuse(&cli->output, "--token-file needs --token, and a file with qht_ and "
+                                           "32 random bytes in Base64 for URLs");
+    }
+    memcpy(secret_bytes(token), secret_view(line), BEARER_TOKEN_LENGTH);
+    return EXIT_DONE;
+}
+
 static int make_token(struct cli *cli, Quadhsm__CredentialAdd *add, struct secret **ret_token)
 {
     enum qh_err err =
@@ -272,6 +290,9 @@ int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadh
     } else if (status == EXIT_DONE && add.kind != KIND(CLIENT)) {
         status = certfile_read(cli, options_maybe_text(&cli->options, kind_word(add.kind)),
                                add.kind == KIND(AUTHORITY), &file);
+    }
+    if (status == EXIT_DONE && options_maybe_text(&cli->options, "token-file") != NULL) {
+        status = read_token(cli, &add, secret);
     }
     if (status == EXIT_DONE && options_maybe_text(&cli->options, "replace") != NULL &&
         add.overlap_s == 0) {
@@ -457,6 +478,7 @@ static const struct option_spec add_options[] = {
     OPT_REQUIRED("role", "co|cu", "the user's role"),
     OPT_PARTITION,
     CREDENTIAL_KIND_OPTIONS,
+    OPT_TEXT("token-file", "FILE", "with --token: use this token instead of a new one"),
     OPT_TEXT("client", "NAME", "let this enrolled client log in by its own certificate"),
     OPT_TEXT("replace", "ID", "end this other credential of the user"),
     OPT_TEXT("overlap", "DURATION", "keep the replaced credential valid for this time"),

@@ -54,8 +54,9 @@ int dev_clouds_prepare(struct dev *dev, bool anew)
         anew || !dev_has_certificate(dev, DEV_AZURE_STEM, DEV_XKS_KEY) ? add_users(dev) : EXIT_DONE;
 
     if (status == EXIT_DONE) {
-        status = dev_choose_port(dev, DEV_GATEWAY "/xks-port.json", &dev->xks_port);
+        status = dev_choose_port(dev, DEV_GATEWAY "/xks-port.json", 0, &dev->xks_port);
     }
-    return status == EXIT_DONE ? dev_choose_port(dev, DEV_AZURE_STEM "-port.json", &dev->azure_port)
-                               : status;
+    return status == EXIT_DONE
+               ? dev_choose_port(dev, DEV_AZURE_STEM "-port.json", 0, &dev->azure_port)
+               : status;
 }

@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
+#include "config/address.h"
 
 #define LAYOUT "layout.json"
 #define READY_POLL_MS 25u
@@ -86,11 +87,11 @@ static int read_layout(struct dev *dev, int *ret_survivor)
 
 /* The socket stays open for the life of the process, and
  * never listens. So the kernel gives the port to nobody else, but a node can listen on it. */
-bool dev_reserve_port(unsigned *port)
+bool dev_reserve_port(const char *host, unsigned *port)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_port = htons((uint16_t)*port),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+                                  .sin_addr.s_addr = inet_addr(host)};
     socklen_t size = sizeof address;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     int on = 1;
@@ -108,27 +109,51 @@ bool dev_reserve_port(unsigned *port)
     return true;
 }
 
-/* The old ports come first, so that no new port is one of them. */
+int dev_fix_port(const struct dev *dev, unsigned fixed, unsigned *ret_port)
+{
+    if (!dev_reserve_port(dev->listen, &fixed)) {
+        return output_fail(&dev->cli->output, QH_ECONFIG,
+                           errno == EADDRINUSE
+                               ? "it is in use: stop that program, or leave --listen out"
+                               : strerror(errno),
+                           "listening at %s:%u", dev->listen, fixed);
+    }
+    *ret_port = fixed;
+    return EXIT_DONE;
+}
+
+static const char *host_of(const struct dev *dev, unsigned index)
+{
+    return index % DEV_PORTS == DEV_CLIENT_PORT ? dev->listen : DEV_HOST;
+}
+
+/* The old ports come first, so that no new port is one of them. A fixed port does not count as a
+ * change, because the nodes still find each other. */
 static int reserve_ports(struct dev *dev, bool *ret_changed)
 {
     unsigned count = dev->node_count * DEV_PORTS;
+    int status = EXIT_DONE;
 
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned i = 0; i < count && status == EXIT_DONE; i++) {
         unsigned *port = &dev->nodes[i / DEV_PORTS].ports[i % DEV_PORTS];
 
-        *port = *port != 0 && dev_reserve_port(port) ? *port : 0;
+        if (dev->fixed_ports && i % DEV_PORTS == DEV_CLIENT_PORT) {
+            status = dev_fix_port(dev, DEV_CLIENT_PORT_FIXED + i / DEV_PORTS, port);
+        } else if (*port != 0 && !dev_reserve_port(host_of(dev, i), port)) {
+            *port = 0;
+        }
     }
     *ret_changed = false;
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned i = 0; i < count && status == EXIT_DONE; i++) {
         unsigned *port = &dev->nodes[i / DEV_PORTS].ports[i % DEV_PORTS];
 
         *ret_changed |= *port == 0;
-        if (*port == 0 && !dev_reserve_port(port)) {
-            return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
-                               "finding a free port on " DEV_HOST);
+        if (*port == 0 && !dev_reserve_port(host_of(dev, i), port)) {
+            status = output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
+                                 "finding a free port on " DEV_HOST);
         }
     }
-    return EXIT_DONE;
+    return status;
 }
 
 /* ---- configurations ---- */
@@ -153,10 +178,11 @@ static int configure_node(const struct dev *dev, const struct dev_node *node)
                             "# `quadhsm dev` writes this file at each start.\n"
                             "node: %s\nregion: %s\n"
                             "data: '%s/%s/data'\ncontrol: '%s/%s/control.sock'\n"
-                            "client:\n  listen: " DEV_HOST ":%u\n"
+                            "client:\n  listen: %s:%u\n  advertise: %s:%u\n"
                             "peer:\n  listen: " DEV_HOST ":%u\n"
                             "unlock:\n  method: file\n  file: '%s/%s/unlock.key'\n",
                             node->name, node->region, home, node->name, home, node->name,
+                            dev->listen, node->ports[DEV_CLIENT_PORT], dev->advertise,
                             node->ports[DEV_CLIENT_PORT], node->ports[DEV_PEER_PORT], home,
                             node->name);
 }
@@ -169,7 +195,7 @@ int dev_configure_client(const struct dev *dev, const char *name, const char *mo
                       "endpoints:\n";
 
     for (unsigned i = 0; i < dev->node_count; i++) {
-        (void)text_append(text, sizeof text, "  - \"" DEV_HOST ":%u\"\n",
+        (void)text_append(text, sizeof text, "  - \"%s:%u\"\n", dev->host,
                           dev->nodes[i].ports[DEV_CLIENT_PORT]);
     }
     return dev_folder_write(dev, name, "%s%s", text, more);
@@ -297,10 +323,10 @@ static bool knows_own_address(const struct dev *dev, const struct dev_node *node
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__ClusterStatus status = {0};
-    char address[DEV_NAME_ROOM];
+    char address[CONFIG_HOST_LENGTH_MAX + sizeof ":65535"];
     bool known = false;
 
-    (void)snprintf(address, sizeof address, DEV_HOST ":%u", node->ports[DEV_CLIENT_PORT]);
+    (void)snprintf(address, sizeof address, "%s:%u", dev->advertise, node->ports[DEV_CLIENT_PORT]);
     if (ask_node(dev, node, CLI_OP(cluster_status, &status), CLI_RESULT(CLUSTER), &answer)) {
         for (size_t i = 0; i < answer->cluster->n_nodes; i++) {
             const Quadhsm__ClusterNode *member = answer->cluster->nodes[i];

@@ -2,15 +2,19 @@
 #include "cli/dev/dev.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "base/os/ssh.h"
+#include "base/text.h"
 #include "cli/local/installed.h"
+#include "config/address.h"
 
 static void say_node(const struct dev *dev, const struct dev_node *node)
 {
-    output_say(&dev->cli->output, "node %-5s  region %s  " DEV_HOST ":%u  process %d", node->name,
-               node->region, node->ports[DEV_CLIENT_PORT], (int)node->process.pid);
+    output_say(&dev->cli->output, "node %-5s  region %s  %s:%u  process %d", node->name,
+               node->region, dev->advertise, node->ports[DEV_CLIENT_PORT], (int)node->process.pid);
 }
 
 static json_t *ready_json(const struct dev *dev, const char *env)
@@ -21,15 +25,17 @@ static json_t *ready_json(const struct dev *dev, const char *env)
         const struct dev_node *node = &dev->nodes[i];
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s, s:s, s:o, s:i}", "node", node->name, "region", node->region,
-                             "address", json_sprintf(DEV_HOST ":%u", node->ports[DEV_CLIENT_PORT]),
-                             "pid", (int)node->process.pid));
+            nodes,
+            json_pack("{s:s, s:s, s:o, s:i}", "node", node->name, "region", node->region, "address",
+                      json_sprintf("%s:%u", dev->advertise, node->ports[DEV_CLIENT_PORT]), "pid",
+                      (int)node->process.pid));
     }
     if (dev->has_gateway) {
-        gateway = json_pack("{s:o, s:o, s:i}", "kmip_address",
-                            json_sprintf(DEV_HOST ":%u", dev->kmip_port), "address",
-                            json_sprintf(DEV_HOST ":%u", dev->gateway.ports[DEV_CLIENT_PORT]),
-                            "pid", (int)dev->gateway.process.pid);
+        gateway =
+            json_pack("{s:o, s:o, s:i}", "kmip_address",
+                      json_sprintf("%s:%u", dev->advertise, dev->kmip_port), "address",
+                      json_sprintf("%s:%u", dev->advertise, dev->gateway.ports[DEV_CLIENT_PORT]),
+                      "pid", (int)dev->gateway.process.pid);
     }
     return json_pack("{s:o, s:s, s:i, s:o, s:o*}", "env", cli_json_text(env), "partition",
                      DEV_PARTITION, "pid", (int)getpid(), "nodes", nodes, "gateway", gateway);
@@ -48,11 +54,13 @@ static int announce(const struct dev *dev)
         say_node(dev, &dev->nodes[i]);
     }
     if (dev->has_gateway) {
-        output_say(output, "gateway     https://" DEV_HOST ":%u  process %d",
+        output_say(output, "gateway     https://%s:%u  process %d", dev->advertise,
                    dev->gateway.ports[DEV_CLIENT_PORT], (int)dev->gateway.process.pid);
-        output_say(output, "KMIP        " DEV_HOST ":%u", dev->kmip_port);
-        output_say(output, "AWS XKS     https://" DEV_HOST ":%u/" DEV_PARTITION, dev->xks_port);
-        output_say(output, "Azure EKM   https://" DEV_HOST ":%u/" DEV_PARTITION, dev->azure_port);
+        output_say(output, "KMIP        %s:%u", dev->advertise, dev->kmip_port);
+        output_say(output, "AWS XKS     https://%s:%u/" DEV_PARTITION, dev->advertise,
+                   dev->xks_port);
+        output_say(output, "Azure EKM   https://%s:%u/" DEV_PARTITION, dev->advertise,
+                   dev->azure_port);
     }
     (void)fflush(output->out);
     status = dev_folder_publish(dev, false);
@@ -147,6 +155,42 @@ static int serve_command(struct dev *dev, const char *const *words)
     return status == EXIT_DONE ? command.status : status;
 }
 
+static int read_addresses(struct dev *dev)
+{
+    const char *listen = options_text(&dev->cli->options, "listen");
+    const char *advertise = options_text(&dev->cli->options, "advertise");
+
+    if (listen != NULL && (!config_ip_valid(listen) || strchr(listen, ':') != NULL)) {
+        return output_misuse(&dev->cli->output,
+                             "--listen takes an IPv4 address without a port, such as 0.0.0.0");
+    }
+    if (advertise != NULL && (listen == NULL || !config_host_valid(advertise) ||
+                              config_host_is_any(advertise) || strchr(advertise, ':') != NULL)) {
+        return output_misuse(&dev->cli->output,
+                             "--advertise needs --listen, and takes the name or IPv4 "
+                             "address at which clients reach this machine, without a port");
+    }
+    dev->fixed_ports = listen != NULL;
+    dev->listen = listen != NULL ? listen : DEV_HOST;
+    dev->host = config_host_is_any(dev->listen) ? DEV_HOST : dev->listen;
+    dev->advertise = advertise != NULL ? advertise : dev->host;
+    return EXIT_DONE;
+}
+
+static int read_token(struct dev *dev)
+{
+    const char *path = options_text(&dev->cli->options, "token-file");
+
+    if (path != NULL &&
+        (!dev->has_gateway || !file_read_line(path, dev->token, sizeof dev->token) ||
+         !bearer_is_token(text_bytes(dev->token)))) {
+        return output_misuse(&dev->cli->output,
+                             "--token-file needs --gateway, and a readable file with a "
+                             "token, such as the output of `printf qht_%%043d 0`");
+    }
+    return EXIT_DONE;
+}
+
 static int run_dev(struct cli *cli)
 {
     struct dev dev = {.cli = cli,
@@ -159,6 +203,11 @@ static int run_dev(struct cli *cli)
     cli->output.local = true;
     if (command != NULL && command[0] == NULL) {
         return output_misuse(&cli->output, "the command after -- is missing");
+    }
+    status = read_addresses(&dev);
+    status = status == EXIT_DONE ? read_token(&dev) : status;
+    if (status != EXIT_DONE) {
+        return status;
     }
     if (!installed_daemon(named, dev.daemon)) {
         return output_fail(&cli->output, QH_ENOTFOUND,
@@ -195,6 +244,9 @@ static const struct option_spec options[] = {
     OPT_FLAG("gateway", "also run a gateway for the protocols of other products"),
     OPT_TEXT("dir", "DIR",
              "keep the cluster here, and write DIR/env (default: a temporary folder)"),
+    OPT_TEXT("listen", "ADDRESS", "use this IPv4 address, with ports from 7600 on, 8200 and 5696"),
+    OPT_TEXT("advertise", "HOST", "the name or address at which clients reach these ports"),
+    OPT_TEXT("token-file", "FILE", "use this VAULT_TOKEN, for example of `printf qht_%043d 0`"),
     OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not found"),
     OPT_END,
 };

@@ -21,10 +21,14 @@
 #include "base/os/process.h"
 #include "cli/core/cli.h"
 #include "cli/core/variables.h"
+#include "hsm/bearer.h"
 
 #define DEV_NODES_MAX 4u
 #define DEV_HOME "quadhsm-dev"
 #define DEV_HOST "127.0.0.1"
+#define DEV_CLIENT_PORT_FIXED 7600u /* with --listen; the other nodes of a quad follow */
+#define DEV_TRANSIT_PORT_FIXED 8200u
+#define DEV_KMIP_PORT_FIXED 5696u
 #define DEV_NAME_ROOM 64u /* of a path below the home folder */
 #define DEV_WAIT_MS 120000u
 #define DEV_GATEWAY_CLIENT "dev-gateway"
@@ -59,6 +63,12 @@ struct dev {
     struct cli *cli;
     char daemon[PATH_MAX];
     char gateway_program[PATH_MAX];
+
+    bool fixed_ports;                    /* --listen was given */
+    const char *listen;                  /* the IPv4 address of all ports except those for peers */
+    const char *host;                    /* the address at which this machine reaches these ports */
+    const char *advertise;               /* the host at which clients reach them */
+    char token[BEARER_TOKEN_LENGTH + 2]; /* of --token-file; "": a random one */
 
     char *dir, *home; /* absolute; NULL until the folder is open */
     bool temporary;
@@ -147,8 +157,10 @@ int dev_cluster_start(struct dev *dev, bool quad);
 /* Wait until all nodes that run have applied the same log. */
 int dev_cluster_await(struct dev *dev);
 
-/* Keep *@port, or a free port if it is 0, for a child. Returns false with errno. */
-bool dev_reserve_port(unsigned *port);
+/* Keep *@port of @host, or a free port if it is 0, for a child. Returns false with errno. */
+bool dev_reserve_port(const char *host, unsigned *port);
+/* Keep the port @fixed of --listen. */
+int dev_fix_port(const struct dev *dev, unsigned fixed, unsigned *ret_port);
 /* Write the client configuration @name with the nodes' ports, and with the lines @more. */
 int dev_configure_client(const struct dev *dev, const char *name, const char *more);
 
@@ -164,8 +176,9 @@ int dev_run_new_step(struct dev *dev, const char *doing, const char *const *word
 bool dev_has_certificate(const struct dev *dev, const char *stem, const char *last);
 /* Write these two files, and then their authority to @ca_name unless it is NULL. */
 int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name);
-/* Reserve the port that the file @name remembers, or else a free one. */
-int dev_choose_port(struct dev *dev, const char *name, unsigned *port);
+/* Reserve the port that the file @name remembers, or else a free one. With --listen, reserve @fixed
+ * unless it is 0. */
+int dev_choose_port(struct dev *dev, const char *name, unsigned fixed, unsigned *port);
 
 /* ---- kmip.c ---- */
 

@@ -166,12 +166,12 @@ static void set_clouds(const struct dev *dev, struct env *env)
     JSON_SCOPED json_t *access_key = dev_folder_json(dev, DEV_XKS_KEY);
     char text[DEV_NAME_ROOM];
 
-    (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->xks_port);
-    set(env, "XKS_URL", "https://" DEV_HOST ":", text);
+    (void)snprintf(text, sizeof text, "%s:%u/" DEV_PARTITION, dev->host, dev->xks_port);
+    set(env, "XKS_URL", "https://", text);
     set(env, "XKS_ACCESS_KEY_ID", cli_json_field_text(access_key, "id"), "");
     set(env, "XKS_SECRET_ACCESS_KEY", cli_json_field_text(access_key, "secret"), "");
-    (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->azure_port);
-    set(env, "AZURE_EKM_URL", "https://" DEV_HOST ":", text);
+    (void)snprintf(text, sizeof text, "%s:%u/" DEV_PARTITION, dev->host, dev->azure_port);
+    set(env, "AZURE_EKM_URL", "https://", text);
     set(env, "AZURE_EKM_CERT", dev->home, "/" DEV_AZURE_STEM ".crt");
     set(env, "AZURE_EKM_KEY", dev->home, "/" DEV_AZURE_STEM ".key");
 }
@@ -180,8 +180,8 @@ static void set_gateway(const struct dev *dev, struct env *env)
 {
     char text[PATH_MAX], token[CREDENTIAL_TOKEN_LENGTH_MAX + 2];
 
-    (void)snprintf(text, sizeof text, "%u", dev->gateway.ports[DEV_CLIENT_PORT]);
-    set(env, "VAULT_ADDR", "https://" DEV_HOST ":", text);
+    (void)snprintf(text, sizeof text, "%s:%u", dev->host, dev->gateway.ports[DEV_CLIENT_PORT]);
+    set(env, "VAULT_ADDR", "https://", text);
     (void)snprintf(text, sizeof text, "%s/" DEV_GATEWAY_TOKEN, dev->home);
     (void)file_read_line(text, token, sizeof token);
     set(env, "VAULT_TOKEN", token, "");

@@ -3,7 +3,8 @@
  *   client/                     the gateway's client
  *   token                       written last; without it, the client and its users are made anew
  *   tls.key, tls.crt, ca.crt    ca.crt is written last
- *   gateway.yaml, port.json, kms.sock */
+ *   hosts                       the names in tls.crt
+ *   gateway.yaml, port.json, kms.sock, token.chosen */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -11,10 +12,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/os/socket.h"
+#include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
+#include "config/address.h"
 #include "crypto/pki/pki.h"
 
 #define CLIENT DEV_GATEWAY_CLIENT
@@ -23,6 +27,10 @@
 #define CLIENT_FOLDER DEV_GATEWAY "/client"
 /* No cloud waits here, and a developer's machine may be busy. */
 #define CLOUD_KEYS "  certificate: tls.crt\n  key: tls.key\n  deadline_ms: 4000\n"
+#define CHOSEN_TOKEN DEV_GATEWAY "/token.chosen"
+#define HOSTS_FILE DEV_GATEWAY "/hosts"
+#define LOCAL_HOSTS "DNS:localhost,IP:" DEV_HOST
+#define HOSTS_ROOM 512u
 #define POLL_MS 25u
 #define FORMAT_POLL_MS 250u
 #define FILE_SIZE_MAX 65536u
@@ -77,7 +85,8 @@ static int enroll(struct dev *dev)
         WORDS("user", "add", KUBERNETES, AS_PO("cu"), "--gateway", CLIENT),
         WORDS("credential", "add", KUBERNETES, AS_PO("cu"), "--client", CLIENT),
         WORDS("user", "add", TRANSIT_USER, AS_PO("co"), "--gateway", CLIENT),
-        WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json"),
+        WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json",
+              dev->token[0] != '\0' ? "--token-file" : NULL, (CHOSEN_TOKEN)),
     };
     bool again = folder_has(dev->home, DEV_GATEWAY);
     int status =
@@ -85,8 +94,12 @@ static int enroll(struct dev *dev)
                          WORDS("key", "generate", "--type", "aes:256", "--name", KUBERNETES,
                                "--partition", DEV_PARTITION, "--pin-file", "co.pin", "--json"));
 
+    (void)unlinkat(dev->home_fd, DEV_GATEWAY_TOKEN, 0);
     status = status == EXIT_DONE && !again ? dev_folder_empty(dev, DEV_GATEWAY) : status;
     status = status == EXIT_DONE ? dev_folder_empty(dev, CLIENT_FOLDER) : status;
+    if (status == EXIT_DONE && dev->token[0] != '\0') {
+        status = dev_folder_write(dev, CHOSEN_TOKEN, "%s\n", dev->token);
+    }
     for (size_t i = 0; i < sizeof leftovers / sizeof *leftovers && status == EXIT_DONE; i++) {
         status = again ? dev_run_step(dev, NULL, leftovers[i]) : EXIT_DONE;
     }
@@ -124,16 +137,31 @@ bool dev_has_certificate(const struct dev *dev, const char *stem, const char *la
            now_s + (uint64_t)RENEW_BEFORE_S < life.until_s;
 }
 
+/* The hosts for which a certificate is valid, as pki_lone_new() takes them. */
+static void list_hosts(const struct dev *dev, char ret_hosts[HOSTS_ROOM])
+{
+    (void)snprintf(ret_hosts, HOSTS_ROOM, LOCAL_HOSTS);
+    if (strcmp(dev->host, DEV_HOST) != 0) {
+        (void)text_append(ret_hosts, HOSTS_ROOM, ",IP:%s", dev->host);
+    }
+    if (strcmp(dev->advertise, dev->host) != 0) {
+        (void)text_append(ret_hosts, HOSTS_ROOM, ",%s:%s",
+                          config_ip_valid(dev->advertise) ? "IP" : "DNS", dev->advertise);
+    }
+}
+
 int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name)
 {
     SCOPED(pki_lone_free) struct pki_lone made = {.key = NULL};
     SCOPED(buffer_free) struct buffer cert = {NULL, 0};
     SCOPED(buffer_free) struct buffer ca = {NULL, 0};
     SECRET_SCOPED struct secret *key = NULL;
-    enum qh_err err =
-        pki_lone_new("localhost", "DNS:localhost,IP:127.0.0.1", clock_unix_ms() / 1000, &made);
+    char hosts[HOSTS_ROOM];
+    enum qh_err err;
     int status;
 
+    list_hosts(dev, hosts);
+    err = pki_lone_new("localhost", hosts, clock_unix_ms() / 1000, &made);
     err = err == QH_OK ? pki_key_to_pem(made.key, &key) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.cert), &cert) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.ca_cert), &ca) : err;
@@ -152,17 +180,43 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
     return status;
 }
 
+/* Is @line the first line of the file @name? @absent stands for a missing file. */
+static bool has_line(const struct dev *dev, const char *name, const char *line, const char *absent)
+{
+    char path[PATH_MAX], found[HOSTS_ROOM];
+
+    (void)snprintf(path, sizeof path, "%s/%s", dev->home, name);
+    return strcmp(file_read_line(path, found, sizeof found) ? found : absent, line) == 0;
+}
+
+static int prepare_tls(const struct dev *dev)
+{
+    char hosts[HOSTS_ROOM];
+    int status;
+
+    list_hosts(dev, hosts);
+    if (has_line(dev, HOSTS_FILE, hosts, LOCAL_HOSTS) &&
+        dev_has_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA)) {
+        return EXIT_DONE;
+    }
+    status = dev_make_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA);
+    return status == EXIT_DONE ? dev_folder_write(dev, HOSTS_FILE, "%s\n", hosts) : status;
+}
+
 /* ---- the process ---- */
 
 /* The port stays the same while it is free, because sops writes VAULT_ADDR into its files. */
-int dev_choose_port(struct dev *dev, const char *name, unsigned *port)
+int dev_choose_port(struct dev *dev, const char *name, unsigned fixed, unsigned *port)
 {
     JSON_SCOPED json_t *json = dev_folder_json(dev, name);
     json_int_t old = cli_json_field(json, "port");
 
+    if (dev->fixed_ports && fixed != 0) {
+        return dev_fix_port(dev, fixed, port);
+    }
     *port = old > 0 && old <= UINT16_MAX ? (unsigned)old : 0;
-    *port = *port != 0 && dev_reserve_port(port) ? *port : 0;
-    if (*port == 0 && !dev_reserve_port(port)) {
+    *port = *port != 0 && dev_reserve_port(dev->listen, port) ? *port : 0;
+    if (*port == 0 && !dev_reserve_port(dev->listen, port)) {
         return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
                            "finding a free port on " DEV_HOST);
     }
@@ -175,29 +229,29 @@ static int configure(const struct dev *dev)
     int status = dev_configure_client(dev, CLIENT_FOLDER "/client.yaml", "");
 
     return status == EXIT_DONE
-               ? dev_folder_write(dev, DEV_GATEWAY_CONFIG,
-                                  "# `quadhsm dev` writes this file at each start.\n"
-                                  "client: client/client.yaml\n"
-                                  "transit:\n  listen: " DEV_HOST ":%u\n"
-                                  "  certificate: tls.crt\n  key: tls.key\n"
-                                  "kmip:\n  listen: " DEV_HOST ":%u\n"
-                                  "  certificate: tls.crt\n  key: tls.key\n"
-                                  "xks:\n  listen: " DEV_HOST ":%u\n" CLOUD_KEYS
-                                  "azure:\n  listen: " DEV_HOST ":%u\n" CLOUD_KEYS
-                                  "kubernetes:\n  socket: /proc/self/cwd/" DEV_GATEWAY_SOCKET "\n"
-                                  "  partition: " DEV_PARTITION "\n"
-                                  "  user: " KUBERNETES "\n  key: " KUBERNETES "\n",
-                                  dev->gateway.ports[DEV_CLIENT_PORT], dev->kmip_port,
-                                  dev->xks_port, dev->azure_port)
+               ? dev_folder_write(
+                     dev, DEV_GATEWAY_CONFIG,
+                     "# `quadhsm dev` writes this file at each start.\n"
+                     "client: client/client.yaml\n"
+                     "transit:\n  listen: %s:%u\n"
+                     "  certificate: tls.crt\n  key: tls.key\n"
+                     "kmip:\n  listen: %s:%u\n"
+                     "  certificate: tls.crt\n  key: tls.key\n"
+                     "xks:\n  listen: %s:%u\n" CLOUD_KEYS "azure:\n  listen: %s:%u\n" CLOUD_KEYS
+                     "kubernetes:\n  socket: /proc/self/cwd/" DEV_GATEWAY_SOCKET "\n"
+                     "  partition: " DEV_PARTITION "\n"
+                     "  user: " KUBERNETES "\n  key: " KUBERNETES "\n",
+                     dev->listen, dev->gateway.ports[DEV_CLIENT_PORT], dev->listen, dev->kmip_port,
+                     dev->listen, dev->xks_port, dev->listen, dev->azure_port)
                : status;
 }
 
-static bool port_listens(unsigned port)
+static bool port_listens(const struct dev *dev, unsigned port)
 {
     const struct socket_address any = {.size = 0};
     struct socket_address address;
     int fd = -1;
-    bool open = socket_address_parse(DEV_HOST, (uint16_t)port, &address) &&
+    bool open = socket_address_parse(dev->host, (uint16_t)port, &address) &&
                 socket_connect(&address, &any, &fd) == QH_OK &&
                 socket_poll_one(fd, SOCKET_OUT, POLL_MS) && socket_connect_error(fd) == 0;
 
@@ -213,8 +267,9 @@ static bool listens(const struct dev *dev)
 
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d/" DEV_GATEWAY_SOCKET, dev->home_fd);
     all = socket_connect_local(path, false, &local) == QH_OK &&
-          port_listens(dev->gateway.ports[DEV_CLIENT_PORT]) && port_listens(dev->kmip_port) &&
-          port_listens(dev->xks_port) && port_listens(dev->azure_port);
+          port_listens(dev, dev->gateway.ports[DEV_CLIENT_PORT]) &&
+          port_listens(dev, dev->kmip_port) && port_listens(dev, dev->xks_port) &&
+          port_listens(dev, dev->azure_port);
     (void)close(local);
     return all;
 }
@@ -237,15 +292,14 @@ static int await(struct dev *dev)
 
 int dev_gateway_start(struct dev *dev)
 {
-    bool anew = !folder_has(dev->home, DEV_GATEWAY_TOKEN);
+    bool anew = !folder_has(dev->home, DEV_GATEWAY_TOKEN) ||
+                (dev->token[0] != '\0' && !has_line(dev, DEV_GATEWAY_TOKEN, dev->token, ""));
     int status = anew ? enroll(dev) : EXIT_DONE;
 
-    if (status == EXIT_DONE && !dev_has_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA)) {
-        status = dev_make_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA);
-    }
+    status = status == EXIT_DONE ? prepare_tls(dev) : status;
     if (status == EXIT_DONE) {
-        status =
-            dev_choose_port(dev, DEV_GATEWAY "/port.json", &dev->gateway.ports[DEV_CLIENT_PORT]);
+        status = dev_choose_port(dev, DEV_GATEWAY "/port.json", DEV_TRANSIT_PORT_FIXED,
+                                 &dev->gateway.ports[DEV_CLIENT_PORT]);
     }
     status = status == EXIT_DONE ? dev_kmip_prepare(dev, anew) : status;
     status = status == EXIT_DONE ? dev_clouds_prepare(dev, anew) : status;

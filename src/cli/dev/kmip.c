@@ -56,16 +56,16 @@ int dev_kmip_prepare(struct dev *dev, bool anew)
     char home[2 * PATH_MAX];
 
     if (status == EXIT_DONE) {
-        status = dev_choose_port(dev, STEM "-port.json", &dev->kmip_port);
+        status = dev_choose_port(dev, STEM "-port.json", DEV_KMIP_PORT_FIXED, &dev->kmip_port);
     }
     escape(dev->home, home);
     return status == EXIT_DONE
                ? dev_folder_write(dev, DEV_KMIP_CONF,
                                   "# `quadhsm dev` writes this file at each start.\n"
-                                  "[client]\nhost = " DEV_HOST "\nport = %u\n"
+                                  "[client]\nhost = %s\nport = %u\n"
                                   "certfile = %s/" STEM ".crt\nkeyfile = %s/" STEM ".key\n"
                                   "ca_certs = %s/" DEV_GATEWAY_CA "\n"
                                   "cert_reqs = CERT_REQUIRED\nssl_version = PROTOCOL_SSLv23\n",
-                                  dev->kmip_port, home, home, home)
+                                  dev->host, dev->kmip_port, home, home, home)
                : status;
 }
