@@ -129,6 +129,14 @@ run packages_copy newer "${version/git20/git21}"
 run officer cluster transfer alpha
 check_refused "an upgrade does not stop that node" 1 'timming' deploy_officer upgrade --packages newer
 run remote beta 'sed -i /^timming/d /etc/quadhsm/node.yaml'
+run remote beta 'chmod 600 /etc/quadhsm/node.yaml'
+check_refused "nor one that cannot read its file" 1 'node.yaml' deploy_officer upgrade --packages newer
+run remote beta 'chmod 644 /etc/quadhsm/node.yaml && echo "loglevel: debug" >>/etc/quadhsm/gateway.yaml'
+check_refused "nor a gateway with a typing error" 1 'gateway1 would not start again' deploy_officer upgrade --packages newer
+run remote beta 'sed -i /^loglevel/d /etc/quadhsm/gateway.yaml'
+sed 's/^cluster: example/cluster: other/' pair.yaml >other.yaml
+check_refused "the client of another cluster is refused" 1 'is a client of the cluster example' \
+    "$quadhsm" deploy plan other.yaml --config "$QUADHSM_CONFIG"
 run officer client enroll former --admin --out former
 run officer client revoke former --yes
 check_refused "nor does it begin with a client that cannot ask the cluster" 1 "asking for the cluster's state failed" \

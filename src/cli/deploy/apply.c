@@ -24,7 +24,10 @@ static int ask_cluster(struct deploy *deploy, struct deploy_seen *seen,
     static const char *const clients[] = {"client", "list", "--json", NULL};
     int status = deploy_ask_cluster(deploy, seen, &ret_cluster->status);
 
-    if (ret_cluster->status == NULL) {
+    /* Replicas alone may have old lists, so the voters are started first. */
+    if (cli_json_field(ret_cluster->status, "voters_alive") == 0) {
+        json_decref(ret_cluster->status);
+        ret_cluster->status = NULL;
         return status;
     }
     status = deploy_command(deploy, false, partitions, "listing the partitions",
@@ -268,9 +271,10 @@ static int reconfigure(struct deploy *deploy, unsigned index, void *data)
 static bool is_cut_off(const struct deploy *deploy, unsigned index)
 {
     JSON_SCOPED json_t *status = deploy_peek_cluster(deploy);
+    struct deploy_seen seen;
 
-    return !deploy_takes_part(deploy_json_find(json_object_get(status, "nodes"), "node",
-                                               deploy->config->hosts[index].name));
+    return deploy_look_at(deploy, index, &seen) == EXIT_DONE &&
+           deploy_may_put_back(status, deploy->config->hosts[index].name, &seen);
 }
 
 /* A node that does not start, or that the others no longer reach, gets its old file back. It then

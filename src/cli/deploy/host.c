@@ -312,6 +312,7 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     seen->has_data = says(text, "data", "yes");
     seen->has_request = says(text, "request", "yes");
     seen->other_certificate = says(text, "certificate", "other");
+    seen->wrong_file = says(text, "wrong", "yes");
     seen->has_chaos = says(text, "chaos", "yes");
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
     seen->has_timer = says(text, "timer", "enabled") && says(text, "ticks", "active");

@@ -34,6 +34,7 @@ struct deploy_seen {
     bool has_chaos;  /* the program quadhsm-chaos is installed */
     bool has_data;   /* the node's data directory has data of a cluster; a gateway has its client */
     bool has_request;       /* a node has begun to join; a gateway has made a certificate request */
+    bool wrong_file;        /* a gateway would not start with its configuration */
     bool other_certificate; /* a gateway lacks the server's certificate that the file names */
 };
 

@@ -46,8 +46,14 @@ int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, js
     JSON_SCOPED json_t *status =
         deploy_has_client(deploy) ? try_cluster(deploy, detail, &failed) : NULL;
     const json_t *nodes = json_object_get(status, "nodes");
+    const char *cluster = cli_json_field_text(status, "cluster");
     bool ready = false, unlocked = false;
 
+    *ret_status = NULL;
+    if (cluster[0] != '\0' && strcmp(cluster, deploy->config->cluster) != 0) {
+        return deploy_fail(deploy, EXIT_FAILED, "correct cluster: in the file, or --config",
+                           "%s is a client of the cluster %s", deploy->client, cluster);
+    }
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         ready = ready || strcmp(seen[i].state, "ready") == 0;
         unlocked = unlocked || (node_kind_has_master_key(deploy->config->hosts[i].kind) &&
@@ -263,6 +269,15 @@ static bool others_serve(const json_t *status, const char *name)
     return false;
 }
 
+bool deploy_may_put_back(const json_t *status, const char *name, const struct deploy_seen *seen)
+{
+    bool would_lock = seen->edits.unlock.method == CONFIG_UNLOCK_MEMBER && seen->state[0] != '\0' &&
+                      strcmp(seen->state, "locked") != 0 && !others_serve(status, name);
+
+    return seen->reached && !would_lock &&
+           !deploy_takes_part(deploy_json_find(json_object_get(status, "nodes"), "node", name));
+}
+
 /* Can any node be asked? If all are down, nothing can be drained, and a restart can only help. */
 static bool anybody_answers(struct deploy *deploy)
 {
@@ -317,7 +332,7 @@ static int check_restart(const struct deploy *deploy, unsigned index,
     bool guess = seen->edits.config == SEEN_CONFIG_NONE && node_kind_has_master_key(host->kind);
     const struct deploy_variable variables[] = {
         {"name", host->name},
-        {"keep", seen->edits.config == SEEN_CONFIG_FOREIGN ? "yes" : "no"},
+        {"keep", deploy->keeps_files ? "yes" : "no"},
         {"key", guess ? host->unlock.file : seen->edits.unlock.file},
         {NULL, NULL}};
     int status = EXIT_DONE;

@@ -18,6 +18,9 @@ json_t *deploy_peek_cluster(const struct deploy *deploy);
 bool deploy_is_replica(const json_t *status, const char *name);
 /* Is @node, of `cluster status` or NULL, a working part of the cluster? */
 bool deploy_takes_part(const json_t *node);
+/* Is the node @name cut off, so that it should restart with its former file? The last node that
+ * could unlock the others never should. @status may be NULL. */
+bool deploy_may_put_back(const json_t *status, const char *name, const struct deploy_seen *seen);
 /* Wait until all nodes answer, except @except (may be NULL) and absent replicas. With @healthy,
  * also wait until the cluster is healthy. The wait continues while a node catches up. *ret_status
  * may be NULL. */

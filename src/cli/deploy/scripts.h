@@ -147,7 +147,8 @@
  * configuration is wrong, and $keep says that the restart does not replace it. */
 #define DEPLOY_SCRIPT_MISSING_KEY                                                                \
     DEPLOY_SCRIPT_AS_ROOT                                                                        \
-    "[ $keep = no ] || quadhsmd --config /etc/quadhsm/node.yaml --check >/dev/null || exit\n"    \
+    "[ $keep = no ] ||\n"                                                                        \
+    "    runuser -u quadhsm -- quadhsmd --config /etc/quadhsm/node.yaml --check >&2 || exit\n"   \
     "case $key in\n"                                                                             \
     "/run/credentials/*) systemctl cat quadhsmd |\n"                                             \
     "    sed -n \"s|^LoadCredential[A-Za-z]*=${key##*/}:/|/|p\" | tail -n 1 | grep -v % |\n"     \
@@ -223,14 +224,15 @@
     "part() { printf '%s\\n' \"$2\" | sed -n \"/^#port $1\\$/,/^#port\\$/{/^#port/!p}\"; }\n"
 
 /* It prints the lines of DEPLOY_SCRIPT_LOOK. */
-#define GATEWAY_SCRIPT_LOOK                                                   \
-    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS                                 \
-        "package=quadhsm-gateway unit=quadhsm-gateway\n" DEPLOY_SCRIPT_SHOW   \
-        "[ ! -e $home/client.yaml ] || echo data=yes\n"                       \
-        "[ ! -e $home/request.csr ] || echo request=yes\n"                    \
-        "for stem in $stems; do\n"                                            \
-        "    part $stem \"$certificate\" | own cmp -s - $home/$stem.crt ||\n" \
-        "        { echo certificate=other; break; }\n"                        \
+#define GATEWAY_SCRIPT_LOOK                                                              \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS                                            \
+        "package=quadhsm-gateway unit=quadhsm-gateway\n" DEPLOY_SCRIPT_SHOW              \
+        "[ ! -e $home/client.yaml ] || echo data=yes\n"                                  \
+        "[ ! -e $home/request.csr ] || echo request=yes\n"                               \
+        "own quadhsm-gateway --config $file --check >/dev/null 2>&1 || echo wrong=yes\n" \
+        "for stem in $stems; do\n"                                                       \
+        "    part $stem \"$certificate\" | own cmp -s - $home/$stem.crt ||\n"            \
+        "        { echo certificate=other; break; }\n"                                   \
         "done\n"
 
 /* Print a request for the client $name. It stays the same, because officers approve its hash. */

@@ -16,9 +16,10 @@ struct deploy {
     char *mark;                      /* the file that names the node that this command drained */
     struct deploy_packages packages; /* empty until deploy_open_packages() */
     bool back;                       /* the packages are those of --back */
-    bool looks_as_user;              /* `cluster status` also logs in */
-    bool absent[NODES_MAX];          /* hosts for which nobody waits while they are replicas */
-    bool asked;                      /* for @password */
+    bool keeps_files;        /* an upgrade restarts nodes with their present configuration */
+    bool looks_as_user;      /* `cluster status` also logs in */
+    bool absent[NODES_MAX];  /* hosts for which nobody waits while they are replicas */
+    bool asked;              /* for @password */
     struct secret *password; /* of the officer or the officer's key; NULL: the key has none */
 };
 

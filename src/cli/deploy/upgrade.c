@@ -105,6 +105,23 @@ static int check_hosts(const struct upgrade *upgrade, const json_t *state)
     return status;
 }
 
+/* The package restarts a gateway, even in the turn of a node on the same machine. */
+static int check_gateways(struct deploy *deploy)
+{
+    struct deploy_seen seen[DEPLOY_GATEWAYS_MAX];
+    int status = deploy_gateway_look(deploy, false, seen);
+
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
+        if (seen[i].wrong_file && strcmp(seen[i].service, "active") == 0) {
+            status = deploy_fail(deploy, EXIT_FAILED,
+                                 "`quadhsm-gateway --config " GATEWAY_CONFIG_PATH
+                                 " --check` there says what is wrong",
+                                 "%s would not start again", deploy->config->gateways[i].host.name);
+        }
+    }
+    return status;
+}
+
 /* ---- one host ---- */
 
 /* Install the packages, restart the node and check that it is back. An interrupted run may have
@@ -300,6 +317,7 @@ static int run(struct upgrade *upgrade)
         find_absent(upgrade, state);
         status = check_hosts(upgrade, state);
     }
+    status = status == EXIT_DONE ? check_gateways(deploy) : status;
     if (status == EXIT_DONE && !deploy_has_client(deploy)) {
         status = deploy_fail(deploy, EXIT_FAILED,
                              "name the client.yaml of an administrator with --config",
@@ -333,6 +351,7 @@ static int begin(struct deploy *deploy)
     struct upgrade upgrade = {.deploy = deploy};
     int status;
 
+    deploy->keeps_files = true;
     deploy->back = cli_given(deploy->cli, "back");
     if (deploy_packages_folder(deploy) == NULL) {
         return output_misuse(

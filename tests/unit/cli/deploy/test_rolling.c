@@ -85,6 +85,21 @@ START_TEST(the_wait_continues_while_a_node_catches_up)
 }
 END_TEST
 
+START_TEST(the_last_unlocked_member_does_not_get_its_old_file_back)
+{
+    JSON_SCOPED json_t *status =
+        json_pack("{s:[{s:s, s:s}]}", "nodes", "node", "beta", "state", "ready");
+    struct deploy_seen seen = {.reached = true, .state = "drained"};
+
+    ck_assert(deploy_may_put_back(NULL, "alpha", &seen));
+    seen.edits.unlock.method = CONFIG_UNLOCK_MEMBER;
+    ck_assert(!deploy_may_put_back(NULL, "alpha", &seen));
+    ck_assert(deploy_may_put_back(status, "alpha", &seen));
+    (void)snprintf(seen.state, sizeof(seen.state), "locked");
+    ck_assert(deploy_may_put_back(NULL, "alpha", &seen));
+}
+END_TEST
+
 START_TEST(the_wait_ends_a_minute_after_the_last_progress)
 {
     ck_assert_int_eq(await(40, false), EXIT_FAILED);
@@ -176,6 +191,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("rolling");
 
     tcase_add_test(tcase, the_wait_continues_while_a_node_catches_up);
+    tcase_add_test(tcase, the_last_unlocked_member_does_not_get_its_old_file_back);
     tcase_add_test(tcase, the_wait_ends_a_minute_after_the_last_progress);
     tcase_add_test(tcase, the_wait_ends_when_the_vote_fits_the_role);
     tcase_add_test(tcase, only_an_absent_replica_may_be_down);
