@@ -21,7 +21,7 @@
 #include "node/dispatch.h"
 #include "node/harden.h"
 #include "node/jobs/soundness.h"
-#include "node/life/probe.h"
+#include "node/life/probes.h"
 #include "node/life/thread.h"
 #include "node/life/watchdog.h"
 #include "node/login/pincache.h"
@@ -305,7 +305,7 @@ static int run(struct node_config *config)
         err = prepare(config);
     }
     if (err == QH_OK) {
-        err = probe_start(&node);
+        err = probes_start(&node);
     }
     if (err == QH_OK && node_kind_serves(config->kind)) {
         soundness_start(use_batch_used(config));

@@ -64,8 +64,7 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
         log_error(
             "cannot make or read the key file for the node's TLS key: %s file=%s; let this user "
             "write to its folder, name another folder with state:, or make the file with 'openssl "
-            "rand -hex 32', for this user "
-            "and with mode 0400",
+            "rand -hex 32', for this user and with mode 0400",
             err_message(err), path);
     } else if (is_in_data(config, path)) {
         log_warning(

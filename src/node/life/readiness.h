@@ -16,7 +16,7 @@ void readiness_tick(struct control *control, uint64_t now_ms);
 /* Update only the readiness, which also depends on the keys. */
 void readiness_publish(struct control *control);
 
-/* Publish the answer for probes (probe.h). Call this at the end of a tick, because a job changes
+/* Publish the answer for probes (probes.h). Call this at the end of a tick, because a job changes
  * the readiness of a drained node. */
 void readiness_tell_probes(struct control *control, uint64_t now_ms);
 

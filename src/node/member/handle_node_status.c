@@ -18,7 +18,7 @@
 #include "node/control/observe.h"
 #include "node/disk/quorum_contact.h"
 #include "node/jobs/announce.h"
-#include "node/life/probe.h"
+#include "node/life/probes.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -203,7 +203,7 @@ static void run_node_status(struct request *request)
     node_state_fill(request->node, state);
     if (request->origin == REQUEST_FROM_CONTROL) { /* for `quadhsm node status --ready` */
         request->response->detail =
-            wire_string(probe_readiness(request->node, clock_monotonic_ms()));
+            wire_string(probes_readiness(request->node, clock_monotonic_ms()));
     }
     request_answer(request, QH_OK, NULL);
 }

@@ -5,7 +5,7 @@
 #include "config/node_config.h"
 #include "node/control/control_private.h"
 #include "node/control/wait.h"
-#include "node/life/probe.h"
+#include "node/life/probes.h"
 #include "tests/lib/test.h"
 
 #define LOG_END 50u
@@ -62,7 +62,7 @@ static const char *probed(void)
 {
     readiness_publish(&control);
     readiness_tell_probes(&control, 1);
-    return probe_readiness(&node, 1);
+    return probes_readiness(&node, 1);
 }
 
 START_TEST(probes_wait_for_a_role_and_for_the_first_commit_of_a_leader)
@@ -78,8 +78,8 @@ START_TEST(probes_wait_for_a_role_and_for_the_first_commit_of_a_leader)
     lag.leader_commit++;
     status.applied_index++;
     ck_assert_str_eq(probed(), "ready");
-    ck_assert_str_eq(probe_readiness(&node, PROBE_STUCK_MS), "ready");
-    ck_assert_str_eq(probe_readiness(&node, PROBE_STUCK_MS + 1), "stuck");
+    ck_assert_str_eq(probes_readiness(&node, PROBES_STUCK_MS), "ready");
+    ck_assert_str_eq(probes_readiness(&node, PROBES_STUCK_MS + 1), "stuck");
     lag.behind = true;
     ck_assert_str_eq(probed(), "starting");
     control.left_out = true;

@@ -4,18 +4,18 @@
  * node.
  *
  * Thread: any. */
-#ifndef QH_NODE_LIFE_PROBE_H
-#define QH_NODE_LIFE_PROBE_H
+#ifndef QH_NODE_LIFE_PROBES_H
+#define QH_NODE_LIFE_PROBES_H
 
 #include "node/request/node.h"
 
-#define PROBE_STUCK_MS 10000u /* without a tick of the control thread */
+#define PROBES_STUCK_MS 10000u /* without a tick of the control thread */
 
 /* Start the server if the configuration has probe.listen. It runs until the process ends.
  * Errors: QH_ECONFIG (the address; logged), QH_ESYSTEM. */
-QH_RESULT probe_start(const struct node *node);
+QH_RESULT probes_start(const struct node *node);
 
 /* Return "ready", or one word that says why the node is not ready. */
-const char *probe_readiness(const struct node *node, uint64_t now_ms);
+const char *probes_readiness(const struct node *node, uint64_t now_ms);
 
 #endif

@@ -1,7 +1,7 @@
 /* The server for probes. It keeps no connection, because strangers could otherwise hold all of
  * them, and the orchestrator would kill a sound node. The kernel hands over a connection only with
  * its first data, and that must have the request's first line. */
-#include "node/life/probe.h"
+#include "node/life/probes.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -33,10 +33,10 @@ static bool is_stuck(const struct node *node, uint64_t now_ms)
 {
     uint64_t tick_ms = atomic_load(&node->tick_ms);
 
-    return tick_ms != 0 && now_ms >= tick_ms + PROBE_STUCK_MS;
+    return tick_ms != 0 && now_ms >= tick_ms + PROBES_STUCK_MS;
 }
 
-const char *probe_readiness(const struct node *node, uint64_t now_ms)
+const char *probes_readiness(const struct node *node, uint64_t now_ms)
 {
     const char *word = atomic_load(&node->probe_word);
 
@@ -61,7 +61,7 @@ static void answer(const struct node *node, int fd, const char *request)
     if (asks_for(target, "/livez")) {
         word = is_stuck(node, clock_monotonic_ms()) ? "stuck" : "alive";
     } else if (asks_for(target, "/readyz")) {
-        word = probe_readiness(node, clock_monotonic_ms());
+        word = probes_readiness(node, clock_monotonic_ms());
     } else {
         status = "404 Not Found";
         word = "Use GET /livez or GET /readyz.";
@@ -96,7 +96,7 @@ static void *run(void *data)
     return NULL;
 }
 
-QH_RESULT probe_start(const struct node *node)
+QH_RESULT probes_start(const struct node *node)
 {
     static struct probe probe;
     const struct config_address *address = &node->config->probe_listen;
