@@ -565,7 +565,7 @@ CK_RV parameter_parse(const CK_MECHANISM *from, const struct mech_info *info, CK
 
 /* ---- messages ---- */
 
-CK_RV parameter_gcm_message(const void *parameter, CK_ULONG size, CK_GCM_MESSAGE_PARAMS *ret_params)
+CK_RV parameter_gcm_message(const void *parameter, size_t size, CK_GCM_MESSAGE_PARAMS *ret_params)
 {
     CK_GCM_MESSAGE_PARAMS params;
 

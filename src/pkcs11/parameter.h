@@ -41,7 +41,7 @@ CKR_RESULT parameter_parse_authenticated(const CK_MECHANISM *from, struct parame
 /* Parse the parameters of one message, with its IV and its tag. The generator and its fixed bits
  * are not checked, because decryption ignores them.
  * Errors: CKR_ARGUMENTS_BAD. */
-CKR_RESULT parameter_gcm_message(const void *parameter, CK_ULONG size,
+CKR_RESULT parameter_gcm_message(const void *parameter, size_t size,
                                  CK_GCM_MESSAGE_PARAMS *ret_params);
 /* Check the parameters of C_MessageEncryptInit. They have the same structure or are missing, and
  * their values are not used.
