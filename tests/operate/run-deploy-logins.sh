@@ -25,7 +25,7 @@ make_host() { # NODE
 
     mkdir -p "$folder/etc/quadhsm" "$folder/sbin" "$folder/dpkg/updates" &&
         cp /etc/passwd /etc/ld.so.cache "$folder/etc" && cp "$work/$1.yaml" "$folder/etc/quadhsm/node.yaml" &&
-        ln -s "$quadhsm" "$folder/sbin/quadhsm" || return 1
+        ln -s "$quadhsm" "$bin/quadhsmd" "$folder/sbin" || return 1
     printf '%s\n' 'Package: quadhsm-node' 'Status: install ok installed' 'Maintainer: none' 'Architecture: all' \
         'Version: 1' 'Description: none' >"$folder/dpkg/status"
     cat >"$folder/sbin/systemctl" <<END
@@ -38,7 +38,12 @@ END
 #!/bin/sh
 [ ! -e "$work/$1.former" ] || echo '/usr/sbin/quadhsmd (deleted)'
 END
-    chmod +x "$folder"/sbin/{systemctl,readlink}
+    cat >"$folder/sbin/runuser" <<'END'
+#!/bin/sh
+shift 3 # The host has only one user.
+exec "$@"
+END
+    chmod +x "$folder"/sbin/{systemctl,readlink,runuser}
 }
 
 start_server() {
