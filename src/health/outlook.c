@@ -26,7 +26,7 @@ static bool serves(const struct facts_node *node, bool heard)
     if (!node_kind_serves(node->kind) || node->left_out || node->leaving) {
         return false;
     }
-    return node->state == FACTS_UNASKED ? heard && !node->drained && !node->condition.catching_up
+    return node->state == FACTS_UNASKED ? heard && !node->condition.catching_up
                                         : node->state == FACTS_READY;
 }
 
@@ -50,6 +50,7 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
 {
     struct parts parts = {.majority = voters / 2 + 1};
     bool by_hearsay = reaches_only_replicas(facts);
+    uint64_t drained = 0;
     struct links links;
 
     links_find(facts, &links);
@@ -59,6 +60,7 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
 
         parts.links[i] = links_of(&links, i);
         parts.serving |= serves(node, heard) ? FACTS_BIT(i) : 0;
+        drained |= node->drained && node->state == FACTS_UNASKED ? FACTS_BIT(i) : 0;
         /* A node that has just frozen is still heard, so it must also answer the observer. */
         if (node->voter && heard && outlook_can_store(node) &&
             (node->state != FACTS_UNREACHABLE || by_hearsay)) {
@@ -68,6 +70,9 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
                                  ? FACTS_BIT(i)
                                  : 0;
         }
+    }
+    if ((parts.serving & ~drained) != 0) { /* A drained node serves while no other one can. */
+        parts.serving &= ~drained;
     }
     *ret_parts = parts;
 }

@@ -44,14 +44,14 @@ enum node_kind observe_own_kind(const struct node *node, uint64_t raft_id)
 
 /* ---- The members. */
 
-static enum facts_state own_state(const struct node *node, bool drained)
+static enum facts_state own_state(const struct node *node)
 {
     if (!node_kind_serves(node->config->kind)) {
         return FACTS_UNASKED;
     }
     switch (atomic_load(&node->readiness)) {
     case QUADHSM__READINESS__READINESS_READY:
-        return drained ? FACTS_DRAINING : FACTS_READY;
+        return FACTS_READY;
     case QUADHSM__READINESS__READINESS_LOCKED:
         return FACTS_LOCKED;
     case QUADHSM__READINESS__READINESS_DRAINING:
@@ -148,7 +148,7 @@ static void add_member(const struct node *node, const struct sample *sample,
         add_record(directory, peer->id, member);
     }
     if (self) {
-        member->state = own_state(node, member->drained);
+        member->state = own_state(node);
         member->majority_age_ms =
             node_kind_serves(node->config->kind) ? quorum_contact_age_ms(node) : 0;
     }

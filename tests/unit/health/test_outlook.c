@@ -66,6 +66,20 @@ START_TEST(a_witness_votes_and_has_no_keys)
 }
 END_TEST
 
+START_TEST(a_drained_node_serves_while_no_other_one_can)
+{
+    struct facts_node members[] = {HSM("east"), HSM("west"), WITNESS("north")};
+
+    members[0].drained = true;
+    members[0].state = FACTS_UNASKED;
+    ck_assert_uint_eq(judged(members, 3).spare_keys, 0);
+    members[1].connected = false;
+    ck_assert_int_eq(judged(members, 3).now, OUTLOOK_ALL);
+    members[0].connected = false;
+    ck_assert_int_eq(judged(members, 3).now, OUTLOOK_NOTHING);
+}
+END_TEST
+
 START_TEST(a_quad_without_a_witness_cannot_change_keys_without_a_region)
 {
     const struct facts_node members[] = {HSM("east"), HSM("east"), HSM("west"), HSM("west")};
@@ -120,6 +134,7 @@ TEST_MAIN()
 
     tcase_add_test(tcase, a_pair_can_use_keys_but_not_change_them_without_a_node);
     tcase_add_test(tcase, a_witness_votes_and_has_no_keys);
+    tcase_add_test(tcase, a_drained_node_serves_while_no_other_one_can);
     tcase_add_test(tcase, a_quad_without_a_witness_cannot_change_keys_without_a_region);
     tcase_add_test(tcase, a_quad_with_a_witness_stands_the_loss_of_a_region);
     tcase_add_test(tcase, a_member_that_joins_has_no_vote);

@@ -603,8 +603,8 @@ static bool stores(unsigned index)
            node->condition.disk_wait_ms == 0;
 }
 
-/* Can keys be used and changed in the model? */
-static bool works(void)
+/* Can keys be used and changed in the model, with or without the keys of @drained nodes? */
+static bool works(bool drained)
 {
     bool keys = false, changes = false;
 
@@ -618,20 +618,20 @@ static bool works(void)
             voters += world.nodes[k].voter;
             votes += stores(k) && hears(i, k) && hears(k, i);
         }
-        keys = keys || (has_keys && !node->drained && !node->condition.catching_up);
+        keys = keys || (has_keys && (drained || !node->drained) && !node->condition.catching_up);
         changes = changes || (has_keys && stores(i) && 2 * votes > voters);
     }
     return keys && changes;
 }
 
-static bool survives(unsigned failures)
+static bool survives(unsigned failures, bool drained)
 {
-    bool survived = works();
+    bool survived = works(drained);
 
     for (unsigned i = 0; i < world.count && failures > 0 && survived; i++) {
         if (!world.dead[i]) {
             world.dead[i] = true;
-            survived = survives(failures - 1);
+            survived = survives(failures - 1, drained);
             world.dead[i] = false;
         }
     }
@@ -655,6 +655,7 @@ START_TEST(the_reserve_is_exactly_the_number_of_failures_that_the_cluster_surviv
 
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         unsigned observer, spare;
+        bool drained;
 
         (void)draw_world(seed);
         observer = draw(world.count);
@@ -663,8 +664,9 @@ START_TEST(the_reserve_is_exactly_the_number_of_failures_that_the_cluster_surviv
             continue;
         }
         spare = verdict.outlook.spare;
-        ck_assert_msg((spare == 0 || survives(spare)) && !survives(spare + 1), "seed %u: %s", seed,
-                      verdict.headline);
+        drained = !works(false); /* They are no reserve until they serve. */
+        ck_assert_msg((spare == 0 || survives(spare, drained)) && !survives(spare + 1, drained),
+                      "seed %u: %s", seed, verdict.headline);
         checked++;
     }
     ck_assert_uint_gt(checked, SEEDS / 3);
