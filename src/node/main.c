@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -37,6 +38,7 @@
 #include "node/usage/anchor.h"
 #include "node/usage/usage.h"
 #include "node/view/keycache.h"
+#include "raft-glue/disk/identity.h"
 
 static const char usage[] =
     "usage: quadhsmd --config FILE [--check]\n"
@@ -369,6 +371,26 @@ static int run_offline(const struct node_config *config, const struct options *o
                : 1;
 }
 
+/* Only the node's user sees a key file as the node does, and a credential only in the unit. */
+static int check(const struct node_config *config, const char *path)
+{
+    struct identity identity;
+    struct stat data;
+
+    if (stat(config->data, &data) == 0 && data.st_uid == geteuid() &&
+        (config->unlock_file == NULL || access(config->unlock_file, R_OK) == 0) &&
+        identity_load(config->data, &identity) == QH_OK && harden_process() == QH_OK &&
+        !boot_file_opens(config, identity.cluster)) {
+        (void)fprintf(
+            stderr,
+            "%s: unlock: does not open the node; undo the change, or put the key file back\n",
+            path);
+        return 1;
+    }
+    (void)printf("%s: correct, node %s\n", path, config->node);
+    return 0;
+}
+
 int main(int argc, char **argv)
 {
     struct options options = {0};
@@ -387,11 +409,6 @@ int main(int argc, char **argv)
         free(error);
         return 1;
     }
-    if (options.check) {
-        (void)printf("%s: correct, node %s\n", options.config, config->node);
-        node_config_free(config);
-        return 0;
-    }
     if (options.check_data) {
         status = datacheck_run(&config->data, 1) == QH_OK ? 0 : 1;
         node_config_free(config);
@@ -405,6 +422,11 @@ int main(int argc, char **argv)
     named = config->unlock_file;
     if (named != NULL && path_beside(named, basename(named), "", &config->unlock_file) == QH_OK) {
         free(named);
+    }
+    if (options.check) {
+        status = check(config, options.config);
+        node_config_free(config);
+        return status;
     }
     if (config->memory_unlocked && resources_forgo_locks(resources_has_swap()) != QH_OK) {
         node_config_free(config);

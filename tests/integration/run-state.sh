@@ -26,6 +26,13 @@ for file in alpha.counters omega.counters omega.tls-key; do
     check "$file is not beside the configuration" test ! -e "$work/$file"
 done
 
+check "the configuration opens the node" "$bin/quadhsmd" --config "$work/omega.yaml" --check
+run mv "$work/omega-state/omega.tls-key" "$work/kept.key"
+check_refused "but not without that file" 1 "omega.tls-key" "$bin/quadhsmd" --config "$work/omega.yaml" --check
+check "a data node's key file is tried too" "$bin/quadhsmd" --config "$work/alpha.yaml" --check
+sed "s|/alpha.key|/beta.key|" "$work/alpha.yaml" >"$work/edited.yaml"
+check_refused "so that another key is noticed" 1 "does not open the node" "$bin/quadhsmd" --config "$work/edited.yaml" --check
+
 node_config inner north witness "state: $work/inner/state"
 check_refused "the folder must be outside of the data" 1 "is in the data directory" "$bin/quadhsmd" --config "$work/inner.yaml" --check
 node_config inner north witness "state: $work/inner-state"
