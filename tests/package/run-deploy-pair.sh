@@ -154,7 +154,8 @@ run remote beta 'mv /etc/quadhsm/unlock.cred /root'
 check_refused "a node whose credential has lost its source is not restarted" 1 'because /etc/quadhsm/unlock.cred' deploy_officer apply
 run remote beta 'mv /root/unlock.cred /etc/quadhsm && systemctl stop quadhsmd'
 grep -v 'name: alpha' pair.yaml >lone.yaml
-check "a node that the file lacks answers for the cluster" prints '^note: .*alpha' "$quadhsm" deploy plan lone.yaml
+check "a node that the file lacks answers for the cluster" fails_with 1 'keys usable' "$quadhsm" deploy status lone.yaml
+check "but its lists are not believed without a quorum" prints_no '^note: .*alpha' "$quadhsm" deploy plan lone.yaml
 check "a node with a credential gets a new file while it is stopped" prints '^done: beta' deploy_officer apply
 
 unlock_alpha() { remote alpha 'quadhsm node unlock --passphrase-file /root/passphrase'; }

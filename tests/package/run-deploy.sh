@@ -147,4 +147,11 @@ app_tell "upgraded"
 check_refused "older packages need --back" 1 'is newer than' deploy_officer upgrade
 deploy status
 app_finish
+
+for host in alpha rho; do
+    run cp broken/quadhsm{,-node}_*.deb "$host/root/root"
+    run remote "$host" 'dpkg -i /root/quadhsm*git22*.deb && ! systemctl restart quadhsmd'
+done
+check "the way back mends two broken voters while a replica serves" deploy_officer upgrade --back newer
+check "so that all nodes run that build again" soon all_run "$newer"
 finish

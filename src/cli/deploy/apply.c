@@ -24,8 +24,7 @@ static int ask_cluster(struct deploy *deploy, struct deploy_seen *seen,
     static const char *const clients[] = {"client", "list", "--json", NULL};
     int status = deploy_ask_cluster(deploy, seen, &ret_cluster->status);
 
-    /* Replicas alone may have old lists, so the voters are started first. */
-    if (cli_json_field(ret_cluster->status, "voters_alive") == 0) {
+    if (!deploy_has_quorum(ret_cluster->status)) { /* The voters are started first. */
         json_decref(ret_cluster->status);
         ret_cluster->status = NULL;
         return status;

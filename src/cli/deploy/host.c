@@ -19,18 +19,22 @@ bool deploy_seen_member(const struct deploy_seen *seen)
     return seen->state[0] != '\0' ? strcmp(seen->state, "uninitialized") != 0 : seen->has_data;
 }
 
+bool deploy_has_quorum(const json_t *status)
+{
+    return cli_json_field(status, "voters_alive") * 2 > cli_json_field(status, "voters");
+}
+
 /* The id tells a replaced node from its successor. A copy of a data directory has the same id, but
- * the cluster then hears the node although this host is stopped. Without a quorum the list of nodes
- * may be an old one. */
+ * the cluster then hears the node although this host is stopped. */
 bool deploy_is_former(const json_t *status, const char *name, const struct deploy_seen *seen)
 {
     const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
     uint64_t id = (uint64_t)cli_json_field(node, "raft_id");
     bool stopped = seen->state[0] == '\0' && strcmp(seen->service, "active") != 0;
-    bool current = cli_json_field(status, "voters_alive") * 2 > cli_json_field(status, "voters");
+    bool unlisted = node == NULL || (id != 0 && seen->raft_id != 0 && id != seen->raft_id);
 
     return seen->superseded || strcmp(cli_json_field_text(node, "state"), "left out") == 0 ||
-           (current && (node == NULL || (id != 0 && seen->raft_id != 0 && id != seen->raft_id))) ||
+           (unlisted && deploy_has_quorum(status)) ||
            (stopped && json_is_true(json_object_get(node, "connected")));
 }
 
@@ -38,9 +42,8 @@ void deploy_mark_superseded(const struct deploy_config *config, const json_t *st
                             struct deploy_seen *seen)
 {
     for (unsigned i = 0; i < config->host_count; i++) {
-        bool counts = !deploy_is_former(status, config->hosts[i].name, &seen[i]);
-
-        for (unsigned k = 0; counts && k < config->host_count; k++) {
+        seen[i].superseded = deploy_is_former(status, config->hosts[i].name, &seen[i]);
+        for (unsigned k = 0; !seen[i].superseded && k < config->host_count; k++) {
             seen[k].superseded |= seen[k].origin == seen[i].origin && seen[k].generation != 0 &&
                                   seen[k].generation < seen[i].generation;
         }

@@ -25,7 +25,7 @@ struct deploy_seen {
     char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
     /* From the data directory; 0: not known, or not yet a member. @origin: of the cluster's id. */
     uint64_t origin, raft_id, generation;
-    bool superseded; /* Another host has a newer generation, which a recovery or a restore began. */
+    bool superseded; /* The cluster has left it behind, or another host has a newer generation. */
     enum node_kind kind; /* reported by the node, if it answers */
     bool leading;
     bool has_timer;  /* quadhsm-backup.timer is enabled and runs */
@@ -41,6 +41,8 @@ struct deploy_seen {
 /* Is the node part of a cluster, running or not? */
 bool deploy_seen_member(const struct deploy_seen *seen);
 
+/* Without a quorum, any list of the cluster may be an old one. @status may be NULL. */
+bool deploy_has_quorum(const json_t *status);
 /* Does the host @seen have the data of a node that the cluster has left behind? @status is that of
  * `cluster status`, or NULL. A stopped node counts as heard for less than DEPLOY_SILENT_US. */
 #define DEPLOY_SILENT_US 3000000u

@@ -38,6 +38,18 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
     return status;
 }
 
+/* Two clusters may have one name. The other one takes each of these hosts for a former node. */
+static bool knows_no_host(const struct deploy_config *config, const struct deploy_seen *seen)
+{
+    unsigned members = 0, former = 0;
+
+    for (unsigned i = 0; i < config->host_count; i++) {
+        members += deploy_seen_member(&seen[i]);
+        former += deploy_seen_member(&seen[i]) && seen[i].superseded;
+    }
+    return members > 0 && former == members;
+}
+
 /* A node that the file lacks may be the only one that serves. */
 int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, json_t **ret_status)
 {
@@ -50,10 +62,6 @@ int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, js
     bool ready = false, unlocked = false;
 
     *ret_status = NULL;
-    if (cluster[0] != '\0' && strcmp(cluster, deploy->config->cluster) != 0) {
-        return deploy_fail(deploy, EXIT_FAILED, "correct cluster: in the file, or --config",
-                           "%s is a client of the cluster %s", deploy->client, cluster);
-    }
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         ready = ready || strcmp(seen[i].state, "ready") == 0;
         unlocked = unlocked || (node_kind_has_master_key(deploy->config->hosts[i].kind) &&
@@ -61,8 +69,15 @@ int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, js
     }
     ready = (ready && unlocked) || deploy_json_find(nodes, "state", "ready") != NULL ||
             deploy_json_find(nodes, "state", "stale") != NULL;
+    deploy_mark_superseded(deploy->config, ready ? status : NULL, seen);
+    if (cluster[0] != '\0' &&
+        (strcmp(cluster, deploy->config->cluster) != 0 || knows_no_host(deploy->config, seen))) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "correct cluster: or hosts: in the file, or --config",
+                           "%s is a client of the cluster %s, and the file describes another one",
+                           deploy->client, cluster);
+    }
     *ret_status = ready ? json_incref(status) : NULL;
-    deploy_mark_superseded(deploy->config, *ret_status, seen);
     return ready && status == NULL && failed != EXIT_DONE
                ? deploy_fail(deploy, failed, detail, "asking for the cluster's state failed")
                : EXIT_DONE;
@@ -278,31 +293,29 @@ bool deploy_may_put_back(const json_t *status, const char *name, const struct de
            !deploy_takes_part(deploy_json_find(json_object_get(status, "nodes"), "node", name));
 }
 
-/* Can any node be asked? If all are down, nothing can be drained, and a restart can only help. */
-static bool anybody_answers(struct deploy *deploy)
+/* Could the cluster lose anything by this restart? A node that is down can only gain, and two of
+ * them must not wait for each other. The same holds for a locked node or a witness while no node
+ * can be asked. But one that serves counts even if this machine has lost its way in. */
+static bool is_needed(const json_t *status, const char *name, const struct deploy_seen *seen)
 {
-    JSON_SCOPED json_t *status = deploy_peek_cluster(deploy);
+    const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
 
-    for (unsigned i = 1; status == NULL && i < ASK_TRIES; i++) {
-        thread_sleep_us(AGAIN_US);
-        status = deploy_peek_cluster(deploy);
+    if (seen->state[0] == '\0') {
+        return deploy_takes_part(node);
     }
-    return status != NULL;
+    return status != NULL ||
+           (node_kind_serves(seen->kind) &&
+            (strcmp(seen->state, "ready") == 0 || strcmp(seen->state, "drained") == 0));
 }
 
-/* *ret_drained says whether this command drained the node, now or in an interrupted run. A node
- * that is down needs no draining. */
+/* *ret_drained says whether this command drained the node, now or in an interrupted run. */
 static int drain_first(struct deploy *deploy, const char *name, const json_t *status,
-                       const struct deploy_seen *seen, bool *ret_drained)
+                       bool *ret_drained)
 {
     const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
     unsigned ended = 0;
     int result;
 
-    if (deploy_is_former(status, name, seen)) {
-        return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
-                           "%s is no node of the cluster", name);
-    }
     if (*ret_drained || strcmp(cli_json_field_text(node, "state"), "ready") != 0 ||
         json_is_true(json_object_get(node, "drained"))) {
         return EXIT_DONE;
@@ -361,37 +374,46 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
 {
     const char *name = deploy->config->hosts[index].name;
     bool drained = deploy_is_interrupted(deploy, index);
-    bool answered = anybody_answers(deploy);
     struct deploy_seen seen = {.reached = false};
-    JSON_SCOPED json_t *state = NULL;
-    int status = answered ? deploy_await_cluster(deploy, name, false, &state) : EXIT_DONE;
+    JSON_SCOPED json_t *state = deploy_peek_cluster(deploy);
+    int status;
+    bool needed;
 
-    /* The node may have started during the wait. */
-    status = status == EXIT_DONE ? deploy_look_at(deploy, index, &seen) : status;
+    for (unsigned i = 1; state == NULL && i < ASK_TRIES; i++) {
+        thread_sleep_us(AGAIN_US);
+        state = deploy_peek_cluster(deploy);
+    }
+    status = deploy_look_at(deploy, index, &seen);
     if (status == EXIT_DONE && !seen.reached) {
         return deploy_fail(deploy, EXIT_UNREACHABLE, seen.error, "%s is not reached", name);
     }
-    /* A node that serves is never restarted blindly, even if this machine has lost its way in. */
-    if (status == EXIT_DONE && !answered && node_kind_serves(seen.kind) &&
-        strcmp(seen.state, "ready") == 0) {
-        answered = true;
+    needed = status == EXIT_DONE && is_needed(state, name, &seen);
+    if (needed) {
+        json_decref(state);
+        state = NULL;
         status = deploy_await_cluster(deploy, name, false, &state);
+        /* The node may have stopped or started during the wait. */
+        status = status == EXIT_DONE ? deploy_look_at(deploy, index, &seen) : status;
+    }
+    if (status == EXIT_DONE && deploy_is_former(state, name, &seen)) {
+        return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
+                           "%s is no node of the cluster", name);
     }
     /* A rekey restarts the node only after it has sealed it for a key that is there. */
     if (status == EXIT_DONE && change != deploy_rekey) {
-        status = check_restart(deploy, index, &seen, answered);
+        status = check_restart(deploy, index, &seen, needed);
     }
-    if (status == EXIT_DONE && answered) {
-        status = drain_first(deploy, name, state, &seen, &drained);
-    }
+    status = status == EXIT_DONE && needed ? drain_first(deploy, name, state, &drained) : status;
     status = status == EXIT_DONE ? change(deploy, index, data) : status;
-    /* If no node answered before, do not wait. The others may be down until their turn. */
-    if (status == EXIT_DONE && answered) {
-        status = deploy_await_cluster(deploy, NULL, false, NULL);
-        thread_sleep_us(DEPLOY_SILENT_US); /* A node that nobody reaches still dials out. */
-        status = status == EXIT_DONE ? deploy_await_cluster(deploy, NULL, false, NULL) : status;
+    if (status != EXIT_DONE || !needed) {
+        return status; /* The next turn or the end of the command waits for this node. */
     }
-    return status == EXIT_DONE && answered && drained ? undrain(deploy, name) : status;
+    status = deploy_await_cluster(deploy, NULL, false, NULL);
+    if (status == EXIT_DONE) {
+        thread_sleep_us(DEPLOY_SILENT_US); /* A node that nobody reaches still dials out. */
+        status = deploy_await_cluster(deploy, NULL, false, NULL);
+    }
+    return status == EXIT_DONE && drained ? undrain(deploy, name) : status;
 }
 
 int deploy_end_cycles(struct deploy *deploy, unsigned *changed)

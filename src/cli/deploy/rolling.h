@@ -36,7 +36,8 @@ typedef int (*deploy_change)(struct deploy *deploy, unsigned index, void *data);
 /* Drain the node of the host @index, call @change, wait until the node is a healthy part of the
  * cluster again, and undrain it. Needs the password. A node that an operator had drained stays
  * drained. After an interruption, the next call for the same node continues. After an error the
- * node stays drained. A running node that could not start again is refused. */
+ * node stays drained. A running node that could not start again is refused. A node that is down
+ * only gets @change, so the caller must end with deploy_end_cycles() and a wait. */
 int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, void *data);
 
 /* Undrain a node that an interrupted run left drained. Only in that case, this asks for the

@@ -154,7 +154,8 @@ static int show(struct deploy *deploy, struct deploy_seen *seen, struct deploy_s
 {
     JSON_SCOPED json_t *state = NULL;
     int status = deploy_ask_cluster(deploy, seen, &state);
-    bool down = state != NULL && find_revoked(deploy, gateways);
+    bool down = deploy->config->gateway_count > 0 && deploy_has_quorum(state) &&
+                find_revoked(deploy, gateways);
 
     if (deploy->cli->output.json) {
         output_json(&deploy->cli->output,
