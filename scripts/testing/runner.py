@@ -17,11 +17,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import FrameType
 
-from outcome import Record, judge, log_lines
+from outcome import FAILED_CHECK, Record, judge, log_lines
 
 STATUS_FAILED = 3  # Python itself ends with 1 after an exception
 STATUS_UNFINISHED = 2
 LOG_LINES_SHOWN = 200
+FAILURE_LINES_SHOWN = 15
 KILL_AFTER_SECONDS = 10
 
 
@@ -51,6 +52,17 @@ def job_start(job: Job) -> subprocess.Popen[bytes]:
         return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
 
+def log_show(record: Record) -> None:
+    """The logs of a scenario's nodes follow its first failure, and would push that out of sight."""
+    lines = log_lines(record.log)
+    first = [at for at, line in enumerate(lines[:-LOG_LINES_SHOWN]) if FAILED_CHECK.search(line)][:1]
+    parts = [("its first failure", lines[at : at + FAILURE_LINES_SHOWN]) for at in first]
+    for title, part in [*parts, (f"its last {LOG_LINES_SHOWN} lines", lines[-LOG_LINES_SHOWN:])]:
+        print(f"   ---- {record.log}, {title}")
+        for line in part:
+            print(f"   | {line}")
+
+
 def job_end(job: Job, status: int, usage: resource.struct_rusage) -> Record:
     record = job.record
     record.seconds = time.monotonic() - job.start
@@ -61,9 +73,7 @@ def job_end(job: Job, status: int, usage: resource.struct_rusage) -> Record:
     for skip in record.skips:
         print(f"{'':20} skipped: {skip}")
     if record.failed:
-        print(f"   ---- {record.log}, its last {LOG_LINES_SHOWN} lines")
-        for line in log_lines(record.log)[-LOG_LINES_SHOWN:]:
-            print(f"   | {line}")
+        log_show(record)
     sys.stdout.flush()
     return record
 

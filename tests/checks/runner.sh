@@ -79,6 +79,8 @@ counts "a skip hides no failure" 1 1 ". '$top_srcdir/tests/lib/scenario.sh'; che
 counts "a check needs a command" 1 1 ". '$top_srcdir/tests/lib/scenario.sh'; check one; finish" 'has no command'
 counts "a failure or a skip is seen after output without a line end" 8 1 'printf "aFAILED: one\nbskipped: two\n7 passed, 0 failed\n"'
 check "and the end has both" end_has '- one$' '^  two: tests/one/a'
+counts "a failure may be followed by long logs" 8 1 'printf "FAILED: one\n    its cause\n"; seq 300; echo "7 passed, 1 failed"'
+check "and its cause is still shown" grep -q '| *its cause$' "$work/said"
 
 tree_make
 plant 'tests/one/blank' 'exec bash -c "no_such; echo 1 passed, 0 failed" "/my tree/tests/a"'

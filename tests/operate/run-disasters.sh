@@ -245,10 +245,8 @@ all_catch_up() {
     nodes_catch_up "${running[@]}"
 }
 
-owner_is_in_control() {
-    all_catch_up || return 1
-    soon application_signs && soon officer_alone user list &&
-        fails_with 1 "must approve" officer_alone cluster token && officer cluster token
+officers_approve() {
+    fails_with 1 "must approve" officer_alone cluster token && officer cluster token
 }
 
 try_row() { # LOST
@@ -258,7 +256,10 @@ try_row() { # LOST
     guide_place=$1
     check "lost: $1" "${function,,}"
     check "    by the commands of the guide" guide_is_done
-    check "    the key signs, and the officers approve" owner_is_in_control
+    check "    all nodes catch up" all_catch_up
+    check "    the key signs" soon application_signs
+    check "    an officer logs in" soon officer_alone user list
+    check "    the officers approve" officers_approve
     [ "$failed" -eq 0 ] || finish
 }
 
