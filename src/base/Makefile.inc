@@ -33,15 +33,13 @@ libqh_base_la_SOURCES = \
 	src/base/os/log_journal.h src/base/os/log_journal_linux.c \
 	src/base/os/memory.h src/base/os/memory_linux.c \
 	src/base/os/pipe.h src/base/os/pipe_linux.c \
-	src/base/os/socket.c src/base/os/socket.h src/base/os/socket_linux.c \
+	src/base/os/socket.c src/base/os/socket.h src/base/os/socket_linux.c src/base/os/socket_private.h \
 	src/base/os/system.h src/base/os/system_linux.c \
 	src/base/os/tcp.h src/base/os/tcp_linux.c \
 	src/base/os/thread.h src/base/os/thread_linux.c \
 	src/base/os/wakeup.h src/base/os/wakeup_linux.c \
 	src/base/paste.c src/base/paste.h \
 	src/base/resolver.c src/base/resolver.h \
-	src/base/resolver_private.h \
-	src/base/resolver_text.c \
 	src/base/role.c src/base/role.h \
 	src/base/scoped.h \
 	src/base/secret.c src/base/secret.h \

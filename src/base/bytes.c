@@ -5,9 +5,7 @@
 
 void bytes_reader_init(struct bytes_reader *reader, const void *base, size_t size)
 {
-    reader->next = base;
-    reader->left = size;
-    reader->failed = false;
+    *reader = (struct bytes_reader){.next = base, .left = size};
 }
 
 struct bytes bytes_read_span(struct bytes_reader *reader, size_t size)
@@ -67,10 +65,7 @@ uint64_t bytes_read_u64(struct bytes_reader *reader)
 
 void bytes_writer_init(struct bytes_writer *writer, void *base, size_t room)
 {
-    writer->base = base;
-    writer->size = 0;
-    writer->room = room;
-    writer->failed = false;
+    *writer = (struct bytes_writer){.base = base, .room = room};
 }
 
 void bytes_write_span(struct bytes_writer *writer, const void *base, size_t size)

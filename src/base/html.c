@@ -3,25 +3,16 @@
 
 void html_text(FILE *out, const char *text)
 {
+    static const char *const entities[] = {
+        ['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;", ['\''] = "&#39;"};
+
     for (; *text != '\0'; text++) {
-        switch (*text) {
-        case '&':
-            (void)fputs("&amp;", out);
-            break;
-        case '<':
-            (void)fputs("&lt;", out);
-            break;
-        case '>':
-            (void)fputs("&gt;", out);
-            break;
-        case '"':
-            (void)fputs("&quot;", out);
-            break;
-        case '\'':
-            (void)fputs("&#39;", out);
-            break;
-        default:
-            (void)fputc((unsigned char)*text < 0x20 || *text == 0x7f ? '?' : *text, out);
+        unsigned char byte = (unsigned char)*text;
+
+        if (byte < sizeof entities / sizeof entities[0] && entities[byte] != NULL) {
+            (void)fputs(entities[byte], out);
+        } else {
+            (void)fputc(byte < 0x20 || byte == 0x7f ? '?' : byte, out);
         }
     }
 }

@@ -7,13 +7,13 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/limits.h"
 #include "base/os/log_journal.h"
+#include "base/text.h"
 
 /* Characters of a line, without its stamp and newline. */
 #define LOG_LINE_LENGTH_MAX 1024u
@@ -82,32 +82,21 @@ void log_set_node(const char *name)
     (void)log_journal_open(LOG_JOURNAL_SOCKET);
 }
 
-static const char *level_word(enum log_level level)
-{
-    switch (level) {
-    case LOG_LEVEL_ERROR:
-        return "error";
-    case LOG_LEVEL_WARNING:
-        return "warning";
-    case LOG_LEVEL_INFO:
-        return "info";
-    case LOG_LEVEL_DEBUG:
-        return "debug";
-    }
-    return "unknown";
-}
+static const struct {
+    const char *word;
+    int priority; /* the severity of syslog, RFC 5424 */
+} levels[] = {[LOG_LEVEL_ERROR] = {"error", 3},
+              [LOG_LEVEL_WARNING] = {"warning", 4},
+              [LOG_LEVEL_INFO] = {"info", 6},
+              [LOG_LEVEL_DEBUG] = {"debug", 7}};
 
 /* Use wall time in UTC, because an operator compares the logs of several nodes. */
 static void format_time(char ret_time[LOG_TIME_ROOM])
 {
     uint64_t now_ms = clock_unix_ms();
-    time_t now_s = (time_t)(now_ms / 1000u);
-    struct tm utc = {0};
 
-    (void)gmtime_r(&now_s, &utc);
-    (void)snprintf(ret_time, LOG_TIME_ROOM, "%04d-%02d-%02dT%02d:%02d:%02d.%03ldZ",
-                   utc.tm_year + 1900, utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min,
-                   utc.tm_sec, (long)(now_ms % 1000u));
+    (void)text_time(now_ms / 1000u, "%Y-%m-%dT%H:%M:%S", ret_time, LOG_TIME_ROOM);
+    (void)text_append(ret_time, LOG_TIME_ROOM, ".%03uZ", (unsigned)(now_ms % 1000u));
 }
 
 /* Write @line, which is printable ASCII, as the inside of a JSON string. Returns its length. */
@@ -153,12 +142,12 @@ static size_t format_output(enum log_level level, const char *line, const struct
 
     format_time(time);
     if (log_format_current == LOG_FORMAT_TEXT) {
-        return (size_t)snprintf(ret_output, LOG_OUTPUT_ROOM, "%s %s %s\n", time, level_word(level),
+        return (size_t)snprintf(ret_output, LOG_OUTPUT_ROOM, "%s %s %s\n", time, levels[level].word,
                                 line);
     }
     size = (size_t)snprintf(ret_output, LOG_OUTPUT_ROOM,
                             "{\"time\":\"%s\",\"level\":\"%s\",\"message\":\"", time,
-                            level_word(level));
+                            levels[level].word);
     size += quote_line(line, ret_output + size);
     ret_output[size++] = '"';
     if (event != NULL) {
@@ -168,19 +157,9 @@ static size_t format_output(enum log_level level, const char *line, const struct
     return size + 2;
 }
 
-static int priority(enum log_level level)
-{
-    static const int priorities[] = {3, 4, 6, 7}; /* the severities of syslog, RFC 5424 */
-
-    return priorities[level];
-}
-
 /* @event may be NULL. */
-static void log_va(enum log_level level, const struct event *event, const char *format,
-                   va_list args) __attribute__((format(printf, 3, 0)));
-
-static void log_va(enum log_level level, const struct event *event, const char *format,
-                   va_list args)
+__attribute__((format(printf, 3, 0))) static void
+log_va(enum log_level level, const struct event *event, const char *format, va_list args)
 {
     char text[LOG_LINE_LENGTH_MAX + 1];
     char line[LOG_LINE_LENGTH_MAX + 1];
@@ -203,11 +182,12 @@ static void log_va(enum log_level level, const struct event *event, const char *
         log_sink_current(log_sink_data, level, line);
     } else {
         size = format_output(level, line, event, output);
-        if (event == NULL ||
-            !log_journal_send(priority(level), output, size - 1, event->name, event->fields)) {
+        if (event == NULL || !log_journal_send(levels[level].priority, output, size - 1,
+                                               event->name, event->fields)) {
             log_writer writer = atomic_load(&log_writer_current);
 
-            (writer != NULL ? writer : log_journal_write_stderr)(priority(level), output, size);
+            (writer != NULL ? writer : log_journal_write_stderr)(levels[level].priority, output,
+                                                                 size);
         }
     }
     errno = errnum;

@@ -134,7 +134,7 @@ void promtext_single(struct promtext *text, const char *name, enum promtext_type
 }
 
 static void put_part(struct promtext *text, const char *suffix, const char *label,
-                     const char *value, const char *bound)
+                     const char *value, const char *bound, double number)
 {
     put_text(text, text->family);
     put_text(text, suffix);
@@ -145,6 +145,8 @@ static void put_part(struct promtext *text, const char *suffix, const char *labe
         put_label(text, label != NULL ? ',' : '{', "le", bound);
     }
     put_text(text, label != NULL || bound != NULL ? "} " : " ");
+    put_number(text, number);
+    promtext_add(text, "\n", 1);
 }
 
 /* Prometheus buckets are cumulative, so each includes the counts of the buckets below it. */
@@ -161,16 +163,10 @@ void promtext_durations(struct promtext *text, const struct histogram_total *tot
             (void)snprintf(bound, sizeof bound, "+Inf");
         }
         count += total->counts[i];
-        put_part(text, "_bucket", label, value, bound);
-        put_number(text, (double)count);
-        promtext_add(text, "\n", 1);
+        put_part(text, "_bucket", label, value, bound, (double)count);
     }
-    put_part(text, "_sum", label, value, NULL);
-    put_number(text, (double)total->sum_ns / 1e9);
-    promtext_add(text, "\n", 1);
-    put_part(text, "_count", label, value, NULL);
-    put_number(text, (double)count);
-    promtext_add(text, "\n", 1);
+    put_part(text, "_sum", label, value, NULL, (double)total->sum_ns / 1e9);
+    put_part(text, "_count", label, value, NULL, (double)count);
 }
 
 QH_RESULT promtext_take(struct promtext *text, char **ret_base, size_t *ret_size)

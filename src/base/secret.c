@@ -242,15 +242,12 @@ QH_RESULT secret_new(size_t size, struct secret **ret_secret)
 
 QH_RESULT secret_from(const void *base, size_t size, struct secret **ret_secret)
 {
-    struct secret *secret;
-    enum qh_err err = secret_new(size, &secret);
+    enum qh_err err = secret_new(size, ret_secret);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        memcpy((*ret_secret)->bytes, base, size);
     }
-    memcpy(secret->bytes, base, size);
-    *ret_secret = secret;
-    return QH_OK;
+    return err;
 }
 
 static void release_block(struct secret *secret)

@@ -19,21 +19,20 @@ uint64_t clock_monotonic_ms(void)
     return clock_monotonic_ns() / 1000000u;
 }
 
-uint64_t clock_boottime_ms(void)
+static uint64_t read_ms(clockid_t id)
 {
     struct timespec now;
 
-    QH_ASSERT(clock_gettime(CLOCK_BOOTTIME, &now) == 0);
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+    QH_ASSERT(clock_gettime(id, &now) == 0);
+    return now.tv_sec < 0 ? 0 : (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+}
+
+uint64_t clock_boottime_ms(void)
+{
+    return read_ms(CLOCK_BOOTTIME);
 }
 
 uint64_t clock_unix_ms(void)
 {
-    struct timespec now;
-
-    QH_ASSERT(clock_gettime(CLOCK_REALTIME, &now) == 0);
-    if (now.tv_sec < 0) {
-        return 0;
-    }
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+    return read_ms(CLOCK_REALTIME);
 }

@@ -80,10 +80,7 @@ QH_RESULT folder_walk(int dir_fd, folder_visit visit, void *data)
     enum qh_err err = QH_OK;
 
     if (stream == NULL) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return QH_ESYSTEM;
+        return fd >= 0 ? file_close_after(fd, QH_ESYSTEM) : QH_ESYSTEM;
     }
     do {
         errno = 0;
@@ -112,14 +109,9 @@ QH_RESULT folder_read_at(int dir_fd, const char *name, uint64_t size_max,
 {
     /* Do not block, because a pipe of this name could otherwise stop a start. */
     int fd = openat(dir_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    enum qh_err err;
 
-    if (fd < 0) {
-        return open_error(errno);
-    }
-    err = file_read_open(fd, size_max, ret_content);
-    (void)close(fd);
-    return err;
+    return fd < 0 ? open_error(errno)
+                  : file_close_after(fd, file_read_open(fd, size_max, ret_content));
 }
 
 QH_RESULT folder_read(const char *folder, const char *name, uint64_t size_max,
@@ -173,11 +165,7 @@ QH_RESULT folder_replace(const char *folder, const char *name, struct bytes cont
     int dir_fd;
     enum qh_err err = open_holder(folder, &name, &dir_fd);
 
-    if (err == QH_OK) {
-        err = folder_replace_at(dir_fd, name, content);
-        (void)close(dir_fd);
-    }
-    return err;
+    return err == QH_OK ? file_close_after(dir_fd, folder_replace_at(dir_fd, name, content)) : err;
 }
 
 QH_RESULT folder_remove(const char *folder, const char *name)
@@ -193,8 +181,7 @@ QH_RESULT folder_remove(const char *folder, const char *name)
     } else if (errno != ENOENT) {
         err = folder_error(errno);
     }
-    (void)close(dir_fd);
-    return err;
+    return file_close_after(dir_fd, err);
 }
 
 QH_RESULT folder_rename(const char *folder, const char *name, const char *to)

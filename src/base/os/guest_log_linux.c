@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/escape.h"
+#include "base/os/file.h"
 
 #define PROGRAM_LENGTH_MAX 32u
 #define OUTPUT_ROOM (GUEST_LOG_LENGTH_MAX + PROGRAM_LENGTH_MAX + 64u)
@@ -55,7 +56,6 @@ static bool connect_as(struct guest_log *log, int type)
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct stat status;
     int fd = new_socket(type);
-    int errnum;
 
     if (fd < 0) {
         return false;
@@ -63,9 +63,7 @@ static bool connect_as(struct guest_log *log, int type)
     memcpy(address.sun_path, log->path, sizeof log->path);
     if (connect(fd, (const struct sockaddr *)&address, sizeof address) != 0 ||
         fstat(fd, &status) != 0) {
-        errnum = errno;
-        (void)close(fd);
-        errno = errnum;
+        (void)file_close_after(fd, QH_ECONN);
         return false;
     }
     log->fd = fd;

@@ -4,7 +4,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -18,6 +17,7 @@
 #include "base/assert.h"
 #include "base/os/descriptor.h"
 #include "base/os/file.h"
+#include "base/os/socket_private.h"
 
 /* poll() gets the caller's entries without a copy. */
 _Static_assert(SOCKET_IN == POLLIN && SOCKET_OUT == POLLOUT, "the events are those of poll()");
@@ -28,32 +28,9 @@ _Static_assert(sizeof(struct socket_poll) == sizeof(struct pollfd) &&
 
 /* ---- addresses ---- */
 
-/* A zone is the name or the index of a network interface. */
-static bool is_zone(const char *text)
+bool socket_read_ip(bool ipv6, const char *text, uint8_t ret_ip[16])
 {
-    size_t length =
-        strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
-
-    return length > 0 && length < IF_NAMESIZE && text[length] == '\0';
-}
-
-size_t socket_parse_ip(const char *text, uint8_t ret_ip[16])
-{
-    size_t length = strcspn(text, "%");
-    char bare[INET6_ADDRSTRLEN];
-
-    if (inet_pton(AF_INET, text, ret_ip) == 1) {
-        return 4;
-    }
-    if (length >= sizeof bare || (text[length] == '%' && !is_zone(text + length + 1))) {
-        return 0;
-    }
-    memcpy(bare, text, length);
-    bare[length] = '\0';
-    if (inet_pton(AF_INET6, bare, ret_ip) != 1) {
-        return 0;
-    }
-    return text[length] == '\0' || (ret_ip[0] == 0xfe && (ret_ip[1] & 0xc0) == 0x80) ? 16 : 0;
+    return inet_pton(ipv6 ? AF_INET6 : AF_INET, text, ret_ip) == 1;
 }
 
 static int family_of(const struct socket_address *address)
@@ -98,18 +75,11 @@ const char *socket_look_up(const char *name, unsigned room, struct socket_addres
     return code == 0 ? NULL : gai_strerror(code);
 }
 
-bool socket_address_parse(const char *text, uint16_t port, struct socket_address *ret_address)
+bool socket_read_address(const char *text, struct socket_address *ret_address)
 {
-    struct socket_address address;
     unsigned count = 0;
-    uint8_t ip[16];
 
-    if (socket_parse_ip(text, ip) == 0 ||
-        get_addresses(text, AI_NUMERICHOST, 1, &address, &count) != 0 || count == 0) {
-        return false;
-    }
-    *ret_address = socket_address_with_port(&address, port);
-    return true;
+    return get_addresses(text, AI_NUMERICHOST, 1, ret_address, &count) == 0 && count > 0;
 }
 
 void socket_address_text(const struct socket_address *address,
@@ -233,11 +203,7 @@ QH_RESULT socket_connect_local(const char *path, bool wait, int *ret_fd)
         return QH_ESYSTEM;
     }
     if (connect(fd, (const struct sockaddr *)&address, sizeof address) != 0) {
-        int errnum = errno;
-
-        (void)close(fd);
-        errno = errnum;
-        return QH_ECONN;
+        return file_close_after(fd, QH_ECONN);
     }
     *ret_fd = fd;
     return QH_OK;
@@ -294,11 +260,4 @@ ptrdiff_t socket_receive(int fd, void *base, size_t room, bool wait)
 bool socket_poll(struct socket_poll *entries, size_t count, int timeout_ms)
 {
     return poll((struct pollfd *)entries, count, timeout_ms) > 0;
-}
-
-bool socket_poll_one(int fd, short events, int timeout_ms)
-{
-    struct pollfd entry = {.fd = fd, .events = events};
-
-    return poll(&entry, 1, timeout_ms) > 0;
 }

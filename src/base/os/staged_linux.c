@@ -15,6 +15,7 @@
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/os/stream.h"
+#include "base/scoped.h"
 
 #define SELF_ROOM 32u
 #define PART_SUFFIX ".part"
@@ -22,11 +23,9 @@
 /* Like open() of the folder that holds @path. */
 static int open_folder(const char *path, int flags)
 {
-    char *folder = file_folder(path);
-    int fd = folder != NULL ? open(folder, flags | O_CLOEXEC, 0600) : -1;
+    MEMORY_SCOPED char *folder = file_folder(path);
 
-    free(folder);
-    return fd;
+    return folder != NULL ? open(folder, flags | O_CLOEXEC, 0600) : -1;
 }
 
 /* Make a file with a temporary name. The name is random, so that the remains of a command that was
@@ -61,8 +60,8 @@ int staged_begin(struct staged *file, const char *path, unsigned mode)
 {
     char self[SELF_ROOM];
 
-    *file = (struct staged){.fd = -1, .path = path, .mode = mode};
-    file->fd = open_folder(path, O_TMPFILE | O_RDWR);
+    *file =
+        (struct staged){.fd = open_folder(path, O_TMPFILE | O_RDWR), .path = path, .mode = mode};
     /* A file without a name gets its name through /proc. */
     if (file->fd >= 0 && access(self_of(file->fd, self), F_OK) != 0) {
         (void)close(file->fd);
@@ -258,7 +257,7 @@ const char *staged_scratch_folder(void)
 int staged_open_scratch(void)
 {
     char path[PATH_MAX];
-    int fd, errnum;
+    int fd;
 
     if (snprintf(path, sizeof path, "%s/quadhsm.XXXXXX", staged_scratch_folder()) >= PATH_MAX) {
         errno = ENAMETOOLONG;
@@ -268,8 +267,6 @@ int staged_open_scratch(void)
     if (fd < 0 || unlink(path) == 0) {
         return fd;
     }
-    errnum = errno;
-    (void)close(fd);
-    errno = errnum;
+    (void)file_close_after(fd, QH_ESYSTEM);
     return -1;
 }

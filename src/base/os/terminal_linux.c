@@ -112,9 +112,7 @@ static void quiet_end(int terminal, const struct quiet *quiet)
 
 static void write_text(int terminal, const char *text)
 {
-    ssize_t count = write(terminal, text, strlen(text));
-
-    (void)count; /* typing also works without the prompt */
+    (void)!write(terminal, text, strlen(text)); /* typing also works without the prompt */
 }
 
 QH_RESULT terminal_ask_hidden(int terminal, const char *const *prompt, uint8_t *base, size_t room,

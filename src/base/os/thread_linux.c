@@ -145,8 +145,10 @@ static bool sleep_on(atomic_uint *futex, uint64_t until_ms)
     return true;
 }
 
-static bool take(atomic_uint *futex, uint64_t until_ms)
+bool semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms)
 {
+    atomic_uint *futex = futex_of(semaphore);
+
     for (;;) {
         unsigned value = atomic_load(futex);
         unsigned next = value >= POST ? value - POST : SLEEPERS;
@@ -165,12 +167,7 @@ static bool take(atomic_uint *futex, uint64_t until_ms)
 
 void semaphore_wait(struct semaphore *semaphore)
 {
-    (void)take(futex_of(semaphore), NEVER);
-}
-
-bool semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms)
-{
-    return take(futex_of(semaphore), until_ms);
+    (void)semaphore_wait_until(semaphore, NEVER);
 }
 
 /* ---- threads ---- */

@@ -7,10 +7,9 @@ const char *account_name(char ret_name[ACCOUNT_NAME_ROOM])
 {
     wchar_t wide[257]; /* UNLEN and the terminator */
     DWORD room = sizeof wide / sizeof wide[0];
-    char *name = GetUserNameW(wide, &room) ? win32_narrow(wide) : NULL;
+    MEMORY_SCOPED char *name = GetUserNameW(wide, &room) ? win32_narrow(wide) : NULL;
 
     (void)snprintf(ret_name, ACCOUNT_NAME_ROOM, "%s", name != NULL ? name : "?");
-    free(name);
     return ret_name;
 }
 

@@ -73,14 +73,13 @@ bool file_is_readable(const char *path)
 
 void file_make_absolute(char **path)
 {
-    wchar_t *wide = *path != NULL ? win32_path(*path) : NULL;
+    MEMORY_SCOPED wchar_t *wide = *path != NULL ? win32_path(*path) : NULL;
     char *full = wide != NULL ? win32_narrow(wide) : NULL;
 
     if (full != NULL) {
         free(*path);
         *path = full;
     }
-    free(wide);
 }
 
 char *file_folder(const char *path)
@@ -96,12 +95,11 @@ char *file_folder(const char *path)
 
 void file_make_folder(const char *path)
 {
-    char *folder = file_folder(path);
+    MEMORY_SCOPED char *folder = file_folder(path);
 
     if (folder != NULL) {
         (void)win32_make_folder(folder);
     }
-    free(folder);
 }
 
 bool file_has_changed(const char *path, struct file_stamp *stamp)
@@ -299,15 +297,12 @@ QH_RESULT file_replace(const char *path, struct bytes content)
 QH_RESULT file_rewrite(const char *path, struct bytes content)
 {
     HANDLE file = win32_open(path, 0, OPEN_EXISTING, NULL);
-    char *real;
-    enum qh_err err;
+    MEMORY_SCOPED char *real = NULL;
 
     if (file == NULL) {
         return fail(errno);
     }
     real = win32_path_of(file); /* some file systems do not tell it */
     (void)CloseHandle(file);
-    err = replace(real != NULL ? real : path, path, content);
-    free(real);
-    return err;
+    return replace(real != NULL ? real : path, path, content);
 }

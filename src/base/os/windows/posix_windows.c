@@ -59,11 +59,10 @@ int posix_stat(const char *path, struct posix_stat *ret_status)
 /* The callers ask only whether the name is taken. */
 int posix_lstat(const char *path, struct posix_stat *ret_status)
 {
-    wchar_t *wide = win32_path(path);
+    MEMORY_SCOPED wchar_t *wide = win32_path(path);
     DWORD attributes = wide != NULL ? GetFileAttributesW(wide) : INVALID_FILE_ATTRIBUTES;
     int result = wide == NULL ? -1 : attributes == INVALID_FILE_ATTRIBUTES ? win32_fail() : 0;
 
-    free(wide);
     if (result == 0 && posix_stat(path, ret_status) != 0) {
         *ret_status = (struct posix_stat){0};
     }
@@ -138,11 +137,9 @@ int posix_unlink(const char *path)
 
 int posix_rmdir(const char *path)
 {
-    wchar_t *wide = win32_path(path);
-    int result = wide == NULL ? -1 : RemoveDirectoryW(wide) ? 0 : win32_fail();
+    MEMORY_SCOPED wchar_t *wide = win32_path(path);
 
-    free(wide);
-    return result;
+    return wide == NULL ? -1 : RemoveDirectoryW(wide) ? 0 : win32_fail();
 }
 
 char *realpath(const char *path, char *ret_path)
@@ -206,7 +203,7 @@ static DWORD library_error;
 /* The DLLs that a library needs may be in its own folder. */
 void *dlopen(const char *path, int flags)
 {
-    wchar_t *wide = win32_path(path);
+    MEMORY_SCOPED wchar_t *wide = win32_path(path);
     HMODULE library =
         wide != NULL ? LoadLibraryExW(wide, NULL, LOAD_WITH_ALTERED_SEARCH_PATH) : NULL;
 
@@ -214,7 +211,6 @@ void *dlopen(const char *path, int flags)
     library_error = library != NULL ? ERROR_SUCCESS
                     : wide != NULL  ? GetLastError()
                                     : ERROR_BAD_PATHNAME;
-    free(wide);
     return library;
 }
 

@@ -11,11 +11,11 @@
 #include <ws2tcpip.h>
 
 #include "base/assert.h"
+#include "base/os/socket_private.h"
 #include "base/os/thread.h"
 #include "base/os/windows/win32.h"
 
-#define ZONE_LENGTH_MAX 15u /* as on Linux, because the cluster passes addresses on */
-#define OPTION_MAXRT 5      /* TCP_MAXRT, which the headers of mingw-w64 lack */
+#define OPTION_MAXRT 5 /* TCP_MAXRT, which the headers of mingw-w64 lack */
 
 static void start_winsock(void)
 {
@@ -33,32 +33,11 @@ static void need_winsock(void)
 
 /* ---- addresses ---- */
 
-static bool is_zone(const char *text)
+/* Winsock would also accept brackets and a port. */
+bool socket_read_ip(bool ipv6, const char *text, uint8_t ret_ip[16])
 {
-    size_t length =
-        strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
-
-    return length > 0 && length <= ZONE_LENGTH_MAX && text[length] == '\0';
-}
-
-size_t socket_parse_ip(const char *text, uint8_t ret_ip[16])
-{
-    size_t length = strcspn(text, "%");
-    char bare[INET6_ADDRSTRLEN];
-
     need_winsock();
-    if (inet_pton(AF_INET, text, ret_ip) == 1) {
-        return 4;
-    }
-    if (length >= sizeof bare || (text[length] == '%' && !is_zone(text + length + 1))) {
-        return 0;
-    }
-    (void)snprintf(bare, sizeof bare, "%.*s", (int)length, text);
-    /* Winsock would also accept brackets and a port. */
-    if (bare[0] == '[' || inet_pton(AF_INET6, bare, ret_ip) != 1) {
-        return 0;
-    }
-    return text[length] == '\0' || (ret_ip[0] == 0xfe && (ret_ip[1] & 0xc0) == 0x80) ? 16 : 0;
+    return text[0] != '[' && inet_pton(ipv6 ? AF_INET6 : AF_INET, text, ret_ip) == 1;
 }
 
 static SOCKADDR_INET unpack(const struct socket_address *address)
@@ -113,18 +92,11 @@ const char *socket_look_up(const char *name, unsigned room, struct socket_addres
     }
 }
 
-bool socket_address_parse(const char *text, uint16_t port, struct socket_address *ret_address)
+bool socket_read_address(const char *text, struct socket_address *ret_address)
 {
-    struct socket_address address;
     unsigned count = 0;
-    uint8_t ip[16];
 
-    if (socket_parse_ip(text, ip) == 0 ||
-        get_addresses(text, AI_NUMERICHOST, 1, &address, &count) != 0) {
-        return false;
-    }
-    *ret_address = socket_address_with_port(&address, port);
-    return true;
+    return get_addresses(text, AI_NUMERICHOST, 1, ret_address, &count) == 0;
 }
 
 void socket_address_text(const struct socket_address *address,
@@ -371,9 +343,4 @@ bool socket_poll(struct socket_poll *entries, size_t count, int timeout_ms)
         any = any || entries[i].ready != 0;
     }
     return any;
-}
-
-bool socket_poll_one(int fd, short events, int timeout_ms)
-{
-    return socket_poll(&(struct socket_poll){.fd = fd, .events = events}, 1, timeout_ms);
 }

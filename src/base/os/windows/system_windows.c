@@ -38,13 +38,11 @@ static const char *keep(char *text)
  * set. An empty variable counts as unset, as in Windows' shells. */
 const char *system_variable(const char *name)
 {
-    wchar_t *wide_name = win32_wide(name);
-    wchar_t *wide = wide_name != NULL ? calloc(VARIABLE_ROOM, sizeof *wide) : NULL;
+    MEMORY_SCOPED wchar_t *wide_name = win32_wide(name);
+    MEMORY_SCOPED wchar_t *wide = wide_name != NULL ? calloc(VARIABLE_ROOM, sizeof *wide) : NULL;
     DWORD length = wide != NULL ? GetEnvironmentVariableW(wide_name, wide, VARIABLE_ROOM) : 0;
     char *text = length > 0 && length < VARIABLE_ROOM ? win32_narrow(wide) : NULL;
 
-    free(wide_name);
-    free(wide);
     return text != NULL ? keep(text) : NULL;
 }
 
@@ -65,11 +63,10 @@ const char *system_client_config(void)
 const char *system_client_config_fault(void)
 {
     const char *path = system_client_config();
-    char *folder = file_folder(path);
+    MEMORY_SCOPED char *folder = file_folder(path);
     bool trusted =
         folder != NULL && win32_has_trusted_owner(folder) && win32_has_trusted_owner(path);
 
-    free(folder);
     return trusted ? NULL
                    : "the file or its folder belongs to a user who is not an administrator; check "
                      "the files, and run `icacls FOLDER /setowner Administrators /t`";

@@ -105,14 +105,13 @@ static BOOL WINAPI restore_echo(DWORD event)
 static void show(const char *text)
 {
     HANDLE screen = open_console(L"CONOUT$");
-    wchar_t *wide = win32_wide(text);
+    MEMORY_SCOPED wchar_t *wide = win32_wide(text);
     DWORD count;
 
     if (screen != NULL) {
         (void)(wide != NULL && WriteConsoleW(screen, wide, (DWORD)wcslen(wide), &count, NULL));
         (void)CloseHandle(screen);
     }
-    free(wide);
 }
 
 QH_RESULT terminal_ask_hidden(int terminal, const char *const *prompt, uint8_t *base, size_t room,

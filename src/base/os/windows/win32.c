@@ -245,9 +245,7 @@ int win32_rename(const char *from, const char *to, bool replace)
 
 int win32_remove(const char *path)
 {
-    wchar_t *wide = win32_path(path);
-    int result = wide == NULL ? -1 : DeleteFileW(wide) ? 0 : win32_fail();
+    MEMORY_SCOPED wchar_t *wide = win32_path(path);
 
-    free(wide);
-    return result;
+    return wide == NULL ? -1 : DeleteFileW(wide) ? 0 : win32_fail();
 }

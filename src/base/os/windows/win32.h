@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <windows.h>
 
+#include "base/scoped.h"
+
 #define WIN32_SHARE_ALL (FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE)
 
 /* The errno for a code of GetLastError() or of Winsock. */

@@ -111,7 +111,7 @@ int win32_create(const char *path, unsigned mode, const char *like)
 
 int win32_make_folder(const char *path)
 {
-    wchar_t *wide = win32_path(path);
+    MEMORY_SCOPED wchar_t *wide = win32_path(path);
     SECURITY_ATTRIBUTES attributes = {sizeof attributes, NULL, FALSE};
     int result = -1;
 
@@ -124,7 +124,6 @@ int win32_make_folder(const char *path)
     if (result != 0 && errno == EACCES && GetFileAttributesW(wide) != INVALID_FILE_ATTRIBUTES) {
         errno = EEXIST;
     }
-    free(wide);
     return result;
 }
 
