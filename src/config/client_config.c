@@ -101,50 +101,44 @@ static QH_RESULT load_file(const char *path, struct client_config **ret_config, 
                         : err;
 }
 
-static QH_RESULT say_nowhere(const char *user_path, char **ret_error)
+/* Returns @err, or QH_ENOMEM. */
+__attribute__((format(printf, 3, 4))) static QH_RESULT refuse(enum qh_err err, char **ret_error,
+                                                              const char *format, ...)
 {
-    if (asprintf(ret_error,
-                 "no client configuration found: $QUADHSM_CONFIG is not set, and there is neither "
-                 "%s nor %s; name the file, or copy the folder that `quadhsm client enroll` made",
-                 user_path, system_client_config()) < 0) {
-        *ret_error = NULL;
-        return QH_ENOMEM;
-    }
-    return QH_ENOTFOUND;
-}
+    va_list arguments;
 
-static QH_RESULT load_machine(struct client_config **ret_config, char **ret_error)
-{
-    const char *fault = system_client_config_fault();
-
-    if (fault == NULL) {
-        return load_file(system_client_config(), ret_config, ret_error);
-    }
-    if (asprintf(ret_error, "%s is not used: %s", system_client_config(), fault) < 0) {
+    va_start(arguments, format);
+    if (vasprintf(ret_error, format, arguments) < 0) {
         *ret_error = NULL;
-        return QH_ENOMEM;
+        err = QH_ENOMEM;
     }
-    return QH_EPERM;
+    va_end(arguments);
+    return err;
 }
 
 static QH_RESULT load_place(struct client_config **ret_config, char **ret_error)
 {
     bool has_home;
     MEMORY_SCOPED char *user_path = system_user_client_config(&has_home);
-    enum qh_err err;
+    const char *machine_path = system_client_config(), *fault;
 
     if (user_path == NULL) {
         *ret_error = NULL;
         return QH_ENOMEM;
     }
     if (has_home && file_exists(user_path)) {
-        err = load_file(user_path, ret_config, ret_error);
-    } else if (file_exists(system_client_config())) {
-        err = load_machine(ret_config, ret_error);
-    } else {
-        err = say_nowhere(user_path, ret_error);
+        return load_file(user_path, ret_config, ret_error);
     }
-    return err;
+    if (!file_exists(machine_path)) {
+        return refuse(
+            QH_ENOTFOUND, ret_error,
+            "no client configuration found: $QUADHSM_CONFIG is not set, and there is neither "
+            "%s nor %s; name the file, or copy the folder that `quadhsm client enroll` made",
+            user_path, machine_path);
+    }
+    fault = system_client_config_fault();
+    return fault == NULL ? load_file(machine_path, ret_config, ret_error)
+                         : refuse(QH_EPERM, ret_error, "%s is not used: %s", machine_path, fault);
 }
 
 QH_RESULT client_config_load(const char *path, struct client_config **ret_config, char **ret_error)
@@ -162,13 +156,8 @@ QH_RESULT client_config_load(const char *path, struct client_config **ret_config
 
 void client_config_free(struct client_config *config)
 {
-    if (config == NULL) {
-        return;
+    if (config != NULL) {
+        free(config->path);
     }
-    free(config->path);
-    free(config->ca);
-    free(config->certificate);
-    free(config->key);
-    free(config->cache);
-    free(config);
+    value_free(&client_config_root, config);
 }

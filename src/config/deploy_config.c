@@ -254,13 +254,19 @@ static void check_layout(const struct config_value *root)
 
 /* ---- the places of the voters and of the leader ---- */
 
-static void read_repair_after(const struct config_value *value)
+/* The field stays 0 for the word @none. */
+static bool read_duration(const struct config_value *value, const char *none, uint32_t min_s,
+                          uint32_t max_s)
 {
     uint32_t *seconds = value->field;
 
-    if (strcmp(value->text, "off") != 0 &&
-        (!duration_parse(value->text, seconds) || *seconds < REPAIR_AFTER_MIN_S ||
-         *seconds > REPAIR_AFTER_MAX_S)) {
+    return strcmp(value->text, none) == 0 ||
+           (duration_parse(value->text, seconds) && *seconds >= min_s && *seconds <= max_s);
+}
+
+static void read_repair_after(const struct config_value *value)
+{
+    if (!read_duration(value, "off", REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S)) {
         config_refuse(
             value,
             "is not a time for repairs; write off, or %u seconds to %u days as in 30s, 10m or 12h",
@@ -333,11 +339,7 @@ static void read_partition_name(const struct config_value *value)
 
 static void read_staleness(const struct config_value *value)
 {
-    uint32_t *seconds = value->field;
-
-    if (strcmp(value->text, "none") != 0 &&
-        (!duration_parse(value->text, seconds) || *seconds < STALENESS_MIN_S ||
-         *seconds > STALENESS_MAX_S)) {
+    if (!read_duration(value, "none", STALENESS_MIN_S, STALENESS_MAX_S)) {
         config_refuse(
             value,
             "is not a limit; write none, or 10 seconds to 365 days as in 30s, 10m, 12h or 7d");
@@ -452,10 +454,7 @@ static void check_officer_name(const struct config_value *value)
 
 static void read_keep(const struct config_value *value)
 {
-    uint32_t *seconds = value->field;
-
-    if (strcmp(value->text, "none") != 0 &&
-        (!duration_parse(value->text, seconds) || *seconds > KEEP_MAX_S)) {
+    if (!read_duration(value, "none", 0, KEEP_MAX_S)) {
         config_refuse(value, "is not a period; write none, or at most 365 days as in 12h or 7d");
     }
 }
@@ -734,37 +733,5 @@ QH_RESULT deploy_config_load(const char *path, struct deploy_config **ret_config
 
 void deploy_config_free(struct deploy_config *config)
 {
-    if (config == NULL) {
-        return;
-    }
-    for (unsigned i = 0; i < config->host_count; i++) {
-        free(config->hosts[i].ssh.identity);
-        free(config->hosts[i].ssh.config);
-    }
-    for (unsigned i = 0; i < config->gateway_count; i++) {
-        struct deploy_gateway *gateway = &config->gateways[i];
-
-        free(gateway->host.ssh.identity);
-        free(gateway->host.ssh.config);
-        free(gateway->transit.certificate);
-        free(gateway->transit.key);
-        free(gateway->kmip.certificate);
-        free(gateway->kmip.key);
-        free(gateway->xks.certificate);
-        free(gateway->xks.key);
-        free(gateway->xks.client_authority);
-        free(gateway->azure.certificate);
-        free(gateway->azure.key);
-        free(gateway->kubernetes.socket);
-    }
-    for (unsigned i = 0; i < config->officer_count; i++) {
-        free(config->officers[i].key);
-    }
-    free(config->shares.out);
-    free(config->recovery.out);
-    free(config->ssh.identity);
-    free(config->ssh.config);
-    free(config->output);
-    free(config->packages);
-    free(config);
+    value_free(&deploy_config_root, config);
 }

@@ -200,16 +200,11 @@ static enum outcome without(const struct deploy_config *config, unsigned lost, c
     return 2 * voters > all_voters ? ALL_WORKS : CHANGES_WAIT;
 }
 
-static const char *outcome_text(enum outcome outcome)
-{
-    static const char *const texts[] = {
-        [ALL_WORKS] = "everything works",
-        [CHANGES_WAIT] = "keys can be used, changes wait",
-        [NOTHING_WORKS] = "no key can be used",
-    };
-
-    return texts[outcome];
-}
+static const char *const outcome_texts[] = {
+    [ALL_WORKS] = "everything works",
+    [CHANGES_WAIT] = "keys can be used, changes wait",
+    [NOTHING_WORKS] = "no key can be used",
+};
 
 static enum outcome worse(enum outcome a, enum outcome b)
 {
@@ -244,10 +239,10 @@ void deploy_config_survives(const struct deploy_config *config, char ret_text[DE
     }
     if (config->region_count > 1) {
         (void)snprintf(ret_text, DEPLOY_SURVIVES_ROOM,
-                       "with one host lost: %s; with one region lost: %s%s", outcome_text(host),
-                       outcome_text(region), region == CHANGES_WAIT ? advice(config) : "");
+                       "with one host lost: %s; with one region lost: %s%s", outcome_texts[host],
+                       outcome_texts[region], region == CHANGES_WAIT ? advice(config) : "");
         return;
     }
-    (void)snprintf(ret_text, DEPLOY_SURVIVES_ROOM, "with one host lost: %s%s", outcome_text(host),
+    (void)snprintf(ret_text, DEPLOY_SURVIVES_ROOM, "with one host lost: %s%s", outcome_texts[host],
                    host == CHANGES_WAIT ? advice(config) : "");
 }

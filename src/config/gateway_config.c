@@ -210,19 +210,5 @@ QH_RESULT gateway_config_load(const char *path, struct gateway_config **ret_conf
 
 void gateway_config_free(struct gateway_config *config)
 {
-    if (config == NULL) {
-        return;
-    }
-    free(config->client);
-    free(config->transit.certificate);
-    free(config->transit.key);
-    free(config->kmip.certificate);
-    free(config->kmip.key);
-    free(config->kubernetes.socket);
-    free(config->xks.port.certificate);
-    free(config->xks.port.key);
-    free(config->xks.port.client_authority);
-    free(config->azure.port.certificate);
-    free(config->azure.port.key);
-    free(config);
+    value_free(&gateway_config_root, config);
 }

@@ -327,32 +327,19 @@ static QH_RESULT refuse_file(struct problems *problems, int errnum)
     return errnum == EACCES || errnum == EPERM ? QH_EPERM : QH_EIO;
 }
 
-/* Read until the end of the file, or until @text is full. */
-static QH_RESULT read_text(struct problems *problems, struct buffer *text)
-{
-    size_t size = 0;
-
-    if (pipe_read(problems->path, PIPE_PATIENCE, text->base, text->size, &size) != QH_OK) {
-        return refuse_file(problems, errno);
-    }
-    if (size > CONFIG_FILE_SIZE_MAX) {
-        problems_add(problems, 0, NULL,
-                     "is larger than %u bytes; check that it is a configuration file",
-                     CONFIG_FILE_SIZE_MAX);
-        return QH_ECONFIG;
-    }
-    text->size = size;
-    return QH_OK;
-}
-
 QH_RESULT config_read_file(const char *path, struct buffer *ret_text, char **ret_error)
 {
     struct problems problems = {.path = path};
     struct buffer text = {0};
     enum qh_err err = buffer_new(CONFIG_FILE_SIZE_MAX + 1u, &text);
 
-    if (err == QH_OK) {
-        err = read_text(&problems, &text);
+    if (err == QH_OK && pipe_read(path, PIPE_PATIENCE, text.base, text.size, &text.size) != QH_OK) {
+        err = refuse_file(&problems, errno);
+    } else if (text.size > CONFIG_FILE_SIZE_MAX) {
+        problems_add(&problems, 0, NULL,
+                     "is larger than %u bytes; check that it is a configuration file",
+                     CONFIG_FILE_SIZE_MAX);
+        err = QH_ECONFIG;
     }
     *ret_error = problems.text;
     if (err != QH_OK) {

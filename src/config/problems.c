@@ -3,65 +3,45 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/escape.h"
 
 #define PROBLEMS_LINE_ROOM (4u * PROBLEMS_TEXT_MAX + 1u)
 
 /* A failed allocation loses the line, but the error code still says that the file was refused. */
-static void append(struct problems *problems, const char *text)
+static void append(struct problems *problems, const char *place, const char *key, const char *what)
 {
-    size_t more = strlen(text);
-    char *longer = realloc(problems->text, problems->length + more + 1);
+    bool first = problems->length == 0;
+    char *longer;
+    int length =
+        asprintf(&longer, "%s%s%s%s: %s%s%s", first ? "" : problems->text, first ? "" : "\n",
+                 problems->path, place, key, key[0] != '\0' ? ": " : "", what);
 
-    if (longer == NULL) {
-        return;
+    if (length >= 0) {
+        free(problems->text);
+        problems->text = longer;
+        problems->length = (size_t)length;
     }
-    memcpy(longer + problems->length, text, more + 1);
-    problems->text = longer;
-    problems->length += more;
 }
 
 /* Keys and values come from the file, and must not be able to forge lines or move the
  * cursor of a terminal. UTF-8 is shown as its bytes. */
-static void append_escaped(struct problems *problems, const char *text)
-{
-    char line[PROBLEMS_LINE_ROOM];
-
-    escape_line(text, sizeof(line) - 1, line);
-    append(problems, line);
-}
-
 void problems_addv(struct problems *problems, unsigned line, const char *key, const char *format,
                    va_list arguments)
 {
-    char what[PROBLEMS_TEXT_MAX + 1];
-    char number[16];
+    char what[PROBLEMS_TEXT_MAX + 1], place[16];
+    char safe_key[PROBLEMS_LINE_ROOM], safe_what[PROBLEMS_LINE_ROOM];
 
     problems->count++;
-    if (problems->count > PROBLEMS_MAX + 1) {
-        return;
+    if (problems->count <= PROBLEMS_MAX) {
+        (void)snprintf(place, sizeof(place), ":%u", line);
+        (void)vsnprintf(what, sizeof(what), format, arguments);
+        escape_line(key != NULL ? key : "", sizeof(safe_key) - 1, safe_key);
+        escape_line(what, sizeof(safe_what) - 1, safe_what);
+        append(problems, line > 0 ? place : "", safe_key, safe_what);
+    } else if (problems->count == PROBLEMS_MAX + 1) {
+        append(problems, "", "", "there are more problems; fix these first");
     }
-    if (problems->length > 0) {
-        append(problems, "\n");
-    }
-    append(problems, problems->path);
-    if (problems->count > PROBLEMS_MAX) {
-        append(problems, ": there are more problems; fix these first");
-        return;
-    }
-    if (line > 0) {
-        (void)snprintf(number, sizeof(number), ":%u", line);
-        append(problems, number);
-    }
-    append(problems, ": ");
-    if (key != NULL && key[0] != '\0') {
-        append_escaped(problems, key);
-        append(problems, ": ");
-    }
-    (void)vsnprintf(what, sizeof(what), format, arguments);
-    append_escaped(problems, what);
 }
 
 void problems_add(struct problems *problems, unsigned line, const char *key, const char *format,

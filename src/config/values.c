@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "base/os/file.h"
 #include "base/os/system.h"
+#include "base/scoped.h"
 #include "base/text.h"
 #include "config/address.h"
 
@@ -140,22 +141,17 @@ void value_text(const struct config_value *value)
 /* Every later message about the file would show its path. Returns true after the complaint. */
 static bool refuse_pasted_key(const struct config_value *value)
 {
-    char *path;
-    bool exists;
+    bool pasted = config_looks_like_key(value->text);
+    MEMORY_SCOPED char *path = pasted ? value_resolve(value, value->text) : NULL;
 
-    if (!config_looks_like_key(value->text)) {
+    if (!pasted || (path != NULL && file_exists(path))) {
         return false;
     }
-    path = value_resolve(value, value->text);
-    exists = path != NULL && file_exists(path);
-    free(path);
-    if (!exists) {
-        config_complain(value, NULL,
-                        "must name a file, but looks like the content of one; save the content in "
-                        "a file, and write its path, such as %s",
-                        config_example(value->key));
-    }
-    return !exists;
+    config_complain(value, NULL,
+                    "must name a file, but looks like the content of one; save the content in "
+                    "a file, and write its path, such as %s",
+                    config_example(value->key));
+    return true;
 }
 
 void value_absolute_path(const struct config_value *value)
@@ -215,4 +211,27 @@ void value_home_path(const struct config_value *value)
     } else {
         value_path(value);
     }
+}
+
+/* The unused entries of a list are zero. */
+static void free_strings(const struct config_key *key, char *field)
+{
+    if (key->read == value_text || key->read == value_absolute_path || key->read == value_path ||
+        key->read == value_home_path) {
+        free(*(char **)(void *)field);
+    }
+    for (const struct config_key *inner = key->keys; inner != NULL && inner->name != NULL;
+         inner++) {
+        for (size_t i = 0; i == 0 || i < inner->entries_max; i++) {
+            free_strings(inner, field + inner->offset + i * inner->size);
+        }
+    }
+}
+
+void value_free(const struct config_key *root, void *config)
+{
+    if (config != NULL) {
+        free_strings(root, config);
+    }
+    free(config);
 }

@@ -26,7 +26,7 @@ void value_ip(const struct config_value *value);
 /* Copy the text into a char array. Other types call this after they have checked the length. */
 void value_store(const struct config_value *value);
 
-/* The following types allocate a string for a char pointer. The struct's owner must free() it. */
+/* The following types allocate a string for a char pointer. value_free() releases it. */
 
 /* Any text. */
 void value_text(const struct config_value *value);
@@ -38,5 +38,7 @@ void value_path(const struct config_value *value);
 void value_home_path(const struct config_value *value);
 /* Return @path, joined to the file's folder if it is relative, as config_format() does. */
 char *value_resolve(const struct config_value *value, const char *path);
+/* Release the struct @config, which may be NULL, with the strings of all keys of these types. */
+void value_free(const struct config_key *root, void *config);
 
 #endif
