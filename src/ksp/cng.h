@@ -10,11 +10,9 @@
 
 /* The name after NTE_, and the number. */
 #define CNG_STATUS_TABLE(X)                   \
-    X(BAD_KEY, 0x80090003u)                   \
     X(BAD_LEN, 0x80090004u)                   \
     X(BAD_DATA, 0x80090005u)                  \
     X(BAD_SIGNATURE, 0x80090006u)             \
-    X(BAD_ALGID, 0x80090008u)                 \
     X(BAD_FLAGS, 0x80090009u)                 \
     X(BAD_TYPE, 0x8009000au)                  \
     X(BAD_KEY_STATE, 0x8009000bu)             \
@@ -85,7 +83,6 @@ enum cng_status {
     X(BCRYPT_, ECDSA_PRIVATE_P384_MAGIC, 0x34534345u)  \
     X(BCRYPT_, ECDSA_PUBLIC_P521_MAGIC, 0x35534345u)   \
     X(BCRYPT_, ECDSA_PRIVATE_P521_MAGIC, 0x36534345u)  \
-    X(, AT_KEYEXCHANGE, 1u)                            \
     X(, AT_SIGNATURE, 2u)                              \
     X(, CALG_RSA_KEYX, 0xa400u)                        \
     X(, PUBLICKEYBLOB, 6u)                             \

@@ -170,7 +170,7 @@ static CNG_RESULT prepare(enum connection_need need, struct connection **ret_con
     }
     opened_lock(&given.lock);
     if (atomic_load(&outages) != outages_before) {
-        opened_unlock(&given.lock);
+        mutex_unlock(&given.lock);
         return status_because(CNG_DEVICE_NOT_READY, "another thread has just failed to log in");
     }
     status = open_connection(ret_connection);
@@ -180,7 +180,7 @@ static CNG_RESULT prepare(enum connection_need need, struct connection **ret_con
     if (status == CNG_DEVICE_NOT_READY) {
         atomic_fetch_add(&outages, 1);
     }
-    opened_unlock(&given.lock);
+    mutex_unlock(&given.lock);
     return status;
 }
 
@@ -237,6 +237,6 @@ enum cng_status connection_give_pin(struct secret *pin)
     } else {
         secret_free(pin);
     }
-    opened_unlock(&given.lock);
+    mutex_unlock(&given.lock);
     return status;
 }

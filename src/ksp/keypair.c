@@ -100,7 +100,7 @@ enum cng_status keypair_take_final(uintptr_t provider, uintptr_t handle, struct 
     }
     opened_lock(&key->base.opened.lock);
     final = key->final;
-    opened_unlock(&key->base.opened.lock);
+    mutex_unlock(&key->base.opened.lock);
     if (!final) {
         keypair_release(&key);
         return CNG_BAD_KEY_STATE;
@@ -158,12 +158,13 @@ static CNG_RESULT describe(struct keypair *key, const struct quadhsm_object *obj
 static CNG_RESULT find(struct keypair *key)
 {
     struct quadhsm_object *public;
-    enum cng_status status = keystore_find_private(key->label, &key->private);
+    enum cng_status status = keystore_find(QUADHSM_CKO_PRIVATE_KEY, key->label, &key->private);
 
     if (status == CNG_OK) {
         return describe(key, key->private);
     }
-    if (status != CNG_SILENT_CONTEXT || keystore_find_public(key->label, &public) != CNG_OK) {
+    if (status != CNG_SILENT_CONTEXT ||
+        keystore_find(QUADHSM_CKO_PUBLIC_KEY, key->label, &public) != CNG_OK) {
         return status;
     }
     status = describe(key, public);
@@ -193,7 +194,7 @@ static CNG_RESULT find_private_half(struct keypair *key)
     if (key->label == NULL) {
         return CNG_NO_KEY;
     }
-    status = keystore_find_private(key->label, &private);
+    status = keystore_find(QUADHSM_CKO_PRIVATE_KEY, key->label, &private);
     if (status != CNG_OK) {
         return status;
     }
@@ -217,7 +218,7 @@ enum cng_status keypair_private(struct keypair *key, const struct quadhsm_object
     if (status == CNG_OK) {
         *ret_private = key->private;
     }
-    opened_unlock(&key->base.opened.lock);
+    mutex_unlock(&key->base.opened.lock);
     return status;
 }
 
@@ -238,7 +239,7 @@ enum cng_status ksp_delete_key(uintptr_t provider, uintptr_t handle, uint32_t fl
         status = key->private != NULL ? CNG_OK : find_private_half(key);
         status = status != CNG_OK ? status : keystore_destroy(key->label, key->private);
     }
-    opened_unlock(&key->base.opened.lock);
+    mutex_unlock(&key->base.opened.lock);
     return status != CNG_OK ? status : opened_remove(OPENED_KEY, handle);
 }
 
@@ -329,7 +330,7 @@ enum cng_status ksp_finalize_key(uintptr_t provider, uintptr_t handle, uint32_t 
     }
     opened_lock(&key->base.opened.lock);
     status = key->final ? CNG_BAD_KEY_STATE : finalize(key);
-    opened_unlock(&key->base.opened.lock);
+    mutex_unlock(&key->base.opened.lock);
     return status;
 }
 

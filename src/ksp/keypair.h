@@ -32,7 +32,7 @@ CNG_RESULT keypair_take_final(uintptr_t provider, uintptr_t handle, struct keypa
 void keypair_release(struct keypair **key);
 #define KEYPAIR_SCOPED __attribute__((cleanup(keypair_release)))
 
-/* Get the private half of a final key. Errors: CNG_NO_KEY, those of keystore_find_private().
+/* Get the private half of a final key. Errors: CNG_NO_KEY, those of keystore_find().
  * Owns: @key. */
 CNG_RESULT keypair_private(struct keypair *key, const struct quadhsm_object **ret_private);
 

@@ -70,49 +70,31 @@ enum cng_status keystore_read_page(const struct quadhsm_place *after,
                       ret_list);
 }
 
-static CNG_RESULT find_one(uint64_t object_class, const char *label,
-                           struct quadhsm_object **ret_object)
+enum cng_status keystore_find(uint64_t object_class, const char *label,
+                              struct quadhsm_object **ret_object)
 {
-    struct keystore_list list;
+    SCOPED(keystore_list_close) struct keystore_list list = {.objects = NULL};
     enum cng_status status = find_all(object_class, label, &list);
 
-    if (status != CNG_OK) {
-        return status;
+    if (status != CNG_OK || list.count == 0) {
+        return status != CNG_OK ? status : CNG_BAD_KEYSET;
     }
-    if (list.count == 1) {
-        *ret_object = list.objects[0];
-        list.count = 0;
-    } else if (list.count == 0) {
-        status = CNG_BAD_KEYSET;
-    } else {
-        status = status_because(CNG_KEYSET_ENTRY_BAD,
-                                "%u keys have the label \"%s\"; keep only one of them",
-                                (unsigned)list.count, label);
+    if (list.count > 1) {
+        return status_because(CNG_KEYSET_ENTRY_BAD,
+                              "%u keys have the label \"%s\"; keep only one of them",
+                              (unsigned)list.count, label);
     }
-    keystore_list_close(&list);
-    return status;
-}
-
-enum cng_status keystore_find_private(const char *label, struct quadhsm_object **ret_object)
-{
-    return find_one(QUADHSM_CKO_PRIVATE_KEY, label, ret_object);
-}
-
-enum cng_status keystore_find_public(const char *label, struct quadhsm_object **ret_object)
-{
-    return find_one(QUADHSM_CKO_PUBLIC_KEY, label, ret_object);
+    *ret_object = list.objects[0];
+    list.count = 0;
+    return CNG_OK;
 }
 
 enum cng_status keystore_check_unused(const char *label)
 {
-    struct keystore_list list;
+    SCOPED(keystore_list_close) struct keystore_list list = {.objects = NULL};
     enum cng_status status = find_all(QUADHSM_CKO_PRIVATE_KEY, label, &list);
 
-    if (status == CNG_OK) {
-        status = list.count == 0 ? CNG_OK : CNG_EXISTS;
-        keystore_list_close(&list);
-    }
-    return status;
+    return status == CNG_OK && list.count > 0 ? CNG_EXISTS : status;
 }
 
 /* ---- destroying ---- */
@@ -138,17 +120,13 @@ static CNG_RESULT destroy_public(const char *label, const struct quadhsm_object 
     SCOPED(keystore_list_close) struct keystore_list list = {.objects = NULL};
     enum cng_status status = find_all(QUADHSM_CKO_PUBLIC_KEY, label, &list);
 
-    if (status != CNG_OK) {
-        return status;
-    }
     for (size_t i = 0; wanted != NULL && i < list.count; i++) {
         const struct quadhsm_attribute *own =
             quadhsm_object_attribute(list.objects[i], QUADHSM_CKA_PUBLIC_KEY_INFO);
 
         if (own != NULL && bytes_compare((struct bytes){own->value, own->size},
                                          (struct bytes){wanted->value, wanted->size}) == 0) {
-            status = destroy_object(list.objects[i]);
-            break;
+            return destroy_object(list.objects[i]);
         }
     }
     return status;

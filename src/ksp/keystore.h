@@ -21,11 +21,11 @@ void keystore_list_close(struct keystore_list *list);
 /* Read a page of private keys, which begins after @after. NULL gives the first page. */
 CNG_RESULT keystore_read_page(const struct quadhsm_place *after, struct keystore_list *ret_list);
 
-/* Find the private key with @label, or without a login the public key.
+/* Find the key of this class with @label. A public key needs no login.
  * Errors: also CNG_BAD_KEYSET (there is none), CNG_KEYSET_ENTRY_BAD (there are several).
  * Owns: quadhsm_object_free(). */
-CNG_RESULT keystore_find_private(const char *label, struct quadhsm_object **ret_object);
-CNG_RESULT keystore_find_public(const char *label, struct quadhsm_object **ret_object);
+CNG_RESULT keystore_find(uint64_t object_class, const char *label,
+                         struct quadhsm_object **ret_object);
 
 /* Errors: also CNG_EXISTS if a private key has @label. */
 CNG_RESULT keystore_check_unused(const char *label);

@@ -35,7 +35,6 @@ static CNG_RESULT choose_partition(struct link *link, const char *name)
     MEMORY_SCOPED struct token_partition *list = NULL;
     size_t count, at = 0;
     int error = token_partitions(link->cluster, &list, &count);
-    bool found;
 
     if (error != QUADHSM_OK) {
         return status_of(error);
@@ -43,12 +42,9 @@ static CNG_RESULT choose_partition(struct link *link, const char *name)
     while (name[0] != '\0' && at < count && strcmp(list[at].public.name, name) != 0) {
         at++;
     }
-    found = name[0] != '\0' ? at < count : count == 1;
-    if (found) {
+    if (name[0] != '\0' ? at < count : count == 1) {
         link->partition = list[at].public;
         link->role = choose_role(link->config, &list[at]);
-    }
-    if (found) {
         return status_of(quadhsm_token_open(link->cluster, link->partition.id, &link->token));
     }
     if (name[0] != '\0') {

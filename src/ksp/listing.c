@@ -211,7 +211,7 @@ enum cng_status ksp_list_keys(uintptr_t provider, const uint16_t *scope,
     if (opened != NULL && opened->close == close_cursor) {
         opened_lock(&opened->lock);
         status = advance((struct cursor *)opened, flags, ret_key);
-        opened_unlock(&opened->lock);
+        mutex_unlock(&opened->lock);
     }
     opened_release(opened);
     return status;

@@ -129,20 +129,8 @@ enum cng_status opened_remove(enum opened_kind kind, uintptr_t handle)
     return CNG_OK;
 }
 
-static void release_lock(void *lock)
-{
-    mutex_unlock(lock);
-}
-
 void opened_lock(struct mutex *lock)
 {
     mutex_lock(lock);
-    shield_hold(lock, release_lock);
     shield_check();
-}
-
-void opened_unlock(struct mutex *lock)
-{
-    shield_drop(lock);
-    mutex_unlock(lock);
 }

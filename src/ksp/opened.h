@@ -41,8 +41,7 @@ void opened_release(struct opened *opened);
 CNG_RESULT opened_check(enum opened_kind kind, uintptr_t handle);
 CNG_RESULT opened_remove(enum opened_kind kind, uintptr_t handle);
 
-/* Take a lock that a failed assertion releases (base/shield.h). */
+/* Take @lock and call shield_check(). Release the lock with mutex_unlock(). */
 void opened_lock(struct mutex *lock);
-void opened_unlock(struct mutex *lock);
 
 #endif

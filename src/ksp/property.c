@@ -24,6 +24,8 @@
 struct access {
     struct provider_base *base;
     struct keypair *key; /* NULL for a provider */
+    const uint16_t *name;
+    bool sets;
     uint32_t flags;
     struct status_output output; /* to get */
     struct bytes value;          /* to set */
@@ -434,18 +436,30 @@ static const struct property {
     {u"CLR IsEphemeral", KEY, get_ephemeral, set_ephemeral, 0},
 };
 
-static const struct property *find(const struct access *access, const uint16_t *name)
+/* A caller can import a key by setting its blob as a property of a draft. */
+static CNG_RESULT set_blob(const struct access *access)
 {
+    return access->key->final ? refuse_change()
+                              : keypair_fill(access->key, access->name, access->value);
+}
+
+static const struct property *find(const struct access *access)
+{
+    static const struct property blob = {.set = set_blob};
+
+    if (access->sets && access->key != NULL && blob_is_private(access->name)) {
+        return &blob;
+    }
     for (size_t i = 0; i < sizeof properties / sizeof properties[0]; i++) {
         if ((properties[i].owners & (access->key != NULL ? KEY : PROVIDER)) != 0 &&
-            utf16_equal(name, properties[i].name)) {
+            utf16_equal(access->name, properties[i].name)) {
             return &properties[i];
         }
     }
     return NULL;
 }
 
-static CNG_RESULT run(const struct property *property, bool sets, const struct access *access)
+static CNG_RESULT run(const struct property *property, const struct access *access)
 {
     enum cng_status status = status_check_flags(access->flags, PERSIST_FLAGS | property->needs);
 
@@ -453,62 +467,33 @@ static CNG_RESULT run(const struct property *property, bool sets, const struct a
         return CNG_BAD_FLAGS;
     }
     opened_lock(&access->base->opened.lock);
-    status = sets ? property->set(access) : property->get(access);
-    opened_unlock(&access->base->opened.lock);
+    status = access->sets ? property->set(access) : property->get(access);
+    mutex_unlock(&access->base->opened.lock);
     return status;
 }
 
-/* With CNG_PERSIST_ONLY_FLAG a caller asks for a property of its own, and none is stored. */
-static CNG_RESULT get(const uint16_t *name, const struct access *access)
+static CNG_RESULT serve(const struct access *access)
 {
     const struct property *property;
 
-    entry_note(name);
-    if (name == NULL || access->output.ret_size == NULL) {
-        return CNG_INVALID_PARAMETER;
-    }
-    property = find(access, name);
-    if (property == NULL || property->get == NULL) {
-        return (access->flags & CNG_PERSIST_ONLY_FLAG) != 0 ? CNG_NOT_FOUND : CNG_NOT_SUPPORTED;
-    }
-    return run(property, false, access);
-}
-
-/* A caller can import a key by setting its blob as a property of a draft. */
-static CNG_RESULT set_blob(const uint16_t *type, const struct access *access)
-{
-    enum cng_status status = status_check_flags(access->flags, PERSIST_FLAGS);
-
-    if (status != CNG_OK) {
-        return status;
-    }
-    opened_lock(&access->base->opened.lock);
-    status = access->key->final ? refuse_change() : keypair_fill(access->key, type, access->value);
-    opened_unlock(&access->base->opened.lock);
-    return status;
-}
-
-static CNG_RESULT set(const uint16_t *name, const struct access *access)
-{
-    const struct property *property;
-
-    entry_note(name);
-    if (name == NULL || (access->value.base == NULL && access->value.size > 0) ||
+    entry_note(access->name);
+    if (access->name == NULL || (!access->sets && access->output.ret_size == NULL) ||
+        (access->value.base == NULL && access->value.size > 0) ||
         access->value.size > PROPERTY_SIZE_MAX) {
         return CNG_INVALID_PARAMETER;
     }
-    if (access->key != NULL && blob_is_private(name)) {
-        return set_blob(name, access);
+    property = find(access);
+    if (property != NULL && (access->sets ? property->set : property->get) != NULL) {
+        return run(property, access);
     }
-    property = find(access, name);
-    return property != NULL && property->set != NULL ? run(property, true, access)
-                                                     : CNG_NOT_SUPPORTED;
+    /* With CNG_PERSIST_ONLY_FLAG a caller asks for a property of its own, and none is stored. */
+    return !access->sets && (access->flags & CNG_PERSIST_ONLY_FLAG) != 0 ? CNG_NOT_FOUND
+                                                                         : CNG_NOT_SUPPORTED;
 }
 
 /* ---- the functions ---- */
 
-static CNG_RESULT with_provider(uintptr_t provider, const uint16_t *name, bool sets,
-                                struct access access)
+static CNG_RESULT with_provider(uintptr_t provider, struct access access)
 {
     struct opened *opened = opened_take(OPENED_PROVIDER, provider);
     enum cng_status status;
@@ -517,13 +502,12 @@ static CNG_RESULT with_provider(uintptr_t provider, const uint16_t *name, bool s
         return CNG_INVALID_HANDLE;
     }
     access.base = (struct provider_base *)opened;
-    status = sets ? set(name, &access) : get(name, &access);
+    status = serve(&access);
     opened_release(opened);
     return status;
 }
 
-static CNG_RESULT with_key(uintptr_t provider, uintptr_t handle, const uint16_t *name, bool sets,
-                           struct access access)
+static CNG_RESULT with_key(uintptr_t provider, uintptr_t handle, struct access access)
 {
     KEYPAIR_SCOPED struct keypair *key = NULL;
     enum cng_status status = keypair_take(provider, handle, &key);
@@ -533,34 +517,38 @@ static CNG_RESULT with_key(uintptr_t provider, uintptr_t handle, const uint16_t 
     }
     access.key = key;
     access.base = &key->base;
-    return sets ? set(name, &access) : get(name, &access);
+    return serve(&access);
 }
 
 enum cng_status ksp_get_provider_property(uintptr_t provider, const uint16_t *name, uint8_t *output,
                                           uint32_t room, uint32_t *ret_size, uint32_t flags)
 {
-    return with_provider(provider, name, false,
-                         (struct access){.flags = flags, .output = {output, room, ret_size}});
+    return with_provider(
+        provider,
+        (struct access){.name = name, .flags = flags, .output = {output, room, ret_size}});
 }
 
 enum cng_status ksp_set_provider_property(uintptr_t provider, const uint16_t *name,
                                           const uint8_t *value, uint32_t size, uint32_t flags)
 {
-    return with_provider(provider, name, true,
-                         (struct access){.flags = flags, .value = {value, size}});
+    return with_provider(
+        provider,
+        (struct access){.name = name, .sets = true, .flags = flags, .value = {value, size}});
 }
 
 enum cng_status ksp_get_key_property(uintptr_t provider, uintptr_t handle, const uint16_t *name,
                                      uint8_t *output, uint32_t room, uint32_t *ret_size,
                                      uint32_t flags)
 {
-    return with_key(provider, handle, name, false,
-                    (struct access){.flags = flags, .output = {output, room, ret_size}});
+    return with_key(
+        provider, handle,
+        (struct access){.name = name, .flags = flags, .output = {output, room, ret_size}});
 }
 
 enum cng_status ksp_set_key_property(uintptr_t provider, uintptr_t handle, const uint16_t *name,
                                      const uint8_t *value, uint32_t size, uint32_t flags)
 {
-    return with_key(provider, handle, name, true,
-                    (struct access){.flags = flags, .value = {value, size}});
+    return with_key(
+        provider, handle,
+        (struct access){.name = name, .sets = true, .flags = flags, .value = {value, size}});
 }

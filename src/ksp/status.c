@@ -5,69 +5,56 @@
 
 #include "base/err.h"
 
+/* An error without a row is CNG_FAIL. */
+static const enum cng_status statuses[] = {
+    [QH_ENOMEM] = CNG_NO_MEMORY,
+    [QH_ELIMIT] = CNG_TOKEN_KEYSET_STORAGE_FULL,
+    [QH_ENOTFOUND] = CNG_BAD_KEYSET,
+    [QH_ECONN] = CNG_DEVICE_NOT_READY,
+    [QH_ETIMEOUT] = CNG_DEVICE_NOT_READY,
+    [QH_EBUSY] = CNG_DEVICE_NOT_READY,
+    [QH_EUNKNOWN] = CNG_DEVICE_NOT_READY,
+    [QH_ELOCKED] = CNG_DEVICE_NOT_READY,
+    [QH_ESTALE] = CNG_DEVICE_NOT_READY,
+    [QH_ENOQUORUM] = CNG_DEVICE_NOT_READY,
+    [QH_EUNRECORDED] = CNG_DEVICE_NOT_READY,
+    [QH_ECONFIG] = CNG_PROVIDER_DLL_FAIL,
+    [QH_ETLS] = CNG_PROVIDER_DLL_FAIL,
+    [QH_EPIN] = CNG_INCORRECT_PASSWORD,
+    [QH_EPINRANGE] = CNG_INCORRECT_PASSWORD,
+    [QH_EPINLOCKED] = CNG_AUTHENTICATION_IGNORED,
+    [QH_EPERM] = CNG_PERM,
+    [QH_EREFUSED] = CNG_PERM,
+    [QH_ENOTENROLLED] = CNG_PERM,
+    [QH_ENOPIN] = CNG_PERM,
+    [QH_ETICKET] = CNG_PERM,
+    [QH_ENOLOGIN] = CNG_PERM,
+    [QH_EKEYUSE] = CNG_PERM,
+    [QH_EREADONLY] = CNG_PERM,
+    [QH_EPOLICY] = CNG_PERM,
+    [QH_EAPPROVAL] = CNG_PERM,
+    [QH_EUNSUPPORTED] = CNG_NOT_SUPPORTED,
+    [QH_EMECHANISM] = CNG_NOT_SUPPORTED,
+    [QH_ECURVE] = CNG_NOT_SUPPORTED,
+    [QH_EKEYTYPE] = CNG_NOT_SUPPORTED,
+    [QH_EKEYSIZE] = CNG_BAD_LEN,
+    [QH_EINVAL] = CNG_INVALID_PARAMETER,
+    [QH_EPARAMETER] = CNG_INVALID_PARAMETER,
+    [QH_EDATA] = CNG_INVALID_PARAMETER,
+    [QH_EDATASIZE] = CNG_INVALID_PARAMETER,
+    [QH_ECIPHERTEXTSIZE] = CNG_INVALID_PARAMETER,
+    [QH_EMALFORMED] = CNG_BAD_DATA,
+    [QH_EATTRVALUE] = CNG_BAD_DATA,
+    [QH_ESIGNATURE] = CNG_BAD_SIGNATURE,
+    [QH_ESIGNATURESIZE] = CNG_BAD_SIGNATURE,
+    [QH_ECIPHERTEXT] = CNG_DECRYPTION_FAILURE,
+};
+
 enum cng_status status_translate(enum qh_err err)
 {
-    switch ((int)err) {
-    case QH_OK:
-        return CNG_OK;
-    case QH_ENOMEM:
-        return CNG_NO_MEMORY;
-    case QH_ELIMIT:
-        return CNG_TOKEN_KEYSET_STORAGE_FULL;
-    case QH_ENOTFOUND:
-        return CNG_BAD_KEYSET;
-    case QH_ECONN:
-    case QH_ETIMEOUT:
-    case QH_EBUSY:
-    case QH_EUNKNOWN:
-    case QH_ELOCKED:
-    case QH_ESTALE:
-    case QH_ENOQUORUM:
-    case QH_EUNRECORDED:
-        return CNG_DEVICE_NOT_READY;
-    case QH_ECONFIG:
-    case QH_ETLS:
-        return CNG_PROVIDER_DLL_FAIL;
-    case QH_EPIN:
-    case QH_EPINRANGE:
-        return CNG_INCORRECT_PASSWORD;
-    case QH_EPINLOCKED:
-        return CNG_AUTHENTICATION_IGNORED;
-    case QH_EPERM:
-    case QH_EREFUSED:
-    case QH_ENOTENROLLED:
-    case QH_ENOPIN:
-    case QH_ETICKET:
-    case QH_ENOLOGIN:
-    case QH_EKEYUSE:
-    case QH_EREADONLY:
-    case QH_EPOLICY:
-    case QH_EAPPROVAL:
-        return CNG_PERM;
-    case QH_EUNSUPPORTED:
-    case QH_EMECHANISM:
-    case QH_ECURVE:
-    case QH_EKEYTYPE:
-        return CNG_NOT_SUPPORTED;
-    case QH_EKEYSIZE:
-        return CNG_BAD_LEN;
-    case QH_EINVAL:
-    case QH_EPARAMETER:
-    case QH_EDATA:
-    case QH_EDATASIZE:
-    case QH_ECIPHERTEXTSIZE:
-        return CNG_INVALID_PARAMETER;
-    case QH_EMALFORMED:
-    case QH_EATTRVALUE:
-        return CNG_BAD_DATA;
-    case QH_ESIGNATURE:
-    case QH_ESIGNATURESIZE:
-        return CNG_BAD_SIGNATURE;
-    case QH_ECIPHERTEXT:
-        return CNG_DECRYPTION_FAILURE;
-    default:
-        return CNG_FAIL;
-    }
+    bool listed = (size_t)err < sizeof statuses / sizeof statuses[0] && statuses[err] != CNG_OK;
+
+    return listed || err == QH_OK ? statuses[err] : CNG_FAIL;
 }
 
 const char *status_name(enum cng_status status)

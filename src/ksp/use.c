@@ -51,7 +51,7 @@ static CNG_RESULT may_use_public(struct keypair *key, struct verdict_use use)
         /* A rotation changes the label, but not the id. */
         opened_lock(&key->base.opened.lock);
         id = key->private != NULL ? quadhsm_object_attribute(key->private, QUADHSM_CKA_ID) : NULL;
-        opened_unlock(&key->base.opened.lock);
+        mutex_unlock(&key->base.opened.lock);
         question.mark =
             id != NULL && id->size > 0 ? *id : quadhsm_text(QUADHSM_CKA_LABEL, key->label);
         keystore_judge(&question);
