@@ -27,7 +27,7 @@ struct build {
     struct secret *room; /* for the plaintext of each record in turn */
     struct directory *directory;
     struct list list; /* the list that is being scanned */
-    enum qh_err err;  /* the first error that ends the build */
+    enum qh_err err;  /* the first error that ends the build; later steps then do nothing */
 };
 
 /* ---- checked copies ---- */
@@ -117,43 +117,45 @@ static bool read_roles(const Qhrec__Partition *message, struct directory_partiti
     return message->n_roles <= HSM_ROLES;
 }
 
-/* Errors: QH_ECORRUPT if the record contradicts itself, QH_ENOMEM, QH_ESYSTEM. */
-static QH_RESULT read_partition(const struct build *build, const struct store_record *record,
-                                const Qhrec__Partition *message,
-                                struct directory_partition *partition)
+static enum qh_err add_partition(struct build *build, const struct store_record *record,
+                                 const void *opened)
 {
+    const Qhrec__Partition *message = opened;
+    struct directory_partition partition = {0};
     struct bytes wrapped = wire_span(message->wrapped_key);
     struct store_record marked;
     struct record_key mark;
     enum qh_err err;
 
     if (!directory_id_is_key(record->key, message->id) ||
-        !directory_copy_bytes(partition->id, PARTITION_ID_SIZE, message->id) ||
-        !directory_copy_text(partition->name, sizeof partition->name, message->name) ||
-        !directory_copy_text(partition->serial, sizeof partition->serial, message->serial) ||
-        !read_roles(message, partition) || !rules_read(&message->base, &partition->rules) ||
+        !directory_copy_bytes(partition.id, PARTITION_ID_SIZE, message->id) ||
+        !directory_copy_text(partition.name, sizeof partition.name, message->name) ||
+        !directory_copy_text(partition.serial, sizeof partition.serial, message->serial) ||
+        !read_roles(message, &partition) || !rules_read(&message->base, &partition.rules) ||
         message->marked.len % OBJECT_ID_SIZE != 0) {
         return QH_ECORRUPT;
     }
-    partition->mod_revision = record->mod_revision;
-    mark = record_key_returning(partition->id);
-    partition->returning = store_get(build->store, record_key_bytes(&mark), &marked);
-    partition->tries = message->tries;
-    partition->tries_total = message->tries_total;
-    partition->generation = message->generation;
-    partition->claimable = message->claimable && message->n_roles == 0;
+    partition.mod_revision = record->mod_revision;
+    mark = record_key_returning(partition.id);
+    partition.returning = store_get(build->store, record_key_bytes(&mark), &marked);
+    partition.tries = message->tries;
+    partition.tries_total = message->tries_total;
+    partition.generation = message->generation;
+    partition.claimable = message->claimable && message->n_roles == 0;
     /* A later version may have other ways to export. Treat them like the strictest one. */
     if (message->export > OBJECT_EXPORT_CLEAR) {
-        partition->rules.export = OBJECT_EXPORT_NEVER;
+        partition.rules.export = OBJECT_EXPORT_NEVER;
     }
-    err = keyring_partition_open(build->keyring, partition->id, wrapped, &partition->key);
+    err = keyring_partition_open(build->keyring, partition.id, wrapped, &partition.key);
     if (err == QH_OK && message->marked.len > 0) {
-        err = buffer_copy(wire_span(message->marked), &partition->marked);
-        if (err != QH_OK) {
-            secret_free(partition->key);
-        }
+        err = buffer_copy(wire_span(message->marked), &partition.marked);
     }
-    return err == QH_OK || err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ECORRUPT;
+    if (err != QH_OK) {
+        secret_free(partition.key);
+        return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ECORRUPT;
+    }
+    build->directory->partitions[build->directory->partition_count++] = partition;
+    return QH_OK;
 }
 
 /* A later version may have more bits. If none of them is known, the client has no role. */
@@ -168,102 +170,72 @@ static void read_client_roles(const Qhrec__Client *message, struct directory_cli
     }
 }
 
-static bool read_client(const struct store_record *record, const Qhrec__Client *message,
-                        struct directory_client *client)
+static enum qh_err add_client(struct build *build, const struct store_record *record,
+                              const void *opened)
 {
+    const Qhrec__Client *message = opened;
+    struct directory_client client = {0};
+
     if (!directory_id_is_key(record->key, message->id) ||
-        !directory_copy_bytes(client->id, CLIENT_ID_SIZE, message->id) ||
-        !directory_copy_bytes(client->fingerprint, FINGERPRINT_SIZE, message->fingerprint) ||
-        !directory_copy_text(client->name, sizeof client->name, message->name) ||
+        !directory_copy_bytes(client.id, CLIENT_ID_SIZE, message->id) ||
+        !directory_copy_bytes(client.fingerprint, FINGERPRINT_SIZE, message->fingerprint) ||
+        !directory_copy_text(client.name, sizeof client.name, message->name) ||
         message->n_partitions > PARTITIONS_MAX) {
-        return false;
+        return QH_ECORRUPT;
     }
     for (size_t i = 0; i < message->n_partitions; i++) {
-        if (!directory_copy_bytes(client->partitions[i], PARTITION_ID_SIZE,
+        if (!directory_copy_bytes(client.partitions[i], PARTITION_ID_SIZE,
                                   message->partitions[i])) {
-            return false;
+            return QH_ECORRUPT;
         }
     }
-    client->partition_count = (unsigned)message->n_partitions;
-    client->admin = message->admin;
-    client->monitor = message->monitor;
-    client->gateway = message->gateway;
-    client->enrolled_unix_s = message->enrolled_unix_s;
-    client->certificate_ends_unix_s = message->certificate_ends_unix_s;
-    read_client_roles(message, client);
-    if (directory_copy_bytes(client->old_fingerprint, FINGERPRINT_SIZE, message->old_fingerprint)) {
-        client->old_ends_unix_s = message->old_ends_unix_s;
+    client.partition_count = (unsigned)message->n_partitions;
+    client.admin = message->admin;
+    client.monitor = message->monitor;
+    client.gateway = message->gateway;
+    client.enrolled_unix_s = message->enrolled_unix_s;
+    client.certificate_ends_unix_s = message->certificate_ends_unix_s;
+    read_client_roles(message, &client);
+    if (directory_copy_bytes(client.old_fingerprint, FINGERPRINT_SIZE, message->old_fingerprint)) {
+        client.old_ends_unix_s = message->old_ends_unix_s;
     }
-    return true;
+    build->directory->clients[build->directory->client_count++] = client;
+    return QH_OK;
 }
 
-static bool read_node(const struct store_record *record, const Qhrec__Node *message,
-                      struct directory_node *node)
+static void count_revision(struct directory *directory, const struct store_record *record)
 {
+    if (record->mod_revision > directory->nodes_revision) {
+        directory->nodes_revision = record->mod_revision;
+    }
+}
+
+static enum qh_err add_node(struct build *build, const struct store_record *record,
+                            const void *opened)
+{
+    const Qhrec__Node *message = opened;
+    struct directory_node node = {0};
     struct record_key key = record_key_node(message->raft_id);
 
     if (bytes_compare(record_key_bytes(&key), record->key) != 0 ||
-        !directory_copy_text(node->name, sizeof node->name, message->name) ||
-        !directory_copy_text(node->region, sizeof node->region, message->region) ||
-        !directory_copy_text(node->peer_host, sizeof node->peer_host, message->peer_host) ||
-        !directory_copy_text(node->client_host, sizeof node->client_host, message->client_host) ||
+        !directory_copy_text(node.name, sizeof node.name, message->name) ||
+        !directory_copy_text(node.region, sizeof node.region, message->region) ||
+        !directory_copy_text(node.peer_host, sizeof node.peer_host, message->peer_host) ||
+        !directory_copy_text(node.client_host, sizeof node.client_host, message->client_host) ||
         message->peer_port > UINT16_MAX || message->client_port > UINT16_MAX) {
-        return false;
-    }
-    node->raft_id = message->raft_id;
-    node->kind = wire_kind(&message->base);
-    node->drained = message->drained;
-    node->peer_port = (uint16_t)message->peer_port;
-    node->client_port = (uint16_t)message->client_port;
-    node->format = message->format > 0 ? message->format : 1;
-    node->abilities = message->abilities;
-    node->has_pin = directory_copy_bytes(node->pin, sizeof node->pin, message->pin);
-    node->certificate_ends_unix_s = message->certificate_ends_unix_s;
-    return true;
-}
-
-/* ---- scanning ---- */
-
-/* Returns NULL if the record does not open, which is counted, or if there is no memory, which ends
- * the build. */
-static ProtobufCMessage *open_record(struct build *build, const struct store_record *record,
-                                     const ProtobufCMessageDescriptor *type)
-{
-    ProtobufCMessage *message = NULL;
-    enum qh_err err =
-        record_open_in(build->keyring, record->key, record->value, build->room, type, &message);
-
-    if (err == QH_ENOMEM || err == QH_ESYSTEM) {
-        build->err = err;
-    } else if (err != QH_OK) {
-        build->directory->damaged++;
-    }
-    return message;
-}
-
-static enum qh_err add_partition(struct build *build, const struct store_record *record,
-                                 const void *message)
-{
-    struct directory *directory = build->directory;
-    struct directory_partition partition = {0};
-    enum qh_err err = read_partition(build, record, message, &partition);
-
-    if (err == QH_OK) {
-        directory->partitions[directory->partition_count++] = partition;
-    }
-    return err;
-}
-
-static enum qh_err add_client(struct build *build, const struct store_record *record,
-                              const void *message)
-{
-    struct directory *directory = build->directory;
-    struct directory_client client = {0};
-
-    if (!read_client(record, message, &client)) {
         return QH_ECORRUPT;
     }
-    directory->clients[directory->client_count++] = client;
+    node.raft_id = message->raft_id;
+    node.kind = wire_kind(&message->base);
+    node.drained = message->drained;
+    node.peer_port = (uint16_t)message->peer_port;
+    node.client_port = (uint16_t)message->client_port;
+    node.format = message->format > 0 ? message->format : 1;
+    node.abilities = message->abilities;
+    node.has_pin = directory_copy_bytes(node.pin, sizeof node.pin, message->pin);
+    node.certificate_ends_unix_s = message->certificate_ends_unix_s;
+    build->directory->nodes[build->directory->node_count++] = node;
+    count_revision(build->directory, record);
     return QH_OK;
 }
 
@@ -288,27 +260,6 @@ static enum qh_err add_user(struct build *build, const struct store_record *reco
     return err;
 }
 
-static void count_revision(struct directory *directory, const struct store_record *record)
-{
-    if (record->mod_revision > directory->nodes_revision) {
-        directory->nodes_revision = record->mod_revision;
-    }
-}
-
-static enum qh_err add_node(struct build *build, const struct store_record *record,
-                            const void *message)
-{
-    struct directory *directory = build->directory;
-    struct directory_node node = {0};
-
-    if (!read_node(record, message, &node)) {
-        return QH_ECORRUPT;
-    }
-    directory->nodes[directory->node_count++] = node;
-    count_revision(directory, record);
-    return QH_OK;
-}
-
 static enum qh_err add_removed(struct build *build, const struct store_record *record,
                                const void *message)
 {
@@ -324,6 +275,25 @@ static enum qh_err add_removed(struct build *build, const struct store_record *r
     directory->removed[directory->removed_count++] = removed;
     count_revision(directory, record);
     return QH_OK;
+}
+
+/* ---- scanning ---- */
+
+/* Returns NULL if the record does not open, which is counted, or if there is no memory, which ends
+ * the build. */
+static ProtobufCMessage *open_record(struct build *build, const struct store_record *record,
+                                     const ProtobufCMessageDescriptor *type)
+{
+    ProtobufCMessage *message = NULL;
+    enum qh_err err =
+        record_open_in(build->keyring, record->key, record->value, build->room, type, &message);
+
+    if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+        build->err = err;
+    } else if (err != QH_OK) {
+        build->directory->damaged++;
+    }
+    return message;
 }
 
 static bool visit(void *data, const struct store_record *record)
@@ -342,75 +312,74 @@ static bool visit(void *data, const struct store_record *record)
 
 /* Allocate memory for all records under "@letter/", and for at least one, so that NULL means that
  * there is no memory. */
-static void *room_for(const struct build *build, const char *letter, size_t size)
+static void *room_for(struct build *build, const char *letter, size_t size)
 {
-    return calloc(record_count(build->store, record_prefix(letter)) + 1, size);
+    void *room = calloc(record_count(build->store, record_prefix(letter)) + 1, size);
+
+    if (room == NULL) {
+        build->err = QH_ENOMEM;
+    }
+    return room;
 }
 
-static QH_RESULT scan(struct build *build, struct list list)
+static void scan(struct build *build, struct list list)
 {
     build->list = list;
-    record_scan(build->store, record_prefix(list.letter), visit, build);
-    return build->err;
+    if (build->err == QH_OK) {
+        record_scan(build->store, record_prefix(list.letter), visit, build);
+    }
 }
 
-static QH_RESULT load_settings(struct build *build)
+static bool find_record(const struct build *build, struct record_key key,
+                        struct store_record *ret_record)
 {
-    struct record_key key = record_key_settings();
+    return build->err == QH_OK && store_get(build->store, record_key_bytes(&key), ret_record);
+}
+
+static void load_settings(struct build *build)
+{
     struct store_record record;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
-    if (!store_get(build->store, record_key_bytes(&key), &record)) {
-        return QH_OK;
+    if (find_record(build, record_key_settings(), &record)) {
+        message = open_record(build, &record, &qhrec__settings__descriptor);
     }
-    message = open_record(build, &record, &qhrec__settings__descriptor);
-    if (message == NULL) {
-        return build->err;
-    }
-    if (!read_settings((const Qhrec__Settings *)message, build->directory)) {
+    if (message != NULL && !read_settings((const Qhrec__Settings *)message, build->directory)) {
         /* Leave out all settings. Without a verifier, nobody can log in as SO. */
         build->directory->partitions_max = 0;
         memset(&build->directory->so, 0, sizeof build->directory->so);
         build->directory->damaged++;
     }
-    return QH_OK;
 }
 
 /* A record that does not open counts as missing. Then only the oldest format is written, which all
  * nodes can read. */
-static QH_RESULT load_format(struct build *build)
+static void load_format(struct build *build)
 {
-    struct record_key key = record_key_format();
     struct store_record record;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     build->directory->format = 1;
-    if (!store_get(build->store, record_key_bytes(&key), &record)) {
-        return QH_OK;
+    if (find_record(build, record_key_format(), &record)) {
+        message = open_record(build, &record, &qhrec__format__descriptor);
     }
-    message = open_record(build, &record, &qhrec__format__descriptor);
     if (message != NULL && ((const Qhrec__Format *)message)->writable > 0) {
         build->directory->format = ((const Qhrec__Format *)message)->writable;
     }
-    return build->err;
 }
 
 /* A record of failed logins that does not open counts as locked. Otherwise somebody could damage it
  * to guess without a limit. Unlocking the role replaces the record. */
-static QH_RESULT load_logins(struct build *build, const uint8_t partition[PARTITION_ID_SIZE],
-                             uint32_t number, struct directory_role *role)
+static void load_logins(struct build *build, const uint8_t partition[PARTITION_ID_SIZE],
+                        uint32_t number, struct directory_role *role)
 {
-    struct record_key key = record_key_logins(partition, number);
     struct store_record record;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
-    if (!store_get(build->store, record_key_bytes(&key), &record)) {
-        return QH_OK;
+    if (!find_record(build, record_key_logins(partition, number), &record)) {
+        return;
     }
     message = open_record(build, &record, &qhrec__logins__descriptor);
-    if (build->err != QH_OK) {
-        return build->err;
-    }
     if (message == NULL || logins_read((const Qhrec__Logins *)message, &role->logins) != QH_OK) {
         build->directory->damaged += message != NULL;
         memset(&role->logins, 0, sizeof role->logins);
@@ -418,28 +387,26 @@ static QH_RESULT load_logins(struct build *build, const uint8_t partition[PARTIT
         role->logins.blocked_until_unix_ms = LOGINS_FOREVER;
     }
     role->logins.revision = record.mod_revision;
-    return QH_OK;
 }
 
-static QH_RESULT load_all_logins(struct build *build)
+static void load_all_logins(struct build *build)
 {
     static const uint8_t cluster[PARTITION_ID_SIZE];
     struct directory *directory = build->directory;
-    enum qh_err err = load_logins(build, cluster, HSM_ROLE_SO, &directory->so);
 
-    for (unsigned i = 0; i < directory->partition_count && err == QH_OK; i++) {
+    load_logins(build, cluster, HSM_ROLE_SO, &directory->so);
+    for (unsigned i = 0; i < directory->partition_count; i++) {
         struct directory_partition *partition = &directory->partitions[i];
 
-        for (uint32_t role = HSM_ROLE_PO; role <= HSM_ROLE_CU && err == QH_OK; role++) {
-            err = load_logins(build, partition->id, role, &partition->roles[role]);
+        for (uint32_t role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
+            load_logins(build, partition->id, role, &partition->roles[role]);
         }
     }
-    for (unsigned i = 0; i < directory->user_count && err == QH_OK; i++) {
+    for (unsigned i = 0; i < directory->user_count; i++) {
         struct directory_user *user = &directory->users[i];
 
-        err = load_logins(build, user->id, (uint32_t)user->role, &user->auth);
+        load_logins(build, user->id, (uint32_t)user->role, &user->auth);
     }
-    return err;
 }
 
 static int client_order(const void *left, const void *right)
@@ -472,9 +439,10 @@ static void add_certificate(struct directory *directory, const uint8_t *fingerpr
     certificate->old = old;
 }
 
-/* Call this after sorting the clients. */
+/* Sort the clients, and make their index. */
 static QH_RESULT list_certificates(struct directory *directory)
 {
+    qsort(directory->clients, directory->client_count, sizeof *directory->clients, client_order);
     directory->certificates =
         calloc(2u * (size_t)directory->client_count + 1u, sizeof *directory->certificates);
     if (directory->certificates == NULL) {
@@ -497,36 +465,17 @@ static QH_RESULT list_certificates(struct directory *directory)
 static QH_RESULT load_sealed(struct build *build)
 {
     struct directory *directory = build->directory;
-    enum qh_err err;
 
+    build->err = secret_new(STORE_VALUE_SIZE_MAX, &build->room);
     directory->partitions = room_for(build, "p", sizeof *directory->partitions);
     directory->clients = room_for(build, "a", sizeof *directory->clients);
     directory->users = room_for(build, "w", sizeof *directory->users);
-    if (directory->partitions == NULL || directory->clients == NULL || directory->users == NULL) {
-        return QH_ENOMEM;
-    }
-    err = secret_new(STORE_VALUE_SIZE_MAX, &build->room);
-    if (err == QH_OK) {
-        err = load_settings(build);
-    }
-    if (err == QH_OK) {
-        err = scan(build, (struct list){"p", &qhrec__partition__descriptor, add_partition});
-    }
-    if (err == QH_OK) {
-        err = scan(build, (struct list){"a", &qhrec__client__descriptor, add_client});
-    }
-    if (err == QH_OK) {
-        err = scan(build, (struct list){"w", &qhrec__user__descriptor, add_user});
-    }
-    if (err == QH_OK) {
-        err = load_all_logins(build);
-    }
-    if (err == QH_OK) {
-        qsort(directory->clients, directory->client_count, sizeof *directory->clients,
-              client_order);
-        err = list_certificates(directory);
-    }
-    return err;
+    load_settings(build);
+    scan(build, (struct list){"p", &qhrec__partition__descriptor, add_partition});
+    scan(build, (struct list){"a", &qhrec__client__descriptor, add_client});
+    scan(build, (struct list){"w", &qhrec__user__descriptor, add_user});
+    load_all_logins(build);
+    return build->err == QH_OK ? list_certificates(directory) : build->err;
 }
 
 QH_RESULT directory_build(const struct keyring *keyring, const struct store *store,
@@ -534,7 +483,6 @@ QH_RESULT directory_build(const struct keyring *keyring, const struct store *sto
 {
     struct directory *directory = calloc(1, sizeof *directory);
     struct build build = {.keyring = keyring, .store = store, .directory = directory};
-    enum qh_err err = QH_ENOMEM;
 
     if (directory == NULL) {
         return QH_ENOMEM;
@@ -542,22 +490,16 @@ QH_RESULT directory_build(const struct keyring *keyring, const struct store *sto
     directory->revision = store_revision(store);
     directory->nodes = room_for(&build, "n", sizeof *directory->nodes);
     directory->removed = room_for(&build, "x", sizeof *directory->removed);
-    if (directory->nodes != NULL && directory->removed != NULL) {
-        err = scan(&build, (struct list){"n", &qhrec__node__descriptor, add_node});
-    }
-    if (err == QH_OK) {
-        err = scan(&build, (struct list){"x", &qhrec__removed_node__descriptor, add_removed});
-    }
-    if (err == QH_OK) {
-        err = load_format(&build);
-    }
-    if (err == QH_OK && keyring != NULL) {
-        err = load_sealed(&build);
+    scan(&build, (struct list){"n", &qhrec__node__descriptor, add_node});
+    scan(&build, (struct list){"x", &qhrec__removed_node__descriptor, add_removed});
+    load_format(&build);
+    if (build.err == QH_OK && keyring != NULL) {
+        build.err = load_sealed(&build);
     }
     secret_free(build.room);
-    if (err != QH_OK) {
+    if (build.err != QH_OK) {
         directory_free(directory);
-        return err;
+        return build.err;
     }
     directory->nodes_revision += ((uint64_t)directory->node_count + directory->removed_count) << 48;
     *ret_directory = directory;

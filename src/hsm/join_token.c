@@ -128,20 +128,6 @@ QH_RESULT join_token_make(const struct join_token *token, struct secret **ret_te
 
 /* ---- reading ---- */
 
-static bool read_address(struct bytes_reader *reader, struct join_token *token)
-{
-    uint16_t port = bytes_read_u16(reader);
-    struct bytes host = bytes_read_span(reader, bytes_read_u8(reader));
-
-    if (reader->failed || port == 0 || !host_valid(host)) {
-        return false;
-    }
-    memcpy(token->addresses[token->address_count].host, host.base, host.size);
-    token->addresses[token->address_count].port = port;
-    token->address_count++;
-    return true;
-}
-
 static bool read_addresses(struct bytes_reader *reader, struct join_token *token)
 {
     unsigned count = bytes_read_u8(reader);
@@ -149,11 +135,17 @@ static bool read_addresses(struct bytes_reader *reader, struct join_token *token
     if (count == 0 || count > JOIN_TOKEN_ADDRESSES_MAX) {
         return false;
     }
-    while (token->address_count < count) {
-        if (!read_address(reader, token)) {
+    for (unsigned i = 0; i < count; i++) {
+        uint16_t port = bytes_read_u16(reader);
+        struct bytes host = bytes_read_span(reader, bytes_read_u8(reader));
+
+        if (reader->failed || port == 0 || !host_valid(host)) {
             return false;
         }
+        memcpy(token->addresses[i].host, host.base, host.size);
+        token->addresses[i].port = port;
     }
+    token->address_count = count;
     return reader->left == 0;
 }
 

@@ -1,8 +1,6 @@
 /* Encodes objects and seals them for their place, and does the reverse. */
-#include <string.h>
-
-#include <sodium.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/explain.h"
@@ -12,22 +10,6 @@
 #include "hsm/record.h"
 
 #define OBJECT_PLAIN_MAX (STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD)
-
-/* Read exactly @count attributes, which must be sorted by type. */
-static QH_RESULT read_attributes(struct object *object, struct bytes_reader *reader, unsigned count)
-{
-    for (unsigned i = 0; i < count; i++) {
-        const struct attribute *before = i > 0 ? &object->attributes[i - 1] : NULL;
-        enum qh_err err =
-            object_read_attribute(reader, OBJECT_WIDE, before, &object->attributes[i]);
-
-        if (err != QH_OK) {
-            return err;
-        }
-    }
-    object->attribute_count = count;
-    return reader->left == 0 ? QH_OK : QH_EMALFORMED;
-}
 
 bool object_attribute_fits(CK_OBJECT_CLASS object_class, CK_KEY_TYPE key_type,
                            const struct attribute *attribute)
@@ -61,51 +43,53 @@ static QH_RESULT check_attributes(struct object *object)
     return QH_OK;
 }
 
-QH_RESULT object_from_block(uint8_t *block, size_t block_size, unsigned count,
-                            struct object **ret_object)
+/* Reading the block back checks the order and the sizes of the attributes. */
+static QH_RESULT fill(struct object *object, struct attributes attributes)
 {
-    struct bytes_reader reader;
+    struct bytes_writer writer;
+    enum qh_err err;
+
+    object->attribute_count = attributes.count;
+    object->attributes = calloc(attributes.count, sizeof *object->attributes);
+    object->block_size = object_list_size(OBJECT_WIDE, attributes);
+    object->block = malloc(object->block_size);
+    if (object->attributes == NULL || object->block == NULL) {
+        return QH_ENOMEM;
+    }
+    bytes_writer_init(&writer, object->block, object->block_size);
+    for (unsigned i = 0; i < attributes.count; i++) {
+        object_write_attribute(&writer, OBJECT_WIDE, &attributes.list[i]);
+    }
+    QH_ASSERT(!writer.failed);
+    err = object_read_list((struct bytes){object->block, writer.size}, OBJECT_WIDE,
+                           attributes.count, object->attributes);
+    return err == QH_OK ? check_attributes(object) : err;
+}
+
+QH_RESULT object_from_list(struct attributes attributes, struct object **ret_object)
+{
     struct object *object;
     enum qh_err err;
 
-    if (count == 0 || count > ATTRIBUTES_MAX) {
+    if (attributes.count == 0 || attributes.count > ATTRIBUTES_MAX) {
         return QH_EMALFORMED;
     }
     object = calloc(1, sizeof *object);
-    if (object == NULL) {
-        return QH_ENOMEM;
-    }
-    object->attributes = calloc(count, sizeof *object->attributes);
-    bytes_reader_init(&reader, block, block_size);
-    err = object->attributes != NULL ? read_attributes(object, &reader, count) : QH_ENOMEM;
-    if (err == QH_OK) {
-        err = check_attributes(object);
-    }
+    err = object != NULL ? fill(object, attributes) : QH_ENOMEM;
     if (err != QH_OK) {
         object_free(object);
         return err;
     }
-    object->block = block;
-    object->block_size = block_size;
     *ret_object = object;
     return QH_OK;
-}
-
-static size_t attributes_size(const struct object *object, enum object_form form)
-{
-    size_t size = 0;
-
-    for (unsigned i = 0; i < object->attribute_count; i++) {
-        size += object_attribute_size(form, &object->attributes[i]);
-    }
-    return size;
 }
 
 QH_RESULT object_encode(const struct object *object, enum object_form form,
                         struct secret **ret_plain)
 {
+    struct attributes attributes = {object->attributes, object->attribute_count};
     size_t material_size = object->material != NULL ? secret_size(object->material) : 0;
-    size_t size = OBJECT_HEADER_SIZE + attributes_size(object, form) + material_size;
+    size_t size = OBJECT_HEADER_SIZE + object_list_size(form, attributes) + material_size;
     struct bytes_writer writer;
     struct secret *plain;
     enum qh_err err;
@@ -137,76 +121,10 @@ QH_RESULT object_encode(const struct object *object, enum object_form form,
     return QH_OK;
 }
 
-/* Copy the attributes in the wide form. Owns: free(*ret_block). */
-static QH_RESULT widen(const struct object_parts *parts, uint8_t **ret_block, size_t *ret_size)
-{
-    struct attribute list[ATTRIBUTES_MAX];
-    struct bytes_reader reader;
-    struct bytes_writer writer;
-    size_t size = 0;
-    uint8_t *block;
-
-    bytes_reader_init(&reader, parts->attributes.base, parts->attributes.size);
-    for (unsigned i = 0; i < parts->count; i++) {
-        enum qh_err err =
-            object_read_attribute(&reader, parts->form, i > 0 ? &list[i - 1] : NULL, &list[i]);
-
-        if (err != QH_OK) {
-            return err;
-        }
-        size += object_attribute_size(OBJECT_WIDE, &list[i]);
-    }
-    if (size == 0 || reader.left > 0 ||
-        OBJECT_HEADER_SIZE + size + parts->material.size > OBJECT_PLAIN_MAX) {
-        return QH_EMALFORMED;
-    }
-    block = malloc(size);
-    if (block == NULL) {
-        return QH_ENOMEM;
-    }
-    bytes_writer_init(&writer, block, size);
-    for (unsigned i = 0; i < parts->count; i++) {
-        object_write_attribute(&writer, OBJECT_WIDE, &list[i]);
-    }
-    *ret_block = block;
-    *ret_size = size;
-    return QH_OK;
-}
-
-static QH_RESULT decode_parts(const struct object_parts *parts, bool with_material,
-                              struct object **ret_object)
-{
-    struct bytes material = parts->material;
-    struct secret *copy = NULL;
-    struct object *object;
-    uint8_t *block = NULL;
-    size_t size = 0;
-    enum qh_err err = widen(parts, &block, &size);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    if (with_material && material.size > 0) {
-        err = secret_from(material.base, material.size, &copy);
-    }
-    if (err == QH_OK) {
-        err = object_from_block(block, size, parts->count, &object);
-    }
-    if (err != QH_OK) {
-        secret_free(copy);
-        sodium_memzero(block, size);
-        free(block);
-        return err;
-    }
-    object->material = copy;
-    object->was_compact = parts->form == OBJECT_COMPACT;
-    *ret_object = object;
-    return QH_OK;
-}
-
 QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts)
 {
     struct bytes_reader reader;
+    struct bytes attributes;
     uint32_t material_size;
     uint8_t form, zero;
     unsigned count;
@@ -228,18 +146,36 @@ QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts)
     }
     ret_parts->form = (enum object_form)form;
     ret_parts->count = count;
-    ret_parts->attributes = bytes_read_span(&reader, reader.left - material_size);
+    attributes = bytes_read_span(&reader, reader.left - material_size);
     ret_parts->material = bytes_read_span(&reader, material_size);
     QH_ASSERT(!reader.failed);
-    return QH_OK;
+    return object_read_list(attributes, ret_parts->form, count, ret_parts->list);
 }
 
 QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **ret_object)
 {
     struct object_parts parts;
+    struct object *object;
     enum qh_err err = object_read_parts(plain, &parts);
 
-    return err == QH_OK ? decode_parts(&parts, with_material, ret_object) : err;
+    if (err == QH_OK) {
+        err = object_from_list((struct attributes){parts.list, parts.count}, &object);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    object->was_compact = parts.form == OBJECT_COMPACT;
+    if (OBJECT_HEADER_SIZE + object->block_size + parts.material.size > OBJECT_PLAIN_MAX) {
+        err = QH_EMALFORMED;
+    } else if (with_material && parts.material.size > 0) {
+        err = secret_from(parts.material.base, parts.material.size, &object->material);
+    }
+    if (err != QH_OK) {
+        object_free(object);
+        return err;
+    }
+    *ret_object = object;
+    return QH_OK;
 }
 
 /* The place of a sealed object. */
@@ -262,25 +198,22 @@ QH_RESULT object_seal(const struct secret *partition_key, const uint8_t cluster[
     struct record_key key = place_key(partition, id);
     struct seal_place place = {cluster, record_key_bytes(&key), counter};
     SECRET_SCOPED struct secret *plain = NULL;
-    size_t room, size;
-    uint8_t *value;
+    struct buffer value;
     enum qh_err err = object_encode(object, form, &plain);
 
+    if (err == QH_OK) {
+        err = buffer_new(secret_size(plain) + SEAL_OVERHEAD, &value);
+    }
     if (err != QH_OK) {
         return err;
-    }
-    room = secret_size(plain) + SEAL_OVERHEAD;
-    value = malloc(room);
-    if (value == NULL) {
-        return QH_ENOMEM;
     }
     err = seal_close(partition_key, &place, (struct bytes){secret_view(plain), secret_size(plain)},
-                     value, room, &size);
+                     value.base, value.size, &value.size);
     if (err != QH_OK) {
-        free(value);
+        buffer_free(&value);
         return err;
     }
-    *ret_value = (struct buffer){value, size};
+    *ret_value = value;
     return QH_OK;
 }
 

@@ -7,9 +7,9 @@
 #include "crypto/key/pq.h"
 #include "crypto/key/pq_set.h"
 
-/* The RSA numbers in the template. The five numbers for the Chinese remainder theorem must be
- * complete or missing. */
-static QH_RESULT rsa_parts(struct attributes template, struct key_rsa_parts *ret_parts)
+/* The five numbers for the Chinese remainder theorem must be complete or missing. */
+static QH_RESULT import_rsa_private(struct draft *draft, struct attributes template,
+                                    struct key_public *ret_public)
 {
     struct key_rsa_parts parts = {
         .n = template_bytes(template, CKA_MODULUS),
@@ -27,8 +27,7 @@ static QH_RESULT rsa_parts(struct attributes template, struct key_rsa_parts *ret
     if (count != 0 && count != 5) {
         return QH_EINCOMPLETE;
     }
-    *ret_parts = parts;
-    return QH_OK;
+    return key_import_rsa_private(&parts, &draft->material, ret_public);
 }
 
 /* A post-quantum private key: its seed, its value or both. */
@@ -51,9 +50,6 @@ static QH_RESULT import_pq_private(struct draft *draft, struct attributes templa
 static QH_RESULT import_private(struct draft *draft, struct attributes template,
                                 struct key_public *ret_public)
 {
-    struct key_rsa_parts parts;
-    enum qh_err err;
-
     if (pq_set_is_type(draft->key_type)) {
         return import_pq_private(draft, template, ret_public);
     }
@@ -62,8 +58,7 @@ static QH_RESULT import_private(struct draft *draft, struct attributes template,
                                      template_bytes(template, CKA_VALUE), &draft->material,
                                      ret_public);
     }
-    err = rsa_parts(template, &parts);
-    return err == QH_OK ? key_import_rsa_private(&parts, &draft->material, ret_public) : err;
+    return import_rsa_private(draft, template, ret_public);
 }
 
 static QH_RESULT import_public(struct draft *draft, struct attributes template,

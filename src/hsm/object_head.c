@@ -10,15 +10,23 @@ static bool is_short(CK_ATTRIBUTE_TYPE type, size_t size)
     return type < ESCAPE && size <= UINT8_MAX;
 }
 
-size_t object_attribute_size(enum object_form form, const struct attribute *attribute)
+size_t object_list_size(enum object_form form, struct attributes attributes)
 {
-    size_t size = attribute->value.size;
+    size_t size = 0;
 
-    if (form == OBJECT_WIDE) {
-        return OBJECT_ATTRIBUTE_SIZE + size;
+    for (unsigned i = 0; i < attributes.count; i++) {
+        const struct attribute *attribute = &attributes.list[i];
+
+        if (form == OBJECT_WIDE) {
+            size += OBJECT_ATTRIBUTE_SIZE;
+        } else {
+            size += is_short(attribute->type, attribute->value.size)
+                        ? SHORT_SIZE
+                        : ESCAPE_SIZE + OBJECT_ATTRIBUTE_SIZE;
+        }
+        size += attribute->value.size;
     }
-    return (is_short(attribute->type, size) ? SHORT_SIZE : ESCAPE_SIZE + OBJECT_ATTRIBUTE_SIZE) +
-           size;
+    return size;
 }
 
 void object_write_attribute(struct bytes_writer *writer, enum object_form form,
@@ -39,26 +47,36 @@ void object_write_attribute(struct bytes_writer *writer, enum object_form form,
     bytes_write_span(writer, value.base, value.size);
 }
 
-QH_RESULT object_read_attribute(struct bytes_reader *reader, enum object_form form,
-                                const struct attribute *before, struct attribute *ret_attribute)
+static bool read_attribute(struct bytes_reader *reader, enum object_form form,
+                           struct attribute *attribute)
 {
-    struct attribute attribute = {.type = form == OBJECT_COMPACT ? bytes_read_u16(reader) : ESCAPE};
     size_t size;
 
-    if (attribute.type != ESCAPE) {
+    attribute->type = form == OBJECT_COMPACT ? bytes_read_u16(reader) : ESCAPE;
+    if (attribute->type != ESCAPE) {
         size = bytes_read_u8(reader);
     } else {
-        attribute.type = bytes_read_u64(reader);
+        attribute->type = bytes_read_u64(reader);
         size = bytes_read_u32(reader);
-        if (form == OBJECT_COMPACT && is_short(attribute.type, size)) {
-            return QH_EMALFORMED; /* an object has only one encoding in each form */
+        if (form == OBJECT_COMPACT && is_short(attribute->type, size)) {
+            return false; /* an object has only one encoding in each form */
         }
     }
-    attribute.value = bytes_read_span(reader, size);
-    if (reader->failed || size > ATTRIBUTE_SIZE_MAX ||
-        (before != NULL && attribute.type <= before->type)) {
-        return QH_EMALFORMED;
+    attribute->value = bytes_read_span(reader, size);
+    return !reader->failed && size <= ATTRIBUTE_SIZE_MAX;
+}
+
+QH_RESULT object_read_list(struct bytes encoded, enum object_form form, unsigned count,
+                           struct attribute *ret_list)
+{
+    struct bytes_reader reader;
+
+    bytes_reader_init(&reader, encoded.base, encoded.size);
+    for (unsigned i = 0; i < count; i++) {
+        if (!read_attribute(&reader, form, &ret_list[i]) ||
+            (i > 0 && ret_list[i].type <= ret_list[i - 1].type)) {
+            return QH_EMALFORMED;
+        }
     }
-    *ret_attribute = attribute;
-    return QH_OK;
+    return reader.left == 0 ? QH_OK : QH_EMALFORMED;
 }

@@ -183,6 +183,11 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object);
 /* Find the mechanism that generates keys of this type. Returns false if there is none. */
 bool object_generator(CK_KEY_TYPE key_type, CK_MECHANISM_TYPE *ret_mechanism);
 
+/* ---- uses (object_use.c) ---- */
+
+/* The flag that a mechanism needs for @use, or 0. */
+CK_FLAGS object_use_flag(enum object_use use);
+
 /* ---- templates of keys (object_nested.c) ---- */
 
 /* Is @value a list of attributes sorted by type, within NESTED_ATTRIBUTES_MAX and
@@ -206,20 +211,20 @@ const struct attribute *object_next(const struct object *object, struct object_w
 
 /* ---- encoded attributes (object_head.c) ---- */
 
-size_t object_attribute_size(enum object_form form, const struct attribute *attribute);
+size_t object_list_size(enum object_form form, struct attributes attributes);
 void object_write_attribute(struct bytes_writer *writer, enum object_form form,
                             const struct attribute *attribute);
-/* Read the attribute that follows @before (NULL: the first one). Errors: QH_EMALFORMED. */
-QH_RESULT object_read_attribute(struct bytes_reader *reader, enum object_form form,
-                                const struct attribute *before, struct attribute *ret_attribute);
+/* Read exactly @count attributes, which must be sorted by type. Errors: QH_EMALFORMED. */
+QH_RESULT object_read_list(struct bytes encoded, enum object_form form, unsigned count,
+                           struct attribute *ret_list);
 
 /* ---- blocks (object_codec.c) ---- */
 
-/* The parts of an encoded object. */
+/* The parts of an encoded object, which point into it. */
 struct object_parts {
     enum object_form form;
-    unsigned count;          /* of attributes */
-    struct bytes attributes; /* encoded */
+    unsigned count; /* of attributes */
+    struct attribute list[ATTRIBUTES_MAX];
     struct bytes material;
 };
 /* Errors: QH_EMALFORMED, QH_EVERSION. */
@@ -229,10 +234,8 @@ QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts);
 bool object_attribute_fits(CK_OBJECT_CLASS object_class, CK_KEY_TYPE key_type,
                            const struct attribute *attribute);
 
-/* Make an object of @block, which has @count attributes in the wide form. The object owns
- * @block only on success. Errors: QH_EMALFORMED, QH_ENOMEM. */
-QH_RESULT object_from_block(uint8_t *block, size_t block_size, unsigned count,
-                            struct object **ret_object);
+/* Make an object with copies of @attributes. Errors: QH_EMALFORMED, QH_ENOMEM. */
+QH_RESULT object_from_list(struct attributes attributes, struct object **ret_object);
 #define OBJECT_HEADER_SIZE 8u     /* of an encoded object */
 #define OBJECT_ATTRIBUTE_SIZE 12u /* before each value, in the wide form */
 

@@ -1,7 +1,6 @@
 /* Splits objects into their own attributes and those that they share with others. */
 #include "hsm/object_split.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -38,9 +37,7 @@ static bool is_common(const struct attribute *attribute)
 
 QH_RESULT object_split(struct bytes plain, struct object_split *ret_split)
 {
-    struct attribute attribute, before;
     struct object_parts parts;
-    struct bytes_reader reader;
     struct bytes_writer common;
     enum qh_err err = object_read_parts(plain, &parts);
 
@@ -49,45 +46,30 @@ QH_RESULT object_split(struct bytes plain, struct object_split *ret_split)
     }
     ret_split->own_count = ret_split->common_count = 0;
     ret_split->own_size = 0;
-    bytes_reader_init(&reader, parts.attributes.base, parts.attributes.size);
     bytes_writer_init(&common, ret_split->common, sizeof ret_split->common);
     for (unsigned i = 0; i < parts.count; i++) {
-        err = object_read_attribute(&reader, parts.form, i > 0 ? &before : NULL, &attribute);
-        if (err != QH_OK) {
-            return err;
-        }
-        if (is_common(&attribute)) {
-            object_write_attribute(&common, OBJECT_WIDE, &attribute);
+        if (is_common(&parts.list[i])) {
+            object_write_attribute(&common, OBJECT_WIDE, &parts.list[i]);
             ret_split->common_count++;
         } else {
-            ret_split->own[ret_split->own_count++] = attribute;
-            ret_split->own_size += attribute.value.size;
+            ret_split->own[ret_split->own_count++] = parts.list[i];
+            ret_split->own_size += parts.list[i].value.size;
         }
-        before = attribute;
     }
     QH_ASSERT(!common.failed);
     ret_split->common_size = common.size;
-    return reader.left == 0 ? QH_OK : QH_EMALFORMED;
+    return QH_OK;
 }
 
 QH_RESULT object_split_common(const struct object_split *split, struct object **ret_common)
 {
-    uint8_t *block;
-    enum qh_err err;
+    struct attribute list[ATTRIBUTES_MAX];
+    enum qh_err err = object_read_list((struct bytes){split->common, split->common_size},
+                                       OBJECT_WIDE, split->common_count, list);
 
-    if (split->common_count == 0) {
-        return QH_EMALFORMED; /* its class is missing */
-    }
-    block = malloc(split->common_size);
-    if (block == NULL) {
-        return QH_ENOMEM;
-    }
-    memcpy(block, split->common, split->common_size);
-    err = object_from_block(block, split->common_size, split->common_count, ret_common);
-    if (err != QH_OK) {
-        free(block);
-    }
-    return err;
+    return err == QH_OK
+               ? object_from_list((struct attributes){list, split->common_count}, ret_common)
+               : err;
 }
 
 size_t object_split_size(const struct object_split *split)

@@ -1,7 +1,6 @@
 /* Checks the templates of clients, and makes objects from drafts: which attributes a template may
  * or must have, and their defaults. */
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -452,35 +451,21 @@ void draft_put_foreign(struct draft *draft)
     }
 }
 
-static void put_default(struct draft *draft, const struct attribute_rule *rule)
-{
-    switch (rule->otherwise) {
-    case DEFAULT_NONE:
-        break;
-    case DEFAULT_FALSE:
-        draft_put_flag(draft, rule->type, false);
-        break;
-    case DEFAULT_TRUE:
-        draft_put_flag(draft, rule->type, true);
-        break;
-    case DEFAULT_ZERO:
-        draft_put_ulong(draft, rule->type, 0);
-        break;
-    case DEFAULT_EMPTY:
-        draft_put(draft, rule->type, (struct bytes){NULL, 0});
-        break;
-    }
-}
-
 static void put_defaults(struct draft *draft)
 {
+    static const uint8_t zero[sizeof(uint64_t)], one[] = {1};
+    static const struct bytes values[] = {[DEFAULT_FALSE] = {zero, 1},
+                                          [DEFAULT_TRUE] = {one, 1},
+                                          [DEFAULT_ZERO] = {zero, sizeof zero},
+                                          [DEFAULT_EMPTY] = {NULL, 0}};
     unsigned count;
     const struct attribute_rule *rules = object_table(&count);
 
     for (unsigned i = 0; i < count; i++) {
-        if (object_rule_concerns(&rules[i], draft->object_class, draft->key_type) &&
+        if (rules[i].otherwise != DEFAULT_NONE &&
+            object_rule_concerns(&rules[i], draft->object_class, draft->key_type) &&
             draft_find(draft, rules[i].type) == NULL) {
-            put_default(draft, &rules[i]);
+            draft_put(draft, rules[i].type, values[rules[i].otherwise]);
         }
     }
 }
@@ -495,10 +480,6 @@ static bool may_be_handed_out(const struct draft *draft)
 
 QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
 {
-    struct bytes_writer writer;
-    struct object *object;
-    size_t size = 0;
-    uint8_t *block;
     enum qh_err err;
 
     put_defaults(draft);
@@ -519,25 +500,10 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
         return explain_limit(NULL, EXPLAIN_OBJECT "%u attributes, with those that the node adds",
                              ATTRIBUTES_MAX);
     }
-    for (unsigned i = 0; i < draft->count; i++) {
-        size += object_attribute_size(OBJECT_WIDE, &draft->list[i]);
+    err = object_from_list((struct attributes){draft->list, draft->count}, ret_object);
+    if (err == QH_OK) {
+        (*ret_object)->material = draft->material;
+        draft->material = NULL;
     }
-    block = malloc(size);
-    if (block == NULL) {
-        return QH_ENOMEM;
-    }
-    bytes_writer_init(&writer, block, size);
-    for (unsigned i = 0; i < draft->count; i++) {
-        object_write_attribute(&writer, OBJECT_WIDE, &draft->list[i]);
-    }
-    QH_ASSERT(!writer.failed);
-    err = object_from_block(block, size, draft->count, &object);
-    if (err != QH_OK) {
-        free(block);
-        return err;
-    }
-    object->material = draft->material;
-    draft->material = NULL;
-    *ret_object = object;
-    return QH_OK;
+    return err;
 }

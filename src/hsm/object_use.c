@@ -1,5 +1,5 @@
 /* Decides how a key may be used. */
-#include "hsm/object.h"
+#include "hsm/object_private.h"
 
 static const struct {
     CK_ATTRIBUTE_TYPE attribute;
@@ -14,7 +14,13 @@ static const struct {
     [OBJECT_DERIVE] = {CKA_DERIVE, CKF_DERIVE},
     [OBJECT_ENCAPSULATE] = {CKA_ENCAPSULATE, CKF_ENCAPSULATE},
     [OBJECT_DECAPSULATE] = {CKA_DECAPSULATE, CKF_DECAPSULATE},
+    [OBJECT_JOIN] = {.flag = CKF_DERIVE},
 };
+
+CK_FLAGS object_use_flag(enum object_use use)
+{
+    return use < sizeof uses / sizeof uses[0] ? uses[use].flag : 0;
+}
 
 /* An empty or missing list allows all mechanisms. */
 bool object_allows(const struct object *object, CK_MECHANISM_TYPE type)

@@ -19,23 +19,22 @@
 
 /* ---- keys ---- */
 
-static void key_add(struct record_key *key, const void *base, size_t size)
+static struct record_key key_add(struct record_key key, const void *base, size_t size)
 {
-    struct bytes_writer writer;
+    QH_ASSERT(size <= sizeof key.base - key.size);
+    memcpy(key.base + key.size, base, size);
+    key.size += size;
+    return key;
+}
 
-    bytes_writer_init(&writer, key->base + key->size, sizeof key->base - key->size);
-    bytes_write_span(&writer, base, size);
-    QH_ASSERT(!writer.failed);
-    key->size += size;
+static struct record_key key_below(struct record_key key, const void *base, size_t size)
+{
+    return key_add(key_add(key, "/", 1), base, size);
 }
 
 static struct record_key key_make(const char *prefix, const void *id, size_t id_size)
 {
-    struct record_key key = {.size = 0};
-
-    key_add(&key, prefix, strlen(prefix));
-    key_add(&key, id, id_size);
-    return key;
+    return key_add(key_add((struct record_key){.size = 0}, prefix, strlen(prefix)), id, id_size);
 }
 
 /* The number is big-endian, so that keys are sorted by it. */
@@ -89,52 +88,32 @@ KEY_OF_NUMBER(record_key_block, "h/")
 
 struct record_key record_key_logins(const uint8_t partition[PARTITION_ID_SIZE], uint32_t role)
 {
-    struct record_key key = key_make("l/", partition, PARTITION_ID_SIZE);
-    uint8_t number = (uint8_t)role;
-
     QH_ASSERT(role <= UINT8_MAX);
-    key_add(&key, "/", 1);
-    key_add(&key, &number, 1);
-    return key;
+    return key_below(key_make("l/", partition, PARTITION_ID_SIZE), &(uint8_t){(uint8_t)role}, 1);
 }
 
 struct record_key record_key_object(const uint8_t partition[PARTITION_ID_SIZE],
                                     const uint8_t object[OBJECT_ID_SIZE])
 {
-    struct record_key key = record_prefix_objects(partition);
-
-    key_add(&key, object, OBJECT_ID_SIZE);
-    return key;
+    return key_add(record_prefix_objects(partition), object, OBJECT_ID_SIZE);
 }
 
 struct record_key record_key_deleted(uint64_t until_unix_s, const uint8_t id[PARTITION_ID_SIZE])
 {
-    struct record_key key = key_of_number("d/", until_unix_s);
-
-    key_add(&key, "/", 1);
-    key_add(&key, id, PARTITION_ID_SIZE);
-    return key;
+    return key_below(key_of_number("d/", until_unix_s), id, PARTITION_ID_SIZE);
 }
 
 struct record_key record_key_destroyed(uint64_t until_unix_s,
                                        const uint8_t partition[PARTITION_ID_SIZE],
                                        const uint8_t object[OBJECT_ID_SIZE])
 {
-    struct record_key key = record_key_deleted(until_unix_s, partition);
-
-    key.base[0] = 'k';
-    key_add(&key, "/", 1);
-    key_add(&key, object, OBJECT_ID_SIZE);
-    return key;
+    return key_below(key_below(key_of_number("k/", until_unix_s), partition, PARTITION_ID_SIZE),
+                     object, OBJECT_ID_SIZE);
 }
 
 struct record_key record_key_event(uint64_t revision, const uint8_t random[8])
 {
-    struct record_key key = key_of_number("e/", revision);
-
-    key_add(&key, "/", 1);
-    key_add(&key, random, 8);
-    return key;
+    return key_below(key_of_number("e/", revision), random, 8);
 }
 
 struct record_key record_prefix_older(enum hsm_role role)
@@ -144,10 +123,9 @@ struct record_key record_prefix_older(enum hsm_role role)
 
 struct record_key record_key_older(enum hsm_role role, uint64_t first_event)
 {
-    struct record_key key = record_prefix_older(role), number = key_of_number("", first_event);
+    struct record_key number = key_of_number("", first_event);
 
-    key_add(&key, number.base, number.size);
-    return key;
+    return key_add(record_prefix_older(role), number.base, number.size);
 }
 
 uint64_t record_event_revision(struct bytes key)
@@ -162,10 +140,7 @@ struct record_key record_prefix(const char *letter)
 
 struct record_key record_prefix_objects(const uint8_t partition[PARTITION_ID_SIZE])
 {
-    struct record_key key = key_make("o/", partition, PARTITION_ID_SIZE);
-
-    key_add(&key, "/", 1);
-    return key;
+    return key_add(key_make("o/", partition, PARTITION_ID_SIZE), "/", 1);
 }
 
 void record_scan(const struct store *store, struct record_key prefix, store_visit visit, void *data)

@@ -412,18 +412,11 @@ static QH_RESULT change_records(struct restored *restored, const struct director
     return end_change(restored, &builder, err);
 }
 
-/* The node's log begins with a snapshot of the records. */
-static QH_RESULT check_size(const struct store *store)
-{
-    uint8_t digest[STORE_DIGEST_SIZE];
-
-    return store_digest(store, digest);
-}
-
 QH_RESULT restored_found(struct restored *restored, const struct directory_node *self,
                          uint64_t now_unix_s)
 {
     const char *problem = "the cluster's authority cannot issue a certificate for a node";
+    uint8_t digest[STORE_DIGEST_SIZE];
     enum qh_err err = issue_certificate(restored, self->name, now_unix_s);
 
     if (err == QH_OK) {
@@ -431,8 +424,9 @@ QH_RESULT restored_found(struct restored *restored, const struct directory_node 
         err = change_records(restored, self);
     }
     if (err == QH_OK) {
+        /* The node's log begins with a snapshot of the records. */
         problem = "the records do not fit into a snapshot";
-        err = check_size(restored->store);
+        err = store_digest(restored->store, digest);
     }
     if (err != QH_OK && err != QH_ENOMEM) {
         restored->problem = problem;

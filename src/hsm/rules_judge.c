@@ -4,6 +4,7 @@
 #include "crypto/key/material.h"
 #include "crypto/mech/fips.h"
 #include "crypto/mech/mech.h"
+#include "hsm/object_private.h"
 
 /* Only the security officer may loosen a rule, so all messages end like this. */
 #define BY_SO "; the security officer can change this with quadhsm partition rules NAME "
@@ -23,25 +24,6 @@ static const char why_fips_hash[] = "the partition's rule \"fips\" allows only w
 static const char why_fips_key[] = "the partition's rule \"fips\" allows only what FIPS 140-3 "
                                    "approves, and it does not approve a key "
                                    "like this" BY_SO "--fips";
-
-static const struct {
-    CK_FLAGS flag;
-    bool is_for_what_exists;
-} uses[] = {
-    [OBJECT_SIGN] = {CKF_SIGN, false},
-    [OBJECT_VERIFY] = {CKF_VERIFY, true},
-    [OBJECT_ENCRYPT] = {CKF_ENCRYPT, false},
-    [OBJECT_DECRYPT] = {CKF_DECRYPT, true},
-    [OBJECT_WRAP] = {CKF_WRAP, false},
-    [OBJECT_UNWRAP] = {CKF_UNWRAP, true},
-    [OBJECT_DERIVE] = {CKF_DERIVE, false},
-    [OBJECT_ENCAPSULATE] = {CKF_ENCAPSULATE, false},
-    [OBJECT_DECAPSULATE] = {CKF_DECAPSULATE, true},
-    [OBJECT_JOIN] = {CKF_DERIVE, false},
-    [OBJECT_READ] = {0, true},
-    [OBJECT_COPY] = {0, true},
-    [OBJECT_HAND_OUT] = {0, true},
-};
 
 /* ---- mechanisms ---- */
 
@@ -182,7 +164,7 @@ QH_RESULT rules_judge_made(const struct rules *rules, const struct object *objec
 QH_RESULT rules_judge_origin(const struct rules *rules, const struct object *origin,
                              enum object_use use, const char **ret_why)
 {
-    return uses[use].is_for_what_exists ? QH_OK : rules_judge_made(rules, origin, ret_why);
+    return object_use_opens(use) ? QH_OK : rules_judge_made(rules, origin, ret_why);
 }
 
 QH_RESULT rules_judge_use(const struct rules *rules, const struct object *key, enum object_use use,
@@ -191,16 +173,16 @@ QH_RESULT rules_judge_use(const struct rules *rules, const struct object *key, e
     struct mech_fips_key described;
     enum qh_err err = QH_OK;
 
-    if (!is_listed(rules, uses[use].flag, params, data)) {
+    if (!is_listed(rules, object_use_flag(use), params, data)) {
         *ret_why = why_mechanism;
         return QH_EMECHANISM;
     }
     described = describe(key);
-    if (!uses[use].is_for_what_exists) {
+    if (!object_use_opens(use)) {
         err = judge_size(rules, &described, ret_why);
     }
     if (err == QH_OK && rules->fips) {
-        err = explain_fips(mech_fips_used(&described, uses[use].flag, params, data), ret_why);
+        err = explain_fips(mech_fips_used(&described, object_use_flag(use), params, data), ret_why);
     }
     return err;
 }
