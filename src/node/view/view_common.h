@@ -23,13 +23,10 @@ struct view_common {
 struct view_commons {
     struct view_table table;
     struct view_common *recent; /* the last result of view_common_get(), or NULL */
-    uint8_t hash_key[VIEW_TABLE_KEY_SIZE];
 };
 
-/* Errors: QH_ENOMEM. */
+/* Errors: QH_ENOMEM. Owns: view_table_close() of its table, when no object is in use. */
 QH_RESULT view_commons_open(struct view_commons *commons);
-/* There must be no reader left, and no object in use. */
-void view_commons_close(struct view_commons *commons);
 
 /* Get the common set of @split for one more object. Errors: QH_EMALFORMED, QH_ENOMEM.
  * Owns: view_common_drop(). */

@@ -16,24 +16,23 @@
  * entries, so each is one block of memory. An entry copies nothing that the store has. It does not
  * point to its lines, because they can be found from its attributes. */
 struct view_entry {
-    struct view_object object;
-    struct object attributes; /* what object.object points to */
-    struct record *record;    /* held; key and value are the store's */
-    struct view_common *common;
     struct cds_lfht_node node;
-    struct view_entry *_Atomic next[VIEW_LINES]; /* in each line; NULL: the last one */
     union {
         struct view_entry *before[VIEW_LINES]; /* in each line; only for the writer */
         struct rcu_head rcu;                   /* once it is out of all lines */
     };
-    struct attribute own[]; /* then their values */
+    struct view_object object;
+    struct object attributes; /* what object.object points to */
+    struct record *record;    /* held; key and value are the store's */
+    struct view_common *common;
+    struct view_entry *_Atomic next[VIEW_LINES]; /* in each line; NULL: the last one */
+    struct attribute own[];                      /* then their values */
 };
 
 /* Most lines have one object. A line does not store its partition and value, because its first
  * entry has them. */
 struct view_line {
     struct cds_lfht_node node;
-    struct view_entry *_Atomic first; /* NULL: not in use yet, or not any more */
     union {
         struct { /* only for the writer */
             struct view_entry *last;
@@ -41,6 +40,7 @@ struct view_line {
         };
         struct rcu_head rcu; /* once it is out of the table */
     };
+    struct view_entry *_Atomic first; /* NULL: not in use yet, or not any more */
     _Atomic uint32_t count;
     _Atomic uint32_t key_count; /* only in VIEW_LINE_ALL */
     enum view_line_kind kind;
@@ -61,20 +61,16 @@ struct grave {
 };
 
 struct view_index {
-    struct view_table entries, lines, graves;
+    struct view_table entries, lines, graves, tags;
     struct view_commons commons;
-    struct view_tags tags;
-    struct view_line *recent[VIEW_LINES]; /* the most recently used line of each kind, or NULL */
-    uint8_t hash_key[VIEW_TABLE_KEY_SIZE];
+    struct view_line *recent[VIEW_LINES];  /* the most recently used line of each kind, or NULL */
     struct grave *oldest[VIEW_GRAVES_MAX]; /* a ring */
     unsigned grave_next;
 };
 
-#define ENTRY_OF(pointer) \
-    ((struct view_entry *)(void *)((char *)(pointer)-offsetof(struct view_entry, node)))
-#define LINE_OF(pointer) \
-    ((struct view_line *)(void *)((char *)(pointer)-offsetof(struct view_line, node)))
-#define GRAVE_OF(pointer) ((struct grave *)(void *)((char *)(pointer)-offsetof(struct grave, node)))
+_Static_assert(offsetof(struct view_entry, rcu) == sizeof(struct cds_lfht_node),
+               "see view_table.h");
+_Static_assert(offsetof(struct view_line, rcu) == sizeof(struct cds_lfht_node), "see view_table.h");
 
 /* ---- keys ---- */
 
@@ -88,25 +84,21 @@ struct line_key {
     struct bytes value;
 };
 
-static unsigned long hash_of(const struct view_index *index, const uint8_t *base, size_t size)
-{
-    return view_table_hash(index->hash_key, (struct bytes){base, size});
-}
-
 /* Ids are random, so the hash does not need the partition. */
 static unsigned long object_hash(const struct view_index *index, const struct object_key *key)
 {
-    return hash_of(index, key->id, OBJECT_ID_SIZE);
+    return view_table_hash(&index->entries, (struct bytes){key->id, OBJECT_ID_SIZE});
 }
 
 static unsigned long line_hash(const struct view_index *index, const struct line_key *key)
 {
-    unsigned long of_partition = hash_of(index, key->partition, PARTITION_ID_SIZE);
+    unsigned long of_partition =
+        view_table_hash(&index->lines, (struct bytes){key->partition, PARTITION_ID_SIZE});
 
     if (key->kind == VIEW_LINE_ALL) {
         return of_partition;
     }
-    return hash_of(index, key->value.base, key->value.size) ^ (of_partition << key->kind);
+    return view_table_hash(&index->lines, key->value) ^ (of_partition << key->kind);
 }
 
 static bool same_ids(const struct object_key *key, const uint8_t *partition, const uint8_t *id)
@@ -125,7 +117,7 @@ static const uint8_t *partition_of(const struct view_entry *entry)
 
 static int match_entry(struct cds_lfht_node *node, const void *key)
 {
-    const struct view_entry *entry = ENTRY_OF(node);
+    const struct view_entry *entry = (struct view_entry *)node;
 
     VIEW_RCU_ACQUIRE(node);
     return same_ids(key, partition_of(entry), entry->object.id);
@@ -133,7 +125,7 @@ static int match_entry(struct cds_lfht_node *node, const void *key)
 
 static int match_grave(struct cds_lfht_node *node, const void *key)
 {
-    const struct grave *grave = GRAVE_OF(node);
+    const struct grave *grave = (struct grave *)node;
 
     VIEW_RCU_ACQUIRE(node);
     return same_ids(key, grave->partition, grave->id);
@@ -146,7 +138,7 @@ QH_RESULT view_entry_new(struct view_index *index, const struct store_record *re
 {
     struct view_entry *entry = calloc(1, sizeof *entry + object_split_size(split));
     const uint8_t *partition, *id = NULL;
-    enum qh_err err = QH_ENOMEM;
+    enum qh_err err;
 
     QH_ASSERT(record_key_is_object(record->key, &partition, &id));
     if (entry == NULL) {
@@ -191,15 +183,8 @@ void view_entry_free(struct view_index *index, struct view_entry *entry)
 static void release_entry(struct rcu_head *head)
 {
     view_rcu_begin_release();
-    entry_free((struct view_entry *)(void *)((char *)head - offsetof(struct view_entry, rcu)));
+    entry_free(view_table_element(head));
     view_rcu_end_release();
-}
-
-/* Free the entry when readers have left. It must be out of the table and of all lines. */
-static void retire_entry(struct view_index *index, struct view_entry *entry)
-{
-    view_common_drop(&index->commons, entry->common);
-    view_rcu_later(&entry->rcu, release_entry);
 }
 
 /* Lines are sorted by create_revision, then by id. */
@@ -213,13 +198,6 @@ static int compare_places(const struct view_object *left, uint64_t create_revisi
 }
 
 /* ---- lines ---- */
-
-static void release_line(struct rcu_head *head)
-{
-    view_rcu_begin_release();
-    free((char *)head - offsetof(struct view_line, rcu));
-    view_rcu_end_release();
-}
 
 /* The lookup key of a line. key.value may point to @room. */
 struct line_name {
@@ -284,7 +262,7 @@ static bool is_line(const struct view_line *line, const struct line_key *key)
 static int match_line(struct cds_lfht_node *node, const void *key)
 {
     VIEW_RCU_ACQUIRE(node);
-    return is_line(LINE_OF(node), key);
+    return is_line((struct view_line *)node, key);
 }
 
 /* Find the line for @key, or create it. */
@@ -292,7 +270,6 @@ static QH_RESULT get_line(struct view_index *index, const struct line_key *key,
                           struct view_line **ret_line)
 {
     struct view_line *line = index->recent[key->kind];
-    struct cds_lfht_node *node;
     unsigned long hash;
 
     /* Try the most recent line first, because objects of one kind usually arrive together. */
@@ -301,12 +278,8 @@ static QH_RESULT get_line(struct view_index *index, const struct line_key *key,
         return QH_OK;
     }
     hash = line_hash(index, key);
-    urcu_memb_read_lock();
-    node = view_table_find(&index->lines, hash, match_line, key);
-    urcu_memb_read_unlock();
-    if (node != NULL) {
-        line = LINE_OF(node);
-    } else {
+    line = view_table_find_own(&index->lines, hash, match_line, key);
+    if (line == NULL) {
         line = calloc(1, sizeof *line);
         if (line == NULL) {
             return QH_ENOMEM;
@@ -360,6 +333,16 @@ static void set_before(struct view_line *line, struct view_entry *entry, struct 
     }
 }
 
+/* A reader that passes meanwhile sees either @entry or what was between the two. */
+static void put_between(struct view_line *line, struct view_entry *before, struct view_entry *entry,
+                        struct view_entry *after)
+{
+    atomic_store_explicit(&entry->next[line->kind], after, memory_order_relaxed);
+    entry->before[line->kind] = before;
+    point_to(line, before, entry);
+    set_before(line, after, entry);
+}
+
 /* The search starts at the end, where new objects belong. Only an object whose attributes have
  * changed needs a long search. */
 static void link_entry(struct view_line *line, struct view_entry *entry)
@@ -374,24 +357,8 @@ static void link_entry(struct view_line *line, struct view_entry *entry)
     }
     after = before != NULL ? next_of(before, kind)
                            : atomic_load_explicit(&line->first, memory_order_relaxed);
-    atomic_store_explicit(&entry->next[kind], after, memory_order_relaxed);
-    entry->before[kind] = before;
-    point_to(line, before, entry);
-    set_before(line, after, entry);
+    put_between(line, before, entry, after);
     atomic_fetch_add_explicit(&line->count, 1, memory_order_relaxed);
-}
-
-/* Replace @old with @entry. A concurrent reader sees exactly one of the two. */
-static void relink_entry(struct view_line *line, struct view_entry *entry, struct view_entry *old)
-{
-    enum view_line_kind kind = line->kind;
-    struct view_entry *before = old->before[kind];
-    struct view_entry *after = next_of(old, kind);
-
-    atomic_store_explicit(&entry->next[kind], after, memory_order_relaxed);
-    entry->before[kind] = before;
-    point_to(line, before, entry);
-    set_before(line, after, entry);
 }
 
 /* The entry keeps its own link, so that a reader that is at the entry can continue. */
@@ -408,7 +375,6 @@ static void unlink_entry(struct view_index *index, struct view_line *line, struc
             index->recent[kind] = NULL;
         }
         view_table_remove(&index->lines, &line->node);
-        view_rcu_later(&line->rcu, release_line);
     }
 }
 
@@ -441,13 +407,6 @@ static void count_key(const struct line_set *lines, const struct view_entry *ent
 
 /* ---- graves ---- */
 
-static void release_grave(struct rcu_head *head)
-{
-    view_rcu_begin_release();
-    free((char *)head - offsetof(struct grave, rcu));
-    view_rcu_end_release();
-}
-
 /* Remember the position of a destroyed object. If memory runs out, the position is lost, and a
  * paged listing that needs it starts again from the beginning. */
 static void bury(struct view_index *index, const struct view_entry *entry)
@@ -461,7 +420,6 @@ static void bury(struct view_index *index, const struct view_entry *entry)
     }
     if (oldest != NULL) {
         view_table_remove(&index->graves, &oldest->node);
-        view_rcu_later(&oldest->rcu, release_grave);
     }
     memcpy(grave->partition, key.partition, PARTITION_ID_SIZE);
     memcpy(grave->id, entry->object.id, OBJECT_ID_SIZE);
@@ -476,28 +434,14 @@ static void bury(struct view_index *index, const struct view_entry *entry)
 QH_RESULT view_index_new(size_t object_count, struct view_index **ret_index)
 {
     struct view_index *index = calloc(1, sizeof *index);
-    enum qh_err err = QH_ENOMEM;
 
-    if (index == NULL) {
-        return QH_ENOMEM;
-    }
-    randombytes_buf(index->hash_key, sizeof index->hash_key);
-    err = view_table_open(&index->entries, object_count);
-    if (err == QH_OK) {
-        err = view_table_open(&index->lines, 2 * object_count);
-    }
-    if (err == QH_OK) {
-        err = view_table_open(&index->graves, 0);
-    }
-    if (err == QH_OK) {
-        err = view_commons_open(&index->commons);
-    }
-    if (err == QH_OK) {
-        err = view_tags_open(&index->tags);
-    }
-    if (err != QH_OK) {
+    if (index == NULL || view_table_open(&index->entries, object_count, release_entry) != QH_OK ||
+        view_table_open(&index->lines, 2 * object_count, view_table_release) != QH_OK ||
+        view_table_open(&index->graves, 0, view_table_release) != QH_OK ||
+        view_table_open(&index->tags, 0, view_table_release) != QH_OK ||
+        view_commons_open(&index->commons) != QH_OK) {
         view_index_free(index);
-        return err;
+        return QH_ENOMEM;
     }
     *ret_index = index;
     return QH_OK;
@@ -508,35 +452,23 @@ void view_index_free(struct view_index *index)
     if (index == NULL) {
         return;
     }
-    view_table_close(&index->entries, release_entry,
-                     offsetof(struct view_entry, rcu) - offsetof(struct view_entry, node));
-    view_table_close(&index->lines, release_line,
-                     offsetof(struct view_line, rcu) - offsetof(struct view_line, node));
-    view_table_close(&index->graves, release_grave,
-                     offsetof(struct grave, rcu) - offsetof(struct grave, node));
-    view_commons_close(&index->commons);
-    view_tags_close(&index->tags);
+    view_table_close(&index->entries);
+    view_table_close(&index->lines);
+    view_table_close(&index->graves);
+    view_table_close(&index->tags);
+    view_table_close(&index->commons.table);
     free(index);
 }
 
 static struct view_entry *find_entry(const struct view_index *index, const struct object_key *key)
 {
-    struct cds_lfht_node *node =
-        view_table_find(&index->entries, object_hash(index, key), match_entry, key);
-
-    return node != NULL ? ENTRY_OF(node) : NULL;
+    return view_table_find(&index->entries, object_hash(index, key), match_entry, key);
 }
 
-/* Only the writer may call this. The entry stays valid after the read lock is released, because
- * only the writer removes entries. */
+/* The same for the writer. */
 static struct view_entry *own_entry(struct view_index *index, const struct object_key *key)
 {
-    struct view_entry *entry;
-
-    urcu_memb_read_lock();
-    entry = find_entry(index, key);
-    urcu_memb_read_unlock();
-    return entry;
+    return view_table_find_own(&index->entries, object_hash(index, key), match_entry, key);
 }
 
 QH_RESULT view_index_add(struct view_index *index, struct view_entry *entry)
@@ -572,7 +504,7 @@ static void link_instead(const struct line_set *lines, struct view_entry *entry,
         }
         if (lines->of[kind] == old_lines->of[kind] &&
             old->object.create_revision == entry->object.create_revision) {
-            relink_entry(lines->of[kind], entry, old);
+            put_between(lines->of[kind], old->before[kind], entry, next_of(old, kind));
             old_lines->of[kind] = NULL;
         } else {
             link_entry(lines->of[kind], entry);
@@ -621,21 +553,23 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry)
     urcu_memb_read_unlock();
     unlink_all(index, &old_lines, old);
     view_tags_remove(&index->tags, key.partition, &old->object);
-    retire_entry(index, old);
+    view_common_drop(&index->commons, old->common);
+    view_rcu_later(&old->rcu, release_entry);
     return QH_OK;
 }
 
 static void remove_entry(struct view_index *index, struct view_entry *entry)
 {
+    struct view_common *common = entry->common; /* The entry may be freed once it is removed. */
     struct line_set lines;
 
     QH_ASSERT(find_lines(index, entry, &lines) == QH_OK);
     count_key(&lines, entry, false);
     bury(index, entry);
-    view_table_remove(&index->entries, &entry->node);
     unlink_all(index, &lines, entry);
     view_tags_remove(&index->tags, partition_of(entry), &entry->object);
-    retire_entry(index, entry);
+    view_table_remove(&index->entries, &entry->node);
+    view_common_drop(&index->commons, common);
 }
 
 void view_index_remove(struct view_index *index, const uint8_t partition[PARTITION_ID_SIZE],
@@ -683,13 +617,11 @@ const struct view_line *view_index_line(const struct view_index *index,
                                         enum view_line_kind kind, struct bytes value)
 {
     struct line_key key = {.partition = partition, .kind = kind, .value = value};
-    struct cds_lfht_node *node =
-        view_table_find(&index->lines, line_hash(index, &key), match_line, &key);
 
-    return node != NULL ? LINE_OF(node) : NULL;
+    return view_table_find(&index->lines, line_hash(index, &key), match_line, &key);
 }
 
-const struct view_tags *view_index_tags(const struct view_index *index)
+const struct view_table *view_index_tags(const struct view_index *index)
 {
     return &index->tags;
 }
@@ -742,13 +674,13 @@ bool view_line_has(const struct view_index *index, const struct view_line *line,
 static uint64_t remembered(const struct view_index *index, const struct object_key *key,
                            const struct view_entry *entry)
 {
-    struct cds_lfht_node *node;
+    const struct grave *grave;
 
     if (entry != NULL) {
         return entry->object.create_revision;
     }
-    node = view_table_find(&index->graves, object_hash(index, key), match_grave, key);
-    return node != NULL ? GRAVE_OF(node)->create_revision : 0;
+    grave = view_table_find(&index->graves, object_hash(index, key), match_grave, key);
+    return grave != NULL ? grave->create_revision : 0;
 }
 
 const struct view_object *view_line_start(const struct view_index *index,

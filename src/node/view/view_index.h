@@ -66,7 +66,7 @@ const struct view_object *view_index_object(const struct view_index *index,
 const struct view_line *view_index_line(const struct view_index *index,
                                         const uint8_t partition[PARTITION_ID_SIZE],
                                         enum view_line_kind kind, struct bytes value);
-const struct view_tags *view_index_tags(const struct view_index *index);
+const struct view_table *view_index_tags(const struct view_index *index);
 uint64_t view_line_count(const struct view_line *line);
 /* Count the keys of a VIEW_LINE_ALL, as view_key_count() does. */
 uint64_t view_line_key_count(const struct view_line *line);

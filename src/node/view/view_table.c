@@ -2,6 +2,7 @@
 #include "node/view/view_table.h"
 
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -11,7 +12,14 @@
 
 _Static_assert(VIEW_TABLE_KEY_SIZE == crypto_shorthash_KEYBYTES, "the key of SipHash");
 
-QH_RESULT view_table_open(struct view_table *table, size_t count)
+/* How each element begins. */
+struct element {
+    struct cds_lfht_node node;
+    struct rcu_head rcu;
+};
+
+QH_RESULT view_table_open(struct view_table *table, size_t count,
+                          void (*release)(struct rcu_head *head))
 {
     size_t buckets = BUCKETS_MIN;
 
@@ -20,6 +28,8 @@ QH_RESULT view_table_open(struct view_table *table, size_t count)
     }
     table->hash = cds_lfht_new_flavor(buckets, BUCKETS_MIN, 0, 0, &urcu_memb_flavor, NULL);
     table->buckets = buckets;
+    table->release = release;
+    randombytes_buf(table->key, sizeof table->key);
     return table->hash != NULL ? QH_OK : QH_ENOMEM;
 }
 
@@ -53,8 +63,19 @@ static void grow(struct view_table *table)
     }
 }
 
-void view_table_close(struct view_table *table, void (*release)(struct rcu_head *head),
-                      size_t rcu_offset)
+void *view_table_element(struct rcu_head *head)
+{
+    return (char *)head - offsetof(struct element, rcu);
+}
+
+void view_table_release(struct rcu_head *head)
+{
+    view_rcu_begin_release();
+    free(view_table_element(head));
+    view_rcu_end_release();
+}
+
+void view_table_close(struct view_table *table)
 {
     struct cds_lfht_iter iter;
     struct cds_lfht_node *node;
@@ -67,8 +88,7 @@ void view_table_close(struct view_table *table, void (*release)(struct rcu_head 
     cds_lfht_first(table->hash, &iter);
     while ((node = cds_lfht_iter_get_node(&iter)) != NULL) {
         cds_lfht_next(table->hash, &iter);
-        QH_ASSERT(cds_lfht_del(table->hash, node) == 0);
-        view_rcu_later((struct rcu_head *)(void *)((char *)node + rcu_offset), release);
+        view_table_remove(table, node);
     }
     urcu_memb_read_unlock();
     QH_ASSERT(cds_lfht_destroy(table->hash, NULL) == 0);
@@ -92,10 +112,11 @@ void view_table_remove(struct view_table *table, struct cds_lfht_node *node)
     QH_ASSERT(cds_lfht_del(table->hash, node) == 0);
     urcu_memb_read_unlock();
     table->count--;
+    view_rcu_later(&((struct element *)node)->rcu, table->release);
 }
 
-struct cds_lfht_node *view_table_find(const struct view_table *table, unsigned long hash,
-                                      cds_lfht_match_fct match, const void *key)
+void *view_table_find(const struct view_table *table, unsigned long hash, cds_lfht_match_fct match,
+                      const void *key)
 {
     struct cds_lfht_iter iter;
     struct cds_lfht_node *node;
@@ -108,12 +129,23 @@ struct cds_lfht_node *view_table_find(const struct view_table *table, unsigned l
     return node;
 }
 
-unsigned long view_table_hash(const uint8_t key[VIEW_TABLE_KEY_SIZE], struct bytes value)
+void *view_table_find_own(const struct view_table *table, unsigned long hash,
+                          cds_lfht_match_fct match, const void *key)
+{
+    void *element;
+
+    urcu_memb_read_lock();
+    element = view_table_find(table, hash, match, key);
+    urcu_memb_read_unlock();
+    return element;
+}
+
+unsigned long view_table_hash(const struct view_table *table, struct bytes value)
 {
     uint8_t hash[crypto_shorthash_BYTES];
     unsigned long number;
 
-    crypto_shorthash(hash, value.base, value.size, key);
+    crypto_shorthash(hash, value.base, value.size, table->key);
     memcpy(&number, hash, sizeof number);
     return number;
 }

@@ -19,39 +19,20 @@ struct holder {
 static struct holder *holder_of(struct cds_lfht_node *node)
 {
     VIEW_RCU_ACQUIRE(node);
-    return (struct holder *)(void *)((char *)node - offsetof(struct holder, node));
+    return (struct holder *)node;
 }
 
-static unsigned long hash_of(const struct view_tags *tags, const uint8_t *partition,
+static unsigned long hash_of(const struct view_table *tags, const uint8_t *partition,
                              struct bytes name)
 {
-    return view_table_hash(tags->hash_key, name) ^
-           view_table_hash(tags->hash_key, (struct bytes){partition, PARTITION_ID_SIZE});
+    return view_table_hash(tags, name) ^
+           view_table_hash(tags, (struct bytes){partition, PARTITION_ID_SIZE});
 }
 
 /* The table has compared the hashes. Without an @id, each holder matches. */
 static int match(struct cds_lfht_node *node, const void *id)
 {
     return id == NULL || memcmp(holder_of(node)->id, id, OBJECT_ID_SIZE) == 0;
-}
-
-static void release(struct rcu_head *head)
-{
-    view_rcu_begin_release();
-    free((char *)head - offsetof(struct holder, rcu));
-    view_rcu_end_release();
-}
-
-QH_RESULT view_tags_open(struct view_tags *tags)
-{
-    randombytes_buf(tags->hash_key, sizeof tags->hash_key);
-    return view_table_open(&tags->table, 0);
-}
-
-void view_tags_close(struct view_tags *tags)
-{
-    view_table_close(&tags->table, release,
-                     offsetof(struct holder, rcu) - offsetof(struct holder, node));
 }
 
 /* A walk through the aliases of an object. */
@@ -89,7 +70,7 @@ static bool aliases_next(struct aliases *aliases, struct bytes *ret_name)
     return true;
 }
 
-QH_RESULT view_tags_add(struct view_tags *tags, const uint8_t partition[PARTITION_ID_SIZE],
+QH_RESULT view_tags_add(struct view_table *tags, const uint8_t partition[PARTITION_ID_SIZE],
                         const struct view_object *object)
 {
     struct aliases aliases;
@@ -103,12 +84,12 @@ QH_RESULT view_tags_add(struct view_tags *tags, const uint8_t partition[PARTITIO
             return QH_ENOMEM;
         }
         memcpy(holder->id, object->id, sizeof holder->id);
-        view_table_add(&tags->table, hash_of(tags, partition, name), &holder->node);
+        view_table_add(tags, hash_of(tags, partition, name), &holder->node);
     }
     return QH_OK;
 }
 
-void view_tags_remove(struct view_tags *tags, const uint8_t partition[PARTITION_ID_SIZE],
+void view_tags_remove(struct view_table *tags, const uint8_t partition[PARTITION_ID_SIZE],
                       const struct view_object *object)
 {
     struct aliases aliases;
@@ -116,28 +97,25 @@ void view_tags_remove(struct view_tags *tags, const uint8_t partition[PARTITION_
 
     aliases_init(&aliases, object->object);
     while (aliases_next(&aliases, &name)) {
-        struct cds_lfht_node *node;
+        struct cds_lfht_node *node =
+            view_table_find_own(tags, hash_of(tags, partition, name), match, object->id);
 
-        urcu_memb_read_lock();
-        node = view_table_find(&tags->table, hash_of(tags, partition, name), match, object->id);
-        urcu_memb_read_unlock();
         QH_ASSERT(node != NULL);
-        view_table_remove(&tags->table, node);
-        view_rcu_later(&holder_of(node)->rcu, release);
+        view_table_remove(tags, node);
     }
 }
 
-QH_RESULT view_tags_find(const struct view_tags *tags, const uint8_t partition[PARTITION_ID_SIZE],
+QH_RESULT view_tags_find(const struct view_table *tags, const uint8_t partition[PARTITION_ID_SIZE],
                          struct bytes name, view_tags_visit visit, void *data)
 {
     struct cds_lfht_iter iter;
     struct cds_lfht_node *node;
     enum qh_err err = QH_OK;
 
-    cds_lfht_lookup(tags->table.hash, hash_of(tags, partition, name), match, NULL, &iter);
+    cds_lfht_lookup(tags->hash, hash_of(tags, partition, name), match, NULL, &iter);
     while (err == QH_OK && (node = cds_lfht_iter_get_node(&iter)) != NULL) {
         err = visit(data, holder_of(node)->id);
-        cds_lfht_next_duplicate(tags->table.hash, match, NULL, &iter);
+        cds_lfht_next_duplicate(tags->hash, match, NULL, &iter);
     }
     return err;
 }

@@ -259,7 +259,7 @@ START_TEST(a_large_table_grows_on_another_thread)
     unsigned found = 0;
 
     writes = true;
-    ck_assert_int_eq(view_table_open(&table, 0), QH_OK);
+    ck_assert_int_eq(view_table_open(&table, 0, keep_element), QH_OK);
     for (unsigned i = 0; i < ELEMENTS; i++) {
         view_table_add(&table, i, &elements[i].node);
     }
@@ -268,7 +268,7 @@ START_TEST(a_large_table_grows_on_another_thread)
         found += view_table_find(&table, i, is_same, &elements[i].node) != NULL;
     }
     view_leave();
-    view_table_close(&table, keep_element, offsetof(struct element, rcu));
+    view_table_close(&table);
     ck_assert_uint_eq(found, ELEMENTS);
     ck_assert_uint_eq(most_buckets[true], VIEW_TABLE_BUCKETS_AT_ONCE);
     ck_assert_uint_eq(most_buckets[false], 2 * VIEW_TABLE_BUCKETS_AT_ONCE);
