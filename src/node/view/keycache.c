@@ -45,10 +45,14 @@ void keycache_set_secrets_max(unsigned count)
     secrets_max = count;
 }
 
-static struct keycache *cache_new(void)
+struct keycache *keycache_mine(void)
 {
-    struct keycache *cache = calloc(1, sizeof *cache);
+    struct keycache *cache = keycache_of_thread;
 
+    if (cache != NULL) {
+        return cache;
+    }
+    cache = calloc(1, sizeof *cache);
     if (cache == NULL) {
         return NULL;
     }
@@ -57,15 +61,8 @@ static struct keycache *cache_new(void)
     for (unsigned i = 0; i < KEYCACHE_ENTRIES; i++) {
         TAILQ_INSERT_HEAD(&cache->unused, &cache->entries[i], link);
     }
+    keycache_of_thread = cache;
     return cache;
-}
-
-struct keycache *keycache_mine(void)
-{
-    if (keycache_of_thread == NULL) {
-        keycache_of_thread = cache_new();
-    }
-    return keycache_of_thread;
 }
 
 void keycache_close(void)
@@ -148,20 +145,15 @@ static struct entry *entry_use(struct keycache *cache, const struct entry *wante
     return entry;
 }
 
-static void make_room(struct keycache *cache, bool secret)
-{
-    while (TAILQ_EMPTY(&cache->unused) || (secret && cache->secret_count >= secrets_max)) {
-        entry_drop(cache, TAILQ_FIRST(&cache->used));
-    }
-}
-
 static struct entry *entry_add(struct keycache *cache, const struct entry *wanted, uint64_t now_ms)
 {
     struct entry **bucket = bucket_of(cache, wanted->name);
     bool secret = key_class(wanted->key) == CKO_SECRET_KEY;
     struct entry *entry;
 
-    make_room(cache, secret);
+    while (TAILQ_EMPTY(&cache->unused) || (secret && cache->secret_count >= secrets_max)) {
+        entry_drop(cache, TAILQ_FIRST(&cache->used));
+    }
     entry = TAILQ_FIRST(&cache->unused);
     TAILQ_REMOVE(&cache->unused, entry, link);
     *entry = *wanted;
@@ -177,63 +169,62 @@ static struct entry *entry_add(struct keycache *cache, const struct entry *wante
 
 /* ---- Opening. */
 
-static QH_RESULT open_key(const struct object *object, struct key **ret_key)
-{
-    struct bytes material = {0};
-
-    if (object->material == NULL) {
-        return QH_EKEYTYPE; /* a certificate, or data */
-    }
-    material.base = secret_view(object->material);
-    material.size = secret_size(object->material);
-    return key_open(object->object_class, object->key_type, material, ret_key);
-}
-
 static QH_RESULT open_object(const struct keyring *keyring,
-                             const struct directory_partition *partition, const uint8_t *id,
-                             struct bytes sealed, struct entry *entry)
+                             const struct directory_partition *partition, struct bytes sealed,
+                             struct entry *entry)
 {
-    struct object *object;
-    enum qh_err err = object_open(partition->key, keyring_cluster(keyring), partition->id, id,
-                                  sealed, true, &object);
+    HSM_OBJECT_SCOPED struct object *object = NULL;
+    enum qh_err err = object_open(partition->key, keyring_cluster(keyring), partition->id,
+                                  entry->session ? NULL : entry->name, sealed, true, &object);
 
     if (err != QH_OK) {
         return err;
     }
-    err = open_key(object, &entry->key);
+    if (object->material == NULL) {
+        return QH_EKEYTYPE; /* a certificate, or data */
+    }
+    err = key_open(object->object_class, object->key_type,
+                   (struct bytes){secret_view(object->material), secret_size(object->material)},
+                   &entry->key);
     if (err == QH_OK && entry->session) {
         object_drop_material(object); /* the key has its own copy */
         entry->object = object;
-        return QH_OK;
-    }
-    object_free(object);
-    return err;
-}
-
-/* Open the key of @entry. If memory runs out, drop the older half of the cache and try again. @id
- * is NULL for a session object. */
-static QH_RESULT open_with_room(struct keycache *cache, const struct keyring *keyring,
-                                const struct directory_partition *partition, const uint8_t *id,
-                                struct bytes sealed, struct entry *entry)
-{
-    enum qh_err err = open_object(keyring, partition, id, sealed, entry);
-
-    while ((err == QH_ENOMEM || err == QH_ESYSTEM) && cache->count > 0) {
-        for (unsigned left = cache->count / 2; cache->count > left;) {
-            entry_drop(cache, TAILQ_FIRST(&cache->used));
-        }
-        err = open_object(keyring, partition, id, sealed, entry);
+        object = NULL;
     }
     return err;
 }
 
-/* Clear the cache if the keyring has changed. */
-static void follow_keyring(struct keycache *cache, const struct keyring *keyring)
+/* Find the entry that @wanted names, or open its key. If memory runs out, drop the older half of
+ * the cache and try again. */
+static QH_RESULT entry_get(struct keycache *cache, const struct keyring *keyring,
+                           const struct directory_partition *partition, struct bytes sealed,
+                           struct entry *wanted, uint64_t now_ms, struct entry **ret_entry)
 {
+    enum qh_err err;
+
+    if (cache == NULL) {
+        return QH_ENOMEM;
+    }
     if (cache->keyring != keyring) {
         keycache_clear(cache);
         cache->keyring = keyring;
     }
+    memcpy(wanted->partition, partition->id, sizeof wanted->partition);
+    *ret_entry = entry_use(cache, wanted, now_ms);
+    if (*ret_entry != NULL) {
+        return QH_OK;
+    }
+    err = open_object(keyring, partition, sealed, wanted);
+    while ((err == QH_ENOMEM || err == QH_ESYSTEM) && cache->count > 0) {
+        for (unsigned left = cache->count / 2; cache->count > left;) {
+            entry_drop(cache, TAILQ_FIRST(&cache->used));
+        }
+        err = open_object(keyring, partition, sealed, wanted);
+    }
+    if (err == QH_OK) {
+        *ret_entry = entry_add(cache, wanted, now_ms);
+    }
+    return err;
 }
 
 QH_RESULT keycache_get(struct keycache *cache, const struct keyring *keyring,
@@ -244,22 +235,12 @@ QH_RESULT keycache_get(struct keycache *cache, const struct keyring *keyring,
     struct entry *entry;
     enum qh_err err;
 
-    if (cache == NULL) {
-        return QH_ENOMEM;
-    }
-    follow_keyring(cache, keyring);
-    memcpy(wanted.partition, partition->id, sizeof wanted.partition);
     memcpy(wanted.name, object->id, OBJECT_ID_SIZE);
-    entry = entry_use(cache, &wanted, now_ms);
-    if (entry == NULL) {
-        err = open_with_room(cache, keyring, partition, object->id, object->sealed, &wanted);
-        if (err != QH_OK) {
-            return err;
-        }
-        entry = entry_add(cache, &wanted, now_ms);
+    err = entry_get(cache, keyring, partition, object->sealed, &wanted, now_ms, &entry);
+    if (err == QH_OK) {
+        *ret_key = entry->key;
     }
-    *ret_key = entry->key;
-    return QH_OK;
+    return err;
 }
 
 QH_RESULT keycache_get_session(struct keycache *cache, const struct keyring *keyring,
@@ -269,29 +250,18 @@ QH_RESULT keycache_get_session(struct keycache *cache, const struct keyring *key
 {
     struct entry wanted = {.session = true};
     struct entry *entry;
-    enum qh_err err;
+    enum qh_err err = object_check_generation(sealed, partition->generation);
 
-    if (cache == NULL) {
-        return QH_ENOMEM;
+    if (err == QH_OK) {
+        (void)crypto_generichash(wanted.name, sizeof wanted.name, sealed.base, sealed.size, NULL,
+                                 0);
+        err = entry_get(cache, keyring, partition, sealed, &wanted, now_ms, &entry);
     }
-    err = object_check_generation(sealed, partition->generation);
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        *ret_key = entry->key;
+        *ret_object = entry->object;
     }
-    follow_keyring(cache, keyring);
-    memcpy(wanted.partition, partition->id, sizeof wanted.partition);
-    (void)crypto_generichash(wanted.name, sizeof wanted.name, sealed.base, sealed.size, NULL, 0);
-    entry = entry_use(cache, &wanted, now_ms);
-    if (entry == NULL) {
-        err = open_with_room(cache, keyring, partition, NULL, sealed, &wanted);
-        if (err != QH_OK) {
-            return err;
-        }
-        entry = entry_add(cache, &wanted, now_ms);
-    }
-    *ret_key = entry->key;
-    *ret_object = entry->object;
-    return QH_OK;
+    return err;
 }
 
 void keycache_clear(struct keycache *cache)

@@ -82,17 +82,12 @@ static const struct view_line *shortest_line(const struct view_index *index,
     return choice.shortest;
 }
 
-struct found {
-    const struct view_object **list;
-    unsigned count;
-};
-
-static QH_RESULT add_found(struct found *found, const struct view_object *object)
+static QH_RESULT add_found(struct view_page *page, const struct view_object *object)
 {
-    if (!ARRAY_GROW(found->list, found->count)) {
+    if (!ARRAY_GROW(page->list, page->count)) {
         return QH_ENOMEM;
     }
-    found->list[found->count++] = object;
+    page->list[page->count++] = object;
     return QH_OK;
 }
 
@@ -104,7 +99,7 @@ static bool wanted(const struct view_object *object, const struct view_query *qu
 
 /* At most one object has a given unique id. */
 static QH_RESULT find_unique(const struct view *view, const struct view_query *query,
-                             struct bytes unique_id, struct found *found)
+                             struct bytes unique_id, struct view_page *page)
 {
     const struct view_object *object;
     uint8_t id[OBJECT_ID_SIZE];
@@ -117,7 +112,7 @@ static QH_RESULT find_unique(const struct view *view, const struct view_query *q
         (query->after != NULL && memcmp(query->after, id, sizeof id) == 0)) {
         return QH_OK;
     }
-    return add_found(found, object);
+    return add_found(page, object);
 }
 
 /* Get the first name in the tags that the query asks for. */
@@ -175,8 +170,7 @@ static bool find_by_name(const struct view_index *index, const struct view_query
 
 /* Find the next page of matches in one line. */
 static QH_RESULT find_in_line(const struct view_index *index, const struct view_line *line,
-                              const struct view_query *query, struct found *found,
-                              struct view_page *page)
+                              const struct view_query *query, struct view_page *page)
 {
     const struct view_object *object;
     enum qh_err err = QH_OK;
@@ -194,8 +188,8 @@ static QH_RESULT find_in_line(const struct view_index *index, const struct view_
             break;
         }
         if (wanted(object, query)) {
-            page->more = found->count == query->limit;
-            err = page->more ? QH_OK : add_found(found, object);
+            page->more = page->count == query->limit;
+            err = page->more ? QH_OK : add_found(page, object);
         }
         page->reached = object;
     }
@@ -210,27 +204,24 @@ QH_RESULT view_find(const struct view *view, const struct view_query *query,
     const struct view_object *match;
     const struct view_line *line = NULL;
     struct view_page page = {.list = NULL};
-    struct found found = {NULL, 0};
     enum qh_err err = QH_OK;
 
     QH_ASSERT(query->limit > 0);
     QH_ASSERT(query->steps > 0);
     if (unique != NULL) {
-        err = find_unique(view, query, unique->value, &found);
+        err = find_unique(view, query, unique->value, &page);
     } else if (index != NULL && find_by_name(index, query, &match)) {
-        err = match != NULL ? add_found(&found, match) : QH_OK;
+        err = match != NULL ? add_found(&page, match) : QH_OK;
     } else if (index != NULL && !excluded(query)) {
         line = shortest_line(index, query);
     }
     if (line != NULL) {
-        err = find_in_line(index, line, query, &found, &page);
+        err = find_in_line(index, line, query, &page);
     }
     if (err != QH_OK) {
-        free(found.list);
+        free(page.list);
         return err;
     }
-    page.list = found.list;
-    page.count = found.count;
     *ret_page = page;
     return QH_OK;
 }
