@@ -85,7 +85,6 @@ static QH_RESULT refuse_full(struct request *request, const struct directory_par
 {
     bool by_rule = partition->rules.objects_max > 0;
     const char *text;
-    char *detail;
     enum qh_err err = explain_limit(
         &text,
         "the partition is full: %s %" PRIu32 " objects, it has %" PRIu64
@@ -96,9 +95,8 @@ static QH_RESULT refuse_full(struct request *request, const struct directory_par
                   "rules NAME --objects"
                 : "");
 
-    detail = request_reset_response(request) == QH_OK ? wire_string(text) : NULL;
-    if (detail != NULL) {
-        request->response->detail = detail;
+    if (request_reset_response(request) == QH_OK) {
+        request_explain(request, text);
     }
     return err;
 }

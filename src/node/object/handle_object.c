@@ -337,7 +337,7 @@ static QH_RESULT set_session(struct request *request)
         err = change_object(request, &object, 0, &changed, &detail);
     }
     if (detail != NULL) {
-        object_context_explain(request, detail);
+        request_explain(request, detail);
     }
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);

@@ -315,7 +315,7 @@ static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects
         err = soundness_blame(err, &why);
     }
     if (why != NULL) {
-        object_context_explain(request, why);
+        request_explain(request, why);
     }
     if (err == QH_OK) {
         err = object_unwrap(trim(view_of(plain), &source.params, source.merged.all),

@@ -20,9 +20,9 @@ static enum qh_err explain_unsupported(const struct request *request, enum qh_er
     if (err != QH_EUNSUPPORTED) {
         return err;
     }
-    object_context_explain(
-        request, "this node needs OpenSSL 3.5 to use post-quantum keys, which Debian 13 has: "
-                 "ask another node, or upgrade this one");
+    request_explain(request,
+                    "this node needs OpenSSL 3.5 to use post-quantum keys, which Debian 13 has: "
+                    "ask another node, or upgrade this one");
     return QH_EVERSION;
 }
 
@@ -53,7 +53,7 @@ static QH_RESULT pass_gate(const struct request *request,
     enum qh_err err = key_gate(request, partition, object, wanted, &why);
 
     if (why != NULL) {
-        object_context_explain(request, why);
+        request_explain(request, why);
     }
     /* Only the first part of an operation has a context ticket. */
     if (err == QH_OK && (wanted->use == OBJECT_ENCRYPT || wanted->use == OBJECT_WRAP) &&

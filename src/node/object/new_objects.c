@@ -64,7 +64,7 @@ QH_RESULT new_objects_test(const struct request *request, const struct new_objec
               "and run quadhsm node status on this one";
     }
     if (why != NULL) {
-        object_context_explain(request, why);
+        request_explain(request, why);
     }
     return why != NULL ? QH_ESYSTEM : err;
 }

@@ -195,15 +195,6 @@ QH_RESULT object_context_session(const struct request *request,
     return QH_OK;
 }
 
-void object_context_explain(const struct request *request, const char *why)
-{
-    char *copy = request->response != NULL ? wire_string(why) : NULL;
-
-    if (copy != NULL) {
-        request->response->detail = copy;
-    }
-}
-
 QH_RESULT object_context_trace(struct request *request, const Quadhsm__ObjectRef *ref,
                                struct object **object)
 {
@@ -215,7 +206,7 @@ QH_RESULT object_context_trace(struct request *request, const Quadhsm__ObjectRef
                                 &marked);
     }
     if (err == QH_EAPPROVAL) {
-        object_context_explain(request, approval_session_refused);
+        request_explain(request, approval_session_refused);
     }
     if (marked != NULL) {
         object_free(*object);

@@ -54,8 +54,6 @@ QH_RESULT object_context_session(const struct request *request,
  * Errors: those of view_origin_apply() and used_keys_add(); *object then stays. */
 QH_RESULT object_context_trace(struct request *request, const Quadhsm__ObjectRef *ref,
                                struct object **object);
-/* Set the detail text of the coming error. The text stays unless the handler passes its own. */
-void object_context_explain(const struct request *request, const char *why);
 
 /* object_context_put() puts @object into the store and into the answer, and
  * object_context_put_session() only into the answer. The first takes NULL for no answer. Errors:

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "hsm/rules.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
@@ -48,20 +49,13 @@ static bool may_change(struct request *request, const struct rules *before,
                        const struct rules *after)
 {
     const struct rule *rule = needs_so(before, after);
-    char text[160];
-    char *detail;
 
     if (rule == NULL || request->ticket.role == HSM_ROLE_SO) {
         return true;
     }
-    (void)snprintf(
-        text, sizeof text,
-        "this value of --%s allows more than before: only the security officer may set it",
-        rule->option);
-    detail = wire_string(text);
-    if (detail != NULL) {
-        request->response->detail = detail;
-    }
+    request_explain(request, explain_text("this value of --%s allows more than before: only the "
+                                          "security officer may set it",
+                                          rule->option));
     request->response->error = QH_EPERM;
     return false;
 }

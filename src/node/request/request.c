@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/explain.h"
 #include "base/log.h"
+#include "base/number.h"
 #include "node/request/node.h"
 #include "node/view/key_memory.h"
 #include "wire/frame.h"
@@ -20,8 +21,7 @@ static unsigned timeout_of(const struct node *node, const Quadhsm__Request *mess
     if (message->timeout_ms == 0) {
         return node->config->request_timeout_ms;
     }
-    return message->timeout_ms < REQUEST_TIMEOUT_MS_MAX ? message->timeout_ms
-                                                        : REQUEST_TIMEOUT_MS_MAX;
+    return (unsigned)number_min(message->timeout_ms, REQUEST_TIMEOUT_MS_MAX);
 }
 
 struct request *request_new(struct caller *caller, Quadhsm__Request *message)
@@ -66,18 +66,14 @@ void request_run(struct request *request)
 
 void request_begin_work(struct request *request)
 {
-    unsigned work_ms = request->message->work_ms;
-
-    request->deadline_ms += work_ms < REQUEST_WORK_MS_MAX ? work_ms : REQUEST_WORK_MS_MAX;
+    request->deadline_ms += number_min(request->message->work_ms, REQUEST_WORK_MS_MAX);
 }
 
 void request_end_work(struct request *request)
 {
     uint64_t latest_ms = clock_monotonic_ms() + timeout_of(request->node, request->message);
 
-    if (request->deadline_ms > latest_ms) {
-        request->deadline_ms = latest_ms;
-    }
+    request->deadline_ms = number_min(request->deadline_ms, latest_ms);
 }
 
 void request_free(struct request *request)
@@ -182,13 +178,9 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
         if (request->response->revision < revision) {
             request->response->revision = revision;
         }
-        if (detail != NULL) {
-            char *copy = wire_string(detail);
-
-            if (copy != NULL) {
-                request->response->detail = copy;
-            }
-        }
+    }
+    if (detail != NULL) {
+        request_explain(request, detail);
     }
     if (!request->uncounted && request->node->record != NULL && request->node->record(request)) {
         return;
@@ -212,13 +204,9 @@ void request_withhold(struct request *request, enum qh_err err, const char *deta
     QH_ASSERT(request->answered && err != QH_OK);
     drop_result(request);
     if (request->response != NULL) {
-        char *copy = wire_string(detail);
-
         request->response->id = request->message->id;
         request->response->error = (uint32_t)err;
-        if (copy != NULL) {
-            request->response->detail = copy;
-        }
+        request_explain(request, detail);
     }
 }
 

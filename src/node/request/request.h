@@ -119,6 +119,10 @@ void request_end_work(struct request *request);
  * copied. */
 void request_answer(struct request *request, enum qh_err err, const char *detail);
 
+/* Set the detail of the coming error. It stays unless request_answer() gets another one, or drops
+ * a result. Without memory the response keeps its detail. */
+void request_explain(const struct request *request, const char *detail);
+
 /* Replace the answer by an error, and drop the response that was filled in. Only for node->record
  * and the code that it hands the request to. */
 void request_withhold(struct request *request, enum qh_err err, const char *detail);

@@ -88,6 +88,15 @@ QH_RESULT request_output(struct request *request, size_t room, Quadhsm__Output *
     return QH_OK;
 }
 
+void request_explain(const struct request *request, const char *detail)
+{
+    char *copy = request->response != NULL ? wire_string(detail) : NULL;
+
+    if (copy != NULL) {
+        request->response->detail = copy;
+    }
+}
+
 void request_answer_from_view(struct request *request, enum qh_err (*fill)(struct request *request))
 {
     enum qh_err err;
