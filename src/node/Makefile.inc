@@ -178,7 +178,7 @@ libqh_node_a_SOURCES = \
 	src/node/port/conn_write.c \
 	src/node/port/connection_quota.c src/node/port/connection_quota.h \
 	src/node/port/service.c src/node/port/service.h \
-	src/node/port/service_thread.c src/node/port/service_thread.h \
+	src/node/port/service_thread.h \
 	src/node/port/tls_server.c src/node/port/tls_server.h \
 	src/node/recovery/backup.c src/node/recovery/backup.h \
 	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \

@@ -62,24 +62,6 @@ static void on_closed(uv_handle_t *handle)
     }
 }
 
-static void leave_lists(struct conn *conn)
-{
-    struct service *service = conn->service;
-
-    for (struct conn **at = &service->dirty; conn->dirty; at = &(*at)->dirty_next) {
-        if (*at == conn) {
-            *at = conn->dirty_next;
-            conn->dirty = false;
-        }
-    }
-    for (struct conn **at = &service->resume; conn->resuming; at = &(*at)->resume_next) {
-        if (*at == conn) {
-            *at = conn->resume_next;
-            conn->resuming = false;
-        }
-    }
-}
-
 void conn_shut_down(struct conn *conn)
 {
     if (conn->state == CONN_CLOSED) {
@@ -87,11 +69,15 @@ void conn_shut_down(struct conn *conn)
     }
     conn_move(conn, CONN_CLOSED);
     atomic_store(&conn->caller.gone, true);
-    leave_lists(conn);
-    *conn->link = conn->next;
-    if (conn->next != NULL) {
-        conn->next->link = conn->link;
+    if (conn->dirty) {
+        LIST_REMOVE(conn, in_dirty);
+        conn->dirty = false;
     }
+    if (conn->resuming) {
+        TAILQ_REMOVE(&conn->service->resume, conn, in_resume);
+        conn->resuming = false;
+    }
+    LIST_REMOVE(conn, in_conns);
     uv_close((uv_handle_t *)&conn->poll, on_closed);
 }
 
@@ -115,8 +101,7 @@ void conn_mark_dirty(struct conn *conn)
 {
     if (!conn->dirty) {
         conn->dirty = true;
-        conn->dirty_next = conn->service->dirty;
-        conn->service->dirty = conn;
+        LIST_INSERT_HEAD(&conn->service->dirty, conn, in_dirty);
     }
 }
 
@@ -134,14 +119,8 @@ void conn_mark_resume(struct conn *conn)
     struct service *service = conn->service;
 
     if (!conn->resuming) {
-        struct conn **last = &service->resume;
-
-        while (*last != NULL) {
-            last = &(*last)->resume_next;
-        }
-        *last = conn;
         conn->resuming = true;
-        conn->resume_next = NULL;
+        TAILQ_INSERT_TAIL(&service->resume, conn, in_resume);
         (void)uv_idle_start(&service->again, on_again);
     }
 }
@@ -274,8 +253,7 @@ static void opened(struct conn *conn)
 
 static void shake_hands(struct conn *conn)
 {
-    char text[TLS_TEXT_ROOM];
-    int result;
+    int result, reason;
 
     conn_forget_errors();
     conn->buffered = true;
@@ -284,23 +262,12 @@ static void shake_hands(struct conn *conn)
         opened(conn);
         return;
     }
-    switch (SSL_get_error(conn->ssl, result)) {
-    case SSL_ERROR_WANT_READ:
-        conn->wants_write = false;
+    reason = SSL_get_error(conn->ssl, result);
+    if (reason == SSL_ERROR_WANT_READ || reason == SSL_ERROR_WANT_WRITE) {
+        conn->wants_write = reason == SSL_ERROR_WANT_WRITE;
         conn_watch(conn);
-        return;
-    case SSL_ERROR_WANT_WRITE:
-        conn->wants_write = true;
-        conn_watch(conn);
-        return;
-    case SSL_ERROR_SSL:
-        tls_error_text(conn->ssl, text, sizeof text);
-        conn_fail(conn, QH_ETLS, text);
-        return;
-    default:
-        conn_forget_errors();
-        conn_shut_down(conn); /* the peer closed the connection */
-        return;
+    } else {
+        conn_lost(conn, result);
     }
 }
 
@@ -339,22 +306,12 @@ static void on_ready(uv_poll_t *poll, int status, int events)
     if ((events & UV_WRITABLE) != 0 && conn->state != CONN_HANDSHAKE) {
         conn_mark_dirty(conn);
     }
-    switch (conn->state) {
-    case CONN_HANDSHAKE:
+    if (conn->state == CONN_HANDSHAKE) {
         shake_hands(conn);
-        break;
-    case CONN_OPEN:
-        if ((events & UV_READABLE) != 0) {
-            take_input(conn);
-        }
-        break;
-    case CONN_ENDING:
-        if ((events & UV_READABLE) != 0) {
-            swallow(conn);
-        }
-        break;
-    case CONN_CLOSED:
-        break;
+    } else if (conn->state == CONN_OPEN && (events & UV_READABLE) != 0) {
+        take_input(conn);
+    } else if (conn->state == CONN_ENDING && (events & UV_READABLE) != 0) {
+        swallow(conn);
     }
     conn_flush_all(service);
     free_buffers(conn);
@@ -390,12 +347,7 @@ void conn_begin(struct service *service, int fd, const char *address)
     conn->poll.data = conn;
     conn->since_ms = uv_now(&service->loop);
     strncpy(conn->address, address, sizeof conn->address - 1);
-    conn->next = service->conns;
-    conn->link = &service->conns;
-    if (conn->next != NULL) {
-        conn->next->link = &conn->next;
-    }
-    service->conns = conn;
+    LIST_INSERT_HEAD(&service->conns, conn, in_conns);
     service->conn_count++;
     TAILQ_INSERT_TAIL(&service->strangers, conn, stranger);
     conn_watch(conn);
@@ -452,8 +404,8 @@ void conn_tick_all(struct service *service, uint64_t now_ms)
 {
     struct conn *next;
 
-    for (struct conn *conn = service->conns; conn != NULL; conn = next) {
-        next = conn->next;
+    for (struct conn *conn = LIST_FIRST(&service->conns); conn != NULL; conn = next) {
+        next = LIST_NEXT(conn, in_conns);
         conn_tick(conn, now_ms);
         conn_put_progress(conn);
     }
@@ -464,8 +416,8 @@ void conn_drain_all(struct service *service)
 {
     struct conn *next;
 
-    for (struct conn *conn = service->conns; conn != NULL; conn = next) {
-        next = conn->next;
+    for (struct conn *conn = LIST_FIRST(&service->conns); conn != NULL; conn = next) {
+        next = LIST_NEXT(conn, in_conns);
         if (conn->state == CONN_HANDSHAKE) {
             conn_shut_down(conn);
         } else {
@@ -477,7 +429,7 @@ void conn_drain_all(struct service *service)
 
 void conn_close_all(struct service *service)
 {
-    while (service->conns != NULL) {
-        conn_shut_down(service->conns);
+    while (!LIST_EMPTY(&service->conns)) {
+        conn_shut_down(LIST_FIRST(&service->conns));
     }
 }

@@ -33,7 +33,7 @@ bool conn_post(struct request *request)
 
 void conn_deliver(struct request *request)
 {
-    if (service_thread_mine() == conn_of(request)->service) {
+    if (service_thread_mine == conn_of(request)->service) {
         conn_answered(request);
     } else {
         request_return(request, conn_answered);

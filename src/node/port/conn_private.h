@@ -15,7 +15,7 @@ struct conn {
     struct caller caller; /* first, for conn_of() */
     struct service *service;
     enum conn_state state;
-    struct conn *next, **link; /* in service->conns */
+    LIST_ENTRY(conn) in_conns;
     TAILQ_ENTRY(conn) stranger;
     int fd;
     uv_poll_t poll;
@@ -47,7 +47,8 @@ struct conn {
     uint64_t wrote_ms;  /* last progress in writing, or last time with nothing to write */
 
     bool dirty, resuming;
-    struct conn *dirty_next, *resume_next;
+    LIST_ENTRY(conn) in_dirty;
+    TAILQ_ENTRY(conn) in_resume;
 };
 
 static inline struct conn *conn_of(const struct request *request)

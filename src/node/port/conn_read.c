@@ -196,21 +196,25 @@ static void keep(struct conn *conn, struct bytes rest)
     conn->in.size += rest.size;
 }
 
+static void take_kept(struct conn *conn)
+{
+    size_t taken = take_frames(conn, wire_buffer_bytes(&conn->in));
+
+    if (conn->state == CONN_OPEN) {
+        wire_buffer_drop(&conn->in, taken);
+    }
+}
+
 static void feed(struct conn *conn, struct bytes input)
 {
-    size_t taken;
-
     if (conn->in.size > 0) {
         keep(conn, input);
-        input = wire_buffer_bytes(&conn->in);
-        taken = take_frames(conn, input);
-        if (conn->state == CONN_OPEN) {
-            wire_buffer_drop(&conn->in, taken);
-        }
-        return;
+        take_kept(conn);
+    } else {
+        size_t taken = take_frames(conn, input);
+
+        keep(conn, (struct bytes){input.base + taken, input.size - taken});
     }
-    taken = take_frames(conn, input);
-    keep(conn, (struct bytes){input.base + taken, input.size - taken});
 }
 
 /* Read one TLS record. Returns false if no record can be read now. */
@@ -223,17 +227,14 @@ static bool read_record(struct conn *conn)
     conn->buffered = true;
     size = SSL_read(conn->ssl, service->plain, sizeof service->plain);
     if (size <= 0) {
-        switch (SSL_get_error(conn->ssl, size)) {
-        case SSL_ERROR_WANT_READ:
-            return false;
-        case SSL_ERROR_WANT_WRITE:
+        int reason = SSL_get_error(conn->ssl, size);
+
+        if (reason == SSL_ERROR_WANT_WRITE) {
             conn->wants_write = true;
-            conn_watch(conn);
-            return false;
-        default:
+        } else if (reason != SSL_ERROR_WANT_READ) {
             conn_lost(conn, size);
-            return false;
         }
+        return false;
     }
     conn->records++;
     feed(conn, (struct bytes){service->plain, (size_t)size});
@@ -263,11 +264,7 @@ static void conn_resume(struct conn *conn)
 {
     conn->paused = conn_full(conn);
     if (!conn->paused && conn->in.size > 0) {
-        size_t taken = take_frames(conn, wire_buffer_bytes(&conn->in));
-
-        if (conn->state == CONN_OPEN) {
-            wire_buffer_drop(&conn->in, taken);
-        }
+        take_kept(conn);
     }
     if (conn->state == CONN_OPEN && !conn->paused && SSL_has_pending(conn->ssl)) {
         conn_read(conn);
@@ -280,15 +277,16 @@ void conn_resume_all(struct service *service)
     unsigned count = 0;
 
     (void)uv_idle_stop(&service->again);
-    for (const struct conn *conn = service->resume; conn != NULL; conn = conn->resume_next) {
+    for (const struct conn *conn = TAILQ_FIRST(&service->resume); conn != NULL;
+         conn = TAILQ_NEXT(conn, in_resume)) {
         count++;
     }
     /* Connections that are marked during this loop go to the end of the list and wait for the next
      * call. */
-    for (; count > 0 && service->resume != NULL; count--) {
-        struct conn *conn = service->resume;
+    for (; count > 0 && !TAILQ_EMPTY(&service->resume); count--) {
+        struct conn *conn = TAILQ_FIRST(&service->resume);
 
-        service->resume = conn->resume_next;
+        TAILQ_REMOVE(&service->resume, conn, in_resume);
         conn->resuming = false;
         if (conn->state == CONN_OPEN) {
             conn_resume(conn);

@@ -93,10 +93,10 @@ static void conn_flush(struct conn *conn)
 
 void conn_flush_all(struct service *service)
 {
-    while (service->dirty != NULL) {
-        struct conn *conn = service->dirty;
+    while (!LIST_EMPTY(&service->dirty)) {
+        struct conn *conn = LIST_FIRST(&service->dirty);
 
-        service->dirty = conn->dirty_next;
+        LIST_REMOVE(conn, in_dirty);
         conn->dirty = false;
         if (conn->state == CONN_OPEN || conn->state == CONN_ENDING) {
             conn_flush(conn);
@@ -138,7 +138,7 @@ void conn_put_error(struct conn *conn, uint64_t id, enum qh_err err, const char 
     quadhsm__response__init(&response);
     response.id = id;
     response.error = (uint32_t)err;
-    response.detail = (char *)(uintptr_t)detail; /* only read */
+    response.detail = wire_borrow(detail);
     if (put_response(conn, &response) != QH_OK) {
         conn_fail(conn, QH_ENOMEM, "no room for an answer");
     }

@@ -66,13 +66,11 @@ static enum qh_err take(struct connection_quota *quota, const uint8_t fingerprin
     struct tally **at = find(quota, fingerprint);
 
     if (*at == NULL) {
-        struct tally *tally = calloc(1, sizeof *tally);
-
-        if (tally == NULL) {
+        *at = calloc(1, sizeof **at);
+        if (*at == NULL) {
             return QH_ENOMEM;
         }
-        memcpy(tally->fingerprint, fingerprint, FINGERPRINT_SIZE);
-        *at = tally;
+        memcpy((*at)->fingerprint, fingerprint, FINGERPRINT_SIZE);
     }
     if ((*at)->count >= quota->connections_max) {
         return QH_EBUSY;

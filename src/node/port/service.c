@@ -31,6 +31,8 @@
 #define SERVICE_STOP_MS 2000u    /* time to answer requests in progress */
 #define SERVICE_STOP_TICK_MS 20u /* replaces SERVICE_TICK_MS while the thread stops */
 
+_Thread_local struct service *service_thread_mine;
+
 /* ---- Addresses and sockets. */
 
 static void address_text(const struct sockaddr_storage *address, char *ret_text, size_t room)
@@ -199,15 +201,15 @@ static void begin_stop(struct service *service)
  * SERVICE_STOP_MS has passed. */
 static void check_stop(struct service *service)
 {
+    bool late = uv_now(&service->loop) >= service->stop_ms;
+
     if (service->stop_ms == 0 || uv_is_closing((uv_handle_t *)&service->tick)) {
         return;
     }
-    if (uv_now(&service->loop) >= service->stop_ms) {
+    if (late) {
         conn_close_all(service);
-        if (service->conn_count == 0) {
-            end_thread(service);
-        }
-    } else if (service->conn_count == 0 && service->in_flight == 0) {
+    }
+    if (service->conn_count == 0 && (late || service->in_flight == 0)) {
         end_thread(service);
     }
 }
@@ -261,7 +263,7 @@ static void *service_main(void *data)
 {
     struct service *service = data;
 
-    service_thread_set_mine(service);
+    service_thread_mine = service;
     view_thread_begin();
     key_memory_thread_begin();
     workers_later_begin();
@@ -279,6 +281,7 @@ static QH_RESULT service_init(struct service *service, struct services *services
     service->services = services;
     service->node = services->node;
     TAILQ_INIT(&service->strangers);
+    TAILQ_INIT(&service->resume);
     if (uv_loop_init(&service->loop) != 0) {
         return QH_ESYSTEM;
     }
@@ -302,25 +305,6 @@ static QH_RESULT service_init(struct service *service, struct services *services
 
 /* ---- All threads. */
 
-static struct services *services_new(struct node *node)
-{
-    unsigned count = node->config->service_threads;
-    struct services *services;
-
-    QH_ASSERT(count > 0 && count <= NODE_THREADS_MAX);
-    services = calloc(1, sizeof *services + count * sizeof services->threads[0]);
-    if (services == NULL) {
-        return NULL;
-    }
-    services->node = node;
-    services->count = count;
-    services->connections_max = node->config->connections_max;
-    for (unsigned i = 0; i < count; i++) {
-        services->threads[i].listener = -1;
-    }
-    return services;
-}
-
 static void services_free(struct services *services)
 {
     for (unsigned i = 0; i < services->count; i++) {
@@ -336,11 +320,19 @@ static void services_free(struct services *services)
 QH_RESULT services_start(struct node *node, const struct tls_server_files *tls,
                          struct services **ret_services)
 {
-    struct services *services = services_new(node);
-    enum qh_err err = QH_ENOMEM;
+    unsigned count = node->config->service_threads;
+    struct services *services = calloc(1, sizeof *services + count * sizeof services->threads[0]);
+    enum qh_err err;
 
+    QH_ASSERT(count > 0 && count <= NODE_THREADS_MAX);
     if (services == NULL) {
         return QH_ENOMEM;
+    }
+    services->node = node;
+    services->count = count;
+    services->connections_max = node->config->connections_max;
+    for (unsigned i = 0; i < count; i++) {
+        services->threads[i].listener = -1;
     }
     err = connection_quota_new(node->config->client_connections_max, &services->quota);
     if (err == QH_OK) {

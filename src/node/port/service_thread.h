@@ -37,10 +37,10 @@ struct service {
     uv_check_t read; /* runs after all available data was read */
     struct busy_poll busy_poll;
 
-    struct conn *conns;           /* all that are not closed */
+    LIST_HEAD(, conn) conns;      /* all that are not closed */
     TAILQ_HEAD(, conn) strangers; /* those in their handshake, oldest first */
-    struct conn *dirty;           /* those with output to write */
-    struct conn *resume;          /* those that can continue with data that was received */
+    LIST_HEAD(, conn) dirty;      /* those with output to write */
+    TAILQ_HEAD(, conn) resume;    /* those that can continue with data that was received */
     unsigned conn_count;          /* those whose descriptors are not closed yet */
     unsigned in_flight;           /* requests in progress, also of closed connections */
     unsigned log_lines;           /* written in this tick */
@@ -62,10 +62,12 @@ struct services {
 };
 
 /* The service of the calling thread; NULL elsewhere. */
-struct service *service_thread_mine(void);
-void service_thread_set_mine(struct service *service);
+extern _Thread_local struct service *service_thread_mine;
 
 /* May a line about a connection be logged? This prevents unknown clients from filling the disk. */
-bool service_thread_may_log(struct service *service);
+static inline bool service_thread_may_log(struct service *service)
+{
+    return service->log_lines++ < SERVICE_LOG_LINES_MAX;
+}
 
 #endif

@@ -24,10 +24,7 @@ QH_RESULT streams_new(struct streams **ret_uses)
     if (streams == NULL) {
         return QH_ENOMEM;
     }
-    if (pthread_mutex_init(&streams->mutex, NULL) != 0) {
-        free(streams);
-        return QH_ESYSTEM;
-    }
+    streams->mutex = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
     *ret_uses = streams;
     return QH_OK;
 }

@@ -43,7 +43,7 @@ struct stream {
 
 struct streams;
 
-/* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: streams_free(), when no thread has taken any. */
+/* Errors: QH_ENOMEM. Owns: streams_free(), when no thread has taken any. */
 QH_RESULT streams_new(struct streams **ret_uses);
 void streams_free(struct streams *streams); /* NULL is allowed */
 

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <sys/resource.h>
 #include <time.h>
 
@@ -29,26 +30,26 @@ struct lane {
     uint64_t owner; /* owner_of() */
     unsigned count;
     struct request *first, *last;
-    struct lane *ring_next;   /* lanes that take turns; or the next unused lane */
-    struct lane *bucket_next; /* the next lane in the same hash bucket */
+    STAILQ_ENTRY(lane) in_list; /* the ring, or the unused lanes */
+    LIST_ENTRY(lane) in_bucket;
 };
+
+LIST_HEAD(bucket, lane);
 
 struct queue {
     pthread_mutex_t mutex;
     pthread_cond_t filled;
     enum workers_kind kind;
     bool stopping;
-    unsigned count; /* requests */
-    struct lane *ring_first, *ring_last;
-    struct lane *unused;
-    struct lane *buckets[QUEUE_BUCKETS];
+    unsigned count;                   /* requests */
+    STAILQ_HEAD(, lane) ring, unused; /* The lanes of the ring take turns. */
+    struct bucket buckets[QUEUE_BUCKETS];
     struct lane lanes[WORKERS_QUEUE_MAX]; /* at most one for each request */
 };
 
 struct worker {
     struct workers *workers;
     struct queue *queue;
-    bool slow;
     pthread_t thread;
 };
 
@@ -56,14 +57,13 @@ struct workers {
     struct node *node;
     struct workers_hooks hooks;
     struct queue queues[WORKERS_KINDS];
-    unsigned ready;   /* queues */
     unsigned started; /* threads, of all kinds */
     unsigned fast_threads;
     _Atomic uint64_t slow_began_ms; /* when the slow worker began its request; 0: it has none */
     struct worker threads[NODE_THREADS_MAX + WORKERS_KINDS - 1];
 };
 
-/* ---- A queue. The caller holds the mutex, except for init, close and stop. */
+/* ---- A queue. The caller holds the mutex, except for init and stop. */
 
 /* A client can open many connections. That must not give it more turns at Argon2id, where a turn
  * takes long. For the same reason RSA keys are made in turns of users, who may share a gateway's
@@ -82,7 +82,7 @@ static uint64_t owner_of(const struct queue *queue, const struct request *reques
     return queue->kind == WORKERS_SLOW && client != 0 ? client : (uintptr_t)request->caller;
 }
 
-static struct lane **bucket_of(struct queue *queue, uint64_t owner)
+static struct bucket *bucket_of(struct queue *queue, uint64_t owner)
 {
     return &queue->buckets[((owner * 0x9e3779b97f4a7c15u) >> 32) & (QUEUE_BUCKETS - 1)];
 }
@@ -90,53 +90,30 @@ static struct lane **bucket_of(struct queue *queue, uint64_t owner)
 /* Returns NULL if @owner has no waiting requests. */
 static struct lane *lane_find(struct queue *queue, uint64_t owner)
 {
-    struct lane *lane = *bucket_of(queue, owner);
+    struct lane *lane = LIST_FIRST(bucket_of(queue, owner));
 
     while (lane != NULL && lane->owner != owner) {
-        lane = lane->bucket_next;
+        lane = LIST_NEXT(lane, in_bucket);
     }
     return lane;
 }
 
 static struct lane *lane_new(struct queue *queue, uint64_t owner)
 {
-    struct lane **bucket = bucket_of(queue, owner);
-    struct lane *lane = queue->unused;
+    struct lane *lane = STAILQ_FIRST(&queue->unused);
+    struct bucket *bucket = bucket_of(queue, owner);
 
-    queue->unused = lane->ring_next;
-    *lane = (struct lane){.owner = owner, .bucket_next = *bucket};
-    *bucket = lane;
+    STAILQ_REMOVE_HEAD(&queue->unused, in_list);
+    *lane = (struct lane){.owner = owner};
+    LIST_INSERT_HEAD(bucket, lane, in_bucket);
     return lane;
-}
-
-static void ring_add(struct queue *queue, struct lane *lane)
-{
-    lane->ring_next = NULL;
-    if (queue->ring_last != NULL) {
-        queue->ring_last->ring_next = lane;
-    } else {
-        queue->ring_first = lane;
-    }
-    queue->ring_last = lane;
-}
-
-static void lane_drop(struct queue *queue, struct lane *lane)
-{
-    struct lane **at = bucket_of(queue, lane->owner);
-
-    while (*at != lane) {
-        at = &(*at)->bucket_next;
-    }
-    *at = lane->bucket_next;
-    lane->ring_next = queue->unused;
-    queue->unused = lane;
 }
 
 /* @lane is the lane of the request's owner, or NULL. */
 static bool has_room(const struct queue *queue, const struct lane *lane,
                      const struct request *request)
 {
-    if (queue->stopping || (lane == NULL && queue->unused == NULL)) {
+    if (queue->stopping || (lane == NULL && STAILQ_EMPTY(&queue->unused))) {
         return false;
     }
     if (request->must_run) {
@@ -173,7 +150,7 @@ static bool queue_add(struct queue *queue, struct request *request)
         lane->last->next = request;
     } else {
         lane->first = request;
-        ring_add(queue, lane);
+        STAILQ_INSERT_TAIL(&queue->ring, lane, in_list);
     }
     lane->last = request;
     lane->count++;
@@ -183,16 +160,13 @@ static bool queue_add(struct queue *queue, struct request *request)
 
 static struct request *queue_take(struct queue *queue)
 {
-    struct lane *lane = queue->ring_first;
+    struct lane *lane = STAILQ_FIRST(&queue->ring);
     struct request *request;
 
     if (lane == NULL) {
         return NULL;
     }
-    queue->ring_first = lane->ring_next;
-    if (queue->ring_first == NULL) {
-        queue->ring_last = NULL;
-    }
+    STAILQ_REMOVE_HEAD(&queue->ring, in_list);
     request = lane->first;
     lane->first = request->next;
     request->next = NULL;
@@ -203,9 +177,10 @@ static struct request *queue_take(struct queue *queue)
         atomic_fetch_sub(&request->caller->slow_requests, 1);
     }
     if (lane->first != NULL) {
-        ring_add(queue, lane);
+        STAILQ_INSERT_TAIL(&queue->ring, lane, in_list);
     } else {
-        lane_drop(queue, lane);
+        LIST_REMOVE(lane, in_bucket);
+        STAILQ_INSERT_HEAD(&queue->unused, lane, in_list);
     }
     return request;
 }
@@ -219,7 +194,8 @@ static struct request *queue_take_list(struct queue *queue, unsigned threads)
     if (list == NULL || !list->gathers || queue->kind == WORKERS_SLOW) {
         return list;
     }
-    for (unsigned i = 1; i < most && queue->ring_first != NULL && queue->ring_first->first->gathers;
+    for (unsigned i = 1;
+         i < most && !STAILQ_EMPTY(&queue->ring) && STAILQ_FIRST(&queue->ring)->first->gathers;
          i++) {
         last->next = queue_take(queue);
         last = last->next;
@@ -227,33 +203,22 @@ static struct request *queue_take_list(struct queue *queue, unsigned threads)
     return list;
 }
 
-static bool queue_init(struct queue *queue, enum workers_kind kind)
+static void queue_init(struct queue *queue, enum workers_kind kind)
 {
     pthread_condattr_t attributes;
-    bool ready;
 
     queue->kind = kind;
+    STAILQ_INIT(&queue->ring);
+    STAILQ_INIT(&queue->unused);
     for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
-        queue->lanes[i].ring_next = queue->unused;
-        queue->unused = &queue->lanes[i];
+        STAILQ_INSERT_HEAD(&queue->unused, &queue->lanes[i], in_list);
     }
-    if (pthread_condattr_init(&attributes) != 0) {
-        return false;
-    }
-    ready = pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0 &&
-            pthread_cond_init(&queue->filled, &attributes) == 0;
+    /* None of these can fail with glibc. */
+    QH_ASSERT(pthread_mutex_init(&queue->mutex, NULL) == 0);
+    QH_ASSERT(pthread_condattr_init(&attributes) == 0);
+    QH_ASSERT(pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0);
+    QH_ASSERT(pthread_cond_init(&queue->filled, &attributes) == 0);
     (void)pthread_condattr_destroy(&attributes);
-    if (ready && pthread_mutex_init(&queue->mutex, NULL) != 0) {
-        (void)pthread_cond_destroy(&queue->filled);
-        ready = false;
-    }
-    return ready;
-}
-
-static void queue_close(struct queue *queue)
-{
-    (void)pthread_mutex_destroy(&queue->mutex);
-    (void)pthread_cond_destroy(&queue->filled);
 }
 
 static void queue_stop(struct queue *queue)
@@ -341,7 +306,7 @@ static void *worker_main(void *data)
     uint64_t idled_ms = clock_monotonic_ms();
     bool stopping = false;
 
-    if (worker->slow) {
+    if (worker->queue->kind != WORKERS_FAST) {
         /* On Linux a nice value belongs to a thread. If this fails, the thread keeps its
          * priority. */
         (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + WORKERS_NICENESS);
@@ -381,8 +346,7 @@ static QH_RESULT start_threads(struct workers *workers, unsigned threads)
         struct worker *worker = &workers->threads[i];
 
         worker->workers = workers;
-        worker->slow = i >= threads;
-        worker->queue = &workers->queues[worker->slow ? i - threads + 1 : WORKERS_FAST];
+        worker->queue = &workers->queues[i >= threads ? i - threads + 1 : WORKERS_FAST];
         if (pthread_create(&worker->thread, NULL, worker_main, worker) != 0) {
             return QH_ESYSTEM;
         }
@@ -403,7 +367,7 @@ static bool post(struct request *request, enum request_place place)
 QH_RESULT workers_start(struct node *node, unsigned threads, struct workers_hooks hooks)
 {
     struct workers *workers;
-    enum qh_err err = QH_OK;
+    enum qh_err err;
 
     if (threads == 0 || threads > NODE_THREADS_MAX) {
         return QH_EINVAL;
@@ -415,14 +379,10 @@ QH_RESULT workers_start(struct node *node, unsigned threads, struct workers_hook
     workers->node = node;
     workers->hooks = hooks;
     workers->fast_threads = threads;
-    err = streams_new(&node->streams);
-    while (err == QH_OK && workers->ready < WORKERS_KINDS) {
-        if (queue_init(&workers->queues[workers->ready], (enum workers_kind)workers->ready)) {
-            workers->ready++;
-        } else {
-            err = QH_ESYSTEM;
-        }
+    for (unsigned i = 0; i < WORKERS_KINDS; i++) {
+        queue_init(&workers->queues[i], (enum workers_kind)i);
     }
+    err = streams_new(&node->streams);
     if (err == QH_OK) {
         err = start_threads(workers, threads);
     }
@@ -454,17 +414,18 @@ static void cancel_waiting(struct queue *queue)
 
 void workers_stop(struct workers *workers)
 {
-    for (unsigned i = 0; i < workers->ready; i++) {
+    for (unsigned i = 0; i < WORKERS_KINDS; i++) {
         queue_stop(&workers->queues[i]);
     }
-    for (unsigned i = 0; i < workers->ready; i++) {
+    for (unsigned i = 0; i < WORKERS_KINDS; i++) {
         cancel_waiting(&workers->queues[i]);
     }
     for (unsigned i = 0; i < workers->started; i++) {
         (void)pthread_join(workers->threads[i].thread, NULL);
     }
-    for (unsigned i = 0; i < workers->ready; i++) {
-        queue_close(&workers->queues[i]);
+    for (unsigned i = 0; i < WORKERS_KINDS; i++) {
+        (void)pthread_mutex_destroy(&workers->queues[i].mutex);
+        (void)pthread_cond_destroy(&workers->queues[i].filled);
     }
     streams_free(workers->node->streams);
     workers->node->streams = NULL;
