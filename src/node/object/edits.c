@@ -91,7 +91,6 @@ const struct object *edits_part(const struct edits *edits, struct named_place pl
 QH_RESULT edits_open(const struct edits *edits, const struct object *object,
                      struct object **ret_object)
 {
-    const struct object_context *context = &edits->context;
     uint8_t id[OBJECT_ID_SIZE];
     unsigned at;
 
@@ -100,9 +99,9 @@ QH_RESULT edits_open(const struct edits *edits, const struct object *object,
     if (at < edits->count && edits->list[at].sealed.size == 0) {
         return amendment_apply(&(struct amendment){.count = 0}, edits->list[at].object, ret_object);
     }
-    return object_open(context->partition->key, context->cluster, context->partition->id, id,
-                       at < edits->count ? edits->list[at].sealed : in_view(edits, id)->sealed,
-                       true, ret_object);
+    return object_context_unseal(
+        &edits->context, id,
+        at < edits->count ? edits->list[at].sealed : in_view(edits, id)->sealed, true, ret_object);
 }
 
 /* ---- changing ---- */

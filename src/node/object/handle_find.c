@@ -54,8 +54,7 @@ static QH_RESULT add_shown(struct request *request, const struct object_context 
 {
     struct find *find = request->state;
     HSM_OBJECT_SCOPED struct object *opened = NULL;
-    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
-                                  found->id, found->sealed, true, &opened);
+    enum qh_err err = object_context_unseal(context, found->id, found->sealed, true, &opened);
 
     if (err == QH_OK && context->partition->rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
         err = used_keys_add(request, NULL, opened);
@@ -186,11 +185,10 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
         err =
             object_answer_template(message->template_, message->n_template_, room, &query.template);
     }
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        query.partition = context.partition->id;
+        err = view_find(request->node->view, &query, &page);
     }
-    query.partition = context.partition->id;
-    err = view_find(request->node->view, &query, &page);
     if (err != QH_OK) {
         return err;
     }
@@ -227,21 +225,23 @@ static void find_on(struct request *request, const struct slice *slice)
     if (err == QH_OK) {
         err = object_pack_end(&find->pack, find->more, request->response);
     }
-    object_context_answer(request, err);
+    object_context_answer(request, err, NULL);
 }
 
-static QH_RESULT find_begin(struct request *request)
+static void handle_find(struct request *request)
 {
     const Quadhsm__Find *message = request->message->find;
     struct find *find;
 
     if (message->limit > FIND_PAGE_OBJECTS ||
         (message->after.len != 0 && message->after.len != OBJECT_ID_SIZE)) {
-        return QH_EINVAL;
+        request_answer(request, QH_EINVAL, NULL);
+        return;
     }
     find = request_state_new(request, sizeof *find, find_free);
     if (find == NULL) {
-        return QH_ENOMEM;
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
     }
     find->limit = message->limit > 0 ? message->limit : FIND_PAGE_OBJECTS;
     find->from_start = message->after.len == 0;
@@ -249,18 +249,7 @@ static QH_RESULT find_begin(struct request *request)
         memcpy(find->after, message->after.data, sizeof find->after);
         find->after_created = message->after_created;
     }
-    return QH_OK;
-}
-
-static void handle_find(struct request *request)
-{
-    enum qh_err err = find_begin(request);
-
-    if (err != QH_OK) {
-        object_context_answer(request, err);
-    } else {
-        find_on(request, &inline_slice);
-    }
+    find_on(request, &inline_slice);
 }
 
 const struct descriptor descriptor_find = {

@@ -63,14 +63,16 @@ static void handle_create(struct request *request)
 
 /* ---- generate ---- */
 
-static enum qh_err generate(const struct request *request, const Quadhsm__Generate *generate,
-                            struct new_objects *new_objects)
+static QH_RESULT generate(struct request *request, const Quadhsm__Generate *generate)
 {
+    struct new_objects *new_objects = new_objects_new(request);
     struct mech_params mechanism = mech_message_params(generate->mechanism);
     struct attribute room[ATTRIBUTES_MAX], private_room[ATTRIBUTES_MAX];
     struct attributes template, private_template;
     enum qh_err err =
-        object_answer_template(generate->template_, generate->n_template_, room, &template);
+        new_objects != NULL
+            ? object_answer_template(generate->template_, generate->n_template_, room, &template)
+            : QH_ENOMEM;
 
     if (err == QH_OK) {
         err = object_answer_template(generate->private_template, generate->n_private_template,
@@ -89,19 +91,12 @@ static enum qh_err generate(const struct request *request, const Quadhsm__Genera
 
 static void run_generate(struct request *request)
 {
-    struct new_objects *new_objects = new_objects_new(request);
-
-    new_objects_finish(request, new_objects != NULL
-                                    ? generate(request, request->message->generate, new_objects)
-                                    : QH_ENOMEM);
+    new_objects_finish(request, generate(request, request->message->generate));
 }
 
 static void run_slow(struct request *request)
 {
-    struct new_objects *new_objects = new_objects_new(request);
-    enum qh_err err = new_objects != NULL
-                          ? generate(request, request->message->generate, new_objects)
-                          : QH_ENOMEM;
+    enum qh_err err = generate(request, request->message->generate);
 
     request_end_work(request);
     new_objects_finish(request, err);
@@ -117,19 +112,12 @@ static void begin_slow(struct request *request)
 static QH_RESULT may_generate(const struct request *request, bool pair)
 {
     const Quadhsm__Generate *generate = request->message->generate;
-    bool token = object_answer_flag(generate->template_, generate->n_template_, CKA_TOKEN, false);
-    bool is_private =
-        object_answer_flag(generate->template_, generate->n_template_, CKA_PRIVATE, !pair);
-    enum qh_err err = object_context_may_change(request, token, is_private);
+    enum qh_err err =
+        object_context_may_make(request, generate->template_, generate->n_template_, !pair);
 
-    if (err == QH_OK && pair) {
-        token = object_answer_flag(generate->private_template, generate->n_private_template,
-                                   CKA_TOKEN, false);
-        is_private = object_answer_flag(generate->private_template, generate->n_private_template,
-                                        CKA_PRIVATE, true);
-        err = object_context_may_change(request, token, is_private);
-    }
-    return err;
+    return err == QH_OK && pair ? object_context_may_make(request, generate->private_template,
+                                                          generate->n_private_template, true)
+                                : err;
 }
 
 /* Return CKA_MODULUS_BITS, or 0 if it is missing or not a number. */
@@ -182,23 +170,6 @@ static bool keeps_any(const Quadhsm__Generate *generate)
                               false);
 }
 
-/* If this returns false, the request has been answered or handed to change_run(). */
-static bool is_allowed(struct request *request)
-{
-    const char *why = NULL;
-    enum qh_err err;
-
-    view_enter();
-    err = judge(request, &why);
-    view_leave();
-    if (err != QH_OK && keeps_any(request->message->generate)) {
-        change_run(request, build_refused);
-    } else if (err != QH_OK) {
-        request_answer(request, err, why);
-    }
-    return err == QH_OK;
-}
-
 /* Generating an EC key pair takes from 20 us to several milliseconds, depending on the curve. */
 static bool is_heavy(const Quadhsm__Generate *generate, const struct mech_info *info)
 {
@@ -215,22 +186,30 @@ static bool is_heavy(const Quadhsm__Generate *generate, const struct mech_info *
 
 static void handle_generate(struct request *request)
 {
-    const Quadhsm__Mechanism *mechanism = request->message->generate->mechanism;
-    const struct mech_info *info = mechanism != NULL ? mech_find(mechanism->type) : NULL;
-    enum qh_err err = info != NULL ? QH_OK : QH_EMECHANISM;
+    const Quadhsm__Generate *wanted = request->message->generate;
+    const struct mech_info *info =
+        wanted->mechanism != NULL ? mech_find(wanted->mechanism->type) : NULL;
+    const char *why = NULL;
+    enum qh_err err = info != NULL
+                          ? may_generate(request, (info->flags & CKF_GENERATE_KEY_PAIR) != 0)
+                          : QH_EMECHANISM;
 
-    if (err == QH_OK) {
-        err = may_generate(request, (info->flags & CKF_GENERATE_KEY_PAIR) != 0);
-    }
     if (err != QH_OK) {
-        object_context_answer(request, err);
-    } else if (!is_allowed(request)) {
+        object_context_answer(request, err, NULL);
         return;
-    } else if (info->cost == MECH_SLOW && keeps_any(request->message->generate)) {
+    }
+    view_enter();
+    err = judge(request, &why);
+    view_leave();
+    if (err != QH_OK && keeps_any(wanted)) {
+        change_run(request, build_refused);
+    } else if (err != QH_OK) {
+        request_answer(request, err, why);
+    } else if (info->cost == MECH_SLOW && keeps_any(wanted)) {
         change_precheck(request, begin_slow);
     } else if (info->cost == MECH_SLOW) {
         begin_slow(request);
-    } else if (is_heavy(request->message->generate, info)) {
+    } else if (is_heavy(wanted, info)) {
         request_run_on(request, REQUEST_WORKER, run_generate);
     } else {
         run_generate(request);
@@ -255,8 +234,8 @@ static void handle_replace(struct request *request)
                        "the new key must be a secret token key without versions");
         return;
     }
-    new_objects = new_objects_new(request);
-    err = new_objects != NULL ? generate(request, wanted, new_objects) : QH_ENOMEM;
+    err = generate(request, wanted);
+    new_objects = request->state;
     if (err == QH_OK) {
         err = lifecycle_link(&new_objects->objects[0], CKA_QUADHSM_REPLACES, replace->id.data);
     }
@@ -285,7 +264,6 @@ static QH_RESULT copy(struct request *request)
         err = key_use_value(request, message->ref, OBJECT_COPY, NULL, &source);
     }
     if (err == QH_OK && source.revision != 0) {
-        new_objects->has_source = true;
         memcpy(new_objects->source, message->ref->id.data, OBJECT_ID_SIZE);
         new_objects->source_revision = source.revision;
     }

@@ -97,8 +97,7 @@ static QH_RESULT open_model(const struct request *request, const struct object_c
                             const struct view_object *stored, struct object **ret_object)
 {
     struct object *object = NULL, *marked = NULL;
-    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
-                                  stored->id, stored->sealed, false, &object);
+    enum qh_err err = object_context_unseal(context, stored->id, stored->sealed, false, &object);
 
     if (err == QH_OK) {
         err = view_origin_apply(request->node->view, context->partition->id, object, &marked);

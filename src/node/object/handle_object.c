@@ -70,7 +70,7 @@ static void handle_destroy(struct request *request)
         err = QH_EINVAL;
     }
     if (err != QH_OK) {
-        object_context_answer(request, err);
+        object_context_answer(request, err, NULL);
     } else {
         change_run(request, build_destroy);
     }
@@ -251,33 +251,37 @@ static QH_RESULT change_others(const struct object_context *context, const struc
         err = remember_mark(request, context, store, (struct bytes){ids, marked.size}, changes,
                             ret_detail);
     }
-    if (err == QH_OK) {
-        err = edits_commit(&edits, changes);
-    }
-    return err;
+    return err == QH_OK ? edits_commit(&edits, changes) : err;
 }
 
 /* Open the object that the request names, as the store has it, and write the changed object
  * back. */
-static QH_RESULT change_record(struct request *request, const struct object_context *context,
-                               const struct store *store, struct change_list *changes,
-                               struct object_answer *list, const char **ret_detail)
+static enum qh_err build_set(struct request *request, const struct store *store,
+                             struct change_list *changes, const char **ret_detail)
 {
     const uint8_t *id = request->message->set_attributes->ref->id.data;
-    struct record_key key = record_key_object(context->partition->id, id);
     HSM_OBJECT_SCOPED struct object *object = NULL;
     HSM_OBJECT_SCOPED struct object *changed = NULL;
+    struct object_context context;
+    struct object_answer list;
     struct store_record record;
+    struct record_key key;
     uint64_t counter;
-    enum qh_err err;
+    enum qh_err err = object_context_open(request, &context);
 
+    if (err == QH_OK) {
+        err = object_answer_begin(&list, request->response, 1);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    key = record_key_object(context.partition->id, id);
     if (!store_get(store, record_key_bytes(&key), &record)) {
         return QH_ENOTFOUND;
     }
     err = seal_counter(record.value, &counter);
     if (err == QH_OK) {
-        err = object_open(context->partition->key, context->cluster, context->partition->id, id,
-                          record.value, true, &object);
+        err = object_context_unseal(&context, id, record.value, true, &object);
     }
     if (err == QH_OK) {
         err = change_object(request, &object, record.mod_revision, &changed, ret_detail);
@@ -288,7 +292,7 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
                               changes, ret_detail);
     }
     if (err == QH_OK) {
-        err = change_others(context, store, object, changed, changes, ret_detail);
+        err = change_others(&context, store, object, changed, changes, ret_detail);
     }
     if (err == QH_OK) {
         char details[AUDIT_DETAILS_LENGTH_MAX + 1];
@@ -298,30 +302,15 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
     }
     if (err == QH_OK) {
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-        err = object_context_put(context, changed, id, counter + 1, changes, list);
-    }
-    return err;
-}
-
-static enum qh_err build_set(struct request *request, const struct store *store,
-                             struct change_list *changes, const char **ret_detail)
-{
-    struct object_answer list;
-    struct object_context context;
-    enum qh_err err = object_context_open(request, &context);
-
-    if (err == QH_OK) {
-        err = object_answer_begin(&list, request->response, 1);
-    }
-    if (err == QH_OK) {
-        err = change_record(request, &context, store, changes, &list, ret_detail);
+        err = object_context_put(&context, changed, id, counter + 1, changes, &list);
     }
     return err;
 }
 
 static QH_RESULT set_session(struct request *request)
 {
-    struct object *object = NULL, *changed = NULL;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
+    HSM_OBJECT_SCOPED struct object *changed = NULL;
     struct object_answer list;
     struct object_context context;
     const char *detail = NULL;
@@ -346,8 +335,6 @@ static QH_RESULT set_session(struct request *request)
         err = object_context_put_session(&context, changed, &list);
     }
     view_leave();
-    object_free(object);
-    object_free(changed);
     return err;
 }
 
@@ -366,7 +353,7 @@ static void handle_set_attributes(struct request *request)
             return;
         }
     }
-    object_context_answer(request, err);
+    object_context_answer(request, err, NULL);
 }
 
 /* ---- the descriptors ---- */

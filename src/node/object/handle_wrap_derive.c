@@ -43,60 +43,42 @@ static struct bytes view_of(const struct secret *secret)
 
 /* ---- wrap ---- */
 
-/* Open the wrapping key, and the key to be wrapped with its material. Call this inside
- * view_enter(). */
-static QH_RESULT open_both(struct request *request, const struct mech_params *params,
-                           struct key **ret_opened, const struct object **ret_wrapping,
-                           struct key_value *ret_key)
-{
-    const Quadhsm__Wrap *wrap = request->message->wrap;
-    const struct object *wrapping = NULL;
-    struct key_value key = {.object = NULL};
-    struct object_context context;
-    enum qh_err err = object_context_open(request, &context);
-
-    if (err == QH_OK && context.partition->rules.export == OBJECT_EXPORT_NEVER) {
-        err = QH_EPOLICY;
-    }
-    if (err == QH_OK) {
-        err = key_use_open(request, wrap->wrapping, OBJECT_WRAP, params, &wrap->context_ticket,
-                           ret_opened, &wrapping);
-    }
-    if (err == QH_OK) {
-        err = key_use_value(request, wrap->key, OBJECT_READ, NULL, &key);
-    }
-    if (err == QH_OK) {
-        err = object_may_wrap(wrapping, key.object, params);
-    }
-    if (err != QH_OK) {
-        object_free(key.object);
-        return err;
-    }
-    *ret_wrapping = wrapping;
-    *ret_key = key;
-    return QH_OK;
-}
-
 /* The approvals that are needed before a key is exported. */
 struct approvals {
     bool use; /* of the wrapping key */
     struct approval_export *export;
 };
 
-/* Everything else is checked first, so that officers are not asked to approve a request that is
- * then refused. An approval of the export names the wrapping key, and also approves its use. Call
- * this inside view_enter(). */
+/* Open the wrapping key, and the key to be wrapped with its material. Everything else is checked
+ * first, so that officers are not asked to approve a request that is then refused. An approval of
+ * the export names the wrapping key, and also approves its use. Call this inside view_enter().
+ * Owns: the caller frees ret_key->object, also after a failure. */
 static QH_RESULT open_approved(struct request *request, const struct mech_params *params,
                                struct key **ret_opened, struct key_value *ret_key,
                                struct approvals *ret_approvals)
 {
+    const Quadhsm__Wrap *wrap = request->message->wrap;
     const struct object *wrapping = NULL;
     const bool approved = request->approved;
-    enum qh_err err;
+    struct object_context context;
+    enum qh_err err = object_context_open(request, &context);
 
+    if (err != QH_OK) {
+        return err;
+    }
+    if (context.partition->rules.export == OBJECT_EXPORT_NEVER) {
+        return QH_EPOLICY;
+    }
     request->approved = true;
-    err = open_both(request, params, ret_opened, &wrapping, ret_key);
+    err = key_use_open(request, wrap->wrapping, OBJECT_WRAP, params, &wrap->context_ticket,
+                       ret_opened, &wrapping);
+    if (err == QH_OK) {
+        err = key_use_value(request, wrap->key, OBJECT_READ, NULL, ret_key);
+    }
     request->approved = approved;
+    if (err == QH_OK) {
+        err = object_may_wrap(wrapping, ret_key->object, params);
+    }
     if (err == QH_OK && approval_export_needed(request, ret_key->object)) {
         return approval_export_describe(request, ret_key->object, wrapping, &ret_approvals->export);
     }
@@ -179,60 +161,201 @@ static void run_wrap(struct request *request)
     }
 }
 
-/* ---- common steps for new keys ---- */
+/* ---- the inputs of a new key ---- */
 
-/* Check the rights first, so that no work is done for a request that will be refused. */
-static QH_RESULT may_make(const struct request *request, Quadhsm__Attribute **template,
-                          size_t count)
+/* The fields of an Unwrap, Derive, Encapsulate or Decapsulate request. */
+struct making {
+    enum object_use use;
+    CK_ATTRIBUTE_TYPE own_template; /* the key's attribute that is a template for the new key */
+    const Quadhsm__ObjectRef *ref;
+    const Quadhsm__Mechanism *mechanism;
+    Quadhsm__Attribute **template;
+    size_t count;
+    ProtobufCBinaryData ciphertext, context_ticket;
+};
+
+static struct making making_of(const Quadhsm__Request *message)
 {
-    return object_context_may_change(request, object_answer_flag(template, count, CKA_TOKEN, false),
-                                     object_answer_flag(template, count, CKA_PRIVATE, true));
-}
+    const Quadhsm__Unwrap *unwrap = message->unwrap;
+    const Quadhsm__Derive *derive = message->derive;
+    const Quadhsm__Encapsulate *encapsulate = message->encapsulate;
+    const Quadhsm__Decapsulate *decapsulate = message->decapsulate;
 
-static struct new_objects *begin_new_objects(struct request *request, Quadhsm__Attribute **template,
-                                             size_t count)
-{
-    struct new_objects *new_objects = new_objects_new(request);
-
-    if (new_objects != NULL) {
-        new_objects->once = object_answer_flag(template, count, CKA_TOKEN, false);
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_UNWRAP:
+        return (struct making){.use = OBJECT_UNWRAP,
+                               .own_template = CKA_UNWRAP_TEMPLATE,
+                               .ref = unwrap->unwrapping,
+                               .mechanism = unwrap->mechanism,
+                               .template = unwrap->template_,
+                               .count = unwrap->n_template_,
+                               .ciphertext = unwrap->wrapped,
+                               .context_ticket = unwrap->context_ticket};
+    case QUADHSM__REQUEST__OP_DERIVE:
+        return (struct making){.use = OBJECT_DERIVE,
+                               .own_template = CKA_DERIVE_TEMPLATE,
+                               .ref = derive->base_key,
+                               .mechanism = derive->mechanism,
+                               .template = derive->template_,
+                               .count = derive->n_template_,
+                               .context_ticket = derive->context_ticket};
+    case QUADHSM__REQUEST__OP_ENCAPSULATE:
+        return (struct making){.use = OBJECT_ENCAPSULATE,
+                               .own_template = CKA_ENCAPSULATE_TEMPLATE,
+                               .ref = encapsulate->key,
+                               .mechanism = encapsulate->mechanism,
+                               .template = encapsulate->template_,
+                               .count = encapsulate->n_template_};
+    default:
+        return (struct making){.use = OBJECT_DECAPSULATE,
+                               .own_template = CKA_DECAPSULATE_TEMPLATE,
+                               .ref = decapsulate->key,
+                               .mechanism = decapsulate->mechanism,
+                               .template = decapsulate->template_,
+                               .count = decapsulate->n_template_,
+                               .ciphertext = decapsulate->ciphertext,
+                               .context_ticket = decapsulate->context_ticket};
     }
-    return new_objects;
 }
 
-/* Checks a request that makes a key with another key. A check must not work with that key's bytes,
- * because its result would be an answer that officers have not approved, such as "wrong padding".
- */
-typedef enum qh_err (*check_function)(struct request *request, const char **ret_detail);
-
-/* Spend an approval for the use of @ref and call @again, unless @check refuses the request. */
-static void take_if_allowed(struct request *request, const Quadhsm__ObjectRef *ref,
-                            check_function check, void (*again)(struct request *request))
-{
-    const char *detail = NULL;
-    enum qh_err err;
-
-    request->approved = true;
-    err = check(request, &detail);
-    request->approved = false;
-    if (err == QH_OK) {
-        approval_use_take(request, ref, again);
-    } else if (detail != NULL) {
-        request_answer(request, err, detail);
-    } else {
-        object_context_answer(request, err);
-    }
-}
-
-/* The key that unwraps or shares a secret, and the template of the new key. */
+/* The opened keys of such a request, and the attributes of the new key. */
 struct source {
     struct mech_params params;
     struct attribute room[ATTRIBUTES_MAX];
-    struct object_merged merged;
+    struct attributes template; /* the client's, later merged with the keys' templates */
+    struct object_merged of_base, of_other;
+    struct object_inherited inherited; /* only of a derivation */
     struct key *key;
+    struct key_value other; /* the second key of a derivation, if there is one */
+    const char *detail;
 };
 
-/* ---- unwrap ---- */
+static QH_RESULT add_template(const struct object *key, CK_ATTRIBUTE_TYPE type, struct source *what,
+                              struct object_merged *merged)
+{
+    enum qh_err err = object_merge(key, type, what->template, merged);
+
+    if (err == QH_OK) {
+        what->template = merged->all;
+    }
+    return err;
+}
+
+/* Add the second key, which is the salt of HKDF or the other key of CKM_CONCATENATE_BASE_AND_KEY.
+ * Its template also applies, because HKDF with a key as the salt and known bytes as the base key
+ * computes the same as with that key as the base key. Call this inside view_enter(). */
+static QH_RESULT add_other(struct request *request, struct source *what)
+{
+    const Quadhsm__ObjectRef *ref = request->message->derive->mechanism->salt_key;
+    struct mech_params *params = &what->params;
+    bool is_joined = params->type == CKM_CONCATENATE_BASE_AND_KEY;
+    enum qh_err err;
+
+    if (ref == NULL) {
+        return is_joined ? QH_EPARAMETER : QH_OK;
+    }
+    if ((!is_joined && params->type != CKM_HKDF_DERIVE) || params->salt.size > 0) {
+        return QH_EPARAMETER;
+    }
+    err = key_use_value(request, ref, OBJECT_JOIN, params, &what->other);
+    if (err == QH_OK) {
+        err = add_template(what->other.object, CKA_DERIVE_TEMPLATE, what, &what->of_other);
+    }
+    if (err == QH_OK) {
+        params->salt = what->other.bytes;
+    }
+    return err;
+}
+
+/* A client can guess a small part of a key, and then the next part. So it could take the whole key
+ * by cutting it, which must not get around the export policy or the officers. */
+static QH_RESULT check_exposure(const struct request *request, const struct object_context *context,
+                                const struct object *base, struct source *what)
+{
+    if (context->partition->rules.export == OBJECT_EXPORT_NEVER) {
+        what->detail = "a part of a key can be guessed, and no key leaves this partition: use a "
+                       "one-way derivation, such as HKDF";
+        return QH_EPOLICY;
+    }
+    if (object_flag(base, CKA_QUADHSM_APPROVAL) ||
+        approval_wanted(view_directory(request->node->view),
+                        QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT)) {
+        what->detail = "a part of a key can be guessed, and officers guard this key's bytes: use a "
+                       "one-way derivation, such as HKDF";
+        return QH_EKEYUSE;
+    }
+    return QH_OK;
+}
+
+/* Compute the attributes that the new key inherits. @opened lacks the marks of its origins. */
+static QH_RESULT inherit(const struct request *request, const struct object_context *context,
+                         const struct object *opened, struct source *what)
+{
+    HSM_OBJECT_SCOPED struct object *marked = NULL;
+    enum qh_err err =
+        view_origin_apply(request->node->view, context->partition->id, opened, &marked);
+    const struct object *base = marked != NULL ? marked : opened;
+
+    if (err == QH_OK) {
+        err = object_inherit(base, what->other.object, context->partition->rules.export,
+                             &what->params, what->template, &what->inherited);
+    }
+    if (err == QH_EKEYUSE) {
+        what->detail = "the new key would hold only some bytes of a key that may not be read: "
+                       "CKA_ALLOWED_MECHANISMS of that key must name the mechanism";
+    }
+    if (err == QH_OK && what->inherited.exposes) {
+        err = check_exposure(request, context, base, what);
+    }
+    return err;
+}
+
+/* Call this inside view_enter(). */
+static QH_RESULT open_derivation(struct request *request, const struct object *base,
+                                 struct source *what)
+{
+    struct object_context context;
+    enum qh_err err = object_context_open(request, &context);
+
+    if (err == QH_OK) {
+        err = add_other(request, what);
+    }
+    return err == QH_OK ? inherit(request, &context, base, what) : err;
+}
+
+/* Open the keys, and compute the attributes that the new key gets from them and their templates.
+ * This must not work with the keys' bytes, because its result would be an answer that officers have
+ * not approved, such as "wrong padding".
+ * Owns: the caller frees what->other.object, also after a failure. */
+static QH_RESULT open_source(struct request *request, const struct making *making,
+                             struct source *what)
+{
+    const struct object *base;
+    enum qh_err err =
+        object_answer_template(making->template, making->count, what->room, &what->template);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    view_enter();
+    if (making->use == OBJECT_UNWRAP) {
+        key_use_choose_rejection(request, &what->params);
+    }
+    err = key_use_open(request, making->ref, making->use, &what->params, &making->context_ticket,
+                       &what->key, &base);
+    if (err == QH_OK) {
+        err = add_template(base, making->own_template, what, &what->of_base);
+    }
+    if (err == QH_OK && making->use == OBJECT_DERIVE) {
+        err = open_derivation(request, base, what);
+    }
+    view_leave();
+    return err == QH_OK && making->use == OBJECT_UNWRAP
+               ? object_unwrap_check(&what->params, what->template)
+               : err;
+}
+
+/* ---- making the key ---- */
 
 /* Returns 0 if the template does not have the attribute. */
 static uint64_t number_of(struct attributes template, CK_ATTRIBUTE_TYPE type)
@@ -271,77 +394,93 @@ static struct bytes trim(struct bytes material, const struct mech_params *params
     return material;
 }
 
-static QH_RESULT open_unwrapping(struct request *request, struct source *source)
-{
-    const Quadhsm__Unwrap *unwrap = request->message->unwrap;
-    struct attributes template;
-    const struct object *object;
-    enum qh_err err =
-        object_answer_template(unwrap->template_, unwrap->n_template_, source->room, &template);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    source->params = mech_message_params(unwrap->mechanism);
-    view_enter();
-    key_use_choose_rejection(request, &source->params);
-    err = key_use_open(request, unwrap->unwrapping, OBJECT_UNWRAP, &source->params,
-                       &unwrap->context_ticket, &source->key, &object);
-    if (err == QH_OK) {
-        err = object_merge(object, CKA_UNWRAP_TEMPLATE, template, &source->merged);
-    }
-    view_leave();
-    return err == QH_OK ? object_unwrap_check(&source->params, source->merged.all) : err;
-}
-
-static enum qh_err check_unwrap(struct request *request, const char **ret_detail)
-{
-    struct source source;
-
-    (void)ret_detail;
-    return open_unwrapping(request, &source);
-}
-
-static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects)
+static QH_RESULT unwrap(struct request *request, const struct source *what, struct bytes wrapped,
+                        struct object **ret_object)
 {
     SECRET_SCOPED struct secret *plain = NULL;
     const char *why = NULL;
-    struct source source;
-    enum qh_err err = open_unwrapping(request, &source);
+    enum qh_err err = soundness_blame(mech_unwrap(what->key, &what->params, wrapped, &plain), &why);
 
-    if (err == QH_OK) {
-        err = mech_unwrap(source.key, &source.params, wire_span(request->message->unwrap->wrapped),
-                          &plain);
-        err = soundness_blame(err, &why);
-    }
     if (why != NULL) {
         request_explain(request, why);
     }
-    if (err == QH_OK) {
-        err = object_unwrap(trim(view_of(plain), &source.params, source.merged.all),
-                            source.merged.all, &new_objects->objects[0]);
+    return err == QH_OK ? object_unwrap(trim(view_of(plain), &what->params, what->template),
+                                        what->template, ret_object)
+                        : err;
+}
+
+static QH_RESULT derive(const struct source *what, struct object **ret_object)
+{
+    SECRET_SCOPED struct secret *value = NULL;
+    enum qh_err err = mech_derive(what->key, &what->params, what->inherited.size, &value);
+
+    return err == QH_OK ? object_derive(what->inherited.history, view_of(value),
+                                        what->inherited.all, ret_object)
+                        : err;
+}
+
+static QH_RESULT share(const struct making *making, const struct source *what,
+                       struct new_objects *made)
+{
+    SECRET_SCOPED struct secret *value = NULL;
+    enum qh_err err =
+        making->use == OBJECT_ENCAPSULATE
+            ? mech_encapsulate(what->key, &what->params, made->ciphertext, sizeof made->ciphertext,
+                               &made->ciphertext_size, &value)
+            : mech_decapsulate(what->key, &what->params, wire_span(making->ciphertext), &value);
+
+    return err == QH_OK ? object_shared(view_of(value), what->template, &made->objects[0]) : err;
+}
+
+static QH_RESULT make(struct request *request, const struct making *making, struct source *what)
+{
+    struct new_objects *made = new_objects_new(request);
+    enum qh_err err;
+
+    if (made == NULL) {
+        return QH_ENOMEM;
     }
-    new_objects->count = err == QH_OK ? 1 : 0;
+    made->once = object_answer_flag(making->template, making->count, CKA_TOKEN, false);
+    err = open_source(request, making, what);
+    if (err == QH_OK && making->use == OBJECT_UNWRAP) {
+        err = unwrap(request, what, wire_span(making->ciphertext), &made->objects[0]);
+    } else if (err == QH_OK) {
+        err = making->use == OBJECT_DERIVE ? derive(what, &made->objects[0])
+                                           : share(making, what, made);
+    }
+    made->count = err == QH_OK ? 1 : 0;
     return err;
 }
 
-static void run_unwrap(struct request *request)
+/* A request that needs an approval is only checked at first, so that a refusal spends none. */
+static void run_making(struct request *request)
 {
-    const Quadhsm__Unwrap *message = request->message->unwrap;
-    struct new_objects *new_objects;
+    const struct making making = making_of(request->message);
+    struct source what = {.params = mech_message_params(making.mechanism)};
+    bool asks = making.use != OBJECT_ENCAPSULATE && approval_use_needed_ref(request, making.ref);
+    enum qh_err err;
 
-    if (approval_use_needed_ref(request, message->unwrapping)) {
-        take_if_allowed(request, message->unwrapping, check_unwrap, run_unwrap);
-        return;
+    if (asks) {
+        request->approved = true;
+        err = open_source(request, &making, &what);
+        request->approved = false;
+    } else {
+        err = make(request, &making, &what);
     }
-    new_objects = begin_new_objects(request, message->template_, message->n_template_);
-    new_objects_finish(request, new_objects != NULL ? unwrap(request, new_objects) : QH_ENOMEM);
+    object_free(what.other.object);
+    if (asks && err == QH_OK) {
+        approval_use_take(request, making.ref, run_making);
+    } else if (asks || what.detail != NULL) {
+        object_context_answer(request, err, what.detail);
+    } else {
+        new_objects_finish(request, err);
+    }
 }
 
-static bool names_class(const Quadhsm__Unwrap *message, CK_OBJECT_CLASS object_class)
+static bool names_class(const struct making *making, CK_OBJECT_CLASS object_class)
 {
-    for (size_t i = 0; i < message->n_template_; i++) {
-        const Quadhsm__Attribute *attribute = message->template_[i];
+    for (size_t i = 0; i < making->count; i++) {
+        const Quadhsm__Attribute *attribute = making->template[i];
 
         if (attribute->type == CKA_CLASS && attribute->value.len > 0) {
             return attribute->value.data[0] == object_class;
@@ -350,335 +489,33 @@ static bool names_class(const Quadhsm__Unwrap *message, CK_OBJECT_CLASS object_c
     return false;
 }
 
-static void handle_unwrap(struct request *request)
+/* RSA is slow, and so is the consistency check of a private key. A template without a class may
+ * also yield a private key, because the class may be in the CKA_UNWRAP_TEMPLATE. */
+static bool is_slow(const struct request *request, const struct making *making,
+                    const struct mech_info *info)
 {
-    const Quadhsm__Unwrap *message = request->message->unwrap;
-    const struct mech_info *info = mech_find(message->mechanism->type);
-    enum qh_err err =
-        info != NULL ? may_make(request, message->template_, message->n_template_) : QH_EMECHANISM;
+    return info->cost != MECH_CHEAP ||
+           (making->use == OBJECT_UNWRAP ? !names_class(making, CKO_SECRET_KEY)
+                                         : key_use_is_slow(request, making->ref, info));
+}
+
+/* Check the rights first, so that no work is done for a request that will be refused. Neither
+ * encapsulation nor decapsulation needs a worker, because ML-KEM is fast. */
+static void handle_making(struct request *request)
+{
+    const struct making making = making_of(request->message);
+    const struct mech_info *info = mech_find(making.mechanism->type);
+    bool shares = making.use == OBJECT_ENCAPSULATE || making.use == OBJECT_DECAPSULATE;
+    enum qh_err err = shares || info != NULL
+                          ? object_context_may_make(request, making.template, making.count, true)
+                          : QH_EMECHANISM;
 
     if (err != QH_OK) {
-        object_context_answer(request, err);
-    } else if (info->cost != MECH_CHEAP || !names_class(message, CKO_SECRET_KEY)) {
-        /* RSA is slow, and so is the consistency check of a private key. A template without a class
-         * may also yield a private key, because the class may be in the CKA_UNWRAP_TEMPLATE. */
-        request_run_on(request, REQUEST_WORKER, run_unwrap);
+        object_context_answer(request, err, NULL);
+    } else if (!shares && is_slow(request, &making, info)) {
+        request_run_on(request, REQUEST_WORKER, run_making);
     } else {
-        run_unwrap(request);
-    }
-}
-
-/* ---- derive ---- */
-
-/* The inputs of a derivation, and the attributes of the new key. */
-struct derivation {
-    struct attribute room[ATTRIBUTES_MAX];
-    struct attributes template; /* the client's, later merged with the keys' templates */
-    struct object_merged of_base, of_other;
-    struct object_inherited inherited;
-    struct key *key;
-    struct key_value other; /* the second key, if there is one */
-    const char *detail;
-};
-
-static QH_RESULT add_template(const struct object *key, struct derivation *what,
-                              struct object_merged *merged)
-{
-    enum qh_err err = object_merge(key, CKA_DERIVE_TEMPLATE, what->template, merged);
-
-    if (err == QH_OK) {
-        what->template = merged->all;
-    }
-    return err;
-}
-
-/* Add the second key, which is the salt of HKDF or the other key of CKM_CONCATENATE_BASE_AND_KEY.
- * Its template also applies, because HKDF with a key as the salt and known bytes as the base key
- * computes the same as with that key as the base key. Call this inside view_enter(). */
-static QH_RESULT add_other(struct request *request, struct mech_params *params,
-                           struct derivation *what)
-{
-    bool is_joined = params->type == CKM_CONCATENATE_BASE_AND_KEY;
-    enum qh_err err;
-
-    if (request->message->derive->mechanism->salt_key == NULL) {
-        return is_joined ? QH_EPARAMETER : QH_OK;
-    }
-    if ((!is_joined && params->type != CKM_HKDF_DERIVE) || params->salt.size > 0) {
-        return QH_EPARAMETER;
-    }
-    err = key_use_value(request, request->message->derive->mechanism->salt_key, OBJECT_JOIN, params,
-                        &what->other);
-    if (err == QH_OK) {
-        err = add_template(what->other.object, what, &what->of_other);
-    }
-    if (err == QH_OK) {
-        params->salt = what->other.bytes;
-    }
-    return err;
-}
-
-/* A client can guess a small part of a key, and then the next part. So it could take the whole key
- * by cutting it, which must not get around the export policy or the officers. */
-static QH_RESULT check_exposure(const struct request *request, const struct object_context *context,
-                                const struct object *base, struct derivation *what)
-{
-    if (context->partition->rules.export == OBJECT_EXPORT_NEVER) {
-        what->detail = "a part of a key can be guessed, and no key leaves this partition: use a "
-                       "one-way derivation, such as HKDF";
-        return QH_EPOLICY;
-    }
-    if (object_flag(base, CKA_QUADHSM_APPROVAL) ||
-        approval_wanted(view_directory(request->node->view),
-                        QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT)) {
-        what->detail = "a part of a key can be guessed, and officers guard this key's bytes: use a "
-                       "one-way derivation, such as HKDF";
-        return QH_EKEYUSE;
-    }
-    return QH_OK;
-}
-
-/* Compute the attributes that the new key inherits. @opened lacks the marks of its origins. */
-static QH_RESULT inherit(const struct request *request, const struct object_context *context,
-                         const struct object *opened, const struct mech_params *params,
-                         struct derivation *what)
-{
-    HSM_OBJECT_SCOPED struct object *marked = NULL;
-    enum qh_err err =
-        view_origin_apply(request->node->view, context->partition->id, opened, &marked);
-    const struct object *base = marked != NULL ? marked : opened;
-
-    if (err == QH_OK) {
-        err = object_inherit(base, what->other.object, context->partition->rules.export, params,
-                             what->template, &what->inherited);
-    }
-    if (err == QH_EKEYUSE) {
-        what->detail = "the new key would hold only some bytes of a key that may not be read: "
-                       "CKA_ALLOWED_MECHANISMS of that key must name the mechanism";
-    }
-    if (err == QH_OK && what->inherited.exposes) {
-        err = check_exposure(request, context, base, what);
-    }
-    return err;
-}
-
-/* Open the keys, and compute the attributes that the new key inherits from them and their
- * templates. Call this inside view_enter(). */
-static QH_RESULT open_keys(struct request *request, struct mech_params *params,
-                           struct derivation *what)
-{
-    const Quadhsm__Derive *derive = request->message->derive;
-    const struct object *base;
-    struct object_context context;
-    enum qh_err err = object_context_open(request, &context);
-
-    if (err == QH_OK) {
-        err = key_use_open(request, derive->base_key, OBJECT_DERIVE, params,
-                           &derive->context_ticket, &what->key, &base);
-    }
-    if (err == QH_OK) {
-        err = add_template(base, what, &what->of_base);
-    }
-    if (err == QH_OK) {
-        err = add_other(request, params, what);
-    }
-    return err == QH_OK ? inherit(request, &context, base, params, what) : err;
-}
-
-/* Owns: the caller frees what->other.object, also after a failure. */
-static QH_RESULT open_derivation(struct request *request, struct mech_params *params,
-                                 struct derivation *what)
-{
-    const Quadhsm__Derive *message = request->message->derive;
-    enum qh_err err = object_answer_template(message->template_, message->n_template_, what->room,
-                                             &what->template);
-
-    if (err == QH_OK) {
-        view_enter();
-        err = open_keys(request, params, what);
-        view_leave();
-    }
-    return err;
-}
-
-static enum qh_err check_derive(struct request *request, const char **ret_detail)
-{
-    struct mech_params params = mech_message_params(request->message->derive->mechanism);
-    struct derivation what = {.key = NULL};
-    enum qh_err err = open_derivation(request, &params, &what);
-
-    object_free(what.other.object);
-    *ret_detail = what.detail;
-    return err;
-}
-
-static QH_RESULT derive(struct request *request, struct new_objects *new_objects,
-                        const char **ret_detail)
-{
-    struct mech_params params = mech_message_params(request->message->derive->mechanism);
-    SECRET_SCOPED struct secret *value = NULL;
-    struct derivation what = {.key = NULL};
-    enum qh_err err = open_derivation(request, &params, &what);
-
-    if (err == QH_OK) {
-        err = mech_derive(what.key, &params, what.inherited.size, &value);
-    }
-    object_free(what.other.object);
-    if (err == QH_OK) {
-        err = object_derive(what.inherited.history, view_of(value), what.inherited.all,
-                            &new_objects->objects[0]);
-    }
-    new_objects->count = err == QH_OK ? 1 : 0;
-    *ret_detail = what.detail;
-    return err;
-}
-
-static void run_derive(struct request *request)
-{
-    const Quadhsm__Derive *message = request->message->derive;
-    struct new_objects *new_objects;
-    const char *detail = NULL;
-    enum qh_err err;
-
-    if (approval_use_needed_ref(request, message->base_key)) {
-        take_if_allowed(request, message->base_key, check_derive, run_derive);
-        return;
-    }
-    new_objects = begin_new_objects(request, message->template_, message->n_template_);
-    err = new_objects != NULL ? derive(request, new_objects, &detail) : QH_ENOMEM;
-    if (detail != NULL) {
-        request_answer(request, err, detail);
-    } else {
-        new_objects_finish(request, err);
-    }
-}
-
-static void handle_derive(struct request *request)
-{
-    const Quadhsm__Derive *message = request->message->derive;
-    const struct mech_info *info = mech_find(message->mechanism->type);
-    enum qh_err err =
-        info != NULL ? may_make(request, message->template_, message->n_template_) : QH_EMECHANISM;
-
-    if (err != QH_OK) {
-        object_context_answer(request, err);
-    } else if (info->cost != MECH_CHEAP || key_use_is_slow(request, message->base_key, info)) {
-        request_run_on(request, REQUEST_WORKER, run_derive);
-    } else {
-        run_derive(request);
-    }
-}
-
-/* ---- key encapsulation ---- */
-
-/* The fields of an Encapsulate or Decapsulate request. */
-struct sharing {
-    enum object_use use;
-    CK_ATTRIBUTE_TYPE own_template; /* the key's attribute that is a template for the new key */
-    const Quadhsm__ObjectRef *ref;
-    const Quadhsm__Mechanism *mechanism;
-    Quadhsm__Attribute **template;
-    size_t count;
-    ProtobufCBinaryData ciphertext, context_ticket;
-};
-
-static struct sharing sharing_of(const struct request *request)
-{
-    const Quadhsm__Encapsulate *encapsulate = request->message->encapsulate;
-    const Quadhsm__Decapsulate *decapsulate = request->message->decapsulate;
-
-    if (request->message->op_case == QUADHSM__REQUEST__OP_ENCAPSULATE) {
-        return (struct sharing){.use = OBJECT_ENCAPSULATE,
-                                .own_template = CKA_ENCAPSULATE_TEMPLATE,
-                                .ref = encapsulate->key,
-                                .mechanism = encapsulate->mechanism,
-                                .template = encapsulate->template_,
-                                .count = encapsulate->n_template_};
-    }
-    return (struct sharing){.use = OBJECT_DECAPSULATE,
-                            .own_template = CKA_DECAPSULATE_TEMPLATE,
-                            .ref = decapsulate->key,
-                            .mechanism = decapsulate->mechanism,
-                            .template = decapsulate->template_,
-                            .count = decapsulate->n_template_,
-                            .ciphertext = decapsulate->ciphertext,
-                            .context_ticket = decapsulate->context_ticket};
-}
-
-static QH_RESULT open_sharing(struct request *request, const struct sharing *sharing,
-                              struct source *source)
-{
-    struct attributes template;
-    const struct object *object;
-    enum qh_err err =
-        object_answer_template(sharing->template, sharing->count, source->room, &template);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    source->params = mech_message_params(sharing->mechanism);
-    view_enter();
-    err = key_use_open(request, sharing->ref, sharing->use, &source->params,
-                       &sharing->context_ticket, &source->key, &object);
-    if (err == QH_OK) {
-        err = object_merge(object, sharing->own_template, template, &source->merged);
-    }
-    view_leave();
-    return err;
-}
-
-static enum qh_err check_share(struct request *request, const char **ret_detail)
-{
-    struct sharing sharing = sharing_of(request);
-    struct source source;
-
-    (void)ret_detail;
-    return open_sharing(request, &sharing, &source);
-}
-
-static QH_RESULT share(struct request *request, const struct sharing *sharing,
-                       struct new_objects *new_objects)
-{
-    SECRET_SCOPED struct secret *value = NULL;
-    struct source source;
-    enum qh_err err = open_sharing(request, sharing, &source);
-
-    if (err == QH_OK) {
-        err = sharing->use == OBJECT_ENCAPSULATE
-                  ? mech_encapsulate(source.key, &source.params, new_objects->ciphertext,
-                                     sizeof new_objects->ciphertext, &new_objects->ciphertext_size,
-                                     &value)
-                  : mech_decapsulate(source.key, &source.params, wire_span(sharing->ciphertext),
-                                     &value);
-    }
-    if (err == QH_OK) {
-        err = object_shared(view_of(value), source.merged.all, &new_objects->objects[0]);
-    }
-    new_objects->count = err == QH_OK ? 1 : 0;
-    return err;
-}
-
-static void run_share(struct request *request)
-{
-    struct sharing sharing = sharing_of(request);
-    struct new_objects *new_objects = begin_new_objects(request, sharing.template, sharing.count);
-
-    new_objects_finish(request,
-                       new_objects != NULL ? share(request, &sharing, new_objects) : QH_ENOMEM);
-}
-
-/* Neither encapsulation nor decapsulation needs a worker, because ML-KEM is fast. */
-static void handle_share(struct request *request)
-{
-    struct sharing sharing = sharing_of(request);
-    enum qh_err err = may_make(request, sharing.template, sharing.count);
-
-    if (err != QH_OK) {
-        object_context_answer(request, err);
-    } else if (sharing.use == OBJECT_DECAPSULATE && approval_use_needed_ref(request, sharing.ref)) {
-        take_if_allowed(request, sharing.ref, check_share, run_share);
-    } else {
-        run_share(request);
+        run_making(request);
     }
 }
 
@@ -719,21 +556,21 @@ const struct descriptor descriptor_unwrap = {
               AT_MOST(WRAPPED_SIZE_MAX, QH_EWRAPPEDSIZE, "a wrapped key has at most %u bytes")),
         SHAPE_TEMPLATE(Unwrap, template_), SHAPE_CONTEXT_TICKET(Unwrap)),
     .rated = true,
-    .handle = handle_unwrap,
+    .handle = handle_making,
 };
 
 const struct descriptor descriptor_derive = {
     .shape = SHAPE(SHAPE_REF(Derive, base_key), SHAPE_MECHANISM(Derive),
                    SHAPE_TEMPLATE(Derive, template_), SHAPE_CONTEXT_TICKET(Derive)),
     .rated = true,
-    .handle = handle_derive,
+    .handle = handle_making,
 };
 
 const struct descriptor descriptor_encapsulate = {
     .shape = SHAPE(SHAPE_REF(Encapsulate, key), SHAPE_MECHANISM(Encapsulate),
                    SHAPE_TEMPLATE(Encapsulate, template_)),
     .rated = true,
-    .handle = handle_share,
+    .handle = handle_making,
 };
 
 const struct descriptor descriptor_decapsulate = {
@@ -742,5 +579,5 @@ const struct descriptor descriptor_decapsulate = {
               FIELD(Decapsulate, ciphertext, AT_MOST(WRAPPED_SIZE_MAX, QH_ECIPHERTEXTSIZE, NULL)),
               SHAPE_TEMPLATE(Decapsulate, template_), SHAPE_CONTEXT_TICKET(Decapsulate)),
     .rated = true,
-    .handle = handle_share,
+    .handle = handle_making,
 };

@@ -95,53 +95,40 @@ static QH_RESULT find_target(const struct request *request, const Quadhsm__Objec
     return QH_OK;
 }
 
-static QH_RESULT open_session(struct request *request, const struct target *target,
-                              const Quadhsm__ObjectRef *ref, const struct key_wish *wanted,
-                              struct key **ret_key, const struct object **ret_object)
-{
-    const struct object *object;
-    struct key *key;
-    enum qh_err err =
-        keycache_get_session(keycache_mine(), view_keyring(request->node->view), target->partition,
-                             wire_span(ref->session), clock_monotonic_ms(), &key, &object);
-
-    if (err == QH_OK) {
-        err = note_key(request, ref, object, wanted);
-    }
-    if (err == QH_OK) {
-        err = pass_gate(request, target->partition, object, wanted);
-    }
-    if (err == QH_OK) {
-        *ret_key = key;
-        *ret_object = object;
-    }
-    return explain_unsupported(request, err);
-}
-
 QH_RESULT key_use_open(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
                        const struct mech_params *params, const ProtobufCBinaryData *context_ticket,
                        struct key **ret_key, const struct object **ret_object)
 {
     struct key_wish wanted = {.use = use, .params = params, .context_ticket = context_ticket};
+    const struct view *view = request->node->view;
+    const struct object *object = NULL;
+    struct key *key = NULL;
     struct target target;
     enum qh_err err = find_target(request, ref, &target);
 
     if (err != QH_OK) {
         return err;
     }
+    /* Only opening a session object shows its attributes. A stored key is opened after the gate. */
     if (target.stored == NULL) {
-        return open_session(request, &target, ref, &wanted, ret_key, ret_object);
-    }
-    err = note_key(request, ref, target.stored->object, &wanted);
-    if (err == QH_OK) {
-        err = pass_gate(request, target.partition, target.stored->object, &wanted);
-    }
-    if (err == QH_OK) {
-        err = keycache_get(keycache_mine(), view_keyring(request->node->view), target.partition,
-                           target.stored, clock_monotonic_ms(), ret_key);
+        err = keycache_get_session(keycache_mine(), view_keyring(view), target.partition,
+                                   wire_span(ref->session), clock_monotonic_ms(), &key, &object);
+    } else {
+        object = target.stored->object;
     }
     if (err == QH_OK) {
-        *ret_object = target.stored->object;
+        err = note_key(request, ref, object, &wanted);
+    }
+    if (err == QH_OK) {
+        err = pass_gate(request, target.partition, object, &wanted);
+    }
+    if (err == QH_OK && target.stored != NULL) {
+        err = keycache_get(keycache_mine(), view_keyring(view), target.partition, target.stored,
+                           clock_monotonic_ms(), &key);
+    }
+    if (err == QH_OK) {
+        *ret_key = key;
+        *ret_object = object;
     }
     return explain_unsupported(request, err);
 }
@@ -173,8 +160,8 @@ static QH_RESULT open_material(const struct request *request, const struct objec
         return err;
     }
     value->revision = target.stored->mod_revision;
-    return object_open(context->partition->key, context->cluster, context->partition->id,
-                       target.stored->id, target.stored->sealed, true, &value->object);
+    return object_context_unseal(context, target.stored->id, target.stored->sealed, true,
+                                 &value->object);
 }
 
 QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
@@ -210,10 +197,9 @@ QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, 
 static bool is_slow_curve(const struct object *object)
 {
     static const uint8_t p256[] = {0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
-    const struct attribute *params = object_attribute(object, CKA_EC_PARAMS);
 
-    return object->key_type == CKK_EC && (params == NULL || params->value.size != sizeof p256 ||
-                                          memcmp(params->value.base, p256, sizeof p256) != 0);
+    return object->key_type == CKK_EC && bytes_compare(object_bytes(object, CKA_EC_PARAMS),
+                                                       (struct bytes){p256, sizeof p256}) != 0;
 }
 
 /* An EC session object is not opened to find its curve. It counts as slow, which costs at most the

@@ -83,30 +83,30 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
         (formats_abilities(directory) & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0;
 
     for (unsigned i = 0; i < new_objects->count; i++) {
-        enum qh_err err =
-            rules_judge_made(&context->partition->rules, new_objects->objects[i], ret_detail);
+        const struct object *object = new_objects->objects[i];
+        enum qh_err err = rules_judge_made(&context->partition->rules, object, ret_detail);
 
-        if (err == QH_OK && object_flag(new_objects->objects[i], CKA_QUADHSM_HAND_OUT)) {
+        if (err == QH_OK && object_flag(object, CKA_QUADHSM_HAND_OUT)) {
             err = rules_judge_hand_out(&context->partition->rules, ret_detail);
         }
         if (err != QH_OK) {
             return err;
         }
-        if (object_is_weak(new_objects->objects[i]) && !context->partition->rules.legacy) {
+        if (object_is_weak(object) && !context->partition->rules.legacy) {
             *ret_detail = key_gate_weak;
             return QH_EPOLICY;
         }
-        if (lifecycle_is_used(new_objects->objects[i]) &&
+        if (lifecycle_is_used(object) &&
             formats_require(directory, FEATURE_LIFECYCLE, ret_detail) != QH_OK) {
             return QH_EUNSUPPORTED;
         }
-        if (object_format(new_objects->objects[i]) > format) {
+        if (object_format(object) > format) {
             *ret_detail =
                 "all nodes must run the new version before there can be a key of this kind: "
                 "quadhsm cluster status names those that do not";
             return QH_EUNSUPPORTED;
         }
-        if (pq_set_is_type(new_objects->objects[i]->key_type) && !post_quantum) {
+        if (pq_set_is_type(object->key_type) && !post_quantum) {
             *ret_detail = needs_openssl;
             return QH_EUNSUPPORTED;
         }
@@ -370,7 +370,7 @@ static enum qh_err build_made(struct request *request, const struct store *store
         err =
             room_for_objects(request, store, context.partition, count_token(new_objects), changes);
     }
-    if (err == QH_OK && new_objects->has_source) {
+    if (err == QH_OK && new_objects->source_revision != 0) {
         err = compare_source(&context, store, new_objects, changes);
     }
     if (err == QH_OK) {
@@ -423,15 +423,6 @@ static enum qh_err build_gone(struct request *request, const struct store *store
     return QH_ENOTFOUND;
 }
 
-static QH_RESULT may_keep(const struct request *request, const struct new_objects *new_objects,
-                          const struct object *object)
-{
-    if (new_objects->officer && !object->is_private) {
-        return QH_OK;
-    }
-    return object_context_may_change(request, object->token, object->is_private);
-}
-
 static QH_RESULT check_naming(const struct request *request, const struct new_objects *new_objects,
                               const char **ret_detail)
 {
@@ -462,7 +453,11 @@ void new_objects_finish(struct request *request, enum qh_err err)
         return;
     }
     for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
-        err = may_keep(request, new_objects, new_objects->objects[i]);
+        const struct object *object = new_objects->objects[i];
+
+        if (!new_objects->officer || object->is_private) {
+            err = object_context_may_change(request, object->token, object->is_private);
+        }
         if (err == QH_OK) {
             err = lifecycle_stamp(&new_objects->objects[i], true,
                                   node_unix_ms(request->node) / 1000u);
@@ -485,9 +480,5 @@ void new_objects_finish(struct request *request, enum qh_err err)
         detail = "the new key would hold bytes of more than 8 keys in the token: make it from the "
                  "first key instead of a copy, or destroy copies that are no longer needed";
     }
-    if (detail != NULL) {
-        request_answer(request, err, detail);
-    } else {
-        object_context_answer(request, err);
-    }
+    object_context_answer(request, err, detail);
 }

@@ -13,9 +13,8 @@ struct new_objects { /* request->state */
     unsigned count;
     struct object *objects[NEW_OBJECTS_MAX];
     /* The object that was copied, if it is in the store. It must not have changed. */
-    bool has_source;
     uint8_t source[OBJECT_ID_SIZE];
-    uint64_t source_revision;
+    uint64_t source_revision; /* 0: there is none */
     /* Of an encapsulated secret, for the answer; the size is 0 for other objects. */
     size_t ciphertext_size;
     uint8_t ciphertext[MECH_KEM_CIPHERTEXT_SIZE_MAX];

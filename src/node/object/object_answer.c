@@ -38,16 +38,9 @@ bool object_answer_flag(Quadhsm__Attribute **list, size_t count, CK_ATTRIBUTE_TY
 QH_RESULT object_answer_begin(struct object_answer *answer, Quadhsm__Response *response,
                               size_t room)
 {
-    Quadhsm__ObjectList *list = request_result(response, QUADHSM__RESPONSE__RESULT_OBJECTS);
-
-    if (list == NULL) {
-        return QH_ENOMEM;
-    }
-    *answer = (struct object_answer){list, 0};
-    if (room > 0) {
-        list->objects = wire_zalloc(room * sizeof list->objects[0]);
-    }
-    return room == 0 || list->objects != NULL ? QH_OK : QH_ENOMEM;
+    *answer = (struct object_answer){
+        .list = request_result_list(response, QUADHSM__RESPONSE__RESULT_OBJECTS, room)};
+    return answer->list != NULL ? QH_OK : QH_ENOMEM;
 }
 
 static QH_RESULT copy_bytes(struct bytes from, ProtobufCBinaryData *ret_to)
@@ -89,36 +82,27 @@ static enum qh_err add_attribute(void *data, CK_ATTRIBUTE_TYPE type, struct byte
     return copy_bytes(value, &attribute->value);
 }
 
-static QH_RESULT fill_attributes(Quadhsm__Object *message, const struct key_shown *shown)
+static QH_RESULT fill_object(Quadhsm__Object *message, const struct key_shown *shown,
+                             const uint8_t *id, struct bytes session)
 {
     struct filling filling = {.message = message};
     enum qh_err err;
 
+    message->ref = wire_message_new(&quadhsm__object_ref__descriptor);
     message->attributes = wire_zalloc(NAMING_COUNT * sizeof message->attributes[0]);
-    if (message->attributes == NULL) {
+    if (message->ref == NULL || message->attributes == NULL) {
         return QH_ENOMEM;
     }
-    err = object_read(&shown->object, shown->export, add_attribute, &filling);
+    err = id != NULL ? copy_bytes((struct bytes){id, OBJECT_ID_SIZE}, &message->ref->id)
+                     : copy_bytes(session, &message->ref->session);
+    if (err == QH_OK) {
+        err = object_read(&shown->object, shown->export, add_attribute, &filling);
+    }
     if (err == QH_OK) {
         err = object_pack_move(&filling.others, &message->base);
     }
     object_pack_close(&filling.others);
     return err;
-}
-
-static QH_RESULT fill_object(Quadhsm__Object *message, const struct key_shown *shown,
-                             const uint8_t *id, struct bytes session)
-{
-    Quadhsm__ObjectRef *ref = wire_message_new(&quadhsm__object_ref__descriptor);
-    enum qh_err err;
-
-    if (ref == NULL) {
-        return QH_ENOMEM;
-    }
-    message->ref = ref;
-    err = id != NULL ? copy_bytes((struct bytes){id, OBJECT_ID_SIZE}, &ref->id)
-                     : copy_bytes(session, &ref->session);
-    return err == QH_OK ? fill_attributes(message, shown) : err;
 }
 
 QH_RESULT object_answer_add(struct object_answer *answer, struct key_shown shown, const uint8_t *id,

@@ -56,6 +56,22 @@ QH_RESULT object_context_open(const struct request *request, struct object_conte
     return ret_context->partition != NULL ? QH_OK : QH_ENOTFOUND;
 }
 
+QH_RESULT object_context_unseal(const struct object_context *context, const uint8_t *id,
+                                struct bytes sealed, bool with_material, struct object **ret_object)
+{
+    return object_open(context->partition->key, context->cluster, context->partition->id, id,
+                       sealed, with_material, ret_object);
+}
+
+QH_RESULT object_context_salvage(const struct object_context *context, const uint8_t *id,
+                                 struct bytes sealed, bool with_material,
+                                 struct object **ret_object)
+{
+    enum qh_err err = object_context_unseal(context, id, sealed, with_material, ret_object);
+
+    return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
+}
+
 struct key_shown object_context_show(const struct object_context *context,
                                      const struct object *object)
 {
@@ -91,20 +107,17 @@ QH_RESULT object_context_may_change(const struct request *request, bool token, b
     if (!token) {
         return object_context_may_read(request, is_private);
     }
-    switch (role_of(request)) {
-    case HSM_ROLE_CO:
-        return QH_OK;
-    case HSM_ROLE_NONE:
+    if (role_of(request) == HSM_ROLE_NONE) {
         return QH_ENOLOGIN;
-    case HSM_ROLE_SO:
-    case HSM_ROLE_PO:
-    case HSM_ROLE_CU:
-    case HSM_ROLE_AUDITOR:
-    case HSM_ROLE_MONITOR:
-    case HSM_ROLES:
-        break;
     }
-    return QH_EPERM;
+    return role_of(request) == HSM_ROLE_CO ? QH_OK : QH_EPERM;
+}
+
+QH_RESULT object_context_may_make(const struct request *request, Quadhsm__Attribute **template,
+                                  size_t count, bool is_private)
+{
+    return object_context_may_change(request, object_answer_flag(template, count, CKA_TOKEN, false),
+                                     object_answer_flag(template, count, CKA_PRIVATE, is_private));
 }
 
 bool object_context_is_officer(const struct request *request)
@@ -112,13 +125,11 @@ bool object_context_is_officer(const struct request *request)
     return role_of(request) == HSM_ROLE_PO;
 }
 
-void object_context_answer(struct request *request, enum qh_err err)
+void object_context_answer(struct request *request, enum qh_err err, const char *detail)
 {
-    const char *detail = NULL;
-
-    if (err == QH_ENOLOGIN) {
+    if (detail == NULL && err == QH_ENOLOGIN) {
         detail = "log in as co";
-    } else if (err == QH_EPERM) {
+    } else if (detail == NULL && err == QH_EPERM) {
         detail = "only the crypto officer (co) may do this";
     }
     request_answer(request, err, detail);
@@ -178,8 +189,7 @@ QH_RESULT object_context_session(const struct request *request,
     enum qh_err err = object_check_generation(sealed, context->partition->generation);
 
     if (err == QH_OK) {
-        err = object_open(context->partition->key, context->cluster, context->partition->id, NULL,
-                          sealed, true, &object);
+        err = object_context_unseal(context, NULL, sealed, true, &object);
     }
     if (err != QH_OK) {
         /* The object is forged, predates C_InitToken(), or belongs to another partition. It is

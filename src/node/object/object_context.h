@@ -20,6 +20,15 @@ QH_RESULT object_context_open(const struct request *request, struct object_conte
 /* The same for a partition that the request does not name. The node must be unlocked. */
 struct object_context object_context_of(const struct request *request,
                                         const struct directory_partition *partition);
+
+/* object_open() for a record of the partition. Owns: object_free(). */
+QH_RESULT object_context_unseal(const struct object_context *context, const uint8_t *id,
+                                struct bytes sealed, bool with_material,
+                                struct object **ret_object);
+/* The same, but *ret_object stays NULL for a damaged record. Errors: QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT object_context_salvage(const struct object_context *context, const uint8_t *id,
+                                 struct bytes sealed, bool with_material,
+                                 struct object **ret_object);
 /* @object as the caller may see it (key_gate.h). */
 struct key_shown object_context_show(const struct object_context *context,
                                      const struct object *object);
@@ -30,13 +39,16 @@ bool object_context_sees_private(const struct request *request);
 QH_RESULT object_context_may_read(const struct request *request, bool is_private);
 /* May the request make, change or destroy an object? Errors: QH_ENOLOGIN, QH_EPERM. */
 QH_RESULT object_context_may_change(const struct request *request, bool token, bool is_private);
+/* The same for the object that @template describes. It is private by default if @is_private. */
+QH_RESULT object_context_may_make(const struct request *request, Quadhsm__Attribute **template,
+                                  size_t count, bool is_private);
 
 /* Is the request from the SO of PKCS#11? This role may also change public token objects, because it
  * sets CKA_TRUSTED. */
 bool object_context_is_officer(const struct request *request);
 
-/* End the request. If it was refused, the answer says which role may do this. */
-void object_context_answer(struct request *request, enum qh_err err);
+/* End the request. Without a @detail, a refusal says which role may do this. */
+void object_context_answer(struct request *request, enum qh_err err, const char *detail);
 
 /* End the request with the room that its output needs, in place of any output. */
 void object_context_answer_size(struct request *request, size_t size);

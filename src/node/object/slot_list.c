@@ -33,14 +33,9 @@ static Quadhsm__Role user_role(unsigned roles)
 }
 
 /* @roles are the roles that the client may log in as. */
-static Quadhsm__Slot *make_slot(const struct request *request,
-                                const struct directory_partition *partition, unsigned roles)
+static void fill_slot(const struct request *request, const struct directory_partition *partition,
+                      unsigned roles, Quadhsm__Slot *slot)
 {
-    Quadhsm__Slot *slot = wire_message_new(&quadhsm__slot__descriptor);
-
-    if (slot == NULL) {
-        return NULL;
-    }
     slot->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     slot->name = wire_string(partition->name);
     slot->serial = wire_string(partition->serial);
@@ -57,7 +52,6 @@ static Quadhsm__Slot *make_slot(const struct request *request,
     slot->po_tries_left = tries_left(request, partition, HSM_ROLE_PO);
     slot->co_tries_left = tries_left(request, partition, HSM_ROLE_CO);
     slot->cu_tries_left = tries_left(request, partition, HSM_ROLE_CU);
-    return slot;
 }
 
 QH_RESULT slot_list_fill(const struct request *request, Quadhsm__SlotList *list)
@@ -74,11 +68,13 @@ QH_RESULT slot_list_fill(const struct request *request, Quadhsm__SlotList *list)
         unsigned roles = directory_client_roles(client, partition->id);
 
         if (roles != 0) {
-            list->slots[list->n_slots] = make_slot(request, partition, roles);
-            if (list->slots[list->n_slots] == NULL) {
+            Quadhsm__Slot *slot = wire_message_new(&quadhsm__slot__descriptor);
+
+            if (slot == NULL) {
                 return QH_ENOMEM;
             }
-            list->n_slots++;
+            list->slots[list->n_slots++] = slot;
+            fill_slot(request, partition, roles, slot);
         }
     }
     return QH_OK;

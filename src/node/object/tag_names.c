@@ -63,11 +63,9 @@ struct search {
 
 static bool has_id(const struct object *object, const uint8_t id[OBJECT_ID_SIZE])
 {
-    const struct attribute *unique =
-        object != NULL ? object_attribute(object, CKA_UNIQUE_ID) : NULL;
     uint8_t own[OBJECT_ID_SIZE];
 
-    return unique != NULL && object_unique_id(unique->value, own) &&
+    return object != NULL && object_unique_id(object_bytes(object, CKA_UNIQUE_ID), own) &&
            memcmp(own, id, sizeof own) == 0;
 }
 
@@ -86,9 +84,9 @@ static enum qh_err refuse_holder(void *data, const uint8_t id[OBJECT_ID_SIZE])
 
 static bool has_same(const struct object *left, const struct object *right, CK_ATTRIBUTE_TYPE type)
 {
-    const struct attribute *a = object_attribute(left, type), *b = object_attribute(right, type);
+    struct bytes value = object_bytes(left, type);
 
-    return a != NULL && b != NULL && a->value.size > 0 && bytes_compare(a->value, b->value) == 0;
+    return value.size > 0 && bytes_compare(value, object_bytes(right, type)) == 0;
 }
 
 /* Refuse the name if it is the attribute @type of another key of the class @object_class. */
@@ -120,11 +118,10 @@ static QH_RESULT refuse_bearer(const struct search *search, CK_ATTRIBUTE_TYPE ty
 static bool is_moved(const struct search *search)
 {
     const struct object *giver = search->claim->giver;
-    const struct attribute *unique = giver != NULL ? object_attribute(giver, CKA_UNIQUE_ID) : NULL;
     const struct view_object *stored;
     uint8_t id[OBJECT_ID_SIZE];
 
-    if (unique == NULL || !object_unique_id(unique->value, id)) {
+    if (giver == NULL || !object_unique_id(object_bytes(giver, CKA_UNIQUE_ID), id)) {
         return false;
     }
     stored = view_object(search->request->node->view, search->request->message->partition.data, id);

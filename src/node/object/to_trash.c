@@ -6,16 +6,6 @@
 #include "hsm/named_return.h"
 #include "node/control/trash.h"
 
-/* *ret_object stays NULL if the record is damaged. */
-static QH_RESULT open_record(const struct object_context *context, const uint8_t *id,
-                             struct bytes value, struct object **ret_object)
-{
-    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
-                                  id, value, true, ret_object);
-
-    return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
-}
-
 QH_RESULT to_trash_drop(const struct object_context *context, const struct object *object,
                         const struct store_record *record, struct change_list *changes,
                         unsigned *count)
@@ -25,7 +15,7 @@ QH_RESULT to_trash_drop(const struct object_context *context, const struct objec
     enum qh_err err;
 
     object_id(object, id);
-    err = open_record(context, id, record->value, &older);
+    err = object_context_salvage(context, id, record->value, true, &older);
     if (older != NULL && named_return_is_same(context->partition->key, object, older)) {
         change_delete(changes, record->key);
         (*count)++;
@@ -57,7 +47,7 @@ static bool drop_if_in_use(void *data, const struct store_record *record)
     }
     key = record_key_object(trash.partition, trash.object);
     if (store_get(scan->store, record_key_bytes(&key), &live)) {
-        scan->err = open_record(scan->context, trash.object, live.value, &object);
+        scan->err = object_context_salvage(scan->context, trash.object, live.value, true, &object);
     }
     if (object != NULL) {
         scan->err = to_trash_drop(scan->context, object, record, scan->changes, &search->count);

@@ -57,16 +57,6 @@ static void log_failure(const char *what, enum qh_err err)
 
 /* ---- RSA, on workers ---- */
 
-static void open_batch(void)
-{
-    enum qh_err err = mech_batch_new(&mine.batch);
-
-    if (err != QH_OK) {
-        mine.failed = true;
-        log_failure("RSA operations", err);
-    }
-}
-
 /* The answers of a batch are also posted together. */
 static void run_batch(const struct node *node)
 {
@@ -82,7 +72,12 @@ static void run_batch(const struct node *node)
 void use_batch_gather(const struct node *node, unsigned count)
 {
     if (count > 0 && mine.batch == NULL && !mine.failed) {
-        open_batch();
+        enum qh_err err = mech_batch_new(&mine.batch);
+
+        if (err != QH_OK) {
+            mine.failed = true;
+            log_failure("RSA operations", err);
+        }
     }
     mine.count = mine.batch != NULL ? count : 0;
     if (count == 0 && mine.batch != NULL) {

@@ -60,8 +60,7 @@ QH_RESULT versions_load(const struct versions *versions, const uint8_t id[OBJECT
     if (!find_record(versions, id, &record)) {
         return QH_ENOTFOUND;
     }
-    return object_open(context->partition->key, context->cluster, context->partition->id, id,
-                       record.value, true, ret_object);
+    return object_context_unseal(context, id, record.value, true, ret_object);
 }
 
 static const struct object *find_part(const struct addition *addition, enum key_name_part part)

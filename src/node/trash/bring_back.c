@@ -44,21 +44,13 @@ void bring_back_close(struct bring_back *back)
 
 /* ---- which key it is ---- */
 
-static QH_RESULT open_sealed(const struct bring_back *back, const uint8_t *id, struct bytes sealed,
-                             bool with_material, struct object **ret_object)
-{
-    const struct object_context *context = &back->edits.context;
-
-    return object_open(context->partition->key, context->cluster, context->partition->id, id,
-                       sealed, with_material, ret_object);
-}
-
 static QH_RESULT find_other_id(const struct bring_back *back, struct arrival *arrival)
 {
     HSM_OBJECT_SCOPED struct object *opened = NULL;
     enum qh_err err = arrival->has_other_id
                           ? QH_OK
-                          : open_sealed(back, arrival->asked_id, arrival->sealed, true, &opened);
+                          : object_context_unseal(&back->edits.context, arrival->asked_id,
+                                                  arrival->sealed, true, &opened);
 
     if (opened != NULL) {
         named_return_id(back->edits.context.partition->key, opened, arrival->other_id);
@@ -129,7 +121,7 @@ static QH_RESULT find_latest(const struct bring_back *back, struct arrival *arri
         bool same = !is_asked_id || bytes_compare(record.value, arrival->sealed) == 0;
 
         if (!same) {
-            err = open_sealed(back, id, record.value, true, &opened);
+            err = object_context_unseal(&back->edits.context, id, record.value, true, &opened);
             err = err == QH_OK ? compare_key(back, arrival, opened, &same) : err;
         }
         if (err == QH_ENOMEM || err == QH_ESYSTEM) {
@@ -157,11 +149,13 @@ static QH_RESULT open_latest(const struct bring_back *back, struct arrival *arri
     *ret_sealed = is_asked_id ? sealed : (struct bytes){NULL, 0};
     err = find_latest(back, arrival, arrival->id, ret_sealed);
     if (err != QH_OK || ret_sealed->size > 0) {
-        return err == QH_OK ? open_sealed(back, arrival->id, *ret_sealed, false, ret_object) : err;
+        return err == QH_OK ? object_context_unseal(&back->edits.context, arrival->id, *ret_sealed,
+                                                    false, ret_object)
+                            : err;
     }
     err = find_latest(back, arrival, arrival->asked_id, &sealed);
     if (err == QH_OK) {
-        err = open_sealed(back, arrival->asked_id, sealed, true, &opened);
+        err = object_context_unseal(&back->edits.context, arrival->asked_id, sealed, true, &opened);
     }
     if (err == QH_OK) {
         amendment.object = opened;
@@ -314,7 +308,7 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
         destroyed = latest;
         latest = NULL;
         sealed = arrival->sealed;
-        err = open_sealed(back, arrival->id, sealed, false, &latest);
+        err = object_context_unseal(&back->edits.context, arrival->id, sealed, false, &latest);
     }
     if (err != QH_OK) {
         return err;

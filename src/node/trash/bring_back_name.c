@@ -2,6 +2,7 @@
 #include "node/trash/bring_back_name.h"
 
 #include "base/explain.h"
+#include "base/number.h"
 #include "hsm/named_return.h"
 #include "node/object/labels.h"
 #include "node/object/parts.h"
@@ -37,10 +38,9 @@ static QH_RESULT find_destroyed(const struct bring_back *back, struct bytes name
     named_id(context->partition->key, name, id);
     while (trash_index_next(&back->trash, id, &position, &record)) {
         struct object *found = NULL;
-        enum qh_err err = object_open(context->partition->key, context->cluster,
-                                      context->partition->id, id, record.value, false, &found);
+        enum qh_err err = object_context_salvage(context, id, record.value, false, &found);
 
-        if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+        if (err != QH_OK) {
             return err;
         }
         if (found != NULL && record.mod_revision > latest && named_is_head(found) &&
@@ -107,13 +107,6 @@ static QH_RESULT invent_head(struct bring_back *back, struct bytes name, struct 
     return edits_amend(&back->edits, &amendment, ret_head);
 }
 
-static uint64_t higher(const struct object *one, const struct object *other, CK_ATTRIBUTE_TYPE type)
-{
-    uint64_t first = object_ulong(one, type, 0), second = object_ulong(other, type, 0);
-
-    return first > second ? first : second;
-}
-
 /* After the restore of a cluster, its trash can be older than a backup. *head from the trash
  * therefore gets the stricter of both settings. For encryption, a minimum of 0 is the strictest. */
 static QH_RESULT take_settings(struct bring_back *back, const struct object **head,
@@ -121,8 +114,11 @@ static QH_RESULT take_settings(struct bring_back *back, const struct object **he
 {
     static const CK_ATTRIBUTE_TYPE rising[] = {CKA_QUADHSM_ROTATED_AT,
                                                CKA_QUADHSM_MIN_DECRYPT_VERSION};
-    uint64_t least = higher(*head, given, CKA_QUADHSM_MIN_DECRYPT_VERSION);
-    uint64_t least_new = higher(*head, given, CKA_QUADHSM_MIN_ENCRYPT_VERSION);
+    uint64_t least = number_max(object_ulong(*head, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0),
+                                object_ulong(given, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0));
+    uint64_t own_new = object_ulong(*head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
+    uint64_t given_new = object_ulong(given, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
+    uint64_t strictest = number_max(least, number_max(own_new, given_new));
     uint64_t every_s = object_ulong(given, CKA_QUADHSM_ROTATE_EVERY, 0);
     uint64_t own_every_s = object_ulong(*head, CKA_QUADHSM_ROTATE_EVERY, 0);
     struct amendment amendment = {.object = *head};
@@ -134,15 +130,12 @@ static QH_RESULT take_settings(struct bring_back *back, const struct object **he
     }
     /* If the trash knows the backup's newest version, that rotation was undone. */
     if (named_version(given) > named_version(*head) &&
-        (named_version(given) > named_highest(*head) || least > named_version(*head) ||
-         least_new > named_version(*head))) {
+        (named_version(given) > named_highest(*head) || strictest > named_version(*head))) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_VERSION, named_version(given));
     }
-    if (object_ulong(*head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0) > 0) {
+    if (own_new > 0) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_MIN_ENCRYPT_VERSION,
-                            object_ulong(given, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0) == 0 ? 0
-                            : least_new > least                                          ? least_new
-                                                                                         : least);
+                            given_new > 0 ? strictest : 0);
     }
     if (every_s > 0 && (own_every_s == 0 || every_s < own_every_s) &&
         is_same(named_name(given), named_name(*head))) {
@@ -472,7 +465,7 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
     }
     err = place.part == KEY_NAME_KEY && place.version > named_version(home)
               ? parts_make_newest(&back->edits, &home, place.version,
-                                  made_unix_s > rotated_unix_s ? made_unix_s : rotated_unix_s)
+                                  number_max(made_unix_s, rotated_unix_s))
               : relabel(back, key, place);
     return err == QH_OK && place.version == named_version(home)
                ? labels_retire_namesakes(&back->edits, place)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 #include "hsm/formats.h"
 #include "hsm/named.h"
 #include "node/admin/admin.h"
@@ -28,27 +29,25 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     bool has_objects; /* @back is open */
 };
 
-/* ---- the partition ---- */
-
-/* The partition may have had an officer and keys since the backup, so it is not offered again. */
-static QH_RESULT put_unclaimable(struct restoring *restoring, const struct record_key *key,
-                                 Qhrec__Partition *partition, struct bytes value)
+/* Add the record @key as the backup has it, or as @message if that has @changed. */
+static QH_RESULT put_new(const struct restoring *restoring, struct record_key key,
+                         struct bytes value, const ProtobufCMessage *message, bool changed)
 {
-    if (partition->claimable) {
-        partition->claimable = false;
-        return change_put_record(restoring->list, view_keyring(restoring->request->node->view), key,
-                                 NULL, &partition->base);
+    if (changed) {
+        return change_put_record(restoring->list, view_keyring(restoring->request->node->view),
+                                 &key, NULL, message);
     }
-    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
-    change_put(restoring->list, record_key_bytes(key), value);
+    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(&key), 0);
+    change_put(restoring->list, record_key_bytes(&key), value);
     return QH_OK;
 }
+
+/* ---- the partition ---- */
 
 /* The sweep removes the objects and users of a deleted partition some time after its record. */
 static bool has_remains(const struct restoring *restoring, const uint8_t id[PARTITION_ID_SIZE])
 {
     const struct directory *directory = view_directory(restoring->request->node->view);
-    struct record_key objects = record_prefix_objects(id);
 
     for (unsigned i = 0; i < directory->user_count; i++) {
         if (!hsm_role_is_of_cluster(directory->users[i].role) &&
@@ -56,7 +55,7 @@ static bool has_remains(const struct restoring *restoring, const uint8_t id[PART
             return true;
         }
     }
-    return store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0 ||
+    return record_count(restoring->store, record_prefix_objects(id)) > 0 ||
            trash_has_objects(restoring->store, id);
 }
 
@@ -64,6 +63,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
                                Qhrec__Partition *partition, struct bytes value)
 {
     const struct directory *directory = view_directory(restoring->request->node->view);
+    bool was_claimable = partition->claimable;
     Quadhsm__KeptInfo *info;
     enum qh_err err;
 
@@ -93,7 +93,10 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     info->name = wire_string(partition->name);
     restoring->generation = partition->generation;
     restoring->names_change = true;
-    return put_unclaimable(restoring, key, partition, value);
+    /* The partition may have had an officer and keys since the backup, so it is not offered again.
+     */
+    partition->claimable = false;
+    return put_new(restoring, *key, value, &partition->base, was_claimable);
 }
 
 /* An existing partition is left unchanged. */
@@ -166,15 +169,8 @@ static QH_RESULT put_user(struct restoring *restoring, Qhrec__User *user, struct
                                  "raised: remove some first",
                                  USERS_MAX);
         }
-        if (credential_return_user(restoring->request, user, false)) {
-            struct record_key own = record_key_user(key.base + 2);
-
-            err = change_put_record(restoring->list, view_keyring(restoring->request->node->view),
-                                    &own, NULL, &user->base);
-        } else {
-            change_compare(restoring->list, TXN_ABSENT, key, 0);
-            change_put(restoring->list, key, value);
-        }
+        err = put_new(restoring, record_key_user(key.base + 2), value, &user->base,
+                      credential_return_user(restoring->request, user, false));
         restoring->names_change = added = true;
     }
     info = admin_items_add(restoring->answer, restoring->partition);
@@ -212,11 +208,9 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
         bytes_compare(wire_span(user->partition),
                       (struct bytes){restoring->partition, PARTITION_ID_SIZE}) != 0) {
         *restoring->ret_detail = "a user can be restored only together with the user's partition";
-        err = QH_EINVAL;
-    } else {
-        err = put_user(restoring, user, key, value);
+        return QH_EINVAL;
     }
-    return err;
+    return put_user(restoring, user, key, value);
 }
 
 /* ---- objects ---- */
@@ -224,19 +218,16 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
 static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct object *object,
                          const uint8_t *own_id)
 {
-    const struct attribute *label = object_attribute(object, CKA_LABEL);
     const struct attribute *id = object_attribute(object, CKA_ID);
     struct bytes own = {own_id, OBJECT_ID_SIZE};
-    struct bytes wanted = {(const uint8_t *)restore->label, strlen(restore->label)};
+    struct bytes wanted = text_bytes(restore->label);
 
     if (restore->n_ids == 0 && wanted.size == 0) {
         return true;
     }
-    if (wanted.size > 0 && label != NULL && bytes_compare(label->value, wanted) == 0) {
-        return true;
-    }
     /* A name stands for all its versions, without which old data would stay closed. */
-    if (wanted.size > 0 && bytes_compare(named_name(object), wanted) == 0) {
+    if (wanted.size > 0 && (bytes_compare(object_bytes(object, CKA_LABEL), wanted) == 0 ||
+                            bytes_compare(named_name(object), wanted) == 0)) {
         return true;
     }
     for (size_t i = 0; i < restore->n_ids; i++) {
@@ -313,8 +304,7 @@ static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, s
     if (err != QH_OK) {
         return err;
     }
-    err = object_open(context->partition->key, context->cluster, partition, id, value, false,
-                      &object);
+    err = object_context_unseal(context, id, value, false, &object);
     if (err != QH_OK) {
         *restoring->ret_detail = "the key does not belong to this partition, or is damaged";
         return err;

@@ -34,11 +34,6 @@ struct listing {
     enum qh_err err;
 };
 
-static struct keyring const *keyring_of(const struct request *request)
-{
-    return control_keyring(request->node->control);
-}
-
 static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *trash)
 {
     Quadhsm__KeptInfo *info = admin_items_add(listing->list, trash->partition);
@@ -56,36 +51,30 @@ static void add_partition(struct listing *listing, const struct record_trash *tr
                           const struct store_record *record)
 {
     struct record_key key = record_key_partition(trash->partition);
-    struct record_key objects = record_prefix_objects(trash->partition);
-    ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     Quadhsm__KeptInfo *info = add_info(listing, trash);
-    enum qh_err err;
 
     if (info == NULL) {
         return;
     }
-    info->object_count = store_count_prefix(listing->store, record_key_bytes(&objects));
-    err = record_open(keyring_of(listing->request), record_key_bytes(&key), record->value,
-                      &qhrec__partition__descriptor, &message);
-    if (err == QH_OK) {
+    info->object_count = record_count(listing->store, record_prefix_objects(trash->partition));
+    if (record_open(control_keyring(listing->request->node->control), record_key_bytes(&key),
+                    record->value, &qhrec__partition__descriptor, &message) == QH_OK) {
         info->name = wire_string(((const Qhrec__Partition *)message)->name);
-        wire_message_free(message);
     }
 }
 
-static QH_RESULT add_other_id(const struct listing *listing, const struct record_trash *trash,
-                              const struct store_record *record, Quadhsm__KeptInfo *info)
+static QH_RESULT add_other_id(const struct object_context *context, const uint8_t *own_id,
+                              struct bytes sealed, Quadhsm__KeptInfo *info)
 {
-    const struct directory_partition *partition = listing->partition;
     uint8_t id[OBJECT_ID_SIZE];
     HSM_OBJECT_SCOPED struct object *key = NULL;
-    enum qh_err err = object_open(partition->key, keyring_cluster(keyring_of(listing->request)),
-                                  partition->id, trash->object, record->value, true, &key);
+    enum qh_err err = object_context_salvage(context, own_id, sealed, true, &key);
 
-    if (err != QH_OK) {
-        return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
+    if (key == NULL) {
+        return err;
     }
-    named_return_id(partition->key, key, id);
+    named_return_id(context->partition->key, key, id);
     info->other_id = wire_bytes((struct bytes){id, sizeof id});
     return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -93,7 +82,7 @@ static QH_RESULT add_other_id(const struct listing *listing, const struct record
 static void add_object(struct listing *listing, const struct record_trash *trash,
                        const struct store_record *record)
 {
-    const struct directory_partition *partition = listing->partition;
+    const struct object_context context = object_context_of(listing->request, listing->partition);
     Quadhsm__KeptInfo *info = add_info(listing, trash);
     HSM_OBJECT_SCOPED struct object *object = NULL;
 
@@ -101,14 +90,13 @@ static void add_object(struct listing *listing, const struct record_trash *trash
         return;
     }
     info->object = wire_bytes((struct bytes){trash->object, OBJECT_ID_SIZE});
-    if (object_open(partition->key, keyring_cluster(keyring_of(listing->request)), partition->id,
-                    trash->object, record->value, false, &object) != QH_OK) {
+    if (object_context_unseal(&context, trash->object, record->value, false, &object) != QH_OK) {
         return;
     }
     info->destroyed_revision = record->mod_revision;
     listing->err = admin_item_describe(info, object);
     if (listing->err == QH_OK && named_part(object) != KEY_NAME_PARTS) {
-        listing->err = add_other_id(listing, trash, record, info);
+        listing->err = add_other_id(&context, trash->object, record->value, info);
     }
 }
 
@@ -226,8 +214,8 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
     Quadhsm__KeptInfoList *answer = restoring->answer;
     struct brought_back result = {.was_there = false};
     HSM_OBJECT_SCOPED struct object *object = NULL;
-    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
-                                  item->id.data, restoring->record.value, false, &object);
+    enum qh_err err =
+        object_context_unseal(context, item->id.data, restoring->record.value, false, &object);
 
     if (err != QH_OK) {
         *restoring->ret_detail = "its record is damaged: purge it, and restore it from a backup";
@@ -261,10 +249,9 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     const struct view *view = restoring->request->node->view;
     const struct keyring *keyring = view_keyring(view);
     char *rename = restoring->request->message->kept_restore->rename;
-    struct buffer value = {NULL, 0};
-    ProtobufCMessage *message;
-    Qhrec__Partition *partition;
-    char *name;
+    SCOPED(buffer_free) struct buffer value = {NULL, 0};
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    Qhrec__Partition renamed;
     enum qh_err err = record_open(keyring, record_key_bytes(key), restoring->record.value,
                                   &qhrec__partition__descriptor, &message);
 
@@ -272,23 +259,19 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
         *restoring->ret_detail = "its record is damaged: restore it from a backup";
         return err;
     }
-    partition = (Qhrec__Partition *)message;
-    name = partition->name;
-    partition->name = rename[0] != '\0' ? rename : name;
-    if (directory_partition_by_name(view_directory(view), partition->name) != NULL) {
+    renamed = *(Qhrec__Partition *)message; /* The message keeps its own name. */
+    renamed.name = rename[0] != '\0' ? rename : renamed.name;
+    if (directory_partition_by_name(view_directory(view), renamed.name) != NULL) {
         *restoring->ret_detail =
             "there is a partition of this name: give the restored one another name with --name";
         err = QH_EEXIST;
     } else if (rename[0] != '\0') {
-        err = record_seal(keyring, key, restoring->record.value, message, &value);
+        err = record_seal(keyring, key, restoring->record.value, &renamed.base, &value);
     }
-    partition->name = name; /* the message owns it */
-    wire_message_free(message);
     if (err == QH_OK) {
         change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
         change_put(restoring->list, record_key_bytes(key),
                    value.size > 0 ? buffer_bytes(value) : restoring->record.value);
-        buffer_free(&value);
         err = role_record_touch_settings(keyring, restoring->store, restoring->list);
     }
     return err;
@@ -298,7 +281,6 @@ static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *i
 {
     struct record_key key = record_key_partition(id);
     struct record_key mark = record_key_returning(id);
-    struct record_key objects = record_prefix_objects(id);
     enum qh_err err = room_for_partition(view_directory(restoring->request->node->view),
                                          restoring->store, restoring->list, restoring->ret_detail);
 
@@ -311,7 +293,7 @@ static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *i
     }
     if (err == QH_OK) {
         forget(restoring);
-        if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {
+        if (record_count(restoring->store, record_prefix_objects(id)) > 0) {
             change_put(restoring->list, record_key_bytes(&mark), (struct bytes){NULL, 0});
         }
     }

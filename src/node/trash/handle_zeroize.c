@@ -32,16 +32,23 @@ struct trash_places {
     const uint8_t *object; /* NULL: all objects of the partition */
     struct change_list *list;
     unsigned count;
+    struct bytes value; /* of the first record that visit_destroyed() has found */
 };
+
+static bool is_place(const struct trash_places *places, struct bytes key)
+{
+    struct record_trash trash;
+
+    return record_key_is_trash(key, &trash) && trash.object != NULL &&
+           memcmp(trash.partition, places->partition, PARTITION_ID_SIZE) == 0 &&
+           (places->object == NULL || memcmp(trash.object, places->object, OBJECT_ID_SIZE) == 0);
+}
 
 static bool visit_trash(void *data, const struct store_record *record)
 {
     struct trash_places *places = data;
-    struct record_trash trash;
 
-    if (record_key_is_trash(record->key, &trash) && trash.object != NULL &&
-        memcmp(trash.partition, places->partition, PARTITION_ID_SIZE) == 0 &&
-        (places->object == NULL || memcmp(trash.object, places->object, OBJECT_ID_SIZE) == 0)) {
+    if (is_place(places, record->key)) {
         change_compare(places->list, TXN_AT_REVISION, record->key, record->mod_revision);
         change_delete(places->list, record->key);
         places->count++;
@@ -70,39 +77,26 @@ static QH_RESULT name_destroyed(Quadhsm__KeptInfoList *list, ProtobufCBinaryData
     return object != NULL ? admin_item_describe(info, object) : QH_OK;
 }
 
-/* *ret_object is NULL if the record is damaged, because such a key must be removable.
- * Errors: QH_ENOMEM, QH_ESYSTEM. Owns: object_free(). */
-static QH_RESULT open_record(const struct edits *edits, const uint8_t *id, struct bytes value,
-                             struct object **ret_object)
-{
-    const struct directory_partition *partition = edits->context.partition;
-    struct object *object = NULL;
-    enum qh_err err = object_open(partition->key, edits->context.cluster, partition->id, id, value,
-                                  true, &object);
-
-    *ret_object = object;
-    return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
-}
-
-/* Older builds gave the id of a version to several keys, and only their values tell them apart. */
+/* Older builds gave the id of a version to several keys, and only their values tell them apart. A
+ * key whose record is damaged must be removable. */
 static QH_RESULT check_one_key(const struct edits *edits, const uint8_t *id,
                                const char **ret_detail)
 {
     const struct directory_partition *partition = edits->context.partition;
     struct record_key key = record_key_object(partition->id, id);
     struct store_record record;
-    struct object *first = NULL;
-    struct trash_index trash;
+    HSM_OBJECT_SCOPED struct object *first = NULL;
+    SCOPED(trash_index_close) struct trash_index trash;
     size_t position = 0;
     enum qh_err err = trash_index_open(&trash, edits->store, partition->id);
 
     if (err == QH_OK && store_get(edits->store, record_key_bytes(&key), &record)) {
-        err = open_record(edits, id, record.value, &first);
+        err = object_context_salvage(&edits->context, id, record.value, true, &first);
     }
     while (err == QH_OK && trash_index_next(&trash, id, &position, &record)) {
-        struct object *other;
+        struct object *other = NULL;
 
-        err = open_record(edits, id, record.value, &other);
+        err = object_context_salvage(&edits->context, id, record.value, true, &other);
         if (first == NULL) {
             first = other;
             continue;
@@ -116,19 +110,16 @@ static QH_RESULT check_one_key(const struct edits *edits, const uint8_t *id,
         }
         object_free(other);
     }
-    object_free(first);
-    trash_index_close(&trash);
     return err;
 }
 
 static QH_RESULT remove_key(struct request *request, struct edits *edits, ProtobufCBinaryData id,
                             struct change_list *list, const char **ret_detail)
 {
-    const Quadhsm__Request *message = request->message;
+    const uint8_t *partition = request->message->partition.data;
     const struct object *object = edits_get(edits, id.data);
-    struct record_key key = record_key_object(message->partition.data, id.data);
-    struct record_key prefix = record_prefix("k");
-    struct trash_places places = {message->partition.data, id.data, list, 0};
+    struct record_key key = record_key_object(partition, id.data);
+    struct trash_places places = {.partition = partition, .object = id.data, .list = list};
     struct store_record record;
     bool found = store_get(edits->store, record_key_bytes(&key), &record);
     enum qh_err err = check_one_key(edits, id.data, ret_detail);
@@ -139,8 +130,7 @@ static QH_RESULT remove_key(struct request *request, struct edits *edits, Protob
     if (err != QH_OK) {
         return err;
     }
-    store_scan(edits->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash,
-               &places);
+    record_scan(edits->store, record_prefix("k"), visit_trash, &places);
     if (!found && places.count == 0) {
         *ret_detail = "the partition has no such key, nor is one kept to be restored";
         return QH_ENOTFOUND;
@@ -202,8 +192,7 @@ static enum qh_err build_partition(struct request *request, const struct store *
         directory_partition(view_directory(request->node->view), id);
     struct record_key key = record_key_partition(id);
     struct record_key returning = record_key_returning(id);
-    struct record_key prefix = record_prefix("k");
-    struct trash_places places = {id, NULL, list, 0};
+    struct trash_places places = {.partition = id, .list = list};
     struct store_record record;
 
     if (!store_get(store, record_key_bytes(&key), &record)) {
@@ -218,7 +207,7 @@ static enum qh_err build_partition(struct request *request, const struct store *
 
         change_delete(list, record_key_bytes(&logins));
     }
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash, &places);
+    record_scan(store, record_prefix("k"), visit_trash, &places);
     change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
     return name_destroyed(admin_items_begin(request, 1), request->message->zeroize->key, NULL,
                           partition);
@@ -290,19 +279,11 @@ static void handle_node_zeroize(struct request *request)
 
 /* ---- the descriptors ---- */
 
-struct search {
-    const uint8_t *partition, *object;
-    struct bytes value;
-};
-
 static bool visit_destroyed(void *data, const struct store_record *record)
 {
-    struct search *search = data;
-    struct record_trash trash;
+    struct trash_places *search = data;
 
-    if (record_key_is_trash(record->key, &trash) && trash.object != NULL &&
-        memcmp(trash.partition, search->partition, PARTITION_ID_SIZE) == 0 &&
-        memcmp(trash.object, search->object, OBJECT_ID_SIZE) == 0) {
+    if (is_place(search, record->key)) {
         search->value = record->value;
     }
     return search->value.size == 0;
@@ -311,16 +292,14 @@ static bool visit_destroyed(void *data, const struct store_record *record)
 /* The object may be in the trash, or in a restored partition that the view has not loaded yet. */
 static void say_zeroized(struct draft *draft, ProtobufCBinaryData id)
 {
-    struct search search = {.partition = draft->message->partition.data, .object = id.data};
+    struct trash_places search = {.partition = draft->message->partition.data, .object = id.data};
     struct record_key key = record_key_object(search.partition, id.data);
-    struct record_key prefix = record_prefix("k");
     struct store_record record;
 
     if (store_get(draft->store, record_key_bytes(&key), &record)) {
         search.value = record.value;
     } else {
-        store_scan(draft->store, record_key_bytes(&prefix), (struct bytes){NULL, 0},
-                   visit_destroyed, &search);
+        record_scan(draft->store, record_prefix("k"), visit_destroyed, &search);
     }
     phrase_sealed(draft, id.data, search.value);
 }
