@@ -22,7 +22,6 @@ struct taking { /* stored in request->state */
     void (*again)(struct request *request);
     struct approval_export *export; /* NULL for a use of the key */
     uint8_t key[OBJECT_ID_SIZE];
-    uint8_t partition[PARTITION_ID_SIZE];
     const struct request *request;
 };
 
@@ -44,7 +43,8 @@ static bool is_for_use(const Quadhsm__Approval *approval, const void *data)
     const struct taking *taking = data;
 
     return approval->kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE && approval->uses_left > 0 &&
-           is_same(approval->partition, taking->partition, sizeof taking->partition) &&
+           is_same(approval->partition, taking->request->message->partition.data,
+                   PARTITION_ID_SIZE) &&
            is_same(approval->key, taking->key, sizeof taking->key) &&
            (approval->client.len == 0 ||
             is_same(approval->client, taking->request->client, CLIENT_ID_SIZE));
@@ -63,12 +63,13 @@ static void add_attribute(Quadhsm__Object *answer, const struct object *object,
 {
     const struct attribute *attribute = object_attribute(object, type);
     Quadhsm__Attribute *copy =
-        attribute != NULL ? wire_message_new(&quadhsm__attribute__descriptor) : NULL;
+        attribute != NULL ? request_append_message(&answer->attributes, &answer->n_attributes,
+                                                   &quadhsm__attribute__descriptor)
+                          : NULL;
 
     if (copy != NULL) {
         copy->type = type;
         copy->value = wire_bytes(attribute->value);
-        answer->attributes[answer->n_attributes++] = copy;
     }
 }
 
@@ -77,7 +78,7 @@ static QH_RESULT name_key(struct request *request, const struct taking *taking)
 {
     static const CK_ATTRIBUTE_TYPE types[] = {CKA_CLASS, CKA_LABEL, CKA_ID};
     const struct view_object *found =
-        view_object(request->node->view, taking->partition, taking->key);
+        view_object(request->node->view, request->message->partition.data, taking->key);
     Quadhsm__ObjectList *list;
     Quadhsm__Object *answer;
 
@@ -85,18 +86,16 @@ static QH_RESULT name_key(struct request *request, const struct taking *taking)
         return QH_ENOTFOUND;
     }
     list = request_result(request->response, QUADHSM__RESPONSE__RESULT_OBJECTS);
-    answer = list != NULL ? wire_message_new(&quadhsm__object__descriptor) : NULL;
+    answer = list != NULL ? request_append_message(&list->objects, &list->n_objects,
+                                                   &quadhsm__object__descriptor)
+                          : NULL;
     if (answer == NULL) {
         return QH_ENOMEM;
     }
-    list->objects = wire_zalloc(sizeof(Quadhsm__Object *));
     answer->ref = wire_message_new(&quadhsm__object_ref__descriptor);
-    answer->attributes = wire_zalloc(sizeof types / sizeof types[0] * sizeof(void *));
-    if (list->objects == NULL || answer->ref == NULL || answer->attributes == NULL) {
-        wire_message_free(&answer->base);
+    if (answer->ref == NULL) {
         return QH_ENOMEM;
     }
-    list->objects[list->n_objects++] = answer;
     answer->ref->id = wire_bytes((struct bytes){taking->key, sizeof taking->key});
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         add_attribute(answer, found->object, types[i]);
@@ -168,12 +167,10 @@ static enum qh_err build_take(struct request *request, const struct store *store
         return err;
     }
     if (!approval_record_complete(view_directory(request->node->view), &officers)) {
-        err = approval_record_refuse(request, record.message, officers.count);
-    } else {
-        err = take_one(request, store, &record, &officers, list);
-        err = err == QH_OK ? name_key(request, taking) : err;
+        return approval_record_refuse(request, record.message, officers.count);
     }
-    return err;
+    err = take_one(request, store, &record, &officers, list);
+    return err == QH_OK ? name_key(request, taking) : err;
 }
 
 /* The approval was spent, either now or by an earlier copy of the request. */
@@ -196,9 +193,10 @@ static void on_taken(struct request *request)
 static void take(struct request *request, const uint8_t *key, struct approval_export *export,
                  void (*again)(struct request *request))
 {
-    struct taking *taking = calloc(1, sizeof *taking);
+    struct taking *taking;
 
     QH_ASSERT(request->state == NULL);
+    taking = request_state_new(request, sizeof *taking, free_taking);
     if (taking == NULL) {
         free(export);
         request_answer(request, QH_ENOMEM, NULL);
@@ -207,10 +205,7 @@ static void take(struct request *request, const uint8_t *key, struct approval_ex
     taking->again = again;
     taking->export = export;
     memcpy(taking->key, key, sizeof taking->key);
-    memcpy(taking->partition, request->message->partition.data, sizeof taking->partition);
     taking->request = request;
-    request->state = taking;
-    request->state_free = free_taking;
     if (request->message->request_id.len != ONCE_ID_SIZE) {
         request_answer(request, QH_EAPPROVAL,
                        "a key that needs approvals needs this version of the client library");

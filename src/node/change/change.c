@@ -514,11 +514,21 @@ static void bind_id(struct change *change, const struct keyring *keyring)
     memcpy(change->id, mac, sizeof change->id);
 }
 
-static void take_up(struct change *change)
+static void begin(struct request *request)
 {
-    struct request *request = change->request;
+    struct change *change = request->change;
     void (*work)(struct request * request) = change->work;
+    struct control *control = request->node->control;
 
+    if (control_replica(control) == NULL) {
+        answer(change, QH_EUNINITIALIZED, "run quadhsm node init or quadhsm node join on it");
+        return;
+    }
+    if (control_keyring(control) == NULL) {
+        answer(change, QH_ELOCKED, "run quadhsm node unlock on it, or ask another node");
+        return;
+    }
+    bind_id(change, control_keyring(control));
     if (was_done(change)) {
         if (request->response == NULL && request_reset_response(request) != QH_OK) {
             answer(change, QH_ENOMEM, NULL);
@@ -533,21 +543,6 @@ static void take_up(struct change *change)
         work(end(change));
     } else {
         attempt(change);
-    }
-}
-
-static void begin(struct request *request)
-{
-    struct change *change = request->change;
-    struct control *control = request->node->control;
-
-    if (control_replica(control) == NULL) {
-        answer(change, QH_EUNINITIALIZED, "run quadhsm node init or quadhsm node join on it");
-    } else if (control_keyring(control) == NULL) {
-        answer(change, QH_ELOCKED, "run quadhsm node unlock on it, or ask another node");
-    } else {
-        bind_id(change, control_keyring(control));
-        take_up(change);
     }
 }
 

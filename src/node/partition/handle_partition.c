@@ -20,8 +20,6 @@
 #include "node/login/role_record.h"
 #include "wire/frame.h"
 
-static const char out_of_memory[] = "the node is out of memory: ask another one";
-
 #define SERIAL_LENGTH 16u
 
 /* ---- create ---- */
@@ -32,14 +30,13 @@ static QH_RESULT put_partition(const struct keyring *keyring,
 {
     struct record_key key = record_key_partition(partition->id);
     Qhrec__Partition message;
-    struct secret *secret = NULL;
+    SECRET_SCOPED struct secret *secret = NULL; /* Users of the key open it from the record. */
     SCOPED(buffer_free) struct buffer wrapped = {0};
     enum qh_err err = keyring_partition_new(keyring, partition->id, &secret, &wrapped);
 
     if (err != QH_OK) {
         return err;
     }
-    secret_free(secret); /* users of the key open it from the record */
     qhrec__partition__init(&message);
     message.id = (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)partition->id};
     message.name = (char *)(uintptr_t)partition->name;
@@ -111,7 +108,7 @@ static QH_RESULT refuse_delete(struct request *request, const uint8_t id[PARTITI
 {
     const struct view *view = request->node->view;
     uint64_t keys = view_object_count(view, id) == objects ? view_key_count(view, id) : 0;
-    char count[80], text[160];
+    char count[80];
 
     if (keys == 0 || keys == objects) {
         (void)snprintf(count, sizeof count, "%" PRIu64 " %s%s", objects,
@@ -120,9 +117,8 @@ static QH_RESULT refuse_delete(struct request *request, const uint8_t id[PARTITI
         (void)snprintf(count, sizeof count, "%" PRIu64 " key%s (%" PRIu64 " objects)", keys,
                        keys == 1 ? "" : "s", objects);
     }
-    (void)snprintf(text, sizeof text,
-                   "it has %s, which would be lost: empty it first, or use --force", count);
-    request->response->detail = wire_string(text);
+    request->response->detail = wire_string(
+        explain_text("it has %s, which would be lost: empty it first, or use --force", count));
     request->response->error = QH_EREFUSED;
     return request->response->detail != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -177,14 +173,11 @@ static QH_RESULT delete_partition(struct request *request, const struct store *s
 static enum qh_err build_delete(struct request *request, const struct store *store,
                                 struct change_list *list, const char **ret_detail)
 {
-    const struct directory_partition *partition;
-    enum qh_err err = QH_ENOTFOUND;
+    const struct directory_partition *partition = directory_partition_by_name(
+        view_directory(request->node->view), request->message->partition_delete->name);
+    enum qh_err err =
+        partition != NULL ? delete_partition(request, store, partition->id, list) : QH_ENOTFOUND;
 
-    partition = directory_partition_by_name(view_directory(request->node->view),
-                                            request->message->partition_delete->name);
-    if (partition != NULL) {
-        err = delete_partition(request, store, partition->id, list);
-    }
     if (err == QH_ENOTFOUND) {
         *ret_detail = "there is no partition of this name: see quadhsm partition list";
     } else if (err == QH_ELIMIT) {
@@ -200,34 +193,21 @@ static QH_RESULT fill_partitions(struct request *request)
     const struct view *view = request->node->view;
     const struct directory *directory = view_directory(view);
     const char *name = request->message->partition_list->name;
-    Quadhsm__PartitionInfoList *list = partition_info_begin(request, directory->partition_count);
-    enum qh_err err = list != NULL ? QH_OK : QH_ENOMEM;
-
-    for (unsigned i = 0; err == QH_OK && i < directory->partition_count; i++) {
-        const struct directory_partition *partition = &directory->partitions[i];
-
-        if (name[0] == '\0' || strcmp(name, partition->name) == 0) {
-            err = partition_info_add(list, view, partition);
-        }
-    }
-    if (err == QH_OK && name[0] != '\0' && list->n_partitions == 0) {
-        err = QH_ENOTFOUND;
-    }
-    return err;
-}
-
-static void handle_partition_list(struct request *request)
-{
-    const char *detail = NULL;
+    Quadhsm__PartitionInfoList *list;
     enum qh_err err;
 
-    view_enter();
-    err = fill_partitions(request);
-    view_leave();
-    if (err != QH_OK) {
-        detail = err == QH_ENOTFOUND ? "there is no partition of this name" : out_of_memory;
+    if (name[0] != '\0' && directory_partition_by_name(directory, name) == NULL) {
+        request_explain(request, "there is no partition of this name");
+        return QH_ENOTFOUND;
     }
-    request_answer(request, err, detail);
+    list = partition_info_begin(request, directory->partition_count);
+    err = list != NULL ? QH_OK : QH_ENOMEM;
+    for (unsigned i = 0; err == QH_OK && i < directory->partition_count; i++) {
+        if (name[0] == '\0' || strcmp(name, directory->partitions[i].name) == 0) {
+            err = partition_info_add(list, view, &directory->partitions[i]);
+        }
+    }
+    return err;
 }
 
 /* ---- the descriptors ---- */
@@ -292,5 +272,5 @@ const struct descriptor descriptor_partition_delete = {
 
 const struct descriptor descriptor_partition_list = {
     .shape = SHAPE(FIELD(PartitionList, name, LIMIT_NAME)),
-    .handle = handle_partition_list,
+    .read = fill_partitions,
 };

@@ -18,6 +18,15 @@
 
 static const char no_partition[] = "there is no such partition any more";
 
+/* PartitionRules has the id of its partition, and PartitionPolicy the name. NULL: there is none. */
+static const struct directory_partition *partition_of(const struct directory *directory,
+                                                      const Quadhsm__Request *message)
+{
+    return message->op_case == QUADHSM__REQUEST__OP_PARTITION_RULES
+               ? directory_partition(directory, message->partition.data)
+               : directory_partition_by_name(directory, message->partition_policy->name);
+}
+
 /* Answer with a list that has only @partition, with these @rules. Call this inside view_enter(). */
 static QH_RESULT answer(struct request *request, const struct directory_partition *partition,
                         const struct rules *rules)
@@ -33,31 +42,22 @@ static QH_RESULT answer(struct request *request, const struct directory_partitio
 
 /* ---- the change ---- */
 
-/* The first rule that is loosened, and that only the security officer may loosen. */
-static const struct rule *needs_so(const struct rules *before, const struct rules *after)
-{
-    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
-        if (!rule->binds_so && rule_is_loosened(rule, before, after)) {
-            return rule;
-        }
-    }
-    return NULL;
-}
-
 /* A refusal goes into the response, and the change then writes nothing. */
 static bool may_change(struct request *request, const struct rules *before,
                        const struct rules *after)
 {
-    const struct rule *rule = needs_so(before, after);
-
-    if (rule == NULL || request->ticket.role == HSM_ROLE_SO) {
-        return true;
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (request->ticket.role != HSM_ROLE_SO && !rule->binds_so &&
+            rule_is_loosened(rule, before, after)) {
+            request_explain(request,
+                            explain_text("this value of --%s allows more than before: only "
+                                         "the security officer may set it",
+                                         rule->option));
+            request->response->error = QH_EPERM;
+            return false;
+        }
     }
-    request_explain(request, explain_text("this value of --%s allows more than before: only the "
-                                          "security officer may set it",
-                                          rule->option));
-    request->response->error = QH_EPERM;
-    return false;
+    return true;
 }
 
 /* Apply the request, which is one of two operations, to @rules. */
@@ -113,56 +113,28 @@ static QH_RESULT change_record(struct request *request, const struct role_record
     return err == QH_OK ? answer(request, partition, &after) : err;
 }
 
-/* @revision is the partition's when the client read its rules, or 0 for any. */
-static QH_RESULT build(struct request *request, const struct store *store,
-                       const struct directory_partition *partition, uint64_t revision,
-                       struct change_list *list, const char **ret_detail)
-{
-    SCOPED(role_record_close) struct role_record record = {0};
-    enum qh_err err = role_record_load(view_keyring(request->node->view), store, partition->id,
-                                       HSM_ROLE_PO, &record);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    if (revision != 0 && revision != record.record.mod_revision) {
-        *ret_detail = "the partition was changed since its rules were read: look at them again";
-        err = QH_ECONFLICT;
-    } else {
-        err = change_record(request, &record, partition, list, ret_detail);
-    }
-    return err;
-}
-
-/* ---- partition_policy ---- */
-
-static enum qh_err build_policy(struct request *request, const struct store *store,
-                                struct change_list *list, const char **ret_detail)
-{
-    const struct directory_partition *partition = directory_partition_by_name(
-        view_directory(request->node->view), request->message->partition_policy->name);
-
-    if (partition == NULL) {
-        *ret_detail = "there is no partition of this name: see quadhsm partition list";
-        return QH_ENOTFOUND;
-    }
-    return build(request, store, partition, 0, list, ret_detail);
-}
-
-/* ---- partition_rules ---- */
-
 static enum qh_err build_rules(struct request *request, const struct store *store,
                                struct change_list *list, const char **ret_detail)
 {
+    const struct view *view = request->node->view;
     const Quadhsm__Request *message = request->message;
-    const struct directory_partition *partition =
-        directory_partition(view_directory(request->node->view), message->partition.data);
+    const struct directory_partition *partition = partition_of(view_directory(view), message);
+    bool by_id = message->op_case == QUADHSM__REQUEST__OP_PARTITION_RULES;
+    uint64_t revision = by_id ? message->partition_rules->revision : 0; /* 0: any */
+    SCOPED(role_record_close) struct role_record record = {0};
+    enum qh_err err;
 
     if (partition == NULL) {
-        *ret_detail = no_partition;
+        *ret_detail =
+            by_id ? no_partition : "there is no partition of this name: see quadhsm partition list";
         return QH_ENOTFOUND;
     }
-    return build(request, store, partition, message->partition_rules->revision, list, ret_detail);
+    err = role_record_load(view_keyring(view), store, partition->id, HSM_ROLE_PO, &record);
+    if (err == QH_OK && revision != 0 && revision != record.record.mod_revision) {
+        *ret_detail = "the partition was changed since its rules were read: look at them again";
+        return QH_ECONFLICT;
+    }
+    return err == QH_OK ? change_record(request, &record, partition, list, ret_detail) : err;
 }
 
 static bool only_reads(const Quadhsm__PartitionRules *message)
@@ -187,8 +159,7 @@ static void handle_partition_rules(struct request *request)
         return;
     }
     view_enter();
-    partition =
-        directory_partition(view_directory(request->node->view), request->message->partition.data);
+    partition = partition_of(view_directory(request->node->view), request->message);
     err = partition != NULL ? answer(request, partition, &partition->rules) : QH_ENOTFOUND;
     view_leave();
     request_answer(request, err, err == QH_ENOTFOUND ? no_partition : NULL);
@@ -210,8 +181,9 @@ static bool differs(const struct rule *rule, const struct rules *before, const s
 }
 
 /* The answer has the partition with its new rules. */
-static void say_new_rules(struct draft *draft, const struct directory_partition *partition)
+static void sentence_rules(struct draft *draft)
 {
+    const struct directory_partition *partition = partition_of(draft->directory, draft->message);
     struct rules after = {0};
 
     if (partition == NULL ||
@@ -232,17 +204,6 @@ static void say_new_rules(struct draft *draft, const struct directory_partition 
         }
     }
     phrase_end_clauses(draft);
-}
-
-static void sentence_partition_rules(struct draft *draft)
-{
-    say_new_rules(draft, directory_partition(draft->directory, draft->message->partition.data));
-}
-
-static void sentence_partition_policy(struct draft *draft)
-{
-    say_new_rules(draft, directory_partition_by_name(draft->directory,
-                                                     draft->message->partition_policy->name));
 }
 
 static bool read_rules(const struct trial *trial, struct bytes key, struct bytes value,
@@ -298,10 +259,9 @@ static enum qh_err check_rules(const Quadhsm__Request *message, const char **ret
 
 const struct descriptor descriptor_partition_policy = {
     .shape = SHAPE(FIELD(PartitionPolicy, name, LIMIT_NAME), SHAPE_CHECK(check_rules)),
-    .build = build_policy,
+    .build = build_rules,
     .judge = judge_rules,
-    .sentence = {sentence_partition_policy, .fields = "name keep_export",
-                 .in_table = phrase_is_rule},
+    .sentence = {sentence_rules, .fields = "name keep_export", .in_table = phrase_is_rule},
 };
 
 const struct descriptor descriptor_partition_rules = {
@@ -310,6 +270,6 @@ const struct descriptor descriptor_partition_rules = {
                    SHAPE_CHECK(check_rules)),
     .handle = handle_partition_rules,
     .judge = judge_rules,
-    .sentence = {sentence_partition_rules, .fields = "rules", .varying = "revision",
+    .sentence = {sentence_rules, .fields = "rules", .varying = "revision",
                  .in_table = phrase_is_rule},
 };

@@ -42,16 +42,6 @@ static const struct store *store_of(const struct wipe *wipe)
     return control_store(wipe->request->node->control);
 }
 
-static void finish(struct wipe *wipe, enum qh_err err)
-{
-    const char *detail = NULL;
-
-    if (err != QH_OK) {
-        detail = "the PINs of co and cu are gone, but not yet all objects: initialize it again";
-    }
-    request_answer(wipe->request, err, detail);
-}
-
 static void on_result(void *data, const struct propose_result *result)
 {
     struct wipe *wipe = data;
@@ -210,39 +200,6 @@ static QH_RESULT propose_end(struct wipe *wipe, Qhrec__Partition *message)
 
 /* ---- the steps ---- */
 
-static bool is_mine(const struct wipe *wipe, const Qhrec__Partition *message)
-{
-    const ProtobufCBinaryData *id = &wipe->request->message->request_id;
-
-    return message->init.len == id->len && memcmp(message->init.data, id->data, id->len) == 0;
-}
-
-/* Load the partition's record. *ret_message is NULL if the record lacks this request's id. */
-static QH_RESULT load(struct wipe *wipe, Qhrec__Partition **ret_message)
-{
-    const struct keyring *keyring = control_keyring(wipe->request->node->control);
-    struct store_record record;
-    ProtobufCMessage *message;
-    enum qh_err err;
-
-    if (keyring == NULL) {
-        return QH_ELOCKED;
-    }
-    err = record_load(keyring, store_of(wipe), &wipe->key, &qhrec__partition__descriptor, &message,
-                      &record);
-    if (err != QH_OK) {
-        return err;
-    }
-    if (!is_mine(wipe, (const Qhrec__Partition *)message)) {
-        wire_message_free(message);
-        *ret_message = NULL;
-        return QH_OK;
-    }
-    *ret_message = (Qhrec__Partition *)message;
-    wipe->record_revision = record.mod_revision;
-    return QH_OK;
-}
-
 static void run_tick(struct request *request)
 {
     tick(request->state);
@@ -269,17 +226,26 @@ static void start_again(struct wipe *wipe)
     wipe->after.size = wipe->outdated.after.size = 0;
 }
 
-/* Take one step from the current record. *ret_done is true if the request can be answered. */
+/* Take one step from the current record. Sets *ret_done if the request can be answered. */
 static QH_RESULT step(struct wipe *wipe, bool *ret_done, bool *ret_later)
 {
-    MESSAGE_SCOPED Qhrec__Partition *message = NULL;
-    enum qh_err err = load(wipe, &message);
+    const struct keyring *keyring = control_keyring(wipe->request->node->control);
+    struct bytes id = wire_span(wipe->request->message->request_id);
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    struct store_record record;
+    enum qh_err err = keyring != NULL
+                          ? record_load(keyring, store_of(wipe), &wipe->key,
+                                        &qhrec__partition__descriptor, &message, &record)
+                          : QH_ELOCKED;
 
-    *ret_later = false;
-    *ret_done = err == QH_OK && message == NULL && wipe->in_flight == 0;
-    if (err != QH_OK || message == NULL) {
+    if (err != QH_OK) {
         return err;
     }
+    if (bytes_compare(wire_span(((Qhrec__Partition *)message)->init), id) != 0) {
+        *ret_done = wipe->in_flight == 0;
+        return QH_OK;
+    }
+    wipe->record_revision = record.mod_revision;
     if (wipe->in_flight == 0 && wipe->refused) {
         start_again(wipe);
     }
@@ -287,7 +253,7 @@ static QH_RESULT step(struct wipe *wipe, bool *ret_done, bool *ret_later)
         err = scan(wipe, ret_later);
     }
     if (err == QH_OK && wipe->scanned && wipe->in_flight == 0 && !wipe->ending) {
-        err = propose_end(wipe, message);
+        err = propose_end(wipe, (Qhrec__Partition *)message);
     }
     return err;
 }
@@ -300,9 +266,11 @@ static void tick(struct wipe *wipe)
         wipe->err = step(wipe, &done, &later);
     }
     if (done) {
-        finish(wipe, QH_OK);
+        request_answer(wipe->request, QH_OK, NULL);
     } else if (wipe->err != QH_OK && wipe->in_flight == 0) {
-        finish(wipe, wipe->err);
+        request_answer(
+            wipe->request, wipe->err,
+            "the PINs of co and cu are gone, but not yet all objects: initialize it again");
     } else if (later) {
         request_run_on(wipe->request, REQUEST_CONTROL, run_tick);
     }
