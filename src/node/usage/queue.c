@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "node/request/node.h"
 #include "node/request/workers.h"
 
@@ -123,39 +124,28 @@ static void be_polite(bool polite)
     (void)pthread_setschedparam(pthread_self(), polite ? SCHED_BATCH : SCHED_OTHER, &none);
 }
 
-static struct timespec after_ms(unsigned ms)
+/* Returns false at @until_ns, a time of clock_monotonic_ns(). */
+static bool wait_until(struct usage_queue *queue, uint64_t until_ns)
 {
-    struct timespec until;
+    const struct timespec until = {(time_t)(until_ns / 1000000000u),
+                                   (long)(until_ns % 1000000000u)};
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += ms / 1000;
-    until.tv_nsec += ms % 1000 * 1000000L;
-    if (until.tv_nsec >= 1000000000L) {
-        until.tv_nsec -= 1000000000L;
-        until.tv_sec++;
-    }
-    return until;
-}
-
-/* Returns false after the timeout. */
-static bool wait_until(struct usage_queue *queue, const struct timespec *until)
-{
-    return pthread_cond_timedwait(&queue->filled, &queue->mutex, until) == 0;
+    return pthread_cond_timedwait(&queue->filled, &queue->mutex, &until) == 0;
 }
 
 struct usage_entry *usage_queue_take(struct usage_queue *queue, unsigned ms)
 {
-    struct timespec until = after_ms(ms);
+    uint64_t until_ns = clock_monotonic_ns() + ms * UINT64_C(1000000);
     struct usage_entry *list;
 
     be_polite(true);
     (void)pthread_mutex_lock(&queue->mutex);
-    while (queue->list == NULL && !queue->woken && wait_until(queue, &until)) {
+    while (queue->list == NULL && !queue->woken && wait_until(queue, until_ns)) {
     }
     if (queue->list != NULL) {
-        until = after_ms(USAGE_GATHER_MS);
+        until_ns = clock_monotonic_ns() + USAGE_GATHER_MS * UINT64_C(1000000);
         queue->gathering = true;
-        while (!queue->woken && !enough(queue) && wait_until(queue, &until)) {
+        while (!queue->woken && !enough(queue) && wait_until(queue, until_ns)) {
         }
         queue->gathering = false;
     }

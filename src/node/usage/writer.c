@@ -3,15 +3,15 @@
 #include "node/usage/writer.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/log.h"
+#include "base/os/thread.h"
 #include "crypto/core/seal.h"
 #include "hsm/audit_jump.h"
 #include "node/audit/output.h"
@@ -20,7 +20,7 @@
 #include "proto/audit.pb-c.h"
 #include "wire/frame.h"
 
-#define RESUME_S 5 /* how long usage_writer_wait() waits */
+#define RESUME_MS 5000u /* how long usage_writer_wait() waits */
 
 struct usage_writer {
     struct node *node;
@@ -31,8 +31,8 @@ struct usage_writer {
     struct secret *key; /* NULL until the usage log is open */
     struct usage_file *file;
     struct audit_output *output; /* NULL: no syslog and no audit file */
-    pthread_mutex_t mutex;       /* protects the next three fields */
-    pthread_cond_t resuming;
+    struct mutex mutex;          /* protects the next three fields */
+    struct condition resuming;
     bool resumed;           /* the search for an existing usage log is done */
     struct usage_head head; /* the copy that other threads read */
     bool failing;           /* writing fails, and this was logged */
@@ -72,8 +72,8 @@ QH_RESULT usage_writer_new(struct node *node, struct usage_queue *queue, struct 
     writer->queue = queue;
     writer->pulse = pulse;
     writer->refused = refused;
-    (void)pthread_mutex_init(&writer->mutex, NULL);
-    (void)pthread_cond_init(&writer->resuming, NULL);
+    mutex_init(&writer->mutex);
+    condition_init(&writer->resuming);
     *ret_writer = writer;
     return QH_OK;
 }
@@ -84,8 +84,6 @@ void usage_writer_free(struct usage_writer *writer)
         usage_file_close(writer->file);
         audit_output_free(writer->output);
         secret_free(writer->key);
-        (void)pthread_cond_destroy(&writer->resuming);
-        (void)pthread_mutex_destroy(&writer->mutex);
         free(writer->folder);
         free(writer);
     }
@@ -118,32 +116,14 @@ static QH_RESULT pack_body(const struct usage_entry *entry, const struct usage_h
     return QH_OK;
 }
 
-/* Inside view_enter(). */
-static QH_RESULT make(const struct usage_entry *entry, const struct usage_head *head,
-                      struct bytes event, Quadhsm__UseReceipt *receipt)
-{
-    const struct keyring *keyring = view_keyring(entry->request->node->view);
-    uint8_t signature[AUDIT_SIGNATURE_SIZE];
-    enum qh_err err =
-        keyring != NULL ? pack_body(entry, head, keyring, event, &receipt->body) : QH_ELOCKED;
-
-    if (err == QH_OK) {
-        err = audit_receipt_sign(keyring_audit_key(keyring),
-                                 (struct bytes){receipt->body.data, receipt->body.len}, signature);
-    }
-    if (err == QH_OK) {
-        receipt->signature = wire_bytes((struct bytes){signature, sizeof signature});
-        err = receipt->signature.data != NULL ? QH_OK : QH_ENOMEM;
-    }
-    return err;
-}
-
 /* Put a receipt into the answer that @entry belongs to. @event is the whole AuditEvent, as in the
  * usage log. Without memory the answer has no receipt, which the client can see. */
 static void usage_receipt_add(const struct usage_entry *entry, const struct usage_head *head,
                               struct bytes event)
 {
     Quadhsm__Response *response = entry->request->response;
+    uint8_t signature[AUDIT_SIGNATURE_SIZE];
+    const struct keyring *keyring;
     Quadhsm__UseReceipt *receipt;
     enum qh_err err;
 
@@ -155,8 +135,16 @@ static void usage_receipt_add(const struct usage_entry *entry, const struct usag
         return;
     }
     view_enter();
-    err = make(entry, head, event, receipt);
+    keyring = view_keyring(entry->request->node->view);
+    err = keyring != NULL ? pack_body(entry, head, keyring, event, &receipt->body) : QH_ELOCKED;
+    if (err == QH_OK) {
+        err = audit_receipt_sign(keyring_audit_key(keyring), wire_span(receipt->body), signature);
+    }
     view_leave();
+    if (err == QH_OK) {
+        receipt->signature = wire_bytes((struct bytes){signature, sizeof signature});
+        err = receipt->signature.data != NULL ? QH_OK : QH_ENOMEM;
+    }
     if (err == QH_OK) {
         response->output->receipt = receipt;
     } else {
@@ -190,9 +178,9 @@ static struct usage_place place_of(const struct usage_writer *writer)
 
 static void publish(struct usage_writer *writer)
 {
-    (void)pthread_mutex_lock(&writer->mutex);
+    mutex_lock(&writer->mutex);
     writer->head = *usage_file_head(writer->file);
-    (void)pthread_mutex_unlock(&writer->mutex);
+    mutex_unlock(&writer->mutex);
 }
 
 bool usage_writer_look(struct usage_writer *writer, struct usage_place *ret_place,
@@ -200,10 +188,10 @@ bool usage_writer_look(struct usage_writer *writer, struct usage_place *ret_plac
 {
     bool open;
 
-    (void)pthread_mutex_lock(&writer->mutex);
+    mutex_lock(&writer->mutex);
     open = writer->head.first > 0;
     *ret_head = writer->head;
-    (void)pthread_mutex_unlock(&writer->mutex);
+    mutex_unlock(&writer->mutex);
     if (open) {
         *ret_place = place_of(writer); /* the place is constant from now on */
     }
@@ -309,23 +297,20 @@ void usage_writer_resume(struct usage_writer *writer)
     if (err != QH_OK) {
         tell_failure(writer, err);
     }
-    (void)pthread_mutex_lock(&writer->mutex);
+    mutex_lock(&writer->mutex);
     writer->resumed = true;
-    (void)pthread_cond_broadcast(&writer->resuming);
-    (void)pthread_mutex_unlock(&writer->mutex);
+    condition_broadcast(&writer->resuming);
+    mutex_unlock(&writer->mutex);
 }
 
 void usage_writer_wait(struct usage_writer *writer)
 {
-    struct timespec until;
+    uint64_t until_ms = clock_monotonic_ms() + RESUME_MS;
 
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += RESUME_S;
-    (void)pthread_mutex_lock(&writer->mutex);
-    while (!writer->resumed && pthread_cond_clockwait(&writer->resuming, &writer->mutex,
-                                                      CLOCK_MONOTONIC, &until) == 0) {
+    mutex_lock(&writer->mutex);
+    while (!writer->resumed && condition_wait_until(&writer->resuming, &writer->mutex, until_ms)) {
     }
-    (void)pthread_mutex_unlock(&writer->mutex);
+    mutex_unlock(&writer->mutex);
 }
 
 /* ---- groups ---- */
