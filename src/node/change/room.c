@@ -7,7 +7,6 @@
 #include "base/explain.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
-#include "wire/frame.h"
 
 uint64_t room_store_size(const struct store *store)
 {

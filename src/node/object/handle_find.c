@@ -212,6 +212,7 @@ static void find_on_worker(struct request *request)
 static void find_on(struct request *request, const struct slice *slice)
 {
     struct find *find = request->state;
+    struct object_answer answer;
     bool done = false;
     enum qh_err err;
 
@@ -223,7 +224,11 @@ static void find_on(struct request *request, const struct slice *slice)
         return;
     }
     if (err == QH_OK) {
-        err = object_pack_end(&find->pack, find->more, request->response);
+        err = object_answer_begin(&answer, request->response, 0);
+    }
+    if (err == QH_OK) {
+        answer.list->more = find->more;
+        err = object_pack_move(&find->pack, &answer.list->base);
     }
     object_context_answer(request, err, NULL);
 }

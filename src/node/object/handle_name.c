@@ -123,15 +123,6 @@ static QH_RESULT amend_model(struct object **key, const struct amendment *amendm
     return err;
 }
 
-/* The mark of the newest version outlives its key. */
-static QH_RESULT mark_model(struct object **key)
-{
-    struct amendment amendment = {.object = *key};
-
-    lifecycle_mark(&amendment);
-    return amend_model(key, &amendment);
-}
-
 static QH_RESULT label_model(struct object **key, struct bytes label)
 {
     struct amendment amendment = {.object = *key};
@@ -222,8 +213,12 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     if (err == QH_OK) {
         err = open_model(request, &context, key, &model->key);
     }
+    /* The mark of the newest version outlives its key. */
     if (err == QH_OK && named_return_was_marked(head->object)) {
-        err = mark_model(&model->key);
+        struct amendment amendment = {.object = model->key};
+
+        lifecycle_mark(&amendment);
+        err = amend_model(&model->key, &amendment);
     }
     if (err == QH_OK && public != NULL) {
         err = open_model(request, &context, public, &model->public);

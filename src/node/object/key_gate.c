@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
-#include "node/change/approval_use.h"
+#include "node/approval/need.h"
 #include "node/jobs/soundness.h"
 #include "node/request/node.h"
 #include "node/request/rates.h"

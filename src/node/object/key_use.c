@@ -1,8 +1,6 @@
 /* Finds the keys of requests, and opens those that pass the gate. */
 #include "node/object/key_use.h"
 
-#include <string.h>
-
 #include "base/clock.h"
 #include "hsm/formats.h"
 #include "node/control/wear.h"

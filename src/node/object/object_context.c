@@ -11,7 +11,6 @@
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "node/view/view_origin.h"
-#include "wire/frame.h"
 
 const char object_context_changed[] =
     "the object has changed since it was read: read it again, and repeat the change";

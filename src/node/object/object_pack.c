@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
-#include "node/request/request.h"
 #include "wire/frame.h"
 
 /* Field numbers with their wire types, as in quadhsm.proto. */
@@ -187,17 +186,6 @@ QH_RESULT object_pack_move(struct object_pack *pack, ProtobufCMessage *message)
     message->n_unknown_fields = 1;
     *pack = (struct object_pack){.base = NULL};
     return QH_OK;
-}
-
-QH_RESULT object_pack_end(struct object_pack *pack, bool more, Quadhsm__Response *response)
-{
-    Quadhsm__ObjectList *list = request_result(response, QUADHSM__RESPONSE__RESULT_OBJECTS);
-
-    if (list == NULL) {
-        return QH_ENOMEM;
-    }
-    list->more = more;
-    return object_pack_move(pack, &list->base);
 }
 
 void object_pack_close(struct object_pack *pack)

@@ -18,9 +18,6 @@ struct object_pack {
  * Errors: QH_ELIMIT (more than @size_max bytes; the pack stays as it is), QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT object_pack_add(struct object_pack *pack, struct key_shown shown,
                           const struct view_object *found, size_t size_max);
-/* Make the pack the answer. Errors: QH_ENOMEM. Owns: on success, @response takes the packed
- * objects. */
-QH_RESULT object_pack_end(struct object_pack *pack, bool more, Quadhsm__Response *response);
 
 /* Add one attribute to a pack of attributes. Errors: QH_ENOMEM. */
 QH_RESULT object_pack_attribute(struct object_pack *pack, CK_ATTRIBUTE_TYPE type,

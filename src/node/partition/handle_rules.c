@@ -2,7 +2,6 @@
  * Only the security officer can loosen it, and the cluster may require the approval of other
  * officers for that (approval/judge.h). The partition officer lifts the rule that binds the
  * security officer (change/duties.h). */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/explain.h"
@@ -49,10 +48,9 @@ static bool may_change(struct request *request, const struct rules *before,
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
         if (request->ticket.role != HSM_ROLE_SO && !rule->binds_so &&
             rule_is_loosened(rule, before, after)) {
-            request_explain(request,
-                            explain_text("this value of --%s allows more than before: only "
-                                         "the security officer may set it",
-                                         rule->option));
+            request_explain(request, explain_text("this value of --%s allows more than before: "
+                                                  "only the security officer may set it",
+                                                  rule->option));
             request->response->error = QH_EPERM;
             return false;
         }

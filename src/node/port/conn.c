@@ -14,7 +14,6 @@
 #include "node/port/connection_quota.h"
 #include "node/request/successor.h"
 #include "node/request/workers.h"
-#include "raft-glue/net/tls.h"
 
 static void conn_move(struct conn *conn, enum conn_state state)
 {

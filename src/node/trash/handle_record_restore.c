@@ -93,8 +93,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     info->name = wire_string(partition->name);
     restoring->generation = partition->generation;
     restoring->names_change = true;
-    /* The partition may have had an officer and keys since the backup, so it is not offered again.
-     */
+    /* The partition may have had an officer and keys since then, so it is not offered again. */
     partition->claimable = false;
     return put_new(restoring, *key, value, &partition->base, was_claimable);
 }

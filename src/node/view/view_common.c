@@ -1,7 +1,6 @@
 /* Shares sets of common attributes between objects. A set is looked up by its encoding. */
 #include "node/view/view_common.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 
 #include "base/assert.h"

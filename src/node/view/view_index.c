@@ -1,7 +1,6 @@
 /* Keeps a view's objects in hash tables and lines. */
 #include "node/view/view_index.h"
 
-#include <sodium.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>

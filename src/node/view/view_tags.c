@@ -1,7 +1,6 @@
 /* Keeps the aliases of objects in a hash table. */
 #include "node/view/view_tags.h"
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
