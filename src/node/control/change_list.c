@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/explain.h"
 #include "base/scoped.h"
 #include "node/control/change_list_private.h"
@@ -22,32 +23,15 @@ static void list_add(struct change_list *list, struct change_item item, struct b
     if (list->err != QH_OK) {
         return;
     }
-    if (list->count == list->room) {
-        unsigned room = list->room == 0 ? 8 : list->room * 2;
-        struct change_item *items;
-
-        if (room > 2 * (STORE_COMPARES_MAX + STORE_WRITES_MAX)) {
-            list->err = explain_limit(
-                NULL, "a change writes at most %u records: ask for less at once", STORE_WRITES_MAX);
-            return;
-        }
-        items = realloc(list->items, room * sizeof *items);
-        if (items == NULL) {
-            list->err = QH_ENOMEM;
-            return;
-        }
-        list->items = items;
-        list->room = room;
-    }
-    list->err = buffer_copy(key, &item.key);
-    if (list->err == QH_OK) {
-        list->err = buffer_copy(value, &item.value);
-        if (list->err != QH_OK) {
-            buffer_free(&item.key);
-        }
-    }
-    if (list->err == QH_OK) {
+    if (list->count == 2 * (STORE_COMPARES_MAX + STORE_WRITES_MAX)) {
+        list->err = explain_limit(NULL, "a change writes at most %u records: ask for less at once",
+                                  STORE_WRITES_MAX);
+    } else if (ARRAY_GROW(list->items, list->count) && buffer_copy(key, &item.key) == QH_OK &&
+               buffer_copy(value, &item.value) == QH_OK) {
         list->items[list->count++] = item;
+    } else {
+        buffer_free(&item.key);
+        list->err = QH_ENOMEM;
     }
 }
 

@@ -16,7 +16,7 @@ struct change_item {
 
 struct change_list {
     struct change_item *items;
-    unsigned count, room;
+    unsigned count;
     enum qh_err err; /* the first failure to add an item */
 };
 

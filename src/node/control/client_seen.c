@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "node/control/client_times.h"
 #include "node/request/node.h"
 #include "proto/renewal.pb-c.h"
@@ -119,10 +120,9 @@ static struct facts_gateway describe(const struct node *node, const struct direc
 
     memcpy(gateway.name, client->name, sizeof gateway.name);
     if (one != NULL) {
-        uint64_t own_s = one->unix_s > one->old_unix_s ? one->unix_s : one->old_unix_s;
-
         gateway.present = one->heard != 0 || one->elsewhere;
-        gateway.seen_unix_s = own_s > one->last_unix_s ? own_s : one->last_unix_s;
+        gateway.seen_unix_s =
+            number_max(number_max(one->unix_s, one->old_unix_s), one->last_unix_s);
         gateway.missing = !gateway.present && gateway.seen_unix_s != 0 &&
                           one->quiet_looks >= CLIENT_SEEN_MISSING_LOOKS;
     }
@@ -179,41 +179,29 @@ static bool any_is_due(const struct client_seen *seen)
     return false;
 }
 
-/* Merge a stored entry into the list, which may already have this client. */
-static void load_one(struct client_seen *seen, const Quadhsm__SeenClient *client)
+/* Merge the times that were stored before this process started into the list. A missing or damaged
+ * record is ignored and later rewritten. */
+static void load(const struct node *node, struct client_seen *seen, const struct record_key *key)
 {
-    struct client_seen_one *one = find(seen, client->client.data);
-
-    if (one == NULL) {
-        one = &seen->list[seen->count++];
-        *one = (struct client_seen_one){.unix_s = client->unix_s, .old_unix_s = client->old_unix_s};
-        memcpy(one->client, client->client.data, CLIENT_ID_SIZE);
-    }
-    one->unix_s = one->unix_s > client->unix_s ? one->unix_s : client->unix_s;
-    one->old_unix_s = one->old_unix_s > client->old_unix_s ? one->old_unix_s : client->old_unix_s;
-    one->written_s = client->unix_s;
-    one->old_written_s = client->old_unix_s;
-    one->written_present = client->present;
-}
-
-/* Load the times that were stored before this process started. A missing or damaged record is
- * ignored and later rewritten. */
-static void load(const struct control *control, struct client_seen *seen,
-                 const struct record_key *key)
-{
-    const Quadhsm__SeenClients *record;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Quadhsm__SeenClients *record = NULL;
 
     seen->loaded = true;
-    if (control_load_record(control, key, &quadhsm__seen_clients__descriptor, &message) != QH_OK) {
+    if (control_load_record(node->control, key, &quadhsm__seen_clients__descriptor, &record) !=
+        QH_OK) {
         return;
     }
-    record = (const Quadhsm__SeenClients *)message;
     for (size_t i = 0; i < record->n_clients && seen->count < CLIENTS_MAX; i++) {
         const Quadhsm__SeenClient *client = record->clients[i];
 
         if (client->client.len == CLIENT_ID_SIZE) {
-            load_one(seen, client);
+            struct client_seen_one *one =
+                find_or_add(seen, view_directory(node->view), client->client.data);
+
+            one->unix_s = number_max(one->unix_s, client->unix_s);
+            one->old_unix_s = number_max(one->old_unix_s, client->old_unix_s);
+            one->written_s = client->unix_s;
+            one->old_written_s = client->old_unix_s;
+            one->written_present = client->present;
         }
     }
 }
@@ -245,7 +233,6 @@ static QH_RESULT put_record(const struct control *control, struct client_seen *s
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     struct client_seen *seen = job->state;
-    struct replica_status status;
     struct record_key key;
 
     client_seen_note(seen, view_directory(job->node->view), node_unix_ms(job->node) / 1000);
@@ -257,10 +244,9 @@ static enum qh_err build(struct job *job, struct change_list *list)
         return QH_ENOTFOUND;
     }
     seen->flush = false;
-    replica_status(control_replica(job->control), &status);
-    key = record_key_seen(status.id);
+    key = record_key_seen(control_raft_id(job->control));
     if (!seen->loaded) {
-        load(job->control, seen, &key);
+        load(job->node, seen, &key);
     }
     if (!view_allows(job->node->view, FEATURE_CLIENT_SEEN) || control_is_alone(job->node) ||
         !any_is_due(seen)) {

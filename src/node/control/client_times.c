@@ -33,17 +33,12 @@ static int entry_order(const void *left, const void *right)
     return memcmp(left, right, CLIENT_ID_SIZE);
 }
 
-static void later(uint64_t *time, uint64_t other)
-{
-    *time = other > *time ? other : *time;
-}
-
 static bool visit(void *data, const struct store_record *record)
 {
     struct scan *scan = data;
     const Quadhsm__SeenClients *seen;
     uint64_t raft_id = record->key.size == 10 ? number_get_big(record->key.base + 2, 8) : 0;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     if (record_open(control_keyring(scan->control), record->key, record->value,
                     &quadhsm__seen_clients__descriptor, &message) != QH_OK) {
@@ -58,13 +53,14 @@ static bool visit(void *data, const struct store_record *record)
                                         : NULL;
 
         if (entry != NULL) {
-            later(&scan->times[entry->index].unix_s, client->unix_s);
-            later(&scan->times[entry->index].old_unix_s, client->old_unix_s);
-            scan->times[entry->index].present |=
+            struct client_times *times = &scan->times[entry->index];
+
+            times->unix_s = number_max(times->unix_s, client->unix_s);
+            times->old_unix_s = number_max(times->old_unix_s, client->old_unix_s);
+            times->present |=
                 client->present && replica_hears_unlocked(control_replica(scan->control), raft_id);
         }
     }
-    wire_message_free(message);
     return true;
 }
 

@@ -1,6 +1,8 @@
 /* Access to the control thread's state. */
 #include "node/control/control.h"
 
+#include <string.h>
+
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/distance.h"
@@ -59,11 +61,25 @@ bool control_is_leader(const struct control *control)
     return status.ready;
 }
 
-QH_RESULT control_load_record(const struct control *control, const struct record_key *key,
-                              const ProtobufCMessageDescriptor *type,
-                              ProtobufCMessage **ret_message)
+uint64_t control_raft_id(const struct control *control)
 {
-    return record_load(control->keyring, control_store(control), key, type, ret_message, NULL);
+    struct replica_status status;
+
+    replica_status(control->replica, &status);
+    return status.id;
+}
+
+QH_RESULT control_load_record(const struct control *control, const struct record_key *key,
+                              const ProtobufCMessageDescriptor *type, void *ret_message)
+{
+    ProtobufCMessage *message;
+    enum qh_err err =
+        record_load(control->keyring, control_store(control), key, type, &message, NULL);
+
+    if (err == QH_OK) {
+        memcpy(ret_message, &message, sizeof(void *));
+    }
+    return err;
 }
 
 bool control_is_booting(const struct control *control)

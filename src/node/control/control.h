@@ -31,10 +31,13 @@ bool control_is_stopping(const struct control *control);
 /* Does this node lead, and has it applied all committed changes? Only after init or join. */
 bool control_is_leader(const struct control *control);
 
-/* record_load() from this node's store, with this node's keyring. */
+/* This node's id in the membership. Only after init or join. */
+uint64_t control_raft_id(const struct control *control);
+
+/* record_load() from this node's store, with this node's keyring. @ret_message is the address of a
+ * pointer to a message of @type. */
 QH_RESULT control_load_record(const struct control *control, const struct record_key *key,
-                              const ProtobufCMessageDescriptor *type,
-                              ProtobufCMessage **ret_message);
+                              const ProtobufCMessageDescriptor *type, void *ret_message);
 
 /* Init, join and unlock exclude each other. While one of them is in progress, @owner is the address
  * of its state. control_end_booting() returns false if @owner was no longer in progress. */

@@ -67,17 +67,11 @@ static bool is_voter(const struct control *control, uint64_t raft_id)
 bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation)
 {
     struct record_key key = record_key_node(raft_id);
-    ProtobufCMessage *message;
-    bool earlier;
+    MESSAGE_SCOPED Qhrec__Node *node = NULL;
 
-    if (generation <= 1 || control_keyring(control) == NULL ||
-        record_load(control_keyring(control), control_store(control), &key,
-                    &qhrec__node__descriptor, &message, NULL) != QH_OK) {
-        return false;
-    }
-    earlier = ((Qhrec__Node *)message)->generation < generation;
-    wire_message_free(message);
-    return earlier && !is_voter(control, raft_id);
+    return generation > 1 && control_keyring(control) != NULL &&
+           control_load_record(control, &key, &qhrec__node__descriptor, &node) == QH_OK &&
+           node->generation < generation && !is_voter(control, raft_id);
 }
 
 bool left_out_seems(const struct control *control, uint64_t raft_id, uint64_t generation)
@@ -93,15 +87,10 @@ static const struct record_key notice_key = {.base = "c/left-out", .size = sizeo
 
 static bool has_notice(const struct control *control, uint64_t generation)
 {
-    ProtobufCMessage *message;
-    bool same;
+    MESSAGE_SCOPED Qhrec__Node *notice = NULL;
 
-    if (control_load_record(control, &notice_key, &qhrec__node__descriptor, &message) != QH_OK) {
-        return false;
-    }
-    same = ((const Qhrec__Node *)message)->generation == generation;
-    wire_message_free(message);
-    return same;
+    return control_load_record(control, &notice_key, &qhrec__node__descriptor, &notice) == QH_OK &&
+           notice->generation == generation;
 }
 
 static enum qh_err build(struct job *job, struct change_list *list)

@@ -15,10 +15,8 @@
 
 static void find_left_out(const struct node *node, struct sample *sample)
 {
-    const struct directory *directory;
+    const struct directory *directory = view_directory(node->view);
 
-    view_enter();
-    directory = view_directory(node->view);
     for (unsigned i = 0; directory != NULL && i < directory->node_count && i < NODES_MAX; i++) {
         uint64_t id = directory->nodes[i].raft_id;
 
@@ -28,7 +26,6 @@ static void find_left_out(const struct node *node, struct sample *sample)
             sample->left_out.ids[sample->left_out.count++] = id;
         }
     }
-    view_leave();
 }
 
 void sample_fill(const struct node *node, struct sample *sample)
@@ -45,16 +42,16 @@ void sample_fill(const struct node *node, struct sample *sample)
     sample->lost_revision = control_lost_revision(node->control);
     sample->backup_unix_s =
         last_backup_unix_s(control_keyring(node->control), control_store(node->control));
+    replica_status(replica, &sample->status);
+    replica_disk(replica, &sample->disk);
     view_enter();
+    find_left_out(node, sample);
     concerns_list(node, &sample->concerns);
     client_seen_gateways(node, &sample->gateways);
     sample->client_ends_unix_s = client_times_first_end(node, NULL, &client);
     sample->trail = trail_use_of(node);
     wear_list(node, &sample->worn);
     view_leave();
-    replica_status(replica, &sample->status);
-    replica_disk(replica, &sample->disk);
-    find_left_out(node, sample);
     for (unsigned i = 0; i < sample->status.peer_count; i++) {
         uint64_t id = sample->status.peers[i].id;
 
