@@ -42,13 +42,12 @@ QH_RESULT addresses_read(const char *dir, struct directory_node ret_nodes[NODES_
                          unsigned *ret_count)
 {
     const Qhrec__NodeList *list;
-    ProtobufCMessage *message;
-    struct buffer file;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(dir, NODES_FILE, NODES_FILE_SIZE_MAX, &file);
 
     if (err == QH_OK) {
         err = wire_unpack(&qhrec__node_list__descriptor, buffer_bytes(file), &message);
-        buffer_free(&file);
     }
     if (err != QH_OK) {
         return err;
@@ -67,7 +66,6 @@ QH_RESULT addresses_read(const char *dir, struct directory_node ret_nodes[NODES_
         (void)snprintf(node->peer_host, sizeof node->peer_host, "%s", from->peer_host);
         (void)snprintf(node->client_host, sizeof node->client_host, "%s", from->client_host);
     }
-    wire_message_free(message);
     return QH_OK;
 }
 

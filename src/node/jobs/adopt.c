@@ -21,14 +21,11 @@ static bool has_newest_key(const struct job *job, const struct directory_client 
                            const struct successor *successor)
 {
     struct record_key key = record_key_issued(client->id);
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Quadhsm__IssuedCertificate *issued = NULL;
 
-    if (control_load_record(job->control, &key, &quadhsm__issued_certificate__descriptor,
-                            &message) != QH_OK) {
-        return false;
-    }
-    return lineage_same_key(wire_span(((Quadhsm__IssuedCertificate *)message)->certificate),
-                            certificate_of(successor));
+    return control_load_record(job->control, &key, &quadhsm__issued_certificate__descriptor,
+                               &issued) == QH_OK &&
+           lineage_same_key(wire_span(issued->certificate), certificate_of(successor));
 }
 
 /* Two machines may have renewed one certificate, before and after the loss. The earlier renewal
@@ -50,7 +47,6 @@ static bool is_earlier(const struct directory_client *client, const struct succe
 static QH_RESULT put_client(const struct job *job, const struct directory_client *client,
                             struct successor *successor, bool follows, struct change_list *list)
 {
-    const ProtobufCBinaryData fingerprint = {FINGERPRINT_SIZE, successor->fingerprint};
     struct record_key key = record_key_client(client->id);
     char details[sizeof "name=, sha256=" + CLIENT_NAME_LENGTH_MAX + 2 * FINGERPRINT_SIZE];
     char hex[2 * FINGERPRINT_SIZE + 1];
@@ -70,7 +66,7 @@ static QH_RESULT put_client(const struct job *job, const struct directory_client
         changed.old_fingerprint = changed.fingerprint;
         changed.old_ends_unix_s = directory_client_ends_unix_s(client);
     }
-    changed.fingerprint = fingerprint;
+    changed.fingerprint = (ProtobufCBinaryData){FINGERPRINT_SIZE, successor->fingerprint};
     changed.certificate_ends_unix_s = life.until_s;
     (void)snprintf(details, sizeof details, "name=%s, sha256=%s", client->name,
                    sodium_bin2hex(hex, sizeof hex, successor->fingerprint, FINGERPRINT_SIZE));

@@ -2,7 +2,6 @@
 #include "node/jobs/announce.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

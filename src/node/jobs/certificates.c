@@ -37,8 +37,7 @@
 
 struct certificates {
     uint64_t check_ms; /* the time of the next check */
-    uint64_t
-        again_ms; /* a witness's pause after its last failure, which doubles; 0 after a success */
+    uint64_t again_ms; /* a witness's pause, which doubles with each failure; 0 after a success */
     struct {
         int64_t clock_ms;  /* the wall clock minus the monotonic one */
         uint64_t revision; /* of the authority's record */
@@ -79,22 +78,19 @@ static QH_RESULT update_record(const struct job *job, const struct record_key *k
 }
 
 /* Store the expiry time of this node's certificate, so that other nodes can show it and warn. */
-static QH_RESULT note_expiry(const struct job *job, uint64_t raft_id, struct change_list *list)
+static QH_RESULT note_expiry(const struct job *job, struct change_list *list)
 {
-    struct record_key key = record_key_node(raft_id);
-    enum qh_err err = QH_ENOTFOUND;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    struct record_key key = record_key_node(control_raft_id(job->control));
+    MESSAGE_SCOPED Qhrec__Node *self = NULL;
     struct pki_life life;
 
     if (control_is_alone(job->node) || tls_cert_read(job->node->config, NULL, &life) != QH_OK ||
-        control_load_record(job->control, &key, &qhrec__node__descriptor, &message) != QH_OK) {
+        control_load_record(job->control, &key, &qhrec__node__descriptor, &self) != QH_OK ||
+        self->certificate_ends_unix_s == life.until_s) {
         return QH_ENOTFOUND;
     }
-    if (((Qhrec__Node *)message)->certificate_ends_unix_s != life.until_s) {
-        ((Qhrec__Node *)message)->certificate_ends_unix_s = life.until_s;
-        err = update_record(job, &key, message, "node_certificate", life.until_s, list);
-    }
-    return err;
+    self->certificate_ends_unix_s = life.until_s;
+    return update_record(job, &key, &self->base, "node_certificate", life.until_s, list);
 }
 
 /* ---- the authority ---- */
@@ -215,29 +211,23 @@ static enum qh_err check_with_key(struct job *job, struct change_list *list)
     struct certificates *state = job->state;
     uint64_t now_s = node_unix_ms(job->node) / 1000;
     struct record_key name = record_key_authority();
-    const Qhrec__Authority *authority;
-    struct replica_status status;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
     enum qh_err err;
 
     if (!check_is_due(job)) {
         return QH_ENOTFOUND;
     }
     state->check_ms = job->now_ms; /* the next run tries again if the log is still being read */
-    err = control_load_record(job->control, &name, &qhrec__authority__descriptor, &message);
-    if (err != QH_OK) {
-        return err;
-    }
-    authority = (const Qhrec__Authority *)message;
-    err = secret_from(authority->key.data, authority->key.len, &key);
+    err = control_load_record(job->control, &name, &qhrec__authority__descriptor, &authority);
     if (err == QH_OK) {
-        const struct bytes ca_cert = {authority->certificate.data, authority->certificate.len};
-
-        state->check_ms += renew_own(job->node, ca_cert, key, now_s);
-        replica_status(control_replica(job->control), &status);
-        if (!status.ready || renew_authority(job, authority, key, now_s, list) != QH_OK) {
+        err = secret_from(authority->key.data, authority->key.len, &key);
+    }
+    if (err == QH_OK) {
+        state->check_ms += renew_own(job->node, wire_span(authority->certificate), key, now_s);
+        if (!control_is_leader(job->control) ||
+            renew_authority(job, authority, key, now_s, list) != QH_OK) {
             change_list_clear(list);
-            err = note_expiry(job, status.id, list);
+            err = note_expiry(job, list);
         }
         client_seen_flush(job->control);
     }
@@ -307,13 +297,11 @@ static void ask_others(struct job *job)
 static bool is_noted(const struct node *node)
 {
     const struct directory_node *self;
-    struct replica_status status;
     struct pki_life life;
     bool noted;
 
-    replica_status(control_replica(node->control), &status);
     view_enter();
-    self = directory_node(view_directory(node->view), status.id);
+    self = directory_node(view_directory(node->view), control_raft_id(node->control));
     noted = self == NULL || control_is_alone(node) ||
             tls_cert_read(node->config, NULL, &life) != QH_OK ||
             self->certificate_ends_unix_s == life.until_s;

@@ -19,20 +19,18 @@ static enum qh_err build(struct job *job, struct change_list *list)
     const struct directory_user *user =
         directory_credential_find(view_directory(job->node->view), 0, false, has_unwritten, NULL)
             .user;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Qhrec__User *record = NULL;
     struct record_key key;
-    Qhrec__User *record;
     enum qh_err err;
 
     if (user == NULL || control_is_alone(job->node)) {
         return QH_ENOTFOUND;
     }
     key = record_key_user(user->id);
-    err = control_load_record(job->control, &key, &qhrec__user__descriptor, &message);
+    err = control_load_record(job->control, &key, &qhrec__user__descriptor, &record);
     if (err != QH_OK) {
         return err;
     }
-    record = (Qhrec__User *)message;
     for (size_t i = 0; i < record->n_credentials && i < user->credential_count; i++) {
         const struct directory_credential_notes *notes = &user->credentials[i].notes;
 
@@ -40,7 +38,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
         record->credentials[i]->weak = notes->weak;
         record->credentials[i]->rival = notes->rival;
     }
-    return change_update_record(list, job->control, &key, message);
+    return change_update_record(list, job->control, &key, &record->base);
 }
 
 const struct job_type credentials_job = {.every_ms = 1000, .needs = JOB_UNLOCKED, .build = build};

@@ -36,35 +36,48 @@ struct events {
 
 /* ---- reachable or lost ---- */
 
+/* What the log says when a member goes into a state, or comes out of it. */
+struct news {
+    enum log_level level;
+    enum log_event event;
+    const char *what;
+    const char *advice; /* empty, or it begins with a semicolon */
+};
+
+static const struct news lost = {LOG_LEVEL_WARNING, LOG_EVENT_MEMBER_LOST,
+                                 "a member does not answer",
+                                 "; start that node, or see why it cannot be reached"};
+static const struct news found = {LOG_LEVEL_INFO, LOG_EVENT_MEMBER_REACHABLE,
+                                  "a member answers again", ""};
+static const struct news stalled = {LOG_LEVEL_WARNING, LOG_EVENT_DISK_STALLED,
+                                    "the disk of a member has stalled",
+                                    "; check the disk of that node"};
+static const struct news works = {LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED,
+                                  "the disk of a member works again", ""};
+
 /* Returns false without memory. */
-static bool find_outlook(const struct job *job, struct outlook *ret_outlook)
+static bool tell_member(const struct job *job, const struct member *member, const struct news *news)
 {
     MEMORY_SCOPED struct observation *observation = NULL;
+    const struct outlook *outlook;
 
     if (observe_now(job->node, &observation) != QH_OK) {
         return false;
     }
-    *ret_outlook = observation->verdict.outlook;
+    outlook = &observation->verdict.outlook;
+    log_event(news->level, news->event,
+              LOG_FIELDS(LOG_TEXT("peer", member->name), LOG_NUMBER("voters", outlook->voters),
+                         LOG_NUMBER("answering", outlook->answering),
+                         LOG_NUMBER("can_lose", outlook->spare)),
+              "%s: peer=%s voters=%u answering=%u can_lose=%u%s", news->what, member->name,
+              outlook->voters, outlook->answering, outlook->spare, news->advice);
     return true;
-}
-
-/* @advice is empty, or begins with a semicolon. */
-static void tell_member(enum log_level level, enum log_event event, const struct outlook *outlook,
-                        const struct member *member, const char *what, const char *advice)
-{
-    const struct log_field *fields = LOG_FIELDS(
-        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", outlook->voters),
-        LOG_NUMBER("answering", outlook->answering), LOG_NUMBER("can_lose", outlook->spare));
-
-    log_event(level, event, fields, "%s: peer=%s voters=%u answering=%u can_lose=%u%s", what,
-              member->name, outlook->voters, outlook->answering, outlook->spare, advice);
 }
 
 static void look_at_member(const struct job *job, const struct replica_status *status,
                            struct member *member)
 {
     uint64_t now_ms = job->now_ms;
-    struct outlook outlook;
 
     if (replica_hears(control_replica(job->control), member->id) == member->reachable) {
         member->differs_ms = 0;
@@ -72,17 +85,9 @@ static void look_at_member(const struct job *job, const struct replica_status *s
         member->differs_ms = now_ms;
     } else if (now_ms - member->differs_ms >=
                    distance_limit_ms(SETTLED_MS, SETTLED_ROUND_TRIPS, status->round_trip_ms) &&
-               find_outlook(job, &outlook)) {
+               tell_member(job, member, member->reachable ? &lost : &found)) {
         member->differs_ms = 0;
         member->reachable = !member->reachable;
-        if (member->reachable) {
-            tell_member(LOG_LEVEL_INFO, LOG_EVENT_MEMBER_REACHABLE, &outlook, member,
-                        "a member answers again", "");
-        } else {
-            tell_member(LOG_LEVEL_WARNING, LOG_EVENT_MEMBER_LOST, &outlook, member,
-                        "a member does not answer",
-                        "; start that node, or see why it cannot be reached");
-        }
     }
 }
 
@@ -92,19 +97,12 @@ static void look_at_disk(const struct job *job, const struct replica_status *sta
                          struct member *member)
 {
     const struct replica_peer_status *peer = replica_status_peer(status, member->id);
-    struct outlook outlook;
 
     if (peer != NULL && peer->condition_known &&
         replica_hears(control_replica(job->control), peer->id) &&
-        (peer->condition.disk_wait_ms > 0) != member->stalled && find_outlook(job, &outlook)) {
+        (peer->condition.disk_wait_ms > 0) != member->stalled &&
+        tell_member(job, member, member->stalled ? &works : &stalled)) {
         member->stalled = !member->stalled;
-        if (member->stalled) {
-            tell_member(LOG_LEVEL_WARNING, LOG_EVENT_DISK_STALLED, &outlook, member,
-                        "the disk of a member has stalled", "; check the disk of that node");
-        } else {
-            tell_member(LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED, &outlook, member,
-                        "the disk of a member works again", "");
-        }
     }
 }
 

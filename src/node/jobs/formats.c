@@ -7,7 +7,6 @@
 
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -20,10 +19,6 @@
 #include "node/jobs/membership.h"
 #include "node/jobs/voters.h"
 #include "wire/frame.h"
-
-struct formats_state {
-    unsigned noted; /* the version that the replica was told it may write */
-};
 
 /* Write c/format again as it is. This makes a raise fail that was computed before @list. */
 static QH_RESULT fence_raise(const struct job *job, struct change_list *list)
@@ -172,18 +167,18 @@ static enum qh_err build(struct job *job, struct change_list *list)
 const struct job_type formats_job = {
     .every_ms = 200,
     .needs = JOB_UNLOCKED,
-    .state_size = sizeof(struct formats_state),
+    .state_size = sizeof(unsigned),
     .build = build,
 };
 
 void formats_job_changed(struct control *control, const struct directory *directory)
 {
     const struct job *job = job_find(control, &formats_job);
-    struct formats_state *state = job->state;
+    unsigned *noted = job->state; /* the version that the replica was told it may write */
     unsigned format = formats_writable(directory);
 
     /* A locked node cannot check the record's signature yet. This is called again when it can. */
-    if (format <= state->noted || control_is_locked(control)) {
+    if (format <= *noted || control_is_locked(control)) {
         return;
     }
     if (format > formats_current()) {
@@ -209,5 +204,5 @@ void formats_job_changed(struct control *control, const struct directory *direct
                        !replica_has_pin(control_replica(control), 0));
         tls_key_hide(job->node->config, control_cluster(control));
     }
-    state->noted = format;
+    *noted = format;
 }

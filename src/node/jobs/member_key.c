@@ -1,7 +1,7 @@
 /* Gets the cluster's key from another member. */
 #include "node/jobs/member_key.h"
 
-#include <string.h>
+#include <sodium.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -29,16 +29,23 @@ QH_RESULT member_key_put(const struct node *node, uint64_t raft_id, struct bytes
     }
     err = pki_cert_pin(certificate, hash);
     member.key_hash = (ProtobufCBinaryData){sizeof hash, hash};
-    return err == QH_OK
-               ? change_put_record(list, control_keyring(node->control), &key, NULL, &member.base)
-               : err;
+    return err == QH_OK ? change_update_record(list, node->control, &key, &member.base) : err;
+}
+
+bool member_key_is_noted(const struct control *control, uint64_t raft_id, struct bytes certificate)
+{
+    struct record_key key = record_key_member(raft_id);
+    MESSAGE_SCOPED Quadhsm__UnlockMember *member = NULL;
+    uint8_t hash[FINGERPRINT_SIZE];
+
+    return pki_cert_pin(certificate, hash) == QH_OK &&
+           control_load_record(control, &key, &quadhsm__unlock_member__descriptor, &member) ==
+               QH_OK &&
+           member->key_hash.len == sizeof hash &&
+           sodium_memcmp(member->key_hash.data, hash, sizeof hash) == 0;
 }
 
 /* ---- a locked node asks ---- */
-
-struct asking {
-    enum qh_err logged; /* the reason for the missing key that was last logged */
-};
 
 static void log_failure(enum qh_err err, const char *detail)
 {
@@ -59,10 +66,10 @@ static void log_failure(enum qh_err err, const char *detail)
 
 static void answered(struct job *job, enum qh_err err, const char *detail)
 {
-    struct asking *asking = job->state;
+    enum qh_err *logged = job->state; /* the reason for the missing key that was last logged */
 
-    if (control_is_locked(job->control) && err != asking->logged) {
-        asking->logged = err;
+    if (control_is_locked(job->control) && err != *logged) {
+        *logged = err;
         log_failure(err, detail);
     }
     job->next_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
@@ -85,17 +92,15 @@ static void ask(struct job *job)
     job_ask(job, &message);
 }
 
-const struct job_type member_key_ask_job = {.every_ms = ASK_AGAIN_MS,
-                                            .state_size = sizeof(struct asking),
-                                            .run = ask,
-                                            .answered = answered};
+const struct job_type member_key_ask_job = {
+    .every_ms = ASK_AGAIN_MS, .state_size = sizeof(enum qh_err), .run = ask, .answered = answered};
 
 bool member_key_is_near(const struct node *node)
 {
-    const struct asking *asking = job_state(node->control, &member_key_ask_job);
+    const enum qh_err *logged = job_state(node->control, &member_key_ask_job);
 
     return node->config->unlock == CONFIG_UNLOCK_MEMBER &&
-           (asking->logged == QH_OK || asking->logged == QH_ECONN) &&
+           (*logged == QH_OK || *logged == QH_ECONN) &&
            clock_monotonic_ms() - node->started_ms < MEMBER_KEY_NEAR_MS;
 }
 
@@ -118,62 +123,34 @@ void member_key_look(struct control *control)
     job->next_ms = 0;
 }
 
-static QH_RESULT read_own_hash(const struct node *node, uint8_t ret_hash[FINGERPRINT_SIZE])
+/* Errors: QH_EEXIST if the record is up to date. */
+static QH_RESULT put_record(const struct job *job, uint64_t raft_id, struct change_list *list)
 {
     SCOPED(buffer_free) struct buffer certificate = {0};
     struct pki_life life;
-    enum qh_err err = tls_cert_read(node->config, &certificate, &life);
-
-    return err == QH_OK ? pki_cert_pin(buffer_bytes(certificate), ret_hash) : err;
-}
-
-static bool has_hash(const struct control *control, const struct record_key *key,
-                     const uint8_t hash[FINGERPRINT_SIZE])
-{
-    const Quadhsm__UnlockMember *member;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
-
-    if (control_load_record(control, key, &quadhsm__unlock_member__descriptor, &message) != QH_OK) {
-        return false;
-    }
-    member = (const Quadhsm__UnlockMember *)message;
-    return member->key_hash.len == FINGERPRINT_SIZE &&
-           memcmp(member->key_hash.data, hash, FINGERPRINT_SIZE) == 0;
-}
-
-/* Errors: QH_EEXIST if the record is up to date. */
-static QH_RESULT put_record(const struct job *job, const struct record_key *key,
-                            struct change_list *list)
-{
-    Quadhsm__UnlockMember member = QUADHSM__UNLOCK_MEMBER__INIT;
-    uint8_t hash[FINGERPRINT_SIZE];
-    enum qh_err err = read_own_hash(job->node, hash);
+    enum qh_err err = tls_cert_read(job->node->config, &certificate, &life);
 
     if (err != QH_OK) {
         return err;
     }
-    if (has_hash(job->control, key, hash)) {
-        return QH_EEXIST;
-    }
-    member.key_hash = (ProtobufCBinaryData){sizeof hash, hash};
-    return change_update_record(list, job->control, key, &member.base);
+    return member_key_is_noted(job->control, raft_id, buffer_bytes(certificate))
+               ? QH_EEXIST
+               : member_key_put(job->node, raft_id, buffer_bytes(certificate), list);
 }
 
 /* Write or delete the record. Errors: QH_EEXIST if the store already is as it should be. */
 static QH_RESULT correct_record(const struct job *job, bool awaits, struct change_list *list)
 {
-    struct replica_status status;
+    uint64_t raft_id = control_raft_id(job->control);
+    struct record_key key = record_key_member(raft_id);
     struct store_record record;
-    struct record_key key;
 
     if (!view_allows(job->node->view, FEATURE_MEMBER_KEYS) ||
         !atomic_load(&job->node->has_leader) || control_is_alone(job->node)) {
         return QH_ENOTFOUND;
     }
-    replica_status(control_replica(job->control), &status);
-    key = record_key_member(status.id);
     if (awaits) {
-        return put_record(job, &key, list);
+        return put_record(job, raft_id, list);
     }
     if (!store_get(control_store(job->control), record_key_bytes(&key), &record)) {
         return QH_EEXIST;

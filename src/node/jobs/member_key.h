@@ -19,6 +19,9 @@ extern const struct job_type member_key_record_job; /* an unlocked node keeps it
 QH_RESULT member_key_put(const struct node *node, uint64_t raft_id, struct bytes certificate,
                          struct change_list *list);
 
+/* Does the record of the node @raft_id have the key of @certificate? */
+bool member_key_is_noted(const struct control *control, uint64_t raft_id, struct bytes certificate);
+
 /* Call this when the node was unlocked, or when its unlock method has changed. */
 void member_key_look(struct control *control);
 

@@ -95,16 +95,6 @@ static void apply_drain(struct node *node, const struct directory *directory)
     }
 }
 
-/* A node that joins passes through old records. Their addresses may be older than those that the
- * node got when it joined. */
-static bool has_own_record(const struct replica *replica, const struct directory *directory)
-{
-    struct replica_status status;
-
-    replica_status(replica, &status);
-    return directory_node(directory, status.id) != NULL;
-}
-
 void membership_changed(struct control *control)
 {
     const struct job *job = job_find(control, &membership_job);
@@ -115,9 +105,11 @@ void membership_changed(struct control *control)
     view_enter();
     directory = view_directory(job->node->view);
     apply_drain(job->node, directory);
+    /* A node that joins passes through old records, which lack its own. Their addresses may be
+     * older than those that the node got when it joined. */
     if ((directory->nodes_revision != membership->nodes_revision ||
          directory->format != membership->format) &&
-        has_own_record(control_replica(control), directory)) {
+        directory_node(directory, control_raft_id(control)) != NULL) {
         enum qh_err err = addresses_save(dir, directory->nodes, directory->node_count);
 
         membership->nodes_revision = directory->nodes_revision;

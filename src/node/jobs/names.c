@@ -99,11 +99,10 @@ bool names_await(const struct node_config *config)
 
 void names_load(const struct node_config *config)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
 
     if (folder_read(config->data, NAMES_FILE, RESOLVER_TEXT_SIZE_MAX, &text) == QH_OK) {
         resolver_import(buffer_bytes(text));
-        buffer_free(&text);
     }
 }
 
@@ -191,18 +190,17 @@ static void list_names(const struct job *job, const struct directory *directory,
     const struct node_config *config = job->node->config;
     struct listener_name listeners[LISTENERS];
     struct directory_node saved[NODES_MAX];
-    struct replica_status status;
+    uint64_t self = control_raft_id(job->control);
     unsigned count;
 
-    replica_status(control_replica(job->control), &status);
     list_listeners(config, listeners);
     for (unsigned i = 0; i < LISTENERS; i++) {
-        add(list, status.id, config->node, listeners[i].host);
+        add(list, self, config->node, listeners[i].host);
     }
     if (directory != NULL && directory->node_count > 0) {
-        add_others(list, status.id, directory->nodes, directory->node_count);
+        add_others(list, self, directory->nodes, directory->node_count);
     } else if (addresses_read(config->data, saved, &count) == QH_OK) {
-        add_others(list, status.id, saved, count);
+        add_others(list, self, saved, count);
     }
 }
 

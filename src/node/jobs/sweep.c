@@ -2,10 +2,10 @@
 #include "node/jobs/sweep.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/log.h"
+#include "base/text.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
 #include "node/audit/event.h"
@@ -106,45 +106,30 @@ struct removal {
     struct change_list *list;
     const struct keyring *keyring; /* opens partition names; NULL: no event is recorded */
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
-    size_t length;
     const struct grace *grace; /* NULL: the records go before their time */
     unsigned count, count_max;
 };
 
-/* Write the partition's name in quotes, or an empty text if the record does not open. */
-static void name_partition(const struct removal *removal, const struct record_trash *trash,
-                           struct bytes value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+/* Add name="web" or object=... to the event's text. The name is empty if the record does not open.
+ * An item that does not fit is omitted, which is acceptable because the event of the deletion also
+ * named it. */
+static void describe(struct removal *removal, const struct record_trash *trash, struct bytes value)
 {
     struct record_key key = record_key_partition(trash->partition);
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    char text[AUDIT_DETAILS_LENGTH_MAX + 1] = "";
+    size_t length = strlen(removal->details);
 
-    ret_text[0] = '\0';
-    if (record_open(removal->keyring, record_key_bytes(&key), value, &qhrec__partition__descriptor,
-                    &message) == QH_OK) {
-        audit_quoted(((const Qhrec__Partition *)message)->name, ret_text);
-    }
-}
-
-/* Add name="web" or object=... to the event's text. An item that does not fit is omitted, which is
- * acceptable because the event of the deletion also named it. */
-static void describe(struct removal *removal, const struct record_trash *trash, struct bytes value)
-{
-    char text[AUDIT_DETAILS_LENGTH_MAX + 1];
-    const char *separator = removal->length > 0 ? ", " : "";
-    size_t room = sizeof removal->details - removal->length;
-    int length;
-
-    if (trash->object == NULL) {
-        name_partition(removal, trash, value, text);
-    } else {
+    if (trash->object != NULL) {
         (void)sodium_bin2hex(text, sizeof text, trash->object, OBJECT_ID_SIZE);
+    } else if (record_open(removal->keyring, record_key_bytes(&key), value,
+                           &qhrec__partition__descriptor, &message) == QH_OK) {
+        audit_quoted(((const Qhrec__Partition *)message)->name, text);
     }
-    length = snprintf(removal->details + removal->length, room, "%s%s=%s", separator,
-                      trash->object == NULL ? "name" : "object", text);
-    if (length > 0 && (size_t)length < room) {
-        removal->length += (size_t)length;
+    if (!text_join(removal->details, sizeof removal->details, ", ", "%s=%s",
+                   trash->object == NULL ? "name" : "object", text)) {
+        removal->details[length] = '\0';
     }
-    removal->details[removal->length] = '\0';
 }
 
 /* The scan visits the records in the order in which they expire. */
@@ -276,16 +261,15 @@ static bool visit_object(void *data, const struct store_record *record)
 static QH_RESULT build_orphans(const struct store *store, struct change_list *list)
 {
     uint8_t partition[PARTITION_ID_SIZE];
-    struct record_key key, prefix;
+    struct record_key key;
     struct removal removal = {.list = list, .count_max = SWEEP_DELETES_MAX};
 
     if (!find_orphan(store, partition)) {
         return QH_ENOTFOUND;
     }
     key = record_key_partition(partition);
-    prefix = record_prefix_objects(partition);
     change_compare(list, TXN_ABSENT, record_key_bytes(&key), 0);
-    record_scan(store, prefix, visit_object, &removal);
+    record_scan(store, record_prefix_objects(partition), visit_object, &removal);
     return QH_OK;
 }
 

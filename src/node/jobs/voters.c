@@ -96,9 +96,8 @@ static QH_RESULT put_voters(const struct node *node, const struct replica_status
 static QH_RESULT find_change(const struct node *node, const struct replica_status *status,
                              struct details *details)
 {
-    MESSAGE_SCOPED ProtobufCMessage *known = NULL;
+    MESSAGE_SCOPED Qhrec__NodeList *known = NULL;
     enum qh_err err;
-    bool is_new;
 
     if (!view_allows(node->view, FEATURE_AUDIT)) {
         return QH_ENOTFOUND;
@@ -107,8 +106,7 @@ static QH_RESULT find_change(const struct node *node, const struct replica_statu
     if (err != QH_OK && err != QH_ENOTFOUND) {
         return err;
     }
-    is_new = describe((const Qhrec__NodeList *)known, status, details);
-    return is_new ? QH_OK : QH_ENOTFOUND;
+    return describe(known, status, details) ? QH_OK : QH_ENOTFOUND;
 }
 
 QH_RESULT voters_build(const struct node *node, const struct replica_status *status,

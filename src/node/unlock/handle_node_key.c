@@ -1,12 +1,11 @@
 /* Gives the cluster's key to a restarted node that asks for it. This member seals the key to a
  * one-time key of the asking node. It gives the key only if the owner allows that and if the asking
  * node is a member whose unlock.method is member (node/jobs/member_key.h). */
-#include <sodium.h>
 #include <string.h>
 
 #include "base/log.h"
-#include "crypto/pki/pki.h"
 #include "node/admin/admin.h"
+#include "node/jobs/member_key.h"
 #include "node/member/witness_signature.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
@@ -40,30 +39,6 @@ static QH_RESULT check_proof(struct request *request)
     return err == QH_OK ? witness_signature_check(request->node, &proof, hash) : err;
 }
 
-/* Does the certificate have the key that this node had when it was last unlocked? An earlier node
- * of the same name had a different key. */
-static QH_RESULT check_noted(const struct control *control, const Quadhsm__NodeKey *ask)
-{
-    struct record_key key = record_key_member(ask->raft_id);
-    const Quadhsm__UnlockMember *member;
-    uint8_t hash[FINGERPRINT_SIZE];
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
-    enum qh_err err = pki_cert_pin(wire_span(ask->certificate), hash);
-
-    if (err == QH_OK) {
-        err = record_load(control_keyring(control), control_store(control), &key,
-                          &quadhsm__unlock_member__descriptor, &message, NULL);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    member = (const Quadhsm__UnlockMember *)message;
-    return member->key_hash.len == sizeof hash &&
-                   sodium_memcmp(member->key_hash.data, hash, sizeof hash) == 0
-               ? QH_OK
-               : QH_EPERM;
-}
-
 /* Inside view_enter(). */
 static QH_RESULT judge(struct request *request, const char **ret_detail)
 {
@@ -89,7 +64,8 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
         *ret_detail = "the owner does not allow it: quadhsm cluster unlock-policy --members allow";
         return QH_EREFUSED;
     }
-    if (check_noted(request->node->control, ask) != QH_OK) {
+    /* An earlier node of the same name had a different key. */
+    if (!member_key_is_noted(request->node->control, ask->raft_id, wire_span(ask->certificate))) {
         *ret_detail = "the unlock method of this node was not member when it was last unlocked";
         return QH_EPERM;
     }

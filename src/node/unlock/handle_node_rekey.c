@@ -144,13 +144,17 @@ static QH_RESULT check(const struct request *request, const char **ret_detail)
                : QH_OK;
 }
 
-static QH_RESULT fill_state(const struct request *request, struct rekey_state *state,
-                            const char **ret_detail)
+static QH_RESULT make_state(struct request *request, const char **ret_detail)
 {
+    struct rekey_state *state = request_state_new(request, sizeof *state, free_state);
+    const struct secret *cmk = control_master_key(request->node->control);
     Quadhsm__NodeRekey *message = request->message->node_rekey;
-    const struct secret *cmk = control_master_key(state->control);
     enum qh_err err;
 
+    if (state == NULL) {
+        return QH_ENOMEM;
+    }
+    state->control = request->node->control;
     state->rekey.method =
         message->method == QUADHSM__UNLOCK_METHOD__UNLOCK_KEEP     ? request->node->config->unlock
         : message->method == QUADHSM__UNLOCK_METHOD__UNLOCK_FILE   ? CONFIG_UNLOCK_FILE
@@ -174,21 +178,14 @@ static void handle_node_rekey(struct request *request)
     struct rekey_state *state;
     enum qh_err err = check(request, &detail);
 
+    if (err == QH_OK) {
+        err = make_state(request, &detail);
+    }
     if (err != QH_OK) {
         request_answer(request, err, detail);
         return;
     }
-    state = request_state_new(request, sizeof *state, free_state);
-    if (state == NULL) {
-        request_answer(request, QH_ENOMEM, NULL);
-        return;
-    }
-    state->control = request->node->control;
-    err = fill_state(request, state, &detail);
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-        return;
-    }
+    state = request->state;
     control_begin_booting(state->control, state);
     if (state->rekey.method == CONFIG_UNLOCK_MEMBER) {
         member_key_announce(state->control, request, seal_for_members);

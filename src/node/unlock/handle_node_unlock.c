@@ -16,7 +16,8 @@
 
 struct unlock_state {
     struct control *control;
-    struct secret *passphrase, *cmk;
+    struct secret *passphrase; /* NULL: shares have given @cmk */
+    struct secret *cmk;
     enum qh_err err;
     void (*answer)(struct request *request, enum qh_err err);
 };
@@ -62,6 +63,35 @@ static void finish_unlock(struct request *request)
     }
 }
 
+static void find_key(struct request *request)
+{
+    struct unlock_state *state = request->state;
+    const struct node_config *config = request->node->config;
+    const uint8_t *cluster = control_cluster(state->control);
+
+    state->err = state->passphrase != NULL
+                     ? boot_open_cmk(config, cluster, state->passphrase, &state->cmk)
+                     : boot_accept_cmk(config, cluster, state->cmk);
+    request_run_on(request, REQUEST_CONTROL, finish_unlock);
+}
+
+/* Owns: takes the secret of @unlock. */
+static void begin_unlock(struct request *request, struct unlock_state unlock)
+{
+    struct unlock_state *state = request_state_new(request, sizeof *state, free_unlock);
+
+    if (state == NULL) {
+        secret_free(unlock.passphrase);
+        secret_free(unlock.cmk);
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    *state = unlock;
+    state->control = request->node->control;
+    control_begin_booting(state->control, state);
+    request_run_on(request, REQUEST_SLOW, find_key);
+}
+
 /* ---- with the passphrase ---- */
 
 static void answer_unlock(struct request *request, enum qh_err err)
@@ -84,20 +114,10 @@ static void answer_unlock(struct request *request, enum qh_err err)
                        : NULL);
 }
 
-static void open_with_passphrase(struct request *request)
-{
-    struct unlock_state *state = request->state;
-
-    state->err = boot_open_cmk(request->node->config, control_cluster(request->node->control),
-                               state->passphrase, &state->cmk);
-    request_run_on(request, REQUEST_CONTROL, finish_unlock);
-}
-
 static void handle_node_unlock(struct request *request)
 {
-    struct control *control = request->node->control;
     ProtobufCBinaryData *passphrase = &request->message->node_unlock->passphrase;
-    struct unlock_state *state;
+    struct unlock_state unlock = {.answer = answer_unlock};
     const char *detail = NULL;
     enum qh_err err = check_locked(request->node, &detail);
 
@@ -109,25 +129,15 @@ static void handle_node_unlock(struct request *request)
     if (err == QH_OK && (passphrase->len > PIN_SIZE_MAX || passphrase->len == 0)) {
         err = QH_EPINRANGE;
         detail = "a passphrase has 8 to 255 bytes";
+    } else if (err == QH_OK) {
+        err = login_take_pin(passphrase, &unlock.passphrase);
+        detail = "the limit of locked memory may be too low (ulimit -l)";
     }
-    if (err != QH_OK) {
+    if (err == QH_OK) {
+        begin_unlock(request, unlock);
+    } else {
         request_answer(request, err, detail);
-        return;
     }
-    state = request_state_new(request, sizeof *state, free_unlock);
-    if (state == NULL) {
-        request_answer(request, QH_ENOMEM, NULL);
-        return;
-    }
-    state->control = control;
-    state->answer = answer_unlock;
-    err = login_take_pin(passphrase, &state->passphrase);
-    if (err != QH_OK) {
-        request_answer(request, err, "the limit of locked memory may be too low (ulimit -l)");
-        return;
-    }
-    control_begin_booting(control, state);
-    request_run_on(request, REQUEST_SLOW, open_with_passphrase);
 }
 
 const struct descriptor descriptor_node_unlock = {
@@ -169,52 +179,24 @@ static void answer_shares(struct request *request, enum qh_err err)
             : NULL);
 }
 
-static void check_key(struct request *request)
-{
-    struct unlock_state *state = request->state;
-
-    state->err =
-        boot_accept_cmk(request->node->config, control_cluster(state->control), state->cmk);
-    request_run_on(request, REQUEST_CONTROL, finish_unlock);
-}
-
-static void use_key(struct request *request, struct secret *cmk)
-{
-    struct unlock_state *state = request_state_new(request, sizeof *state, free_unlock);
-
-    if (state == NULL) {
-        secret_free(cmk);
-        request_answer(request, QH_ENOMEM, NULL);
-        return;
-    }
-    state->control = request->node->control;
-    state->answer = answer_shares;
-    state->cmk = cmk;
-    control_begin_booting(state->control, state);
-    request_run_on(request, REQUEST_SLOW, check_key);
-}
-
 static void handle_node_unlock_share(struct request *request)
 {
     const ProtobufCBinaryData *share = &request->message->node_unlock_share->share;
-    struct control *control = request->node->control;
-    char text[UNLOCK_SHARES_DETAIL_ROOM];
     const char *detail = NULL;
     struct secret *cmk = NULL;
     unsigned missing = 0;
     enum qh_err err = check_locked(request->node, &detail);
 
     if (err == QH_OK) {
-        err = unlock_shares_add(control, wire_span(*share), clock_monotonic_ms(), &missing, &cmk,
-                                text);
-        detail = text[0] != '\0' ? text : NULL;
+        err = unlock_shares_add(request->node->control, wire_span(*share), clock_monotonic_ms(),
+                                &missing, &cmk, &detail);
     }
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else if (cmk == NULL) {
         answer_missing(request, missing);
     } else {
-        use_key(request, cmk);
+        begin_unlock(request, (struct unlock_state){.cmk = cmk, .answer = answer_shares});
     }
 }
 

@@ -2,67 +2,57 @@
  * members. */
 
 #include <inttypes.h>
+#include <sodium.h>
 
 #include "crypto/recovery/recovery.h"
 #include "crypto/recovery/shamir.h"
 #include "node/approval/phrase.h"
 #include "node/change/change.h"
 #include "node/control/control.h"
-#include "node/jobs/unlock_shares.h"
 #include "wire/frame.h"
 
-/* The stored policy, which a change edits in place. */
+/* The stored policy. */
 struct policy {
-    struct store_record settings_record, shares_record;
     Qhrec__Settings *settings;
     Quadhsm__UnlockShares *shares; /* NULL: there are no shares */
-    bool had_shares;
 };
 
 static void close_policy(struct policy *policy)
 {
-    wire_message_free(policy->settings != NULL ? &policy->settings->base : NULL);
-    wire_message_free(policy->shares != NULL ? &policy->shares->base : NULL);
+    wire_message_cleanup(&policy->settings);
+    wire_message_cleanup(&policy->shares);
 }
 
-static QH_RESULT load_policy(const struct control *control, const struct store *store,
-                             struct policy *policy)
+static QH_RESULT load_policy(const struct control *control, struct policy *policy)
 {
-    const struct keyring *keyring = control_keyring(control);
-    struct record_key settings = record_key_settings();
-    struct record_key shares = record_key_unlock();
-    ProtobufCMessage *message;
-    enum qh_err err = record_load(keyring, store, &settings, &qhrec__settings__descriptor, &message,
-                                  &policy->settings_record);
+    struct record_key settings = record_key_settings(), shares = record_key_unlock();
+    enum qh_err err =
+        control_load_record(control, &settings, &qhrec__settings__descriptor, &policy->settings);
 
     if (err != QH_OK) {
         return err;
     }
-    policy->settings = (Qhrec__Settings *)message;
-    err = record_load(keyring, store, &shares, &quadhsm__unlock_shares__descriptor, &message,
-                      &policy->shares_record);
-    if (err == QH_OK) {
-        policy->shares = (Quadhsm__UnlockShares *)message;
-        policy->had_shares = true;
-    }
+    err =
+        control_load_record(control, &shares, &quadhsm__unlock_shares__descriptor, &policy->shares);
     return err == QH_ENOTFOUND ? QH_OK : err;
 }
 
-/* Answer with an UnlockState. */
-static QH_RESULT tell_policy(struct request *request, const struct policy *policy)
+/* Answer with an UnlockState. @shares may be NULL. */
+static QH_RESULT tell_policy(struct request *request, const Qhrec__Settings *settings,
+                             const Quadhsm__UnlockShares *shares)
 {
     Quadhsm__UnlockState state = QUADHSM__UNLOCK_STATE__INIT;
     uint8_t id[RECOVERY_ID_SIZE];
     Quadhsm__Output *output;
     enum qh_err err;
 
-    if (policy->shares != NULL) {
-        recovery_id(policy->shares->share_key.data, id);
+    if (shares != NULL) {
+        recovery_id(shares->share_key.data, id);
         state.shares_id = (ProtobufCBinaryData){sizeof id, id};
-        state.needed = policy->shares->needed;
-        state.shares = policy->shares->shares;
+        state.needed = shares->needed;
+        state.shares = shares->shares;
     }
-    state.members = policy->settings->unlock_by_member;
+    state.members = settings->unlock_by_member;
     err = request_output(request, protobuf_c_message_get_packed_size(&state.base) + 1, &output);
     if (err == QH_OK) {
         output->data.len = protobuf_c_message_pack(&state.base, output->data.data);
@@ -72,10 +62,15 @@ static QH_RESULT tell_policy(struct request *request, const struct policy *polic
 
 /* ---- changes ---- */
 
-static QH_RESULT make_shares(const struct control *control, const Quadhsm__UnlockPolicy *message,
-                             struct policy *policy, const char **ret_detail)
+/* The record has the cluster's key, sealed to the public half of the shares' secret. */
+static QH_RESULT make_shares(struct request *request, const struct policy *policy,
+                             struct change_list *list, const char **ret_detail)
 {
-    Quadhsm__UnlockShares *shares;
+    const Quadhsm__UnlockPolicy *message = request->message->unlock_policy;
+    const struct control *control = request->node->control;
+    Quadhsm__UnlockShares shares = QUADHSM__UNLOCK_SHARES__INIT;
+    uint8_t sealed[crypto_box_SEALBYTES + KEYRING_CMK_SIZE];
+    struct record_key key = record_key_unlock();
     enum qh_err err;
 
     if (policy->shares != NULL && !message->replace) {
@@ -83,56 +78,17 @@ static QH_RESULT make_shares(const struct control *control, const Quadhsm__Unloc
                       "then unlock nothing";
         return QH_EEXIST;
     }
-    shares = wire_message_new(&quadhsm__unlock_shares__descriptor);
-    if (shares == NULL) {
-        return QH_ENOMEM;
+    if (message->share_key.len != crypto_box_PUBLICKEYBYTES ||
+        crypto_box_seal(sealed, secret_view(control_master_key(control)), KEYRING_CMK_SIZE,
+                        message->share_key.data) != 0) {
+        return QH_EINVAL;
     }
-    shares->needed = message->needed;
-    shares->shares = message->shares;
-    err = unlock_shares_seal(control_master_key(control), wire_span(message->share_key), shares);
-    if (err != QH_OK) {
-        wire_message_free(&shares->base);
-        return err;
-    }
-    wire_message_free(policy->shares != NULL ? &policy->shares->base : NULL);
-    policy->shares = shares;
-    return QH_OK;
-}
-
-static QH_RESULT change_policy(const struct control *control, const Quadhsm__UnlockPolicy *message,
-                               struct policy *policy, const char **ret_detail)
-{
-    enum qh_err err = QH_OK;
-
-    if (message->share_key.len > 0) {
-        err = make_shares(control, message, policy, ret_detail);
-    } else if (message->drop_shares && policy->shares != NULL) {
-        wire_message_free(&policy->shares->base);
-        policy->shares = NULL;
-    }
-    if (message->members != QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_KEEP) {
-        policy->settings->unlock_by_member =
-            message->members == QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW;
-    }
-    return err;
-}
-
-static QH_RESULT put_policy(const struct keyring *keyring, const struct policy *policy,
-                            struct change_list *list)
-{
-    const struct store_record *old = policy->had_shares ? &policy->shares_record : NULL;
-    struct record_key settings = record_key_settings();
-    struct record_key shares = record_key_unlock();
-    enum qh_err err = change_put_record(list, keyring, &settings, &policy->settings_record,
-                                        &policy->settings->base);
-
-    if (err == QH_OK && policy->shares != NULL) {
-        err = change_put_record(list, keyring, &shares, old, &policy->shares->base);
-    } else if (err == QH_OK && old != NULL) {
-        change_compare(list, TXN_AT_REVISION, record_key_bytes(&shares), old->mod_revision);
-        change_delete(list, record_key_bytes(&shares));
-    }
-    return err;
+    shares.needed = message->needed;
+    shares.shares = message->shares;
+    shares.share_key = message->share_key;
+    shares.sealed_key = (ProtobufCBinaryData){sizeof sealed, sealed};
+    err = change_update_record(list, control, &key, &shares.base);
+    return err == QH_OK ? tell_policy(request, policy->settings, &shares) : err;
 }
 
 static enum qh_err build_policy(struct request *request, const struct store *store,
@@ -140,25 +96,37 @@ static enum qh_err build_policy(struct request *request, const struct store *sto
 {
     const Quadhsm__UnlockPolicy *message = request->message->unlock_policy;
     const struct control *control = request->node->control;
-    struct policy policy = {.settings = NULL};
-    enum qh_err err;
+    struct record_key settings = record_key_settings(), shares = record_key_unlock();
+    SCOPED(close_policy) struct policy policy = {NULL, NULL};
+    enum qh_err err = view_require(request->node->view, FEATURE_UNLOCK_POLICY, ret_detail);
 
-    err = view_require(request->node->view, FEATURE_UNLOCK_POLICY, ret_detail);
+    if (err == QH_OK) {
+        err = load_policy(control, &policy);
+    }
     if (err != QH_OK) {
         return err;
     }
-    err = load_policy(control, store, &policy);
-    if (err == QH_OK) {
-        err = change_policy(control, message, &policy, ret_detail);
+    if (message->members != QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_KEEP) {
+        policy.settings->unlock_by_member =
+            message->members == QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW;
     }
-    if (err == QH_OK) {
-        err = put_policy(control_keyring(control), &policy, list);
+    err = change_update_record(list, control, &settings, &policy.settings->base);
+    if (err != QH_OK) {
+        return err;
     }
-    if (err == QH_OK) {
-        err = tell_policy(request, &policy);
+    if (message->share_key.len > 0) {
+        return make_shares(request, &policy, list, ret_detail);
     }
-    close_policy(&policy);
-    return err;
+    if (policy.shares == NULL) {
+        return tell_policy(request, policy.settings, NULL);
+    }
+    if (message->drop_shares) {
+        change_compare_unchanged(list, store, &shares);
+        change_delete(list, record_key_bytes(&shares));
+        return tell_policy(request, policy.settings, NULL);
+    }
+    err = change_update_record(list, control, &shares, &policy.shares->base);
+    return err == QH_OK ? tell_policy(request, policy.settings, policy.shares) : err;
 }
 
 /* ---- reading the policy ---- */
@@ -166,17 +134,14 @@ static enum qh_err build_policy(struct request *request, const struct store *sto
 static void show_policy(struct request *request)
 {
     const struct control *control = request->node->control;
-    struct policy policy = {.settings = NULL};
+    SCOPED(close_policy) struct policy policy = {NULL, NULL};
     enum qh_err err = QH_ELOCKED;
 
     if (control_keyring(control) != NULL && control_replica(control) != NULL) {
-        err = load_policy(control, control_store(control), &policy);
+        err = load_policy(control, &policy);
     }
-    if (err == QH_OK) {
-        err = tell_policy(request, &policy);
-    }
-    close_policy(&policy);
-    request_answer(request, err, NULL);
+    request_answer(request,
+                   err == QH_OK ? tell_policy(request, policy.settings, policy.shares) : err, NULL);
 }
 
 static void handle_unlock_policy(struct request *request)
@@ -206,19 +171,16 @@ static void say_shares(struct draft *draft, ProtobufCBinaryData key, uint32_t ne
 static void say_old_shares(struct draft *draft)
 {
     struct record_key key = record_key_unlock();
-    ProtobufCMessage *message;
-    const Quadhsm__UnlockShares *old;
-    enum qh_err err = record_load(view_keyring(draft->request->node->view), draft->store, &key,
-                                  &quadhsm__unlock_shares__descriptor, &message, NULL);
+    MESSAGE_SCOPED Quadhsm__UnlockShares *old = NULL;
+    enum qh_err err = control_load_record(draft->request->node->control, &key,
+                                          &quadhsm__unlock_shares__descriptor, &old);
 
-    if (err != QH_OK) {
+    if (err == QH_OK) {
+        say_shares(draft, old->share_key, old->needed, old->shares);
+    } else {
         SAY(draft, "none");
         draft->err = err == QH_ENOTFOUND ? draft->err : err;
-        return;
     }
-    old = (const Quadhsm__UnlockShares *)message;
-    say_shares(draft, old->share_key, old->needed, old->shares);
-    wire_message_free(message);
 }
 
 static void sentence_unlock_policy(struct draft *draft)

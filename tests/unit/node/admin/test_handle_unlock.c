@@ -212,11 +212,11 @@ END_TEST
 
 static enum qh_err pass(const struct secret *share, unsigned *ret_missing, struct secret **ret_cmk)
 {
-    char detail[UNLOCK_SHARES_DETAIL_ROOM];
+    const char *detail;
 
     return unlock_shares_add(&fixture.control,
                              (struct bytes){secret_view(share), secret_size(share)}, 1000,
-                             ret_missing, ret_cmk, detail);
+                             ret_missing, ret_cmk, &detail);
 }
 
 START_TEST(shares_give_the_key_that_the_cluster_had)
