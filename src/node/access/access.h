@@ -1,10 +1,8 @@
-/* Tells a client's partitions and the roles that it may log in as there, for answers. */
+/* Tells a client's partitions and roles for answers, and stores its certificates. */
 #ifndef QH_NODE_ACCESS_H
 #define QH_NODE_ACCESS_H
 
-#include "base/err.h"
-#include "hsm/directory.h"
-#include "proto/quadhsm.pb-c.h"
+#include "node/control/change_list.h"
 
 /* The partition id that the record of a client without any access holds, because an empty list
  * means all partitions. No partition has this id. Builds of every version understand it. */
@@ -16,5 +14,13 @@ extern const uint8_t access_nowhere[PARTITION_ID_SIZE];
  * Thread: any, inside view_enter(). */
 QH_RESULT access_add_client(const struct directory *directory,
                             const struct directory_client *client, Quadhsm__ClientInfoList *list);
+
+/* Put the record @client, with the certificate of @answer as its newest one. If the format allows
+ * it, also store that certificate, so that the client's other machines can fetch it, and a renewal
+ * can tell whether it is for the same key.
+ * Errors: those of pki_cert_life() and record_seal(). Thread: control, inside view_enter(). */
+QH_RESULT access_put_certificate(const struct node *node, Qhrec__Client client,
+                                 const Quadhsm__ClientCertificate *answer,
+                                 struct change_list *list);
 
 #endif

@@ -14,14 +14,6 @@
 
 const uint8_t access_nowhere[PARTITION_ID_SIZE];
 
-static const char out_of_memory[] = "the node is out of memory: ask another one";
-static const char last_officer[] =
-    "it is the last administrator that can be the officer of the partition, and nobody else could "
-    "set PINs there: grant the partition to another administrator first";
-static const char last_of_all[] =
-    "it is the last administrator that may use every partition, also those that are made later: "
-    "enroll another one first, with quadhsm client enroll --admin";
-
 /* ---- a client's access, as a list ---- */
 
 /* The part of a client's record that this file changes. */
@@ -33,6 +25,12 @@ struct access {
     unsigned roles[PARTITIONS_MAX];
 };
 
+static void access_add(struct access *access, const uint8_t *partition, unsigned roles)
+{
+    memcpy(access->partitions[access->count], partition, PARTITION_ID_SIZE);
+    access->roles[access->count++] = roles;
+}
+
 /* Deleted partitions are left out. */
 static void access_read(const struct directory *directory, const struct directory_client *client,
                         struct access *ret_access)
@@ -41,17 +39,9 @@ static void access_read(const struct directory *directory, const struct director
                                   .everywhere_roles = client->roles[0]};
     for (unsigned i = 0; i < client->partition_count; i++) {
         if (directory_partition(directory, client->partitions[i]) != NULL) {
-            memcpy(ret_access->partitions[ret_access->count], client->partitions[i],
-                   PARTITION_ID_SIZE);
-            ret_access->roles[ret_access->count++] = client->roles[i];
+            access_add(ret_access, client->partitions[i], client->roles[i]);
         }
     }
-}
-
-static void access_add(struct access *access, const uint8_t *partition, unsigned roles)
-{
-    memcpy(access->partitions[access->count], partition, PARTITION_ID_SIZE);
-    access->roles[access->count++] = roles;
 }
 
 /* Replace access to every partition by an explicit list of the existing partitions. */
@@ -63,17 +53,9 @@ static void access_spell_out(const struct directory *directory, struct access *a
     access->everywhere = false;
 }
 
-static void access_remove(struct access *access, unsigned index)
-{
-    access->count--;
-    for (unsigned i = index; i < access->count; i++) {
-        memcpy(access->partitions[i], access->partitions[i + 1], PARTITION_ID_SIZE);
-        access->roles[i] = access->roles[i + 1];
-    }
-}
-
 /* Errors: QH_ELIMIT. */
-static QH_RESULT access_set(struct access *access, const uint8_t *partition, unsigned roles)
+static QH_RESULT access_set(struct access *access, const uint8_t *partition, unsigned roles,
+                            const char **ret_detail)
 {
     unsigned index = 0;
 
@@ -82,11 +64,15 @@ static QH_RESULT access_set(struct access *access, const uint8_t *partition, uns
         index++;
     }
     if (index < access->count && roles == 0) {
-        access_remove(access, index);
+        for (access->count--; index < access->count; index++) {
+            memcpy(access->partitions[index], access->partitions[index + 1], PARTITION_ID_SIZE);
+            access->roles[index] = access->roles[index + 1];
+        }
     } else if (index < access->count) {
         access->roles[index] = roles;
     } else if (access->count == PARTITIONS_MAX) {
-        return explain_limit(NULL, "a client has at most %u partitions: deny it another one first",
+        return explain_limit(ret_detail,
+                             "a client has at most %u partitions: deny it another one first",
                              PARTITIONS_MAX);
     } else if (roles != 0) {
         access_add(access, partition, roles);
@@ -108,38 +94,27 @@ static bool access_is_limited(const struct access *access)
 
 /* Report a client without partitions as "(none)". An empty list would mean every partition, also to
  * commands that do not know roles. */
-static QH_RESULT tell_none(Quadhsm__ClientInfo *info)
-{
-    info->partitions[0] = wire_string("(none)");
-    info->roles[0] = NO_ROLE;
-    info->n_partitions = info->partitions[0] != NULL;
-    info->n_roles = 1;
-    return info->partitions[0] != NULL ? QH_OK : QH_ENOMEM;
-}
-
 static QH_RESULT tell(const struct directory *directory, const struct access *access,
                       Quadhsm__ClientInfo *info)
 {
-    info->partitions = wire_zalloc((access->count + 1) * sizeof(char *));
+    bool told = true;
+
     info->roles = wire_zalloc((access->count + 1) * sizeof(uint32_t));
-    if (info->partitions == NULL || info->roles == NULL) {
+    if (info->roles == NULL) {
         return QH_ENOMEM;
     }
-    for (unsigned i = 0; i < access->count; i++) {
-        const struct directory_partition *partition =
-            directory_partition(directory, access->partitions[i]);
-
-        info->partitions[i] = wire_string(partition->name);
-        if (info->partitions[i] == NULL) {
-            return QH_ENOMEM;
-        }
-        info->n_partitions++;
+    for (unsigned i = 0; told && i < access->count; i++) {
         info->roles[info->n_roles++] = access->roles[i];
+        told = request_append_text(&info->partitions, &info->n_partitions,
+                                   directory_partition(directory, access->partitions[i])->name);
     }
     if (access->everywhere) {
         info->roles[info->n_roles++] = access->everywhere_roles;
+    } else if (access->count == 0) {
+        info->roles[info->n_roles++] = NO_ROLE;
+        told = request_append_text(&info->partitions, &info->n_partitions, "(none)");
     }
-    return access->everywhere || access->count > 0 ? QH_OK : tell_none(info);
+    return told ? QH_OK : QH_ENOMEM;
 }
 
 static QH_RESULT add_info(const struct directory *directory, const struct directory_client *client,
@@ -172,18 +147,13 @@ QH_RESULT access_add_client(const struct directory *directory,
     return add_info(directory, client, &access, list);
 }
 
-static QH_RESULT answer(struct request *request, const struct directory_client *client,
-                        const struct access *before, const struct access *after)
-{
-    const struct directory *directory = view_directory(request->node->view);
-    Quadhsm__ClientInfoList *list =
-        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_CLIENTS, 2);
-    enum qh_err err = list != NULL ? add_info(directory, client, before, list) : QH_ENOMEM;
-
-    return err == QH_OK ? add_info(directory, client, after, list) : err;
-}
-
 /* ---- checks ---- */
+
+struct plan {
+    const struct directory_client *client;
+    struct access before, after;
+    bool changes;
+};
 
 /* Can another administrator be the officer of @partition? Such an administrator must remain,
  * because only it can set the officer's PIN. A NULL @partition stands for future partitions. */
@@ -203,25 +173,27 @@ static bool other_admin(const struct directory *directory, const struct director
     return false;
 }
 
-static QH_RESULT check_officer(const struct directory *directory,
-                               const struct directory_client *client, const struct access *before,
-                               const struct access *after, const uint8_t *partition,
-                               unsigned roles_after, const char **ret_detail)
+static QH_RESULT check_officer(const struct directory *directory, const struct plan *plan,
+                               const uint8_t *partition, unsigned lost_roles,
+                               const char **ret_detail)
 {
     const unsigned officer = 1u << HSM_ROLE_PO;
-    unsigned roles_before = directory_client_roles(client, partition);
 
-    if (!client->admin) {
+    if (!plan->client->admin) {
         return QH_OK;
     }
-    if ((roles_before & officer) != 0 && (roles_after & officer) == 0 &&
-        !other_admin(directory, client, partition)) {
-        *ret_detail = last_officer;
+    if ((lost_roles & officer) != 0 && !other_admin(directory, plan->client, partition)) {
+        *ret_detail = "it is the last administrator that can be the officer of the partition, and "
+                      "nobody else could "
+                      "set PINs there: grant the partition to another administrator first";
         return QH_EREFUSED;
     }
-    if (before->everywhere && !after->everywhere && (before->everywhere_roles & officer) != 0 &&
-        !other_admin(directory, client, NULL)) {
-        *ret_detail = last_of_all;
+    if (plan->before.everywhere && !plan->after.everywhere &&
+        (plan->before.everywhere_roles & officer) != 0 &&
+        !other_admin(directory, plan->client, NULL)) {
+        *ret_detail = "it is the last administrator that may use every partition, also those that "
+                      "are made later: "
+                      "enroll another one first, with quadhsm client enroll --admin";
         return QH_EREFUSED;
     }
     return QH_OK;
@@ -239,39 +211,37 @@ static unsigned new_roles(const Quadhsm__ClientAccess *message, unsigned old)
     return old == DIRECTORY_ROLES ? named : old | named;
 }
 
-struct plan {
-    const struct directory_client *client;
-    struct access before, after;
-    bool changes;
-};
-
-static QH_RESULT find(const struct directory *directory, const Quadhsm__ClientAccess *message,
-                      const struct directory_client **ret_client,
-                      const struct directory_partition **ret_partition, const char **ret_detail)
+static QH_RESULT answer(struct request *request, const struct plan *plan)
 {
-    *ret_client = directory_client_by_name(directory, message->name);
-    *ret_partition = directory_partition_by_name(directory, message->partition);
-    if (*ret_client != NULL && (*ret_client)->monitor) {
-        *ret_detail = "this client only monitors the cluster: enroll another one for partitions";
-        return QH_EREFUSED;
-    }
-    if (*ret_client == NULL) {
-        *ret_detail = "there is no client of this name: see quadhsm client list";
-    } else if (*ret_partition == NULL) {
-        *ret_detail = "there is no partition of this name: see quadhsm partition list";
-    }
-    return *ret_client != NULL && *ret_partition != NULL ? QH_OK : QH_ENOTFOUND;
+    const struct directory *directory = view_directory(request->node->view);
+    Quadhsm__ClientInfoList *list =
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_CLIENTS, 2);
+    enum qh_err err =
+        list != NULL ? add_info(directory, plan->client, &plan->before, list) : QH_ENOMEM;
+
+    return err == QH_OK ? add_info(directory, plan->client, &plan->after, list) : err;
 }
 
 static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__ClientAccess *message,
                            struct plan *plan, const char **ret_detail)
 {
-    const struct directory_partition *partition;
+    const struct directory_partition *partition =
+        directory_partition_by_name(directory, message->partition);
     unsigned old, roles;
-    enum qh_err err = find(directory, message, &plan->client, &partition, ret_detail);
+    enum qh_err err;
 
-    if (err != QH_OK) {
-        return err;
+    plan->client = directory_client_by_name(directory, message->name);
+    if (plan->client == NULL) {
+        *ret_detail = "there is no client of this name: see quadhsm client list";
+        return QH_ENOTFOUND;
+    }
+    if (plan->client->monitor) {
+        *ret_detail = "this client only monitors the cluster: enroll another one for partitions";
+        return QH_EREFUSED;
+    }
+    if (partition == NULL) {
+        *ret_detail = "there is no partition of this name: see quadhsm partition list";
+        return QH_ENOTFOUND;
     }
     access_read(directory, plan->client, &plan->before);
     plan->after = plan->before;
@@ -282,13 +252,10 @@ static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__Cli
         return QH_OK;
     }
     access_spell_out(directory, &plan->after);
-    err = access_set(&plan->after, partition->id, roles);
-    if (err != QH_OK) {
-        *ret_detail = explain_take_limit();
-        return err;
+    err = access_set(&plan->after, partition->id, roles, ret_detail);
+    if (err == QH_OK) {
+        err = check_officer(directory, plan, partition->id, old & ~roles, ret_detail);
     }
-    err = check_officer(directory, plan->client, &plan->before, &plan->after, partition->id, roles,
-                        ret_detail);
     if (err == QH_OK && access_is_limited(&plan->after)) {
         err = formats_require(directory, FEATURE_CLIENT_ROLES, ret_detail);
     }
@@ -323,17 +290,15 @@ static void access_keep_deleted(const struct directory *directory, const struct 
 }
 
 /* The record keeps any fields that this build does not know. */
-static QH_RESULT put_access(const struct keyring *keyring, const struct store *store,
-                            const uint8_t *id, const struct access *after, struct change_list *list)
+static QH_RESULT put_access(const struct control *control, const uint8_t *id,
+                            const struct access *after, struct change_list *list)
 {
     struct record_key key = record_key_client(id);
     ProtobufCBinaryData partitions[PARTITIONS_MAX];
     uint32_t roles[PARTITIONS_MAX];
-    struct store_record record;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Qhrec__Client *stored = NULL;
     Qhrec__Client client;
-    enum qh_err err =
-        record_load(keyring, store, &key, &qhrec__client__descriptor, &message, &record);
+    enum qh_err err = control_load_record(control, &key, &qhrec__client__descriptor, &stored);
 
     if (err != QH_OK) {
         return err;
@@ -345,19 +310,18 @@ static QH_RESULT put_access(const struct keyring *keyring, const struct store *s
     if (after->count == 0) {
         partitions[0] = wire_lend((struct bytes){access_nowhere, PARTITION_ID_SIZE});
     }
-    client = *(Qhrec__Client *)message; /* The message keeps its own lists. */
+    client = *stored; /* The stored message keeps its own lists. */
     client.partitions = partitions;
     client.n_partitions = after->count > 0 ? after->count : 1;
     client.roles = roles;
     client.n_roles = access_is_limited(after) ? after->count : 0;
-    return change_put_record(list, keyring, &key, &record, &client.base);
+    return change_update_record(list, control, &key, &client.base);
 }
 
 static enum qh_err build_access(struct request *request, const struct store *store,
                                 struct change_list *list, const char **ret_detail)
 {
     const struct view *view = request->node->view;
-    const struct keyring *keyring = view_keyring(view);
     struct plan plan;
     enum qh_err err =
         make_plan(view_directory(view), request->message->client_access, &plan, ret_detail);
@@ -366,13 +330,13 @@ static enum qh_err build_access(struct request *request, const struct store *sto
         struct access stored = plan.after;
 
         access_keep_deleted(view_directory(view), store, plan.client, &stored);
-        err = put_access(keyring, store, plan.client->id, &stored, list);
+        err = put_access(request->node->control, plan.client->id, &stored, list);
     }
     /* If two administrators deny each other a partition at once, only one of them succeeds. */
     if (err == QH_OK && plan.changes) {
-        err = role_record_touch_settings(keyring, store, list);
+        err = role_record_touch_settings(view_keyring(view), store, list);
     }
-    return err == QH_OK ? answer(request, plan.client, &plan.before, &plan.after) : err;
+    return err == QH_OK ? answer(request, &plan) : err;
 }
 
 static void look(struct request *request)
@@ -385,8 +349,8 @@ static void look(struct request *request)
     err = make_plan(view_directory(request->node->view), request->message->client_access, &plan,
                     &detail);
     if (err == QH_OK) {
-        err = answer(request, plan.client, &plan.before, &plan.after);
-        detail = err == QH_OK ? NULL : out_of_memory;
+        err = answer(request, &plan);
+        detail = err == QH_OK ? NULL : "the node is out of memory: ask another one";
     }
     view_leave();
     request_answer(request, err, detail);

@@ -1,6 +1,5 @@
 /* Enrolls, revokes and lists clients. */
 #include <sodium.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/explain.h"
@@ -31,7 +30,7 @@ static QH_RESULT find_partitions(const struct directory *directory,
             *ret_detail = "one of the named partitions does not exist: see quadhsm partition list";
             return QH_ENOTFOUND;
         }
-        ret_ids[i] = (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)partition->id};
+        ret_ids[i] = wire_lend((struct bytes){partition->id, PARTITION_ID_SIZE});
     }
     return QH_OK;
 }
@@ -51,14 +50,12 @@ static const Quadhsm__ClientEnroll *enroll_of(const struct request *request)
     return (const Quadhsm__ClientEnroll *)operation_message(request->message);
 }
 
-static QH_RESULT put_client(const struct request *request, const struct keyring *keyring,
-                            ProtobufCBinaryData *partitions,
-                            const Quadhsm__ClientCertificate *answer, struct change_list *list)
+QH_RESULT access_put_certificate(const struct node *node, Qhrec__Client client,
+                                 const Quadhsm__ClientCertificate *answer, struct change_list *list)
 {
-    const Quadhsm__ClientEnroll *enroll = enroll_of(request);
     struct record_key key = record_key_client(answer->client.data);
+    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
     uint8_t fingerprint[FINGERPRINT_SIZE];
-    Qhrec__Client client;
     struct pki_life life;
     enum qh_err err = pki_fingerprint(wire_span(answer->certificate), fingerprint);
 
@@ -68,31 +65,33 @@ static QH_RESULT put_client(const struct request *request, const struct keyring 
     if (err != QH_OK) {
         return err;
     }
+    client.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
+    client.certificate_ends_unix_s = life.until_s;
+    err = change_update_record(list, node->control, &key, &client.base);
+    if (err != QH_OK || !view_allows(node->view, FEATURE_RENEWAL)) {
+        return err;
+    }
+    key = record_key_issued(answer->client.data);
+    issued.certificate = answer->certificate;
+    return change_update_record(list, node->control, &key, &issued.base);
+}
+
+static QH_RESULT put_client(const struct request *request, ProtobufCBinaryData *partitions,
+                            const Quadhsm__ClientCertificate *answer, struct change_list *list)
+{
+    const Quadhsm__ClientEnroll *enroll = enroll_of(request);
+    Qhrec__Client client;
+
     qhrec__client__init(&client);
     client.id = answer->client;
     client.name = enroll->name;
-    client.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
     client.n_partitions = enroll->n_partitions;
     client.partitions = partitions;
     client.admin = enroll->admin;
     client.monitor = is_monitor(request);
     client.gateway = is_gateway(request);
     client.enrolled_unix_s = clock_unix_ms() / 1000;
-    client.certificate_ends_unix_s = life.until_s;
-    return change_put_record(list, keyring, &key, NULL, &client.base);
-}
-
-/* Keep the certificate, so that the first renewal can tell whether it is for the same key. */
-static QH_RESULT put_certificate(const struct view *view, const Quadhsm__ClientCertificate *answer,
-                                 struct change_list *list)
-{
-    struct record_key key = record_key_issued(answer->client.data);
-    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
-
-    issued.certificate = answer->certificate;
-    return view_allows(view, FEATURE_RENEWAL)
-               ? change_put_record(list, view_keyring(view), &key, NULL, &issued.base)
-               : QH_OK;
+    return access_put_certificate(request->node, client, answer, list);
 }
 
 static enum qh_err build_enroll(struct request *request, const struct store *store,
@@ -131,20 +130,15 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
     }
     randombytes_buf(id, sizeof id);
     answer->client = wire_bytes((struct bytes){id, sizeof id});
-    err = answer->client.data != NULL ? QH_OK : QH_ENOMEM;
-    if (err == QH_OK) {
-        err = find_partitions(directory, enroll, partitions, ret_detail);
-    }
+    err = answer->client.data != NULL ? find_partitions(directory, enroll, partitions, ret_detail)
+                                      : QH_ENOMEM;
     if (err == QH_OK) {
         err = admin_issue_client(view_keyring(view), store, enroll->name, wire_span(enroll->csr),
                                  clock_unix_ms() / 1000, answer, ret_detail);
     }
     if (err == QH_OK) {
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), CLIENTS_MAX);
-        err = put_client(request, view_keyring(view), partitions, answer, list);
-    }
-    if (err == QH_OK) {
-        err = put_certificate(view, answer, list);
+        err = put_client(request, partitions, answer, list);
     }
     return err == QH_OK ? role_record_touch_settings(view_keyring(view), store, list) : err;
 }
@@ -210,17 +204,16 @@ static void fill_times(const struct directory_client *client, const struct clien
     }
 }
 
-static QH_RESULT fill_clients(struct request *request, const struct client_times *times)
+static enum qh_err fill_list(struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
     Quadhsm__ClientInfoList *list = request_result_list(
         request->response, QUADHSM__RESPONSE__RESULT_CLIENTS, directory->client_count);
     uint64_t now_unix_s = node_unix_ms(request->node) / 1000;
-    enum qh_err err = QH_OK;
+    MEMORY_SCOPED struct client_times *times = NULL;
+    enum qh_err err =
+        list != NULL ? client_times_load(request->node->control, directory, &times) : QH_ENOMEM;
 
-    if (list == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; err == QH_OK && i < directory->client_count; i++) {
         err = access_add_client(directory, &directory->clients[i], list);
         if (err == QH_OK) {
@@ -230,21 +223,19 @@ static QH_RESULT fill_clients(struct request *request, const struct client_times
     return err;
 }
 
-static enum qh_err fill_list(struct request *request)
-{
-    const struct view *view = request->node->view;
-    MEMORY_SCOPED struct client_times *times = NULL;
-    enum qh_err err = client_times_load(request->node->control, view_directory(view), &times);
-
-    return err == QH_OK ? fill_clients(request, times) : err;
-}
-
 /* ---- the descriptors ---- */
 
-static void say_new_client(struct draft *draft, const char *noun,
-                           const Quadhsm__ClientEnroll *enroll)
+/* The handler refuses a gateway or monitor that is an administrator, and a monitor with partitions.
+ */
+static void sentence_enroll(struct draft *draft)
 {
-    SAY(draft, "enroll the %s ", noun);
+    const Quadhsm__ClientEnroll *enroll = enroll_of(draft->request);
+
+    SAY(draft, "enroll the %s ",
+        is_monitor(draft->request)   ? "monitoring client"
+        : is_gateway(draft->request) ? "gateway"
+        : enroll->admin              ? "administrator's client"
+                                     : "client");
     approval_text_name(draft->text, enroll->name);
     if (enroll->fixed_csr) {
         SAY(draft, " with the certificate request that has the SHA-256 ");
@@ -252,37 +243,15 @@ static void say_new_client(struct draft *draft, const char *noun,
     } else {
         SAY(draft, " with any key that the asker chooses");
     }
-}
-
-static void say_partitions(struct draft *draft, const Quadhsm__ClientEnroll *enroll)
-{
+    if (is_monitor(draft->request)) {
+        SAY(draft, ", for health and metrics only");
+        return;
+    }
     SAY(draft, enroll->n_partitions == 0 ? ", for all present and future partitions" : ", for ");
     for (size_t i = 0; i < enroll->n_partitions; i++) {
         phrase_clause(draft);
         phrase_partition_named(draft, enroll->partitions[i]);
     }
-}
-
-static void sentence_client_enroll(struct draft *draft)
-{
-    const Quadhsm__ClientEnroll *enroll = draft->message->client_enroll;
-
-    say_new_client(draft, enroll->admin ? "administrator's client" : "client", enroll);
-    say_partitions(draft, enroll);
-}
-
-/* The handler refuses an administrator. */
-static void sentence_gateway_enroll(struct draft *draft)
-{
-    say_new_client(draft, "gateway", draft->message->gateway_enroll);
-    say_partitions(draft, draft->message->gateway_enroll);
-}
-
-/* The handler refuses an administrator and partitions. */
-static void sentence_monitor_enroll(struct draft *draft)
-{
-    say_new_client(draft, "monitoring client", draft->message->monitor_enroll);
-    SAY(draft, ", for health and metrics only");
 }
 
 static struct judgment judge_client_enroll(const struct trial *trial)
@@ -320,22 +289,19 @@ const struct descriptor descriptor_client_enroll = {
     .shape = enroll_shape,
     .handle = handle_client_enroll,
     .judge = judge_client_enroll,
-    .sentence = {sentence_client_enroll, .fields = "name partitions admin fixed_csr",
-                 .varying = "csr"},
+    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr", .varying = "csr"},
 };
 
 const struct descriptor descriptor_monitor_enroll = {
     .shape = enroll_shape,
     .handle = handle_client_enroll,
-    .sentence = {sentence_monitor_enroll, .fields = "name partitions admin fixed_csr",
-                 .varying = "csr"},
+    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr", .varying = "csr"},
 };
 
 const struct descriptor descriptor_gateway_enroll = {
     .shape = enroll_shape,
     .handle = handle_client_enroll,
-    .sentence = {sentence_gateway_enroll, .fields = "name partitions admin fixed_csr",
-                 .varying = "csr"},
+    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr", .varying = "csr"},
 };
 
 const struct descriptor descriptor_client_revoke = {

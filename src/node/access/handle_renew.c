@@ -8,6 +8,7 @@
 #include "crypto/pki/lineage.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
+#include "node/access/access.h"
 #include "node/admin/admin.h"
 #include "node/member/witness_signature.h"
 #include "node/control/control.h"
@@ -22,75 +23,28 @@ static uint64_t now_unix_s(const struct request *request)
 
 /* ---- a new certificate for a client ---- */
 
-/* The client's record, as it was read. */
-struct holder {
-    Qhrec__Client *client;
-    struct store_record record;
-    uint64_t ends_unix_s; /* when its certificate expires */
+struct renewal {
+    /* From the caller. */
+    struct bytes csr;
+    bool newest;  /* It presented the client's newest certificate, or needs none. */
+    bool officer; /* It is the security officer, who may also replace the client's key. */
+
+    /* From the store. */
+    const Qhrec__Client *client;
+    uint64_t ends_unix_s; /* of the newest certificate */
+    struct bytes issued;  /* that certificate; empty if it is not stored */
+
+    uint64_t now_s;
+    Quadhsm__ClientCertificate *answer;
 };
 
-static QH_RESULT load_holder(const struct keyring *keyring, const struct store *store,
-                             const struct directory_client *client, struct holder *ret_holder)
-{
-    struct record_key key = record_key_client(client->id);
-    ProtobufCMessage *message;
-    enum qh_err err = record_load(keyring, store, &key, &qhrec__client__descriptor, &message,
-                                  &ret_holder->record);
-
-    if (err == QH_OK) {
-        ret_holder->client = (Qhrec__Client *)message;
-        ret_holder->ends_unix_s = directory_client_ends_unix_s(client);
-    }
-    return err;
-}
-
-/* Store the new certificate, so that the client's other processes and machines can fetch it. */
-static QH_RESULT put_issued(const struct keyring *keyring, const struct store *store,
-                            const Quadhsm__ClientCertificate *answer, struct change_list *list)
-{
-    struct record_key key = record_key_issued(answer->client.data);
-    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
-    struct store_record old;
-    bool there = store_get(store, record_key_bytes(&key), &old);
-
-    issued.certificate = answer->certificate;
-    return change_put_record(list, keyring, &key, there ? &old : NULL, &issued.base);
-}
-
-/* The record keeps any fields that this build does not know. Nodes of the first release know only
- * one certificate per client, so @with_old is false while the cluster may have such a node. */
-static QH_RESULT put_holder(const struct keyring *keyring, const struct holder *holder,
-                            const Quadhsm__ClientCertificate *answer, bool with_old,
-                            struct change_list *list)
-{
-    struct record_key key = record_key_client(answer->client.data);
-    Qhrec__Client client = *holder->client; /* The holder keeps its own fingerprints. */
-    uint8_t fingerprint[FINGERPRINT_SIZE];
-    struct pki_life life;
-    enum qh_err err = pki_fingerprint(wire_span(answer->certificate), fingerprint);
-
-    if (err == QH_OK) {
-        err = pki_cert_life(wire_span(answer->certificate), &life);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    client.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
-    client.certificate_ends_unix_s = life.until_s;
-    if (with_old) {
-        client.old_fingerprint = holder->client->fingerprint;
-        client.old_ends_unix_s = holder->ends_unix_s;
-    }
-    return change_put_record(list, keyring, &key, &holder->record, &client.base);
-}
-
-/* Let the new certificate name the client's newest one, @issued, and those before it. A restore may
+/* Let the new certificate name the client's newest one, and those before it. A restore may
  * bring back a record that knows only one of them (request/successor.h). */
 static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *store,
-                             const struct holder *holder, struct bytes issued,
-                             Quadhsm__ClientCertificate *answer, const char **ret_detail)
+                             const struct renewal *renewal, const char **ret_detail)
 {
-    struct lineage older = lineage_read(issued, keyring_receipt_key(keyring));
+    Quadhsm__ClientCertificate *answer = renewal->answer;
+    struct lineage older = lineage_read(renewal->issued, keyring_receipt_key(keyring));
     struct lineage lineage = {.count = older.count < LINEAGE_MAX ? older.count + 1 : LINEAGE_MAX};
     SECRET_SCOPED struct secret *key = NULL;
     MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
@@ -100,7 +54,7 @@ static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *
     if (err != QH_OK) {
         return err;
     }
-    memcpy(lineage.fingerprints[0], holder->client->fingerprint.data, FINGERPRINT_SIZE);
+    memcpy(lineage.fingerprints[0], renewal->client->fingerprint.data, FINGERPRINT_SIZE);
     memcpy(lineage.fingerprints + 1, older.fingerprints,
            sizeof older.fingerprints - FINGERPRINT_SIZE);
     err = secret_from(authority->key.data, authority->key.len, &key);
@@ -116,48 +70,50 @@ static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *
     return answer->certificate.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
-static QH_RESULT replace_certificate(struct request *request, const struct store *store,
-                                     const struct holder *holder, ProtobufCBinaryData issued,
-                                     ProtobufCBinaryData csr, Quadhsm__ClientCertificate *answer,
-                                     struct change_list *list, const char **ret_detail)
+/* The record keeps any fields that this build does not know. */
+static QH_RESULT replace_certificate(const struct node *node, const struct store *store,
+                                     const struct renewal *renewal, struct change_list *list,
+                                     const char **ret_detail)
 {
-    const struct keyring *keyring = view_keyring(request->node->view);
-    bool with_old = view_allows(request->node->view, FEATURE_RENEWAL);
-    enum qh_err err = admin_issue_client(keyring, store, holder->client->name, wire_span(csr),
-                                         now_unix_s(request), answer, ret_detail);
+    const struct keyring *keyring = view_keyring(node->view);
+    Qhrec__Client client = *renewal->client; /* The stored message keeps its own fingerprints. */
+    /* The previous certificate can outlive the newest one, if a clock was ahead. */
+    bool keep_old =
+        renewal->ends_unix_s <= renewal->now_s && client.old_ends_unix_s > renewal->now_s;
+    enum qh_err err = admin_issue_client(keyring, store, client.name, renewal->csr, renewal->now_s,
+                                         renewal->answer, ret_detail);
 
-    /* Without @issued the old key is not known, and it usually stays. */
-    if (err == QH_OK && (issued.len == 0 || pki_cert_fits(wire_span(issued), wire_span(csr)))) {
-        err = add_lineage(keyring, store, holder, wire_span(issued), answer, ret_detail);
+    /* Without the stored certificate the old key is not known, and it usually stays. */
+    if (err == QH_OK &&
+        (renewal->issued.size == 0 || pki_cert_fits(renewal->issued, renewal->csr))) {
+        err = add_lineage(keyring, store, renewal, ret_detail);
     }
-    if (err == QH_OK) {
-        /* The previous certificate can outlive the newest one, if a clock was ahead. */
-        bool keep_old = holder->ends_unix_s <= now_unix_s(request) &&
-                        holder->client->old_ends_unix_s > now_unix_s(request);
-
-        err = put_holder(keyring, holder, answer, with_old && !keep_old, list);
+    /* Nodes of the first release know only one certificate per client. */
+    if (view_allows(node->view, FEATURE_RENEWAL) && !keep_old) {
+        client.old_fingerprint = client.fingerprint;
+        client.old_ends_unix_s = renewal->ends_unix_s;
     }
-    return err == QH_OK && with_old ? put_issued(keyring, store, answer, list) : err;
+    return err == QH_OK ? access_put_certificate(node, client, renewal->answer, list) : err;
 }
 
 /* ---- by the client itself ---- */
 
 /* Only one previous certificate is accepted. Issuing another certificate too early would lock out
  * the processes that still use the previous one. */
-static bool is_fresh(const struct holder *holder, const struct pki_life *issued, uint64_t now_s)
+static bool is_fresh(const struct renewal *renewal, const struct pki_life *issued)
 {
-    return holder->client->old_ends_unix_s > now_s &&
-           now_s < issued->from_s + (issued->until_s - issued->from_s) / 2;
+    return renewal->client->old_ends_unix_s > renewal->now_s &&
+           renewal->now_s < issued->from_s + (issued->until_s - issued->from_s) / 2;
 }
 
 static QH_RESULT share(const struct keyring *keyring, const struct store *store,
-                       ProtobufCBinaryData issued, ProtobufCBinaryData csr,
-                       Quadhsm__ClientCertificate *answer, const char **ret_detail)
+                       const struct renewal *renewal, const char **ret_detail)
 {
+    Quadhsm__ClientCertificate *answer = renewal->answer;
     MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
     enum qh_err err;
 
-    if (!pki_cert_fits(wire_span(issued), wire_span(csr))) {
+    if (!pki_cert_fits(renewal->issued, renewal->csr)) {
         *ret_detail =
             "the client has a newer certificate, for another key: copy its folder to this "
             "machine";
@@ -167,88 +123,70 @@ static QH_RESULT share(const struct keyring *keyring, const struct store *store,
     if (err != QH_OK) {
         return err;
     }
-    answer->certificate = wire_bytes(wire_span(issued));
+    answer->certificate = wire_bytes(renewal->issued);
     answer->ca = wire_bytes(wire_span(authority->certificate));
     return answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
-/* The caller that asks for a certificate. */
-struct asker {
-    ProtobufCBinaryData csr;
-    bool newest;  /* presented the client's newest certificate, or needs none */
-    bool officer; /* the security officer, who may also replace the client's key */
-};
-
-/* Does the caller get @issued, the newest certificate, instead of a new one? The officer never gets
- * a certificate that was issued by a clock that was ahead. */
-static bool is_shared(const struct holder *holder, const struct asker *asker, struct bytes issued,
-                      uint64_t now_s)
+/* Does the caller get the newest certificate instead of a new one? The officer never gets a
+ * certificate that was issued by a clock that was ahead. */
+static bool is_shared(const struct renewal *renewal)
 {
     struct pki_life life;
 
-    if (pki_cert_life(issued, &life) != QH_OK) {
-        return !asker->newest;
+    if (pki_cert_life(renewal->issued, &life) != QH_OK) {
+        return !renewal->newest;
     }
-    if (asker->officer) {
-        return life.from_s <= now_s && is_fresh(holder, &life, now_s) &&
-               pki_cert_fits(issued, wire_span(asker->csr));
+    if (renewal->officer) {
+        return life.from_s <= renewal->now_s && is_fresh(renewal, &life) &&
+               pki_cert_fits(renewal->issued, renewal->csr);
     }
-    if (asker->newest) {
-        return is_fresh(holder, &life, now_s);
+    if (renewal->newest) {
+        return is_fresh(renewal, &life);
     }
     /* The holder of a replaced key never gets a certificate, so share() refuses it. */
-    return now_s < life.until_s || !pki_cert_fits(issued, wire_span(asker->csr));
+    return renewal->now_s < life.until_s || !pki_cert_fits(renewal->issued, renewal->csr);
 }
 
-static QH_RESULT renew(struct request *request, const struct store *store,
-                       const struct holder *holder, const struct asker *asker,
-                       Quadhsm__ClientCertificate *answer, struct change_list *list,
-                       const char **ret_detail)
+/* @renewal has only the fields from the caller. */
+static QH_RESULT renew_client(struct request *request, const struct store *store,
+                              const struct directory_client *client, struct renewal renewal,
+                              struct change_list *list, const char **ret_detail)
 {
-    const struct keyring *keyring = view_keyring(request->node->view);
-    struct record_key key = record_key_issued(answer->client.data);
-    ProtobufCBinaryData issued = {0};
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
-    bool shared;
-    enum qh_err err =
-        record_load(keyring, store, &key, &quadhsm__issued_certificate__descriptor, &message, NULL);
+    const struct node *node = request->node;
+    struct record_key key = record_key_client(client->id);
+    MESSAGE_SCOPED Qhrec__Client *stored = NULL;
+    MESSAGE_SCOPED Quadhsm__IssuedCertificate *issued = NULL;
+    enum qh_err err;
 
-    if (err != QH_OK && err != QH_ENOTFOUND) {
+    renewal.answer =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+    if (renewal.answer != NULL) {
+        renewal.answer->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
+    }
+    if (renewal.answer == NULL || renewal.answer->client.data == NULL) {
+        return QH_ENOMEM;
+    }
+    err = control_load_record(node->control, &key, &qhrec__client__descriptor, &stored);
+    if (err != QH_OK) {
+        return err;
+    }
+    key = record_key_issued(client->id);
+    err =
+        control_load_record(node->control, &key, &quadhsm__issued_certificate__descriptor, &issued);
+    if (err == QH_OK) {
+        renewal.issued = wire_span(issued->certificate);
+    } else if (err != QH_ENOTFOUND) {
         *ret_detail =
             "the record of the client's newest certificate is damaged: revoke the client, "
             "and enroll it again";
         return err;
     }
-    if (err == QH_OK) {
-        issued = ((Quadhsm__IssuedCertificate *)message)->certificate;
-    }
-    shared = is_shared(holder, asker, wire_span(issued), now_unix_s(request));
-    return shared ? share(keyring, store, issued, asker->csr, answer, ret_detail)
-                  : replace_certificate(request, store, holder, issued, asker->csr, answer, list,
-                                        ret_detail);
-}
-
-static QH_RESULT renew_client(struct request *request, const struct store *store,
-                              const struct directory_client *client, const struct asker *asker,
-                              struct change_list *list, const char **ret_detail)
-{
-    Quadhsm__ClientCertificate *answer =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
-    struct holder holder;
-    enum qh_err err;
-
-    if (answer != NULL) {
-        answer->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
-    }
-    if (answer == NULL || answer->client.data == NULL) {
-        return QH_ENOMEM;
-    }
-    err = load_holder(view_keyring(request->node->view), store, client, &holder);
-    if (err == QH_OK) {
-        err = renew(request, store, &holder, asker, answer, list, ret_detail);
-        wire_message_free(&holder.client->base);
-    }
-    return err;
+    renewal.client = stored;
+    renewal.ends_unix_s = directory_client_ends_unix_s(client);
+    renewal.now_s = now_unix_s(request);
+    return is_shared(&renewal) ? share(view_keyring(node->view), store, &renewal, ret_detail)
+                               : replace_certificate(node, store, &renewal, list, ret_detail);
 }
 
 static enum qh_err build_renew(struct request *request, const struct store *store,
@@ -257,7 +195,7 @@ static enum qh_err build_renew(struct request *request, const struct store *stor
     const struct view *view = request->node->view;
     const struct directory *directory = view_directory(view);
     const struct directory_client *client = directory_client_of(directory, request->fingerprint);
-    struct asker asker = {.csr = request->message->client_renew->csr};
+    struct renewal renewal = {.csr = wire_span(request->message->client_renew->csr)};
 
     if (client == NULL) {
         return QH_ENOTENROLLED;
@@ -265,8 +203,8 @@ static enum qh_err build_renew(struct request *request, const struct store *stor
     if (formats_require(directory, FEATURE_RENEWAL, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
-    asker.newest = memcmp(client->fingerprint, request->fingerprint, FINGERPRINT_SIZE) == 0;
-    return renew_client(request, store, client, &asker, list, ret_detail);
+    renewal.newest = memcmp(client->fingerprint, request->fingerprint, FINGERPRINT_SIZE) == 0;
+    return renew_client(request, store, client, renewal, list, ret_detail);
 }
 
 /* ---- by the security officer, on a node's control socket ---- */
@@ -296,7 +234,8 @@ static enum qh_err reissue(struct request *request, const struct store *store,
     const Quadhsm__ClientReissue *message = request->message->client_reissue;
     const struct directory_client *client =
         directory_client_by_name(view_directory(view), message->name);
-    const struct asker asker = {.csr = message->csr, .newest = true, .officer = true};
+    const struct renewal renewal = {
+        .csr = wire_span(message->csr), .newest = true, .officer = true};
 
     if (client == NULL) {
         *ret_detail =
@@ -311,7 +250,7 @@ static enum qh_err reissue(struct request *request, const struct store *store,
                       "credential add";
         return QH_EREFUSED;
     }
-    return renew_client(request, store, client, &asker, list, ret_detail);
+    return renew_client(request, store, client, renewal, list, ret_detail);
 }
 
 static enum qh_err build_reissue(struct request *request, const struct store *store,
@@ -384,10 +323,9 @@ static QH_RESULT issue_witness(struct request *request, const struct store *stor
 static enum qh_err build_node_renew(struct request *request, const struct store *store,
                                     struct change_list *list, const char **ret_detail)
 {
-    const struct keyring *keyring = control_keyring(request->node->control);
+    const struct control *control = request->node->control;
     struct record_key key = record_key_node(request->message->node_renew->raft_id);
-    struct store_record record;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Qhrec__Node *witness = NULL;
     struct pki_life life;
     enum qh_err err = issue_witness(request, store, ret_detail);
 
@@ -395,13 +333,13 @@ static enum qh_err build_node_renew(struct request *request, const struct store 
         err = pki_cert_life(wire_span(request->response->client_certificate->certificate), &life);
     }
     if (err == QH_OK) {
-        err = record_load(keyring, store, &key, &qhrec__node__descriptor, &message, &record);
+        err = control_load_record(control, &key, &qhrec__node__descriptor, &witness);
     }
     if (err != QH_OK) {
         return err;
     }
-    ((Qhrec__Node *)message)->certificate_ends_unix_s = life.until_s;
-    return change_put_record(list, keyring, &key, &record, message);
+    witness->certificate_ends_unix_s = life.until_s;
+    return change_update_record(list, control, &key, &witness->base);
 }
 
 /* Inside view_enter(). */

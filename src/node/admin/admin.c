@@ -139,31 +139,28 @@ Quadhsm__KeptInfo *admin_items_add(Quadhsm__KeptInfoList *list, const uint8_t *p
 
 QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *object)
 {
-    const struct attribute *label = object_attribute(object, CKA_LABEL);
-    const struct attribute *id = object_attribute(object, CKA_ID);
-    const struct attribute *series = object_attribute(object, CKA_QUADHSM_SERIES);
+    struct bytes label = object_bytes(object, CKA_LABEL);
+    struct bytes series = object_bytes(object, CKA_QUADHSM_SERIES);
 
     info->object_class = object->object_class;
     info->created_unix_s = object_ulong(object, CKA_QUADHSM_CREATED_AT, 0);
-    if (series != NULL && series->value.size >= KEY_NAME_SERIES_SIZE) {
+    if (series.size >= KEY_NAME_SERIES_SIZE) {
         info->key_name = wire_bytes(named_name(object));
-        info->series = wire_bytes((struct bytes){series->value.base, KEY_NAME_SERIES_SIZE});
+        info->series = wire_bytes((struct bytes){series.base, KEY_NAME_SERIES_SIZE});
         info->version = (uint32_t)named_version(object);
         info->part = named_is_head(object) ? 0 : named_part(object);
         if (info->key_name.data == NULL || info->series.data == NULL) {
             return QH_ENOMEM;
         }
     }
-    if (id != NULL) {
-        info->id = wire_bytes(id->value);
-    }
-    if (label != NULL && label->value.size > 0) {
-        char *text = wire_zalloc(label->value.size + 1);
+    info->id = wire_bytes(object_bytes(object, CKA_ID));
+    if (label.size > 0) {
+        char *text = wire_zalloc(label.size + 1);
 
         if (text == NULL) {
             return QH_ENOMEM;
         }
-        info->label = memcpy(text, label->value.base, label->value.size);
+        info->label = memcpy(text, label.base, label.size);
     }
     return QH_OK;
 }

@@ -43,23 +43,20 @@ static void handle_backup_read(struct request *request)
 static enum qh_err build_done(struct request *request, const struct store *store,
                               struct change_list *list, const char **ret_detail)
 {
-    const struct view *view = request->node->view;
+    const struct directory *directory = view_directory(request->node->view);
     struct record_key key = record_key_backup();
-    struct store_record old;
     Qhrec__LastBackup last;
 
-    if (!view_directory(view)->has_backup_key) {
+    (void)store;
+    if (!directory->has_backup_key) {
         *ret_detail = "the cluster has no recovery secret, so it has made no backup";
         return QH_EREFUSED;
     }
     qhrec__last_backup__init(&last);
     last.made_unix_s = node_unix_ms(request->node) / 1000;
-    last.backup_key =
-        wire_lend((struct bytes){view_directory(view)->backup_key, RECOVERY_PUBLIC_SIZE});
+    last.backup_key = wire_lend((struct bytes){directory->backup_key, RECOVERY_PUBLIC_SIZE});
     last.revision = request->message->backup_done->revision;
-    return change_put_record(list, view_keyring(view), &key,
-                             store_get(store, record_key_bytes(&key), &old) ? &old : NULL,
-                             &last.base);
+    return change_update_record(list, request->node->control, &key, &last.base);
 }
 
 /* ---- settings ---- */
@@ -67,8 +64,7 @@ static enum qh_err build_done(struct request *request, const struct store *store
 static QH_RESULT change_key(const Quadhsm__BackupSettings *message, Qhrec__Settings *settings,
                             const char **ret_detail)
 {
-    struct bytes key = {message->key.data, message->key.len};
-    struct bytes old = {settings->backup_key.data, settings->backup_key.len};
+    struct bytes key = wire_span(message->key), old = wire_span(settings->backup_key);
 
     if (old.size > 0 && !message->replace && bytes_compare(key, old) != 0) {
         *ret_detail = "the cluster has a recovery secret already. With --replace, new backups open "

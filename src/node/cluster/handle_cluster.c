@@ -28,11 +28,14 @@ static char *make_address(const char *host, uint16_t port)
     return host[0] != '\0' && port != 0 ? node_state_address(host, port) : wire_string("");
 }
 
-static Quadhsm__ClusterNode *make_node(const struct control *control,
-                                       const struct directory_node *node,
-                                       const struct replica_status *status)
+/* Returns NULL without memory. */
+static Quadhsm__ClusterNode *add_node(const struct control *control,
+                                      const struct directory_node *node,
+                                      const struct replica_status *status,
+                                      Quadhsm__ClusterState *cluster)
 {
-    Quadhsm__ClusterNode *state = wire_message_new(&quadhsm__cluster_node__descriptor);
+    Quadhsm__ClusterNode *state = request_append_message(&cluster->nodes, &cluster->n_nodes,
+                                                         &quadhsm__cluster_node__descriptor);
     const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
 
     if (state == NULL) {
@@ -96,12 +99,11 @@ static QH_RESULT add_leaving(const struct control *control, const struct directo
             continue;
         }
         memcpy(node.name, status->peers[i].name, sizeof node.name);
-        leaving = make_node(control, &node, status);
+        leaving = add_node(control, &node, status, state);
         if (leaving == NULL) {
             return QH_ENOMEM;
         }
         leaving->leaving = true;
-        state->nodes[state->n_nodes++] = leaving;
     }
     return QH_OK;
 }
@@ -144,19 +146,10 @@ static bool may_see(const struct request *request, const struct directory *direc
 static QH_RESULT fill_lists(const struct request *request, const struct directory *directory,
                             const struct replica_status *status, Quadhsm__ClusterState *state)
 {
-    state->nodes =
-        wire_zalloc((directory->node_count + NODES_MAX) * sizeof(Quadhsm__ClusterNode *));
-    state->partitions =
-        wire_zalloc((directory->partition_count + 1) * sizeof(Quadhsm__PartitionInfo *));
-    if (state->nodes == NULL || state->partitions == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; i < directory->node_count; i++) {
-        state->nodes[i] = make_node(request->node->control, &directory->nodes[i], status);
-        if (state->nodes[i] == NULL) {
+        if (add_node(request->node->control, &directory->nodes[i], status, state) == NULL) {
             return QH_ENOMEM;
         }
-        state->n_nodes = i + 1;
     }
     if (add_leaving(request->node->control, directory, status, state) != QH_OK) {
         return QH_ENOMEM;
@@ -170,13 +163,13 @@ static QH_RESULT fill_lists(const struct request *request, const struct director
         if (!may_see(request, directory, &directory->partitions[i])) {
             continue;
         }
-        info = wire_message_new(&quadhsm__partition_info__descriptor);
+        info = request_append_message(&state->partitions, &state->n_partitions,
+                                      &quadhsm__partition_info__descriptor);
         if (info == NULL) {
             return QH_ENOMEM;
         }
         partition_info_fill(info, request->node->view, &directory->partitions[i]);
         info->max_staleness_s = directory->partitions[i].rules.max_staleness_s;
-        state->partitions[state->n_partitions++] = info;
     }
     return QH_OK;
 }
@@ -240,19 +233,6 @@ static QH_RESULT fill_gateways(const struct request *request, const struct direc
     return QH_OK;
 }
 
-static bool add_breach(Quadhsm__ClusterState *state, const struct invariants_rule *rule)
-{
-    Quadhsm__Breach *breach =
-        request_append_message(&state->breaches, &state->n_breaches, &quadhsm__breach__descriptor);
-
-    if (breach != NULL) {
-        breach->invariant = wire_string(invariants_name(rule->invariant));
-        breach->state = wire_string(rule->state);
-        breach->remedy = wire_string(rule->remedy);
-    }
-    return breach != NULL;
-}
-
 static QH_RESULT fill_breaches(const struct request *request, const struct directory *directory,
                                const struct replica_status *status, Quadhsm__ClusterState *state)
 {
@@ -266,20 +246,24 @@ static QH_RESULT fill_breaches(const struct request *request, const struct direc
         err = invariants_check(control_keyring(control), control_store(control), &breaches);
         breaches |= witnesses_are_majority(directory, status) ? 1u << BREACH_WITNESS_MAJORITY : 0u;
     }
-    if (breaches == 0) {
-        return err;
-    }
     for (unsigned i = 0; i < BREACHES; i++) {
         const struct invariants_rule *rule = invariants_rule((enum invariants_breach)i);
+        Quadhsm__Breach *breach;
 
-        if ((breaches & 1u << i) != 0 && (told & 1u << rule->invariant) == 0) {
-            told |= 1u << rule->invariant;
-            if (!add_breach(state, rule)) {
-                return QH_ENOMEM;
-            }
+        if ((breaches & 1u << i) == 0 || (told & 1u << rule->invariant) != 0) {
+            continue;
         }
+        told |= 1u << rule->invariant;
+        breach = request_append_message(&state->breaches, &state->n_breaches,
+                                        &quadhsm__breach__descriptor);
+        if (breach == NULL) {
+            return QH_ENOMEM;
+        }
+        breach->invariant = wire_string(invariants_name(rule->invariant));
+        breach->state = wire_string(rule->state);
+        breach->remedy = wire_string(rule->remedy);
     }
-    return QH_OK;
+    return breaches == 0 ? err : QH_OK;
 }
 
 static void fill_backup(const struct node *node, Quadhsm__ClusterState *state)
@@ -358,16 +342,14 @@ static void fill_unsaved(const struct node *node, const struct directory *direct
                          Quadhsm__Setup *setup)
 {
     struct record_key key = record_key_backup();
-    MESSAGE_SCOPED ProtobufCMessage *last = NULL;
+    MESSAGE_SCOPED Qhrec__LastBackup *last = NULL;
     uint64_t revision = 0;
 
     if (control_load_record(node->control, &key, &qhrec__last_backup__descriptor, &last) == QH_OK) {
-        struct bytes sealed_to = wire_span(((const Qhrec__LastBackup *)last)->backup_key);
-
-        revision = ((const Qhrec__LastBackup *)last)->revision;
+        revision = last->revision;
         setup->backup_superseded =
-            sealed_to.size == sizeof directory->backup_key &&
-            memcmp(sealed_to.base, directory->backup_key, sealed_to.size) != 0;
+            last->backup_key.len == sizeof directory->backup_key &&
+            memcmp(last->backup_key.data, directory->backup_key, last->backup_key.len) != 0;
     }
     setup->unsaved_case = QUADHSM__SETUP__UNSAVED_UNSAVED_KEYS;
     for (unsigned i = 0; i < directory->partition_count; i++) {

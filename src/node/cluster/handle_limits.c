@@ -84,22 +84,19 @@ static enum qh_err build_limits(struct request *request, const struct store *sto
                                 struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__ClusterLimits *limits = request->message->cluster_limits;
+    const struct control *control = request->node->control;
     const struct view *view = request->node->view;
     struct record_key key = record_key_settings();
-    struct store_record record;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
-    enum qh_err err = record_load(view_keyring(view), store, &key, &qhrec__settings__descriptor,
-                                  &message, &record);
+    MESSAGE_SCOPED Qhrec__Settings *settings = NULL;
+    enum qh_err err = control_load_record(control, &key, &qhrec__settings__descriptor, &settings);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = set_limits(limits, view_directory(view), store, settings, list, ret_detail);
     }
-    err = set_limits(limits, view_directory(view), store, (Qhrec__Settings *)message, list,
-                     ret_detail);
     if (err == QH_OK && (limits->audit_events > 0 || limits->audit_officer_events > 0)) {
-        err = set_retention(limits, view, store, (Qhrec__Settings *)message, ret_detail);
+        err = set_retention(limits, view, store, settings, ret_detail);
     }
-    return err == QH_OK ? change_put_record(list, view_keyring(view), &key, &record, message) : err;
+    return err == QH_OK ? change_update_record(list, control, &key, &settings->base) : err;
 }
 
 /* A @value of 0 leaves the limit unchanged. */

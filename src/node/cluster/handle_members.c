@@ -7,20 +7,9 @@
 #include "node/member/handle_token.h"
 #include "wire/frame.h"
 
+static const char no_such_node[] = "the cluster has no node of this name: see quadhsm node list";
+
 /* ---- removing a node ---- */
-
-static QH_RESULT check_removal(const struct control *control, const struct directory *directory,
-                               const struct directory_node *node, const char **ret_detail)
-{
-    struct replica_status status;
-
-    if (node == NULL) {
-        *ret_detail = "the cluster has no node of this name: see quadhsm node list";
-        return QH_ENOTFOUND;
-    }
-    replica_status(control_replica(control), &status);
-    return votes_check_loss(control, directory, &status, node, ret_detail);
-}
 
 static QH_RESULT remove_node(struct request *request, const struct store *store,
                              const struct directory_node *node, struct change_list *list,
@@ -28,9 +17,15 @@ static QH_RESULT remove_node(struct request *request, const struct store *store,
 {
     const struct control *control = request->node->control;
     const struct keyring *keyring = control_keyring(control);
-    const struct directory *directory = view_directory(request->node->view);
-    enum qh_err err = check_removal(control, directory, node, ret_detail);
+    struct replica_status status;
+    enum qh_err err;
 
+    if (node == NULL) {
+        *ret_detail = no_such_node;
+        return QH_ENOTFOUND;
+    }
+    replica_status(control_replica(control), &status);
+    err = votes_check_loss(control, view_directory(request->node->view), &status, node, ret_detail);
     if (err == QH_OK) {
         err = admin_remove_node(keyring, store, node, list);
     }
@@ -87,7 +82,7 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
                              const char **ret_detail)
 {
     if (node == NULL) {
-        *ret_detail = "the cluster has no node of this name: see quadhsm node list";
+        *ret_detail = no_such_node;
         return QH_ENOTFOUND;
     }
     if (!node_kind_serves(node->kind)) {
@@ -107,27 +102,25 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
 static enum qh_err build_drain(struct request *request, const struct store *store,
                                struct change_list *list, const char **ret_detail)
 {
-    const struct keyring *keyring = control_keyring(request->node->control);
+    const struct control *control = request->node->control;
     const Quadhsm__NodeDrain *drain = request->message->node_drain;
     const struct directory_node *node =
         directory_node_by_name(view_directory(request->node->view), drain->node);
     enum qh_err err = check_drain(request, node, ret_detail);
-    struct store_record record;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Qhrec__Node *record = NULL;
     struct record_key key;
 
     if (err != QH_OK) {
         return err;
     }
     key = record_key_node(node->raft_id);
-    err = record_load(keyring, store, &key, &qhrec__node__descriptor, &message, &record);
-    if (err != QH_OK) {
-        return err;
+    err = control_load_record(control, &key, &qhrec__node__descriptor, &record);
+    if (err == QH_OK) {
+        record->drained = !drain->undo;
+        err = change_update_record(list, control, &key, &record->base);
     }
-    ((Qhrec__Node *)message)->drained = !drain->undo;
-    err = change_put_record(list, keyring, &key, &record, message);
     /* Of two concurrent drains, one is computed again, so that a node is left to serve. */
-    return err == QH_OK ? role_record_touch_settings(keyring, store, list) : err;
+    return err == QH_OK ? role_record_touch_settings(control_keyring(control), store, list) : err;
 }
 
 /* ---- moving leadership ---- */

@@ -34,8 +34,8 @@ static void tell_policy(unsigned needed, unsigned chosen, Quadhsm__ApprovalPolic
     policy->implied = policy->kinds & ~chosen;
 }
 
-/* Begin an answer with room for @room approvals. Returns NULL if memory runs out. */
-static Quadhsm__ApprovalInfoList *begin_list(struct request *request, size_t room)
+/* Begin an answer. Returns NULL if memory runs out. */
+static Quadhsm__ApprovalInfoList *begin_list(struct request *request)
 {
     const struct directory *directory = directory_of(request);
     Quadhsm__ApprovalInfoList *list =
@@ -44,9 +44,8 @@ static Quadhsm__ApprovalInfoList *begin_list(struct request *request, size_t roo
     if (list == NULL) {
         return NULL;
     }
-    list->approvals = wire_zalloc((room + 1) * sizeof(Quadhsm__ApprovalInfo *));
     list->policy = wire_message_new(&quadhsm__approval_policy__descriptor);
-    if (list->approvals == NULL || list->policy == NULL) {
+    if (list->policy == NULL) {
         return NULL;
     }
     tell_policy(directory->approvals_needed, directory->approval_kinds, list->policy);
@@ -77,12 +76,12 @@ static QH_RESULT add_names(const Quadhsm__Approval *approval, const struct direc
 static QH_RESULT add_info(Quadhsm__ApprovalInfoList *list, const struct directory *directory,
                           const Quadhsm__Approval *approval)
 {
-    Quadhsm__ApprovalInfo *info = wire_message_new(&quadhsm__approval_info__descriptor);
+    Quadhsm__ApprovalInfo *info = request_append_message(&list->approvals, &list->n_approvals,
+                                                         &quadhsm__approval_info__descriptor);
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    list->approvals[list->n_approvals++] = info;
     info->id = wire_bytes(wire_span(approval->id));
     info->text = wire_string(approval->text);
     if (info->id.data == NULL || info->text == NULL) {
@@ -126,19 +125,18 @@ static bool visit(void *data, const struct store_record *record)
 
 static QH_RESULT fill_list(struct request *request)
 {
-    const ProtobufCBinaryData *id = &request->message->approval_list->id;
-    struct record_key prefix = record_prefix("q");
     struct listing listing = {.request = request,
                               .store = control_store(request->node->control),
-                              .wanted = {id->data, id->len}};
+                              .list = begin_list(request),
+                              .wanted = wire_span(request->message->approval_list->id)};
 
-    listing.list = begin_list(request, record_count(listing.store, prefix));
     if (listing.list == NULL) {
         return QH_ENOMEM;
     }
-    record_scan(listing.store, prefix, visit, &listing);
-    return listing.err == QH_OK && id->len > 0 && listing.list->n_approvals == 0 ? QH_ENOTFOUND
-                                                                                 : listing.err;
+    record_scan(listing.store, record_prefix("q"), visit, &listing);
+    return listing.err == QH_OK && listing.wanted.size > 0 && listing.list->n_approvals == 0
+               ? QH_ENOTFOUND
+               : listing.err;
 }
 
 /* ---- policy ---- */
@@ -183,7 +181,7 @@ static enum qh_err change_policy(struct request *request, Qhrec__Settings *setti
     if (err != QH_OK) {
         return err;
     }
-    answer = begin_list(request, 0);
+    answer = begin_list(request);
     if (answer == NULL) {
         return QH_ENOMEM;
     }
@@ -194,9 +192,6 @@ static enum qh_err change_policy(struct request *request, Qhrec__Settings *setti
 }
 
 /* ---- signatures ---- */
-
-static const char not_there[] = "there is no such approval: it was used or cancelled, or has "
-                                "expired; see quadhsm approval list";
 
 /* Return the vote of @officer, and add it if it is missing. Returns NULL if memory runs out. */
 static Quadhsm__ApprovalVote *vote_of(Quadhsm__Approval *approval,
@@ -256,9 +251,7 @@ static bool is_hopeless(const struct directory *directory, const Quadhsm__Approv
         const Quadhsm__ApprovalVote *vote = approval->votes[i];
 
         refused += vote->refuse && vote->user.len == USER_ID_SIZE &&
-                           directory_user(directory, vote->user.data) != NULL
-                       ? 1
-                       : 0;
+                   directory_user(directory, vote->user.data) != NULL;
     }
     return approval_record_officers(directory) < directory->approvals_needed + refused;
 }
@@ -297,7 +290,7 @@ static QH_RESULT sign_record(struct request *request, struct approval_record *re
     const Quadhsm__ApprovalSign *sign = request->message->approval_sign;
     const struct directory *directory = directory_of(request);
     const struct directory_user *officer = NULL;
-    Quadhsm__ApprovalInfoList *answer = begin_list(request, 1);
+    Quadhsm__ApprovalInfoList *answer = begin_list(request);
     enum qh_err err = find_officer(sign, record->message, directory, &officer);
 
     if (err != QH_OK) {
@@ -338,25 +331,23 @@ static enum qh_err build_sign(struct request *request, const struct store *store
     enum qh_err err = approval_record_load(request, store, wire_span(sign->id), &record);
 
     if (err == QH_ENOTFOUND) {
-        *ret_detail = not_there;
+        *ret_detail = "there is no such approval: it was used or cancelled, or has "
+                      "expired; see quadhsm approval list";
     }
     if (err != QH_OK) {
         return err;
     }
-    if (sign->cancel) {
-        /* Each use rewrites the record, so with a compare a busy application would always win. */
-        if (record.message->uses_left <= 1) {
-            change_compare(list, TXN_AT_REVISION, record_key_bytes(&record.key),
-                           record.stored.mod_revision);
-        }
-        change_delete(list, record_key_bytes(&record.key));
-        err = begin_list(request, 0) != NULL
-                  ? approval_record_tell(request, record.message, "cancelled", NULL)
-                  : QH_ENOMEM;
-    } else {
-        err = sign_record(request, &record, list, ret_detail);
+    if (!sign->cancel) {
+        return sign_record(request, &record, list, ret_detail);
     }
-    return err;
+    /* Each use rewrites the record, so with a compare a busy application would always win. */
+    if (record.message->uses_left <= 1) {
+        change_compare_unchanged(list, store, &record.key);
+    }
+    change_delete(list, record_key_bytes(&record.key));
+    return begin_list(request) != NULL
+               ? approval_record_tell(request, record.message, "cancelled", NULL)
+               : QH_ENOMEM;
 }
 
 static void handle_approval_sign(struct request *request)
@@ -375,7 +366,7 @@ static enum qh_err build_ask(struct request *request, const struct store *store,
                              struct change_list *list, const char **ret_detail)
 {
     const struct directory *directory = directory_of(request);
-    Quadhsm__ApprovalInfoList *answer = begin_list(request, 1);
+    Quadhsm__ApprovalInfoList *answer = begin_list(request);
     Quadhsm__Approval approval;
     MEMORY_SCOPED struct sentence *sentence = NULL;
     uint8_t id[16];
