@@ -179,12 +179,10 @@ static QH_RESULT pass(struct request *request, const struct store *store,
         return err;
     }
     if (approval_record_complete(directory, &officers)) {
-        err = spend(request, store, subject, &record, &officers, list);
-    } else {
-        change_list_clear(list);
-        err = approval_record_refuse(request, record.message, officers.count);
+        return spend(request, store, subject, &record, &officers, list);
     }
-    return err;
+    change_list_clear(list);
+    return approval_record_refuse(request, record.message, officers.count);
 }
 
 /* ---- the gate ---- */

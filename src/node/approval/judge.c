@@ -23,20 +23,18 @@ struct judgment judge_harmless_if(const struct trial *trial, bool condition)
 
 /* ---- keys ---- */
 
+static bool has_mark(const struct request *request, const uint8_t *partition,
+                     const struct object *object)
+{
+    return (view_origin_marks(request->node->view, partition, object) & OBJECT_MARK_APPROVAL) != 0;
+}
+
 bool approval_guards(const struct request *request, const struct object *object)
 {
     if (!object_was_token(object) && named_part(object) != KEY_NAME_HMAC) {
         return object_flag(object, CKA_QUADHSM_APPROVAL);
     }
-    return (view_origin_marks(request->node->view, request->message->partition.data, object) &
-            OBJECT_MARK_APPROVAL) != 0;
-}
-
-static bool has_mark(const struct trial *trial, const uint8_t *partition,
-                     const struct object *object)
-{
-    return (view_origin_marks(trial->request->node->view, partition, object) &
-            OBJECT_MARK_APPROVAL) != 0;
+    return has_mark(request, request->message->partition.data, object);
 }
 
 bool judge_is_sealed_marked(const struct trial *trial, const uint8_t *partition_id,
@@ -56,7 +54,7 @@ bool judge_is_sealed_marked(const struct trial *trial, const uint8_t *partition_
     if (err != QH_OK) {
         return err != QH_ECORRUPT && err != QH_EMALFORMED;
     }
-    return has_mark(trial, partition_id, object);
+    return has_mark(trial->request, partition_id, object);
 }
 
 /* This reads the store, because the view lacks the objects of a partition that was just restored.
@@ -90,7 +88,7 @@ static bool visit_object(void *data, const struct store_record *record)
     }
     loaded = view_object(search->trial->request->node->view, partition, id);
     if (loaded != NULL) {
-        search->found = has_mark(search->trial, partition, loaded->object);
+        search->found = has_mark(search->trial->request, partition, loaded->object);
     } else {
         search->found = ++search->opened > JUDGE_OPENS_MAX ||
                         judge_is_sealed_marked(search->trial, partition, id, record->value);

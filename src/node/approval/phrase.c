@@ -145,22 +145,21 @@ static void say_origins(struct draft *draft, const struct object *object)
 void phrase_object(struct draft *draft, const struct object *object,
                    const uint8_t id[OBJECT_ID_SIZE])
 {
-    const struct attribute *label, *key_id;
+    struct bytes key_id;
 
     if (object == NULL) {
         phrase_thing(draft, "object", NULL, id);
         return;
     }
-    label = object_attribute(object, CKA_LABEL);
-    key_id = object_attribute(object, CKA_ID);
+    key_id = object_bytes(object, CKA_ID);
     SAY(draft, "the %s%s ", approval_guards(draft->request, object) ? "guarded " : "",
         cryptoki_class_noun(object->object_class));
-    approval_text_quote(draft->text, label != NULL ? label->value : (struct bytes){NULL, 0});
+    approval_text_quote(draft->text, object_bytes(object, CKA_LABEL));
     SAY(draft, " (object ");
     approval_text_hex(draft->text, (struct bytes){id, OBJECT_ID_SIZE});
-    if (key_id != NULL && key_id->value.size > 0) {
+    if (key_id.size > 0) {
         SAY(draft, ", id ");
-        approval_text_hex(draft->text, key_id->value);
+        approval_text_hex(draft->text, key_id);
     }
     say_origins(draft, object);
     SAY(draft, ")");

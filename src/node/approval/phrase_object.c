@@ -69,7 +69,6 @@ void phrase_template(struct draft *draft, const struct object *object,
     SAY(draft, ": ");
     for (size_t i = 0; object != NULL && i < count; i++) {
         const struct audit_attribute *name = audit_attribute_find(template[i] -> type);
-        const struct attribute *old = object_attribute(object, template[i] -> type);
 
         if (template[i] -> type == CKA_QUADHSM_IF_REVISION) {
             phrase_clause(draft);
@@ -83,7 +82,7 @@ void phrase_template(struct draft *draft, const struct object *object,
         }
         phrase_clause(draft);
         SAY(draft, "%s from ", name->name);
-        say_attribute(draft, name->form, old != NULL ? old->value : (struct bytes){NULL, 0});
+        say_attribute(draft, name->form, object_bytes(object, name->type));
         SAY(draft, " to ");
         say_attribute(draft, name->form, wire_span(template[i] -> value));
         if (name->type == CKA_QUADHSM_TAGS) {

@@ -57,13 +57,6 @@ unsigned approval_record_officers(const struct directory *directory)
 
 /* ---- signatures ---- */
 
-static bool is_signed(const struct directory_user *user, const Quadhsm__ApprovalVote *vote,
-                      struct bytes text)
-{
-    return signer_verify((struct bytes){user->public_key, user->public_key_size}, text,
-                         (struct bytes){vote->signature.data, vote->signature.len}) == QH_OK;
-}
-
 static void add_officer(struct approval_officers *officers, const struct directory_user *user)
 {
     for (unsigned i = 0; i < officers->count; i++) {
@@ -89,7 +82,8 @@ void approval_record_signed(const struct directory *directory, const Quadhsm__Ap
             vote->user.len == USER_ID_SIZE ? directory_user(directory, vote->user.data) : NULL;
 
         if (user != NULL && !vote->refuse && is_officer(user) &&
-            is_signed(user, vote, buffer_bytes(text))) {
+            signer_verify((struct bytes){user->public_key, user->public_key_size},
+                          buffer_bytes(text), wire_span(vote->signature)) == QH_OK) {
             add_officer(ret_officers, user);
         }
     }
@@ -144,7 +138,7 @@ static bool visit(void *data, const struct store_record *stored)
 {
     struct search *search = data;
     const struct directory *directory = directory_of(search->request);
-    struct approval_record record = {.message = NULL};
+    SCOPED(approval_record_close) struct approval_record record = {.message = NULL};
     struct approval_officers officers;
     enum qh_err err = approval_record_load(search->request, search->store,
                                            (struct bytes){stored->key.base + 2, 16}, &record);
@@ -154,7 +148,6 @@ static bool visit(void *data, const struct store_record *stored)
         return false;
     }
     if (err != QH_OK || !search->is_meant(record.message, search->data)) {
-        approval_record_close(&record);
         return true;
     }
     approval_record_signed(directory, record.message, &officers);
@@ -163,8 +156,7 @@ static bool visit(void *data, const struct store_record *stored)
         approval_record_close(&search->found);
         search->found = record;
         search->officers = officers;
-    } else {
-        approval_record_close(&record);
+        record.message = NULL;
     }
     return !search->complete;
 }
@@ -188,37 +180,19 @@ QH_RESULT approval_record_find(const struct request *request, const struct store
 
 /* ---- complete approvals ---- */
 
-/* Return the names as "anna, ben". Owns: free(). */
-static char *join_names(const struct approval_officers *officers)
-{
-    size_t room = 1 + officers->count * (size_t)(USER_NAME_LENGTH_MAX + 2);
-    char *names = calloc(1, room);
-
-    for (unsigned i = 0; names != NULL && i < officers->count; i++) {
-        (void)text_join(names, room, ", ", "%s", officers->list[i]->name);
-    }
-    return names;
-}
-
+/* Note the approval for the request's event, with the names of @officers, which may be NULL. */
 static QH_RESULT note(struct request *request, ProtobufCBinaryData id,
                       const struct approval_officers *officers)
 {
-    char *names = join_names(officers);
+    char names[APPROVAL_OFFICERS_MAX * (USER_NAME_LENGTH_MAX + 2)] = "";
 
-    if (names == NULL) {
-        return QH_ENOMEM;
+    for (unsigned i = 0; officers != NULL && i < officers->count; i++) {
+        (void)text_join(names, sizeof names, ", ", "%s", officers->list[i]->name);
     }
     free(request->officers);
-    request->officers = names;
+    request->officers = strdup(names);
     memcpy(request->approval_id, id.data, sizeof request->approval_id);
-    return QH_OK;
-}
-
-static QH_RESULT note_only(struct request *request, ProtobufCBinaryData id)
-{
-    static const struct approval_officers nobody = {.count = 0};
-
-    return note(request, id, &nobody);
+    return request->officers != NULL ? QH_OK : QH_ENOMEM;
 }
 
 QH_RESULT approval_record_rely(struct request *request, const struct store *store,
@@ -349,7 +323,7 @@ QH_RESULT approval_record_propose(struct request *request, const struct store *s
         approval->officer = wire_lend((struct bytes){request->ticket.user, USER_ID_SIZE});
     }
     err = change_put_record(list, view_keyring(request->node->view), &key, NULL, &approval->base);
-    return err == QH_OK ? note_only(request, approval->id) : err;
+    return err == QH_OK ? note(request, approval->id, NULL) : err;
 }
 
 /* ---- events ---- */
@@ -381,21 +355,16 @@ QH_RESULT approval_record_tell(struct request *request, const Quadhsm__Approval 
 {
     /* The text of an older node can have the public half of a recovery secret. */
     bool shown = approval->binding.len > 0 || approval->subject.len == 0;
-    const size_t room = AUDIT_DETAILS_LENGTH_MAX + 1;
-    char *details = malloc(room);
-    size_t length;
+    char details[AUDIT_DETAILS_LENGTH_MAX + 1];
+    size_t length =
+        (size_t)snprintf(details, sizeof details, "%s%s%s%s", verb, officer != NULL ? " by " : "",
+                         officer != NULL ? officer : "", shown ? ": " : "");
 
-    if (details == NULL) {
-        return QH_ENOMEM;
-    }
-    length = (size_t)snprintf(details, room, "%s%s%s%s", verb, officer != NULL ? " by " : "",
-                              officer != NULL ? officer : "", shown ? ": " : "");
     if (shown) {
-        put_sentence(approval->text, details + length, room - length);
+        put_sentence(approval->text, details + length, sizeof details - length);
     }
-    free(request->details);
-    request->details = details;
-    return note_only(request, approval->id);
+    return audit_details_replace(request, details) == QH_OK ? note(request, approval->id, NULL)
+                                                            : QH_ENOMEM;
 }
 
 /* ---- the answer ---- */

@@ -11,6 +11,8 @@
 #include "node/approval/phrase.h"
 #include "wire/operation.h"
 
+#define ASKER_ID_SIZE (1u + CLIENT_ID_SIZE + 1u + USER_ID_SIZE)
+
 /* ---- fields ---- */
 
 static bool has_word(const char *words, const char *word)
@@ -126,6 +128,33 @@ static QH_RESULT hash_fields(const Quadhsm__Request *request, const char *varyin
     return QH_OK;
 }
 
+static uint64_t raft_id_of(const struct node *node)
+{
+    const struct directory_node *self =
+        directory_node_by_name(view_directory(node->view), node->config->node);
+
+    return self != NULL ? self->raft_id : 0;
+}
+
+/* Identify the client and the user who ask for an approval. Only they can use it. A client keeps
+ * its id when its certificate is renewed. The control socket counts as a client of its node. */
+static void asker_id(const struct request *request, uint8_t ret_id[ASKER_ID_SIZE])
+{
+    struct bytes_writer writer;
+
+    memset(ret_id, 0, ASKER_ID_SIZE);
+    bytes_writer_init(&writer, ret_id, ASKER_ID_SIZE);
+    bytes_write_u8(&writer, (uint8_t)request->origin);
+    bytes_write_u8(&writer, (uint8_t)request->ticket.role);
+    bytes_write_span(&writer, request->ticket.user, USER_ID_SIZE);
+    if (request->origin == REQUEST_FROM_CONTROL) {
+        /* request->client is random for each connection to the socket. */
+        bytes_write_u64(&writer, raft_id_of(request->node));
+    } else {
+        bytes_write_span(&writer, request->client, CLIENT_ID_SIZE);
+    }
+}
+
 static QH_RESULT bind_all(const struct request *request, struct sentence *sentence)
 {
     struct {
@@ -222,31 +251,6 @@ QH_RESULT sentence_of_export(const struct request *request, const struct object 
 }
 
 /* ---- askers ---- */
-
-static uint64_t raft_id_of(const struct node *node)
-{
-    const struct directory_node *self =
-        directory_node_by_name(view_directory(node->view), node->config->node);
-
-    return self != NULL ? self->raft_id : 0;
-}
-
-void asker_id(const struct request *request, uint8_t ret_id[ASKER_ID_SIZE])
-{
-    struct bytes_writer writer;
-
-    memset(ret_id, 0, ASKER_ID_SIZE);
-    bytes_writer_init(&writer, ret_id, ASKER_ID_SIZE);
-    bytes_write_u8(&writer, (uint8_t)request->origin);
-    bytes_write_u8(&writer, (uint8_t)request->ticket.role);
-    bytes_write_span(&writer, request->ticket.user, USER_ID_SIZE);
-    if (request->origin == REQUEST_FROM_CONTROL) {
-        /* request->client is random for each connection to the socket. */
-        bytes_write_u64(&writer, raft_id_of(request->node));
-    } else {
-        bytes_write_span(&writer, request->client, CLIENT_ID_SIZE);
-    }
-}
 
 /* The names of nodes, clients and users have only letters, digits and some punctuation. */
 void asker_describe(const struct request *request, struct approval_text *text)

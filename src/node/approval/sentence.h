@@ -44,15 +44,8 @@ QH_RESULT sentence_of_export(const struct request *request, const struct object 
 /* Does @row know this field of the operation's message, or of the rules in it? */
 bool sentence_knows(const struct descriptor_sentence *row, const ProtobufCFieldDescriptor *field);
 
-/* Identifies the client and the user who ask for an approval. Only they can use it.
- *
- * A client keeps its id when its certificate is renewed. The control socket counts as a client of
- * its node. Thread: any, inside view_enter(). */
-#define ASKER_ID_SIZE (1u + CLIENT_ID_SIZE + 1u + USER_ID_SIZE)
-
-/* The ids of the client and the user, and the role of the login. */
-void asker_id(const struct request *request, uint8_t ret_id[ASKER_ID_SIZE]);
-/* The same for officers: client admin (id ...), user anna (id ...) as so */
+/* Name the client and the user who ask: client admin (id ...), user anna (id ...) as so
+ * Thread: any, inside view_enter(). */
 void asker_describe(const struct request *request, struct approval_text *text);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/number.h"
 #include "crypto/audit/chain.h"
 #include "crypto/audit/export.h"
 #include "hsm/audit_jump.h"
@@ -141,7 +142,6 @@ struct draft {
     Quadhsm__AuditBlock message;
     struct chain chain;
     uint8_t before[AUDIT_LINK_SIZE];
-    bool removes; /* the format has no retention, so the block removes the oldest ones */
     uint8_t links[AUDIT_BLOCK_EVENTS_MAX * AUDIT_LINK_SIZE];
     uint8_t signature[AUDIT_SIGNATURE_SIZE];
     ProtobufCBinaryData events[AUDIT_BLOCK_EVENTS_MAX];
@@ -150,28 +150,35 @@ struct draft {
     uint8_t packed[STORE_VALUE_SIZE_MAX];
 };
 
-/* Allocate a draft. All fields except @packed are zeroed. */
-static struct draft *new_draft(void)
+static void free_draft(struct draft **draft)
 {
-    struct draft *draft = malloc(sizeof *draft);
-
-    if (draft != NULL) {
-        memset(draft, 0, offsetof(struct draft, packed));
+    if (*draft != NULL) {
+        secret_free((*draft)->room);
+        free(*draft);
     }
-    return draft;
 }
 
-static void begin_draft(struct draft *draft, const struct keyring *keyring, uint64_t now_unix_ms)
+/* Begin the block that continues the chain. Owns: free_draft(), also after a failure. */
+static QH_RESULT begin_draft(const struct keyring *keyring, const struct store *store,
+                             uint64_t now_unix_ms, struct draft **ret_draft)
 {
-    Quadhsm__AuditBlock *message = &draft->message;
+    struct draft *draft = malloc(sizeof *draft);
+    enum qh_err err;
 
-    quadhsm__audit_block__init(message);
-    message->cluster = wire_lend((struct bytes){keyring_cluster(keyring), 16});
-    message->first_event = draft->chain.event + 1;
-    message->unix_ms = now_unix_ms;
-    message->events = draft->events;
+    if (draft == NULL) {
+        return QH_ENOMEM;
+    }
+    memset(draft, 0, offsetof(struct draft, packed));
+    *ret_draft = draft;
+    err = load_chain(keyring, store, &draft->chain);
     memcpy(draft->before, draft->chain.link, sizeof draft->before);
-    message->before = wire_lend((struct bytes){draft->before, sizeof draft->before});
+    quadhsm__audit_block__init(&draft->message);
+    draft->message.cluster = wire_lend((struct bytes){keyring_cluster(keyring), 16});
+    draft->message.first_event = draft->chain.event + 1;
+    draft->message.unix_ms = now_unix_ms;
+    draft->message.events = draft->events;
+    draft->message.before = wire_lend((struct bytes){draft->before, sizeof draft->before});
+    return err;
 }
 
 /* Errors: QH_ELIMIT if the block has no room for the event. */
@@ -265,19 +272,6 @@ static bool visit_oldest(void *data, const struct store_record *record)
     return goes;
 }
 
-static void find_oldest(const struct draft *draft, const struct keyring *keyring,
-                        const struct store *store, struct oldest *ret_oldest)
-{
-    ret_oldest->keyring = keyring;
-    ret_oldest->last_event = draft->chain.event;
-    ret_oldest->count = 0;
-    ret_oldest->oldest_event = draft->chain.oldest_event;
-    ret_oldest->earlier = draft->chain.earlier;
-    if (draft->removes && draft->chain.event >= draft->chain.oldest_event + AUDIT_EVENTS_DEFAULT) {
-        record_scan(store, record_prefix("h"), visit_oldest, ret_oldest);
-    }
-}
-
 /* The transaction is refused if another node has extended the chain meanwhile. */
 static QH_RESULT build_transaction(struct draft *draft, const struct keyring *keyring,
                                    const struct store *store, const struct first *first,
@@ -308,11 +302,14 @@ static QH_RESULT build_transaction(struct draft *draft, const struct keyring *ke
     return err == QH_OK ? list->err : err;
 }
 
+/* If the format has no retention, the block also @removes the oldest ones. */
 static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
-                             const struct store *store, const struct first *first,
+                             const struct store *store, const struct first *first, bool removes,
                              struct change_list *list)
 {
-    struct oldest oldest;
+    struct oldest oldest = {.keyring = keyring,
+                            .oldest_event = draft->chain.oldest_event,
+                            .earlier = draft->chain.earlier};
     enum qh_err err = QH_OK;
 
     for (unsigned i = 0; i < first->count && err == QH_OK; i++) {
@@ -322,7 +319,10 @@ static QH_RESULT build_block(struct draft *draft, const struct keyring *keyring,
         return err;
     }
     draft->chain.block++;
-    find_oldest(draft, keyring, store, &oldest);
+    oldest.last_event = draft->chain.event;
+    if (removes && oldest.last_event >= oldest.oldest_event + AUDIT_EVENTS_DEFAULT) {
+        record_scan(store, record_prefix("h"), visit_oldest, &oldest);
+    }
     draft->chain.oldest_event = oldest.oldest_event;
     err = find_beginning(keyring, store, 0, oldest.count, &draft->chain.oldest_event);
     if (err == QH_OK) {
@@ -338,9 +338,7 @@ static QH_RESULT new_room(const struct first *first, struct secret **ret_room)
     size_t size = 1;
 
     for (unsigned i = 0; i < first->count; i++) {
-        size_t event = first->records[i].value.size;
-
-        size = event > size ? event : size;
+        size = number_max(size, first->records[i].value.size);
     }
     return secret_new(size, ret_room);
 }
@@ -349,30 +347,21 @@ QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct directo
                              const struct store *store, uint64_t now_unix_ms,
                              struct change_list *list)
 {
+    SCOPED(free_draft) struct draft *draft = NULL;
     struct first first;
-    struct draft *draft;
     enum qh_err err;
 
     find_first(store, &first);
     if (first.count == 0) {
         return QH_ENOTFOUND;
     }
-    draft = new_draft();
-    if (draft == NULL) {
-        return QH_ENOMEM;
-    }
-    draft->removes = !formats_allow(directory, FEATURE_AUDIT_RETENTION);
-    err = load_chain(keyring, store, &draft->chain);
+    err = begin_draft(keyring, store, now_unix_ms, &draft);
     if (err == QH_OK) {
         err = new_room(&first, &draft->room);
     }
-    if (err == QH_OK) {
-        begin_draft(draft, keyring, now_unix_ms);
-        err = build_block(draft, keyring, store, &first, list);
-    }
-    secret_free(draft->room);
-    free(draft);
-    return err;
+    return err == QH_OK ? build_block(draft, keyring, store, &first,
+                                      !formats_allow(directory, FEATURE_AUDIT_RETENTION), list)
+                        : err;
 }
 
 /* ---- the job ---- */
@@ -472,20 +461,15 @@ static QH_RESULT read_pending(struct reading *reading, const struct store *store
  * response must own its fields. */
 static QH_RESULT add_end(struct reading *reading, const struct store *store, uint64_t now_unix_ms)
 {
-    struct draft *draft = new_draft();
+    SCOPED(free_draft) struct draft *draft = NULL;
     ProtobufCMessage *copy = NULL;
-    enum qh_err err;
+    enum qh_err err = begin_draft(reading->keyring, store, now_unix_ms, &draft);
 
-    if (draft == NULL) {
-        return QH_ENOMEM;
-    }
-    err = load_chain(reading->keyring, store, &draft->chain);
     if (err == QH_OK) {
         err = find_beginning(reading->keyring, store, reading->first_after, 0,
                              &draft->chain.oldest_event);
     }
     if (err == QH_OK) {
-        begin_draft(draft, reading->keyring, now_unix_ms);
         draft->message.with_older = reading->with_older;
         err = sign_draft(draft, reading->keyring, true);
     }
@@ -493,7 +477,6 @@ static QH_RESULT add_end(struct reading *reading, const struct store *store, uin
         err = wire_copy(&draft->message.base, &copy);
     }
     reading->page->end = (Quadhsm__AuditBlock *)copy;
-    free(draft);
     return err;
 }
 
@@ -583,28 +566,26 @@ static QH_RESULT add_names(const struct node *node, Quadhsm__AuditBlock *end)
     return QH_OK;
 }
 
-static QH_RESULT sign(const struct keyring *keyring, Quadhsm__AuditBlock *end)
+QH_RESULT audit_members_add(struct request *request)
 {
-    struct audit_members members = {wire_span(end->signature), end->members, end->n_members};
+    const struct view *view = request->node->view;
+    Quadhsm__AuditBlock *end = request->response->audit->end;
     uint8_t signature[AUDIT_SIGNATURE_SIZE];
-    enum qh_err err = audit_export_sign(keyring_audit_key(keyring), &members, signature);
+    enum qh_err err;
 
+    if (end == NULL || !request->message->audit_read->with_members ||
+        !view_allows(view, FEATURE_EXPORT_MARKS)) {
+        return QH_OK;
+    }
+    err = add_names(request->node, end);
+    if (err == QH_OK) {
+        struct audit_members members = {wire_span(end->signature), end->members, end->n_members};
+
+        err = audit_export_sign(keyring_audit_key(view_keyring(view)), &members, signature);
+    }
     if (err != QH_OK) {
         return err;
     }
     end->members_signature = wire_bytes((struct bytes){signature, sizeof signature});
     return end->members_signature.data != NULL ? QH_OK : QH_ENOMEM;
-}
-
-QH_RESULT audit_members_add(struct request *request)
-{
-    Quadhsm__AuditBlock *end = request->response->audit->end;
-    enum qh_err err;
-
-    if (end == NULL || !request->message->audit_read->with_members ||
-        !view_allows(request->node->view, FEATURE_EXPORT_MARKS)) {
-        return QH_OK;
-    }
-    err = add_names(request->node, end);
-    return err == QH_OK ? sign(view_keyring(request->node->view), end) : err;
 }

@@ -210,11 +210,6 @@ static void write_details(const char *first, const ProtobufCMessage *message, ch
     }
 }
 
-void audit_details(const ProtobufCMessage *message, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
-{
-    write_details("", message, ret_text);
-}
-
 void audit_request_details(const Quadhsm__Request *request,
                            char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
@@ -296,14 +291,9 @@ const char *audit_state_word(struct bytes value)
 
 static struct bytes value_of(const struct object *object, const struct audit_attribute *attribute)
 {
-    const struct attribute *found = object_attribute(object, attribute->type);
-
-    if (attribute->form == AUDIT_FORM_FLAG) {
-        const char *word = object_flag(object, attribute->type) ? "true" : "false";
-
-        return text_bytes(word);
-    }
-    return found != NULL ? found->value : (struct bytes){NULL, 0};
+    return attribute->form == AUDIT_FORM_FLAG
+               ? text_bytes(object_flag(object, attribute->type) ? "true" : "false")
+               : object_bytes(object, attribute->type);
 }
 
 /* Applications choose any bytes, so all that are not plain ASCII are escaped. */

@@ -12,8 +12,7 @@
 
 #define AUDIT_DETAILS_LENGTH_MAX 800u /* characters; what is longer is cut, and ends with "..." */
 
-void audit_details(const ProtobufCMessage *message, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
-/* The same for the operation of @request. The text says first if it had the recovery secret. */
+/* Write the operation of @request. The text says first if it had the recovery secret. */
 void audit_request_details(const Quadhsm__Request *request,
                            char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
 /* The same for a request that has added or removed the credential in its answer. The text also has

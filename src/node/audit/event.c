@@ -78,17 +78,10 @@ static void add_answered(struct event *event, Quadhsm__Object *const *list, size
 
 void audit_object_name(const struct object *from, Quadhsm__AuditObject *object)
 {
-    const struct attribute *label = object_attribute(from, CKA_LABEL);
-    const struct attribute *id = object_attribute(from, CKA_ID);
-
     object->object_class = from->object_class;
     object->version = object_ulong(from, CKA_QUADHSM_VERSION, 0);
-    if (label != NULL) {
-        object->label = cut(wire_lend(label->value), AUDIT_LABEL_SIZE_MAX);
-    }
-    if (id != NULL) {
-        object->id = cut(wire_lend(id->value), AUDIT_ID_SIZE_MAX);
-    }
+    object->label = cut(wire_lend(object_bytes(from, CKA_LABEL)), AUDIT_LABEL_SIZE_MAX);
+    object->id = cut(wire_lend(object_bytes(from, CKA_ID)), AUDIT_ID_SIZE_MAX);
 }
 
 void audit_object_used(const struct used_key *from, Quadhsm__AuditObject *object)
@@ -170,8 +163,7 @@ static void add_restored_item(struct event *event, const Quadhsm__KeptInfo *info
     if (object == NULL) {
         return;
     }
-    object->label =
-        cut(wire_lend((struct bytes){(const uint8_t *)name, strlen(name)}), AUDIT_LABEL_SIZE_MAX);
+    object->label = cut(wire_lend(text_bytes(name)), AUDIT_LABEL_SIZE_MAX);
     if (is_object) {
         object->id = cut(info->id, AUDIT_ID_SIZE_MAX);
         object->object_class = info->object_class;
@@ -257,12 +249,18 @@ void audit_event_set_asker(Quadhsm__AuditEvent *event, const struct request *req
     }
 }
 
+static const struct directory_partition *partition_of(const struct request *request)
+{
+    ProtobufCBinaryData id = request->message->partition;
+
+    return id.len == PARTITION_ID_SIZE
+               ? directory_partition(view_directory(request->node->view), id.data)
+               : NULL;
+}
+
 static void fill(struct event *event, const struct request *request)
 {
-    const struct directory *directory = view_directory(request->node->view);
-    const ProtobufCBinaryData *id = &request->message->partition;
-    const struct directory_partition *partition =
-        id->len == PARTITION_ID_SIZE ? directory_partition(directory, id->data) : NULL;
+    const struct directory_partition *partition = partition_of(request);
     Quadhsm__AuditEvent *message = &event->message;
 
     quadhsm__audit_event__init(message);
@@ -270,7 +268,7 @@ static void fill(struct event *event, const struct request *request)
     message->node = wire_borrow(request->node->config->node);
     message->operation = wire_borrow(operation_find(request->message->op_case)->name);
     audit_event_set_asker(message, request, true);
-    message->partition = *id;
+    message->partition = request->message->partition;
     message->partition_name = wire_borrow(partition != NULL ? partition->name : "");
     write_details(request, event->details);
     message->details = event->details;
@@ -282,7 +280,7 @@ static void fill(struct event *event, const struct request *request)
 static void tell(const struct request *request)
 {
     struct event event;
-    uint8_t *packed;
+    MEMORY_SCOPED uint8_t *packed = NULL;
     size_t size = 0;
 
     view_enter();
@@ -295,7 +293,6 @@ static void tell(const struct request *request)
     if (packed != NULL) {
         request->node->tell(request->node, (struct bytes){packed, size});
     }
-    free(packed);
 }
 
 /* A handler's own text can be the sentence of an approval. */
@@ -310,19 +307,14 @@ static bool may_name_keys(const struct request *request)
 void audit_event_log(const struct request *request)
 {
     const Quadhsm__Response *response = request->response;
-    const ProtobufCBinaryData *id = &request->message->partition;
-    const struct directory_partition *partition = NULL;
-    char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
+    const struct directory_partition *partition;
+    char details[AUDIT_DETAILS_LENGTH_MAX + 1] = "", name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
 
-    if (may_name_keys(request)) {
-        details[0] = '\0';
-    } else {
+    if (!may_name_keys(request)) {
         write_details(request, details);
     }
     view_enter();
-    if (id->len == PARTITION_ID_SIZE) {
-        partition = directory_partition(view_directory(request->node->view), id->data);
-    }
+    partition = partition_of(request);
     if (partition != NULL) {
         audit_quoted(partition->name, name);
     }
@@ -345,8 +337,8 @@ static bool is_written(const struct request *request)
            request->message->op_case == QUADHSM__REQUEST__OP_NODE_INIT;
 }
 
-QH_RESULT audit_event_put_message(struct change_list *list, const struct node *node,
-                                  const Quadhsm__AuditEvent *event)
+static QH_RESULT put_event(struct change_list *list, const struct node *node,
+                           const Quadhsm__AuditEvent *event)
 {
     const struct store *store = control_store(node->control);
     struct record_key key;
@@ -372,7 +364,7 @@ QH_RESULT audit_event_put(struct change_list *list, const struct request *reques
     }
     fill(&event, request);
     err = audit_retention_gate(request, &event.message, ret_detail);
-    return err == QH_OK ? audit_event_put_message(list, request->node, &event.message) : err;
+    return err == QH_OK ? put_event(list, request->node, &event.message) : err;
 }
 
 /* No request waits for this result, so a failure is only logged. */
@@ -397,7 +389,7 @@ void audit_event_note(const struct request *request)
     }
     view_enter();
     fill(&event, request);
-    err = audit_event_put_message(&list, request->node, &event.message);
+    err = put_event(&list, request->node, &event.message);
     view_leave();
     if (err == QH_OK) {
         err = change_list_propose(&list, control_replica(request->node->control),
@@ -425,7 +417,7 @@ QH_RESULT audit_own_put(struct change_list *list, const struct node *node, const
     event.node = wire_borrow(node->config->node);
     event.operation = wire_borrow(operation);
     event.details = wire_borrow(details);
-    return audit_event_put_message(list, node, &event);
+    return put_event(list, node, &event);
 }
 
 QH_RESULT audit_own_update(struct change_list *list, const struct node *node,

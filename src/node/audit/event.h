@@ -23,9 +23,6 @@
  * Errors: those of audit_retention_gate() and record_seal(). */
 QH_RESULT audit_event_put(struct change_list *list, const struct request *request,
                           const char **ret_detail);
-/* Add a complete @event under a new key. Errors: those of record_seal(). */
-QH_RESULT audit_event_put_message(struct change_list *list, const struct node *node,
-                                  const Quadhsm__AuditEvent *event);
 /* Record an operation that changes nothing, such as a backup. The event is proposed by itself, and
  * the answer does not wait for it. The node's log gets it in any case. Not inside view_enter(). */
 void audit_event_note(const struct request *request);
@@ -57,7 +54,7 @@ void audit_event_log(const struct request *request);
  * Thread: control, inside view_enter(). */
 
 /* Add the event to @list. @operation is a word like those of wire/operation.c, and @details is a
- * text like that of audit_details(). Does nothing while the cluster's format has no events.
+ * text like that of details.h. Does nothing while the cluster's format has no events.
  * Errors: those of record_seal(). */
 QH_RESULT audit_own_put(struct change_list *list, const struct node *node, const char *operation,
                         const char *details);

@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/file.h"
 #include "raft-glue/disk/datadir.h"
 #include "wire/frame.h"
 
@@ -220,26 +221,15 @@ static bool has_room(const struct audit_output *output)
 
 void audit_output_flush(struct audit_output *output)
 {
-    size_t written = 0;
-
     if (output->size == 0) {
         return;
     }
     if (!is_still_there(output)) {
         open_file(output);
     }
-    while (output->fd >= 0 && written < output->size && has_room(output)) {
-        ssize_t done = write(output->fd, output->collected + written, output->size - written);
-
-        if (done < 0 && errno == EINTR) {
-            continue;
-        }
-        if (done <= 0) {
-            break;
-        }
-        written += (size_t)done;
-    }
-    if (written < output->size) {
+    if (output->fd < 0 || !has_room(output) ||
+        file_write_all(output->fd,
+                       (struct bytes){(const uint8_t *)output->collected, output->size}) != QH_OK) {
         lose(&output->file_loss, output->file, output->lines);
     }
     output->size = output->lines = 0;

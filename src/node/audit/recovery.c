@@ -33,20 +33,16 @@ static void describe(const struct node *node, const struct recovered_note *note,
 static QH_RESULT check_missing(const struct node *node, const struct recovered_note *note)
 {
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
-    const Quadhsm__AuditEvent *event;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED Quadhsm__AuditEvent *event = NULL;
     enum qh_err err =
-        control_load_record(node->control, &key, &quadhsm__audit_event__descriptor, &message);
+        control_load_record(node->control, &key, &quadhsm__audit_event__descriptor, &event);
 
     if (err != QH_OK) {
         return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
     }
-    event = (const Quadhsm__AuditEvent *)message;
     describe(node, note, details);
-    if (event->unix_ms == note->unix_ms && strcmp(event->details, details) == 0) {
-        err = QH_EEXIST;
-    }
-    return err;
+    return event->unix_ms == note->unix_ms && strcmp(event->details, details) == 0 ? QH_EEXIST
+                                                                                   : QH_OK;
 }
 
 static bool is_in(const struct change_list *list)

@@ -187,6 +187,13 @@ START_TEST(long_names_of_keys_are_cut_to_fit)
 }
 END_TEST
 
+#define WRITE_DETAILS(operation, field, message, text)                                      \
+    audit_request_details(                                                                  \
+        &(Quadhsm__Request){.base = PROTOBUF_C_MESSAGE_INIT(&quadhsm__request__descriptor), \
+                            .op_case = QUADHSM__REQUEST__OP_##operation,                    \
+                            .field = (message)},                                            \
+        text)
+
 START_TEST(details_are_cut_to_fit)
 {
     char text[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1];
@@ -197,7 +204,7 @@ START_TEST(details_are_cut_to_fit)
     quadhsm__partition_delete__init(&message);
     message.name = name;
     message.force = true;
-    audit_details(&message.base, text);
+    WRITE_DETAILS(PARTITION_DELETE, partition_delete, &message, text);
     ck_assert_uint_eq(strlen(text), AUDIT_DETAILS_LENGTH_MAX);
     ck_assert_str_eq(text + AUDIT_DETAILS_LENGTH_MAX - 3, "...");
 }
@@ -212,7 +219,7 @@ START_TEST(the_kinds_of_a_policy_have_names)
     message.needed = 2;
     message.kinds = 1u << QUADHSM__APPROVAL_KIND__APPROVAL_DELETE |
                     1u << QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT;
-    audit_details(&message.base, text);
+    WRITE_DETAILS(APPROVAL_POLICY, approval_policy, &message, text);
     ck_assert_str_eq(text, "needed=2, kinds=delete,export");
 }
 END_TEST
@@ -226,7 +233,7 @@ START_TEST(a_token_is_in_no_text)
     quadhsm__node_join__init(&message);
     message.token = token;
     message.renew = true;
-    audit_details(&message.base, text);
+    WRITE_DETAILS(NODE_JOIN, node_join, &message, text);
     ck_assert_str_eq(text, "renew=yes");
     audit_quoted("apps\" role=so", text);
     ck_assert_str_eq(text, "\"apps\\\" role=so\"");
