@@ -1,7 +1,6 @@
 /* Overwrites and removes files. */
 #include "node/disk/shred.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -133,64 +132,56 @@ void shred_with_target(struct shred *shred, const char *path)
     shred_path(shred, path);
 }
 
-static void shred_folder(struct shred *shred, int dir_fd, const char *folder, const char *except,
-                         unsigned depth);
+/* A folder that is being emptied. */
+struct walk {
+    struct shred *shred;
+    const char *folder;
+    const char *except; /* may be NULL */
+    unsigned depth;
+};
 
-static void shred_entry(struct shred *shred, int dir_fd, const char *folder, const char *name,
-                        unsigned depth)
+static void shred_folder(int dir_fd, struct walk walk);
+
+static enum qh_err shred_entry(void *data, int dir_fd, const char *name)
 {
+    const struct walk *walk = data;
     struct stat status;
+    FD_SCOPED int fd = -1;
     char *path;
-    int fd;
 
-    if (fstatat(dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) != 0) {
-        return;
+    if ((walk->except != NULL && strcmp(name, walk->except) == 0) ||
+        fstatat(dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) != 0) {
+        return QH_OK;
     }
     if (!S_ISDIR(status.st_mode)) {
-        shred_file(shred, dir_fd, folder, name);
-        return;
+        shred_file(walk->shred, dir_fd, walk->folder, name);
+        return QH_OK;
     }
     fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd >= 0 && depth < DEPTH_MAX && asprintf(&path, "%s/%s", folder, name) >= 0) {
-        shred_folder(shred, fd, path, NULL, depth + 1);
+    if (fd >= 0 && walk->depth < DEPTH_MAX && asprintf(&path, "%s/%s", walk->folder, name) >= 0) {
+        shred_folder(fd, (struct walk){walk->shred, path, NULL, walk->depth + 1});
         free(path);
-    } else if (fd >= 0) {
-        (void)close(fd);
     }
     if (unlinkat(dir_fd, name, AT_REMOVEDIR) != 0 && errno != ENOENT) {
-        say(shred, "the folder %s/%s: it cannot be removed (%s); remove it by hand", folder, name,
-            strerror(errno));
+        say(walk->shred, "the folder %s/%s: it cannot be removed (%s); remove it by hand",
+            walk->folder, name, strerror(errno));
     }
+    return QH_OK;
 }
 
-/* This function closes @dir_fd. */
-static void shred_folder(struct shred *shred, int dir_fd, const char *folder, const char *except,
-                         unsigned depth)
+static void shred_folder(int dir_fd, struct walk walk)
 {
-    const struct dirent *entry;
-    DIR *dir = fdopendir(dir_fd);
-
-    if (dir == NULL) {
-        (void)close(dir_fd);
-        return;
-    }
-    while ((entry = readdir(dir)) != NULL) {
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
-            (except == NULL || strcmp(entry->d_name, except) != 0)) {
-            shred_entry(shred, dirfd(dir), folder, entry->d_name, depth);
-        }
-    }
-    sync_folder(shred, dirfd(dir), folder);
-    (void)closedir(dir);
+    (void)!folder_walk(dir_fd, shred_entry, &walk);
+    sync_folder(walk.shred, dir_fd, walk.folder);
 }
 
 void shred_below(struct shred *shred, const char *path, const char *except)
 {
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
     enum qh_err err = folder_open(path, NULL, &dir_fd);
 
     if (err == QH_OK) {
-        shred_folder(shred, dir_fd, path, except, 0);
+        shred_folder(dir_fd, (struct walk){shred, path, except, 0});
     } else if (err != QH_ENOTFOUND) {
         say(shred, "the folder %s: it cannot be read (%s); remove it by hand", path,
             err_message(err));

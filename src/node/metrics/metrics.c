@@ -1,4 +1,4 @@
-/* Starts and stops everything that a node's metrics need. */
+/* Starts everything that a node's metrics need. */
 #include "node/metrics/metrics.h"
 
 #include <stdlib.h>
@@ -54,7 +54,8 @@ struct metrics *metrics_start(struct node *node, uv_loop_t *loop)
     metrics->config = config;
     if (endpoint_new(node, metrics->sampler, local ? &config->metrics_local : NULL,
                      &metrics->endpoint) != QH_OK) {
-        metrics_free(metrics);
+        sampler_free(metrics->sampler);
+        free(metrics);
         return NULL;
     }
     node->count = opcount_note;
@@ -64,15 +65,6 @@ struct metrics *metrics_start(struct node *node, uv_loop_t *loop)
                  (unsigned)endpoint_local_port(metrics->endpoint));
     }
     return metrics;
-}
-
-void metrics_free(struct metrics *metrics)
-{
-    if (metrics != NULL) {
-        endpoint_free(metrics->endpoint);
-        sampler_free(metrics->sampler);
-        free(metrics);
-    }
 }
 
 void metrics_open(struct metrics *metrics, const struct tls_server_files *files)

@@ -1,4 +1,4 @@
-/* Starts and stops the metrics of a node according to its configuration. endpoint.h serves them,
+/* Starts the metrics of a node according to its configuration. endpoint.h serves them,
  * show.h writes them, and opcount.h counts operations.
  *
  * The node does not depend on its metrics. If their address cannot be used, the node logs this and
@@ -21,9 +21,8 @@ void metrics_claim(const struct node_config *config, uint64_t used);
 
 /* Serve the metrics at the local address if the configuration has one, and begin to count. @loop is
  * the control thread's. Call this before there are requests.
- * Owns: metrics_free(). Returns NULL if there are no metrics. */
+ * Returns NULL if there are no metrics. Otherwise they stay until the process ends. */
 struct metrics *metrics_start(struct node *node, uv_loop_t *loop);
-void metrics_free(struct metrics *metrics); /* as sampler_free(); NULL is allowed */
 
 /* Also serve the metrics over TLS, because the node has a certificate now. NULL is allowed. */
 void metrics_open(struct metrics *metrics, const struct tls_server_files *files);

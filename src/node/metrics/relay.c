@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/net/tls.h"
 
 #define REQUEST_SIZE 4096u /* bytes on their way to the server */
@@ -76,54 +77,44 @@ static void log_stranger(struct relay *relay, const char *why, uint64_t now_ms)
     }
 }
 
-/* ---- The end of a connection. */
+/* ---- Accepting and closing. */
 
-static void conn_free(struct relay_conn *conn)
+static void drop(struct relay_conn **place)
 {
-    SSL_free(conn->ssl);
-    (void)close(conn->fd);
-    if (conn->plain >= 0) {
-        (void)close(conn->plain);
+    struct relay_conn *conn = *place;
+
+    if (conn != NULL) {
+        SSL_free(conn->ssl);
+        fd_close(&conn->fd);
+        fd_close(&conn->plain);
+        free(conn);
+        *place = NULL;
     }
-    free(conn);
 }
 
-static void drop(struct relay *relay, unsigned place)
+/* Find a free slot, or else that of the oldest connection that is still in its handshake or whose
+ * client has no right to use the server. Returns NULL if there is neither. */
+static struct relay_conn **find_place(struct relay *relay)
 {
-    conn_free(relay->conns[place]);
-    relay->conns[place] = NULL;
-}
-
-/* ---- Accepting. */
-
-/* Find a free slot. If there is none, close the oldest connection that is still in its handshake or
- * whose client has no right to use the server, and return its slot. */
-static bool find_place(struct relay *relay, unsigned *ret_place)
-{
-    unsigned oldest = RELAY_CONNECTIONS_MAX;
+    struct relay_conn **oldest = NULL;
 
     for (unsigned i = 0; i < RELAY_CONNECTIONS_MAX; i++) {
-        if (relay->conns[i] == NULL) {
-            *ret_place = i;
-            return true;
+        struct relay_conn **place = &relay->conns[i];
+
+        if (*place == NULL) {
+            return place;
         }
-        if (!relay->conns[i]->may && (oldest == RELAY_CONNECTIONS_MAX ||
-                                      relay->conns[i]->began_ms < relay->conns[oldest]->began_ms)) {
-            oldest = i;
+        if (!(*place)->may && (oldest == NULL || (*place)->began_ms < (*oldest)->began_ms)) {
+            oldest = place;
         }
     }
-    if (oldest == RELAY_CONNECTIONS_MAX) {
-        return false;
-    }
-    drop(relay, oldest);
-    *ret_place = oldest;
-    return true;
+    return oldest;
 }
 
 static void begin(struct relay *relay, int fd, uint64_t now_ms)
 {
     struct relay_conn *conn = calloc(1, sizeof *conn);
-    unsigned place;
+    struct relay_conn **place = find_place(relay);
     int on = 1;
 
     if (conn == NULL || tls_server_session(relay->tls, fd, NULL, &conn->ssl) != QH_OK) {
@@ -135,12 +126,13 @@ static void begin(struct relay *relay, int fd, uint64_t now_ms)
     conn->fd = fd;
     conn->plain = -1;
     conn->began_ms = now_ms;
-    if (!find_place(relay, &place)) {
+    if (place == NULL) {
         log_stranger(relay, "all places are taken", now_ms);
-        conn_free(conn);
+        drop(&conn);
         return;
     }
-    relay->conns[place] = conn;
+    drop(place);
+    *place = conn;
 }
 
 static void accept_some(struct relay *relay, uint64_t now_ms)
@@ -358,7 +350,7 @@ void relay_run(struct relay *relay, uint64_t now_ms)
         }
         if ((conn->plain < 0 && !shake_hands(relay, conn, now_ms)) ||
             (conn->plain >= 0 && !pump(conn, now_ms))) {
-            drop(relay, i);
+            drop(&relay->conns[i]);
         }
     }
     if (now_ms >= relay->paused_until_ms) {
@@ -394,9 +386,7 @@ void relay_free(struct relay *relay)
         return;
     }
     for (unsigned i = 0; i < RELAY_CONNECTIONS_MAX; i++) {
-        if (relay->conns[i] != NULL) {
-            drop(relay, i);
-        }
+        drop(&relay->conns[i]);
     }
     SSL_CTX_free(relay->tls);
     (void)close(relay->listener);

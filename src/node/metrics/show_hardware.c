@@ -3,13 +3,15 @@
  *
  * A machine may have no sensors, and a virtual machine usually has none. Sensors that are missing
  * or cannot be read are left out. */
-#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/os/file.h"
+#include "base/scoped.h"
 #include "node/metrics/show.h"
 
 #define PATH_ROOM 512u
@@ -42,125 +44,90 @@ static bool read_number(const char *folder, const char *name, double *ret_number
     return true;
 }
 
-/* List a directory in sorted order, so that the order of samples is stable. Returns -1 if the
- * directory cannot be read. */
-static int list(const char *folder, struct dirent ***ret_entries)
+static int compare_paths(const void *left, const void *right)
 {
-    return scandir(folder, ret_entries, NULL, versionsort);
+    return strverscmp(*(char *const *)left, *(char *const *)right);
 }
 
-static void free_list(struct dirent **entries, int count)
+/* List the paths in @folder/@below, sorted so that the order of samples is stable. @paths is zeroed
+ * at first, and stays empty if the folder cannot be read. */
+static void list(const char *folder, const char *below, glob_t *paths)
 {
-    for (int i = 0; i < count; i++) {
-        free(entries[i]);
+    char pattern[PATH_ROOM];
+
+    if (snprintf(pattern, sizeof pattern, "%s/%s/*", folder, below) < (int)sizeof pattern &&
+        glob(pattern, GLOB_NOSORT, NULL, paths) == 0) {
+        qsort(paths->gl_pathv, paths->gl_pathc, sizeof(char *), compare_paths);
     }
-    free(entries);
+}
+
+static const char *name_of(const char *path)
+{
+    return path + file_name_offset(path);
 }
 
 /* ---- hwmon: files such as temp1_input, with temp1_label and temp1_crit beside them. */
 
-struct reading {
-    const char *prefix, *suffix; /* of the file's name, around a number */
-    double unit;                 /* factor from the file's unit to the metric's */
-    bool several;                /* a sensor may have several such files */
+#define NUMBER "+([0-9])"
+
+static const struct reading {
+    const char *files;       /* a pattern of fnmatch(3) */
+    double unit;             /* factor from the file's unit to the metric's */
+    bool several;            /* a sensor may have several such files */
+    const char *name, *help; /* of the family; NULL: that of the row before */
+} readings[] = {
+    {"temp" NUMBER "_input", 0.001, false, "quadhsm_hardware_temperature_celsius",
+     "Temperature of a sensor."},
+    {"temp" NUMBER "_crit", 0.001, false, "quadhsm_hardware_temperature_critical_celsius",
+     "Temperature at which the hardware is in danger."},
+    {"fan" NUMBER "_input", 1, false, "quadhsm_hardware_fan_rpm", "Speed of a fan."},
+    {"power" NUMBER "_input", 0.000001, false, "quadhsm_hardware_power_watts",
+     "Power that a supply or a part of the machine takes."},
+    {"temp" NUMBER "_alarm", 1, true, "quadhsm_hardware_alarm",
+     "1 if the chip reports an alarm or a fault of the sensor."},
+    {"temp" NUMBER "_crit_alarm", 1, true, NULL, NULL},
+    {"temp" NUMBER "_fault", 1, true, NULL, NULL},
+    {"fan" NUMBER "_alarm", 1, true, NULL, NULL},
+    {"fan" NUMBER "_fault", 1, true, NULL, NULL},
+    {"in" NUMBER "_alarm", 1, true, NULL, NULL},
+    {"power" NUMBER "_alarm", 1, true, NULL, NULL},
 };
 
-/* Return true if the file name matches @reading. @ret_sensor then gets the part before the suffix,
- * such as "temp1". */
-static bool fits(const struct reading *reading, const char *name, char ret_sensor[VALUE_ROOM])
+static void show_chip(struct promtext *text, const char *folder, const struct reading *reading)
 {
-    size_t prefix = strlen(reading->prefix);
-    size_t digits = 0;
+    SCOPED(globfree) glob_t files = {0};
 
-    if (strncmp(name, reading->prefix, prefix) != 0) {
-        return false;
-    }
-    digits = strspn(name + prefix, "0123456789");
-    if (digits == 0 || prefix + digits >= VALUE_ROOM ||
-        strcmp(name + prefix + digits, reading->suffix) != 0) {
-        return false;
-    }
-    memcpy(ret_sensor, name, prefix + digits);
-    ret_sensor[prefix + digits] = '\0';
-    return true;
-}
+    list(folder, ".", &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        const char *file = name_of(files.gl_pathv[i]);
+        char sensor[VALUE_ROOM], label_file[VALUE_ROOM + 8], label[VALUE_ROOM], driver[VALUE_ROOM];
+        double number;
 
-static void show_sensor(struct promtext *text, const char *folder, const char *chip,
-                        const char *file, const char *sensor, const struct reading *reading)
-{
-    char label_file[VALUE_ROOM + 8];
-    char label[VALUE_ROOM];
-    char driver[VALUE_ROOM];
-    double number;
-
-    if (!read_number(folder, file, &number)) {
-        return;
-    }
-    (void)snprintf(label_file, sizeof label_file, "%s_label", sensor);
-    promtext_value(text, number * reading->unit, "chip", chip, "driver",
-                   read_line(folder, "name", driver) ? driver : "", "sensor",
-                   reading->several ? file : sensor, "label",
-                   read_line(folder, label_file, label) ? label : "", NULL);
-}
-
-static void show_chip(struct promtext *text, const char *folder, const char *chip,
-                      const struct reading *reading)
-{
-    struct dirent **files = NULL;
-    char sensor[VALUE_ROOM];
-    int count = list(folder, &files);
-
-    for (int i = 0; i < count; i++) {
-        if (fits(reading, files[i]->d_name, sensor)) {
-            show_sensor(text, folder, chip, files[i]->d_name, sensor, reading);
+        if (fnmatch(reading->files, file, FNM_EXTMATCH) != 0 ||
+            !read_number(folder, file, &number)) {
+            continue;
         }
+        (void)snprintf(sensor, sizeof sensor, "%.*s", (int)strcspn(file, "_"), file);
+        (void)snprintf(label_file, sizeof label_file, "%s_label", sensor);
+        promtext_value(text, number * reading->unit, "chip", name_of(folder), "driver",
+                       read_line(folder, "name", driver) ? driver : "", "sensor",
+                       reading->several ? file : sensor, "label",
+                       read_line(folder, label_file, label) ? label : "", NULL);
     }
-    free_list(files, count);
-}
-
-static void show_readings(struct promtext *text, const char *sys, const struct reading *reading)
-{
-    struct dirent **chips = NULL;
-    char folder[PATH_ROOM];
-    int count;
-
-    (void)snprintf(folder, sizeof folder, "%s/hwmon", sys);
-    count = list(folder, &chips);
-    for (int i = 0; i < count; i++) {
-        if (chips[i]->d_name[0] != '.' && snprintf(folder, sizeof folder, "%s/hwmon/%s", sys,
-                                                   chips[i]->d_name) < (int)sizeof folder) {
-            show_chip(text, folder, chips[i]->d_name, reading);
-        }
-    }
-    free_list(chips, count);
 }
 
 static void show_hwmon(struct promtext *text, const char *sys)
 {
-    static const struct reading temperature = {"temp", "_input", 0.001, false};
-    static const struct reading critical = {"temp", "_crit", 0.001, false};
-    static const struct reading fan = {"fan", "_input", 1, false};
-    static const struct reading power = {"power", "_input", 0.000001, false};
-    static const struct reading alarms[] = {
-        {"temp", "_alarm", 1, true}, {"temp", "_crit_alarm", 1, true}, {"temp", "_fault", 1, true},
-        {"fan", "_alarm", 1, true},  {"fan", "_fault", 1, true},       {"in", "_alarm", 1, true},
-        {"power", "_alarm", 1, true}};
+    SCOPED(globfree) glob_t chips = {0};
 
-    promtext_family(text, "quadhsm_hardware_temperature_celsius", PROMTEXT_GAUGE,
-                    "Temperature of a sensor.");
-    show_readings(text, sys, &temperature);
-    promtext_family(text, "quadhsm_hardware_temperature_critical_celsius", PROMTEXT_GAUGE,
-                    "Temperature at which the hardware is in danger.");
-    show_readings(text, sys, &critical);
-    promtext_family(text, "quadhsm_hardware_fan_rpm", PROMTEXT_GAUGE, "Speed of a fan.");
-    show_readings(text, sys, &fan);
-    promtext_family(text, "quadhsm_hardware_power_watts", PROMTEXT_GAUGE,
-                    "Power that a supply or a part of the machine takes.");
-    show_readings(text, sys, &power);
-    promtext_family(text, "quadhsm_hardware_alarm", PROMTEXT_GAUGE,
-                    "1 if the chip reports an alarm or a fault of the sensor.");
-    for (unsigned i = 0; i < sizeof alarms / sizeof alarms[0]; i++) {
-        show_readings(text, sys, &alarms[i]);
+    list(sys, "hwmon", &chips);
+    for (size_t i = 0; i < sizeof readings / sizeof readings[0]; i++) {
+        if (readings[i].name != NULL) {
+            promtext_family(text, readings[i].name, PROMTEXT_GAUGE, readings[i].help);
+        }
+        for (size_t j = 0; j < chips.gl_pathc; j++) {
+            show_chip(text, chips.gl_pathv[j], &readings[i]);
+        }
     }
 }
 
@@ -169,25 +136,19 @@ static void show_hwmon(struct promtext *text, const char *sys)
 static void show_files(struct promtext *text, const char *sys, const char *class, const char *file,
                        double unit, const char *label)
 {
-    struct dirent **entries = NULL;
-    char folder[PATH_ROOM];
-    char type[VALUE_ROOM];
-    double number;
-    int count;
+    SCOPED(globfree) glob_t folders = {0};
 
-    (void)snprintf(folder, sizeof folder, "%s/%s", sys, class);
-    count = list(folder, &entries);
-    for (int i = 0; i < count; i++) {
-        if (entries[i]->d_name[0] == '.' ||
-            snprintf(folder, sizeof folder, "%s/%s/%s", sys, class, entries[i]->d_name) >=
-                (int)sizeof folder ||
-            !read_number(folder, file, &number)) {
-            continue;
+    list(sys, class, &folders);
+    for (size_t i = 0; i < folders.gl_pathc; i++) {
+        const char *folder = folders.gl_pathv[i];
+        char type[VALUE_ROOM];
+        double number;
+
+        if (read_number(folder, file, &number)) {
+            promtext_value(text, number * unit, label, name_of(folder), "type",
+                           read_line(folder, "type", type) ? type : "", NULL);
         }
-        promtext_value(text, number * unit, label, entries[i]->d_name, "type",
-                       read_line(folder, "type", type) ? type : "", NULL);
     }
-    free_list(entries, count);
 }
 
 void show_hardware(struct promtext *text, const char *sys)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "node/login/pincache.h"
 #include "node/metrics/opcount.h"
 #include "node/metrics/show.h"
@@ -89,8 +90,8 @@ static void show_queues(const struct show *show)
 
 void show_operations(const struct show *show)
 {
-    struct histogram_total *totals = malloc(OPCOUNT_KINDS * sizeof *totals);
-    struct opcount *count = malloc(sizeof *count);
+    MEMORY_SCOPED struct histogram_total *totals = malloc(OPCOUNT_KINDS * sizeof *totals);
+    MEMORY_SCOPED struct opcount *count = malloc(sizeof *count);
 
     if (totals == NULL || count == NULL) {
         show->text->err = QH_ENOMEM;
@@ -104,6 +105,4 @@ void show_operations(const struct show *show)
         show_durations(show, totals);
         show_queues(show);
     }
-    free(totals);
-    free(count);
 }

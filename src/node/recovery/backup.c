@@ -102,22 +102,16 @@ static bool visit_record(void *data, const struct store_record *record)
     return true;
 }
 
-/* Add as many records as fit into the part. */
-static void fill_part(struct backup *backup, struct filling *filling)
-{
-    do {
-        filling->skipped = false;
-        store_view_scan(backup->view, (struct bytes){backup->after, backup->after_size},
-                        visit_record, filling);
-    } while (filling->skipped);
-}
-
 static void make_page(struct backup *backup)
 {
     struct filling filling = {.backup = backup};
 
     bytes_writer_init(&filling.text, backup->text, sizeof backup->text);
-    fill_part(backup, &filling);
+    do { /* Add as many records as fit into the part. */
+        filling.skipped = false;
+        store_view_scan(backup->view, (struct bytes){backup->after, backup->after_size},
+                        visit_record, &filling);
+    } while (filling.skipped);
     backup->page_size =
         backup_writer_part(backup->writer, (struct bytes){backup->text, filling.text.size},
                            !filling.more, backup->page);
@@ -144,10 +138,9 @@ static uint64_t count_records(const struct store_view *view)
 static void write_partitions(struct backup *backup, const struct directory *directory,
                              struct bytes_writer *text)
 {
-    struct backup_file_partition partitions[PARTITIONS_MAX];
+    struct backup_file_partition partitions[PARTITIONS_MAX] = {0};
     unsigned count = 0;
 
-    memset(partitions, 0, sizeof partitions);
     for (; count < directory->partition_count && count < PARTITIONS_MAX; count++) {
         const struct directory_partition *partition = &directory->partitions[count];
         struct record_key prefix = record_prefix_objects(partition->id);

@@ -13,6 +13,7 @@
 #include "node/disk/boot.h"
 #include "node/disk/owner.h"
 #include "node/jobs/addresses.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/replica.h"
@@ -43,7 +44,8 @@ static QH_RESULT print_members(const struct node_config *config)
     return QH_OK;
 }
 
-/* Lock the directory of a stopped node and load its identity. */
+/* Lock the directory of a stopped node and load its identity. Owns: close() *ret_lock if it was
+ * set, also after a failure. */
 static QH_RESULT open_stopped(const struct node_config *config, struct identity *ret_identity,
                               int *ret_lock)
 {
@@ -59,29 +61,19 @@ static QH_RESULT open_stopped(const struct node_config *config, struct identity 
     if (err == QH_OK) {
         err = datadir_lock(config->data, ret_lock);
     }
-    if (err != QH_OK) {
-        return err;
-    }
-    err = identity_load(config->data, ret_identity);
-    if (err != QH_OK) {
-        (void)close(*ret_lock);
-    }
-    return err;
+    return err == QH_OK ? identity_load(config->data, ret_identity) : err;
 }
 
 QH_RESULT force_new_cluster_show(const struct node_config *config)
 {
     struct datadir_summary summary;
     struct identity identity;
-    enum qh_err err;
-    int lock;
+    FD_SCOPED int lock = -1;
+    enum qh_err err = open_stopped(config, &identity, &lock);
 
-    err = open_stopped(config, &identity, &lock);
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = datadir_summarize(config->data, &summary);
     }
-    err = datadir_summarize(config->data, &summary);
-    (void)close(lock);
     if (err != QH_OK) {
         return err;
     }
@@ -136,8 +128,8 @@ QH_RESULT force_new_cluster(const struct node_config *config)
     struct replica_member self = {0};
     struct identity identity;
     uint64_t generation = 0;
+    FD_SCOPED int lock = -1;
     enum qh_err err;
-    int lock;
 
     if (!node_kind_has_master_key(config->kind)) {
         log_error("a witness has no keys, and cannot be a cluster: recover a node with role: hsm "
@@ -149,7 +141,8 @@ QH_RESULT force_new_cluster(const struct node_config *config)
         return err;
     }
     err = leave_note(config, &identity);
-    (void)close(lock);
+    (void)close(lock); /* replica_recover() takes the lock itself */
+    lock = -1;
     self.id = identity.id;
     memcpy(self.name, identity.name, sizeof self.name);
     heap_install();

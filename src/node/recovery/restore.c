@@ -19,6 +19,7 @@
 #include "node/disk/owner.h"
 #include "node/disk/tls_key_restore.h"
 #include "node/jobs/addresses.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/seed.h"
 
 struct restore {
@@ -225,7 +226,7 @@ static QH_RESULT write_directory(struct restore *restore)
 static QH_RESULT write_as_owner(struct restore *restore)
 {
     const struct node_config *config = restore->config;
-    int claim;
+    FD_SCOPED int claim = -1;
     enum qh_err err = owner_become_new(config);
 
     if (err != QH_OK) {
@@ -234,7 +235,6 @@ static QH_RESULT write_as_owner(struct restore *restore)
     err = boot_claim(config, &claim);
     if (err == QH_OK) {
         err = write_directory(restore);
-        (void)close(claim);
     }
     if (err != QH_OK) {
         log_error("the node's directory cannot be made: %s dir=%s", err_message(err), config->data);
