@@ -101,7 +101,7 @@ static void judge_concerns(const struct judge *judge)
                                    "`quadhsm credential add --replace`"},
         [FACTS_CREDENTIAL_CLASH] =
             {FINDING_CREDENTIAL_CLASH,
-             "one certificate fits both; run `quadhsm credential remove` for "
+             "one certificate or JWT fits both; run `quadhsm credential remove` for "
              "the wrong one, and see in which partition the program has keys"},
         [FACTS_ROTATION_OVERDUE] = {FINDING_ROTATION_OVERDUE,
                                     "`quadhsm key show` with this id prints the name, and `quadhsm "

@@ -13,6 +13,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/generation.c src/hsm/generation.h \
 	src/hsm/invariants.c src/hsm/invariants.h \
 	src/hsm/join_token.c src/hsm/join_token.h \
+	src/hsm/jwt.c src/hsm/jwt.h \
 	src/hsm/keyring.c src/hsm/keyring.h \
 	src/hsm/last_backup.c src/hsm/last_backup.h \
 	src/hsm/logins.c src/hsm/logins.h \

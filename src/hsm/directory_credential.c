@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "hsm/directory_private.h"
+#include "wire/frame.h"
 
 /* ---- reading ---- */
 
@@ -44,7 +45,8 @@ static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_cre
     bytes_writer_init(&writer, credential->certificates.base, size);
     bytes_write_span(&writer, message->authority.data, message->authority.len);
     bytes_write_span(&writer, message->path.data, message->path.len);
-    return QH_OK;
+    return jwt_trust_init(&credential->jwt, message->jwt_issuer, message->jwt_audience,
+                          message->jwt_subject, wire_span(message->jwt_keys));
 }
 
 static QH_RESULT read_gateways(const Qhrec__User *message, struct directory_user *user)
@@ -91,6 +93,7 @@ void directory_free_credentials(struct directory_user *user)
 {
     for (unsigned i = 0; i < user->credential_count; i++) {
         buffer_free(&user->credentials[i].certificates);
+        buffer_free(&user->credentials[i].jwt.keys);
     }
     free(user->credentials);
     free(user->gateways);

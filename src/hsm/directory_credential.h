@@ -7,6 +7,7 @@
 
 #include "hsm/access_key.h"
 #include "hsm/directory.h"
+#include "hsm/jwt.h"
 #include "proto/credentials.pb-c.h"
 
 #define DIRECTORY_CREDENTIAL_KIND(kind) QUADHSM__CREDENTIAL_KIND__CREDENTIAL_##kind
@@ -29,6 +30,7 @@ struct directory_credential {
     char common_name[CREDENTIAL_COMMON_NAME_SIZE_MAX + 1]; /* or subject */
     uint8_t client[CLIENT_ID_SIZE];
     uint8_t sealed_secret[ACCESS_KEY_SEALED_SIZE];
+    struct jwt_trust jwt;
     uint64_t number;
     uint64_t created_unix_ms;
     uint64_t ends_unix_ms; /* 0: never */

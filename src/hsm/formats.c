@@ -84,6 +84,8 @@ static const struct {
     [FEATURE_PINS] = {12, NULL},
     /* An older leader would never remove these records. */
     [FEATURE_WEAR] = {12, NULL},
+    /* Older builds would not know this kind of credential. */
+    [FEATURE_JWT] = {12, UPGRADE_BEFORE("users can log in with JWTs")},
 };
 
 unsigned formats_version(enum feature feature)

@@ -59,6 +59,7 @@ enum feature {
     FEATURE_VERSION_IDS,       /* versions of keys with random ids */
     FEATURE_PINS,              /* a node is known by its TLS key, which no master key opens */
     FEATURE_WEAR,              /* records of how often keys have encrypted */
+    FEATURE_JWT,               /* credentials for JSON Web Tokens */
     FEATURE_COUNT
 };
 

@@ -1,16 +1,23 @@
-/* Fuzzes what the caller of a gateway can send: tokens, session tokens and certificates. No input
- * is a session token of the cluster, and no chain leads to an authority that has issued nothing. */
+/* Fuzzes what the caller of a gateway can send: tokens, session tokens, certificates and JWTs. No
+ * input is a session token of the cluster, and no chain leads to an authority that has issued
+ * nothing. If Jansson also reads the claims of a JWT, both find the same. */
+#include <jansson.h>
 #include <sodium.h>
+#include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "crypto/pki/caller_chain.h"
 #include "hsm/bearer.h"
+#include "hsm/jwt.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NOW_UNIX_S 1800000000u
+#define HEADER "eyJhbGciOiJSUzI1NiJ9."
 
 static struct keyring *keyring;
 static struct buffer authority;
+static struct jwt jwt;
 
 static void set_up(void)
 {
@@ -23,6 +30,74 @@ static void set_up(void)
     randombytes_buf(secret_bytes(cmk), KEYRING_CMK_SIZE);
     QH_ASSERT(keyring_new(cmk, cluster, &keyring) == QH_OK);
     QH_ASSERT(pki_authority_new("fuzz", NOW_UNIX_S, &authority, &key) == QH_OK);
+}
+
+static bool is_plain(const char *text)
+{
+    while (*text >= ' ' && *text <= '~') {
+        text++;
+    }
+    return *text == '\0';
+}
+
+/* Texts may differ only if no credential could have either. */
+static void compare_text(const char *ours, const json_t *theirs)
+{
+    const char *text = json_string_value(theirs);
+
+    QH_ASSERT(text != NULL);
+    QH_ASSERT(strcmp(ours, text) == 0 || (!is_plain(ours) && !is_plain(text)));
+}
+
+static void compare_time(uint64_t ours, const json_t *theirs)
+{
+    double seconds = json_number_value(theirs);
+
+    QH_ASSERT(seconds >= (double)ours && seconds <= (double)ours + 1);
+}
+
+static void compare(const json_t *claims)
+{
+    const json_t *audience = json_object_get(claims, "aud");
+    bool list = json_is_array(audience);
+
+    compare_text(jwt.issuer, json_object_get(claims, "iss"));
+    compare_text(jwt.subject, json_object_get(claims, "sub"));
+    compare_time(jwt.from_unix_s, json_object_get(claims, "nbf"));
+    compare_time(jwt.until_unix_s, json_object_get(claims, "exp"));
+    QH_ASSERT(jwt.audience_count ==
+              (list ? json_array_size(audience) : (size_t)(audience != NULL)));
+    for (unsigned i = 0; i < jwt.audience_count; i++) {
+        compare_text(jwt.audiences[i], list ? json_array_get(audience, i) : audience);
+    }
+}
+
+/* The input is a token, a list of keys, and the claims of a token. */
+static void fuzz_jwt(const uint8_t *data, size_t size)
+{
+    static char token[sizeof HEADER + BASE64_TEXT_ROOM(JWT_LENGTH_MAX)] = HEADER;
+    const struct bytes input = {data, size};
+    struct bytes keys = input;
+    size_t taken = 0;
+
+    QH_ASSERT(!jwt_read(input, &jwt) || jwt.signed_part.size + 1 + jwt.signature.size == size);
+    for (struct bytes key; (key = jwt_take_key(&keys)).size > 0;) {
+        taken += key.size;
+    }
+    QH_ASSERT(taken + keys.size == size);
+    if (size == 0 || size > JWT_LENGTH_MAX) {
+        return;
+    }
+    base64_encode(input, BASE64_URL, token + strlen(HEADER));
+    QH_ASSERT(text_append(token, sizeof token, "."));
+    if (jwt_read(text_bytes(token), &jwt)) {
+        json_t *claims = json_loadb((const char *)data, size, 0, NULL);
+
+        if (claims != NULL) {
+            compare(claims);
+        }
+        json_decref(claims);
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -44,5 +119,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         QH_ASSERT(!caller_chain_leads_to(chain, buffer_bytes(authority)));
         caller_chain_free(chain);
     }
+    fuzz_jwt(data, size);
     return 0;
 }

@@ -2,6 +2,7 @@
 GATEWAY_SCENARIOS = \
 	tests/gateway/run-bulk.sh \
 	tests/gateway/run-clouds.sh \
+	tests/gateway/run-jwt.sh \
 	tests/gateway/run-compare.sh \
 	tests/gateway/run-cosign.sh \
 	tests/gateway/run-limits.sh \

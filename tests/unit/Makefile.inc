@@ -430,6 +430,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_generation.c \
 	tests/unit/hsm/test_invariants.c \
 	tests/unit/hsm/test_join_token.c \
+	tests/unit/hsm/test_jwt.c \
 	tests/unit/hsm/test_keyring.c \
 	tests/unit/hsm/test_logins.c \
 	tests/unit/hsm/test_object.c \
@@ -725,6 +726,7 @@ tests_unit_node_life_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_status -Wl,
 
 UNIT_TESTS += tests/unit/node/login/unit
 tests_unit_node_login_unit_SOURCES = \
+	tests/unit/node/login/test_handle_credential.c \
 	tests/unit/node/login/test_handle_login.c \
 	tests/unit/node/login/test_handle_role.c \
 	tests/unit/node/login/test_handle_user.c \

@@ -129,6 +129,33 @@ int certfile_read(struct cli *cli, const char *path, bool authorities, struct ce
     return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, detail, "reading %s", path);
 }
 
+int certfile_read_keys(struct cli *cli, const char *path, struct buffer *keys)
+{
+    SECRET_SCOPED struct secret *content = NULL;
+    SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
+    char detail[KEYFILE_DETAIL_ROOM] = "";
+    struct bytes_writer writer;
+    enum qh_err err = keyfile_read(path, &content, detail);
+
+    err = err == QH_OK ? keyfile_parse(content, refuse_passphrase, NULL, &file, detail) : err;
+    err = err == QH_OK ? buffer_new(KEYFILE_SIZE_MAX, keys) : err;
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, detail, "reading %s", path);
+    }
+    bytes_writer_init(&writer, keys->base, keys->size);
+    for (unsigned i = 0; i < file.key_count; i++) {
+        writer.failed = writer.failed || file.keys[i].object_class != CKO_PUBLIC_KEY;
+        bytes_write_span(&writer, file.keys[i].public.spki.base, file.keys[i].public.spki.size);
+    }
+    keys->size = writer.size;
+    return writer.failed || writer.size == 0
+               ? output_fail(&cli->output, QH_EINVAL,
+                             "it must have public keys, and no others; give what `kubectl get "
+                             "--raw /openid/v1/jwks` prints",
+                             "reading %s", path)
+               : EXIT_DONE;
+}
+
 void certfile_close(struct certfile *file)
 {
     for (unsigned i = 0; i < file->count; i++) {

@@ -21,6 +21,9 @@ struct certfile {
  * The user is told of all that is left out. Returns an exit status.
  * Owns: certfile_close(), also after a failure. */
 int certfile_read(struct cli *cli, const char *path, bool authorities, struct certfile *ret_file);
+/* Read the public keys of a file into one buffer, as hsm/jwt.h has them. Returns an exit status.
+ * Owns: buffer_free(), whatever is returned. */
+int certfile_read_keys(struct cli *cli, const char *path, struct buffer *keys);
 void certfile_close(struct certfile *file);
 
 #endif

@@ -1,5 +1,5 @@
-/* `quadhsm credential`: the tokens, certificates and access keys with which programs log in as
- * named users. The folder of a new client is made in credentials.c. */
+/* `quadhsm credential`: the tokens, certificates, JWTs and access keys with which programs log in
+ * as named users. The folder of a new client is made in credentials.c. */
 #include "cli/access/credential.h"
 
 #include <string.h>
@@ -16,23 +16,21 @@
 
 #define KIND(kind) QUADHSM__CREDENTIAL_KIND__CREDENTIAL_##kind
 
-/* Each kind has the name of its option. */
-static const char *const kinds[] = {[KIND(TOKEN)] = "token",
-                                    [KIND(CERTIFICATE)] = "certificate",
-                                    [KIND(AUTHORITY)] = "authority",
-                                    [KIND(CLIENT)] = "client",
-                                    [KIND(ACCESS_KEY)] = "access-key"};
+/* Each kind has the name of its option, except that JWTs have --issuer. */
+static const char *const kinds[] = {
+    [KIND(TOKEN)] = "token",   [KIND(CERTIFICATE)] = "certificate", [KIND(AUTHORITY)] = "authority",
+    [KIND(CLIENT)] = "client", [KIND(ACCESS_KEY)] = "access-key",   [KIND(JWT)] = "jwt"};
 
 static const char *kind_word(Quadhsm__CredentialKind kind)
 {
-    return kind >= KIND(TOKEN) && kind <= KIND(ACCESS_KEY) ? kinds[kind] : "unknown";
+    return kind >= KIND(TOKEN) && kind <= KIND(JWT) ? kinds[kind] : "unknown";
 }
 
 static json_t *credential_json(const struct cli *cli, const Quadhsm__CredentialInfo *info)
 {
     return json_pack(
-        "{s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:b, s:o}", "id",
-        cli_json_text(info->id), "user", cli_json_text(info->user), "role",
+        "{s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:b, s:o, s:o, s:o, s:o}",
+        "id", cli_json_text(info->id), "user", cli_json_text(info->user), "role",
         cli_role_word((int)info->role), "partition",
         cli_json_text(options_text(&cli->options, "partition")), "kind", kind_word(info->kind),
         "fingerprint",
@@ -43,7 +41,9 @@ static json_t *credential_json(const struct cli *cli, const Quadhsm__CredentialI
         cli_json_maybe_text(info->access_key_id), "gateways",
         cli_json_texts(info->gateways, info->n_gateways), "created_unix_s",
         (json_int_t)info->created_unix_s, "ends_unix_s", cli_json_nonzero(info->ends_unix_s),
-        "ended", (int)info->ended, "used_unix_s", cli_json_nonzero(info->used_unix_s));
+        "ended", (int)info->ended, "used_unix_s", cli_json_nonzero(info->used_unix_s), "issuer",
+        cli_json_maybe_text(info->issuer), "audience", cli_json_maybe_text(info->audience),
+        "subject", cli_json_maybe_text(info->subject));
 }
 
 /* Ask for a change whose answer is one credential. */
@@ -82,11 +82,18 @@ static bool has_secret(unsigned kind)
 
 static int read_kind(struct cli *cli, Quadhsm__CredentialAdd *add)
 {
-    unsigned given = 0;
+    static const char *const of_jwt[] = {"issuer", "keys", "audience", "subject"};
+    unsigned given = options_maybe_given(&cli->options, "issuer");
 
+    add->kind = KIND(JWT);
+    for (size_t i = 0; i < sizeof of_jwt / sizeof of_jwt[0]; i++) {
+        if (options_maybe_given(&cli->options, of_jwt[i]) != (given > 0)) {
+            return output_misuse(&cli->output,
+                                 "give --issuer, --keys, --audience and --subject together");
+        }
+    }
     for (unsigned kind = KIND(TOKEN); kind <= KIND(ACCESS_KEY); kind++) {
-        if (has_secret(kind) ? options_flag(&cli->options, kinds[kind])
-                             : options_maybe_text(&cli->options, kinds[kind]) != NULL) {
+        if (options_maybe_given(&cli->options, kinds[kind])) {
             add->kind = (Quadhsm__CredentialKind)kind;
             given++;
         }
@@ -94,7 +101,7 @@ static int read_kind(struct cli *cli, Quadhsm__CredentialAdd *add)
     if (given != 1) {
         return output_misuse(
             &cli->output,
-            "give one of --token, --certificate, --authority, --client and --access-key");
+            "give one of --token, --certificate, --authority, --client, --access-key and --issuer");
     }
     if ((add->kind == KIND(AUTHORITY)) !=
         (options_maybe_text(&cli->options, "common-name") != NULL)) {
@@ -111,6 +118,9 @@ static int read_add(struct cli *cli, Quadhsm__CredentialAdd *add)
     add->role = cli_role_of(options_maybe_text(&cli->options, "role"));
     add->common_name = wire_borrow(options_maybe_text(&cli->options, "common-name"));
     add->client = wire_borrow(options_maybe_text(&cli->options, "client"));
+    add->issuer = wire_borrow(options_maybe_text(&cli->options, "issuer"));
+    add->audience = wire_borrow(options_maybe_text(&cli->options, "audience"));
+    add->subject = wire_borrow(options_maybe_text(&cli->options, "subject"));
     add->replaces = wire_borrow(options_maybe_text(&cli->options, "replace"));
     if (status != EXIT_DONE) {
         return status;
@@ -281,12 +291,16 @@ int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadh
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     SECRET_SCOPED struct secret *secret = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    SCOPED(buffer_free) struct buffer keys = {NULL, 0};
     Quadhsm__CredentialAdd add = {.kind = KIND(NONE)};
     struct certfile file = {.count = 1}; /* one request, for the kinds without a file */
     int status = read_add(cli, &add);
 
     if (status == EXIT_DONE && has_secret(add.kind)) {
         status = make_token(cli, &add, &secret);
+    } else if (status == EXIT_DONE && add.kind == KIND(JWT)) {
+        status = certfile_read_keys(cli, options_text(&cli->options, "keys"), &keys);
+        add.keys = wire_lend(buffer_bytes(keys));
     } else if (status == EXIT_DONE && add.kind != KIND(CLIENT)) {
         status = certfile_read(cli, options_maybe_text(&cli->options, kind_word(add.kind)),
                                add.kind == KIND(AUTHORITY), &file);
@@ -400,6 +414,9 @@ static void cell_subject(struct table *table, const json_t *row)
 
     if (access_key != NULL) {
         table_cell(table, STYLE_PLAIN, "%s", access_key);
+    } else if (json_is_string(json_object_get(row, "subject"))) {
+        table_cell(table, STYLE_PLAIN, "%s from %s for %s", cli_json_field_text(row, "subject"),
+                   cli_json_field_text(row, "issuer"), cli_json_field_text(row, "audience"));
     } else if (fingerprint != NULL) {
         table_cell(table, STYLE_PLAIN, "%s%sSHA-256 %.16s...", name != NULL ? name : "",
                    name != NULL ? " from " : "", fingerprint);
@@ -480,6 +497,10 @@ static const struct option_spec add_options[] = {
     CREDENTIAL_KIND_OPTIONS,
     OPT_TEXT("token-file", "FILE", "with --token: use this token instead of a new one"),
     OPT_TEXT("client", "NAME", "let this enrolled client log in by its own certificate"),
+    OPT_TEXT("issuer", "URL", "accept JWTs of this issuer"),
+    OPT_TEXT("keys", "FILE", "the issuer's public keys, as JWKS or PEM"),
+    OPT_TEXT("audience", "A", "an audience that the JWTs must have"),
+    OPT_TEXT("subject", "S", "their subject, such as system:serviceaccount:NS:NAME"),
     OPT_TEXT("replace", "ID", "end this other credential of the user"),
     OPT_TEXT("overlap", "DURATION", "keep the replaced credential valid for this time"),
     OPT_PO_PIN,

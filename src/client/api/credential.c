@@ -128,6 +128,17 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
     return log_in(handle, &login, ret_token, ret_caller);
 }
 
+int credential_login_jwt(struct quadhsm *handle, struct bytes jwt, struct quadhsm_token **ret_token,
+                         struct credential_caller *ret_caller)
+{
+    Quadhsm__CredentialLogin login;
+
+    error_clear();
+    quadhsm__credential_login__init(&login);
+    login.jwt = message_bytes(jwt.base, jwt.size);
+    return log_in(handle, &login, ret_token, ret_caller);
+}
+
 int credential_login_access_key(struct quadhsm *handle, const struct credential_scope *scope,
                                 struct quadhsm_token **ret_token,
                                 struct credential_caller *ret_caller)

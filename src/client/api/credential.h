@@ -1,5 +1,5 @@
 /* Logs a gateway in for one of its callers, who is a named user of co or cu with a token, a
- * certificate or an access key. The credential determines the partition, the role and the user.
+ * certificate, a JWT or an access key. The credential determines the partition, role and user.
  * Wrong credentials are not counted, so these logins need no majority and never lock a user.
  *
  * Each function returns a code of quadhsm.h:
@@ -34,7 +34,7 @@ struct credential_caller {
     char id[CREDENTIAL_ID_LENGTH_MAX + 1]; /* of the credential; not secret */
     uint64_t created_unix_s;
     uint64_t ends_unix_s; /* 0: never */
-    /* Only after credential_login_certificate(): a token for the same user that every gateway of
+    /* Only for a certificate or a JWT: a token for the same user that every gateway of
      * the user accepts until @session_ends_unix_s, or until the credential ends. Wipe it. */
     char session_token[CREDENTIAL_TOKEN_LENGTH_MAX + 1];
     uint64_t session_ends_unix_s;
@@ -59,6 +59,10 @@ int credential_login_token(struct quadhsm *handle, struct bytes secret,
 int credential_login_certificate(struct quadhsm *handle, const struct bytes *chain, size_t count,
                                  struct quadhsm_token **ret_token,
                                  struct credential_caller *ret_caller);
+
+/* @jwt is not empty. The node verifies it, and the login ends no later than it does. */
+int credential_login_jwt(struct quadhsm *handle, struct bytes jwt, struct quadhsm_token **ret_token,
+                         struct credential_caller *ret_caller);
 
 /* The id of an access key is public, so this login proves nothing about the caller. The gateway
  * must check each request with the signing key, which is that of @scope for the service

@@ -78,7 +78,8 @@ QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mecha
 
 /* ---- signatures ---- */
 
-QH_RESULT signer_verify(struct bytes public_key, struct bytes text, struct bytes signature)
+static QH_RESULT verify(struct bytes public_key, struct bytes text, struct bytes signature,
+                        bool jws)
 {
     SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = NULL;
     SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *context = EVP_MD_CTX_new();
@@ -96,12 +97,25 @@ QH_RESULT signer_verify(struct bytes public_key, struct bytes text, struct bytes
     if (context == NULL) {
         return QH_ENOMEM;
     }
+    if (jws && kind.half > 32) {
+        kind.hash = kind.half == 48 ? EVP_sha384() : EVP_sha512();
+    }
     signature = kind.half > 0 ? der_from_pair(signature, der) : signature;
     if (EVP_DigestVerifyInit(context, NULL, kind.hash, NULL, key) != 1 ||
         EVP_DigestVerify(context, signature.base, signature.size, text.base, text.size) != 1) {
         return QH_ESIGNATURE;
     }
     return QH_OK;
+}
+
+QH_RESULT signer_verify(struct bytes public_key, struct bytes text, struct bytes signature)
+{
+    return verify(public_key, text, signature, false);
+}
+
+bool signer_verify_jws(struct bytes public_key, struct bytes text, struct bytes signature)
+{
+    return verify(public_key, text, signature, true) == QH_OK;
 }
 
 /* Owns: EVP_PKEY_free(*key), also after a failure. */

@@ -27,6 +27,8 @@ QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mecha
 
 /* Errors: QH_ESIGNATURE, and those above; QH_ENOMEM. */
 QH_RESULT signer_verify(struct bytes public_key, struct bytes text, struct bytes signature);
+/* The same for a JSON Web Signature, in which P-384 and P-521 have SHA-384 and SHA-512. */
+bool signer_verify_jws(struct bytes public_key, struct bytes text, struct bytes signature);
 
 /* Sign with a private key in PKCS#8 DER, or get its public half.
  * Errors: those of signer_mechanism(), QH_ENOMEM. Owns: buffer_free(). */

@@ -1,4 +1,4 @@
-/* The login by a client certificate, and what a token can ask about itself. */
+/* The logins by a client certificate and by a JWT, and what a token can ask about itself. */
 #include "gateway/transit/auth.h"
 
 #include <pthread.h>
@@ -11,6 +11,7 @@
 #include "client/api/latest.h"
 #include "gateway/core/chain.h"
 #include "gateway/core/work.h"
+#include "gateway/transit/field.h"
 #include "gateway/transit/operations.h"
 
 #define SESSION_PREFIX "qhs_"
@@ -88,43 +89,64 @@ static json_t *describe_token(const struct credential_caller *who, struct bytes 
                      "mfa_requirement", "num_uses", 0);
 }
 
-/* A node can make a revoked token again, by chance or because it runs an older build. */
-static int log_in(const struct gateway *gateway, const struct chain *chain,
-                  struct credential_caller *ret_who)
+/* Log in with @chain, or without one with @jwt. A node can make a revoked token again, by chance or
+ * because it runs an older build. */
+static void log_in(struct call *call, const struct chain *chain, struct bytes jwt)
 {
+    struct quadhsm *handle = call->gateway->handle;
+    struct credential_caller who;
+    int err = QUADHSM_EBUSY;
+
     for (unsigned tries = 0; tries < AUTH_TRIES; tries++) {
         struct quadhsm_token *token;
-        int err = credential_login_certificate(gateway->handle, chain->certificates, chain->count,
-                                               &token, ret_who);
 
+        err = chain != NULL ? credential_login_certificate(handle, chain->certificates,
+                                                           chain->count, &token, &who)
+                            : credential_login_jwt(handle, jwt, &token, &who);
         if (err != QUADHSM_OK) {
-            return err;
+            break;
         }
         quadhsm_token_close(token);
-        if (!find_revoked(gateway, text_bytes(ret_who->session_token))) {
-            return QUADHSM_OK;
+        if (!find_revoked(call->gateway, text_bytes(who.session_token))) {
+            call->auth =
+                describe_token(&who, text_bytes(who.session_token), who.session_ends_unix_s);
+            break;
         }
+        err = QUADHSM_EBUSY;
     }
-    return QUADHSM_EBUSY;
+    if (err != QUADHSM_OK) {
+        (void)call_fail_login(call, err, quadhsm_error_detail());
+    }
+    sodium_memzero(&who, sizeof who);
 }
 
 void auth_login(struct call *call)
 {
     struct chain chain;
-    struct credential_caller who;
     int err = (int)chain_init(&chain, server_link(call->exchange)->tls);
 
     if (err == QUADHSM_ENOMEM) {
         (void)call_fail_with(call, err, "");
     } else if (err != QUADHSM_OK) {
         (void)call_fail(call, 400, "client certificate must be supplied");
-    } else if ((err = log_in(call->gateway, &chain, &who)) != QUADHSM_OK) {
-        (void)call_fail_login(call, err, quadhsm_error_detail());
     } else {
-        call->auth = describe_token(&who, text_bytes(who.session_token), who.session_ends_unix_s);
+        log_in(call, &chain, (struct bytes){NULL, 0});
     }
-    sodium_memzero(&who, sizeof who);
     chain_close(&chain);
+}
+
+/* The JWT alone selects the user, so "role" is not read. A token from a file may end with a
+ * newline. */
+void auth_login_jwt(struct call *call)
+{
+    const char *jwt = field_text(call, call->input, "jwt", "");
+    size_t length = strcspn(jwt, "\r\n");
+
+    if (length == 0) {
+        (void)call_fail(call, 400, "missing jwt");
+    } else {
+        log_in(call, NULL, (struct bytes){(const uint8_t *)jwt, length});
+    }
 }
 
 /* Only a node knows whether the login still holds, and a search needs no majority. A search also
@@ -215,7 +237,7 @@ void auth_revoke(struct call *call)
 
     if (!is_session(token)) {
         (void)call_fail(call, 400,
-                        "only a token from auth/cert/login can revoke itself; end this one with "
+                        "only a token from a login can revoke itself; end this one with "
                         "quadhsm credential remove");
         return;
     }

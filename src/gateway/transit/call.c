@@ -81,7 +81,8 @@ bool call_fail_login(struct call *call, int err, const char *detail)
         bool certificate = call->route->access == ROUTE_CERTIFICATE;
 
         /* Vault has no more to say of an unknown token. */
-        detail = err == QUADHSM_EPIN && (certificate || strstr(detail, "has expired") != NULL ||
+        detail = err == QUADHSM_EPIN && (certificate || call->route->access == ROUTE_JWT ||
+                                         strstr(detail, "has expired") != NULL ||
                                          strstr(detail, "is deleted") != NULL)
                      ? detail
                      : "";

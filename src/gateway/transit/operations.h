@@ -33,6 +33,7 @@ void tools_random(struct call *call);
 void tools_hash(struct call *call);
 
 void auth_login(struct call *call);
+void auth_login_jwt(struct call *call);
 void auth_lookup(struct call *call);
 void auth_renew(struct call *call);
 void auth_revoke(struct call *call);

@@ -13,9 +13,10 @@
 struct call;
 
 enum route_access {
-    ROUTE_TOKEN,      /* in a worker, with the login of the caller's token */
-    ROUTE_OPEN,       /* at once, for anybody, without the library */
-    ROUTE_CERTIFICATE /* in a worker, for a stranger */
+    ROUTE_TOKEN,       /* in a worker, with the login of the caller's token */
+    ROUTE_OPEN,        /* at once, for anybody, without the library */
+    ROUTE_CERTIFICATE, /* in a worker, for a stranger */
+    ROUTE_JWT          /* the same */
 };
 
 struct route {

@@ -13,8 +13,9 @@
 static const char no_path[] =
     "unsupported path: this is a Quadhsm gateway, which serves only Transit, "
     "at the mounts that its gateway.yaml names" GUIDE;
-static const char no_login[] = "unsupported path: a Quadhsm gateway takes only its own tokens and "
-                               "auth/cert/login, and makes no child tokens" GUIDE;
+static const char no_login[] =
+    "unsupported path: a Quadhsm gateway takes only its own tokens, "
+    "auth/cert/login, auth/kubernetes/login and auth/jwt/login, and makes no child tokens" GUIDE;
 static const char stays[] = "keys do not leave the cluster through the gateway" GUIDE;
 static const char bad_name[] = "the name of a key has 1 to 128 letters, digits, '_', '-' and '.'";
 
@@ -59,6 +60,8 @@ static const struct row {
     {"POST", "auth/token/renew-self", "renew-self", .run = auth_renew},
     {"POST", "auth/token/revoke-self", "revoke-self", .run = auth_revoke},
     {"POST", "auth/cert/login", "login", .run = auth_login, .access = ROUTE_CERTIFICATE},
+    {"POST", "auth/kubernetes/login", "login", .run = auth_login_jwt, .access = ROUTE_JWT},
+    {"POST", "auth/jwt/login", "login", .run = auth_login_jwt, .access = ROUTE_JWT},
     {"GET", "sys/health", "health", .run = status_health, .access = ROUTE_OPEN},
     {"GET", "sys/seal-status", "health", .run = status_seal, .access = ROUTE_OPEN},
     {"GET", "sys/init", "health", .run = status_init, .access = ROUTE_OPEN},

@@ -45,6 +45,15 @@ static QH_RESULT describe_kind(const struct directory *directory,
         access_key_id(credential->id, id);
         info->access_key_id = wire_string(id);
         return info->access_key_id != NULL ? QH_OK : QH_ENOMEM;
+    case DIRECTORY_CREDENTIAL_KIND(JWT):
+        info->fingerprint = wire_bytes((struct bytes){credential->hash, FINGERPRINT_SIZE});
+        info->issuer = wire_string(credential->jwt.issuer);
+        info->audience = wire_string(credential->jwt.audience);
+        info->subject = wire_string(credential->jwt.subject);
+        return info->fingerprint.data != NULL && info->issuer != NULL && info->audience != NULL &&
+                       info->subject != NULL
+                   ? QH_OK
+                   : QH_ENOMEM;
     default:
         return QH_OK;
     }

@@ -24,6 +24,7 @@ static bool is_younger_copy(struct directory_credential_match match, void *data)
     return other->kind == back->kind && other->created_unix_ms >= back->created_unix_ms &&
            back->hash.len == FINGERPRINT_SIZE &&
            memcmp(back->hash.data, other->hash, FINGERPRINT_SIZE) == 0 &&
+           strcmp(back->jwt_subject, other->jwt.subject) == 0 &&
            (back->common_name[0] == '\0' || strcmp(back->common_name, other->common_name) == 0);
 }
 
@@ -36,6 +37,11 @@ static bool would_lose(struct directory_credential_match match, void *data)
     bool single = back->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE);
     const char *name = single ? back->subject : back->common_name;
 
+    if (back->kind == DIRECTORY_CREDENTIAL_KIND(JWT)) {
+        return other->created_unix_ms >= back->created_unix_ms &&
+               strcmp(back->jwt_subject, other->jwt.subject) == 0 &&
+               strcmp(back->jwt_issuer, other->jwt.issuer) == 0 && other->kind == back->kind;
+    }
     if (!is_of_certificates(other->kind) || other->created_unix_ms < back->created_unix_ms) {
         return false;
     }
@@ -56,7 +62,7 @@ bool credential_return_user(const struct request *request, Qhrec__User *user, bo
         Qhrec__Credential *back = user->credentials[i];
         struct directory_credential_match other;
 
-        while (is_of_certificates(back->kind) &&
+        while ((is_of_certificates(back->kind) || back->kind == DIRECTORY_CREDENTIAL_KIND(JWT)) &&
                (other = directory_credential_find(directory, now_unix_ms, !undeleted,
                                                   undeleted ? is_younger_copy : would_lose, back))
                        .user != NULL) {

@@ -1,7 +1,7 @@
 /* Keeps a user that comes back from taking the logins of a running program. The older of two
  * credentials wins (hsm/directory_credential.h), so a returning credential becomes younger than
- * each present one that might accept the same certificate. In the trash a credential keeps its
- * logins from all others except its copies, so after an undelete it yields only to these.
+ * each present one that might accept the same certificate or JWT. In the trash a credential keeps
+ * its logins from all others except its copies, so after an undelete it yields only to these.
  * Thread: control, inside view_enter(). */
 #ifndef QH_NODE_LOGIN_CREDENTIAL_RETURN_H
 #define QH_NODE_LOGIN_CREDENTIAL_RETURN_H

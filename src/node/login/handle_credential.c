@@ -18,9 +18,6 @@
 #include "node/login/role_record.h"
 #include "wire/frame.h"
 
-static const char no_such_credential[] =
-    "there is no credential with this id: see quadhsm credential list";
-
 /* The new lists of a user's record. They borrow their elements. */
 struct lists {
     size_t gateway_count, credential_count;
@@ -98,7 +95,7 @@ static QH_RESULT put_gateways(const struct request *request, const struct store 
                               const struct directory_user *user, struct lists *lists,
                               struct change_list *list)
 {
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     Qhrec__User changed;
     enum qh_err err = load_user(request, store, user, &record);
 
@@ -108,9 +105,7 @@ static QH_RESULT put_gateways(const struct request *request, const struct store 
     changed = *(const Qhrec__User *)record.message;
     changed.gateways = lists->gateways;
     changed.n_gateways = lists->gateway_count;
-    err = put_user(request, &record, &changed, list);
-    role_record_close(&record);
-    return err;
+    return put_user(request, &record, &changed, list);
 }
 
 static enum qh_err build_program(struct request *request, const struct store *store,
@@ -214,6 +209,7 @@ static QH_RESULT read_new(const struct request *request, struct addition *additi
     struct directory_credential *credential = &addition->fresh;
     const Quadhsm__CredentialAdd *add = request->message->credential_add;
     uint64_t now_unix_ms = node_unix_ms(request->node);
+    const struct view *view = request->node->view;
     const struct directory_client *client;
     enum qh_err err;
 
@@ -223,17 +219,23 @@ static QH_RESULT read_new(const struct request *request, struct addition *additi
     credential->ends_unix_ms =
         add->lifetime_s > 0 ? now_unix_ms + add->lifetime_s * UINT64_C(1000) : 0;
     if (add->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN)) {
-        bearer_token_hash(view_keyring(request->node->view), wire_span(add->token),
-                          credential->hash);
+        bearer_token_hash(view_keyring(view), wire_span(add->token), credential->hash);
         return QH_OK;
     }
     if (add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
-        const struct view *view = request->node->view;
-
         err = formats_require(view_directory(view), FEATURE_ACCESS_KEYS, ret_detail);
         return err == QH_OK ? access_key_seal(view_keyring(view), credential->id,
                                               wire_span(add->token), credential->sealed_secret)
                             : err;
+    }
+    if (add->kind == DIRECTORY_CREDENTIAL_KIND(JWT)) {
+        err = formats_require(view_directory(view), FEATURE_JWT, ret_detail);
+        (void)crypto_hash_sha256(credential->hash, add->keys.data, add->keys.len);
+        if (err == QH_OK) {
+            err = jwt_trust_init(&credential->jwt, add->issuer, add->audience, add->subject,
+                                 wire_span(add->keys));
+        }
+        return err == QH_OK ? jwt_trust_check(&credential->jwt, ret_detail) : err;
     }
     if (add->kind != DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
         return read_certificate(add, addition, ret_detail);
@@ -246,7 +248,7 @@ static QH_RESULT read_new(const struct request *request, struct addition *additi
 }
 
 /* A client can be several users, because its login names the user. An access key is found by its
- * random id. */
+ * random id. One user can have several sets of keys and several audiences for a subject. */
 static bool is_twin(const struct addition *addition, struct directory_credential_match match)
 {
     const struct directory_credential *fresh = &addition->fresh, *other = match.credential;
@@ -259,6 +261,12 @@ static bool is_twin(const struct addition *addition, struct directory_credential
         return memcmp(match.user->partition, addition->user->partition, PARTITION_ID_SIZE) == 0 &&
                strcmp(match.user->name, addition->user->name) == 0 &&
                memcmp(other->client, fresh->client, CLIENT_ID_SIZE) == 0;
+    }
+    if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(JWT)) {
+        return jwt_overlaps(&fresh->jwt, &other->jwt) &&
+               (match.user != addition->user ||
+                (sodium_memcmp(other->hash, fresh->hash, sizeof fresh->hash) == 0 &&
+                 strcmp(other->jwt.audience, fresh->jwt.audience) == 0));
     }
     return sodium_memcmp(other->hash, fresh->hash, sizeof fresh->hash) == 0 &&
            (fresh->kind != DIRECTORY_CREDENTIAL_KIND(AUTHORITY) ||
@@ -432,6 +440,10 @@ static void write_new(const Quadhsm__CredentialAdd *add, const struct directory_
     ret_message->number = fresh->number;
     ret_message->created_unix_ms = fresh->created_unix_ms;
     ret_message->ends_unix_ms = fresh->ends_unix_ms;
+    ret_message->jwt_issuer = add->issuer;
+    ret_message->jwt_audience = add->audience;
+    ret_message->jwt_subject = add->subject;
+    ret_message->jwt_keys = add->keys;
     if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
         ret_message->client = wire_lend((struct bytes){fresh->client, sizeof fresh->client});
     } else if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
@@ -481,7 +493,7 @@ static enum qh_err build_add(struct request *request, const struct store *store,
 {
     const struct view *view = request->node->view;
     struct addition addition = {.request = request, .store = store};
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = formats_require(view_directory(view), FEATURE_CREDENTIALS, ret_detail);
 
     if (err == QH_OK) {
@@ -492,10 +504,10 @@ static enum qh_err build_add(struct request *request, const struct store *store,
     }
     if (err == QH_OK) {
         err = put_addition(request, &addition, &record, list, ret_detail);
-        role_record_close(&record);
     }
     caller_chain_free(addition.chain);
     buffer_free(&addition.fresh.certificates);
+    buffer_free(&addition.fresh.jwt.keys);
     /* If two users get the same credential at once, only one of the changes succeeds. */
     if (err == QH_OK) {
         err = role_record_touch_settings(view_keyring(view), store, list);
@@ -515,12 +527,12 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
         view_directory(request->node->view), request->message->partition.data,
         request->message->credential_remove->id);
     struct lists lists = {.credential_count = 0};
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     Qhrec__User changed;
     enum qh_err err;
 
     if (match.user == NULL) {
-        *ret_detail = no_such_credential;
+        *ret_detail = "there is no credential with this id: see quadhsm credential list";
         return QH_ENOTFOUND;
     }
     err = load_user(request, store, match.user, &record);
@@ -536,7 +548,6 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
     changed.credentials = lists.credentials;
     changed.n_credentials = lists.credential_count;
     err = put_user(request, &record, &changed, list);
-    role_record_close(&record);
     return err == QH_OK ? credential_list_answer(request, match) : err;
 }
 
@@ -614,6 +625,18 @@ static void say_credential(struct draft *draft, const Quadhsm__CredentialAdd *ad
     } else if (add->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
         phrase_client(draft, add->client);
         SAY(draft, ", without a password,");
+    } else if (add->kind == DIRECTORY_CREDENTIAL_KIND(JWT)) {
+        SAY(draft, "each JWT with the issuer ");
+        approval_text_name(draft->text, add->issuer);
+        SAY(draft, ", the audience ");
+        approval_text_name(draft->text, add->audience);
+        SAY(draft, " and the subject ");
+        approval_text_name(draft->text, add->subject);
+        SAY(draft, " from a key that has the SHA-256 ");
+        for (struct bytes keys = wire_span(add->keys), key; (key = jwt_take_key(&keys)).size > 0;) {
+            approval_text_sha256(draft->text, key);
+            SAY(draft, "%s", keys.size > 0 ? " or " : "");
+        }
     } else {
         if (add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
             SAY(draft, "each certificate with the common name ");
@@ -680,8 +703,12 @@ static bool has_fields_of_kind(const void *message)
     bool authority = add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY);
     bool client = add->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT);
     bool access_key = add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY);
+    bool jwt = add->kind == DIRECTORY_CREDENTIAL_KIND(JWT);
 
-    return (token || certificate || authority || client || access_key) &&
+    return (token || certificate || authority || client || access_key || jwt) &&
+           (jwt ||
+            add->keys.len + strlen(add->issuer) + strlen(add->audience) + strlen(add->subject) ==
+                0) &&
            (token        ? bearer_is_token(wire_span(add->token))
             : access_key ? access_key_is_secret(wire_span(add->token))
                          : add->token.len == 0) &&
@@ -712,6 +739,9 @@ static enum qh_err check_authority(const Quadhsm__Request *message, const char *
 #define LIMIT_PROGRAM_ROLE                                             \
     BETWEEN(QUADHSM__ROLE__ROLE_CO, QUADHSM__ROLE__ROLE_CU, QH_EINVAL, \
             "only users of co and cu have gateways and credentials")
+#define LIMIT_CLAIM                          \
+    AT_MOST(JWT_CLAIM_LENGTH_MAX, QH_ELIMIT, \
+            "an issuer, an audience or a subject has at most %u characters")
 #define LIMIT_OVERLAP                                                                             \
     BETWEEN(                                                                                      \
         0, QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S, QH_ELIMIT,                                  \
@@ -733,7 +763,12 @@ const struct descriptor descriptor_credential_add = {
     .shape = SHAPE(
         FIELD(CredentialAdd, role, LIMIT_PROGRAM_ROLE), FIELD(CredentialAdd, user, LIMIT_NAME),
         SHAPE_RULE(has_fields_of_kind, "a credential is a token, a certificate, an authority "
-                                       "with a common name, a client, or an access key"),
+                                       "with a common name, a client, an access key, or JWTs"),
+        FIELD(CredentialAdd, issuer, LIMIT_CLAIM), FIELD(CredentialAdd, audience, LIMIT_CLAIM),
+        FIELD(CredentialAdd, subject, LIMIT_CLAIM),
+        FIELD(CredentialAdd, keys,
+              AT_MOST(JWT_KEYS_SIZE_MAX, QH_ELIMIT,
+                      "the keys have at most %u bytes as DER: give fewer")),
         FIELD(CredentialAdd, token, LIMIT_FRAME),
         SHAPE_RULE(overlaps_another, "an overlap needs a credential to replace"),
         FIELD(CredentialAdd, overlap_s, LIMIT_OVERLAP), SHAPE_CHECK(check_authority),
@@ -749,7 +784,7 @@ const struct descriptor descriptor_credential_add = {
     .sentence = {sentence_credential_add,
                  .fields =
                      "user role kind certificate issuers common_name client lifetime_s replaces "
-                     "overlap_s",
+                     "overlap_s issuer audience subject keys",
                  .varying = "token"},
     .audit.details = audit_credential_details,
 };

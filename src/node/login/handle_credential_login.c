@@ -28,6 +28,11 @@ static const char unknown[] = "no user has this credential, or it has ended: the
 static const char unknown_chain[] =
     "no user has this certificate, or its authority with exactly its common name, which must be "
     "the only one: add it with quadhsm credential add, and send any intermediate certificates";
+static const char unknown_jwt[] =
+    "no user has this issuer and subject with the key that has signed the JWT: see quadhsm "
+    "credential list, and replace the credential if the issuer has new keys";
+static const char malformed_jwt[] =
+    "this is no JWT with \"iss\" and \"sub\": send a signed token as its issuer has made it";
 static const char ended[] =
     "the credential has expired: the partition officer adds a new one with quadhsm credential add";
 
@@ -40,10 +45,11 @@ struct search {
     uint64_t now_unix_ms;
     uint8_t hash[FINGERPRINT_SIZE]; /* of the token or of the first certificate */
     struct caller_chain *chain;     /* NULL: the login has none */
+    struct jwt *jwt;                /* the same */
     bool any_client;                /* also find credentials that the client may not use */
     struct directory_credential_match found;
     bool (*fits)(struct directory_credential_match match, void *data); /* for explain(), or NULL */
-    uint64_t until_unix_ms; /* the end of the chain or the session token; 0: the login has none */
+    uint64_t until_unix_ms; /* the end of the chain, the JWT or the session token; 0: none */
     struct directory_credential_match meant; /* for explain(); a removed credential is NULL */
 };
 
@@ -109,7 +115,7 @@ static void find_token(struct search *search, struct bytes token)
     }
 }
 
-/* ---- certificates ---- */
+/* ---- certificates and JWTs, which can fit several credentials ---- */
 
 static bool has_name(const struct search *search, const struct directory_credential *credential)
 {
@@ -117,8 +123,16 @@ static bool has_name(const struct search *search, const struct directory_credent
            text_equals(caller_chain_name(search->chain), credential->common_name);
 }
 
+static bool means_jwt(struct directory_credential_match match, void *data)
+{
+    const struct search *search = data;
+
+    return match.credential->kind == DIRECTORY_CREDENTIAL_KIND(JWT) &&
+           jwt_is_from(search->jwt, &match.credential->jwt);
+}
+
 /* Each call that returns true replaces the result, so it may also set the end. */
-static bool fits_chain(struct directory_credential_match match, void *data)
+static bool fits_signed(struct directory_credential_match match, void *data)
 {
     const struct directory_credential *credential = match.credential;
     struct search *search = data;
@@ -128,7 +142,11 @@ static bool fits_chain(struct directory_credential_match match, void *data)
     if (!search->any_client && !may_use(search, match)) {
         return false;
     }
-    if (credential->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE)) {
+    if (search->jwt != NULL) {
+        fits = jwt_find_flaw(search->jwt, &credential->jwt, search->now_unix_ms / 1000) == NULL &&
+               means_jwt(match, search);
+        until_unix_s = search->jwt->until_unix_s;
+    } else if (credential->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE)) {
         fits = sodium_memcmp(credential->hash, search->hash, sizeof search->hash) == 0;
     } else if (has_name(search, credential)) {
         fits = caller_chain_verify(search->chain, buffer_bytes(credential->certificates),
@@ -154,11 +172,11 @@ static bool means_chain(struct directory_credential_match match, void *data)
 
 /* Keep the oldest credential that fits, and mark each one of another user that loses against an
  * older one. This finds none. */
-static bool weigh_chain(struct directory_credential_match match, void *data)
+static bool weigh(struct directory_credential_match match, void *data)
 {
     struct search *search = data, other = *search;
 
-    if (!fits_chain(match, &other)) {
+    if (!fits_signed(match, &other)) {
         return false;
     }
     if (other.found.user == NULL ||
@@ -184,7 +202,22 @@ static bool wins_deleted(struct directory_credential_match match, void *data)
            match.credential->created_unix_ms < search.found.credential->created_unix_ms &&
            sodium_memcmp(match.credential->hash, search.found.credential->hash, FINGERPRINT_SIZE) !=
                0 &&
-           fits_chain(match, &search);
+           fits_signed(match, &search);
+}
+
+static void find_oldest(struct search *search,
+                        bool (*means)(struct directory_credential_match, void *))
+{
+    (void)directory_credential_find(search->directory, search->now_unix_ms, false, weigh, search);
+    if (search->found.user == NULL) {
+        search->any_client = true; /* only to choose the error */
+        look_for(search, fits_signed);
+    } else {
+        search->meant = directory_credential_find(search->directory, search->now_unix_ms, true,
+                                                  wins_deleted, search);
+        search->found.user = search->meant.user == NULL ? search->found.user : NULL;
+    }
+    search->fits = means;
 }
 
 static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogin *login)
@@ -199,21 +232,10 @@ static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogi
     if (err == QH_OK) {
         err = pki_fingerprint(wire_span(login->chain[0]), search->hash);
     }
-    if (err != QH_OK) {
-        return err == QH_EMALFORMED ? QH_OK : err;
+    if (err == QH_OK) {
+        find_oldest(search, means_chain);
     }
-    (void)directory_credential_find(search->directory, search->now_unix_ms, false, weigh_chain,
-                                    search);
-    if (search->found.user == NULL) {
-        search->any_client = true; /* only to choose the error */
-        look_for(search, fits_chain);
-    } else {
-        search->meant = directory_credential_find(search->directory, search->now_unix_ms, true,
-                                                  wins_deleted, search);
-        search->found.user = search->meant.user == NULL ? search->found.user : NULL;
-    }
-    search->fits = means_chain;
-    return QH_OK;
+    return err == QH_EMALFORMED ? QH_OK : err;
 }
 
 /* ---- the client's own certificate ---- */
@@ -360,7 +382,9 @@ static QH_RESULT fill_answer(struct request *request, const struct search *searc
     if (err == QH_OK && credential->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
         err = add_signing_key(search, done);
     }
-    return err == QH_OK && search->chain != NULL ? add_session(search, ends_unix_ms, done) : err;
+    return err == QH_OK && (search->chain != NULL || search->jwt != NULL)
+               ? add_session(search, ends_unix_ms, done)
+               : err;
 }
 
 /* ---- the login ---- */
@@ -391,7 +415,7 @@ static const char *explain(struct request *request, struct search *search)
                     : directory_credential_find(search->directory, 0, true, search->fits, search);
     }
     if (meant.user == NULL) {
-        return search->chain != NULL ? unknown_chain : unknown;
+        return search->jwt != NULL ? unknown_jwt : search->chain != NULL ? unknown_chain : unknown;
     }
     name_owner(request, meant);
     if (directory_partition(search->directory, meant.user->partition) == NULL) {
@@ -399,6 +423,10 @@ static const char *explain(struct request *request, struct search *search)
     }
     if (search->fits == NULL) {
         return "the session token has expired, or a change of its user has ended it: log in again";
+    }
+    if (search->jwt != NULL) {
+        flaw = jwt_find_flaw(search->jwt, &meant.credential->jwt, search->now_unix_ms / 1000);
+        return flaw != NULL ? flaw : ended;
     }
     if (meant.credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
         flaw = caller_chain_verify(search->chain, buffer_bytes(meant.credential->certificates),
@@ -423,6 +451,11 @@ static QH_RESULT find(struct request *request, struct search *search, const char
         return QH_EPERM;
     } else if (login->n_chain > 0) {
         err = find_chain(search, login);
+    } else if (search->jwt != NULL) {
+        if (!jwt_read(wire_span(login->jwt), search->jwt)) {
+            return shape_fail(QH_EPIN, malformed_jwt, ret_detail);
+        }
+        find_oldest(search, means_jwt);
     } else if (login->access_key_id.len > 0) {
         if (!access_key_is_current(login->day, search->now_unix_ms / 1000)) {
             *ret_detail = "the gateway has asked for the signing key of another day: correct the "
@@ -448,7 +481,9 @@ static QH_RESULT find(struct request *request, struct search *search, const char
 /* Inside view_enter(). */
 static QH_RESULT log_in(struct request *request, const char **ret_detail)
 {
+    struct jwt jwt;
     struct search search = {.request = request,
+                            .jwt = request->message->credential_login->jwt.len > 0 ? &jwt : NULL,
                             .directory = view_directory(request->node->view),
                             .keyring = view_keyring(request->node->view),
                             .now_unix_ms = node_unix_ms(request->node)};
@@ -527,10 +562,12 @@ static void run(struct request *request)
     }
 }
 
-/* Certificates go to a worker, because they take too long for the service thread. */
+/* Signatures go to a worker, because they take too long for the service thread. */
 static void handle_credential_login(struct request *request)
 {
-    if (request->message->credential_login->n_chain > 0) {
+    const Quadhsm__CredentialLogin *login = request->message->credential_login;
+
+    if (login->n_chain > 0 || login->jwt.len > 0) {
         request_run_on(request, REQUEST_WORKER, run);
     } else {
         run(request);
@@ -542,7 +579,9 @@ static bool has_one_credential(const void *message)
     const Quadhsm__CredentialLogin *login = message;
     bool access_key = login->access_key_id.len > 0, user = login->user[0] != '\0';
 
-    return (login->token.len > 0) + (login->n_chain > 0) + user + access_key == 1 &&
+    return (login->token.len > 0) + (login->n_chain > 0) + (login->jwt.len > 0) + user +
+                   access_key ==
+               1 &&
            access_key == (login->region.len > 0) && user == (login->partition[0] != '\0');
 }
 
@@ -551,9 +590,10 @@ static bool has_one_credential(const void *message)
 
 const struct descriptor descriptor_credential_login = {
     .shape =
-        SHAPE(SHAPE_RULE(has_one_credential, "a login has a token, certificates, a partition and a "
-                                             "user, or an access key and a region"),
+        SHAPE(SHAPE_RULE(has_one_credential, "a login has a token, certificates, a JWT, a "
+                                             "partition and a user, or an access key and a region"),
               FIELD(CredentialLogin, token, LIMIT_CREDENTIAL(CREDENTIAL_TEXT_SIZE_MAX)),
+              FIELD(CredentialLogin, jwt, LIMIT_CREDENTIAL(JWT_LENGTH_MAX)),
               SHAPE_COUNT(CredentialLogin, chain, LIMIT_CREDENTIAL(CREDENTIAL_CERTIFICATES_MAX)),
               SHAPE_EACH(CredentialLogin, chain, LIMIT_CREDENTIAL(PKI_DER_SIZE_MAX)),
               FIELD(CredentialLogin, partition, LIMIT_CREDENTIAL(SHAPE_TEXT_LENGTH_MAX)),
