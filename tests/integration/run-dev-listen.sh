@@ -21,6 +21,8 @@ accepts_token() {
 check_refused "--listen takes no port" 2 "without a port" dev --listen "$host:7600"
 check_refused "--advertise needs --listen" 2 "needs --listen" dev --advertise "$host"
 check_refused "a token has a form" 2 "qht_" dev --gateway --token-file "$so_password"
+check_refused "no other cluster gets a chosen token" 2 "token-file" \
+    "$quadhsm" credential add shop --role cu --partition apps --token --token-file "$work/token"
 
 run dev --gateway -- true
 process_start dev "$quadhsm" dev --dir "$work/dev" --gateway --listen "$host" --advertise "$advertised" --token-file "$work/token"

@@ -6,8 +6,10 @@
 #include <strings.h>
 
 #include "base/duration.h"
+#include "base/os/file.h"
 #include "cli/access/certfile.h"
 #include "cli/core/ask.h"
+#include "cli/core/variables.h"
 #include "cli/reach/unreached.h"
 #include "cli/login/login.h"
 #include "crypto/pki/pki.h"
@@ -136,26 +138,9 @@ static int read_add(struct cli *cli, Quadhsm__CredentialAdd *add)
     return status == EXIT_DONE ? read_duration(cli, "overlap", &add->overlap_s) : status;
 }
 
-/* Overwrite the random @token with the one of --token-file. */
-static int read_token(struct cli *cli, const Quadhsm__CredentialAdd *add, struct secret *token)
-{
-    SECRET_SCOPED struct secret *line = NULL;
-    int status = cli_password(cli, "token-file", "token", false, 1, &line);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (add->kind != KIND(TOKEN) ||
-        !bearer_is_token((struct bytes){secret_view(line), secret_size(line)})) {
-        return output_misuse(&cli->output, "--token-file needs --token, and a file with qht_ and "
-                                           "32 random bytes in Base64 for URLs");
-    }
-    memcpy(secret_bytes(token), secret_view(line), BEARER_TOKEN_LENGTH);
-    return EXIT_DONE;
-}
-
 static int make_token(struct cli *cli, Quadhsm__CredentialAdd *add, struct secret **ret_token)
 {
+    const char *chosen = getenv(DEV_STEP_TOKEN_VARIABLE);
     enum qh_err err =
         add->kind == KIND(TOKEN) ? bearer_token_new(ret_token) : access_key_secret_new(ret_token);
 
@@ -164,6 +149,9 @@ static int make_token(struct cli *cli, Quadhsm__CredentialAdd *add, struct secre
             &cli->output, err,
             "memory cannot be locked: the limit of locked memory may be too low (ulimit -l)",
             "making the secret");
+    }
+    if (chosen != NULL && add->kind == KIND(TOKEN)) { /* The node refuses a malformed token. */
+        (void)file_read_line(chosen, (char *)secret_bytes(*ret_token), secret_size(*ret_token));
     }
     add->token = (ProtobufCBinaryData){secret_size(*ret_token) - 1, secret_bytes(*ret_token)};
     return EXIT_DONE;
@@ -304,9 +292,6 @@ int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadh
     } else if (status == EXIT_DONE && add.kind != KIND(CLIENT)) {
         status = certfile_read(cli, options_maybe_text(&cli->options, kind_word(add.kind)),
                                add.kind == KIND(AUTHORITY), &file);
-    }
-    if (status == EXIT_DONE && options_maybe_text(&cli->options, "token-file") != NULL) {
-        status = read_token(cli, &add, secret);
     }
     if (status == EXIT_DONE && options_maybe_text(&cli->options, "replace") != NULL &&
         add.overlap_s == 0) {
@@ -495,7 +480,6 @@ static const struct option_spec add_options[] = {
     OPT_REQUIRED("role", "co|cu", "the user's role"),
     OPT_PARTITION,
     CREDENTIAL_KIND_OPTIONS,
-    OPT_TEXT("token-file", "FILE", "with --token: use this token instead of a new one"),
     OPT_TEXT("client", "NAME", "let this enrolled client log in by its own certificate"),
     OPT_TEXT("issuer", "URL", "accept JWTs of this issuer"),
     OPT_TEXT("keys", "FILE", "the issuer's public keys, as JWKS or PEM"),

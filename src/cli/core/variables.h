@@ -9,6 +9,8 @@
 
 #define PARTITION_VARIABLE "QUADHSM_PARTITION"
 #define DEV_PARTITION "dev" /* the partition of `quadhsm dev` */
+/* The file with the token of `quadhsm dev --token-file`. Only that command's own steps get it. */
+#define DEV_STEP_TOKEN_VARIABLE "QUADHSM_DEV_STEP_TOKEN"
 
 /* The command has opened this client, or the control socket at @path. */
 void variables_note_client(const struct quadhsm *handle);

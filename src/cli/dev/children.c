@@ -76,7 +76,7 @@ static void execute(const struct dev *dev, const char *const *words)
 
 /* No setting of the user's real cluster may apply, and a node must not speak for the systemd
  * service that this command may be part of. */
-static bool clean_environment(void)
+static bool clean_environment(const struct dev *dev)
 {
     static const char prefix[] = "QUADHSM_";
 
@@ -92,7 +92,8 @@ static bool clean_environment(void)
         }
         i += environ[i] == entry;
     }
-    return setenv("QUADHSM_CONFIG", DEV_STEP_CONFIG, 1) == 0;
+    return setenv("QUADHSM_CONFIG", DEV_STEP_CONFIG, 1) == 0 &&
+           (dev->token == NULL || setenv(DEV_STEP_TOKEN_VARIABLE, DEV_GATEWAY_CHOSEN, 1) == 0);
 }
 
 /* The child has a session of its own, so that Ctrl-C reaches only this process, which then stops
@@ -111,7 +112,7 @@ static int start_child(struct dev *dev, const char *const *words, const char *ou
     } else if (ret_process->pid == 0) {
         if (setsid() < 0 || fchdir(dev->home_fd) != 0 || fcntl(dev->home_fd, F_SETFD, 0) != 0 ||
             dup2(in_fd, STDIN_FILENO) < 0 || dup2(out_fd, STDOUT_FILENO) < 0 ||
-            dup2(log_fd, STDERR_FILENO) < 0 || !clean_environment()) {
+            dup2(log_fd, STDERR_FILENO) < 0 || !clean_environment(dev)) {
             _exit(PROCESS_NOT_STARTED);
         }
         execute(dev, words);

@@ -177,13 +177,19 @@ static int read_addresses(struct dev *dev)
     return EXIT_DONE;
 }
 
-static int read_token(struct dev *dev)
+static int read_token(const struct dev *dev, struct secret **ret_token)
 {
     const char *path = options_text(&dev->cli->options, "token-file");
 
-    if (path != NULL &&
-        (!dev->has_gateway || !file_read_line(path, dev->token, sizeof dev->token) ||
-         !bearer_is_token(text_bytes(dev->token)))) {
+    if (path == NULL) {
+        return EXIT_DONE;
+    }
+    if (secret_new(BEARER_TOKEN_LENGTH + 2, ret_token) != QH_OK) {
+        return output_fail(&dev->cli->output, QH_ESYSTEM, "raise `ulimit -l`", "locking memory");
+    }
+    if (!dev->has_gateway ||
+        !file_read_line(path, (char *)secret_bytes(*ret_token), secret_size(*ret_token)) ||
+        !bearer_is_token(text_bytes((const char *)secret_view(*ret_token)))) {
         return output_misuse(&dev->cli->output,
                              "--token-file needs --gateway, and a readable file with a "
                              "token, such as the output of `printf qht_%%043d 0`");
@@ -196,6 +202,7 @@ static int run_dev(struct cli *cli)
     struct dev dev = {.cli = cli,
                       .has_gateway = options_flag(&cli->options, "gateway"),
                       .gateway.name = DEV_GATEWAY};
+    SECRET_SCOPED struct secret *token = NULL;
     const char *named = options_text(&cli->options, "daemon");
     const char *const *command = cli->options.rest;
     int status;
@@ -205,7 +212,8 @@ static int run_dev(struct cli *cli)
         return output_misuse(&cli->output, "the command after -- is missing");
     }
     status = read_addresses(&dev);
-    status = status == EXIT_DONE ? read_token(&dev) : status;
+    status = status == EXIT_DONE ? read_token(&dev, &token) : status;
+    dev.token = token;
     if (status != EXIT_DONE) {
         return status;
     }

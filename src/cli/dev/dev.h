@@ -37,6 +37,7 @@
 #define DEV_GATEWAY "gateway"
 #define DEV_GATEWAY_CONFIG DEV_GATEWAY "/gateway.yaml"
 #define DEV_GATEWAY_TOKEN DEV_GATEWAY "/token"
+#define DEV_GATEWAY_CHOSEN DEV_GATEWAY "/token.chosen"
 #define DEV_GATEWAY_CA DEV_GATEWAY "/ca.crt"
 #define DEV_GATEWAY_SOCKET DEV_GATEWAY "/kms.sock"
 #define DEV_KMIP_CONF DEV_GATEWAY "/pykmip.conf"
@@ -64,11 +65,11 @@ struct dev {
     char daemon[PATH_MAX];
     char gateway_program[PATH_MAX];
 
-    bool fixed_ports;                    /* --listen was given */
-    const char *listen;                  /* the IPv4 address of all ports except those for peers */
-    const char *host;                    /* the address at which this machine reaches these ports */
-    const char *advertise;               /* the host at which clients reach them */
-    char token[BEARER_TOKEN_LENGTH + 2]; /* of --token-file; "": a random one */
+    bool fixed_ports;      /* --listen was given */
+    const char *listen;    /* the IPv4 address of all ports except those for peers */
+    const char *host;      /* the address at which this machine reaches these ports */
+    const char *advertise; /* the host at which clients reach them */
+    struct secret *token;  /* the text of --token-file; NULL: a random one */
 
     char *dir, *home; /* absolute; NULL until the folder is open */
     bool temporary;

@@ -7,6 +7,7 @@
  *   gateway.yaml, port.json, kms.sock, token.chosen */
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -27,7 +28,6 @@
 #define CLIENT_FOLDER DEV_GATEWAY "/client"
 /* No cloud waits here, and a developer's machine may be busy. */
 #define CLOUD_KEYS "  certificate: tls.crt\n  key: tls.key\n  deadline_ms: 4000\n"
-#define CHOSEN_TOKEN DEV_GATEWAY "/token.chosen"
 #define HOSTS_FILE DEV_GATEWAY "/hosts"
 #define LOCAL_HOSTS "DNS:localhost,IP:" DEV_HOST
 #define HOSTS_ROOM 512u
@@ -85,8 +85,7 @@ static int enroll(struct dev *dev)
         WORDS("user", "add", KUBERNETES, AS_PO("cu"), "--gateway", CLIENT),
         WORDS("credential", "add", KUBERNETES, AS_PO("cu"), "--client", CLIENT),
         WORDS("user", "add", TRANSIT_USER, AS_PO("co"), "--gateway", CLIENT),
-        WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json",
-              dev->token[0] != '\0' ? "--token-file" : NULL, (CHOSEN_TOKEN)),
+        WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json"),
     };
     bool again = folder_has(dev->home, DEV_GATEWAY);
     int status =
@@ -97,8 +96,8 @@ static int enroll(struct dev *dev)
     (void)unlinkat(dev->home_fd, DEV_GATEWAY_TOKEN, 0);
     status = status == EXIT_DONE && !again ? dev_folder_empty(dev, DEV_GATEWAY) : status;
     status = status == EXIT_DONE ? dev_folder_empty(dev, CLIENT_FOLDER) : status;
-    if (status == EXIT_DONE && dev->token[0] != '\0') {
-        status = dev_folder_write(dev, CHOSEN_TOKEN, "%s\n", dev->token);
+    if (status == EXIT_DONE && dev->token != NULL) {
+        status = dev_folder_write(dev, DEV_GATEWAY_CHOSEN, "%s\n", secret_view(dev->token));
     }
     for (size_t i = 0; i < sizeof leftovers / sizeof *leftovers && status == EXIT_DONE; i++) {
         status = again ? dev_run_step(dev, NULL, leftovers[i]) : EXIT_DONE;
@@ -184,9 +183,12 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
 static bool has_line(const struct dev *dev, const char *name, const char *line, const char *absent)
 {
     char path[PATH_MAX], found[HOSTS_ROOM];
+    bool same;
 
     (void)snprintf(path, sizeof path, "%s/%s", dev->home, name);
-    return strcmp(file_read_line(path, found, sizeof found) ? found : absent, line) == 0;
+    same = strcmp(file_read_line(path, found, sizeof found) ? found : absent, line) == 0;
+    sodium_memzero(found, sizeof found); /* It may be the token. */
+    return same;
 }
 
 static int prepare_tls(const struct dev *dev)
@@ -293,7 +295,8 @@ static int await(struct dev *dev)
 int dev_gateway_start(struct dev *dev)
 {
     bool anew = !folder_has(dev->home, DEV_GATEWAY_TOKEN) ||
-                (dev->token[0] != '\0' && !has_line(dev, DEV_GATEWAY_TOKEN, dev->token, ""));
+                (dev->token != NULL &&
+                 !has_line(dev, DEV_GATEWAY_TOKEN, (const char *)secret_view(dev->token), ""));
     int status = anew ? enroll(dev) : EXIT_DONE;
 
     status = status == EXIT_DONE ? prepare_tls(dev) : status;
