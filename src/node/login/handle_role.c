@@ -64,11 +64,9 @@ static enum qh_err build_init(struct request *request, const struct store *store
     enum hsm_role role = (enum hsm_role)request->message->role_init->role;
     const uint8_t *partition = request->message->partition.data;
     struct role_record record = {.message = NULL};
-    const struct keyring *keyring;
-    enum qh_err err;
+    const struct keyring *keyring = view_keyring(request->node->view);
+    enum qh_err err = role_record_load(keyring, store, partition, role, &record);
 
-    keyring = view_keyring(request->node->view);
-    err = role_record_load(keyring, store, partition, role, &record);
     if (err == QH_OK && role != HSM_ROLE_PO && is_being_wiped(&record)) {
         *ret_detail = "the partition is being initialized: wait, or do that again if it failed";
         err = QH_EREFUSED;

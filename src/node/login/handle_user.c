@@ -370,27 +370,19 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
                                 struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__UserRemove *message = request->message->user_remove;
-    const struct directory *directory = view_directory(request->node->view);
     enum hsm_role role = (enum hsm_role)message->role;
     const struct directory_user *user = NULL;
+    enum qh_err err;
 
-    if (message->name[0] != '\0') {
-        user = directory_user_by_name(directory, role, partition_of(request), message->name);
-        if (user == NULL) {
-            *ret_detail = no_such_user;
-            return QH_ENOTFOUND;
-        }
+    if (message->name[0] == '\0') {
+        return remove_shared(request, store, role, list, ret_detail);
     }
-    if (user != NULL && role == HSM_ROLE_PO) {
-        enum qh_err err = check_partition(request, view_keyring(request->node->view), store, role,
-                                          list, ret_detail);
-
-        if (err != QH_OK) {
-            return err;
-        }
+    err = handle_user_find(request, role, message->name, true, &user, ret_detail);
+    if (err == QH_OK && role == HSM_ROLE_PO) {
+        err = check_partition(request, view_keyring(request->node->view), store, role, list,
+                              ret_detail);
     }
-    return user != NULL ? remove_named(request, store, user, list)
-                        : remove_shared(request, store, role, list, ret_detail);
+    return err == QH_OK ? remove_named(request, store, user, list) : err;
 }
 
 static enum qh_err admit_remove(struct request *request, const char **ret_detail)

@@ -25,15 +25,6 @@ static const char not_this_role[] =
 static const char changed_meanwhile[] = "the PIN was changed at the same time: log in again";
 static const char user_gone[] = "the role has no such user: see quadhsm user list";
 
-const char *login_help_locked(enum hsm_role role)
-{
-    if (role == HSM_ROLE_SO) {
-        return "wait a minute, then try again";
-    }
-    return role == HSM_ROLE_PO ? "the security officer can unlock it: quadhsm role unlock"
-                               : "the partition officer can unlock it: quadhsm role unlock";
-}
-
 static bool is_user(const struct login *login)
 {
     return !sodium_is_zero(login->who.user, USER_ID_SIZE);
@@ -81,9 +72,14 @@ static const char *help_no_pin(const struct request *request, const struct login
 
 static const char *help_locked(const struct login *login)
 {
-    return is_user(login) && login->role != HSM_ROLE_SO
-               ? "the officer who manages the role can unlock this user: quadhsm user unlock"
-               : login_help_locked(login->role);
+    if (login->role == HSM_ROLE_SO) {
+        return "wait a minute, then try again";
+    }
+    if (is_user(login)) {
+        return "the officer who manages the role can unlock this user: quadhsm user unlock";
+    }
+    return login->role == HSM_ROLE_PO ? "the security officer can unlock it: quadhsm role unlock"
+                                      : "the partition officer can unlock it: quadhsm role unlock";
 }
 
 static void login_free(void *data)
@@ -306,21 +302,6 @@ static QH_RESULT fill_who(struct request *request, struct login *login, Protobuf
     return err;
 }
 
-static QH_RESULT fill_login(struct request *request, struct login *login, ProtobufCBinaryData *pin,
-                            const char **ret_detail)
-{
-    struct credential credential;
-    uint32_t tries;
-    enum qh_err err = check_role(request, login, &credential, &tries, ret_detail);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    login->epoch = credential.role->epoch;
-    memcpy(login->verifier, credential.role->verifier, sizeof login->verifier);
-    return fill_who(request, login, pin, ret_detail);
-}
-
 static QH_RESULT begin(struct request *request, enum hsm_role role, const ProtobufCBinaryData *pin,
                        struct login **ret_login, const char **ret_detail)
 {
@@ -364,20 +345,36 @@ QH_RESULT login_find_user(struct request *request, enum hsm_role role, const cha
     return user != NULL ? QH_OK : QH_ENOTFOUND;
 }
 
+static QH_RESULT begin_as(struct request *request, enum hsm_role role,
+                          const uint8_t user[USER_ID_SIZE], ProtobufCBinaryData *pin, bool by_key,
+                          const char **ret_detail)
+{
+    struct credential credential;
+    struct login *login;
+    uint32_t tries;
+    enum qh_err err = begin(request, role, pin, &login, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    login->by_key = by_key;
+    memcpy(login->who.user, user, USER_ID_SIZE);
+    view_enter();
+    err = check_role(request, login, &credential, &tries, ret_detail);
+    if (err == QH_OK) {
+        login->epoch = credential.role->epoch;
+        memcpy(login->verifier, credential.role->verifier, sizeof login->verifier);
+        err = fill_who(request, login, pin, ret_detail);
+    }
+    view_leave();
+    return err;
+}
+
 QH_RESULT login_begin_user(struct request *request, enum hsm_role role,
                            const uint8_t user[USER_ID_SIZE], ProtobufCBinaryData *password,
                            const char **ret_detail)
 {
-    struct login *login;
-    enum qh_err err = begin(request, role, password, &login, ret_detail);
-
-    if (err == QH_OK) {
-        memcpy(login->who.user, user, USER_ID_SIZE);
-        view_enter();
-        err = fill_login(request, login, password, ret_detail);
-        view_leave();
-    }
-    return err;
+    return begin_as(request, role, user, password, false, ret_detail);
 }
 
 QH_RESULT login_begin(struct request *request, enum hsm_role role, ProtobufCBinaryData *pin,
@@ -395,39 +392,24 @@ QH_RESULT login_begin_key(struct request *request, enum hsm_role role,
     const ProtobufCBinaryData *signature = &request->message->user_login->signature;
     uint8_t digest[SEAL_MAC_SIZE];
     ProtobufCBinaryData id = {sizeof digest, digest};
-    struct login *login;
-    enum qh_err err = begin(request, role, &id, &login, ret_detail);
 
-    if (err == QH_OK) {
-        (void)crypto_generichash(digest, sizeof digest, signature->data, signature->len, NULL, 0);
-        login->by_key = true;
-        memcpy(login->who.user, user, USER_ID_SIZE);
-        view_enter();
-        err = fill_login(request, login, &id, ret_detail);
-        view_leave();
-    }
-    return err;
-}
-
-/* Inside view_enter(). */
-static void take_old(struct request *request, struct login *login)
-{
-    struct credential credential;
-    const char *detail;
-
-    if (find_role(request, login, &credential, &detail) != QH_OK ||
-        credential.role->epoch != login->epoch ||
-        !ticket_overlap_lasts(credential.role->old_until_unix_ms, node_unix_ms(request->node))) {
-        return;
-    }
-    login->old_epoch = credential.role->old_epoch;
-    memcpy(login->old_verifier, credential.role->old_verifier, sizeof login->old_verifier);
+    (void)crypto_generichash(digest, sizeof digest, signature->data, signature->len, NULL, 0);
+    return begin_as(request, role, user, &id, true, ret_detail);
 }
 
 void login_accept_old(struct request *request)
 {
+    struct login *login = request->state;
+    struct credential credential;
+    const char *detail;
+
     view_enter();
-    take_old(request, request->state);
+    if (find_role(request, login, &credential, &detail) == QH_OK &&
+        credential.role->epoch == login->epoch &&
+        ticket_overlap_lasts(credential.role->old_until_unix_ms, node_unix_ms(request->node))) {
+        login->old_epoch = credential.role->old_epoch;
+        memcpy(login->old_verifier, credential.role->old_verifier, sizeof login->old_verifier);
+    }
     view_leave();
 }
 

@@ -111,7 +111,4 @@ QH_RESULT login_build(struct request *request, const struct keyring *keyring,
 QH_RESULT login_record(struct request *request, const struct store *store, struct change_list *list,
                        const char **ret_detail);
 
-/* What the user can do about QH_EPINLOCKED. */
-const char *login_help_locked(enum hsm_role role);
-
 #endif
