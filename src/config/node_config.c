@@ -1,14 +1,18 @@
 /* Reads a node's configuration. See node_config.h. */
 #include "config/node_config.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/host.h"
+#include "base/os/file.h"
 #include "base/os/system.h"
 #include "base/scoped.h"
+#include "base/text.h"
 #include "config/values.h"
 
+#define VARIABLE_LENGTH_MAX 63u
 #define CONNECTIONS_MAX 65536u
 #define CLIENT_CONNECTIONS_MIN 64u /* lower bound of the default, a quarter of all */
 
@@ -16,6 +20,95 @@ static const char *const timings[] = {"region", "cross-region", NULL};
 static const char *const methods[] = {"file", "passphrase", "member", NULL};
 static const char *const levels[] = {"error", "warning", "info", "debug", NULL};
 static const char *const formats[] = {"text", "json", NULL};
+
+/* ---- values from the environment ---- */
+
+/* Append the value of the variable whose "${NAME}" begins at @at. Returns the text after it, or
+ * NULL after a complaint. */
+static const char *add_variable(const struct config_value *value, const char *at, struct text *text)
+{
+    char name[VARIABLE_LENGTH_MAX + 1];
+    size_t length = 0;
+    const char *content;
+
+    for (at += 2; length < VARIABLE_LENGTH_MAX && *at != '\0' && text_is_alnum(*at, "_"); at++) {
+        name[length++] = *at;
+    }
+    name[length] = '\0';
+    if (length == 0 || *at != '}') {
+        config_refuse(value,
+                      "has no variable after ${; write ${NAME} with 1 to %u letters, digits and _",
+                      VARIABLE_LENGTH_MAX);
+        return NULL;
+    }
+    content = system_variable(name);
+    if (content == NULL || content[0] == '\0') {
+        config_complain(value, NULL,
+                        "the environment variable %s is not set; set it for the node and "
+                        "for each command that reads this file",
+                        name);
+        return NULL;
+    }
+    text_add(text, "%s", content);
+    return at + 1;
+}
+
+/* Replace each ${NAME}, and pass the result to the type @read. A variable's value is not searched.
+ */
+static void read_expanded(const struct config_value *value,
+                          void (*read)(const struct config_value *value))
+{
+    char room[PATH_MAX];
+    struct text text = text_begin(room, sizeof room, "");
+    struct config_value expanded = *value;
+    const char *rest = value->text, *at;
+
+    while (rest != NULL && (at = strstr(rest, "${")) != NULL) {
+        text_add(&text, "%.*s", (int)(at - rest), rest);
+        rest = add_variable(value, at, &text);
+        expanded.text = room;
+    }
+    if (rest == NULL) {
+        return;
+    }
+    text_add(&text, "%s", rest);
+    if (expanded.text == room && text.cut) {
+        config_refuse(value,
+                      "is too long with the values of its variables; shorten it to %zu characters",
+                      sizeof room - 1);
+    } else {
+        read(&expanded);
+    }
+}
+
+static void expanded_name(const struct config_value *value)
+{
+    read_expanded(value, value_name);
+}
+
+static void expanded_choice(const struct config_value *value)
+{
+    read_expanded(value, value_choice);
+}
+
+static void expanded_address(const struct config_value *value)
+{
+    read_expanded(value, value_address);
+}
+
+/* A key file can have "${" in its real name. It may also be in the subfolder node-keys. */
+static void expanded_key_file(const struct config_value *value)
+{
+    size_t folder = file_name_offset(value->text);
+    MEMORY_SCOPED char *below =
+        config_format(value, "%.*snode-keys/%s", (int)folder, value->text, value->text + folder);
+
+    if (file_exists(value->text) || (below != NULL && file_exists(below))) {
+        value_absolute_path(value);
+    } else {
+        read_expanded(value, value_absolute_path);
+    }
+}
 
 /* ---- rules between keys ---- */
 
@@ -175,13 +268,13 @@ static void check_node(const struct config_value *root)
 
 static const struct config_key client_keys[] = {
     {"listen", value_address, FIELD(client_listen), .required = true, .example = "10.0.0.1:7600"},
-    {"advertise", value_address, FIELD(client_advertise), .example = "hsm-a.example:7600"},
+    {"advertise", expanded_address, FIELD(client_advertise), .example = "hsm-a.example:7600"},
     {0},
 };
 
 static const struct config_key peer_keys[] = {
     {"listen", value_address, FIELD(peer_listen), .required = true, .example = "10.0.0.1:7601"},
-    {"advertise", value_address, FIELD(peer_advertise), .example = "hsm-a.example:7601"},
+    {"advertise", expanded_address, FIELD(peer_advertise), .example = "hsm-a.example:7601"},
     {"source", value_ip, FIELD(peer_source), .example = "10.0.0.1"},
     {0},
 };
@@ -189,7 +282,7 @@ static const struct config_key peer_keys[] = {
 static const struct config_key unlock_keys[] = {
     {"method", value_choice, FIELD(unlock), .choices = methods, .required = true,
      .example = "file"},
-    {"file", value_absolute_path, FIELD(unlock_file), .example = "/etc/quadhsm/unlock.key"},
+    {"file", expanded_key_file, FIELD(unlock_file), .example = "/etc/quadhsm/unlock.key"},
     {0},
 };
 
@@ -245,9 +338,9 @@ static const struct config_key probe_keys[] = {
 };
 
 static const struct config_key node_keys[] = {
-    {"node", value_name, FIELD(node), .required = true, .example = "alpha"},
-    {"region", value_name, FIELD(region), .required = true, .example = "east"},
-    {"role", value_choice, FIELD(kind), .choices = node_kind_names, .preset = "hsm"},
+    {"node", expanded_name, FIELD(node), .required = true, .example = "alpha"},
+    {"region", expanded_name, FIELD(region), .required = true, .example = "east"},
+    {"role", expanded_choice, FIELD(kind), .choices = node_kind_names, .preset = "hsm"},
     {"data", value_absolute_path, FIELD(data), .required = true, .example = "/var/lib/quadhsm"},
     {"state", value_absolute_path, FIELD(state), .example = "/var/lib/quadhsm-state",
      .check = check_state},

@@ -150,6 +150,7 @@
     "[ $keep = no ] ||\n"                                                                        \
     "    runuser -u quadhsm -- quadhsmd --config /etc/quadhsm/node.yaml --check >&2 || exit\n"   \
     "case $key in\n"                                                                             \
+    "*'${'*) ;;\n"                                                                               \
     "/run/credentials/*) systemctl cat quadhsmd |\n"                                             \
     "    sed -n \"s|^LoadCredential[A-Za-z]*=${key##*/}:/|/|p\" | tail -n 1 | grep -v % |\n"     \
     "    while read -r source; do [ -e \"$source\" ] || printf %s \"$source\"; done ;;\n"        \

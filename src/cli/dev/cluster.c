@@ -165,7 +165,7 @@ static const char *node_view_of_home(const struct dev *dev)
     bool plain = strlen(dev->home) + sizeof "/alpha/control.sock" <= CONTROL_PATH_ROOM;
 
     for (const char *at = dev->home; *at != '\0'; at++) {
-        plain = plain && *at >= ' ' && *at <= '~' && *at != '\'';
+        plain = plain && *at >= ' ' && *at <= '~' && *at != '\'' && *at != '$';
     }
     return plain ? dev->home : "/proc/self/cwd";
 }

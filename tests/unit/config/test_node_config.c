@@ -401,6 +401,59 @@ START_TEST(addresses_must_be_complete_and_reachable)
 }
 END_TEST
 
+START_TEST(variables_are_replaced_once_in_the_keys_of_one_node)
+{
+    struct node_config *config;
+
+    ck_assert_int_eq(setenv("QH_POD", "hsm-1", 1) | setenv("QH_ROLE", "replica", 1) |
+                         setenv("QH_RAW", "${QH_POD}", 1),
+                     0);
+    config = takes("node: ${QH_POD}\nregion: r-${QH_POD}\nrole: ${QH_ROLE}\ndata: /${QH_POD}\n"
+                   "peer:\n  listen: 0.0.0.0:7601\n  advertise: ${QH_POD}.${QH_ROLE}:7601\n" CLIENT
+                   "unlock:\n  method: file\n  file: /$QH_POD/${QH_RAW}/${QH_POD}\n");
+    ck_assert_str_eq(config->node, "hsm-1");
+    ck_assert_str_eq(config->region, "r-hsm-1");
+    ck_assert_int_eq(config->kind, NODE_KIND_REPLICA);
+    ck_assert_str_eq(config->data, "/${QH_POD}");
+    ck_assert_str_eq(config->peer_advertise.host, "hsm-1.replica");
+    ck_assert_str_eq(config->unlock_file, "/$QH_POD/${QH_POD}/hsm-1");
+    node_config_free(config);
+}
+END_TEST
+
+START_TEST(missing_malformed_and_overlong_variables_are_refused)
+{
+    char large[5000] = "";
+
+    memset(large, 'x', sizeof large - 1);
+    ck_assert_int_eq(setenv("QH_EMPTY", "", 1) | setenv("QH_LARGE", large, 1), 0);
+    refuses(SMALL "role: ${QH_UNSET}\n",
+            "n.yaml:10: role: the environment variable QH_UNSET is not");
+    refuses(SMALL "role: ${QH_EMPTY}\n",
+            "n.yaml:10: role: the environment variable QH_EMPTY is not");
+    refuses(SMALL "role: ${QH_LARGE}\n", "n.yaml:10: role: \"${QH_LARGE}\" is too long");
+    refuses(SMALL "role: ${}\n", "n.yaml:10: role: \"${}\" has no variable");
+    refuses(SMALL "role: ${A\n", "n.yaml:10: role: \"${A\" has no variable");
+}
+END_TEST
+
+START_TEST(key_file_that_exists_under_its_literal_name_is_not_expanded)
+{
+    char name[] = "/tmp/qh-${QH_UNSET}-XXXXXX", text[512];
+    int fd = mkstemp(name);
+    struct node_config *config;
+
+    ck_assert_int_ge(fd, 0);
+    (void)snprintf(text, sizeof text, HEAD PEER CLIENT "unlock:\n  method: file\n  file: %s\n",
+                   name);
+    config = takes(text);
+    ck_assert_int_eq(close(fd) | unlink(name), 0);
+    ck_assert_str_eq(config->unlock_file, name);
+    node_config_free(config);
+    refuses(text, "n.yaml:10: unlock.file: the environment variable QH_UNSET");
+}
+END_TEST
+
 START_TEST(paths_must_be_absolute)
 {
     refuses("node: a\nregion: e\ndata: var/lib\n" PEER CLIENT UNLOCK,
@@ -592,6 +645,9 @@ TEST_MAIN()
     tcase_add_test(parse, choices_name_what_may_be_written);
     tcase_add_test(parse, names_have_a_form_and_a_length);
     tcase_add_test(parse, addresses_must_be_complete_and_reachable);
+    tcase_add_test(parse, variables_are_replaced_once_in_the_keys_of_one_node);
+    tcase_add_test(parse, missing_malformed_and_overlong_variables_are_refused);
+    tcase_add_test(parse, key_file_that_exists_under_its_literal_name_is_not_expanded);
     tcase_add_test(parse, paths_must_be_absolute);
     tcase_add_test(parse, a_pasted_key_is_refused_and_not_shown);
     tcase_add_test(parse, control_path_of_107_characters_is_taken_and_108_refused);
