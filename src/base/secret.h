@@ -26,8 +26,8 @@ void secret_close_released(void);
 /* Allocate @size zero bytes between two guard pages.
  *
  * Errors: QH_ELIMIT if @size is 0 or above SECRET_SIZE_MAX, QH_ENOMEM if there is no memory,
- *         QH_ESYSTEM if the pages cannot be locked (there is no unlocked fallback; programs print a
- *         message that names `ulimit -l`).
+ *         QH_ESYSTEM if the pages cannot be locked and the process has not chosen to go without
+ *         locks (programs print a message that names `ulimit -l`).
  * Owns:   the caller owns *ret_secret; release it with secret_free().
  * Thread: any; one secret is not used by two threads at once. */
 QH_RESULT secret_new(size_t size, struct secret **ret_secret);
