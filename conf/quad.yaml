@@ -76,5 +76,13 @@ limits:
 # probe:
 #   listen: 10.0.0.1:7603
 
+# Found or join without a person, from the files of `quadhsm cluster prepare`.
+# join:
+#   founding: /etc/quadhsm/founding.yaml
+#   secret: /etc/quadhsm/alpha.join
+#   endpoints: [10.0.0.1:7600, 10.0.0.2:7600]
+#   probes: [10.0.0.1:7603, 10.0.0.2:7603]
+# found: false
+
 log: info
 log_format: text

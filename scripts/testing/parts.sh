@@ -93,7 +93,7 @@ row conform default,all wait in_gcc cluster \
 row main default alone in_gcc cluster '' tests/integration/run-failover.sh
 row main default wait in_gcc cluster \
     'the main scenarios, from the parts integration, operate, security and interop' \
-    tests/integration/run-{single,pair,witness,keys,library,unlock}.sh \
+    tests/integration/run-{single,pair,witness,founding,keys,library,unlock}.sh \
     tests/operate/run-{approvals,audit,backup,region,restore}.sh \
     tests/security/run-roles.sh tests/interop/run-pkcs11-tool.sh
 row gateway all wait in_gcc cluster,gateway \

@@ -5,6 +5,7 @@ libqh_config_la_SOURCES = \
 	src/config/deploy_config.c src/config/deploy_config.h \
 	src/config/deploy_node.c \
 	src/config/document.c src/config/document.h \
+	src/config/founding_file.c src/config/founding_file.h \
 	src/config/gateway_config.c src/config/gateway_config.h \
 	src/config/keys.c src/config/keys.h \
 	src/config/node_config.c src/config/node_config.h \

@@ -24,20 +24,26 @@ static const char *const formats[] = {"text", "json", NULL};
 /* ---- values from the environment ---- */
 
 /* Append the value of the variable whose "${NAME}" begins at @at. Returns the text after it, or
- * NULL after a complaint. */
-static const char *add_variable(const struct config_value *value, const char *at, struct text *text)
+ * NULL after a complaint. The name of an @outer variable may have others, as in ${ROLE_${POD}}. */
+static const char *add_variable(const struct config_value *value, const char *at, bool outer,
+                                struct text *text)
 {
     char name[VARIABLE_LENGTH_MAX + 1];
-    size_t length = 0;
+    struct text parts = text_begin(name, sizeof name, "");
     const char *content;
 
-    for (at += 2; length < VARIABLE_LENGTH_MAX && *at != '\0' && text_is_alnum(*at, "_"); at++) {
-        name[length++] = *at;
+    at += 2;
+    while (*at != '\0' && (text_is_alnum(*at, "_-.") || (outer && strncmp(at, "${", 2) == 0))) {
+        if (*at != '$') {
+            text_put(&parts, at++, 1);
+        } else if ((at = add_variable(value, at, false, &parts)) == NULL) {
+            return NULL;
+        }
     }
-    name[length] = '\0';
-    if (length == 0 || *at != '}') {
+    if (parts.length == 0 || parts.cut || *at != '}') {
         config_refuse(value,
-                      "has no variable after ${; write ${NAME} with 1 to %u letters, digits and _",
+                      "has no variable after ${; write ${NAME} with 1 to %u letters, digits, _, - "
+                      "and .",
                       VARIABLE_LENGTH_MAX);
         return NULL;
     }
@@ -65,7 +71,7 @@ static void read_expanded(const struct config_value *value,
 
     while (rest != NULL && (at = strstr(rest, "${")) != NULL) {
         text_add(&text, "%.*s", (int)(at - rest), rest);
-        rest = add_variable(value, at, &text);
+        rest = add_variable(value, at, true, &text);
         expanded.text = room;
     }
     if (rest == NULL) {
@@ -112,6 +118,14 @@ static void expanded_key_file(const struct config_value *value)
 
 /* ---- rules between keys ---- */
 
+/* A file that takes the role from the environment also has keys that a witness must ignore. */
+static bool is_shared(const struct config_value *section)
+{
+    const struct document_entry *role = document_find(section->section->entry, "role");
+
+    return role != NULL && strstr(role->text, "${") != NULL;
+}
+
 static bool same_address(const struct config_address *a, const struct config_address *b)
 {
     return a->port != 0 && a->port == b->port && host_equal(a->host, b->host);
@@ -155,12 +169,14 @@ static void check_client(const struct config_value *section)
 {
     struct node_config *config = section->field;
 
-    if (!node_kind_serves(config->kind)) {
+    if (node_kind_serves(config->kind)) {
+        check_advertise(section, &config->client_listen, &config->client_advertise);
+    } else if (is_shared(section)) {
+        config->client_listen = config->client_advertise = (struct config_address){.port = 0};
+    } else {
         config_complain(section, NULL,
                         "a witness serves no clients; remove this section, or write role: hsm");
-        return;
     }
-    check_advertise(section, &config->client_listen, &config->client_advertise);
 }
 
 static void check_peer(const struct config_value *section)
@@ -178,9 +194,13 @@ static void check_peer(const struct config_value *section)
 
 static void check_unlock(const struct config_value *section)
 {
-    const struct node_config *config = section->field;
+    struct node_config *config = section->field;
 
-    if (!node_kind_has_master_key(config->kind)) {
+    if (!node_kind_has_master_key(config->kind) && is_shared(section)) {
+        free(config->unlock_file);
+        config->unlock_file = NULL;
+        config->unlock = CONFIG_UNLOCK_FILE;
+    } else if (!node_kind_has_master_key(config->kind)) {
         config_complain(section, NULL,
                         "a witness has no key to unlock; remove this section, or write role: hsm");
     } else if (strcmp(document_find(section->entry, "method")->text, "file") == 0) {
@@ -195,12 +215,14 @@ static void check_unlock(const struct config_value *section)
 /* metrics.local must be a loopback address, because it requires no client certificate. */
 static void check_metrics(const struct config_value *section)
 {
-    const struct node_config *config = section->field;
+    struct node_config *config = section->field;
     const char *local = config->metrics_local.host;
 
     if (!config_has(section, "listen") && !config_has(section, "local")) {
         config_complain(section, NULL,
                         "has no address; write for example local: 127.0.0.1:7602 below it");
+    } else if (!node_kind_has_master_key(config->kind) && is_shared(section)) {
+        config->metrics_listen = (struct config_address){.port = 0};
     } else if (!node_kind_has_master_key(config->kind) && config_has(section, "listen")) {
         config_complain(section, "listen",
                         "a witness cannot read who may monitor; remove this line, and write for "
@@ -254,6 +276,12 @@ static void check_node(const struct config_value *root)
     }
     if (node_kind_has_master_key(config->kind)) {
         config_require(root, "unlock");
+    }
+    if (config_has(root, "join")) {
+        config_require(root, "probe");
+    }
+    if (config->found && config->join_probe_count == 0) {
+        config_complain(root, "found", "needs join.probes; list the nodes' probe addresses there");
     }
     config->connections_chosen = config_has(root, "limits.connections");
     if (config->client_connections_max == 0) {
@@ -337,6 +365,19 @@ static const struct config_key probe_keys[] = {
     {0},
 };
 
+static const struct config_key join_keys[] = {
+    {"founding", value_absolute_path, FIELD(join_founding), .required = true,
+     .example = "/etc/quadhsm/founding.yaml"},
+    {"secret", expanded_key_file, FIELD(join_secret), .required = true,
+     .example = "/etc/quadhsm/alpha.join"},
+    {"endpoints", value_address,
+     CONFIG_LIST(struct node_config, join_endpoints, join_endpoint_count), .entries_min = 1,
+     .required = true, .example = "hsm-a.example:7600"},
+    {"probes", value_address, CONFIG_LIST(struct node_config, join_probes, join_probe_count),
+     .example = "hsm-a.example:7603"},
+    {0},
+};
+
 static const struct config_key node_keys[] = {
     {"node", expanded_name, FIELD(node), .required = true, .example = "alpha"},
     {"region", expanded_name, FIELD(region), .required = true, .example = "east"},
@@ -355,6 +396,8 @@ static const struct config_key node_keys[] = {
     {"limits", .keys = limits_keys},
     {"metrics", .keys = metrics_keys, .check = check_metrics},
     {"probe", .keys = probe_keys, .check = check_probe},
+    {"join", .keys = join_keys},
+    {"found", value_bool, FIELD(found), .preset = "false"},
     {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
     {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
     {0},
@@ -407,5 +450,7 @@ void node_config_free(struct node_config *config)
     free(config->control);
     free(config->unlock_file);
     free(config->audit_file);
+    free(config->join_founding);
+    free(config->join_secret);
     free(config);
 }

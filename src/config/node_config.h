@@ -11,7 +11,7 @@
 #include "base/log.h"
 #include "base/node_kind.h"
 #include "config/address.h"
-#include "config/keys.h"
+#include "config/founding_file.h"
 
 #define AUDIT_KEEP_MIN_MB 16u
 
@@ -45,6 +45,11 @@ struct node_config {
     struct config_address metrics_listen, metrics_local; /* host "": not used */
     bool metrics_hardware;
     struct config_address probe_listen; /* host "": not used */
+    char *join_founding, *join_secret;  /* paths; NULL: the node waits for a command */
+    struct config_address join_endpoints[FOUNDING_FILE_HSM_MAX];
+    struct config_address join_probes[FOUNDING_FILE_NODES_MAX];
+    unsigned join_endpoint_count, join_probe_count;
+    bool found;
     enum log_level log_level;
     enum log_format log_format;
 };

@@ -30,7 +30,7 @@
 
 struct join_token {
     uint8_t cluster[16];
-    uint8_t fingerprint[FINGERPRINT_SIZE];
+    uint8_t fingerprint[FINGERPRINT_SIZE]; /* all zero: the token is older than the authority */
     uint8_t id[JOIN_TOKEN_ID_SIZE];
     struct secret *secret;
     enum node_kind kind;

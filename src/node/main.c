@@ -22,6 +22,7 @@
 #include "node/dispatch.h"
 #include "node/harden.h"
 #include "node/jobs/soundness.h"
+#include "node/life/founding.h"
 #include "node/life/probes.h"
 #include "node/life/thread.h"
 #include "node/life/watchdog.h"
@@ -307,6 +308,7 @@ static int run(struct node_config *config)
         err = prepare(config);
     }
     if (err == QH_OK) {
+        founding_load(config);
         err = probes_start(&node);
     }
     if (err == QH_OK && node_kind_serves(config->kind)) {

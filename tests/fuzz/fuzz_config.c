@@ -1,10 +1,12 @@
-/* Fuzzes the configurations of a node, a client and a gateway. An accepted input has every value in
- * range. A refusal consists of lines that each begin with the file's name. */
+/* Fuzzes the configurations of a node, a client and a gateway, and the founding file. An accepted
+ * input has every value in range. A refusal consists of lines that each begin with the file's name.
+ */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "config/client_config.h"
+#include "config/founding_file.h"
 #include "config/gateway_config.h"
 #include "config/node_config.h"
 #include "tests/fuzz/fuzz.h"
@@ -48,6 +50,8 @@ static void try_node(struct bytes text)
     QH_ASSERT(config->request_timeout_ms >= 100);
     QH_ASSERT((config->unlock_file != NULL) ==
               (node_kind_has_master_key(config->kind) && config->unlock == CONFIG_UNLOCK_FILE));
+    QH_ASSERT((config->join_secret != NULL) == (config->join_endpoint_count > 0));
+    QH_ASSERT(!config->found || config->join_founding != NULL);
     node_config_free(config);
 }
 
@@ -95,6 +99,25 @@ static void try_gateway(struct bytes text)
     gateway_config_free(config);
 }
 
+static void try_founding(struct bytes text)
+{
+    struct founding_file file = {.count = 0};
+    char *error = NULL;
+    enum qh_err err = founding_file_parse(NAME, text, &file, &error);
+
+    if (err != QH_OK) {
+        check_error(err, error);
+        return;
+    }
+    QH_ASSERT(file.hsm_count >= 1);
+    QH_ASSERT(file.count - file.hsm_count <= 1);
+    QH_ASSERT(file.request_size <= sizeof file.request);
+    for (unsigned i = 0; i < file.count; i++) {
+        QH_ASSERT(file.nodes[i][0] != '\0');
+        QH_ASSERT(i == 0 || strcmp(file.nodes[i], file.nodes[0]) != 0);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes text = {.base = data, .size = size};
@@ -102,5 +125,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     try_node(text);
     try_client(text);
     try_gateway(text);
+    try_founding(text);
     return 0;
 }

@@ -280,6 +280,7 @@ tests_unit_config_unit_SOURCES = \
 	tests/unit/config/test_client_config.c \
 	tests/unit/config/test_conf.c \
 	tests/unit/config/test_deploy_config.c \
+	tests/unit/config/test_founding_file.c \
 	tests/unit/config/test_gateway_config.c \
 	tests/unit/config/test_keys.c \
 	tests/unit/config/test_node_config.c

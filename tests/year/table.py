@@ -119,6 +119,8 @@ EXEMPT = {
                     "co can undo its effect on each use, and tests/operate/run-rotation.sh combines it with backups"),
     "key state": "it ends a key on purpose, as `zeroize key` does",
     "node init": "each year begins with it",
+    "cluster prepare": "it comes before a cluster; tests/integration/run-founding.sh",
+    "node show-admin": "only for a cluster of `cluster prepare`",
     "node unlock": "it follows each start of a node that has no key file",
     "cluster token": "it precedes each join",
     "key wrapping-key": "it makes a key as `key generate` does, and this key cannot sign",

@@ -275,10 +275,12 @@ static int write_certificate(struct cli *cli, const char *dir, const char *name,
     return credentials_put(cli, dir, name, buffer_bytes(pem), 0644);
 }
 
-static int write_yaml(struct cli *cli, const char *dir, const char *const *endpoints, size_t count)
+int credentials_put_yaml(struct cli *cli, const char *dir, const char *const *endpoints,
+                         size_t count)
 {
     MEMORY_SCOPED char *text = malloc(YAML_ROOM);
     struct text yaml;
+    int status;
 
     if (text == NULL) {
         return output_fail(&cli->output, QH_ENOMEM, NULL, "writing client.yaml");
@@ -301,7 +303,11 @@ static int write_yaml(struct cli *cli, const char *dir, const char *const *endpo
                 (unsigned)YAML_ROOM),
             NULL, "writing client.yaml");
     }
-    return credentials_put(cli, dir, "client.yaml", text_bytes(text), 0644);
+    status = credentials_put(cli, dir, "client.yaml", text_bytes(text), 0644);
+    if (status == EXIT_DONE) {
+        credentials_remove(dir, MARK_FILE);
+    }
+    return status;
 }
 
 int credentials_finish(struct cli *cli, struct credentials *credentials,
@@ -319,11 +325,9 @@ int credentials_finish(struct cli *cli, struct credentials *credentials,
         status = write_certificate(cli, credentials->dir, "client.crt", &certificate->certificate);
     }
     if (status == EXIT_DONE) {
-        status = write_yaml(cli, credentials->dir, endpoints, count);
+        status = credentials_put_yaml(cli, credentials->dir, endpoints, count);
     }
-    if (status == EXIT_DONE) {
-        credentials_remove(credentials->dir, MARK_FILE);
-    } else {
+    if (status != EXIT_DONE) {
         cli_notice(cli,
                    "the cluster has the client, but %s is not complete: remove the cause, and "
                    "run the same command again",

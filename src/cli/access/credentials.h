@@ -40,6 +40,9 @@ int credentials_begin_again(struct cli *cli, const char *dir, const char *client
 int credentials_finish(struct cli *cli, struct credentials *credentials,
                        const Quadhsm__ClientCertificate *certificate, const char *const *endpoints,
                        size_t count);
+/* Write only client.yaml, after which the folder counts as finished. */
+int credentials_put_yaml(struct cli *cli, const char *dir, const char *const *endpoints,
+                         size_t count);
 /* Replace client.crt and ca.crt in the folder. */
 int credentials_renew(struct cli *cli, const struct credentials *credentials,
                       const Quadhsm__ClientCertificate *certificate);

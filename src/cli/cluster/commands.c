@@ -32,6 +32,10 @@ static const struct option_spec node_status_options[] = {
     OPT_FLAG("ready", "print one word, and fail unless the node is ready, as /readyz does"),
     OPT_END,
 };
+static const struct option_spec show_admin_options[] = {
+    OPT_FLAG("ca", "print ca.crt instead"),
+    OPT_END,
+};
 static const struct option_spec yes_options[] = {OPT_YES, OPT_END};
 static const struct option_spec replace_options[] = {JOIN_TOKEN_OPTIONS, OPT_YES, OPT_END};
 static const struct option_spec node_check_options[] = {OFFLINE_CONFIG_OPTION,
@@ -72,6 +76,8 @@ const struct command node_commands[] = {
      "node has joined with a wrong address, correct its configuration and restart it.",
      "quadhsm cluster token | ssh hsm-b quadhsm node join --token-file -", join_options,
      node_socket_options, node_run_join},
+    {"node", "show-admin", "", 0, 0, "Print the certificate of a prepared administrator.", NULL,
+     "quadhsm node show-admin --ca", show_admin_options, node_socket_options, node_run_show_admin},
     {"node", "status", "", 0, 0, "Show the state of this node.",
      "\"Alone\" means that the node does not reach a majority of the voters. It then still\n"
      "uses keys, but refuses changes. The output also says how long ago the node last\n"
@@ -156,6 +162,15 @@ static const struct option_spec status_options[] = {
     CLI_USER_OPTIONS,
     OPT_END,
 };
+static const struct option_spec prepare_options[] = {
+    OPT_REQUIRED("cluster", "NAME", "the new cluster's name"),
+    OPT_REQUIRED("admin", "NAME", "the name of the first client, which is an administrator"),
+    OPT_REQUIRED("nodes", "A,B", "1 to 8 hsm nodes, of which the first founds"),
+    OPT_TEXT("witness", "NAME", "a witness"),
+    OPT_TEXT("endpoint", "HOST:PORT", "for the client (default: 127.0.0.1:7600)"),
+    OPT_REQUIRED("out", "DIR", "a new folder"),
+    OPT_END,
+};
 static const struct option_spec token_options[] = {
     OPT_FLAG("witness", "make the token for a witness, which gets no keys"),
     OPT_FLAG("replica", "make the token for a replica, which gets all keys and no vote"),
@@ -233,6 +248,12 @@ const struct command cluster_commands[] = {
      "upgrade, the line with the format version names the nodes that keep the cluster from\n"
      "storing data in a newer format.",
      "quadhsm cluster status --watch", status_options, cli_client_options, cluster_run_status},
+    {"cluster", "prepare", "", 0, 0, "Write files with which nodes make a cluster by themselves.",
+     "DIR/nodes gets founding.yaml, NAME.join and NAME.unlock, for `join` and unlock.file in\n"
+     "quadhsm.yaml(5). Each join secret works once, within a day. Keep DIR/admin and the random\n"
+     "DIR/officer.password. `quadhsm node show-admin` later prints client.crt and ca.crt.",
+     "quadhsm cluster prepare --cluster prod --admin alice --nodes a,b --witness w --out prod",
+     prepare_options, NULL, cluster_run_prepare},
     {"cluster", "token", "", 0, 0, "Make a token with which one new node can join.",
      "Prints only the token, unless --out names a file. The token admits one node, once. Keep it\n"
      "secret until it is used.\n\n"

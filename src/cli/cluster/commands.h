@@ -10,6 +10,7 @@ extern const struct command status_commands[];
 /* These commands work on this machine's node. */
 int node_run_init(struct cli *cli);
 int node_run_join(struct cli *cli);
+int node_run_show_admin(struct cli *cli);
 int node_run_status(struct cli *cli);
 int node_run_check(struct cli *cli);
 int node_run_rekey(struct cli *cli);
@@ -30,6 +31,7 @@ int placement_run_prefer(struct cli *cli);
 
 int cluster_run_status(struct cli *cli);
 int cluster_run_nodes(struct cli *cli);
+int cluster_run_prepare(struct cli *cli);
 int cluster_run_token(struct cli *cli);
 int cluster_run_recover(struct cli *cli);
 int cluster_run_unlock_shares(struct cli *cli);

@@ -74,7 +74,7 @@ static json_t *state_json(const Quadhsm__NodeState *state)
 {
     return json_pack(
         "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:I, "
-        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b}",
+        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b, s:o}",
         "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
         node_kind_name(wire_kind(&state->base)), "state", state_name(state), "member",
         (int)state->member, "leading", (int)state->leading, "leader", cli_json_text(state->leader),
@@ -89,7 +89,8 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         (int)state->contradicted, "heard_ms_ago", cli_json_nonzero(state->heard_ms_ago), "drained",
         (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
         (int)state->differs, "rsa_batches", rsa_batches_of(state).name, "peer_groups",
-        links_json(state), "left_out", (int)state->left_out);
+        links_json(state), "left_out", (int)state->left_out, "waits_for",
+        cli_json_maybe_text(state->waits_for));
 }
 
 static void add_self_test(struct table *table, const Quadhsm__NodeState *state)
@@ -262,7 +263,9 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     print_alone(cli, state);
     print_history(cli, state);
     faults_print_node(state, &cli->output);
-    if (what_next(state)[0] != '\0') {
+    if (state->waits_for[0] != '\0') {
+        output_say(&cli->output, "waiting: %s", state->waits_for);
+    } else if (what_next(state)[0] != '\0') {
         output_say(&cli->output, "%s", what_next(state));
     }
 }
@@ -557,6 +560,37 @@ int node_run_init(struct cli *cli)
     }
     credentials_close(&credentials, sent || cli->unsure);
     return status;
+}
+
+int node_run_show_admin(struct cli *cli)
+{
+    static const char advice[] = "ask an unlocked hsm node that is in the cluster of its "
+                                 "founding file; `quadhsm node status` says what it waits for";
+    static const struct cli_advice table[] = {
+        {QH_EEXIST, advice}, {QH_EUNINITIALIZED, advice}, {QH_OK, NULL}};
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    SCOPED(buffer_free) struct buffer pem = {0};
+    Quadhsm__NodeInit init = {.cluster_name = NULL};
+    int status;
+
+    cli->advice = table;
+    status = cli_ask(cli, CLI_OP(node_init, &init), CLI_RESULT(CLIENT_CERTIFICATE),
+                     "getting the certificate", &response);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (pki_cert_to_pem(wire_span(options_flag(&cli->options, "ca")
+                                      ? response->client_certificate->ca
+                                      : response->client_certificate->certificate),
+                        &pem) != QH_OK) {
+        return cli_malformed(cli, "reading the certificate");
+    }
+    if (cli->output.json) {
+        output_json(&cli->output, json_pack("{s:s}", "certificate", (const char *)pem.base));
+    } else {
+        (void)fputs((const char *)pem.base, cli->output.out);
+    }
+    return EXIT_DONE;
 }
 
 /* ---- join ---- */

@@ -78,7 +78,8 @@ static void run(struct job *job, uint64_t now_ms)
     const struct job_type *type = job->type;
     const struct control *control = job->control;
 
-    if (job->busy || control->replica == NULL || control->state == CONTROL_STOPPING ||
+    if (job->busy || control->state == CONTROL_STOPPING ||
+        ((type->needs & JOB_EMPTY) != 0) != (control->replica == NULL) ||
         ((type->needs & JOB_UNLOCKED) != 0 && (control->keyring == NULL || control->joining))) {
         return;
     }

@@ -23,7 +23,8 @@ enum job_needs {
     JOB_LEADER = 1 << 1,
     /* Most voters share a time (shared_time.h), which the job gets as @unix_ms. Otherwise the run
      * is skipped. A job that destroys, expires or rotates anything reads no other wall clock. */
-    JOB_TIME = 1 << 2
+    JOB_TIME = 1 << 2,
+    JOB_EMPTY = 1 << 3 /* The job runs only before the init or join. */
 };
 
 struct job {

@@ -330,17 +330,27 @@ bool boot_runs_on_next(const struct node_config *config)
            is_sealed_for(config, CMK_NEXT_NAME, CMK_PASSPHRASE);
 }
 
-static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t cluster[16],
-                                const struct secret *cmk, struct buffer *ret_sealed,
-                                struct secret **ret_derived, const char **ret_detail)
+static QH_RESULT obtain_unlock_key(const struct node_config *config, struct secret **ret_key,
+                                   const char **ret_detail)
 {
-    SECRET_SCOPED struct secret *unlock = NULL;
-    enum qh_err err = key_file_obtain(config->unlock_file, &unlock);
+    enum qh_err err = key_file_obtain(config->unlock_file, ret_key);
 
     if (err != QH_OK) {
         *ret_detail = "the file of unlock.file cannot be made or read: see the node's log";
         log_error("the key file cannot be made or read: %s file=%s; " BOOT_KEY_FOLDER,
                   err_message(err), config->unlock_file);
+    }
+    return err;
+}
+
+static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t cluster[16],
+                                const struct secret *cmk, struct buffer *ret_sealed,
+                                struct secret **ret_derived, const char **ret_detail)
+{
+    SECRET_SCOPED struct secret *unlock = NULL;
+    enum qh_err err = obtain_unlock_key(config, &unlock, ret_detail);
+
+    if (err != QH_OK) {
         return err;
     }
     if (place_compare(config->unlock_file, config->data) == PLACE_VOLATILE) {
@@ -387,10 +397,14 @@ static QH_RESULT check_state(const struct node_config *config, const char **ret_
 
 QH_RESULT boot_prepare_state(const struct node_config *config, const char **ret_detail)
 {
+    SECRET_SCOPED struct secret *unlock = NULL;
     enum qh_err err = check_state(config, ret_detail);
 
     if (err != QH_OK) {
         return err;
+    }
+    if (config->unlock_file != NULL) {
+        return obtain_unlock_key(config, &unlock, ret_detail);
     }
     err = tls_key_prepare(config);
     if (err != QH_OK) {

@@ -23,8 +23,8 @@
  * QH_ENOMEM. Owns: free(). */
 QH_RESULT boot_counters_path(const struct node_config *config, char **ret_path);
 
-/* Check the folder of `state`, and make NODE.tls-key if the node needs it. A join calls this before
- * it spends its token. Errors: QH_ECONFIG, and those of tls_key_prepare(); logged, and with a
+/* Check the folder of `state`, and make or read the key file of the node. A join calls this before
+ * it spends its token. Errors: QH_ECONFIG, and those of key_file_obtain(); logged, and with a
  * detail. */
 QH_RESULT boot_prepare_state(const struct node_config *config, const char **ret_detail);
 

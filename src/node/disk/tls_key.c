@@ -79,7 +79,7 @@ QH_RESULT tls_key_prepare(const struct node_config *config)
 {
     SECRET_SCOPED struct secret *outside = NULL;
 
-    return config->unlock_file == NULL ? obtain(config, &outside) : QH_OK;
+    return obtain(config, &outside);
 }
 
 QH_RESULT tls_key_seal(const struct node_config *config, const uint8_t cluster[16],

@@ -27,7 +27,7 @@
 /* The key file outside the data directory. Errors: QH_ENOMEM. Owns: free(). */
 QH_RESULT tls_key_path(const struct node_config *config, char **ret_path);
 
-/* Create and read NODE.tls-key, if the node needs it. Errors: as tls_key_seal(). */
+/* Create and read NODE.tls-key, for a node without unlock.file. Errors: as tls_key_seal(). */
 QH_RESULT tls_key_prepare(const struct node_config *config);
 
 /* Seal @key, which is PKCS#8 DER. NODE.tls-key is created if it does not exist, but unlock.file

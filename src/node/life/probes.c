@@ -15,6 +15,7 @@
 #include "base/os/ip_socket.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
+#include "node/life/founding.h"
 #include "raft-glue/base/fd.h"
 
 #define BACKLOG 1024
@@ -55,13 +56,19 @@ static void answer(const struct node *node, int fd, const char *request)
     bool get = strncmp(request, "GET ", 4) == 0;
     const char *target = head || get ? strchr(request, ' ') + 1 : "";
     const char *status = "503 Service Unavailable", *word;
-    char text[256];
+    char text[256], empty[sizeof "uninitialized " + FOUNDING_PROOF_ROOM] = "uninitialized ";
     int length;
 
     if (asks_for(target, "/livez")) {
         word = is_stuck(node, clock_monotonic_ms()) ? "stuck" : "alive";
     } else if (asks_for(target, "/readyz")) {
         word = probes_readiness(node, clock_monotonic_ms());
+    } else if (strncmp(target, "/empty?", 7) == 0) {
+        word = probes_readiness(node, clock_monotonic_ms());
+        if (strcmp(word, "uninitialized") == 0 &&
+            founding_prove(target + 7, empty + strlen(empty))) {
+            word = empty;
+        }
     } else {
         status = "404 Not Found";
         word = "Use GET /livez or GET /readyz.";

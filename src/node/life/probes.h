@@ -1,7 +1,7 @@
 /* Answers the probes of an orchestrator or a load balancer with a status code and one word, over
  * plain HTTP. /livez tells whether the control thread runs, and /readyz whether a rolling restart
  * may go on. Anybody may ask, so the server has its own thread and reads only atomic fields of the
- * node.
+ * node. /empty?CHALLENGE is for a node that founds a cluster (founding.h).
  *
  * Thread: any. */
 #ifndef QH_NODE_LIFE_PROBES_H

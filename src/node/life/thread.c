@@ -37,6 +37,7 @@
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
 #include "node/control/wear.h"
+#include "node/life/founding.h"
 #include "node/life/readiness.h"
 #include "node/life/socket.h"
 #include "node/life/watchdog.h"
@@ -58,7 +59,7 @@ static const struct job_type *const jobs[] = {
     &left_out_job,       &zeroize_job,         &repair_job,
     &prefer_job,         &rotation_job,        &sweep_expired_job,
     &soundness_job,      &wear_count_job,      &wear_sweep_job,
-    &credentials_job,    &concerns_job,
+    &credentials_job,    &concerns_job,        &founding_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */
@@ -74,6 +75,7 @@ static void note_founded(struct control *control)
             log_error("cannot remove %s/boot: remove it by hand, or the node will not start again",
                       control->node->config->data);
         }
+        quorum_contact_started(control);
     }
 }
 
@@ -327,7 +329,9 @@ static QH_RESULT open_cluster(struct control *control)
             replica_set_key(control->replica, keyring_history_key(control->keyring));
         }
         control->state = CONTROL_STARTED;
-        quorum_contact_started(control);
+        if (!control->founding) { /* Its file would keep boot_tidy() from removing a failed init. */
+            quorum_contact_started(control);
+        }
         load_view(control);
         readiness_publish(control);
         err = node_kind_serves(config->kind) ? control->node->open_port(control->node) : QH_OK;

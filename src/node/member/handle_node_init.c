@@ -19,8 +19,10 @@
 #include "node/jobs/addresses.h"
 #include "node/jobs/formats.h"
 #include "node/jobs/names.h"
+#include "node/life/founding.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
+#include "node/member/handle_token.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 
@@ -31,6 +33,7 @@
 /* The keys and certificates that init makes on a worker, before anything is written. */
 struct init_state {
     struct control *control;
+    const struct founding_file *prepared; /* NULL: a person founds, with @password */
     struct secret *password, *passphrase, *cmk, *ca_key, *node_key;
     struct buffer ca_cert, node_csr, node_cert, admin_cert;
     struct pki_life owner; /* of the certificate that the owner supplied; 0: there is none */
@@ -77,6 +80,9 @@ static bool text_proper(const char *text, size_t length_max)
 static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *init,
                             const char **ret_detail)
 {
+    if (init->cluster_name[0] == '\0' && init->admin_csr.len == 0) {
+        return QH_EUNINITIALIZED; /* The request only asks for the certificates. */
+    }
     if (control_is_booting(node->control)) {
         *ret_detail = IN_A_CLUSTER;
         return QH_EEXIST;
@@ -105,7 +111,8 @@ static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *in
         *ret_detail = "an authority of your own needs both its certificate and its private key";
         return QH_EINVAL;
     }
-    if (init->so_password.len < PASSWORD_SIZE_MIN || init->so_password.len > PIN_SIZE_MAX) {
+    if (founding_due() == NULL &&
+        (init->so_password.len < PASSWORD_SIZE_MIN || init->so_password.len > PIN_SIZE_MAX)) {
         *ret_detail = "the security officer's password has 8 to 255 bytes";
         return QH_EPINRANGE;
     }
@@ -171,7 +178,12 @@ static QH_RESULT make_keys(struct request *request, struct init_state *state)
     randombytes_buf(state->cluster, sizeof state->cluster);
     randombytes_buf(state->admin_id, sizeof state->admin_id);
     randombytes_buf(state->request_id, sizeof state->request_id);
-    err = password_make(state->password, state->verifier);
+    if (state->prepared != NULL) { /* The other nodes have taken the id from the same file. */
+        memcpy(state->cluster, state->prepared->hash, sizeof state->cluster);
+        (void)snprintf(state->verifier, sizeof state->verifier, "%s", state->prepared->verifier);
+    } else {
+        err = password_make(state->password, state->verifier);
+    }
     if (err == QH_OK) {
         err = make_certs(request, state);
     }
@@ -336,6 +348,26 @@ static QH_RESULT put_issued(struct request *request, struct change_list *list)
                : QH_OK;
 }
 
+/* The tokens count as made by the security officer at the administrator's client. */
+static QH_RESULT put_tokens(struct request *request, struct change_list *list)
+{
+    const struct init_state *state = request->state;
+    const struct founding_file *file = state->prepared;
+    const struct ticket officer = {.epoch = 1};
+    enum qh_err err = QH_OK;
+
+    for (unsigned i = 1; file != NULL && i < file->count && err == QH_OK; i++) {
+        SCOPED(join_token_close) struct join_token token = {.secret = NULL};
+
+        err = founding_token(i, &token);
+        if (err == QH_OK) {
+            err = handle_token_put(request, state->admin_id, &officer, &token, file->nodes[i],
+                                   file->expires_unix_s * UINT64_C(1000), list);
+        }
+    }
+    return err;
+}
+
 static enum qh_err build_founding(struct request *request, const struct store *store,
                                   struct change_list *list, const char **ret_detail)
 {
@@ -358,6 +390,9 @@ static enum qh_err build_founding(struct request *request, const struct store *s
     }
     if (err == QH_OK) {
         err = put_issued(request, list);
+    }
+    if (err == QH_OK) {
+        err = put_tokens(request, list);
     }
     return err == QH_OK ? put_node_and_admin(request, list) : err;
 }
@@ -415,7 +450,10 @@ static enum qh_err admit_init(struct request *request, const char **ret_detail)
         return QH_ENOMEM;
     }
     state->control = control;
-    err = login_take_pin(&init->so_password, &state->password);
+    state->prepared = founding_due();
+    if (state->prepared == NULL) {
+        err = login_take_pin(&init->so_password, &state->password);
+    }
     if (err == QH_OK && init->passphrase.len > 0) {
         err = login_take_pin(&init->passphrase, &state->passphrase);
     }
@@ -468,6 +506,9 @@ static QH_RESULT repeat_init(struct request *request, const char **ret_detail)
     struct bytes cert;
     enum qh_err err;
 
+    if (init->admin_csr.len == 0 && founding_request() != NULL) {
+        init = founding_request();
+    }
     *ret_detail = IN_A_CLUSTER;
     if (control_keyring(control) == NULL || !find_admin(request->node, init, id)) {
         return QH_EEXIST;

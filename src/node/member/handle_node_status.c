@@ -18,6 +18,7 @@
 #include "node/control/observe.h"
 #include "node/disk/quorum_contact.h"
 #include "node/jobs/announce.h"
+#include "node/life/founding.h"
 #include "node/life/probes.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
@@ -189,6 +190,8 @@ void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
     }
     if (control_replica(node->control) != NULL) {
         fill_replica(node, state);
+    } else {
+        state->waits_for = wire_string(founding_waits_for());
     }
 }
 

@@ -8,7 +8,6 @@
 #include "base/clocks.h"
 #include "base/explain.h"
 #include "crypto/pki/pki.h"
-#include "hsm/join_token.h"
 #include "hsm/ticket.h"
 #include "node/admin/admin.h"
 #include "node/approval/phrase.h"
@@ -54,10 +53,10 @@ static bool visit_token(void *data, const struct store_record *record)
     return expired->count < TOKENS_EXPIRED_MAX;
 }
 
-static QH_RESULT put_token(const struct request *request, const struct join_token *token,
+QH_RESULT handle_token_put(const struct request *request, const uint8_t client[CLIENT_ID_SIZE],
+                           const struct ticket *ticket, const struct join_token *token,
                            const char *node, uint64_t expires_unix_ms, struct change_list *list)
 {
-    const struct ticket *ticket = &request->ticket;
     struct record_key key = record_key_token(token->id);
     Qhrec__JoinToken message;
 
@@ -67,7 +66,7 @@ static QH_RESULT put_token(const struct request *request, const struct join_toke
     wire_kind_set(&message.base, token->kind);
     message.expires_unix_ms = expires_unix_ms;
     message.node = wire_borrow(node);
-    message.client = (ProtobufCBinaryData){CLIENT_ID_SIZE, (uint8_t *)(uintptr_t)request->client};
+    message.client = (ProtobufCBinaryData){CLIENT_ID_SIZE, (uint8_t *)(uintptr_t)client};
     message.user = (ProtobufCBinaryData){USER_ID_SIZE, (uint8_t *)(uintptr_t)ticket->user};
     message.epoch = ticket->epoch;
     return change_put_record(list, view_keyring(request->node->view), &key, NULL, &message.base);
@@ -184,7 +183,8 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), TOKENS_MAX + expired.count);
     err = fill_token(request, store, kind, &token, ret_detail);
     if (err == QH_OK) {
-        err = put_token(request, &token, node, expires_unix_ms, list);
+        err = handle_token_put(request, request->client, &request->ticket, &token, node,
+                               expires_unix_ms, list);
     }
     return err == QH_OK ? answer_token(request, &token, ret_detail) : err;
 }

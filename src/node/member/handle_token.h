@@ -2,7 +2,7 @@
 #ifndef QH_NODE_HANDLE_TOKEN_H
 #define QH_NODE_HANDLE_TOKEN_H
 
-#include "base/node_kind.h"
+#include "hsm/join_token.h"
 #include "node/change/change.h"
 
 /* Put a new token into @list, and its text into the answer. Only a node with the name @node can use
@@ -11,6 +11,11 @@
 QH_RESULT handle_token_add(struct request *request, const struct store *store, const char *node,
                            enum node_kind kind, uint32_t lifetime_s, struct change_list *list,
                            const char **ret_detail);
+/* Put the record of @token into @list. The token ends with @client and with the login of @ticket.
+ * Errors: those of change_put_record(). */
+QH_RESULT handle_token_put(const struct request *request, const uint8_t client[CLIENT_ID_SIZE],
+                           const struct ticket *ticket, const struct join_token *token,
+                           const char *node, uint64_t expires_unix_ms, struct change_list *list);
 /* Check that a node of @kind could join now, in the place of @replaced, which may be NULL.
  * Errors: QH_EREFUSED, QH_ELIMIT, each with a detail. */
 QH_RESULT handle_token_check_room(const struct directory *directory, enum node_kind kind,

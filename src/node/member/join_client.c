@@ -78,10 +78,16 @@ static QH_RESULT open_socket(struct attempt *attempt, const char *host, uint16_t
 
 /* ---- TLS: the only authority is the one that the token names ---- */
 
-static X509 *find_authority(X509_STORE_CTX *store, const uint8_t fingerprint[FINGERPRINT_SIZE])
+/* A join with a prepared token accepts any authority, and relies on check_response(). Both proofs
+ * hold only for this connection, so a stranger can neither use nor relay them. */
+static X509 *find_authority(X509_STORE_CTX *store, const struct attempt *attempt)
 {
+    const uint8_t *fingerprint = attempt->token->fingerprint;
     STACK_OF(X509) *chain = X509_STORE_CTX_get0_untrusted(store);
 
+    if (attempt->join != NULL && sodium_is_zero(fingerprint, FINGERPRINT_SIZE)) {
+        return sk_X509_value(chain, sk_X509_num(chain) - 1);
+    }
     for (int i = 0; i < sk_X509_num(chain); i++) {
         X509 *certificate = sk_X509_value(chain, i);
         uint8_t hash[EVP_MAX_MD_SIZE];
@@ -105,7 +111,7 @@ static int verify_for_join(int passed, X509_STORE_CTX *store)
 static int verify_chain(X509_STORE_CTX *store, void *data)
 {
     const struct attempt *attempt = data;
-    X509 *authority = find_authority(store, attempt->token->fingerprint);
+    X509 *authority = find_authority(store, attempt);
     STACK_OF(X509) * trusted;
     int rv = 0;
 

@@ -150,7 +150,7 @@ START_TEST(all_unknown_and_missing_keys_are_named_at_once)
     refuses("nod: alpha\nregion: east\ndata: /d\npeer:\n  listn: 1\n",
             "n.yaml:1: nod: is not a known key here; use one of node, region, role, data, state, "
             "control, timing, client, peer, unlock, audit, threads, memory, limits, metrics, "
-            "probe, "
+            "probe, join, found, "
             "log, log_format\n"
             "n.yaml:5: peer.listn: is not a known key here; use one of listen, advertise, "
             "source\n"
@@ -437,6 +437,41 @@ START_TEST(missing_malformed_and_overlong_variables_are_refused)
 }
 END_TEST
 
+START_TEST(witness_ignores_the_keys_of_hsm_nodes_only_in_a_shared_file)
+{
+    struct node_config *config;
+
+    ck_assert_int_eq(setenv("QH_POD", "hsm-2", 1) | setenv("QH_ROLE_hsm-2", "witness", 1), 0);
+    config = takes(HEAD PEER CLIENT "role: ${QH_ROLE_${QH_POD}}\nunlock: {method: file, file: /k}\n"
+                                    "metrics:\n  listen: 10.0.0.1:7602\n");
+    ck_assert_int_eq(config->kind, NODE_KIND_WITNESS);
+    ck_assert_ptr_null(config->unlock_file);
+    ck_assert_uint_eq(config->client_listen.port + config->metrics_listen.port, 0);
+    node_config_free(config);
+    refuses(SMALL "role: witness\n", "n.yaml:6: client: a witness serves no clients");
+    refuses(SMALL "role: ${A${B${QH_POD}}}\n", "n.yaml:10: role: \"${A${B${QH_POD}}}\" has no");
+}
+END_TEST
+
+#define PROBE "probe:\n  listen: 0.0.0.0:7603\n"
+#define JOIN "join:\n  founding: /f\n  secret: /s\n  endpoints: [a:7600, b:7600]\n"
+
+START_TEST(joining_needs_a_probe_port_and_founding_those_of_the_others)
+{
+    struct node_config *config = takes(SMALL PROBE JOIN "  probes: [b:7603]\nfound: true\n");
+
+    ck_assert(config->found);
+    ck_assert_uint_eq(config->join_endpoint_count, 2);
+    ck_assert_uint_eq(config->join_probes[0].port, 7603);
+    node_config_free(config);
+    config = takes(SMALL PROBE JOIN);
+    ck_assert(!config->found);
+    node_config_free(config);
+    refuses(SMALL JOIN, "n.yaml:1: probe: is missing");
+    refuses(SMALL PROBE JOIN "found: true\n", "n.yaml:16: found: needs join.probes");
+}
+END_TEST
+
 START_TEST(key_file_that_exists_under_its_literal_name_is_not_expanded)
 {
     char name[] = "/tmp/qh-${QH_UNSET}-XXXXXX", text[512];
@@ -647,6 +682,8 @@ TEST_MAIN()
     tcase_add_test(parse, addresses_must_be_complete_and_reachable);
     tcase_add_test(parse, variables_are_replaced_once_in_the_keys_of_one_node);
     tcase_add_test(parse, missing_malformed_and_overlong_variables_are_refused);
+    tcase_add_test(parse, witness_ignores_the_keys_of_hsm_nodes_only_in_a_shared_file);
+    tcase_add_test(parse, joining_needs_a_probe_port_and_founding_those_of_the_others);
     tcase_add_test(parse, key_file_that_exists_under_its_literal_name_is_not_expanded);
     tcase_add_test(parse, paths_must_be_absolute);
     tcase_add_test(parse, a_pasted_key_is_refused_and_not_shown);
