@@ -30,10 +30,11 @@ struct config_key {
     const struct config_key *keys;
     size_t offset, size; /* of the field, within the field of the section */
     bool required;
-    const char *preset;         /* the default, as a file would write it */
-    const char *example;        /* a value for messages; NULL: the preset */
-    unsigned min, max;          /* of a number */
-    const char *const *choices; /* of value_choice() */
+    const char *preset;                              /* the default, as a file would write it */
+    const char *example;                             /* a value for messages; NULL: the preset */
+    unsigned min, max;                               /* of a number */
+    const char *const *choices;                      /* of value_choice() */
+    void (*inner)(const struct config_value *value); /* for a type that only prepares the text */
     /* A list has entries_max. Its type, keys and check then apply to each entry. */
     unsigned entries_min, entries_max;
     size_t count_offset; /* of the unsigned field that counts the entries */

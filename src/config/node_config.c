@@ -59,10 +59,8 @@ static const char *add_variable(const struct config_value *value, const char *at
     return at + 1;
 }
 
-/* Replace each ${NAME}, and pass the result to the type @read. A variable's value is not searched.
- */
-static void read_expanded(const struct config_value *value,
-                          void (*read)(const struct config_value *value))
+/* Replace each ${NAME}, and pass the result to the row's inner type. Values are not searched. */
+static void with_variables(const struct config_value *value)
 {
     char room[PATH_MAX];
     struct text text = text_begin(room, sizeof room, "");
@@ -83,23 +81,8 @@ static void read_expanded(const struct config_value *value,
                       "is too long with the values of its variables; shorten it to %zu characters",
                       sizeof room - 1);
     } else {
-        read(&expanded);
+        value->key->inner(&expanded);
     }
-}
-
-static void expanded_name(const struct config_value *value)
-{
-    read_expanded(value, value_name);
-}
-
-static void expanded_choice(const struct config_value *value)
-{
-    read_expanded(value, value_choice);
-}
-
-static void expanded_address(const struct config_value *value)
-{
-    read_expanded(value, value_address);
 }
 
 /* A key file can have "${" in its real name. It may also be in the subfolder node-keys. */
@@ -112,7 +95,7 @@ static void expanded_key_file(const struct config_value *value)
     if (file_exists(value->text) || (below != NULL && file_exists(below))) {
         value_absolute_path(value);
     } else {
-        read_expanded(value, value_absolute_path);
+        with_variables(value);
     }
 }
 
@@ -296,13 +279,15 @@ static void check_node(const struct config_value *root)
 
 static const struct config_key client_keys[] = {
     {"listen", value_address, FIELD(client_listen), .required = true, .example = "10.0.0.1:7600"},
-    {"advertise", expanded_address, FIELD(client_advertise), .example = "hsm-a.example:7600"},
+    {"advertise", with_variables, FIELD(client_advertise), .inner = value_address,
+     .example = "hsm-a.example:7600"},
     {0},
 };
 
 static const struct config_key peer_keys[] = {
     {"listen", value_address, FIELD(peer_listen), .required = true, .example = "10.0.0.1:7601"},
-    {"advertise", expanded_address, FIELD(peer_advertise), .example = "hsm-a.example:7601"},
+    {"advertise", with_variables, FIELD(peer_advertise), .inner = value_address,
+     .example = "hsm-a.example:7601"},
     {"source", value_ip, FIELD(peer_source), .example = "10.0.0.1"},
     {0},
 };
@@ -310,7 +295,8 @@ static const struct config_key peer_keys[] = {
 static const struct config_key unlock_keys[] = {
     {"method", value_choice, FIELD(unlock), .choices = methods, .required = true,
      .example = "file"},
-    {"file", expanded_key_file, FIELD(unlock_file), .example = "/etc/quadhsm/unlock.key"},
+    {"file", expanded_key_file, FIELD(unlock_file), .inner = value_absolute_path,
+     .example = "/etc/quadhsm/unlock.key"},
     {0},
 };
 
@@ -368,8 +354,8 @@ static const struct config_key probe_keys[] = {
 static const struct config_key join_keys[] = {
     {"founding", value_absolute_path, FIELD(join_founding), .required = true,
      .example = "/etc/quadhsm/founding.yaml"},
-    {"secret", expanded_key_file, FIELD(join_secret), .required = true,
-     .example = "/etc/quadhsm/alpha.join"},
+    {"secret", expanded_key_file, FIELD(join_secret), .inner = value_absolute_path,
+     .required = true, .example = "/etc/quadhsm/alpha.join"},
     {"endpoints", value_address,
      CONFIG_LIST(struct node_config, join_endpoints, join_endpoint_count), .entries_min = 1,
      .required = true, .example = "hsm-a.example:7600"},
@@ -379,9 +365,12 @@ static const struct config_key join_keys[] = {
 };
 
 static const struct config_key node_keys[] = {
-    {"node", expanded_name, FIELD(node), .required = true, .example = "alpha"},
-    {"region", expanded_name, FIELD(region), .required = true, .example = "east"},
-    {"role", expanded_choice, FIELD(kind), .choices = node_kind_names, .preset = "hsm"},
+    {"node", with_variables, FIELD(node), .inner = value_name, .required = true,
+     .example = "alpha"},
+    {"region", with_variables, FIELD(region), .inner = value_name, .required = true,
+     .example = "east"},
+    {"role", with_variables, FIELD(kind), .inner = value_choice, .choices = node_kind_names,
+     .preset = "hsm"},
     {"data", value_absolute_path, FIELD(data), .required = true, .example = "/var/lib/quadhsm"},
     {"state", value_absolute_path, FIELD(state), .example = "/var/lib/quadhsm-state",
      .check = check_state},
@@ -397,7 +386,7 @@ static const struct config_key node_keys[] = {
     {"metrics", .keys = metrics_keys, .check = check_metrics},
     {"probe", .keys = probe_keys, .check = check_probe},
     {"join", .keys = join_keys},
-    {"found", value_bool, FIELD(found), .preset = "false"},
+    {"found", with_variables, FIELD(found), .inner = value_bool, .preset = "false"},
     {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
     {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
     {0},

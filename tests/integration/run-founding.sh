@@ -102,7 +102,7 @@ run prints "node_init" officer audit list
 check "the trail has both joins" test "$(grep -cE ' join( |$)' "$work/printed")" -ge 2
 
 run lose_data alpha
-check "a founder that has lost its data makes no second cluster" waits alpha "$net.2:7603 is not empty"
+check "a founder that has lost its data makes no second cluster" waits alpha "$net.2:7603 does not say that it is empty"
 export QUADHSM_CONFIG=$owner/admin/beta.yaml
 sed "s/$net.1:/$net.2:/" "$owner/admin/client.yaml" >"$QUADHSM_CONFIG"
 run soon officer node replace alpha --yes --out "$work/token"

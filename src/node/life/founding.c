@@ -3,8 +3,8 @@
 
 #include <errno.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -203,7 +203,7 @@ static void ask_others(uv_work_t *work)
 
         ask(address, config->peer_source, challenge, answer);
         if (answer[0] != '\0' && strstr(answer, "\r\n\r\nuninitialized") == NULL) {
-            (void)obstruct("the node at %s:%u is not empty, so this one founds nothing" OTHERWISE,
+            (void)obstruct("the node at %s:%u does not say that it is empty" OTHERWISE,
                            address->host, (unsigned)address->port);
             return;
         }
@@ -318,6 +318,10 @@ static bool is_half_started(const struct control *control)
 
 static void answered(struct job *job, enum qh_err err, const char *detail)
 {
+    /* The pause also lets an operator's join in. */
+    attempt.retry_ms =
+        err == QH_ECONN ? RETRY_MS : MIN(2 * attempt.retry_ms + RETRY_MS, RETRY_MAX_MS);
+    job->next_ms = clock_monotonic_ms() + attempt.retry_ms;
     detail = detail[0] != '\0' ? detail : err_message(err);
     if (err == QH_OK) {
         log_info("this node is in the cluster: cluster=%s", prepared.file.cluster);
@@ -331,9 +335,6 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
                  detail, prepared.file.nodes[0]);
     } else {
         wait_for("the last attempt failed: %s" OTHERWISE, detail);
-        attempt.retry_ms =
-            attempt.retry_ms < RETRY_MAX_MS / 2 ? 2 * attempt.retry_ms + RETRY_MS : RETRY_MAX_MS;
-        job->next_ms = clock_monotonic_ms() + attempt.retry_ms;
     }
 }
 

@@ -143,10 +143,10 @@ static void on_tick(uv_timer_t *timer)
 
     readiness_tick(control, now_ms);
     readiness_publish(control);
+    readiness_tell_probes(control, now_ms); /* A job may ask this node's own probe port. */
     job_tick_all(control, now_ms);
     view_tick(control->node->view);
     control_wait_tick(control, now_ms);
-    readiness_tell_probes(control, now_ms);
 }
 
 static void on_posted(void *data, struct request *posted)

@@ -464,7 +464,8 @@ START_TEST(joining_needs_a_probe_port_and_founding_those_of_the_others)
     ck_assert_uint_eq(config->join_endpoint_count, 2);
     ck_assert_uint_eq(config->join_probes[0].port, 7603);
     node_config_free(config);
-    config = takes(SMALL PROBE JOIN);
+    ck_assert_int_eq(setenv("QH_FOUND", "false", 1), 0);
+    config = takes(SMALL PROBE JOIN "found: ${QH_FOUND}\n");
     ck_assert(!config->found);
     node_config_free(config);
     refuses(SMALL JOIN, "n.yaml:1: probe: is missing");
