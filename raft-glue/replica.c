@@ -164,10 +164,10 @@ static void open_counters(struct replica *replica, const char *path)
         path != NULL ? counters_open(&replica->counters, replica->loop, path, &now) : QH_OK;
 
     if (err != QH_OK) {
-        log_warning(
-            "no second copy of the node's counters: %s file=%s; let the node write it, or only "
-            "the other nodes notice when its data directory is replaced by an older one",
-            err_message(err), path);
+        log_warning("no second copy of the node's counters: %s file=%s; let the node write it or "
+                    "set state:, or only "
+                    "the other nodes notice when its data directory is replaced by an older one",
+                    err_message(err), path);
     }
 }
 

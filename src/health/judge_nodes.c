@@ -103,7 +103,7 @@ static void judge_unheard(const struct judge *judge, int index)
                         "start quadhsmd there and see its log");
     } else {
         findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
-                        "start quadhsmd there and see its log; if the machine is lost, run "
+                        "start quadhsmd there and see its log; if its data is lost, run "
                         "`quadhsm node replace %s`%s",
                         node->name, succession);
     }

@@ -334,7 +334,7 @@ static void judge_backup(const struct judge *judge)
         findings_advise(ADD(judge, FINDING_BACKUP, FINDING_WARNING,
                             "the last backup is %" PRId64 " day%s old", days, days == 1 ? "" : "s"),
                         "run `quadhsm backup create`, and see `systemctl status "
-                        "quadhsm-backup.timer` on the nodes");
+                        "quadhsm-backup.timer` on the nodes, or the CronJob");
     } else if (days < 0) {
         findings_advise(
             ADD(judge, FINDING_BACKUP, FINDING_WARNING, "the last backup is dated in the future"),

@@ -200,7 +200,7 @@ static QH_RESULT check_file(int fd, const char *path)
     }
     if (!readers_are_trusted(fd, &status, who)) {
         log_error("the key file is open to others: %s file=%s mode=%o; give it to the node's user, "
-                  "and make it private: chmod 0400",
+                  "and make it private: chmod 0400, or defaultMode: 0440 and fsGroup for a Secret",
                   who, path, (unsigned)(status.st_mode & 07777));
         return QH_EPERM;
     }
