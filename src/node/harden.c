@@ -46,17 +46,14 @@ QH_RESULT harden_heap(size_t size)
 
 QH_RESULT harden_keys(const struct resources_plan *plan)
 {
+    bool installed = plan->lock == RESOURCES_LOCK_KEYS && key_memory_install();
     enum qh_err err;
 
-    if (plan->lock != RESOURCES_LOCK_KEYS) {
-        return harden_heap(plan->heap_size);
-    }
-    if (!key_memory_install()) {
+    if (plan->lock == RESOURCES_LOCK_KEYS && !installed) {
         log_warning("keys in use can be swapped out after all, because a library has used OpenSSL "
                     "before the node; set LimitMEMLOCK=infinity in the systemd unit (elsewhere "
                     "memlock in limits.conf)");
-        return harden_heap(plan->heap_size);
     }
     err = harden_heap(plan->heap_size);
-    return err == QH_OK ? key_memory_start(plan->heap_size, plan->reserve_size) : err;
+    return err == QH_OK && installed ? key_memory_start(plan->heap_size, plan->reserve_size) : err;
 }

@@ -534,26 +534,19 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
     return err;
 }
 
-static QH_RESULT write_tls(int dir_fd, const char *dir, const struct boot_files *files)
-{
-    enum qh_err err;
-
-    if (mkdirat(dir_fd, TLS_DIR, 0700) != 0 && errno != EEXIST) {
-        return err_from_errno(errno);
-    }
-    err = tls_cert_write(dir, files->node_cert, files->ca_cert);
-    return err == QH_OK
-               ? folder_replace(dir, "tls/" TLS_KEY_SEALED, buffer_bytes(files->keys->tls_key))
-               : err;
-}
-
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files)
 {
     FD_SCOPED int dir_fd = -1;
     enum qh_err err = open_data(config, &dir_fd);
 
+    if (err == QH_OK && mkdirat(dir_fd, TLS_DIR, 0700) != 0 && errno != EEXIST) {
+        err = err_from_errno(errno);
+    }
     if (err == QH_OK) {
-        err = write_tls(dir_fd, config->data, files);
+        err = tls_cert_write(config->data, files->node_cert, files->ca_cert);
+    }
+    if (err == QH_OK) {
+        err = put_key(config, "tls/" TLS_KEY_SEALED, files->keys->tls_key);
     }
     if (err == QH_OK) {
         err = put_key(config, BOX_FILE, files->keys->box);
@@ -566,13 +559,7 @@ QH_RESULT boot_finish(const struct node_config *config, const struct boot_files 
 
 QH_RESULT boot_commit(const struct node_config *config)
 {
-    FD_SCOPED int dir_fd = -1;
-    enum qh_err err = open_data(config, &dir_fd);
-
-    if (err == QH_OK && unlinkat(dir_fd, MARKER_FILE, 0) != 0 && errno != ENOENT) {
-        err = err_from_errno(errno);
-    }
-    return err == QH_OK ? folder_sync(dir_fd) : err;
+    return folder_remove(config->data, MARKER_FILE);
 }
 
 void boot_describe_self(const struct node_config *config, uint64_t raft_id,

@@ -2,16 +2,11 @@
 #include "node/disk/tls_key.h"
 
 #include <errno.h>
-#include <openssl/err.h>
-#include <openssl/evp.h>
-#include <openssl/pem.h>
-#include <openssl/x509.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/log.h"
 #include "base/os/folder.h"
 #include "crypto/pki/pki.h"
@@ -103,42 +98,17 @@ QH_RESULT tls_key_store(const struct node_config *config, const uint8_t cluster[
 
 /* ---- reading ---- */
 
-static QH_RESULT key_to_secret(EVP_PKEY *key, struct secret **ret_key)
-{
-    PKCS8_PRIV_KEY_INFO *info = key != NULL ? EVP_PKEY2PKCS8(key) : NULL;
-    int size = info != NULL ? i2d_PKCS8_PRIV_KEY_INFO(info, NULL) : -1;
-    enum qh_err err = size > 0 ? secret_new((size_t)size, ret_key) : QH_EMALFORMED;
-
-    if (err == QH_OK) {
-        unsigned char *next = secret_bytes(*ret_key);
-
-        QH_ASSERT(i2d_PKCS8_PRIV_KEY_INFO(info, &next) == size);
-    }
-    PKCS8_PRIV_KEY_INFO_free(info); /* wipes its copy of the key */
-    return err;
-}
-
 /* Errors: QH_ENOTFOUND if there is no cleartext key, QH_EMALFORMED, and those of folder_read(). */
 static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
 {
-    EVP_PKEY *key = NULL;
     SCOPED(buffer_free) struct buffer file = {0};
-    BIO *bio;
     enum qh_err err = folder_read_at(tls_fd, TLS_KEY_PLAIN, SECRET_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return err;
     }
-    bio = BIO_new_mem_buf(file.base, (int)file.size);
-    if (bio != NULL) {
-        /* The empty password keeps OpenSSL from asking for one on the terminal. */
-        key = PEM_read_bio_PrivateKey(bio, NULL, NULL, (void *)(uintptr_t) "");
-    }
-    err = key_to_secret(key, ret_key);
-    EVP_PKEY_free(key);
-    (void)BIO_free(bio);
+    err = pki_key_from_pem(buffer_bytes(file), ret_key);
     sodium_memzero(file.base, file.size);
-    ERR_clear_error();
     return err;
 }
 

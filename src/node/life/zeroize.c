@@ -424,17 +424,13 @@ const struct job_type zeroize_job = {
 void zeroize_tell_mark(const struct control *control)
 {
     const struct node_config *config = control->node->config;
-    char *path;
+    bool marked = folder_has(config->data, MARK);
 
-    if (asprintf(&path, "%s/" MARK, config->data) < 0) {
-        return;
-    }
-    if (control->replica != NULL) {
-        (void)unlink(path);
-    } else if (access(path, F_OK) == 0) {
+    if (marked && control->replica != NULL) {
+        (void)!folder_remove(config->data, MARK);
+    } else if (marked) {
         log_warning("this node was zeroized: it has no keys and no data node=%s; make it a node "
                     "again with `quadhsm node join`, or a new cluster with `quadhsm node init`",
                     config->node);
     }
-    free(path);
 }

@@ -368,23 +368,33 @@ static QH_RESULT put_tokens(struct request *request, struct change_list *list)
     return err;
 }
 
+static QH_RESULT answer_admin(struct request *request, struct bytes cert, struct bytes ca,
+                              const uint8_t id[CLIENT_ID_SIZE])
+{
+    Quadhsm__ClientCertificate *answer =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+
+    if (answer == NULL) {
+        return QH_ENOMEM;
+    }
+    answer->certificate = wire_bytes(cert);
+    answer->ca = wire_bytes(ca);
+    answer->client = wire_bytes((struct bytes){id, CLIENT_ID_SIZE});
+    return QH_OK;
+}
+
 static enum qh_err build_founding(struct request *request, const struct store *store,
                                   struct change_list *list, const char **ret_detail)
 {
     struct init_state *state = request->state;
-    Quadhsm__ClientCertificate *answer =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
-    enum qh_err err;
+    enum qh_err err = answer_admin(request, buffer_bytes(state->admin_cert),
+                                   buffer_bytes(state->ca_cert), state->admin_id);
 
     (void)store;
     (void)ret_detail;
-    if (answer == NULL) {
-        return QH_ENOMEM;
+    if (err == QH_OK) {
+        err = put_settings(request, list);
     }
-    answer->certificate = wire_bytes(buffer_bytes(state->admin_cert));
-    answer->ca = wire_bytes(buffer_bytes(state->ca_cert));
-    answer->client = wire_bytes((struct bytes){state->admin_id, sizeof state->admin_id});
-    err = put_settings(request, list);
     if (err == QH_OK) {
         err = put_format(request, list);
     }
@@ -500,7 +510,6 @@ static QH_RESULT repeat_init(struct request *request, const char **ret_detail)
     const Quadhsm__NodeInit *init = request->message->node_init;
     MESSAGE_SCOPED ProtobufCMessage *issued = NULL;
     MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
-    Quadhsm__ClientCertificate *answer;
     uint8_t id[CLIENT_ID_SIZE];
     struct record_key key;
     struct bytes cert;
@@ -525,17 +534,7 @@ static QH_RESULT repeat_init(struct request *request, const char **ret_detail)
     *ret_detail = NULL;
     err = admin_load_authority(control_keyring(control), control_store(control), &authority,
                                ret_detail);
-    if (err != QH_OK) {
-        return err;
-    }
-    answer = request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
-    if (answer == NULL) {
-        return QH_ENOMEM;
-    }
-    answer->certificate = wire_bytes(cert);
-    answer->ca = wire_bytes(wire_span(authority->certificate));
-    answer->client = wire_bytes((struct bytes){id, sizeof id});
-    return QH_OK;
+    return err == QH_OK ? answer_admin(request, cert, wire_span(authority->certificate), id) : err;
 }
 
 static void handle_node_init(struct request *request)

@@ -272,23 +272,20 @@ static void warn_of_method(struct request *request)
 static void warn_of_clock(struct request *request)
 {
     const struct join_state *state = request->state;
-    char text[160];
 
     if (llabs(state->ahead_s) <= JOIN_CLOCK_APART_S || request->response->detail[0] != '\0') {
         return;
     }
-    (void)snprintf(text, sizeof text,
-                   "this machine's clock is %lld s %s the member's, which disturbs logins: set the "
-                   "clock that is wrong, for example with NTP",
-                   llabs(state->ahead_s), state->ahead_s > 0 ? "ahead of" : "behind");
-    request->response->detail = wire_string(text);
+    request->response->detail = wire_string(explain_text(
+        "this machine's clock is %lld s %s the member's, which disturbs logins: set the "
+        "clock that is wrong, for example with NTP",
+        llabs(state->ahead_s), state->ahead_s > 0 ? "ahead of" : "behind"));
 }
 
 static void tell_progress(struct request *request, const struct replica_lag *lag, uint64_t now_ms)
 {
     struct join_state *state = request->state;
     char left[40] = "";
-    char text[80];
 
     if (now_ms < state->progress_due_ms || lag->idle_ms >= JOIN_PROGRESS_MS) {
         return;
@@ -299,20 +296,17 @@ static void tell_progress(struct request *request, const struct replica_lag *lag
                        lag->left_s < 120 ? lag->left_s : lag->left_s / 60,
                        lag->left_s < 120 ? "s" : "min");
     }
-    (void)snprintf(text, sizeof text, "copying the records: %u %%%s", lag->percent, left);
-    request_progress(request, text);
+    request_progress(request, explain_text("copying the records: %u %%%s", lag->percent, left));
 }
 
 static void tell_stall(struct request *request, uint64_t now_ms)
 {
     struct join_state *state = request->state;
-    char text[256];
 
     if (now_ms >= state->progress_due_ms) {
         state->progress_due_ms = now_ms + JOIN_STALL_MS;
-        (void)snprintf(text, sizeof text, DETAIL_DISK_STALLED ": check the device of %.180s",
-                       request->node->config->data);
-        request_progress(request, text);
+        request_progress(request, explain_text(DETAIL_DISK_STALLED ": check the device of %.180s",
+                                               request->node->config->data));
     }
 }
 
@@ -555,6 +549,9 @@ static QH_RESULT install_renewed(const struct node *node, const struct renewal *
 {
     const Quadhsm__ClientCertificate *answer = response->client_certificate;
 
+    if (response->error != QH_OK) {
+        return (enum qh_err)response->error;
+    }
     if (response->result_case != QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE ||
         !pki_cert_fits(wire_span(answer->certificate), buffer_bytes(renewal->csr))) {
         return QH_EMALFORMED;
@@ -570,8 +567,8 @@ static enum qh_err ask_members(const struct node *node, struct renewal *renewal)
     for (unsigned i = 0; i < query->count && err != QH_OK && err != QH_EREFUSED; i++) {
         MESSAGE_SCOPED Quadhsm__Response *response = NULL;
 
-        err = join_client_ask(query->authority, &query->members[i], node->config->peer_source,
-                              fill_renewal, renewal, &response);
+        err = join_client_exchange(query->authority, &query->members[i], node->config->peer_source,
+                                   fill_renewal, renewal, &response);
         if (err == QH_OK) {
             err = install_renewed(node, renewal, response);
         }

@@ -61,8 +61,7 @@ QH_RESULT handle_token_put(const struct request *request, const uint8_t client[C
     Qhrec__JoinToken message;
 
     qhrec__join_token__init(&message);
-    message.secret = (ProtobufCBinaryData){secret_size(token->secret),
-                                           (uint8_t *)(uintptr_t)secret_view(token->secret)};
+    message.secret = wire_lend((struct bytes){secret_view(token->secret), JOIN_TOKEN_SECRET_SIZE});
     wire_kind_set(&message.base, token->kind);
     message.expires_unix_ms = expires_unix_ms;
     message.node = wire_borrow(node);

@@ -78,10 +78,10 @@ static void run_send(struct request *request)
     enum qh_err err = member_query_load(query);
 
     if (err == QH_OK) {
-        err = join_client_ask(query->authority, &query->members[0], config->peer_source, fill,
-                              introduction, &response);
+        err = join_client_exchange(query->authority, &query->members[0], config->peer_source, fill,
+                                   introduction, &response);
     }
-    request_answer(request, err, NULL);
+    request_answer(request, err == QH_OK ? (enum qh_err)response->error : err, NULL);
 }
 
 void introduce_send(struct request *request, uint64_t raft_id, const Quadhsm__Announce *self)

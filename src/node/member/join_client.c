@@ -331,7 +331,6 @@ static void close_attempt(struct attempt *attempt)
     fd_close(&attempt->fd);
     attempt->ssl = NULL;
     attempt->context = NULL;
-    attempt->fd = -1;
 }
 
 /* Ask one question on a connection of its own. */
@@ -477,20 +476,4 @@ QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
     memcpy(token.fingerprint, authority, sizeof token.fingerprint);
     look_up(member->host);
     return exchange(&attempt, member->host, member->port, fill, data, ret_response);
-}
-
-QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
-                          const struct join_client_member *member, const char *source,
-                          join_client_fill fill, void *data, Quadhsm__Response **ret_response)
-{
-    Quadhsm__Response *response;
-    enum qh_err err = join_client_exchange(authority, member, source, fill, data, &response);
-
-    if (err == QH_OK && response->error != QH_OK) {
-        err = (enum qh_err)response->error;
-        wire_message_free(&response->base);
-    } else if (err == QH_OK) {
-        *ret_response = response;
-    }
-    return err;
 }

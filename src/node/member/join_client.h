@@ -39,14 +39,10 @@ struct join_client_member join_client_member_at(const char *host, uint16_t port,
  * @fill writes the question for this connection's TLS exporter.
  * @authority is the fingerprint of the cluster's authority. Only a node of the cluster is accepted
  * as the peer.
- * Errors: QH_ECONN, QH_ETLS, QH_EPEER, those of @fill, and the member's own.
+ * Errors: QH_ECONN, QH_ETLS, QH_EPEER, and those of @fill. The member's own is in the response.
  * Owns:   wire_message_free() of *ret_response. */
 typedef enum qh_err (*join_client_fill)(void *data, const uint8_t exporter[32],
                                         Quadhsm__Request *request);
-QH_RESULT join_client_ask(const uint8_t authority[FINGERPRINT_SIZE],
-                          const struct join_client_member *member, const char *source,
-                          join_client_fill fill, void *data, Quadhsm__Response **ret_response);
-/* The same, but the member's own error stays in the response, together with its reason. */
 QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
                                const struct join_client_member *member, const char *source,
                                join_client_fill fill, void *data, Quadhsm__Response **ret_response);

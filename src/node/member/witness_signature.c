@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/core/scoped.h"
 #include "crypto/pki/parse.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
@@ -32,15 +33,12 @@ static bool is_certificate_of(X509 *certificate, X509 *authority, const char *na
 static bool is_signed(X509 *certificate, const uint8_t hash[FINGERPRINT_SIZE],
                       const ProtobufCBinaryData *signature)
 {
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
-    bool right =
-        context != NULL &&
-        EVP_DigestVerifyInit(context, NULL, EVP_sha256(), NULL, X509_get0_pubkey(certificate)) ==
-            1 &&
-        EVP_DigestVerify(context, signature->data, signature->len, hash, FINGERPRINT_SIZE) == 1;
+    SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *context = EVP_MD_CTX_new();
 
-    EVP_MD_CTX_free(context);
-    return right;
+    return context != NULL &&
+           EVP_DigestVerifyInit(context, NULL, EVP_sha256(), NULL, X509_get0_pubkey(certificate)) ==
+               1 &&
+           EVP_DigestVerify(context, signature->data, signature->len, hash, FINGERPRINT_SIZE) == 1;
 }
 
 QH_RESULT witness_signature_check(const struct node *node, const struct witness_signature *proof,
@@ -50,7 +48,8 @@ QH_RESULT witness_signature_check(const struct node *node, const struct witness_
     const struct control *control = node->control;
     const uint8_t *at = proof->certificate.data;
     MESSAGE_SCOPED Qhrec__Authority *record = NULL;
-    X509 *certificate, *authority = NULL;
+    SCOPED_BY(X509_free) X509 *certificate = NULL;
+    SCOPED_BY(X509_free) X509 *authority = NULL;
     const char *detail;
     enum qh_err err = QH_EPERM;
 
@@ -69,8 +68,6 @@ QH_RESULT witness_signature_check(const struct node *node, const struct witness_
         is_signed(certificate, hash, &proof->signature)) {
         err = QH_OK;
     }
-    X509_free(certificate);
-    X509_free(authority);
     ERR_clear_error();
     return err;
 }
@@ -88,8 +85,9 @@ QH_RESULT witness_signature_sign(const struct secret *key, const uint8_t hash[FI
                                  ProtobufCBinaryData *ret_signature)
 {
     const unsigned char *next = secret_view(key);
+    SCOPED_BY(EVP_PKEY_free)
     EVP_PKEY *pair = d2i_AutoPrivateKey(NULL, &next, (long)secret_size(key));
-    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *context = EVP_MD_CTX_new();
     size_t size = pair != NULL ? (size_t)EVP_PKEY_get_size(pair) : 0;
     uint8_t *signature = size > 0 ? malloc(size) : NULL;
     enum qh_err err = QH_ESYSTEM;
@@ -102,8 +100,6 @@ QH_RESULT witness_signature_sign(const struct secret *key, const uint8_t hash[FI
         err = QH_OK;
     }
     free(signature);
-    EVP_MD_CTX_free(context);
-    EVP_PKEY_free(pair);
     ERR_clear_error();
     return err;
 }
