@@ -395,6 +395,10 @@ static void shake_hands(struct conn *conn)
         conn_abort(conn, QH_EPEER, "the certificate's subject names no node");
         return;
     }
+    if (conn->expected != NULL && strcmp(conn->name, conn->expected) != 0) {
+        conn_abort(conn, QH_EPEER, "another node answers");
+        return;
+    }
     if (tls_session_channel(conn->ssl, &conn->channel) != QH_OK) {
         conn_abort(conn, QH_ETLS, "no protocol in common");
         return;
@@ -520,21 +524,16 @@ static void set_options(struct conn *conn)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
 }
 
-static void write_address(const struct sockaddr *address, char ret_text[CONN_ADDRESS_ROOM])
+static void write_address(struct conn *conn, const struct sockaddr *address)
 {
-    char host[INET6_ADDRSTRLEN] = "?";
+    /* The port is at the same offset in both address families. */
+    uint16_t port = ntohs(((const struct sockaddr_in *)(const void *)address)->sin_port);
 
-    if (address->sa_family == AF_INET6) {
-        const struct sockaddr_in6 *ip6 = (const struct sockaddr_in6 *)(const void *)address;
-
-        (void)uv_ip6_name(ip6, host, sizeof host);
-        (void)snprintf(ret_text, CONN_ADDRESS_ROOM, "[%s]:%u", host, ntohs(ip6->sin6_port));
-    } else {
-        const struct sockaddr_in *ip4 = (const struct sockaddr_in *)(const void *)address;
-
-        (void)uv_ip4_name(ip4, host, sizeof host);
-        (void)snprintf(ret_text, CONN_ADDRESS_ROOM, "%s:%u", host, ntohs(ip4->sin_port));
+    if (uv_ip_name(address, conn->host, sizeof conn->host) != 0) {
+        (void)snprintf(conn->host, sizeof conn->host, "0.0.0.0");
     }
+    (void)snprintf(conn->address, sizeof conn->address,
+                   address->sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u", conn->host, port);
 }
 
 static void on_handshake_over(uv_timer_t *timer)
@@ -623,7 +622,7 @@ QH_RESULT conn_dial(struct conn_env *env, enum transport_channel channel,
         return QH_ENOMEM;
     }
     env->counters.dialled++;
-    write_address(address, conn->address);
+    write_address(conn, address);
     rv = bind_source(conn, address);
     if (rv == 0) {
         rv = uv_tcp_connect(&conn->connect, &conn->tcp, address, on_connect);
@@ -655,7 +654,7 @@ QH_RESULT conn_accept(struct conn_env *env, int fd, void *owner, struct conn **r
         return QH_OK;
     }
     (void)uv_tcp_getpeername(&conn->tcp, (struct sockaddr *)&address, &size);
-    write_address((struct sockaddr *)&address, conn->address);
+    write_address(conn, (struct sockaddr *)&address);
     start_tls(conn);
     return QH_OK;
 }

@@ -102,7 +102,9 @@ struct conn {
     unsigned round_trip_us;              /* when the time limit was last set */
     unsigned user_timeout_ms;            /* as the socket has it */
     char address[CONN_ADDRESS_ROOM];     /* of the other side, for messages */
+    char host[INET6_ADDRSTRLEN];         /* the same without the port */
     char name[NODE_NAME_LENGTH_MAX + 1]; /* from the certificate; "" before HELLO */
+    const char *expected;                /* dialled: no other name gets a hello; NULL: any */
     struct transport_hello hello;        /* the peer's hello; id 0 before it arrived */
     uint8_t proof[PROOF_SIZE];           /* accepted: the peer's last one, or zeroes */
     bool proved;                         /* @proof was checked, and holds */

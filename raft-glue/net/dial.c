@@ -1,16 +1,22 @@
 /* The connections that this node makes. It tries one known address of a peer after the other, and
- * tries again after some time. */
+ * tries again after some time.
+ *
+ * A peer's name may still have an old address. The dial therefore ends with two guesses: the name's
+ * hint (base/resolver.h), and the address from which the peer is connected. A NAT or a proxy makes
+ * the latter wrong, so a guess gets little time, and its failure is not logged. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/host.h"
 #include "base/log.h"
 #include "raft-glue/net/transport_private.h"
 
 #define BIT(state) (1u << (state))
 
 #define DOUBT_MS 15000u       /* after a refusal for the generation */
+#define HURRY_MS 500u         /* for TCP to connect, in a hurry */
 #define SYN_REPEATED_MS 1000u /* TCP's first retransmission time-out (RFC 6298, 2.1) */
 #define TOGETHER_MS 10000u    /* One fault ends both connections to a peer within this time. */
 
@@ -69,21 +75,37 @@ static void wait_ms(struct dial *dial, uint64_t ms)
     (void)uv_timer_start(&dial->timer, on_retry, ms, 0);
 }
 
+static void on_hurry(uv_timer_t *timer)
+{
+    struct dial *dial = timer->data;
+
+    if (dial->conn->state == CONN_CONNECTING) {
+        conn_close(dial->conn, QH_ECANCELED, false);
+    }
+}
+
 /* Dial the next address. After the last one, wait. */
 static void dial_next(struct dial *dial)
 {
     struct transport *transport = dial->peer->transport;
 
+    (void)uv_timer_stop(&dial->timer);
     while (dial->address_next < dial->answer.count) {
+        bool guess = dial->address_next >= dial->answer.named;
         const struct socket_address *address = &dial->answer.addresses[dial->address_next++];
 
         if (conn_dial(&transport->env, dial->channel, (const struct sockaddr *)address->opaque,
                       dial, &dial->conn) == QH_OK) {
             dial_move(dial, DIAL_DIALLING);
             dial_ref(dial->peer);
+            dial->conn->expected = guess ? dial->peer->name : NULL;
+            if (guess || (!dial->patient && dial->answer.named < dial->answer.count)) {
+                (void)uv_timer_start(&dial->timer, on_hurry, HURRY_MS, 0);
+            }
             return;
         }
     }
+    dial->patient = true;
     wait_ms(dial, retry_after_ms(dial));
 }
 
@@ -94,7 +116,23 @@ static void note_unresolved(struct dial *dial, const char *reason)
     (void)snprintf(failed.detail, sizeof failed.detail, "%s", reason);
     (void)snprintf(failed.address, sizeof failed.address, "%.63s", dial->peer->host);
     transport_explain(dial->peer->transport, &failed, dial->peer->name);
-    wait_ms(dial, retry_after_ms(dial));
+}
+
+/* The guesses follow the named addresses. A proxy on this machine shows nothing of the peer. */
+static void list_addresses(const struct peer *peer, struct resolver_answer *ret_answer)
+{
+    struct socket_address source;
+    unsigned count;
+
+    resolver_peek(peer->host, peer->port, ret_answer);
+    count = ret_answer->count;
+    if (count < RESOLVER_ADDRESSES_MAX && host_is_name(peer->host) &&
+        transport_peer_present(peer->transport, peer->id) &&
+        strcmp(peer->source, "127.0.0.1") != 0 && strcmp(peer->source, "::1") != 0 &&
+        socket_address_parse(peer->source, peer->port, &source) &&
+        socket_address_find(ret_answer->addresses, count, &source) == count) {
+        ret_answer->addresses[ret_answer->count++] = source;
+    }
 }
 
 /* Use the last good addresses at once. The lookup that begins here serves the next attempt, in case
@@ -105,15 +143,16 @@ static void resolve(struct dial *dial)
 
     dial_move(dial, DIAL_RESOLVING);
     resolver_start(dial->peer->host);
-    resolver_peek(dial->peer->host, dial->peer->port, &dial->answer);
+    list_addresses(dial->peer, &dial->answer);
     dial->address_next = 0;
-    if (answer->count > 0) {
-        dial_next(dial);
-    } else if (answer->problem == NULL && answer->pending_ms > 0) {
+    if (answer->named == 0 && answer->problem == NULL && answer->pending_ms > 0) {
         (void)uv_timer_start(&dial->timer, on_retry, answer->pending_ms, 0);
-    } else {
+        return;
+    }
+    if (answer->named == 0) {
         note_unresolved(dial, answer->problem != NULL ? answer->problem : "no address");
     }
+    dial_next(dial);
 }
 
 void dial_start(struct dial *dial, struct peer *peer, enum transport_channel channel)
@@ -141,8 +180,25 @@ static void detach(struct dial *dial, enum qh_err status, bool ending)
 void dial_restart(struct dial *dial)
 {
     detach(dial, QH_ECONN, false);
-    dial->fell_silent = false;
+    dial->fell_silent = dial->patient = false;
     wait_ms(dial, 0);
+}
+
+void dial_greeted(struct peer *peer, const struct conn *inbound)
+{
+    struct dial *dial = &peer->dials[inbound->channel];
+    struct resolver_answer answer;
+    bool reaches = dial->state == DIAL_UP
+                       ? dial->nonce == inbound->hello.nonce
+                       : dial->conn != NULL && dial->conn->state != CONN_CONNECTING;
+
+    /* A listener on [::] sees IPv4 addresses as mapped ones. */
+    (void)snprintf(peer->source, sizeof peer->source, "%s",
+                   inbound->host + (strncmp(inbound->host, "::ffff:", 7) == 0 ? 7 : 0));
+    list_addresses(peer, &answer);
+    if (!reaches && answer.named < answer.count) {
+        dial_restart(dial);
+    }
 }
 
 static void on_timer_closed(uv_handle_t *handle)
@@ -203,11 +259,16 @@ void dial_up(struct conn *conn)
 {
     struct dial *dial = conn->owner;
     struct transport *transport = dial->peer->transport;
+    const struct socket_address *address = &dial->answer.addresses[dial->address_next - 1];
 
     dial_move(dial, DIAL_UP);
+    dial->patient = false;
     dial->peer->refuses = false;
     dial->up_ms = uv_now(transport->loop);
-    resolver_prefer(dial->peer->host, &dial->answer.addresses[dial->address_next - 1]);
+    resolver_prefer(dial->peer->host, address);
+    if (conn->expected != NULL) {
+        (void)resolver_hint(dial->peer->host, address);
+    }
     transport_forget(transport, dial->peer->name, true);
     log_info("connected to a peer: peer=%s channel=%s address=%s group=%s", dial->peer->name,
              dial->channel == TRANSPORT_RAFT ? "raft" : "rpc", conn->address,
@@ -261,11 +322,12 @@ void dial_closed(struct conn *conn)
     struct dial *dial = conn->owner;
     struct peer *peer = dial->peer;
     struct transport *transport = peer->transport;
+    bool bad_guess = conn->expected != NULL && strcmp(conn->name, conn->expected) != 0;
 
     if (!transport->closing) {
         /* This node closed a connection that is no longer the dial's, for example because the
          * address changed. A note about it would suppress the one about the new address. */
-        if (conn->status != QH_ECANCELED && dial->conn == conn) {
+        if (conn->status != QH_ECANCELED && dial->conn == conn && !bad_guess) {
             transport_explain(transport, conn, peer->name);
         }
         if (conn->was_up) {
@@ -274,7 +336,7 @@ void dial_closed(struct conn *conn)
                                           false);
         }
         if (dial->conn == conn) {
-            peer->refuses = conn->told && conn->status == QH_EPEER;
+            peer->refuses = bad_guess ? peer->refuses : conn->told && conn->status == QH_EPEER;
             if (conn->told && conn->status == QH_EGENERATION) {
                 transport->doubt_until_ms = uv_now(transport->loop) + DOUBT_MS;
             }

@@ -17,6 +17,16 @@
 #define TRANSPORT_RETRY_MS_MIN 10u
 #define TRANSPORT_RETRY_MS_MAX 60000u
 
+static struct peer *find_peer(const struct transport *transport, uint64_t id)
+{
+    struct peer *peer = transport->peer_buckets[id % TRANSPORT_BUCKETS];
+
+    while (peer != NULL && peer->id != id) {
+        peer = peer->bucket_next;
+    }
+    return peer;
+}
+
 /* ---- What was already logged. */
 
 static struct transport_note *find_note(struct transport *transport,
@@ -210,11 +220,17 @@ static enum qh_err handle_check(struct conn *conn)
 
 static void handle_up(struct conn *conn)
 {
+    struct peer *peer;
+
     if (conn->dialled) {
         send_proof(conn->env->data, conn); /* It must precede all other frames. */
         dial_up(conn);
-    } else {
-        inbound_up(conn);
+        return;
+    }
+    inbound_up(conn);
+    peer = find_peer(conn->env->data, conn->hello.id);
+    if (peer != NULL) {
+        dial_greeted(peer, conn);
     }
 }
 
@@ -444,16 +460,6 @@ void transport_close(struct transport *transport, void (*closed)(void *data), vo
 }
 
 /* ---- Peers. */
-
-static struct peer *find_peer(const struct transport *transport, uint64_t id)
-{
-    struct peer *peer = transport->peer_buckets[id % TRANSPORT_BUCKETS];
-
-    while (peer != NULL && peer->id != id) {
-        peer = peer->bucket_next;
-    }
-    return peer;
-}
 
 /* Returns false if the address is the same, perhaps in another spelling. */
 static bool set_address(struct peer *peer, const char *name, const char *host, uint16_t port)

@@ -34,6 +34,7 @@ struct dial {
     uv_timer_t timer;              /* until the next attempt, or the next look at the resolver */
     struct resolver_answer answer; /* the addresses of this attempt */
     unsigned address_next;
+    bool patient;      /* an attempt has failed, so the named addresses get their whole time */
     struct conn *conn; /* in DIALLING and UP */
     uint64_t up_ms;    /* loop time when it came up */
     uint64_t nonce;    /* of the peer's process at that time */
@@ -48,11 +49,12 @@ struct peer {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char host[TRANSPORT_HOST_ROOM];
     uint16_t port;
-    bool deferred;          /* see transport_peer_defer() */
-    bool refuses;           /* It has answered the last attempt with QH_EPEER. */
-    unsigned round_trip_us; /* of its last connection that has ended; 0: none */
-    uint64_t forgotten_ms;  /* see transport_forgotten_ms() */
-    unsigned references;    /* held by timers and connections */
+    char source[CONN_ADDRESS_ROOM]; /* from which it last connected, without the port; "": none */
+    bool deferred;                  /* see transport_peer_defer() */
+    bool refuses;                   /* It has answered the last attempt with QH_EPEER. */
+    unsigned round_trip_us;         /* of its last connection that has ended; 0: none */
+    uint64_t forgotten_ms;          /* see transport_forgotten_ms() */
+    unsigned references;            /* held by timers and connections */
     struct dial dials[TRANSPORT_CHANNELS];
 };
 
@@ -105,6 +107,7 @@ void transport_forget(struct transport *transport, const char *who, bool dialled
 /* dial.c */
 void dial_start(struct dial *dial, struct peer *peer, enum transport_channel channel);
 void dial_restart(struct dial *dial); /* the address changed */
+void dial_greeted(struct peer *peer, const struct conn *inbound);
 void dial_stop(struct dial *dial, bool ending);
 enum qh_err dial_check(const struct conn *conn);
 void dial_up(struct conn *conn);

@@ -18,7 +18,8 @@ struct entry {
     char name[RESOLVER_NAME_LENGTH_MAX + 1];                 /* does not change while @running */
     struct socket_address addresses[RESOLVER_ADDRESSES_MAX]; /* with port 0 */
     unsigned count;
-    const char *problem; /* of the last lookup */
+    struct socket_address hint; /* none of @addresses; size 0: there is no hint */
+    const char *problem;        /* of the last lookup */
     bool running;
     bool absolute;               /* the name has resolved with its final dot */
     uint64_t begun_ms, ended_ms; /* of the last lookup; 0: none */
@@ -91,6 +92,9 @@ static void take_addresses(struct entry *entry, const struct socket_address *fou
         }
     }
     entry->count = kept;
+    if (socket_address_find(found, count, &entry->hint) < count) {
+        entry->hint.size = 0;
+    }
 }
 
 /* ---- lookups ---- */
@@ -196,7 +200,7 @@ static void describe(const struct entry *entry, uint16_t port, struct resolver_a
 {
     uint64_t age_ms = clock_monotonic_ms() - entry->begun_ms;
 
-    answer->count = entry->count;
+    answer->count = answer->named = entry->count;
     for (unsigned i = 0; i < entry->count; i++) {
         answer->addresses[i] = socket_address_with_port(&entry->addresses[i], port);
     }
@@ -209,6 +213,11 @@ static void describe(const struct entry *entry, uint16_t port, struct resolver_a
             answer->problem = "no name server answers";
         }
     }
+    /* A hint does not take the place of the first lookup. */
+    if (entry->hint.size > 0 && entry->count < RESOLVER_ADDRESSES_MAX &&
+        (entry->count > 0 || answer->problem != NULL)) {
+        answer->addresses[answer->count++] = socket_address_with_port(&entry->hint, port);
+    }
 }
 
 void resolver_peek(const char *host, uint16_t port, struct resolver_answer *ret_answer)
@@ -218,7 +227,7 @@ void resolver_peek(const char *host, uint16_t port, struct resolver_answer *ret_
     *ret_answer = (struct resolver_answer){.count = 0};
     if (!host_is_name(host)) {
         if (socket_address_parse(host, port, &ret_answer->addresses[0])) {
-            ret_answer->count = 1;
+            ret_answer->count = ret_answer->named = 1;
         } else {
             ret_answer->problem = "it is no address, or its zone is no interface of this machine";
         }
@@ -260,9 +269,27 @@ void resolver_prefer(const char *host, const struct socket_address *address)
         if (index < entry->count) {
             memmove(&entry->addresses[1], &entry->addresses[0], index * sizeof best);
             entry->addresses[0] = best;
+            entry->hint.size = 0;
         }
     }
     mutex_unlock(&lock);
+}
+
+bool resolver_hint(const char *host, const struct socket_address *address)
+{
+    struct socket_address hint = socket_address_with_port(address, 0);
+    struct entry *entry;
+    bool is_new;
+
+    mutex_lock(&lock);
+    entry = host_is_name(host) ? find_or_add(host) : NULL;
+    is_new = entry != NULL && !socket_address_equal(&entry->hint, &hint) &&
+             socket_address_find(entry->addresses, entry->count, &hint) == entry->count;
+    if (is_new) {
+        entry->hint = hint;
+    }
+    mutex_unlock(&lock);
+    return is_new;
 }
 
 const char *resolver_local(const char *host, uint16_t port, struct socket_address *ret_address)
@@ -294,6 +321,7 @@ const char *resolver_local(const char *host, uint16_t port, struct socket_addres
 
 /* ---- the text in which the last good addresses outlast a process ---- */
 
+#define HINT_WORD "hint"
 #define LINE_SIZE_MAX \
     (RESOLVER_NAME_LENGTH_MAX + RESOLVER_ADDRESSES_MAX * SOCKET_ADDRESS_TEXT_ROOM + 1u)
 
@@ -318,28 +346,32 @@ static bool is_repeated(const char *const *hosts, size_t index)
     return false;
 }
 
-static void write_line(struct bytes_writer *writer, const char *name)
+static void write_line(struct bytes_writer *writer, const char *name, bool of_hint)
 {
+    const char *end = of_hint ? " " HINT_WORD "\n" : "\n";
     struct resolver_answer answer;
+    unsigned first, limit;
 
     resolver_peek(name, 0, &answer);
-    if (answer.count == 0) {
+    first = of_hint ? answer.named : 0;
+    limit = of_hint ? answer.count : answer.named;
+    if (first == limit) {
         return;
     }
     bytes_write_span(writer, name, strlen(name));
-    for (unsigned i = 0; i < answer.count; i++) {
+    for (unsigned i = first; i < limit; i++) {
         char text[SOCKET_ADDRESS_TEXT_ROOM];
 
         socket_address_text(&answer.addresses[i], text);
         bytes_write_u8(writer, ' ');
         bytes_write_span(writer, text, strlen(text));
     }
-    bytes_write_u8(writer, '\n');
+    bytes_write_span(writer, end, strlen(end));
 }
 
 QH_RESULT resolver_export(const char *const *hosts, size_t count, struct buffer *ret_text)
 {
-    size_t room = (count + 1) * (LINE_SIZE_MAX + 1);
+    size_t room = (2 * count + 1) * (LINE_SIZE_MAX + 1);
     MEMORY_SCOPED uint8_t *base = malloc(room);
     struct bytes_writer writer;
 
@@ -349,7 +381,8 @@ QH_RESULT resolver_export(const char *const *hosts, size_t count, struct buffer 
     bytes_writer_init(&writer, base, room);
     for (size_t i = 0; i < count; i++) {
         if (host_is_name(hosts[i]) && is_word(hosts[i]) && !is_repeated(hosts, i)) {
-            write_line(&writer, hosts[i]);
+            write_line(&writer, hosts[i], false);
+            write_line(&writer, hosts[i], true);
         }
     }
     QH_ASSERT(!writer.failed);
@@ -385,6 +418,10 @@ static void read_line(struct bytes line)
     copy[line.size] = '\0';
     name = take_word(&rest);
     while (rest != NULL) {
+        if (count == 1 && strcmp(rest, HINT_WORD) == 0 && is_word(name)) {
+            (void)resolver_hint(name, &addresses[0]);
+            return;
+        }
         if (count == RESOLVER_ADDRESSES_MAX ||
             !socket_address_parse(take_word(&rest), 0, &addresses[count++])) {
             return;

@@ -34,6 +34,7 @@
 struct resolver_answer {
     struct socket_address addresses[RESOLVER_ADDRESSES_MAX]; /* the last good ones, best first */
     unsigned count;
+    unsigned named; /* The host has the first so many addresses. A further one is its hint. */
     /* Why the name does not resolve now, as a static text. NULL unless the last lookup has failed
      * or the current one is late. */
     const char *problem;
@@ -56,6 +57,11 @@ void resolver_wait(const char *host, uint64_t until_ms);
 /* Put @address first among those of @host, because a connection to it has worked. */
 void resolver_prefer(const char *host, const struct socket_address *address);
 
+/* A node has proved that it is at @address, which its name @host may get only later. This *hint*
+ * follows the name's addresses until a lookup brings it, or until one of them is preferred. Returns
+ * true if the hint is new. */
+bool resolver_hint(const char *host, const struct socket_address *address);
+
 /* Choose the known address of @host on which to listen. This is the first one that this machine
  * has, and a loopback address only if it has no other. A machine without IPv6 gets 0.0.0.0 for ::.
  * Returns NULL, or a static text that says why there is no such address. */
@@ -65,7 +71,8 @@ const char *resolver_local(const char *host, uint16_t port, struct socket_addres
 
 #define RESOLVER_TEXT_SIZE_MAX 131072u /* a limit for those who read the text from a file */
 
-/* Write a line "NAME ADDRESS...\n" for each of the @hosts that is a name with known addresses.
+/* Write a line "NAME ADDRESS...\n" for each of the @hosts that is a name with known addresses,
+ * and a line "NAME ADDRESS hint\n" for a hint, which older builds ignore.
  * Errors: QH_ENOMEM. Owns: release *ret_text, which may be empty, with buffer_free(). */
 QH_RESULT resolver_export(const char *const *hosts, size_t count, struct buffer *ret_text);
 

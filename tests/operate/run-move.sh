@@ -1,7 +1,7 @@
 #!/bin/bash
 # Nodes start with new addresses in their configurations: one of a pair, without which there is no
-# majority, and a witness, which has no key to write its record with. Then a host name gets another address, and at last
-# no name resolves. Ends with "N passed, N failed".
+# majority, and a witness, which has no key to write its record with. Then two nodes move before their names do, a host
+# name gets another address, and at last no name resolves. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
@@ -16,6 +16,13 @@ sys.exit(not any(node["node"] == sys.argv[1] and node["address"] == sys.argv[2] 
 # Until it has learnt a new address, the application depends on the other node.
 app_knows() { # HOST
     grep -qaF "$1" "$work"/admin/app.cache*
+}
+
+# The node starts at another address, as a pod does, and its name keeps the old one.
+node_start_ahead_of_dns() { # NAME NUMBER
+    node_number[$1]=$2
+    sed -i -E "s/(listen: .*)\.[0-9]+:/\1.$2:/; s/^peer:/&\n  source: $net.$2/" "$work/$1.yaml" &&
+        node_start "$1" && sed -i '/^  source: /d' "$work/$1.yaml"
 }
 
 run cluster_pair
@@ -53,6 +60,21 @@ app_tell "alpha moves"
 check "changes are made" key generate --type ec:P-256 --label second
 
 if production_has names; then
+    node_stop beta
+    run node_start_ahead_of_dns beta 122
+    check "a node is found while its name has the old address" soon voters 3
+    run soon node_is_ready beta
+    check "the application learns where it is" soon app_knows "$net.122"
+    run soon grep -qF "$net.122" "$work/alpha/addresses"
+    node_kill alpha
+    check "and goes there" soon app_at beta
+    run node_start_ahead_of_dns alpha 121
+    check "the next node that moves gets the key from it" soon node_is_ready alpha
+    check "and all three vote" soon voters 3
+    run soon app_knows "$net.121"
+    run node_publish alpha
+    app_tell "nodes move before their names"
+
     node_stop beta
     run node_move beta 112
     run node_start beta

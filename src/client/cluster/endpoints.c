@@ -224,6 +224,13 @@ bool endpoints_is_superseded(const struct endpoints *endpoints, const struct end
 
 const char *endpoints_expected(const struct endpoints *endpoints, const struct endpoint *endpoint)
 {
+    struct resolver_answer answer;
+
+    resolver_peek(endpoint->host, endpoint->port, &answer);
+    if (answer.named < answer.count &&
+        socket_address_equal(&endpoint->address, &answer.addresses[answer.named])) {
+        return endpoint->node;
+    }
     for (size_t i = 0; i < endpoints->count && !endpoint->seed; i++) {
         if (endpoints->list[i] != endpoint && endpoints->list[i]->health.state == HEALTH_UP) {
             return endpoint->node;
@@ -334,6 +341,20 @@ void endpoint_leave_address(struct endpoint *endpoint, const struct socket_addre
 
     if (answer.count > 0 && socket_address_equal(&endpoint->address, address)) {
         endpoint->address = answer.addresses[(index + 1) % answer.count];
+    }
+}
+
+void endpoints_take_moved(const struct endpoints *endpoints, const Quadhsm__Endpoint *moved)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        struct endpoint *endpoint = endpoints->list[i];
+        struct socket_address address;
+
+        if (endpoint->listed && strcmp(endpoint->node, moved->node) == 0 &&
+            endpoint->health.state != HEALTH_UP && socket_address_parse(moved->host, 0, &address) &&
+            resolver_hint(endpoint->host, &address)) {
+            health_hurry(&endpoint->health, clock_monotonic_ms());
+        }
     }
 }
 

@@ -111,7 +111,7 @@ bool endpoints_is_superseded(const struct endpoints *endpoints, const struct end
 uint64_t endpoints_newest_generation(const struct endpoints *endpoints);
 /* The name that the node at @endpoint must have, or "" for any node of the cluster. The listed name
  * does not count for a seed, or while no other node answers, because the cluster may have been
- * restored on nodes with other names. */
+ * restored on nodes with other names. At a hint it always counts. */
 const char *endpoints_expected(const struct endpoints *endpoints, const struct endpoint *endpoint);
 
 /* Check that a list has 1 to NODES_MAX entries with valid names, printable hosts and ports other
@@ -140,6 +140,8 @@ bool endpoint_address(struct endpoint *endpoint, struct socket_address *ret_addr
 /* No connection to @address could be established. The endpoint moves to its next address, unless
  * it has already left this one. */
 void endpoint_leave_address(struct endpoint *endpoint, const struct socket_address *address);
+/* Another node says where a node has @moved. That is a hint for its name, unless it answers. */
+void endpoints_take_moved(const struct endpoints *endpoints, const Quadhsm__Endpoint *moved);
 
 /* ---- the file ---- */
 

@@ -283,7 +283,8 @@ static uint64_t patience_end_ms(const struct probe *probe, const struct resolver
     if (dropped) {
         return probe->begun_ms;
     }
-    if (probe->endpoint->health.failures == 0 && probe->addresses_tried + 1 < answer->count) {
+    if ((probe->endpoint->health.failures == 0 || answer->named < answer->count) &&
+        probe->addresses_tried + 1 < answer->count) {
         return probe->begun_ms + LOOKUP_NEXT_ADDRESS_MS;
     }
     return UINT64_MAX;

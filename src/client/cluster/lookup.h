@@ -11,7 +11,7 @@
 
 #define LOOKUP_FILE_SUFFIX ".addresses" /* follows the path of the cache */
 /* A probe leaves an address that has not accepted the TCP connection within this time, if the name
- * has another one and the endpoint has not failed yet. */
+ * has a hint, or if it has another address and the endpoint has not failed yet. */
 #define LOOKUP_NEXT_ADDRESS_MS 500u
 /* After a lookup has blocked a call for this long, the handle avoids further ones. */
 #define LOOKUP_HUNG_MS 1000u

@@ -269,6 +269,9 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     handle_saw_pong(handle, endpoint);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);
     greeting_take(handle, endpoint, response);
+    for (size_t i = 0; i < pong->n_moved; i++) {
+        endpoints_take_moved(&handle->endpoints, pong->moved[i]);
+    }
     endpoint->answered_ms = now_ms;
     scout_end(endpoint, now_ms);
     (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",

@@ -5,6 +5,8 @@
 
 #include "base/clock.h"
 #include "base/explain.h"
+#include "base/host.h"
+#include "base/resolver.h"
 #include "base/version.h"
 #include "crypto/mech/mech.h"
 #include "hsm/object.h"
@@ -105,6 +107,29 @@ static void give_slots(const struct request *request, Quadhsm__Pong *pong)
     }
 }
 
+/* Tell where this node has found the nodes whose names lag behind. */
+static void give_moved(const struct directory *directory, Quadhsm__Pong *pong)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        struct resolver_answer answer;
+        char text[SOCKET_ADDRESS_TEXT_ROOM];
+        Quadhsm__Endpoint *moved;
+
+        if (!host_is_name(directory->nodes[i].client_host)) {
+            continue;
+        }
+        resolver_peek(directory->nodes[i].client_host, 0, &answer);
+        moved = answer.named < answer.count ? request_append_message(&pong->moved, &pong->n_moved,
+                                                                     &quadhsm__endpoint__descriptor)
+                                            : NULL;
+        if (moved != NULL) {
+            socket_address_text(&answer.addresses[answer.named], text);
+            moved->node = wire_string(directory->nodes[i].name);
+            moved->host = wire_string(text);
+        }
+    }
+}
+
 static void handle_ping(struct request *request)
 {
     struct node *node = request->node;
@@ -124,6 +149,7 @@ static void handle_ping(struct request *request)
         if (request->message->ping->with_slots) {
             give_slots(request, pong);
         }
+        give_moved(view_directory(node->view), pong);
         view_leave();
     }
     request_answer(request, QH_OK, NULL);

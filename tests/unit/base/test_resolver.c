@@ -246,6 +246,49 @@ START_TEST(export_has_a_line_for_each_name_with_addresses)
 }
 END_TEST
 
+static bool hint(const char *host, const char *text)
+{
+    struct socket_address address;
+
+    ck_assert(socket_address_parse(text, 7601, &address));
+    return resolver_hint(host, &address);
+}
+
+START_TEST(a_hint_comes_last_until_a_lookup_brings_it)
+{
+    ck_assert(!hint("192.0.2.1", "192.0.2.2"));
+    ck_assert(hint("a.test", "192.0.2.2"));
+    ck_assert_str_eq(known("a.test"), ""); /* the name was never looked up */
+    resolve_as("a.test", "192.0.2.1");
+    ck_assert_str_eq(known("a.test"), "192.0.2.1 192.0.2.2");
+    ck_assert_uint_eq(answer.named, 1);
+    ck_assert(!hint("a.test", "192.0.2.1") && !hint("a.test", "192.0.2.2"));
+    resolve_as("a.test", "192.0.2.2");
+    ck_assert_str_eq(known("a.test"), "192.0.2.2");
+    ck_assert_uint_eq(answer.named, 1);
+    resolve_as("a.test", "192.0.2.3");
+    ck_assert_str_eq(known("a.test"), "192.0.2.3");
+}
+END_TEST
+
+START_TEST(a_hint_is_saved_and_ends_when_an_address_of_the_name_works)
+{
+    static const char *const hosts[] = {"a.test"};
+    static const char saved[] = "a.test 192.0.2.1\na.test 192.0.2.2 hint\n";
+    struct buffer text;
+
+    import(saved);
+    ck_assert_str_eq(known("a.test"), "192.0.2.1 192.0.2.2");
+    resolver_prefer("a.test", &answer.addresses[1]);
+    ck_assert_int_eq(resolver_export(hosts, 1, &text), QH_OK);
+    ck_assert_uint_eq(text.size, strlen(saved));
+    ck_assert_mem_eq(text.base, saved, text.size);
+    buffer_free(&text);
+    resolver_prefer("a.test", &answer.addresses[0]);
+    ck_assert_str_eq(known("a.test"), "192.0.2.1");
+}
+END_TEST
+
 START_TEST(import_skips_damaged_lines_and_replaces_no_answer)
 {
     resolve_as("a.test", "192.0.2.1");
@@ -295,6 +338,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, the_table_limits_the_threads);
     tcase_add_test(tcase, a_listener_gets_an_address_of_this_machine);
     tcase_add_test(tcase, export_has_a_line_for_each_name_with_addresses);
+    tcase_add_test(tcase, a_hint_comes_last_until_a_lookup_brings_it);
+    tcase_add_test(tcase, a_hint_is_saved_and_ends_when_an_address_of_the_name_works);
     tcase_add_test(tcase, import_skips_damaged_lines_and_replaces_no_answer);
     tcase_add_loop_test(tcase, import_keeps_the_limits_of_names_and_addresses, 0, 3);
     suite_add_tcase(suite, tcase);

@@ -192,6 +192,76 @@ START_TEST(a_peer_that_moved_is_found_by_its_name)
 }
 END_TEST
 
+/* Beta listens on 127.0.0.1 or 127.0.0.2, and connects to alpha from 127.0.0.2. */
+static uint16_t start_beta_at(const char *listen_host)
+{
+    struct transport_config config = fixture_config(&fixture, 1);
+
+    config.listen_host = listen_host;
+    config.listen_port = reserve_port();
+    config.source = "127.0.0.2";
+    fixture_start_with(&fixture, 1, &config);
+    return config.listen_port;
+}
+
+static bool beta_has_hint(void)
+{
+    struct resolver_answer answer;
+
+    resolver_peek("beta.test", 0, &answer);
+    return answer.named < answer.count;
+}
+
+/* The old address is silent for longer than the test may take, or the name has none. */
+START_TEST(a_peer_is_found_at_its_source_before_its_name_follows)
+{
+    uint16_t port = start_beta_at("127.0.0.2");
+
+    fixture.nodes[0].transport->env.handshake_ms = 600000;
+    name_server_black_hole("127.0.0.3", port);
+    name_server_set("beta.test", _i == 0 ? "127.0.0.3" : "");
+    dial("beta.test", port);
+    fixture_introduce(&fixture, 1, 0);
+    FIXTURE_WAIT(&fixture, both_up(0, 1));
+    ck_assert(beta_has_hint());
+}
+END_TEST
+
+/* Behind a NAT, the source address may lead to another node. */
+START_TEST(another_node_at_the_source_gets_no_hello_and_is_no_hint)
+{
+    struct transport_config config = fixture_config(&fixture, 2);
+
+    config.listen_host = "127.0.0.2";
+    config.listen_port = start_beta_at("127.0.0.1");
+    fixture_start_with(&fixture, 2, &config);
+    name_server_set("beta.test", "");
+    dial("beta.test", config.listen_port);
+    fixture_introduce(&fixture, 1, 0);
+    FIXTURE_WAIT(&fixture, transport_counters(fixture.nodes[2].transport)->accepted >= 6);
+    name_server_set("beta.test", "127.0.0.1");
+    FIXTURE_WAIT(&fixture, both_up(0, 1));
+    ck_assert_uint_eq(fixture.nodes[2].checks, 0);
+    ck_assert(!beta_has_hint());
+    ck_assert(!fixture_logged(&fixture, "the peer is not who it should be"));
+}
+END_TEST
+
+START_TEST(the_source_of_a_peer_with_a_numeric_address_is_not_dialled)
+{
+    uint16_t port = start_beta_at("127.0.0.2");
+    const struct transport_counters *counters = transport_counters(fixture.nodes[0].transport);
+    uint64_t dialled;
+
+    dial("127.0.0.1", port);
+    fixture_introduce(&fixture, 1, 0);
+    FIXTURE_WAIT(&fixture, transport_peer_present(fixture.nodes[0].transport, 2));
+    dialled = counters->dialled;
+    FIXTURE_WAIT(&fixture, counters->dialled >= dialled + 8);
+    ck_assert_uint_eq(transport_counters(fixture.nodes[1].transport)->accepted, 0);
+}
+END_TEST
+
 static bool has_ipv6(void)
 {
     struct sockaddr_in6 address = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
@@ -459,6 +529,9 @@ static void add_address_tests(TCase *tcase)
     tcase_add_test(tcase, all_addresses_are_tried_in_turn);
     tcase_add_test(tcase, a_peer_is_found_again_while_its_name_hangs);
     tcase_add_test(tcase, a_peer_that_moved_is_found_by_its_name);
+    tcase_add_loop_test(tcase, a_peer_is_found_at_its_source_before_its_name_follows, 0, 2);
+    tcase_add_test(tcase, another_node_at_the_source_gets_no_hello_and_is_no_hint);
+    tcase_add_test(tcase, the_source_of_a_peer_with_a_numeric_address_is_not_dialled);
     tcase_add_test(tcase, ipv6_works);
     tcase_add_test(tcase, any_address_takes_ipv4_and_names_and_ipv6_if_there_is_any);
     tcase_add_test(tcase, a_removed_peer_is_left_and_may_be_set_again);
