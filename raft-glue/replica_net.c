@@ -11,7 +11,6 @@
 #include "base/log.h"
 #include "raft-glue/net/part.h"
 #include "raft-glue/replica_private.h"
-#include "store/store.h"
 
 const struct replica_node *replica_net_find_node(const struct replica *replica, const char *name)
 {
@@ -105,21 +104,18 @@ unsigned replica_net_round_trip_ms(void *data)
 static bool remember_peer(struct replica *replica, uint64_t id, const char *name)
 {
     const struct replica_node *node = find_address(replica, id, name);
+    unsigned place = 0;
 
-    if (node == NULL) {
-        return false;
+    while (place < replica->peers_count && replica->peers[place] != id) {
+        place++;
     }
-    for (unsigned i = 0; i < replica->peers_count; i++) {
-        if (replica->peers[i] == id) {
-            return transport_peer_set(replica->transport, id, name, node->host, node->port) ==
-                   QH_OK;
-        }
-    }
-    if (replica->peers_count == NODES_MAX ||
+    if (node == NULL || place == NODES_MAX ||
         transport_peer_set(replica->transport, id, name, node->host, node->port) != QH_OK) {
         return false;
     }
-    replica->peers[replica->peers_count++] = id;
+    if (place == replica->peers_count) {
+        replica->peers[replica->peers_count++] = id;
+    }
     return true;
 }
 
@@ -411,8 +407,6 @@ static void on_outbound(void *data, enum transport_channel channel, uint64_t pee
     }
 }
 
-static void arm_campaign(struct replica *replica);
-
 static void on_campaign(uv_timer_t *timer)
 {
     struct replica *replica = timer->data;
@@ -492,9 +486,7 @@ void replica_net_reject(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE
 
     frame[0] = RPC_REJECT;
     memcpy(frame + 1, id, ONCE_ID_SIZE);
-    if (transport_send(replica->transport, TRANSPORT_RPC, peer,
-                       (struct bytes){.base = frame, .size = sizeof frame}, NULL, 0, NULL,
-                       NULL) != QH_OK) {
-        return; /* best effort, because the peer proposes again by itself */
-    }
+    /* A failure is harmless, because the peer proposes again by itself. */
+    (void)!transport_send(replica->transport, TRANSPORT_RPC, peer,
+                          (struct bytes){frame, sizeof frame}, NULL, 0, NULL, NULL);
 }

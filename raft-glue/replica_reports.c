@@ -311,12 +311,10 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
     replica_reports_describe_self(replica, &report);
     report_encode(&report, &writer);
     for (unsigned i = 0; i < replica->peers_count; i++) {
-        enum qh_err err = QH_ECONN;
-
+        /* A failure is harmless, because the next report has the same information. */
         if (transport_peer_reads_reports(replica->transport, replica->peers[i])) {
-            err = transport_send(replica->transport, TRANSPORT_RPC, replica->peers[i],
-                                 (struct bytes){frame, writer.size}, NULL, 0, NULL, NULL);
+            (void)!transport_send(replica->transport, TRANSPORT_RPC, replica->peers[i],
+                                  (struct bytes){frame, writer.size}, NULL, 0, NULL, NULL);
         }
-        (void)err; /* the next report has the same information */
     }
 }

@@ -2,30 +2,25 @@
  * The guard and libraft do that. */
 #include "raft-glue/net/codec.h"
 
-#include <sodium.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/limits.h"
 #include "raft-glue/disk/identity.h"
 
-#define HEADER_SIZE 8u        /* type and zeroes of every message */
-#define APPEND_FIXED_SIZE 40u /* AppendEntries before its entries */
-#define ENTRY_HEAD_SIZE 16u   /* an entry without its data */
-#define RESULT_SIZE 24u
-#define VOTE_SIZE 40u
-#define VOTE_RESULT_SIZE 16u
-#define INSTALL_FIXED_SIZE 40u /* InstallSnapshot before its configuration */
-#define TIMEOUT_NOW_SIZE 24u
+#define FIXED_SIZE_MAX 56u  /* of a head without entries and configuration: InstallSnapshot's */
+#define ENTRY_HEAD_SIZE 16u /* an entry without its data */
 #define CONFIGURATION_FIXED_SIZE 8u
 #define SERVER_FIXED_SIZE 10u
+
+static const uint8_t padding[6];
 
 /* Encoding */
 
 /* The sizes of the parts that codec_encode() writes, so that it allocates once. */
 struct layout {
-    size_t head_size;
+    size_t list_size; /* of the heads of entries, or of the configuration */
     unsigned piece_count;
-    size_t configuration_size;
 };
 
 static QH_RESULT measure_configuration(const struct raft_configuration *conf, size_t *ret_size)
@@ -58,51 +53,26 @@ static QH_RESULT measure_entries(const struct raft_append_entries *append,
             return QH_ELIMIT;
         }
     }
-    ret_layout->head_size =
-        HEADER_SIZE + APPEND_FIXED_SIZE + (size_t)append->n_entries * ENTRY_HEAD_SIZE;
-    ret_layout->piece_count = append->n_entries;
+    *ret_layout = (struct layout){(size_t)append->n_entries * ENTRY_HEAD_SIZE, append->n_entries};
     return QH_OK;
-}
-
-static QH_RESULT measure_install(const struct raft_install_snapshot *install,
-                                 struct layout *ret_layout)
-{
-    enum qh_err err = measure_configuration(&install->conf, &ret_layout->configuration_size);
-
-    ret_layout->head_size = HEADER_SIZE + INSTALL_FIXED_SIZE + ret_layout->configuration_size + 8;
-    ret_layout->piece_count = 1;
-    return err;
 }
 
 static QH_RESULT measure(const struct raft_message *message, struct layout *ret_layout)
 {
-    memset(ret_layout, 0, sizeof(*ret_layout));
+    *ret_layout = (struct layout){0};
     switch (message->type) {
     case RAFT_IO_APPEND_ENTRIES:
         return measure_entries(&message->append_entries, ret_layout);
-    case RAFT_IO_APPEND_ENTRIES_RESULT:
-        ret_layout->head_size = HEADER_SIZE + RESULT_SIZE;
-        return QH_OK;
-    case RAFT_IO_REQUEST_VOTE:
-        ret_layout->head_size = HEADER_SIZE + VOTE_SIZE;
-        return QH_OK;
-    case RAFT_IO_REQUEST_VOTE_RESULT:
-        ret_layout->head_size = HEADER_SIZE + VOTE_RESULT_SIZE;
-        return QH_OK;
     case RAFT_IO_INSTALL_SNAPSHOT:
-        return measure_install(&message->install_snapshot, ret_layout);
+        ret_layout->piece_count = 1;
+        return measure_configuration(&message->install_snapshot.conf, &ret_layout->list_size);
+    case RAFT_IO_APPEND_ENTRIES_RESULT:
+    case RAFT_IO_REQUEST_VOTE:
+    case RAFT_IO_REQUEST_VOTE_RESULT:
     case RAFT_IO_TIMEOUT_NOW:
-        ret_layout->head_size = HEADER_SIZE + TIMEOUT_NOW_SIZE;
         return QH_OK;
     default:
         return QH_EINVAL;
-    }
-}
-
-static void write_zeroes(struct bytes_writer *writer, size_t size)
-{
-    for (size_t i = 0; i < size; i++) {
-        bytes_write_u8(writer, 0);
     }
 }
 
@@ -140,7 +110,7 @@ static void write_vote(struct bytes_writer *writer, const struct raft_request_vo
     bytes_write_u64(writer, vote->last_log_term);
     bytes_write_u8(writer, vote->disrupt_leader);
     bytes_write_u8(writer, vote->pre_vote);
-    write_zeroes(writer, 6);
+    bytes_write_span(writer, padding, sizeof padding);
 }
 
 static void write_vote_result(struct bytes_writer *writer,
@@ -149,7 +119,7 @@ static void write_vote_result(struct bytes_writer *writer,
     bytes_write_u64(writer, result->term);
     bytes_write_u8(writer, result->vote_granted);
     bytes_write_u8(writer, (uint8_t)result->pre_vote);
-    write_zeroes(writer, 6);
+    bytes_write_span(writer, padding, sizeof padding);
 }
 
 static void write_configuration(struct bytes_writer *writer, const struct raft_configuration *conf)
@@ -191,7 +161,7 @@ static void write_head(struct bytes_writer *writer, const struct raft_message *m
                        const struct layout *layout)
 {
     bytes_write_u16(writer, message->type);
-    write_zeroes(writer, 6);
+    bytes_write_span(writer, padding, sizeof padding);
     switch (message->type) {
     case RAFT_IO_APPEND_ENTRIES:
         write_append(writer, &message->append_entries);
@@ -206,7 +176,7 @@ static void write_head(struct bytes_writer *writer, const struct raft_message *m
         write_vote_result(writer, &message->request_vote_result);
         break;
     case RAFT_IO_INSTALL_SNAPSHOT:
-        write_install(writer, &message->install_snapshot, layout->configuration_size);
+        write_install(writer, &message->install_snapshot, layout->list_size);
         break;
     default:
         write_timeout_now(writer, &message->timeout_now);
@@ -242,23 +212,22 @@ QH_RESULT codec_encode(const struct raft_message *message, struct codec_encoded 
     if (err != QH_OK) {
         return err;
     }
-    encoded.head = raft_malloc(layout.head_size);
+    encoded.head = raft_malloc(FIXED_SIZE_MAX + layout.list_size);
     if (encoded.head == NULL) {
         return QH_ENOMEM;
     }
-    if (layout.piece_count > 0) {
+    bytes_writer_init(&writer, encoded.head, FIXED_SIZE_MAX + layout.list_size);
+    write_head(&writer, message, &layout);
+    QH_ASSERT(!writer.failed);
+    encoded.head_size = writer.size;
+    encoded.piece_count = layout.piece_count;
+    encoded.size = encoded.head_size;
+    if (encoded.piece_count > 0) {
         encoded.pieces = raft_malloc(layout.piece_count * sizeof(*encoded.pieces));
         if (encoded.pieces == NULL) {
             raft_free(encoded.head);
             return QH_ENOMEM;
         }
-    }
-    bytes_writer_init(&writer, encoded.head, layout.head_size);
-    write_head(&writer, message, &layout);
-    encoded.head_size = writer.size;
-    encoded.piece_count = layout.piece_count;
-    encoded.size = encoded.head_size;
-    if (encoded.piece_count > 0) {
         encoded.size += list_pieces(message, encoded.pieces);
     }
     *ret_encoded = encoded;
@@ -275,11 +244,11 @@ void codec_encoded_close(struct codec_encoded *encoded)
 /* Decoding. Each reader returns QH_OK only for a complete message with valid values. After an error
  * it has released its own memory. */
 
-static bool read_zeroes(struct bytes_reader *reader, size_t size)
+static bool read_padding(struct bytes_reader *reader)
 {
-    struct bytes span = bytes_read_span(reader, size);
+    struct bytes span = bytes_read_span(reader, sizeof padding);
 
-    return !reader->failed && sodium_is_zero(span.base, span.size) == 1;
+    return !reader->failed && memcmp(span.base, padding, sizeof padding) == 0;
 }
 
 /* Read a bool. Sets *ret_valid to false if it is not one. */
@@ -407,7 +376,7 @@ static QH_RESULT read_vote(struct bytes_reader *reader, struct raft_request_vote
     vote->last_log_term = bytes_read_u64(reader);
     vote->disrupt_leader = read_flag(reader, &valid);
     vote->pre_vote = read_flag(reader, &valid);
-    valid = read_zeroes(reader, 6) && valid;
+    valid = read_padding(reader) && valid;
     valid = valid && reader_done(reader) && vote->term != 0 && vote->candidate_id != 0;
     valid = valid && position_valid(vote->last_log_index, vote->last_log_term, vote->term);
     return valid ? QH_OK : QH_EMALFORMED;
@@ -422,7 +391,7 @@ static QH_RESULT read_vote_result(struct bytes_reader *reader,
     result->term = bytes_read_u64(reader);
     result->vote_granted = read_flag(reader, &valid);
     pre_vote = bytes_read_u8(reader);
-    valid = read_zeroes(reader, 6) && valid;
+    valid = read_padding(reader) && valid;
     valid = valid && reader_done(reader) && result->term != 0;
     if (!valid || (pre_vote != raft_tribool_unknown && pre_vote != raft_tribool_true &&
                    pre_vote != raft_tribool_false)) {
@@ -539,7 +508,7 @@ static QH_RESULT read_timeout_now(struct bytes_reader *reader, struct raft_timeo
 static QH_RESULT read_message(struct bytes_reader *reader, struct raft_message *message)
 {
     message->type = bytes_read_u16(reader);
-    if (!read_zeroes(reader, 6)) {
+    if (!read_padding(reader)) {
         return QH_EMALFORMED;
     }
     switch (message->type) {

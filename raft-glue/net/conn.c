@@ -271,9 +271,7 @@ static void judge_hello(struct conn *conn)
     }
     if (err != QH_OK) {
         conn_abort(conn, err, "cannot answer the hello");
-        return;
-    }
-    if (conn->dialled) {
+    } else if (conn->dialled) {
         conn_rise(conn);
     } else {
         conn_move(conn, CONN_VERDICT);

@@ -347,23 +347,23 @@ QH_RESULT tls_session_new(SSL_CTX *context, bool dialling, enum transport_channe
                           SSL **ret_ssl)
 {
     unsigned char protocols[TLS_PROTOCOLS_SIZE];
-    unsigned size;
     SSL *ssl = SSL_new(context);
 
     ERR_clear_error();
     if (ssl == NULL) {
         return QH_ENOMEM;
     }
-    if (!dialling) {
+    if (dialling) {
+        unsigned size =
+            list_protocols(channel, (unsigned)(uintptr_t)SSL_CTX_get_app_data(context), protocols);
+
+        SSL_set_connect_state(ssl);
+        if (SSL_set_alpn_protos(ssl, protocols, size) != 0) { /* 0 is success */
+            SSL_free(ssl);
+            return QH_ENOMEM;
+        }
+    } else {
         SSL_set_accept_state(ssl);
-        *ret_ssl = ssl;
-        return QH_OK;
-    }
-    SSL_set_connect_state(ssl);
-    size = list_protocols(channel, (unsigned)(uintptr_t)SSL_CTX_get_app_data(context), protocols);
-    if (SSL_set_alpn_protos(ssl, protocols, size) != 0) { /* 0 is success */
-        SSL_free(ssl);
-        return QH_ENOMEM;
     }
     *ret_ssl = ssl;
     return QH_OK;

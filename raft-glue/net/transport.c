@@ -139,7 +139,6 @@ void transport_explain(struct transport *transport, const struct conn *conn, con
 {
     struct transport_note note = {
         .dialled = conn->dialled, .told = conn->told, .status = conn->status};
-    char line[1024];
 
     (void)snprintf(note.who, sizeof note.who, "%s", who);
     if (find_note(transport, &note) != NULL) {
@@ -147,15 +146,8 @@ void transport_explain(struct transport *transport, const struct conn *conn, con
     }
     transport->notes[transport->note_next] = note;
     transport->note_next = (transport->note_next + 1) % TRANSPORT_NOTES_MAX;
-    (void)snprintf(line, sizeof line, "%s: %s (%s) peer=%s address=%s; %s", what_happened(conn),
-                   cause(transport, conn), conn->detail, who, conn->address, advice(conn));
-    if (level_of(conn) == LOG_LEVEL_ERROR) {
-        log_error("%s", line);
-    } else if (level_of(conn) == LOG_LEVEL_WARNING) {
-        log_warning("%s", line);
-    } else {
-        log_info("%s", line);
-    }
+    log_line(level_of(conn), "%s: %s (%s) peer=%s address=%s; %s", what_happened(conn),
+             cause(transport, conn), conn->detail, who, conn->address, advice(conn));
 }
 
 /* ---- Proofs of the master key. */
@@ -382,30 +374,16 @@ static void init_handles(struct transport *transport, uv_loop_t *loop)
     transport_hold(transport);
 }
 
-/* Without a source, *ret_address stays as it is. */
-static bool parse_source(const char *source, struct sockaddr_storage *ret_address)
-{
-    struct socket_address address;
-
-    if (source == NULL || source[0] == '\0') {
-        return true;
-    }
-    if (!socket_address_parse(source, 0, &address)) {
-        return false;
-    }
-    memcpy(ret_address, address.opaque, address.size);
-    return true;
-}
-
 QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
                         struct transport_callbacks callbacks, struct transport **ret_transport)
 {
-    struct sockaddr_storage source = {0};
+    bool has_source = config->source != NULL && config->source[0] != '\0';
+    struct socket_address source = {.size = 0};
     struct transport *transport;
     enum qh_err err;
 
-    if (!parse_source(config->source, &source) || config->retry_ms < TRANSPORT_RETRY_MS_MIN ||
-        config->retry_ms > TRANSPORT_RETRY_MS_MAX ||
+    if ((has_source && !socket_address_parse(config->source, 0, &source)) ||
+        config->retry_ms < TRANSPORT_RETRY_MS_MIN || config->retry_ms > TRANSPORT_RETRY_MS_MAX ||
         strlen(config->listen_host) >= TRANSPORT_HOST_ROOM) {
         return QH_EINVAL;
     }
@@ -414,7 +392,7 @@ QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
         return QH_ENOMEM;
     }
     copy_config(transport, config, callbacks);
-    transport->env.source = source;
+    memcpy(&transport->env.source, source.opaque, source.size);
     err = pipe_method_new(&transport->env.bio_method);
     if (err == QH_OK) {
         err = tls_context_new(&config->tls, &transport->env.tls);
@@ -626,17 +604,25 @@ bool transport_peer_present(const struct transport *transport, uint64_t id)
     return find_inbound(transport, id) != NULL;
 }
 
-/* Frames come only from the newest connection of a channel. */
+/* Only the newest connection of a channel is up, because inbound_up() closes the others. */
+static const struct conn *find_on_channel(const struct transport *transport,
+                                          enum transport_channel channel, uint64_t id)
+{
+    const struct conn *conn = find_inbound(transport, id);
+
+    while (conn != NULL &&
+           (conn->state != CONN_UP || conn->hello.id != id || conn->channel != channel)) {
+        conn = conn->bucket_next;
+    }
+    return conn;
+}
+
 bool transport_peer_proved(const struct transport *transport, enum transport_channel channel,
                            uint64_t id)
 {
-    for (const struct conn *conn = find_inbound(transport, id); conn != NULL;
-         conn = conn->bucket_next) {
-        if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == channel) {
-            return conn->proved;
-        }
-    }
-    return false;
+    const struct conn *conn = find_on_channel(transport, channel, id);
+
+    return conn != NULL && conn->proved;
 }
 
 const uint8_t *transport_peer_pin(const struct transport *transport, uint64_t id)
@@ -649,19 +635,12 @@ const uint8_t *transport_peer_pin(const struct transport *transport, uint64_t id
 uint64_t transport_heard_ms(const struct transport *transport, enum transport_channel channel,
                             uint64_t id)
 {
-    uint64_t heard_ms = 0;
+    const struct conn *conn = find_on_channel(transport, channel, id);
 
     if (transport->paused) {
         return uv_now(transport->loop);
     }
-    for (const struct conn *conn = find_inbound(transport, id); conn != NULL;
-         conn = conn->bucket_next) {
-        if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == channel &&
-            conn->read_ms > heard_ms) {
-            heard_ms = conn->read_ms;
-        }
-    }
-    return heard_ms;
+    return conn != NULL ? conn->read_ms : 0;
 }
 
 uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t id)
@@ -745,16 +724,9 @@ bool transport_peer_reads_parts(const struct transport *transport, uint64_t id)
 
 uint64_t transport_arriving_size(const struct transport *transport, uint64_t id)
 {
-    uint64_t size = 0;
+    const struct conn *conn = find_on_channel(transport, TRANSPORT_RAFT, id);
 
-    for (const struct conn *conn = find_inbound(transport, id); conn != NULL;
-         conn = conn->bucket_next) {
-        if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == TRANSPORT_RAFT &&
-            conn->reader.head_size == FRAME_HEAD_SIZE) {
-            size += conn->reader.size;
-        }
-    }
-    return size;
+    return conn != NULL && conn->reader.head_size == FRAME_HEAD_SIZE ? conn->reader.size : 0;
 }
 
 void transport_pause(struct transport *transport, bool paused)

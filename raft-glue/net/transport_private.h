@@ -73,7 +73,6 @@ struct transport {
     char listen_host[TRANSPORT_HOST_ROOM];
     uint16_t port;
     struct listener listener;
-    bool listening;
     uv_idle_t idle;   /* keeps the loop from sleeping while callbacks are due */
     uv_check_t check; /* calls them */
     struct peer *peers;
