@@ -5,10 +5,10 @@
 #include <raft.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 #include <uv.h>
 
 #include "base/log.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/applied_index.h"
 #include "raft-glue/disk/copy.h"
@@ -54,30 +54,20 @@ static enum qh_err err_from_raft(int rv)
     }
 }
 
-static QH_RESULT build_configuration(const struct replica_member *members, unsigned count,
-                                     struct raft_configuration *ret_configuration)
+static QH_RESULT add_members(const struct replica_member *members, unsigned count,
+                             struct raft_configuration *configuration)
 {
-    struct raft_configuration configuration;
-
     /* All become voters. libraft needs this entry to fit into one block of the disk. */
-    if (count == 0 || count > VOTERS_MAX) {
-        return QH_EINVAL;
-    }
-    raft_configuration_init(&configuration);
-    for (unsigned i = 0; i < count; i++) {
-        enum qh_err err = QH_EINVAL;
+    enum qh_err err = count == 0 || count > VOTERS_MAX ? QH_EINVAL : QH_OK;
 
-        if (members[i].id != 0 && identity_name_valid(members[i].name)) {
-            err = err_from_raft(
-                raft_configuration_add(&configuration, members[i].id, members[i].name, RAFT_VOTER));
+    for (unsigned i = 0; i < count && err == QH_OK; i++) {
+        if (members[i].id == 0 || !identity_name_valid(members[i].name)) {
+            return QH_EINVAL;
         }
-        if (err != QH_OK) {
-            raft_configuration_close(&configuration);
-            return err;
-        }
+        err = err_from_raft(
+            raft_configuration_add(configuration, members[i].id, members[i].name, RAFT_VOTER));
     }
-    *ret_configuration = configuration;
-    return QH_OK;
+    return err;
 }
 
 static bool is_among(const struct identity *identity, const struct replica_member *members,
@@ -144,19 +134,33 @@ static QH_RESULT run_step(const char *dir, const struct identity *identity, raft
     return err;
 }
 
-static QH_RESULT bootstrap_locked(const char *dir, const struct replica_member *members,
-                                  unsigned count, const struct raft_configuration *configuration)
+/* Check @members, lock the directory, and load its identity, which must be among them.
+ * Owns: close @configuration and *ret_lock_fd, also after an error. */
+static QH_RESULT begin(const char *dir, const struct replica_member *members, unsigned count,
+                       struct raft_configuration *configuration, int *ret_lock_fd,
+                       struct identity *ret_identity)
 {
+    enum qh_err err = add_members(members, count, configuration);
+
+    if (err == QH_OK) {
+        err = datadir_lock(dir, ret_lock_fd);
+    }
+    if (err == QH_OK) {
+        err = identity_load(dir, ret_identity);
+    }
+    return err == QH_OK && !is_among(ret_identity, members, count) ? QH_EINVAL : err;
+}
+
+QH_RESULT replica_bootstrap(const char *dir, const struct replica_member *members, unsigned count)
+{
+    SCOPED(raft_configuration_close) struct raft_configuration configuration = {0};
+    FD_SCOPED int lock_fd = -1;
     struct datadir_summary summary;
     struct identity identity;
-    enum qh_err err;
+    enum qh_err err = begin(dir, members, count, &configuration, &lock_fd, &identity);
 
-    err = identity_load(dir, &identity);
     if (err != QH_OK) {
         return err;
-    }
-    if (!is_among(&identity, members, count)) {
-        return QH_EINVAL;
     }
     err = datadir_check(dir, identity.member);
     if (err == QH_OK) {
@@ -166,7 +170,7 @@ static QH_RESULT bootstrap_locked(const char *dir, const struct replica_member *
         err = QH_EEXIST;
     }
     if (err == QH_OK) {
-        err = run_step(dir, &identity, raft_bootstrap, configuration);
+        err = run_step(dir, &identity, raft_bootstrap, &configuration);
     }
     if (err != QH_OK) {
         return err;
@@ -175,25 +179,6 @@ static QH_RESULT bootstrap_locked(const char *dir, const struct replica_member *
      * start corrects. In the other order, the node would believe that it had lost its disk. */
     identity.member = true;
     return identity_store(dir, &identity);
-}
-
-QH_RESULT replica_bootstrap(const char *dir, const struct replica_member *members, unsigned count)
-{
-    struct raft_configuration configuration;
-    enum qh_err err;
-    int lock_fd;
-
-    err = build_configuration(members, count, &configuration);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = datadir_lock(dir, &lock_fd);
-    if (err == QH_OK) {
-        err = bootstrap_locked(dir, members, count, &configuration);
-        (void)close(lock_fd);
-    }
-    raft_configuration_close(&configuration);
-    return err;
 }
 
 static QH_RESULT back_up(const char *dir, const struct identity *identity)
@@ -210,19 +195,16 @@ static QH_RESULT back_up(const char *dir, const struct identity *identity)
     return err;
 }
 
-static QH_RESULT recover_locked(const char *dir, const struct replica_member *members,
-                                unsigned count, const struct raft_configuration *configuration,
-                                uint64_t generation_min, uint64_t *ret_generation)
+QH_RESULT replica_recover(const char *dir, const struct replica_member *members, unsigned count,
+                          uint64_t generation_min, uint64_t *ret_generation)
 {
+    SCOPED(raft_configuration_close) struct raft_configuration configuration = {0};
+    FD_SCOPED int lock_fd = -1;
     struct identity identity;
-    enum qh_err err;
+    enum qh_err err = begin(dir, members, count, &configuration, &lock_fd, &identity);
 
-    err = identity_load(dir, &identity);
     if (err != QH_OK) {
         return err;
-    }
-    if (!is_among(&identity, members, count)) {
-        return QH_EINVAL;
     }
     err = datadir_check(dir, true);
     if (err == QH_OK) {
@@ -233,7 +215,7 @@ static QH_RESULT recover_locked(const char *dir, const struct replica_member *me
         err = applied_index_remove(dir);
     }
     if (err == QH_OK) {
-        err = run_step(dir, &identity, raft_recover, configuration);
+        err = run_step(dir, &identity, raft_recover, &configuration);
     }
     if (err != QH_OK) {
         return err;
@@ -246,25 +228,5 @@ static QH_RESULT recover_locked(const char *dir, const struct replica_member *me
     if (err == QH_OK) {
         *ret_generation = identity.generation;
     }
-    return err;
-}
-
-QH_RESULT replica_recover(const char *dir, const struct replica_member *members, unsigned count,
-                          uint64_t generation_min, uint64_t *ret_generation)
-{
-    struct raft_configuration configuration;
-    enum qh_err err;
-    int lock_fd;
-
-    err = build_configuration(members, count, &configuration);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = datadir_lock(dir, &lock_fd);
-    if (err == QH_OK) {
-        err = recover_locked(dir, members, count, &configuration, generation_min, ret_generation);
-        (void)close(lock_fd);
-    }
-    raft_configuration_close(&configuration);
     return err;
 }

@@ -7,8 +7,6 @@
  *
  * Snapshots are taken as entries are applied. Therefore, while the leader knows of a node that
  * still has data to remove, it adds entries. These are store digests. */
-#include <stdlib.h>
-
 #include "base/distance.h"
 #include "base/log.h"
 #include "base/os/folder.h"

@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "raft-glue/base/heap.h"
 #include "raft-glue/entry/mac.h"
 #include "raft-glue/replica_private.h"
 

@@ -5,6 +5,7 @@
 #include <elf.h>
 #include <link.h>
 #include <raft.h>
+#include <sodium.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -73,13 +74,6 @@ static size_t note_padded(size_t size)
     return (size + 3) & ~(size_t)3;
 }
 
-static void hex_encode(const uint8_t *bytes, size_t size, char *ret_text)
-{
-    for (size_t i = 0; i < size; i++) {
-        (void)snprintf(ret_text + 2 * i, 3, "%02x", bytes[i]);
-    }
-}
-
 /* Search the notes in [@notes, @notes + @size) for the build id. */
 static void notes_read(const uint8_t *notes, size_t size, struct version_library *library)
 {
@@ -97,7 +91,8 @@ static void notes_read(const uint8_t *notes, size_t size, struct version_library
         if (header.n_type == NT_GNU_BUILD_ID && header.n_namesz == sizeof NOTE_NAME &&
             memcmp(notes + sizeof header, NOTE_NAME, sizeof NOTE_NAME) == 0 &&
             header.n_descsz <= VERSION_ID_LENGTH_MAX / 2) {
-            hex_encode(notes + sizeof header + name_size, header.n_descsz, library->build_id);
+            (void)sodium_bin2hex(library->build_id, sizeof library->build_id,
+                                 notes + sizeof header + name_size, header.n_descsz);
             return;
         }
         notes += total;

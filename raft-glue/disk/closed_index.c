@@ -4,21 +4,15 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/os/folder.h"
 #include "base/scoped.h"
+#include "raft-glue/disk/sector.h"
 
+#define MAGIC "QHCLOSED"
 #define MAGIC_SIZE 8u
 #define VERSION 1u
 #define CHECKSUM_SIZE 32u
 #define SUMMED_SIZE (CLOSED_INDEX_SIZE - CHECKSUM_SIZE)
-
-static const uint8_t magic[MAGIC_SIZE] = {'Q', 'H', 'C', 'L', 'O', 'S', 'E', 'D'};
-
-static void checksum(const uint8_t *base, uint8_t ret_sum[CHECKSUM_SIZE])
-{
-    (void)crypto_generichash(ret_sum, CHECKSUM_SIZE, base, SUMMED_SIZE, NULL, 0);
-}
 
 static QH_RESULT decode(struct bytes content, uint64_t *ret_index)
 {
@@ -26,10 +20,10 @@ static QH_RESULT decode(struct bytes content, uint64_t *ret_index)
     struct bytes_reader reader;
     uint32_t version;
 
-    if (content.size != CLOSED_INDEX_SIZE || memcmp(content.base, magic, MAGIC_SIZE) != 0) {
+    if (content.size != CLOSED_INDEX_SIZE || memcmp(content.base, MAGIC, MAGIC_SIZE) != 0) {
         return QH_ECORRUPT;
     }
-    checksum(content.base, sum);
+    (void)crypto_generichash(sum, sizeof sum, content.base, SUMMED_SIZE, NULL, 0);
     if (sodium_memcmp(sum, content.base + SUMMED_SIZE, CHECKSUM_SIZE) != 0) {
         return QH_ECORRUPT;
     }
@@ -60,15 +54,9 @@ QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index)
 
 QH_RESULT closed_index_write(int dir_fd, uint64_t index)
 {
-    uint8_t content[CLOSED_INDEX_SIZE];
-    struct bytes_writer writer;
+    uint8_t sector[SECTOR_SIZE];
 
-    bytes_writer_init(&writer, content, sizeof(content));
-    bytes_write_span(&writer, magic, MAGIC_SIZE);
-    bytes_write_u32(&writer, VERSION);
-    bytes_write_u32(&writer, 0);
-    bytes_write_u64(&writer, index);
-    checksum(content, content + SUMMED_SIZE);
-    QH_ASSERT(!writer.failed && writer.size == SUMMED_SIZE);
-    return folder_replace_at(dir_fd, CLOSED_INDEX_NAME, (struct bytes){content, sizeof(content)});
+    /* The file is the beginning of a sector whose number is the index. */
+    sector_encode(MAGIC, index, NULL, 0, sector);
+    return folder_replace_at(dir_fd, CLOSED_INDEX_NAME, (struct bytes){sector, CLOSED_INDEX_SIZE});
 }

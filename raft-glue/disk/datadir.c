@@ -150,13 +150,23 @@ static QH_RESULT check_writable(const struct logdir *logdir)
         "let this user write it, and check that the disk is not mounted read-only");
 }
 
-static enum qh_err missing(const char *path, bool member)
+static enum qh_err missing(const char *dir, bool member)
 {
     enum qh_err err = member ? QH_EROLLEDBACK : QH_EIO;
 
-    log_error("data directory refused: it is not there file=%s error=%s; %s", path, err_name(err),
-              member ? LOGDIR_REJOIN : "make the node again");
+    log_error("data directory refused: it is not there file=%s/raft error=%s; %s", dir,
+              err_name(err), member ? LOGDIR_REJOIN : "make the node again");
     return err;
+}
+
+static QH_RESULT open_log(const char *dir, struct logdir *ret_logdir)
+{
+    char path[PATH_MAX];
+
+    if (snprintf(path, sizeof(path), "%s/raft", dir) >= (int)sizeof(path)) {
+        return QH_ESYSTEM;
+    }
+    return logdir_open(path, ret_logdir);
 }
 
 static void fill_summary(const struct logdir *logdir, struct datadir_summary *ret_summary)
@@ -183,15 +193,10 @@ QH_RESULT datadir_check(const char *dir, bool member)
 QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_summary *ret_summary)
 {
     SCOPED(logdir_close) struct logdir logdir = {.fd = -1};
-    char path[PATH_MAX];
-    enum qh_err err;
+    enum qh_err err = open_log(dir, &logdir);
 
-    if (snprintf(path, sizeof(path), "%s/raft", dir) >= (int)sizeof(path)) {
-        return QH_ESYSTEM;
-    }
-    err = logdir_open(path, &logdir);
     if (err != QH_OK) {
-        return err == QH_ENOTFOUND ? missing(path, member) : err;
+        return err == QH_ENOTFOUND ? missing(dir, member) : err;
     }
     err = check_room(&logdir);
     if (err == QH_OK) {
@@ -215,13 +220,8 @@ QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_sum
 /* Owns: logdir_close(), also after an error. */
 static QH_RESULT open_checked(const char *dir, struct logdir *ret_logdir)
 {
-    char path[PATH_MAX];
-    enum qh_err err;
+    enum qh_err err = open_log(dir, ret_logdir);
 
-    if (snprintf(path, sizeof(path), "%s/raft", dir) >= (int)sizeof(path)) {
-        return QH_ESYSTEM;
-    }
-    err = logdir_open(path, ret_logdir);
     return err == QH_OK ? logdir_check(ret_logdir, false) : err;
 }
 

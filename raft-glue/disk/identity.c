@@ -51,11 +51,6 @@ static uint64_t draw_number(void)
     return number;
 }
 
-static void checksum(const uint8_t *base, size_t size, uint8_t ret_sum[CHECKSUM_SIZE])
-{
-    (void)crypto_generichash(ret_sum, CHECKSUM_SIZE, base, size, NULL, 0);
-}
-
 static size_t encode(const struct identity *identity, uint8_t *base, size_t room)
 {
     size_t length = strlen(identity->name);
@@ -81,7 +76,7 @@ static size_t encode(const struct identity *identity, uint8_t *base, size_t room
         bytes_write_u64(&writer, identity->peers[i].start_count);
         bytes_write_u64(&writer, identity->peers[i].nonce);
     }
-    checksum(base, writer.size, sum);
+    (void)crypto_generichash(sum, sizeof(sum), base, writer.size, NULL, 0);
     bytes_write_span(&writer, sum, sizeof(sum));
     QH_ASSERT(!writer.failed);
     return writer.size;
@@ -160,7 +155,7 @@ static QH_RESULT decode(const uint8_t *base, size_t size, struct identity *ret_i
     if (size < MAGIC_SIZE + 4 + CHECKSUM_SIZE || memcmp(base, magic, MAGIC_SIZE) != 0) {
         return QH_ECORRUPT;
     }
-    checksum(base, size - CHECKSUM_SIZE, sum);
+    (void)crypto_generichash(sum, sizeof(sum), base, size - CHECKSUM_SIZE, NULL, 0);
     if (sodium_memcmp(sum, base + size - CHECKSUM_SIZE, CHECKSUM_SIZE) != 0) {
         return QH_ECORRUPT;
     }

@@ -14,7 +14,7 @@
 #define SECTOR_SIZE 512u /* bytes */
 #define SECTOR_VALUES_MAX 16u
 
-/* @kind has 8 characters. @number is not 0. */
+/* @kind has 8 characters. sector_decode() needs a @number other than 0. */
 void sector_encode(const char *kind, uint64_t number, const uint64_t *values, unsigned count,
                    uint8_t ret_sector[SECTOR_SIZE]);
 

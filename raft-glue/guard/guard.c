@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "raft-glue/entry/entry.h"
 #include "raft-glue/guard/guard_private.h"
+#include "raft-glue/guard/members.h"
 
 #define GUARD_WHY_SIZE 1024u
 
@@ -300,12 +301,9 @@ static bool tick_is_postponed(const struct guard *guard)
 
 static bool is_voter(const struct raft *raft)
 {
-    for (unsigned i = 0; i < raft->configuration.n; i++) {
-        if (raft->configuration.servers[i].id == raft->id) {
-            return raft->configuration.servers[i].role == RAFT_VOTER;
-        }
-    }
-    return false;
+    const struct raft_server *self = members_find(raft, raft->id);
+
+    return self != NULL && self->role == RAFT_VOTER;
 }
 
 void guard_drop_leader(struct raft *raft)

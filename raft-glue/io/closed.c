@@ -13,10 +13,8 @@
  * the note was lowered (@turn), and why there are no looks while something is being removed. */
 #include <dirent.h>
 #include <inttypes.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "base/os/folder.h"

@@ -27,7 +27,6 @@
  * node commits nothing until such a snapshot is installed. */
 #include <limits.h>
 #include <stdatomic.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
