@@ -127,7 +127,7 @@ struct store_digest_sum store_digest_count(const struct secret *key, const struc
 {
     struct count count = {.key = key};
 
-    store_view_each(view, count_record, &count);
+    store_view_scan(view, (struct bytes){NULL, 0}, count_record, &count);
     return count.sum;
 }
 

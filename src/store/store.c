@@ -291,7 +291,7 @@ void store_view_scan(const struct store_view *view, struct bytes after, store_vi
 }
 
 struct each {
-    uint64_t revision; /* 0: all; else those that expire up to it */
+    uint64_t revision; /* The visit ends with the records that expire at it. */
     store_visit visit;
     void *data;
 };
@@ -301,8 +301,7 @@ static bool each_record(void *data, const struct record *record)
     const struct each *each = data;
     struct store_record public = store_record_from(record);
 
-    return (each->revision == 0 || record->expires_at <= each->revision) &&
-           each->visit(each->data, &public);
+    return record->expires_at <= each->revision && each->visit(each->data, &public);
 }
 
 void store_each_expiring(const struct store *store, uint64_t revision, store_visit visit,
@@ -311,13 +310,6 @@ void store_each_expiring(const struct store *store, uint64_t revision, store_vis
     struct each each = {revision, visit, data};
 
     tree_visit_all(&store->expiring, each_record, &each);
-}
-
-void store_view_each(const struct store_view *view, store_visit visit, void *data)
-{
-    struct each each = {0, visit, data};
-
-    tree_visit_all(&view->records, each_record, &each);
 }
 
 QH_RESULT store_freeze(const struct store *store, struct store_view **ret_view)

@@ -101,9 +101,8 @@ void store_watch(struct store *store, store_watch_cb watch, void *data);
 QH_RESULT store_freeze(const struct store *store, struct store_view **ret_view);
 void store_view_release(struct store_view *view); /* NULL is allowed. */
 uint64_t store_view_revision(const struct store_view *view);
-/* Visit all records in key order, until @visit returns false. Thread: any, one at a time. */
-void store_view_each(const struct store_view *view, store_visit visit, void *data);
-/* The same, but start at the first key that is greater than @after (empty: at the first one). */
+/* Visit the records in key order, until @visit returns false. Start at the first key that is
+ * greater than @after (empty: at the first one). Thread: any, one at a time. */
 void store_view_scan(const struct store_view *view, struct bytes after, store_visit visit,
                      void *data);
 /* How many records have keys that begin with @prefix. O(log n). Thread: any, one at a time. */

@@ -48,41 +48,23 @@ static bool is_copied(const struct record *record)
     return record->value_size <= SNAPSHOT_COPY_MAX;
 }
 
-/* The sizes of a view's encoding. */
+/* The memory that the encoding of a view needs. */
 struct snapshot_plan {
-    uint64_t size;       /* of the whole encoding */
     uint64_t arena_size; /* of the pieces that are not in the view */
     uint64_t piece_count;
-    uint64_t record_count;
 };
 
 static bool plan_record(void *data, const struct record *record)
 {
     struct snapshot_plan *plan = data;
-    uint64_t copied = SNAPSHOT_RECORD_SIZE, data_size = record_size(record);
 
+    plan->arena_size += SNAPSHOT_RECORD_SIZE;
     if (is_copied(record)) {
-        copied += data_size;
+        plan->arena_size += record_size(record);
     } else {
-        plan->size += data_size;
         plan->piece_count += 2; /* key and value, and the arena after them */
     }
-    plan->size += copied;
-    plan->arena_size += copied;
-    plan->record_count++;
     return true;
-}
-
-static struct snapshot_plan plan_snapshot(const struct store_view *view)
-{
-    struct tree_place start = {TREE_BEFORE_KEY, {NULL, 0}};
-    struct snapshot_plan plan = {0};
-
-    plan.size = SNAPSHOT_HEADER_SIZE + SNAPSHOT_CHECKSUM_SIZE;
-    plan.arena_size = plan.size;
-    plan.piece_count = 2; /* the first piece of the arena, and the checksum */
-    tree_visit(&view->records, start, plan_record, &plan);
-    return plan;
 }
 
 struct snapshot_encoder {
@@ -95,9 +77,7 @@ struct snapshot_encoder {
 
 static void add_piece(struct snapshot_encoder *encoder, const void *base, size_t size)
 {
-    encoder->pieces[encoder->piece_count].base = base;
-    encoder->pieces[encoder->piece_count].size = size;
-    encoder->piece_count++;
+    encoder->pieces[encoder->piece_count++] = (struct store_piece){base, size};
 }
 
 static void add_hashed(struct snapshot_encoder *encoder, const void *base, size_t size)
@@ -139,7 +119,6 @@ static bool encode_record(void *data, const struct record *record)
 static void encode_view(struct snapshot_encoder *encoder, const struct store_view *view,
                         const struct snapshot_plan *plan)
 {
-    struct tree_place start = {TREE_BEFORE_KEY, {NULL, 0}};
     uint8_t checksum[SNAPSHOT_CHECKSUM_SIZE];
 
     QH_ASSERT(crypto_generichash_init(&encoder->hash, NULL, 0, SNAPSHOT_CHECKSUM_SIZE) == 0);
@@ -147,8 +126,8 @@ static void encode_view(struct snapshot_encoder *encoder, const struct store_vie
     bytes_write_u32(&encoder->arena, SNAPSHOT_VERSION);
     bytes_write_u32(&encoder->arena, 0);
     bytes_write_u64(&encoder->arena, view->revision);
-    bytes_write_u64(&encoder->arena, plan->record_count);
-    tree_visit(&view->records, start, encode_record, encoder);
+    bytes_write_u64(&encoder->arena, tree_count(&view->records));
+    tree_visit_all(&view->records, encode_record, encoder);
     end_piece(encoder);
     QH_ASSERT(crypto_generichash_final(&encoder->hash, checksum, sizeof checksum) == 0);
     bytes_write_span(&encoder->arena, checksum, sizeof checksum);
@@ -161,13 +140,16 @@ static void encode_view(struct snapshot_encoder *encoder, const struct store_vie
 QH_RESULT store_snapshot_encode_within(const struct store_view *view, uint64_t size_max,
                                        struct store_snapshot *ret_snapshot)
 {
-    struct snapshot_plan plan = plan_snapshot(view);
+    uint64_t size = store_snapshot_size(tree_count(&view->records), view->data_size);
+    /* There are at least the first piece of the arena and the checksum. */
+    struct snapshot_plan plan = {SNAPSHOT_HEADER_SIZE + SNAPSHOT_CHECKSUM_SIZE, 2};
     struct snapshot_encoder encoder = {0};
     uint8_t *arena;
 
-    if (plan.size > size_max) {
+    if (size > size_max) {
         return QH_ELIMIT;
     }
+    tree_visit_all(&view->records, plan_record, &plan);
     encoder.pieces = calloc(plan.piece_count, sizeof *encoder.pieces);
     arena = malloc(plan.arena_size);
     if (encoder.pieces == NULL || arena == NULL) {
@@ -178,10 +160,8 @@ QH_RESULT store_snapshot_encode_within(const struct store_view *view, uint64_t s
     bytes_writer_init(&encoder.arena, arena, plan.arena_size);
     encoder.piece_begin = arena;
     encode_view(&encoder, view, &plan);
-    ret_snapshot->pieces = encoder.pieces;
-    ret_snapshot->piece_count = encoder.piece_count;
-    ret_snapshot->size = plan.size;
-    ret_snapshot->arena = arena;
+    *ret_snapshot = (struct store_snapshot){
+        .pieces = encoder.pieces, .piece_count = encoder.piece_count, .size = size, .arena = arena};
     return QH_OK;
 }
 
@@ -208,14 +188,11 @@ static QH_RESULT check_head(struct bytes encoded)
 {
     struct bytes_reader reader;
 
-    if (encoded.size < SNAPSHOT_HEADER_SIZE + SNAPSHOT_CHECKSUM_SIZE) {
+    if (encoded.size < SNAPSHOT_HEADER_SIZE + SNAPSHOT_CHECKSUM_SIZE ||
+        memcmp(encoded.base, snapshot_magic, SNAPSHOT_MAGIC_SIZE) != 0) {
         return QH_ECORRUPT;
     }
-    bytes_reader_init(&reader, encoded.base, encoded.size);
-    if (memcmp(bytes_read_span(&reader, SNAPSHOT_MAGIC_SIZE).base, snapshot_magic,
-               SNAPSHOT_MAGIC_SIZE) != 0) {
-        return QH_ECORRUPT;
-    }
+    bytes_reader_init(&reader, encoded.base + SNAPSHOT_MAGIC_SIZE, sizeof(uint32_t));
     return bytes_read_u32(&reader) == SNAPSHOT_VERSION ? QH_OK : QH_EVERSION;
 }
 
@@ -234,12 +211,10 @@ QH_RESULT store_snapshot_verify(struct bytes encoded)
 }
 
 /* Can a store at @revision have a record with these revisions? */
-static bool revisions_fit(const struct record *record, uint64_t revision)
+static bool revisions_fit(const struct store_record *record, uint64_t revision)
 {
-    if (record->create_revision == 0 || record->create_revision > record->mod_revision) {
-        return false;
-    }
-    if (record->mod_revision > revision) {
+    if (record->create_revision == 0 || record->create_revision > record->mod_revision ||
+        record->mod_revision > revision) {
         return false;
     }
     return record->expires_at == 0 ||
@@ -247,14 +222,13 @@ static bool revisions_fit(const struct record *record, uint64_t revision)
             record->expires_at - record->mod_revision <= STORE_EXPIRES_AFTER_MAX);
 }
 
-/* Make a record after all checks except the one of its order. */
-static QH_RESULT make_record(const struct store_record *from, uint64_t revision,
-                             struct record **ret_record)
+/* Insert a record after all checks except the one of its order. */
+static QH_RESULT load_record(struct store *store, const struct store_record *from)
 {
     struct record *record;
 
     if (from->key.size == 0 || from->key.size > STORE_KEY_SIZE_MAX ||
-        from->value.size > STORE_VALUE_SIZE_MAX) {
+        from->value.size > STORE_VALUE_SIZE_MAX || !revisions_fit(from, store->now.revision)) {
         return QH_ECORRUPT;
     }
     record = record_new(from->key, from->value);
@@ -264,56 +238,30 @@ static QH_RESULT make_record(const struct store_record *from, uint64_t revision,
     record->create_revision = from->create_revision;
     record->mod_revision = from->mod_revision;
     record->expires_at = from->expires_at;
-    if (!revisions_fit(record, revision)) {
-        record_unref(record);
-        return QH_ECORRUPT;
-    }
-    *ret_record = record;
-    return QH_OK;
-}
-
-static QH_RESULT decode_record(struct bytes_reader *reader, uint64_t revision,
-                               struct record **ret_record)
-{
-    size_t key_size = bytes_read_u16(reader);
-    size_t value_size = bytes_read_u32(reader);
-    struct store_record record;
-
-    record.create_revision = bytes_read_u64(reader);
-    record.mod_revision = bytes_read_u64(reader);
-    record.expires_at = bytes_read_u64(reader);
-    record.key = bytes_read_span(reader, key_size);
-    record.value = bytes_read_span(reader, value_size);
-    return reader->failed ? QH_ECORRUPT : make_record(&record, revision, ret_record);
-}
-
-/* @last is the key of the previous record. */
-static QH_RESULT append_record(struct store *store, struct record *record, struct bytes last)
-{
-    if (bytes_compare(last, record_key(record)) >= 0) {
-        record_unref(record);
-        return QH_ECORRUPT;
-    }
     return store_insert(store, record);
 }
 
 static QH_RESULT decode_records(struct bytes_reader *reader, uint64_t count, struct store *store)
 {
-    struct bytes last = {NULL, 0};
+    struct store_record record = {.origin = NULL};
+    enum qh_err err = QH_OK;
 
-    for (uint64_t i = 0; i < count; i++) {
-        struct record *record = NULL;
-        enum qh_err err = decode_record(reader, store->now.revision, &record);
+    for (uint64_t i = 0; i < count && err == QH_OK; i++) {
+        struct bytes last_key = record.key;
+        size_t key_size = bytes_read_u16(reader);
+        size_t value_size = bytes_read_u32(reader);
 
-        if (err == QH_OK) {
-            err = append_record(store, record, last);
+        record.create_revision = bytes_read_u64(reader);
+        record.mod_revision = bytes_read_u64(reader);
+        record.expires_at = bytes_read_u64(reader);
+        record.key = bytes_read_span(reader, key_size);
+        record.value = bytes_read_span(reader, value_size);
+        if (reader->failed || bytes_compare(last_key, record.key) >= 0) {
+            return QH_ECORRUPT;
         }
-        if (err != QH_OK) {
-            return err;
-        }
-        last = record_key(record); /* the store keeps this memory */
+        err = load_record(store, &record);
     }
-    return reader->left > 0 ? QH_ECORRUPT : QH_OK;
+    return err == QH_OK && reader->left > 0 ? QH_ECORRUPT : err;
 }
 
 QH_RESULT store_load_begin(uint64_t revision, struct store **ret_store)
@@ -329,17 +277,11 @@ QH_RESULT store_load_begin(uint64_t revision, struct store **ret_store)
 QH_RESULT store_load_record(struct store *store, const struct store_record *from)
 {
     struct tree_place here = {TREE_BEFORE_KEY, from->key};
-    struct record *record = NULL;
-    enum qh_err err = make_record(from, store->now.revision, &record);
 
-    if (err != QH_OK) {
-        return err;
-    }
     if (tree_rank(&store->now.records, here) != tree_count(&store->now.records)) {
-        record_unref(record);
         return QH_ECORRUPT;
     }
-    return store_insert(store, record);
+    return load_record(store, from);
 }
 
 QH_RESULT store_snapshot_decode_unverified(struct bytes encoded, struct store **ret_store)

@@ -26,12 +26,7 @@ static QH_RESULT decode_compare(struct bytes_reader *reader, struct txn_compare 
     uint8_t kind = bytes_read_u8(reader);
     enum qh_err err;
 
-    switch (kind) {
-    case TXN_ABSENT:
-    case TXN_AT_REVISION:
-    case TXN_FEWER_THAN:
-        break;
-    default:
+    if (kind != TXN_ABSENT && kind != TXN_AT_REVISION && kind != TXN_FEWER_THAN) {
         return QH_EMALFORMED;
     }
     ret_compare->kind = (enum txn_compare_kind)kind;
@@ -49,10 +44,7 @@ static QH_RESULT decode_put(struct bytes_reader *reader, struct txn_write *ret_w
 
     ret_write->expires_after = bytes_read_u32(reader);
     size = bytes_read_u32(reader);
-    if (ret_write->expires_after > STORE_EXPIRES_AFTER_MAX) {
-        return QH_ELIMIT;
-    }
-    if (size > STORE_VALUE_SIZE_MAX) {
+    if (ret_write->expires_after > STORE_EXPIRES_AFTER_MAX || size > STORE_VALUE_SIZE_MAX) {
         return QH_ELIMIT;
     }
     ret_write->value = bytes_read_span(reader, size);
@@ -231,11 +223,8 @@ void txn_build_compare(struct txn_builder *builder, enum txn_compare_kind kind, 
     bool absent = kind == TXN_ABSENT;
     struct bytes_writer writer;
 
-    if (!counts && !absent && kind != TXN_AT_REVISION) {
-        fail_build(builder, QH_EINVAL);
-        return;
-    }
-    if (builder->write_count > builder->begin_writes || (absent && argument != 0)) {
+    if ((!counts && !absent && kind != TXN_AT_REVISION) ||
+        builder->write_count > builder->begin_writes || (absent && argument != 0)) {
         fail_build(builder, QH_EINVAL);
         return;
     }
