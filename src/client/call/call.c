@@ -621,8 +621,8 @@ static QH_RESULT call_finish(struct call *call, Quadhsm__Response **ret_response
     return call->result;
 }
 
-static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Request *request,
-                          Quadhsm__Response **ret_response)
+QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Request *request,
+                           Quadhsm__Response **ret_response)
 {
     struct call call;
     enum qh_err err;
@@ -632,7 +632,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
         guest_explain();
         return QH_ESYSTEM;
     }
-    call_open(&call, handle, only, request);
+    call_open(&call, handle, node, request);
     err = call_finish(&call, ret_response);
     if (err == QH_OK && kind_changes(request)) {
         confirm_change(handle, request, (*ret_response)->revision, call.deadline_ms);
@@ -643,13 +643,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
 QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
                       Quadhsm__Response **ret_response)
 {
-    return call_run(handle, NULL, request, ret_response);
-}
-
-QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Request *request,
-                           Quadhsm__Response **ret_response)
-{
-    return call_run(handle, node, request, ret_response);
+    return client_call_node(handle, NULL, request, ret_response);
 }
 
 /* ---- a call that is sent ahead ---- */

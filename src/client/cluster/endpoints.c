@@ -179,26 +179,20 @@ const char *endpoint_text(const struct endpoint *endpoint, char buffer[ENDPOINT_
 
 bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint *endpoint)
 {
+    bool earlier = true; /* than @endpoint; of two seeds the first one counts */
+
     if (endpoint->listed || endpoint->seen[0] == '\0') {
         return false;
     }
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct endpoint *other = endpoints->list[i];
 
-        if (other == endpoint || strcmp(endpoint_node(other), endpoint->seen) != 0 ||
-            other->health.state != HEALTH_UP || endpoints_is_superseded(endpoints, other)) {
-            continue;
+        if (other == endpoint) {
+            earlier = false;
+        } else if (strcmp(endpoint_node(other), endpoint->seen) == 0 &&
+                   other->health.state == HEALTH_UP && !endpoints_is_superseded(endpoints, other)) {
+            return other->listed || earlier;
         }
-        /* Of two seeds the first one counts. */
-        if (other->listed) {
-            return true;
-        }
-        for (size_t k = 0; k < i; k++) {
-            if (endpoints->list[k] == endpoint) {
-                return false;
-            }
-        }
-        return true;
     }
     return false;
 }

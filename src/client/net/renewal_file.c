@@ -9,6 +9,7 @@
 
 #include "base/os/file.h"
 #include "base/os/fork.h"
+#include "base/scoped.h"
 #include "client/core/guest.h"
 
 #define FILE_SIZE_MAX 262143u /* bytes */
@@ -51,14 +52,9 @@ static X509 *parse_pem(struct buffer text)
 
 X509 *renewal_file_read(const char *path)
 {
-    struct buffer text;
-    X509 *certificate = NULL;
+    SCOPED(buffer_free) struct buffer text = {0};
 
-    if (file_read(path, FILE_SIZE_MAX, &text) == QH_OK) {
-        certificate = parse_pem(text);
-        buffer_free(&text);
-    }
-    return certificate;
+    return file_read(path, FILE_SIZE_MAX, &text) == QH_OK ? parse_pem(text) : NULL;
 }
 
 bool renewal_file_has_key_of(const char *path, const X509 *certificate,
@@ -114,14 +110,13 @@ static struct buffer make_text(struct bytes der, struct bytes rest)
 static bool put(const char *path, struct bytes der, struct bytes rest,
                 char ret_why[RENEWAL_FILE_TEXT_ROOM])
 {
-    struct buffer text = make_text(der, rest);
+    SCOPED(buffer_free) struct buffer text = make_text(der, rest);
     bool done = text.size > 0 && file_rewrite(path, buffer_bytes(text)) == QH_OK;
 
     if (!done) {
         (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s",
                        text.size > 0 ? strerror(errno) : "it is no certificate");
     }
-    buffer_free(&text);
     return done;
 }
 
@@ -133,11 +128,9 @@ bool renewal_file_replace(const char *path, struct bytes der, char ret_why[RENEW
 bool renewal_file_add_authority(const char *path, struct bytes der,
                                 char ret_why[RENEWAL_FILE_TEXT_ROOM])
 {
-    struct buffer text;
-    X509 *first;
-    X509 *newest;
+    SCOPED(buffer_free) struct buffer text = {0};
+    X509 *first, *newest;
     bool there;
-    bool done;
 
     if (file_read(path, FILE_SIZE_MAX, &text) != QH_OK) {
         (void)snprintf(ret_why, RENEWAL_FILE_TEXT_ROOM, "%s", strerror(errno));
@@ -150,7 +143,5 @@ bool renewal_file_add_authority(const char *path, struct bytes der,
     X509_free(first);
     X509_free(newest);
     fork_gate_leave();
-    done = there || put(path, der, buffer_bytes(text), ret_why);
-    buffer_free(&text);
-    return done;
+    return there || put(path, der, buffer_bytes(text), ret_why);
 }

@@ -225,36 +225,19 @@ static long bio_ctrl(BIO *bio, int command, long number, void *pointer)
     }
 }
 
-static BIO_METHOD *make_socket_method(void)
+static void make_method(void)
 {
     BIO_METHOD *method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "quadhsm");
 
-    if (method != NULL &&
-        (BIO_meth_set_write(method, bio_write) != 1 || BIO_meth_set_read(method, bio_read) != 1 ||
-         BIO_meth_set_ctrl(method, bio_ctrl) != 1)) {
+    if (method != NULL && BIO_meth_set_write(method, bio_write) == 1 &&
+        BIO_meth_set_read(method, bio_read) == 1 && BIO_meth_set_ctrl(method, bio_ctrl) == 1) {
+        socket_method = method;
+    } else {
         BIO_meth_free(method);
-        return NULL;
     }
-    return method;
-}
-
-static BIO *socket_bio_new(struct client_tls_link *link)
-{
-    BIO *bio = BIO_new(socket_method);
-
-    if (bio != NULL) {
-        BIO_set_data(bio, link);
-        BIO_set_init(bio, 1);
-    }
-    return bio;
 }
 
 /* ---- context ---- */
-
-static void make_method(void)
-{
-    socket_method = make_socket_method();
-}
 
 /* OpenSSL applies "system_default" of the application's openssl.cnf to every new context, in any
  * library context. Set everything again that this section can change for a client of TLS 1.3. */
@@ -337,13 +320,15 @@ QH_RESULT client_tls_context_new(const char *ca_file, const char *certificate_fi
 QH_RESULT client_tls_session_new(SSL_CTX *context, struct client_tls_link *link, SSL **ret_ssl)
 {
     SSL *ssl = SSL_new(context);
-    BIO *bio = ssl != NULL ? socket_bio_new(link) : NULL;
+    BIO *bio = ssl != NULL ? BIO_new(socket_method) : NULL;
 
     if (bio == NULL) {
         SSL_free(ssl);
         ERR_clear_error();
         return QH_ENOMEM;
     }
+    BIO_set_data(bio, link);
+    BIO_set_init(bio, 1);
     SSL_set_bio(ssl, bio, bio);
     SSL_set_connect_state(ssl);
     *ret_ssl = ssl;
