@@ -46,41 +46,19 @@ void guard_note_told(struct guard *guard, const struct raft_message *message)
     }
 }
 
-static void free_request(struct raft_io_send *request, int status)
-{
-    (void)status;
-    raft_free(request);
-}
-
-static unsigned find_server(const struct raft *raft, raft_id id)
-{
-    unsigned i = 0;
-
-    while (i < raft->configuration.n && raft->configuration.servers[i].id != id) {
-        i++;
-    }
-    return i;
-}
-
 static void send_commit(struct guard *guard, const struct raft_server *server, raft_index match)
 {
     const struct raft *raft = guard->raft;
     struct raft_message message = {
         .type = RAFT_IO_APPEND_ENTRIES, .server_id = server->id, .server_address = server->address};
-    struct raft_io_send *request = raft_malloc(sizeof *request);
 
-    if (request == NULL) {
-        return; /* the heartbeat will tell it */
-    }
     message.append_entries.term = raft->current_term;
     message.append_entries.prev_log_index = match;
     message.append_entries.prev_log_term = guard_log_term(raft, match);
     message.append_entries.leader_commit = raft->commit_index < match ? raft->commit_index : match;
-    if (guard->io.send(&guard->io, request, &message, free_request) != 0) {
-        raft_free(request);
-        return;
+    if (guard_send_own(guard, &message)) { /* otherwise the heartbeat will tell it */
+        guard->counters.commits_told++;
     }
-    guard->counters.commits_told++;
 }
 
 /* A server that is not yet known to have the entries continues to wait. Its acknowledgement leads
@@ -88,20 +66,18 @@ static void send_commit(struct guard *guard, const struct raft_server *server, r
 static void tell_server(struct guard *guard, struct guard_told *told)
 {
     const struct raft *raft = guard->raft;
-    unsigned i = find_server(raft, told->server);
-    const struct raft_progress *progress;
+    const struct raft_progress *progress = guard_progress_of(raft, told->server);
 
-    if (i == raft->configuration.n || told->server == raft->id) {
+    if (progress == NULL || told->server == raft->id) {
         told->wanted_index = 0;
         return;
     }
-    progress = &raft->leader_state.progress[i];
     if (progress->state != PROGRESS_PIPELINE || progress->match_index < told->wanted_index ||
         guard_log_term(raft, progress->match_index) == 0) {
         return;
     }
     if (told->commit_index < told->wanted_index) {
-        send_commit(guard, &raft->configuration.servers[i], progress->match_index);
+        send_commit(guard, members_find(raft, told->server), progress->match_index);
     }
     told->wanted_index = 0;
 }

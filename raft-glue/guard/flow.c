@@ -297,12 +297,6 @@ void guard_note_result(struct guard *guard, raft_id server,
     }
 }
 
-static void free_request(struct raft_io_send *request, int status)
-{
-    (void)status;
-    raft_free(request);
-}
-
 /* An entry cannot be divided, and may travel for longer than an election time-out. The answer
  * acknowledges no entry. It only keeps a leader in office that needs this node for its majority. */
 void guard_hear_leader(struct guard *guard)
@@ -310,7 +304,6 @@ void guard_hear_leader(struct guard *guard)
     struct raft *raft = guard->raft;
     struct raft_message message = {.type = RAFT_IO_APPEND_ENTRIES_RESULT,
                                    .append_entries_result = {.term = raft->current_term}};
-    struct raft_io_send *request;
 
     if (raft->state != RAFT_FOLLOWER || raft->follower_state.current_leader.id == 0 ||
         guard_now(guard) - guard->heard_ms < raft->heartbeat_timeout) {
@@ -320,10 +313,7 @@ void guard_hear_leader(struct guard *guard)
     raft->election_timer_start = guard->heard_ms;
     message.server_id = raft->follower_state.current_leader.id;
     message.server_address = raft->follower_state.current_leader.address;
-    request = raft_malloc(sizeof *request);
-    if (request != NULL && guard->io.send(&guard->io, request, &message, free_request) != 0) {
-        raft_free(request);
-    }
+    (void)guard_send_own(guard, &message);
 }
 
 /* The index from which the log must continue for the follower of @flow; 0 if the follower is not

@@ -77,6 +77,9 @@ void guard_accept_shorter_leader(const struct guard *guard, struct raft_timeout_
  * batch. */
 void guard_entries_free(struct raft_entry *entries, unsigned count);
 
+/* Send a message that libraft has not asked for, under the rules. Returns false if that fails. */
+bool guard_send_own(struct guard *guard, const struct raft_message *message);
+
 /* Send the commit index to the followers that wait for it and now have the entries. */
 void guard_tell_wanted(struct guard *guard);
 

@@ -368,6 +368,23 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
     return 0;
 }
 
+static void free_request(struct raft_io_send *request, int status)
+{
+    (void)status;
+    raft_free(request);
+}
+
+bool guard_send_own(struct guard *guard, const struct raft_message *message)
+{
+    struct raft_io_send *request = raft_malloc(sizeof *request);
+
+    if (request != NULL && guard->io.send(&guard->io, request, message, free_request) != 0) {
+        raft_free(request);
+        return false;
+    }
+    return request != NULL;
+}
+
 /* A log write in progress. */
 struct append {
     struct raft_io_append request;

@@ -8,12 +8,6 @@
 #include "raft-glue/guard/guard_private.h"
 #include "raft-glue/guard/members.h"
 
-static void free_request(struct raft_io_send *request, int status)
-{
-    (void)status;
-    raft_free(request);
-}
-
 /* raft_transfer() is of no use here, because the leader would have to store the heir's term. If the
  * message is lost, the followers notice the silence. */
 static void ask_to_take_over(struct guard *guard, const struct raft_server *heir)
@@ -21,14 +15,11 @@ static void ask_to_take_over(struct guard *guard, const struct raft_server *heir
     const struct raft *raft = guard->raft;
     struct raft_message message = {
         .type = RAFT_IO_TIMEOUT_NOW, .server_id = heir->id, .server_address = heir->address};
-    struct raft_io_send *request = raft_malloc(sizeof *request);
 
     message.timeout_now.term = raft->current_term;
     message.timeout_now.last_log_index = guard_log_last(raft);
     message.timeout_now.last_log_term = guard_log_term(raft, guard_log_last(raft));
-    if (request != NULL && guard->io.send(&guard->io, request, &message, free_request) != 0) {
-        raft_free(request);
-    }
+    (void)guard_send_own(guard, &message);
 }
 
 /* libraft has no function for this. It steps down at the end of an election time-out in which no
