@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "client/policy/focus.h"
 #include "tests/lib/test.h"
 #include "wire/frame.h"
@@ -241,6 +242,35 @@ START_TEST(a_listed_name_counts_while_another_node_answers)
     ck_assert_str_eq(endpoints_expected(&endpoints, at("10.0.0.3")), "node-3");
     ck_assert_str_eq(endpoints_expected(&endpoints, endpoints.list[2]), "");
     ck_assert_str_eq(endpoints_expected(&endpoints, at("10.0.0.1")), ""); /* a seed */
+}
+END_TEST
+
+START_TEST(a_node_that_has_moved_must_prove_its_name_at_the_new_address)
+{
+    struct listing *listing = listing_of(5, 1, 2);
+    struct endpoint *seed = endpoints.list[1];
+    Quadhsm__Endpoint moved = listing->entries[1];
+    char good[] = "192.0.2.2", bad[] = "elsewhere.example";
+    struct resolver_answer answer;
+
+    (void)snprintf(listing->hosts[1], sizeof listing->hosts[1], "seed.example");
+    ck_assert(update(listing, 1));
+    resolver_import(text_bytes("seed.example 192.0.2.1\n"));
+    moved.host = bad;
+    endpoints_take_moved(&endpoints, &moved);
+    moved.host = good;
+    seed->health.state = HEALTH_UP;
+    endpoints_take_moved(&endpoints, &moved);
+    (void)endpoint_follow_host(seed, &answer);
+    ck_assert_uint_eq(answer.count, 1);
+
+    seed->health.state = HEALTH_DOWN;
+    seed->health.next_probe_ms = UINT64_MAX;
+    endpoints_take_moved(&endpoints, &moved);
+    ck_assert_uint_lt(seed->health.next_probe_ms, UINT64_MAX);
+    ck_assert_str_eq(endpoints_expected(&endpoints, seed), "");
+    endpoint_leave_address(seed, &answer.addresses[0]);
+    ck_assert_str_eq(endpoints_expected(&endpoints, seed), "node-2");
 }
 END_TEST
 
@@ -566,6 +596,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_largest_set_fits);
     tcase_add_test(tcase, two_names_of_one_node_are_not_tried_twice);
     tcase_add_test(tcase, a_listed_name_counts_while_another_node_answers);
+    tcase_add_test(tcase, a_node_that_has_moved_must_prove_its_name_at_the_new_address);
     tcase_add_test(tcase, an_older_generation_is_avoided_while_a_newer_one_answers);
     tcase_add_test(tcase, of_two_seeds_that_are_one_node_the_first_counts);
     tcase_add_test(tcase, a_list_has_one_to_sixteen_nodes);
