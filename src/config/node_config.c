@@ -201,7 +201,8 @@ static void check_metrics(const struct config_value *section)
     struct node_config *config = section->field;
     const char *local = config->metrics_local.host;
 
-    if (!config_has(section, "listen") && !config_has(section, "local")) {
+    if (!config_has(section, "listen") && !config_has(section, "local") &&
+        !config_has(section, "witness")) {
         config_complain(section, NULL,
                         "has no address; write for example local: 127.0.0.1:7602 below it");
     } else if (!node_kind_has_master_key(config->kind) && is_shared(section)) {
@@ -220,6 +221,9 @@ static void check_metrics(const struct config_value *section)
                         "%s is not a loopback address, and nobody is asked for a certificate "
                         "there; write for example local: 127.0.0.1:7602, or use metrics.listen",
                         local);
+    }
+    if (!node_kind_has_master_key(config->kind) && config_has(section, "witness")) {
+        config->metrics_local = config->metrics_witness;
     }
 }
 
@@ -342,6 +346,7 @@ static const struct config_key limits_keys[] = {
 static const struct config_key metrics_keys[] = {
     {"local", value_address, FIELD(metrics_local), .example = "127.0.0.1:7602"},
     {"listen", value_address, FIELD(metrics_listen), .example = "10.0.0.1:7602"},
+    {"witness", value_address, FIELD(metrics_witness), .example = "10.0.2.1:7602"},
     {"hardware", value_bool, FIELD(metrics_hardware), .preset = "false"},
     {0},
 };

@@ -42,7 +42,7 @@ struct node_config {
     bool connections_chosen;
     unsigned client_connections_max; /* of one certificate; may be above connections_max */
     unsigned request_timeout_ms;     /* 100 to 600,000 */
-    struct config_address metrics_listen, metrics_local; /* host "": not used */
+    struct config_address metrics_listen, metrics_local, metrics_witness; /* host "": not used */
     bool metrics_hardware;
     struct config_address probe_listen; /* host "": not used */
     char *join_founding, *join_secret;  /* paths; NULL: the node waits for a command */

@@ -304,6 +304,12 @@ START_TEST(metrics_of_a_witness_are_local_alone)
     refuses(HEAD PEER "role: witness\nmetrics:\n  listen: 10.0.0.1:7602\n",
             "n.yaml:8: metrics.listen: a witness cannot read who may monitor; remove this line, "
             "and write for example local: 127.0.0.1:7602");
+    config = takes(HEAD PEER "role: witness\nmetrics:\n  witness: 0.0.0.0:7602\n");
+    ck_assert_str_eq(config->metrics_local.host, "0.0.0.0");
+    node_config_free(config);
+    config = takes(SMALL "metrics:\n  witness: 0.0.0.0:7602\n");
+    ck_assert_str_eq(config->metrics_local.host, "");
+    node_config_free(config);
 }
 END_TEST
 
