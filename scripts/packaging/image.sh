@@ -1,0 +1,128 @@
+#!/bin/bash
+# Build the container image. scripts/package calls this and describes it.
+#
+# The image has the three programs, the module, and this machine's copies of the libraries that they load. Its archive is an
+# OCI layout, which also has the manifest.json that older releases of Docker need.
+set -u -o pipefail
+[ $# -eq 0 ] || given=$(realpath -m -- "$1")
+# shellcheck source=scripts/packaging/lib.sh
+. "$(dirname "$0")/lib.sh"
+name=localhost/quadhsm:latest
+user=7600
+user_folders=(etc/quadhsm run/quadhsm var/lib/quadhsm var/lib/quadhsm-state)
+oci=application/vnd.oci.image
+
+# The packages may be newer than what is installed here, so they are only unpacked.
+unpack() { # FOLDER
+    local package
+    local -a files
+
+    for package in quadhsm quadhsm-node quadhsm-gateway libquadhsm0; do
+        files=("$1/$package"_*.deb)
+        [[ ${#files[@]} -eq 1 && -f ${files[0]} ]] || die "$1 must have exactly one ${package}_*.deb: run scripts/package"
+        dpkg-deb -x "${files[0]}" "$installed" || return
+    done
+}
+
+add_product() {
+    (
+        cd "$installed" && shopt -s nullglob &&
+            cp -d --parents -t "$tree" usr/bin/quadhsm usr/sbin/quadhsm{d,-gateway} \
+                "$libraries"/{pkcs11/libquadhsm-pkcs11.so,quadhsm/libraft.so.2} usr/share/doc/*/copyright
+    )
+}
+
+# Scanners for vulnerabilities read the versions in status.d, and the licences ask for the copyright files.
+add_library() { # PATH
+    local file package
+
+    file=$(realpath "$1") && install -D "$file" "$tree$1" || return
+    # Debian 12 lists some files of /usr/lib under /lib.
+    package=$({ dpkg-query -S "$file" || dpkg-query -S "${file#/usr}"; } 2>/dev/null | sed -n '1s/: .*//p') ||
+        die "$1 belongs to no Debian package: build the image on a machine without private copies of libraries"
+    [ ! -e "$tree/var/lib/dpkg/status.d/${package%:*}" ] || return 0
+    dpkg-query -s "$package" >"$tree/var/lib/dpkg/status.d/${package%:*}" || return
+    file=/usr/share/doc/${package%:*}/copyright
+    [ ! -e "$file" ] || install -D -m 644 "$file" "$tree$file"
+}
+
+add_libraries() {
+    local needed file
+
+    needed=$(LD_PRELOAD='' LD_LIBRARY_PATH=$tree/$libraries/quadhsm ldd "$tree"/usr/*bin/* "$tree/$libraries"/pkcs11/*) || return
+    ! grep 'not found' <<<"$needed" >&2 || die "this machine lacks libraries of the packages: run scripts/install-deps --build"
+    # glibc loads libgcc_s when a thread is cancelled, and OpenSSL loads its legacy provider for old key files.
+    for file in $(awk '/\(0x/ && !/libraft|vdso/ { print $(NF - 1) }' <<<"$needed" | sort -u) \
+        "/$libraries"/{libgcc_s.so.1,ossl-modules/legacy.so}; do
+        add_library "$file" || return
+    done
+}
+
+make_root() {
+    mkdir -p "$tree" && cd "$tree" &&
+        mkdir -p usr/lib usr/lib64 var/lib/dpkg/status.d dev proc sys tmp "${user_folders[@]}" &&
+        chmod 1777 tmp && ln -s usr/lib usr/lib64 . && cp -L /etc/os-release etc/ &&
+        printf '%s\n' root:x:0:0::/:/nonexistent "quadhsm:x:$user:$user::/var/lib/quadhsm:/nonexistent" >etc/passwd &&
+        printf '%s\n' root:x:0: "quadhsm:x:$user:" >etc/group &&
+        echo 'hosts: files dns' >etc/nsswitch.conf && cd "$top" && add_product && add_libraries
+}
+
+# tar sets the owners, so this needs no root. The same packages give the same bytes.
+archive() { # OWNER ARGUMENT...
+    tar --format=gnu --sort=name --mtime="@$epoch" --numeric-owner --owner="$1" --group="$1" "${@:2}"
+}
+
+# Moves a file into the layout, and prints the fields of its descriptor.
+blob() { # FILE TYPE
+    local digest size
+
+    digest=$(sha256sum <"$1" | cut -c 1-64) && size=$(stat -c %s "$1") && mv "$1" "$layout/blobs/sha256/$digest" &&
+        printf '"mediaType": "%s", "size": %s, "digest": "sha256:%s"' "$oci.$2" "$size" "$digest"
+}
+
+digest_of() { # FIELDS
+    say "${1: -65:64}"
+}
+
+# packaging/container/Containerfile has the same settings.
+make_layout() {
+    local layer config manifest file=$work/blob
+
+    mkdir -p "$layout/blobs/sha256" && cp "$output/quadhsm-root.tar" "$file" && layer=$(blob "$file" layer.v1.tar) || return
+    cat >"$file" <<END
+{"created": "$(date -u -d "@$epoch" +%FT%TZ)", "os": "linux", "architecture": "$(dpkg --print-architecture)",
+ "config": {"User": "$user:$user", "Env": ["PATH=/usr/bin:/usr/sbin", "QUADHSM_LOG=stderr"], "Entrypoint": ["quadhsm"],
+            "WorkingDir": "/var/lib/quadhsm"},
+ "rootfs": {"type": "layers", "diff_ids": ["sha256:$(digest_of "$layer")"]}, "history": [{"created_by": "scripts/package --image"}]}
+END
+    config=$(blob "$file" config.v1+json) || return
+    say "{\"schemaVersion\": 2, \"mediaType\": \"$oci.manifest.v1+json\", \"config\": {$config}, \"layers\": [{$layer}]}" >"$file"
+    manifest=$(blob "$file" manifest.v1+json) || return
+    say '{"imageLayoutVersion": "1.0.0"}' >"$layout/oci-layout"
+    cat >"$layout/index.json" <<END
+{"schemaVersion": 2, "manifests": [{$manifest,
+ "annotations": {"io.containerd.image.name": "$name", "org.opencontainers.image.ref.name": "$name"}}]}
+END
+    cat >"$layout/manifest.json" <<END
+[{"RepoTags": ["$name"], "Config": "blobs/sha256/$(digest_of "$config")", "Layers": ["blobs/sha256/$(digest_of "$layer")"]}]
+END
+}
+
+[ $# -le 1 ] || die "usage: scripts/package --image [FOLDER]"
+[ $# -eq 1 ] || scripts/packaging/debian.sh || exit
+packages_install "${build_packages[@]}"
+umask 022
+work=$(mktemp -d) && mkdir -p "$output" || exit 1
+trap 'rm -rf "$work"' EXIT
+installed=${given:-$output} tree=$work/root layout=$work/layout
+libraries=usr/lib/$(gcc -print-multiarch)
+if [ ! -d "$installed/usr" ]; then
+    installed=$work/installed
+    unpack "${given:-$output}" || die "the packages cannot be unpacked: see above"
+fi
+epoch=$(stat -c %Y "$installed/usr/bin/quadhsm") && make_root || die "the image's files cannot be collected: see above"
+archive 0 -c -f "$output/quadhsm-root.tar" -C "$tree" "${user_folders[@]/#/--exclude=}" . &&
+    archive "$user" -r -f "$output/quadhsm-root.tar" -C "$tree" "${user_folders[@]/#/./}" &&
+    make_layout && archive 0 -c -f "$output/quadhsm-image.tar" -C "$layout" blobs index.json manifest.json oci-layout ||
+    die "the image cannot be written to $output: see above"
+say "the image $name is in ${output#"$top"/}/quadhsm-image.tar"
