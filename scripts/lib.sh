@@ -62,6 +62,8 @@ clouds_packages=(curl python3-botocore python3-cryptography)
 kmip_packages=(curl python3-pykmip libmongocrypt0)
 ceph_packages=(ceph-common ceph-mon ceph-osd radosgw python3-boto3)
 monitoring_packages=(prometheus chromium)
+containers_packages=(catatonit containerd containernetworking-plugins runc prometheus
+    podman golang-github-containernetworking-plugin-dnsname iptables)
 browser_packages=(chromium curl iproute2)
 go_packages=(golang-go golang-github-thalesignite-crypto11-dev)
 interop_packages=(
@@ -133,10 +135,11 @@ services() {
     for service in nginx apache2 stunnel4 haproxy ssh knot named hostapd openvpn mariadb prometheus; do
         [ ! -e "/etc/init.d/$service" ] || say "$service"
     done
-    # PowerDNS has no init script, so only systemd would start it.
-    if [ -e /lib/systemd/system/pdns.service ] && command -v systemctl >/dev/null; then
-        say pdns.service
-    fi
+    # These have no init script, so only systemd would start them.
+    command -v systemctl >/dev/null || return 0
+    for service in {pdns,containerd}.service podman{,-restart,-auto-update}.service podman.socket podman-auto-update.timer; do
+        [ ! -e "/lib/systemd/system/$service" ] || say "$service"
+    done
 }
 
 # Nor are they to be started with the machine; those that were here before are not touched.
@@ -149,7 +152,7 @@ services_disable() { # THOSE-BEFORE
         *" $service "*) ;;
         *)
             disable=(update-rc.d "$service" disable)
-            [[ $service != *.service ]] || disable=(systemctl disable "$service")
+            [[ $service != *.* ]] || disable=(systemctl disable "$service")
             as_root "${disable[@]}" ||
                 die "the service $service is there for tests and is enabled: as root, run:" \
                     "${disable[*]}"

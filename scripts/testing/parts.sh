@@ -72,6 +72,7 @@ row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run
 
 row package long wait with_packages cluster,host,system,debian,deploy \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
+row package long wait with_packages cluster,containers,system,debian '' tests/containers/run-podman.sh
 row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
 row damage long alone in_gcc cluster \
@@ -113,6 +114,8 @@ row missing long wait in_gcc cluster \
     'a gateway that is idle, dies and is retired, as the status shows it' tests/gateway/run-status.sh
 row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
+row image all wait in_gcc cluster \
+    'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart}.sh
 row operate all wait in_gcc cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
 row integration all alone in_gcc cluster '' tests/integration/run-{failover,frozen}.sh
@@ -144,6 +147,9 @@ row browser long alone in_gcc manual,browser \
     "the manual's search in Chromium" 'tests/site/*'
 row kube long alone in_gcc cluster \
     "kube-apiserver and etcd on the gateway's socket" tests/kubernetes/run-apiserver.sh
+row containers long alone in_gcc cluster,containers \
+    'the image in podman and Compose, and the chart with real kubelets; needs root' \
+    tests/containers/run-{podman,compose,guide,pair,quad}.sh
 row transit long alone in_gcc cluster,gateway \
     "the gateway's Transit API beside Vault" tests/gateway/run-compare.sh
 row tools long alone in_gcc cluster,gateway \
@@ -168,6 +174,7 @@ piece_parts=(
     [9]='outages runner browser'
     [10]='drill outages'
     [11]='outages'
+    [12]='containers'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

@@ -128,6 +128,7 @@ for command in "${readme[@]}"; do
 done
 guide_exempt scripts/quickstart "it builds the tree; tests/package/run-quickstart.sh runs it"
 guide_exempt scripts/test "it runs this scenario"
+guide_exempt "$(guide_block "$top_srcdir/README.md" 'In a container')" "tests/containers/run-podman.sh runs it"
 guide_close
 
 # ---- without a folder: two at once, one with a command, as an ordinary user with little locked memory

@@ -1,0 +1,107 @@
+{{- if .Values.gateway.replicas }}
+{{- $labels := include "quadhsm.labels" (list . "gateway") }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-gateway
+  labels: {{ $labels }}
+data:
+  client.yaml: |
+    {{- include "quadhsm.clientConfig" . | nindent 4 }}
+  gateway.yaml: |
+    {{- include "quadhsm.gatewayConfig" . | nindent 4 }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-gateway
+  labels: {{ $labels }}
+spec:
+  {{- if .Values.gateway.headless }}
+  clusterIP: None
+  {{- end }}
+  selector: {{ $labels }}
+  ports:
+    {{- range $protocol, $port := .Values.gateway.ports }}
+    - {name: {{ $protocol }}, port: {{ $port }}}
+    {{- end }}
+---
+# Prometheus finds each gateway by this name, also one that is not ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-gateway-metrics
+  labels: {{ $labels }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{ $labels }}
+  ports:
+    - {name: metrics, port: 8202}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ .Release.Name }}-gateway
+  labels: {{ $labels }}
+spec:
+  replicas: {{ .Values.gateway.replicas }}
+  # Callers of a headless Service learn of a new pod only when their cached addresses expire.
+  minReadySeconds: {{ .Values.gateway.headless | ternary 45 0 }}
+  strategy:
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
+  selector:
+    matchLabels: {{ $labels }}
+  template:
+    metadata:
+      labels: {{ $labels }}
+      annotations:
+        checksum/config: {{ include "quadhsm.gatewayConfig" . | sha256sum }}
+    spec:
+      {{- include "quadhsm.pod" . | nindent 6 }}
+      topologySpreadConstraints:
+        {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+        - topologyKey: {{ . }}
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{ $labels }}
+        {{- end }}
+      containers:
+        - name: gateway
+          {{- include "quadhsm.container" . | nindent 10 }}
+          command: [quadhsm-gateway, --config, /etc/quadhsm/gateway.yaml]
+          ports:
+            {{- range $protocol, $port := .Values.gateway.ports }}
+            - {name: {{ $protocol }}, containerPort: {{ $port }}}
+            {{- end }}
+            - {name: metrics, containerPort: 8202}
+          # The health paths fail when the nodes do, and a restart would not help then.
+          livenessProbe:
+            tcpSocket: {port: metrics}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /ready, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 5
+          resources: {{ toJson .Values.gateway.resources }}
+          volumeMounts:
+            - {name: config, mountPath: /etc/quadhsm}
+            - {name: client, mountPath: /run/secrets/quadhsm}
+      volumes:
+        - name: config
+          configMap: {name: {{ .Release.Name }}-gateway}
+        - name: client
+          secret: {secretName: {{ .Release.Name }}-gateway, defaultMode: 0440}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-gateway
+  labels: {{ $labels }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ $labels }}
+{{- end }}

@@ -1,0 +1,29 @@
+# An engine for a scenario: podman with runc, which also answers to the name docker. Sourced by bash, not run.
+# shellcheck shell=bash
+# shellcheck source=tests/containers/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/guide.sh"
+guide_open doc/guides/containers.md
+need podman runc iptables curl
+
+# podman's default limits are above the hard limits of some machines.
+engine_start() {
+    export CONTAINERS_CONF=$work/containers.conf
+    cat >"$CONTAINERS_CONF" <<END
+[containers]
+cgroups = "disabled"
+default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+log_driver = "k8s-file"
+[network]
+network_backend = "cni"
+network_config_dir = "/run/networks"
+[engine]
+cgroup_manager = "cgroupfs"
+events_logger = "file"
+runtime = "runc"
+runtime_supports_nocgroup = ["runc"]
+runtimes = {runc = ["$work/runc"]}
+END
+    image_make && machine_cover && mkdir "$work/path" && ln -s "$(command -v podman)" "$work/path/docker" && PATH=$work/path:$PATH
+}

@@ -1,0 +1,39 @@
+#!/bin/bash
+# Helm finds no fault in the chart, and its schema refuses bad values.
+# Ends with "N passed, N failed".
+set -u
+# shellcheck source=scripts/packaging/conda.sh
+. "$(dirname "$0")/../../scripts/packaging/conda.sh"
+conda_environment helm linux-64 kubernetes-helm
+# shellcheck source=tests/lib/scenario.sh
+. "$(dirname "$0")/../lib/scenario.sh"
+[ "$(uname -m)" = x86_64 ] || skip "the program of Helm is for x86-64"
+chart=$top_srcdir/packaging/chart
+cd "$work" || exit 1
+
+helm() { HOME=$work KUBECONFIG=/dev/null "$conda/helm/bin/helm" "$@"; }
+render() { helm template hsm "$chart" --set image=quadhsm "$@"; }
+
+cat >all.yaml <<END
+image: quadhsm
+layout: quad
+zones: [{name: east, storageClass: e}, {name: west, storageClass: w}, {name: north, storageClass: n1}]
+settings: {timing: cross-region}
+gateway: {replicas: 2, ports: {kmip: 5696}}
+backup: {claim: backups}
+offline: {node: 3, command: [cluster, recover, --yes]}
+END
+check "the defaults have no fault" helm lint --strict "$chart" --set image=quadhsm
+check "nor has a release with everything" helm lint --strict "$chart" --values all.yaml
+check "by default no node founds" prints '^ *found: false$' render
+check "the chart makes no Secret" prints_no '^kind: Secret' render --values all.yaml
+check "the last pod of a quad is the witness" prints 'ROLE_hsm-4, value: witness' render --values all.yaml
+check "the second half is in the second zone" test "$(grep -o 'REGION_hsm-., value: "[a-z]*' printed | sort -u | cut -d '"' -f 2 | xargs)" = \
+    'east east west west north'
+check_refused "an image is required" 1 image helm template hsm "$chart"
+check_refused "an unknown value is refused" 1 fuond render --set fuond=true
+check_refused "so is another layout" 1 layout render --set layout=trio
+check_refused "and a setting that belongs to the chart" 1 found render --set settings.found=true
+check_refused "and a single zone" 1 zones render --set 'zones[0].name=east,zones[0].storageClass=e'
+check_refused "the witness runs no offline command" 1 'write a number below 2' render --set 'offline.node=2,offline.command={x}'
+finish

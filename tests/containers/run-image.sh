@@ -1,0 +1,45 @@
+#!/bin/bash
+# `scripts/package --image`: the archive is whole, and its files alone run a node and a gateway. No engine takes part.
+# Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/containers/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+# Follows the descriptors from the index to the layer, checks their sizes and digests, and prints the layer's path.
+layer_find() {
+    python3 -I - <<'END'
+import hashlib, json, pathlib
+
+def path(descriptor):
+    file = pathlib.Path("layout/blobs", *descriptor["digest"].split(":"))
+    assert (hashlib.sha256(file.read_bytes()).hexdigest(), file.stat().st_size) == (file.name, descriptor["size"]), file
+    return file
+
+manifest = json.loads(path(json.load(open("layout/index.json"))["manifests"][0]).read_text())
+config = json.loads(path(manifest["config"]).read_text())
+assert config["rootfs"]["diff_ids"] == [layer["digest"] for layer in manifest["layers"]]
+assert config["config"]["User"] == "7600:7600"
+print(path(manifest["layers"][0]))
+END
+}
+
+# In a mount namespace of its own, so that nothing is mounted below $work when that is removed.
+inside() { # ARGUMENT...
+    unshare --mount sh -c 'mount --rbind /dev root/dev && mount -t proc proc root/proc &&
+        exec env -i PATH=/usr/bin:/usr/sbin chroot --userspec 7600:7600 root quadhsm "$@"' sh "$@"
+}
+
+package() { QH_PACKAGE_OUTPUT=$work/again "$top_srcdir/scripts/package" --image "$@"; }
+
+mkdir layout root empty
+check_refused "a folder without packages is refused" 1 'must have exactly one quadhsm_\*\.deb' package empty
+run image_make
+run tar -x -f "$image" -C layout
+check "the archive's digests are right" prints '^layout/blobs/sha256/' layer_find
+run tar -x -p -f "$(cat printed)" -C root
+check "the image has three programs, and no shell" test "$(cd root/usr && echo *bin/*)" = 'bin/quadhsm sbin/quadhsm-gateway sbin/quadhsmd'
+check "it has the module" test -s root/usr/lib/*/pkcs11/libquadhsm-pkcs11.so
+check "it names the version of OpenSSL" grep '^Version: 3' root/var/lib/dpkg/status.d/libssl3*
+check "its user runs a node and a gateway, and makes a key" \
+    inside dev --gateway --dir /var/lib/quadhsm -- quadhsm key generate --type ec:P-256 --label site
+finish
