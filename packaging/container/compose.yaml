@@ -11,7 +11,6 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: [no-new-privileges]
-  tmpfs: ["/run/quadhsm:mode=1777"]
   configs:
     - {source: node, target: /etc/quadhsm/node.yaml}
   healthcheck:

@@ -4,7 +4,6 @@ role: ${ROLE}
 region: main
 data: /var/lib/quadhsm/data
 state: /var/lib/quadhsm-state
-control: /run/quadhsm/control.sock
 client:
   listen: 0.0.0.0:7600
   advertise: ${NODE}:7600

@@ -38,7 +38,7 @@ machine_cover() {
     for path in $(findmnt --noheadings --list --types cgroup,cgroup2 --output TARGET); do
         mount -o remount,bind,ro "$path" || return
     done
-    install /dev/stdin "$work/runc" <<END && file_cover /etc/resolv.conf 'nameserver 127.0.0.1' && export HOME=$work
+    install /dev/stdin "$work/runc" <<END && file_cover /etc/resolv.conf '# no name server' && export HOME=$work
 #!/bin/bash
 # Only crun has the option with which podman turns control groups off.
 while [ \$# -gt 0 ]; do

@@ -7,13 +7,14 @@
 guide_open doc/guides/containers.md
 need podman runc iptables curl
 
-# podman's default limits are above the hard limits of some machines.
+# podman's default limits are above the hard limits of some machines. The only name server is that of the first network.
 engine_start() {
     export CONTAINERS_CONF=$work/containers.conf
     cat >"$CONTAINERS_CONF" <<END
 [containers]
 cgroups = "disabled"
 default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
+dns_servers = ["10.89.0.1"]
 log_driver = "k8s-file"
 [network]
 network_backend = "cni"

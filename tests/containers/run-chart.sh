@@ -1,5 +1,5 @@
 #!/bin/bash
-# Helm finds no fault in the chart, and its schema refuses bad values.
+# Helm finds no fault in the chart, its schema refuses bad values, and the daemon accepts its configuration and that of Compose.
 # Ends with "N passed, N failed".
 set -u
 # shellcheck source=scripts/packaging/conda.sh
@@ -13,6 +13,10 @@ cd "$work" || exit 1
 
 helm() { HOME=$work KUBECONFIG=/dev/null "$conda/helm/bin/helm" "$@"; }
 render() { helm template hsm "$chart" --set image=quadhsm "$@"; }
+
+daemon_accepts() { # FILE VARIABLE=VALUE...
+    env "${@:2}" "$bin/quadhsmd" --config "$1" --check
+}
 
 cat >all.yaml <<END
 image: quadhsm
@@ -30,6 +34,11 @@ check "the chart makes no Secret" prints_no '^kind: Secret' render --values all.
 check "the last pod of a quad is the witness" prints 'ROLE_hsm-4, value: witness' render --values all.yaml
 check "the second half is in the second zone" test "$(grep -o 'REGION_hsm-., value: "[a-z]*' printed | sort -u | cut -d '"' -f 2 | xargs)" = \
     'east east west west north'
+sed -n '/^  node\.yaml: |/,/^---/s/^    //p' printed >node.yaml
+for role in hsm witness; do
+    check "the chart's configuration suits the role $role" daemon_accepts node.yaml POD=hsm-0 "ROLE_hsm-0=$role" REGION_hsm-0=east
+    check "so does that of Compose" daemon_accepts "$top_srcdir/packaging/container/node.yaml" NODE=hsm-0 "ROLE=$role" FOUND=true
+done
 check_refused "an image is required" 1 image helm template hsm "$chart"
 check_refused "an unknown value is refused" 1 fuond render --set fuond=true
 check_refused "so is another layout" 1 layout render --set layout=trio

@@ -44,5 +44,5 @@ check "a container on the network finds the cluster healthy" soon prints healthy
 run docker compose down
 check "a start after down succeeds" docker compose up --detach
 check "the nodes are healthy" wait_for 60 all_are_healthy
-check "the partition is still there" soon prints kept owner partition list --password-file owner/officer.password
+check "the partition is still there" soon prints kept owner partition list
 finish
