@@ -113,6 +113,10 @@ run mv gateway.key right.key
 echo junk >gateway.key
 check_refused "a wrong key is refused" 1 'gateway1: starting the gateway failed' deploy apply
 run mv right.key gateway.key
+run mv gateway.crt right.crt
+run openssl x509 -in right.crt -signkey gateway.key -days -1 -out gateway.crt
+check_refused "and so is a certificate that has expired" 1 'has expired' deploy apply
+run mv right.crt gateway.crt
 check "a new certificate needs no officer" prints '^done: gateway1: replace' deploy apply
 check "the gateway serves with it" soon gateway_is_healthy
 check "without a restart" test "$(gateway_pid)" = "$pids"
@@ -126,6 +130,15 @@ pids=$(main_pids)
 check "a typing error in the file of a running node is noted" prints '^note: beta keeps' deploy_officer apply
 check "and restarts nothing" test "$(main_pids)" = "$pids"
 run packages_copy newer "${version/git20/git21}"
+run cp packages/quadhsm-node_*.deb alpha/root/root/same.deb
+run remote alpha 'dpkg --unpack same.deb'
+check "a package that is half installed is mended" prints '^done: alpha: install' deploy_officer apply
+run remote alpha 'rm /run/quadhsm/control.sock'
+check_refused "a service that gives no answer is not taken for stopped" 1 'quadhsmd runs and may serve' deploy_officer apply
+check "so that neither has restarted a node" test "$(main_pids)" = "$pids"
+run remote alpha 'systemctl restart quadhsmd'
+run soon all_run "$version"
+pids=$(main_pids)
 run officer cluster transfer alpha
 check_refused "an upgrade does not stop that node" 1 'timming' deploy_officer upgrade --packages newer
 run remote beta 'sed -i /^timming/d /etc/quadhsm/node.yaml'

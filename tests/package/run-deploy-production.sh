@@ -146,10 +146,10 @@ check_refused "a node that does not start gets its file back" 1 'former configur
     deploy_officer apply
 check "and serves" soon all_well
 run write 'hosts: [{name: beta, listen: 127.0.0.1}]'
-check_refused "so does one that nobody reaches" 1 'took no part .* former configuration is back' deploy_officer apply
+check_refused "so does one that nobody reaches" 1 'was not seen .* former configuration is back' deploy_officer apply
 check "which serves again too" soon all_well
 run write 'hosts: [{name: beta, listen: null}, {name: omega, listen: 127.0.0.1}]'
-check_refused "and a witness, which first dials out" 1 'omega took no part' deploy_officer apply
+check_refused "and a witness, which first dials out" 1 'omega was not seen' deploy_officer apply
 run write 'hosts: [{name: omega, listen: null}]'
 run soon all_well
 run write 'hosts: [{name: beta, listen: null, unlock: {file: /dev/shm/unlock.key}}]'

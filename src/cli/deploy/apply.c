@@ -104,7 +104,7 @@ static int try_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret
             status = ask_cluster(deploy, seen, &cluster);
         }
         if (status == EXIT_DONE) {
-            status = deploy_controls_ask(deploy, cluster.status != NULL, &cluster);
+            status = deploy_controls_ask(deploy, seen, &cluster);
         }
     }
     if (status == EXIT_DONE) {
@@ -293,7 +293,7 @@ static int restart(struct deploy *deploy, const struct deploy_plan *plan,
                       (const struct deploy_variable[]){{NULL, NULL}}, "",
                       "putting its former configuration back", NULL) == EXIT_DONE) {
         output_say(&deploy->cli->output,
-                   "%s took no part in the cluster with the new file, so its former configuration "
+                   "%s was not seen in the cluster with the new file, so its former configuration "
                    "is back: check its addresses and ports, and that a majority runs",
                    host->name);
     }

@@ -23,6 +23,19 @@ static bool wants_members(const struct deploy_config *config)
     return false;
 }
 
+/* Do the others unlock a node now? With @changed, only one that needs a new file counts. */
+static bool has_members(const struct deploy_config *config, const struct deploy_seen *seen,
+                        bool changed)
+{
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (seen[i].has_data && seen[i].edits.unlock.method == CONFIG_UNLOCK_MEMBER &&
+            (!changed || seen[i].edits.config == SEEN_CONFIG_OLD)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static const json_t *find_officer(const json_t *users, const char *name)
 {
     for (size_t i = 0; i < json_array_size(users); i++) {
@@ -98,7 +111,8 @@ static int ask(struct deploy *deploy, bool officer, const char *const *arguments
                                : status;
 }
 
-int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_cluster *cluster)
+int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
+                        struct deploy_cluster *cluster)
 {
     static const char *const backups[] = {"backup", "show", "--json", NULL};
     static const char *const approvals[] = {"approval", "policy", "--json", NULL};
@@ -110,7 +124,7 @@ int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_clust
     int status = read_officer_keys(deploy, cluster->officer_keys = json_array());
     bool missing = false;
 
-    if (status != EXIT_DONE || !running) {
+    if (status != EXIT_DONE || cluster->status == NULL) {
         return status;
     }
     if (config->recovery.out != NULL || config->has_keep || config->backup_timer) {
@@ -119,7 +133,8 @@ int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_clust
     if (status == EXIT_DONE && config->has_approvals) {
         status = ask(deploy, false, approvals, &cluster->approvals);
     }
-    if (status == EXIT_DONE && (config->shares.out != NULL || wants_members(config))) {
+    if (status == EXIT_DONE &&
+        (config->shares.out != NULL || wants_members(config) || has_members(config, seen, true))) {
         status = ask(deploy, true, unlocking, &cluster->unlocking);
     }
     if (status == EXIT_DONE && config->officer_count > 0) {
@@ -150,13 +165,7 @@ static bool has_text(const json_t *object, const char *key)
 static void plan_members(const struct deploy_config *config, const struct deploy_seen *seen,
                          struct deploy_plan *plan)
 {
-    bool denied = false;
-
-    for (unsigned i = 0; i < config->host_count; i++) {
-        denied =
-            denied || (seen[i].has_data && seen[i].edits.unlock.method == CONFIG_UNLOCK_MEMBER);
-    }
-    if (!denied) {
+    if (!has_members(config, seen, false)) {
         deploy_plan_add(plan, STEP_MEMBERS, 0);
         return;
     }
@@ -194,7 +203,8 @@ static void plan_unlocking(const struct deploy_config *config, const struct depl
         CONFLICT(plan, "nobody could unlock the nodes of the method member after all were down; "
                        "add shares: to the file");
     }
-    if (wants_members(config) && !json_is_true(json_object_get(policy, "members"))) {
+    if ((wants_members(config) || has_members(config, seen, true)) &&
+        !json_is_true(json_object_get(policy, "members"))) {
         plan_members(config, seen, plan);
     }
 }

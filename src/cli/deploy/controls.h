@@ -5,9 +5,10 @@
 
 #include "cli/deploy/plan.h"
 
-/* Read the officers' keys, and with @running ask the cluster for the controls that the file names.
+/* Read the officers' keys, and with cluster->status ask for the controls that the plan needs.
  * Returns an exit status. Owns: the caller releases the JSON in @cluster, also after an error. */
-int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_cluster *cluster);
+int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
+                        struct deploy_cluster *cluster);
 
 /* Do a step of deploy_controls_plan() or deploy_controls_plan_last().
  * Returns an exit status. */

@@ -218,6 +218,11 @@ int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (!seen[i].reached && !deploy->absent[i]) {
             failures_add(&failures, deploy->config->hosts[i].name, seen[i].error, EXIT_UNREACHABLE);
+        } else if (seen[i].silent) {
+            failures_add(&failures, deploy->config->hosts[i].name,
+                         "quadhsmd runs and may serve, but `quadhsm node status` there fails: mend "
+                         "that, or stop the service",
+                         EXIT_FAILED);
         }
     }
     return failures_end(deploy, &failures, "looking at the host");
@@ -322,6 +327,7 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     seen->half_timer = says(text, "timer", "enabled") != says(text, "ticks", "active");
     seen->no_metrics = says(text, "metrics", "failed");
     read_node(text, seen);
+    seen->silent = strcmp(seen->service, "active") == 0 && seen->state[0] == '\0';
     if (seen->has_data && !seen->has_request && !deploy_seen_member(seen)) {
         seen->state[0] = '\0'; /* It has joined and could not start, so it counts as down. */
     }

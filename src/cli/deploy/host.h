@@ -19,6 +19,7 @@ struct deploy_seen {
     char service[24];          /* the output of systemctl is-active */
     bool former_build;         /* the daemon was not restarted after an upgrade of the package */
     char state[24];            /* of the node: ready, uninitialized, ...; "": it does not answer */
+    bool silent;               /* Its service runs without an answer, so it may not be down. */
     char node[NODE_NAME_LENGTH_MAX + 1];
     char cluster_id[64];
     char cluster[64];
@@ -59,7 +60,7 @@ void deploy_mark_superseded(const struct deploy_config *config, const json_t *st
 int deploy_look(const struct deploy *deploy, struct deploy_seen ret_seen[NODES_MAX]);
 /* The same for one host. */
 int deploy_look_at(const struct deploy *deploy, unsigned index, struct deploy_seen *ret_seen);
-/* Fails if a host was not reached, unless deploy->absent has it. */
+/* Fails if a node is silent, or if a host that deploy->absent lacks was not reached. */
 int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen);
 
 /* Install the packages on each host with chosen[index]. */

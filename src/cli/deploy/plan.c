@@ -133,6 +133,11 @@ static void plan_start(const struct view *view, unsigned index, bool founds,
         edits->unlock = host->unlock;
         edits->other_unlock = false;
     }
+    if (is_member && view->cluster->status == NULL &&
+        edits->unlock.method == CONFIG_UNLOCK_MEMBER && seen->state[0] != '\0' &&
+        strcmp(seen->state, "locked") != 0) {
+        return; /* Only the cluster knows whether this node would get its key again. */
+    }
     if (writes) { /* A node that is down starts first, because the other restarts wait for it. */
         deploy_plan_add(plan, is_member && seen->state[0] != '\0' ? STEP_RECONFIGURE : STEP_START,
                         index);

@@ -65,7 +65,8 @@ int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, js
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         ready = ready || strcmp(seen[i].state, "ready") == 0;
         unlocked = unlocked || (node_kind_has_master_key(deploy->config->hosts[i].kind) &&
-                                seen[i].state[0] != '\0' && strcmp(seen[i].state, "locked") != 0);
+                                seen[i].state[0] != '\0' && deploy_seen_member(&seen[i]) &&
+                                strcmp(seen[i].state, "locked") != 0);
     }
     ready = (ready && unlocked) || deploy_json_find(nodes, "state", "ready") != NULL ||
             deploy_json_find(nodes, "state", "stale") != NULL;

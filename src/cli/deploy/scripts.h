@@ -77,7 +77,7 @@
     "\"$(od -An -w40 -t u8 --endian=little -j 24 -N 40 /var/lib/quadhsm/identity)\"\n"       \
     "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                           \
     "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                    \
-    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json ||\n"               \
+    "{ echo status=; quadhsm node status --json ||\n"                                        \
     "    quadhsm node status --json --control $(find /run/quadhsm -type s); } 2>/dev/null\n" \
     "exit 0\n"
 
@@ -119,7 +119,7 @@
     "[ \"$back\" = no ] || options=\"$options --allow-downgrades\"\n"                             \
     "install() { apt-get $options install $chosen </dev/null >>\"$folder/log\" 2>&1; }\n"         \
     "case $(dpkg-query -W -f '${db:Status-Status} ' 'quadhsm*' 2>/dev/null) in\n"                 \
-    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 ;;\n"             \
+    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 || : ;;\n"        \
     "esac\n"                                                                                      \
     "install || { apt-get -q update </dev/null >>\"$folder/log\" 2>&1 && install; } || {\n"       \
     "    tail -n 12 \"$folder/log\" >&2\n"                                                        \
@@ -269,7 +269,8 @@
         "    { [ -z \"$wanted\" ] && cat $file || printf %s \"$wanted\"; } |\n"               \
         "        sed -E \"s#($home/)(($(echo $stems | tr ' ' '|'))[.](crt|key)\""             \
         "'([^.[:alnum:]_-]|$))#\\1next-\\2#g' >\"$new\"\n"                                    \
-        "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"              \
+        "    said=$(own quadhsm-gateway --config \"$new\" --check 2>&1) || fail \"$said\"\n"  \
+        "    case $said in *'has expired'*) fail \"$said\" ;; esac\n"                         \
         "fi\n"                                                                                \
         "[ -z \"$wanted\" ] || replace\n"                                                     \
         "names=$(for stem in $stems; do echo $stem.key $stem.crt; done)\n"                    \

@@ -3,9 +3,13 @@
 
 #include <string.h>
 
+#include "base/os/thread.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
+
+#define STARTING_LOOKS 10u
+#define STARTING_US 500000u
 
 struct upgrade {
     struct deploy *deploy;
@@ -56,7 +60,7 @@ static bool needs_packages(const struct upgrade *upgrade, unsigned index)
 {
     const struct deploy_seen *seen = &upgrade->seen[index];
 
-    return seen->compared != 0 ||
+    return seen->compared != 0 || seen->version[0] == '\0' ||
            (upgrade->deploy->config->chaos && !seen->has_chaos &&
             deploy_packages_has(&upgrade->deploy->packages, "quadhsm-chaos"));
 }
@@ -89,7 +93,7 @@ static int check_hosts(const struct upgrade *upgrade, const json_t *state)
         if (!seen->reached) {
             continue;
         }
-        if (seen->version[0] == '\0' || !deploy_seen_member(seen)) {
+        if (!deploy_seen_member(seen)) {
             status = deploy_fail(deploy, EXIT_FAILED, "add it with `quadhsm deploy apply`",
                                  "%s is not a node of the cluster yet", name);
         } else if (deploy_is_former(state, name, seen)) {
@@ -141,8 +145,13 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
     if (status == EXIT_DONE) {
         status = deploy_start(deploy, chosen, no_configs);
     }
-    if (status == EXIT_DONE) {
+    /* A node that asks the others for its key is starting, until it finds that it stays locked. */
+    for (unsigned i = 0; status == EXIT_DONE && i < STARTING_LOOKS; i++) {
         status = deploy_look_at(deploy, index, &upgrade->seen[index]);
+        if (strcmp(upgrade->seen[index].state, "starting") != 0) {
+            break;
+        }
+        thread_sleep_us(STARTING_US);
     }
     if (status != EXIT_DONE) {
         return status;
@@ -164,7 +173,7 @@ static void say_stopped(const struct upgrade *upgrade, unsigned index)
     const struct deploy *deploy = upgrade->deploy;
 
     output_say(&deploy->cli->output,
-               "stopped at %s%s. The other nodes serve clients. Remove the cause and run the same "
+               "stopped at %s%s. Remove the cause and run the same "
                "command again, or go back: quadhsm deploy upgrade %s --back DIR, with the folder "
                "of the previous packages",
                deploy->config->hosts[index].name,

@@ -470,6 +470,16 @@ START_TEST(a_denial_of_the_key_stays_and_stops_restarts)
     seen[1].edits.config = SEEN_CONFIG_OLD;
     make(true);
     ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "alpha: would stay locked"));
+    for (unsigned i = 0; i < config->host_count; i++) { /* also on the way to key files */
+        config->hosts[i].unlock.method = CONFIG_UNLOCK_FILE;
+    }
+    make(true);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "alpha: would stay locked"));
+    json_decref(cluster.status);
+    cluster.status = NULL;
+    make(true);
+    ck_assert(plan.partial);
+    ck_assert_uint_eq(plan.count, 0);
 }
 END_TEST
 
