@@ -147,7 +147,7 @@ row browser long alone in_gcc manual,browser \
     "the manual's search in Chromium" 'tests/site/*'
 row kube long alone in_gcc cluster \
     "kube-apiserver and etcd on the gateway's socket" tests/kubernetes/run-apiserver.sh
-row containers long alone in_gcc cluster,containers \
+row containers long idle in_gcc cluster,containers \
     'the image in podman and Compose, and the chart with real kubelets; needs root' \
     tests/containers/run-{podman,compose,guide,pair,quad}.sh
 row transit long alone in_gcc cluster,gateway \

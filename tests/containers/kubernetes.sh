@@ -10,7 +10,7 @@
 . "$(dirname "${BASH_SOURCE[0]}")/../../scripts/packaging/conda.sh"
 # The downloads come first, because the scenario's own network has no way out.
 if [ -z "${QH_OWN_NETWORK:-}" ]; then
-    conda_environment helm linux-64 kubernetes-helm
+    conda_environment helm linux-64 kubernetes-helm=4
     conda_environment kubelet linux-64 kubernetes-{server,node,client}=1.34 etcd coredns
 fi
 # shellcheck source=tests/containers/lib.sh

@@ -146,7 +146,7 @@ calls_work() {
     done
 }
 
-# Judges the calls since the last use of this function or the next.
+# Judges the calls since the last use of this function.
 no_call_failed() {
     local pod status=0
 
@@ -157,8 +157,4 @@ no_call_failed() {
         prints '^0$' kubectl get pod --namespace shop "$pod" --output 'jsonpath={.status.containerStatuses[0].restartCount}' || status=1
     done
     return "$status"
-}
-
-failures_forget() {
-    no_call_failed >/dev/null || calls_work
 }

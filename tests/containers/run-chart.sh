@@ -4,7 +4,7 @@
 set -u
 # shellcheck source=scripts/packaging/conda.sh
 . "$(dirname "$0")/../../scripts/packaging/conda.sh"
-conda_environment helm linux-64 kubernetes-helm
+conda_environment helm linux-64 kubernetes-helm=4
 # shellcheck source=tests/lib/scenario.sh
 . "$(dirname "$0")/../lib/scenario.sh"
 [ "$(uname -m)" = x86_64 ] || skip "the program of Helm is for x86-64"

@@ -48,6 +48,9 @@ run guide owner 'create job'
 check "the job makes a backup" guide owner 'wait job'
 check "its log names the file" prints 'prod-.*\.qhbackup' guide owner 'logs job'
 backup=$(grep -o -m 1 'prod-[^ ]*\.qhbackup' printed)
+run helm upgrade hsm "$top_srcdir/packaging/chart" --values values.yaml --set 'backup.schedule=* * * * *'
+check "the schedule makes one too" wait_for 90 prints '^hsm-backup-.* Complete ' kubectl get jobs
+run upgrade
 
 more_claims=()
 run claims_delete hsm-1
@@ -87,8 +90,9 @@ run wait_for 60 waits hsm-2
 check "the second node joins" guide officer 'cluster token |'
 check "the witness joins" guide officer 'cluster token --witness'
 check "all nodes are ready" wait_for 60 all_are_ready
-check "both applications continue with their keys" failures_forget
-check "and no further call fails" no_call_failed
+check "both applications continue with their keys" calls_work
+check "they had failed meanwhile" not no_call_failed
+check "no further call fails" no_call_failed
 
 while read -r command; do
     guide_exempt "$command" "run-podman.sh or run-compose.sh runs it"

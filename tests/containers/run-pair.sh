@@ -1,6 +1,6 @@
 #!/bin/bash
 # A pair with a witness on Kubernetes, under two applications: Prometheus, an upgrade, evictions, a new certificate for the
-# gateways, and the loss of all pods. Ends with "N passed, N failed".
+# gateways, the loss of all pods, and that of two machines. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/containers/release.sh
 . "$(dirname "$0")/release.sh"
@@ -108,4 +108,14 @@ check "all gateways are ready" wait_for 60 are_ready 2 "$gateways"
 run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=new -keyout new.key -out new.crt
 run kubectl patch secret hsm-gateway --patch "data: {tls.crt: $(base64 -w 0 new.crt), tls.key: $(base64 -w 0 new.key)}"
 check "the gateways load a new certificate from their Secret" wait_for 60 gateways_show new.crt
+
+for pod in hsm-1 hsm-2; do
+    process_stop "$(pod_field "$pod" .spec.nodeName)" KILL
+done
+run helm upgrade hsm "$top_srcdir/packaging/chart" --values values.yaml --set 'offline.command={cluster,recover,--yes}'
+check "without two machines, the last node is recovered" wait_for 60 prints Succeeded pod_field hsm-offline .status.phase
+run helm upgrade hsm "$top_srcdir/packaging/chart" --values values.yaml
+run wait_for 60 in_pod hsm-0 node status --ready
+run forward_to hsm-0
+check "it makes a key by itself" owner key generate --type aes:256 --partition shop --pin-file co.pin --label later
 finish

@@ -12,13 +12,13 @@ metadata:
 spec:
   {{- include "quadhsm.pod" . | nindent 2 }}
   restartPolicy: Never
-  # This pod waits until the node's pod has ended.
+  # This pod waits until its node's pod has ended. The pods of lost machines never end.
   affinity:
     podAntiAffinity:
       requiredDuringSchedulingIgnoredDuringExecution:
         - topologyKey: kubernetes.io/os
           labelSelector:
-            matchLabels: {{ include "quadhsm.labels" (list . "node") }}
+            matchLabels: {statefulset.kubernetes.io/pod-name: {{ $node }}}
   containers:
     - name: command
       {{- include "quadhsm.container" . | nindent 6 }}
