@@ -82,19 +82,6 @@ bool membership_others_serve(const struct control *control, const struct directo
     return false;
 }
 
-/* A drained node reports the same readiness as a stopping node, so that clients of every build go
- * elsewhere. It keeps serving clients while no other node can. */
-static void apply_drain(struct node *node, const struct directory *directory)
-{
-    const struct directory_node *self = directory_node_by_name(directory, node->config->node);
-    int ready = QUADHSM__READINESS__READINESS_READY;
-
-    if (self != NULL && self->drained && membership_others_serve(node->control, directory, self)) {
-        (void)atomic_compare_exchange_strong(&node->readiness, &ready,
-                                             QUADHSM__READINESS__READINESS_DRAINING);
-    }
-}
-
 void membership_changed(struct control *control)
 {
     const struct job *job = job_find(control, &membership_job);
@@ -104,7 +91,6 @@ void membership_changed(struct control *control)
 
     view_enter();
     directory = view_directory(job->node->view);
-    apply_drain(job->node, directory);
     /* A node that joins passes through old records, which lack its own. Their addresses may be
      * older than those that the node got when it joined. */
     if ((directory->nodes_revision != membership->nodes_revision ||
@@ -417,7 +403,6 @@ static void run(struct job *job)
     replica_status(control_replica(job->control), &status);
     view_enter();
     directory = view_directory(job->node->view);
-    apply_drain(job->node, directory);
     if (membership->changing && has_urgent_change(job, directory, &status)) {
         replica_interrupt_add(control_replica(job->control));
     }

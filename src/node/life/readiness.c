@@ -5,6 +5,7 @@
 #include "node/control/control_private.h"
 #include "node/control/wait.h"
 #include "node/jobs/member_key.h"
+#include "node/jobs/membership.h"
 
 /* After a start, a node normally has everything that it had applied before
  * (raft-glue/disk/applied_index.h) and is ready at once. A directory of format version 1 does not
@@ -30,6 +31,22 @@ static bool is_reading_log(struct control *control)
     end = control->log_end < status.last_index ? control->log_end : status.last_index;
     control->log_read = status.revision > 0 && status.applied_index >= end;
     return !control->log_read;
+}
+
+/* A drained node reports the same readiness as a stopping node, so that clients of every build go
+ * elsewhere. It keeps serving clients while no other node can. */
+static bool gives_way(const struct control *control)
+{
+    const struct directory *directory;
+    const struct directory_node *self;
+    bool drained;
+
+    view_enter();
+    directory = view_directory(control->node->view);
+    self = directory_node_by_name(directory, control->node->config->node);
+    drained = self != NULL && self->drained && membership_others_serve(control, directory, self);
+    view_leave();
+    return drained;
 }
 
 /* A node that catches up is not ready, so clients prefer every other node. It still serves them,
@@ -59,7 +76,11 @@ void readiness_publish(struct control *control)
         readiness = QUADHSM__READINESS__READINESS_STARTING;
     } else {
         serves_behind = !lag.outlier && (!lag.joining || !atomic_load(&control->node->has_leader));
-        readiness = lag.behind || lag.outlier ? QUADHSM__READINESS__READINESS_STARTING : readiness;
+        if (lag.behind || lag.outlier) {
+            readiness = QUADHSM__READINESS__READINESS_STARTING;
+        } else if (control->keyring != NULL && !lag.joining && gives_way(control)) {
+            readiness = QUADHSM__READINESS__READINESS_DRAINING;
+        }
     }
     atomic_store(&control->node->serves_behind, serves_behind);
     atomic_store(&control->node->readiness, (int)readiness);
