@@ -10,7 +10,6 @@
 #include "base/assert.h"
 #include "raft-glue/entry/entry.h"
 #include "raft-glue/guard/guard_private.h"
-#include "raft-glue/guard/members.h"
 
 #define GUARD_WHY_SIZE 1024u
 
@@ -301,9 +300,12 @@ static bool tick_is_postponed(const struct guard *guard)
 
 static bool is_voter(const struct raft *raft)
 {
-    const struct raft_server *self = members_find(raft, raft->id);
-
-    return self != NULL && self->role == RAFT_VOTER;
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        if (raft->configuration.servers[i].id == raft->id) {
+            return raft->configuration.servers[i].role == RAFT_VOTER;
+        }
+    }
+    return false;
 }
 
 void guard_drop_leader(struct raft *raft)

@@ -201,6 +201,7 @@ libqh_node_a_SOURCES = \
 	src/node/trash/bring_back.c src/node/trash/bring_back.h \
 	src/node/trash/bring_back_answer.c \
 	src/node/trash/bring_back_name.c src/node/trash/bring_back_name.h \
+	src/node/trash/bring_back_state.h \
 	src/node/trash/handle_record_restore.c \
 	src/node/trash/handle_trash.c \
 	src/node/trash/handle_zeroize.c \

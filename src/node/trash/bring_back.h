@@ -11,24 +11,9 @@
 #ifndef QH_NODE_ADMIN_BRING_BACK_H
 #define QH_NODE_ADMIN_BRING_BACK_H
 
-#include "node/control/trash_index.h"
-#include "node/object/edits.h"
+#include "node/trash/bring_back_state.h"
 
 #define BRING_BACK_EDITS_MAX 6u /* records that one object can alter */
-
-/* The state of one change. */
-struct bring_back {
-    struct edits edits;
-    struct trash_index trash;
-    bool from_backup;
-    const char **detail; /* of an error */
-    Quadhsm__KeptInfoList *answer;
-    unsigned answer_count;
-    struct {
-        uint8_t id[OBJECT_ID_SIZE];
-        Quadhsm__KeptInfo *info;
-    } answers[EDITS_MAX];
-};
 
 struct brought_back {
     uint8_t id[OBJECT_ID_SIZE]; /* that it has now */

@@ -8,7 +8,7 @@
 #ifndef QH_NODE_ADMIN_BRING_BACK_NAME_H
 #define QH_NODE_ADMIN_BRING_BACK_NAME_H
 
-#include "node/trash/bring_back.h"
+#include "node/trash/bring_back_state.h"
 
 /* *ret_home is the name object that stands for the keys of @head afterwards. */
 QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *head,
