@@ -1,7 +1,9 @@
 /* Makes and verifies the signatures of people. */
 #include "crypto/core/signer.h"
 
+#include <openssl/core_names.h>
 #include <openssl/x509.h>
+#include <sodium.h>
 #include <string.h>
 
 #include "crypto/core/der.h"
@@ -64,16 +66,37 @@ static QH_RESULT open_public(struct bytes der, EVP_PKEY **key, struct kind *ret_
     return *key != NULL && at == der.base + der.size ? key_kind(*key, ret_kind) : QH_EMALFORMED;
 }
 
+/* Anybody can sign for the exponent 1, or for a point of small order. */
+static bool needs_private_half(EVP_PKEY *key, const struct kind *kind)
+{
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *context = NULL;
+    SCOPED_BY(BN_free) BIGNUM *exponent = NULL;
+    uint8_t point[crypto_core_ed25519_BYTES];
+    size_t size = sizeof point;
+
+    if (kind->mechanism == CKM_EDDSA) {
+        return EVP_PKEY_get_raw_public_key(key, point, &size) == 1 &&
+               crypto_core_ed25519_is_valid_point(point) == 1;
+    }
+    if (kind->mechanism == CKM_ECDSA) {
+        context = EVP_PKEY_CTX_new(key, NULL);
+        return context != NULL && EVP_PKEY_public_check_quick(context) == 1;
+    }
+    return EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent) == 1 &&
+           BN_is_odd(exponent) && !BN_is_one(exponent);
+}
+
 QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mechanism)
 {
     SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = NULL;
     struct kind kind;
     enum qh_err err = open_public(public_key, &key, &kind);
 
-    if (err == QH_OK) {
-        *ret_mechanism = kind.mechanism;
+    if (err != QH_OK) {
+        return err;
     }
-    return err;
+    *ret_mechanism = kind.mechanism;
+    return needs_private_half(key, &kind) ? QH_OK : QH_EMALFORMED;
 }
 
 /* ---- signatures ---- */

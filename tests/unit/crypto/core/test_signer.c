@@ -98,6 +98,36 @@ START_TEST(other_keys_are_refused)
 }
 END_TEST
 
+START_TEST(a_key_for_which_anybody_can_sign_is_refused)
+{
+    /* The neutral point of Ed25519, and the point at infinity of P-256. */
+    static const uint8_t neutral[44] = {0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b,
+                                        0x65, 0x70, 0x03, 0x21, 0x00, 0x01};
+    static const uint8_t infinity[] = {0x30, 0x19, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48,
+                                       0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48,
+                                       0xce, 0x3d, 0x03, 0x01, 0x07, 0x03, 0x02, 0x00, 0x00};
+    struct secret *key = make_key("RSA", NULL);
+    CK_MECHANISM_TYPE mechanism;
+    struct buffer rsa;
+
+    ck_assert_int_eq(signer_mechanism((struct bytes){neutral, sizeof neutral}, &mechanism),
+                     QH_EMALFORMED);
+    ck_assert_int_eq(signer_mechanism((struct bytes){infinity, sizeof infinity}, &mechanism),
+                     QH_EMALFORMED);
+    ck_assert_int_eq(signer_public(key, &rsa), QH_OK);
+    /* The exponent 01 00 01 becomes 01. The key and its three envelopes shrink by two bytes. */
+    rsa.size -= 2;
+    rsa.base[rsa.size - 2] = 1;
+    rsa.base[3] -= 2;
+    rsa.base[22] -= 2;
+    rsa.base[27] -= 2;
+    ck_assert_int_eq(signer_verify(buffer_bytes(rsa), text, text), QH_ESIGNATURE);
+    ck_assert_int_eq(signer_mechanism(buffer_bytes(rsa), &mechanism), QH_EMALFORMED);
+    buffer_free(&rsa);
+    secret_free(key);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("signer");
@@ -107,6 +137,7 @@ TEST_MAIN()
     tcase_add_loop_test(signer, a_signature_is_good_for_its_text_and_key, 0,
                         (int)(sizeof keys / sizeof keys[0]));
     tcase_add_test(signer, other_keys_are_refused);
+    tcase_add_test(signer, a_key_for_which_anybody_can_sign_is_refused);
     suite_add_tcase(suite, signer);
     return test_main(suite);
 }
