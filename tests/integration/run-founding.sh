@@ -6,7 +6,7 @@ set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 
-need curl
+need curl faketime
 
 owner=$work/owner
 files=$owner/nodes
@@ -93,6 +93,10 @@ check "and the next start founds" soon answers alpha ready 200
 check "the second node joins" soon answers beta ready 200
 run start omega "s|omega.join|beta.join|"
 check "a secret admits no other node" waits omega "the token is unknown, used up"
+run configure omega "s/endpoints: .*/endpoints: [$net.1:7600, $net.9:7600]/"
+process_start omega env LD_PRELOAD="$(faketime_find)" FAKETIME=-3h FAKETIME_DONT_FAKE_MONOTONIC=1 \
+    "$bin/quadhsmd" --config "$work/omega.yaml"
+check "a slow clock is named, although the last address is silent" waits omega "clock shows"
 run start omega
 check "the witness joins with its own" soon answers omega ready 200
 

@@ -407,26 +407,32 @@ static unsigned next_member(const struct join_token *token, const bool *asked, u
 QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, const char *source,
                           char *ret_detail, size_t detail_room, Quadhsm__Response **ret_response)
 {
+    char detail[512] = "no node of the token answers";
     struct attempt attempt = {.token = token,
                               .timeout_ms = JOIN_CLIENT_TIMEOUT_MS,
                               .join = join,
                               .source = source,
                               .fd = -1,
-                              .detail = ret_detail,
-                              .detail_room = detail_room};
+                              .detail = detail,
+                              .detail_room = sizeof detail};
     uint64_t until_ms = clock_monotonic_ms() + JOIN_CLIENT_TIMEOUT_MS;
     bool asked[JOIN_TOKEN_ADDRESSES_MAX] = {false};
     enum qh_err err = QH_ECONN;
 
-    (void)snprintf(ret_detail, detail_room, "no node of the token answers");
+    (void)snprintf(ret_detail, detail_room, "%s", detail);
     for (unsigned i = 0; i < token->address_count; i++) {
         resolver_start(token->addresses[i].host);
     }
     for (unsigned left = token->address_count; left > 0 && err != QH_OK; left--) {
         unsigned i = next_member(token, asked, until_ms);
+        enum qh_err now;
 
         asked[i] = true;
-        err = ask(&attempt, token->addresses[i].host, token->addresses[i].port, ret_response);
+        now = ask(&attempt, token->addresses[i].host, token->addresses[i].port, ret_response);
+        if (now != QH_ECONN || err == QH_ECONN) { /* A member's answer says more than silence. */
+            err = now;
+            (void)snprintf(ret_detail, detail_room, "%s", detail);
+        }
         if (err == QH_EPERM || err == QH_EEXIST || err == QH_EINVAL || err == QH_ELIMIT) {
             break; /* every member would give the same answer */
         }
