@@ -34,7 +34,12 @@ for type in ec:P-256 rsa:2048; do
     run key generate --type "$type" --label "${type%:*}"
     check "it signs with $type" key sign "${type%:*}" --in "$so_password" --out "$work/${type%:*}.sig"
 done
+run officer backup secret --out "$work/recovery"
+run "$quadhsm" backup create "$work/backup"
 run node_stop alpha
 check "an offline command works" "${limited[@]}" "$bin/quadhsmd" --config "$work/alpha.yaml" --recover
+rm -r "$work/alpha"
+check "so does a restore" "${limited[@]}" "$quadhsm" backup restore "$work/backup" --recovery "$work/recovery" --yes \
+    --config "$work/alpha.yaml" --daemon "$bin/quadhsmd"
 check "and no lock has failed" not grep "LimitMEMLOCK" "$work/alpha.log"
 finish

@@ -58,6 +58,7 @@ int backup_restore_cluster(struct cli *cli)
     int status;
 
     cli->output.local = true;
+    offline_share_memory_rule(cli);
     status = backup_input_open(cli, true, &input);
     if (status == EXIT_DONE) {
         status = backup_input_rehearse(cli, &input);

@@ -1,9 +1,13 @@
 /* Runs quadhsmd on a stopped node's data. See offline.h. */
 #include "cli/local/offline.h"
 
+#include <sys/sysinfo.h>
+
 #include "base/key_name.h"
+#include "base/os/memory.h"
 #include "base/os/process_run.h"
 #include "cli/local/installed.h"
+#include "config/node_config.h"
 
 /* Why the last offline_ask() has failed, or "" if the daemon has said why. */
 static char problem[PROCESS_ERR_ROOM + 512];
@@ -32,6 +36,20 @@ static enum qh_err judge(const struct cli *cli, const struct process_run *run, e
     return err == QH_OK                             ? QH_EREFUSED
            : err == QH_ENOTFOUND || err == QH_EPERM ? QH_ENOTFOUND
                                                     : QH_ESYSTEM;
+}
+
+void offline_share_memory_rule(const struct cli *cli)
+{
+    const char *path = options_text(&cli->options, "config");
+    struct node_config *config = NULL;
+    MEMORY_SCOPED char *error = NULL;
+    struct sysinfo machine;
+
+    if (node_config_load(path != NULL ? path : OFFLINE_CONFIG, &config, &error) == QH_OK &&
+        config->memory_unlocked && sysinfo(&machine) == 0 && machine.totalswap == 0) {
+        memory_forgo_locks();
+    }
+    node_config_free(config);
 }
 
 QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct bytes input,

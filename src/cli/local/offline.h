@@ -13,6 +13,9 @@
 #define OFFLINE_DAEMON_OPTION \
     OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not in PATH or an sbin folder")
 
+/* Do without locked memory where the node of --config does. */
+void offline_share_memory_rule(const struct cli *cli);
+
 /* Run quadhsmd with the configuration of --config and with @options, which end with NULL, and read
  * the JSON object that it prints. Its log goes to the terminal. @input is its standard input. If
  * @input is empty, the daemon inherits this command's standard input.
