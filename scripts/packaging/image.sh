@@ -52,8 +52,9 @@ add_libraries() {
     needed=$(LD_PRELOAD='' LD_LIBRARY_PATH=$tree/$libraries/quadhsm ldd "$tree"/usr/*bin/* "$tree/$libraries"/pkcs11/*) || return
     ! grep 'not found' <<<"$needed" >&2 || die "this machine lacks libraries of the packages: run scripts/install-deps --build"
     # glibc loads libgcc_s when a thread is cancelled, and OpenSSL loads its legacy provider for old key files.
+    # `quadhsm support` runs gzip, which needs only glibc.
     for file in $(awk '/\(0x/ && !/libraft|vdso/ { print $(NF - 1) }' <<<"$needed" | sort -u) \
-        "/$libraries"/{libgcc_s.so.1,ossl-modules/legacy.so}; do
+        "/$libraries"/{libgcc_s.so.1,ossl-modules/legacy.so} /usr/bin/gzip; do
         add_library "$file" || return
     done
 }

@@ -37,9 +37,10 @@ run image_make
 run tar -x -f "$image" -C layout
 check "the archive's digests are right" prints '^layout/blobs/sha256/' layer_find
 run tar -x -p -f "$(cat printed)" -C root
-check "the image has three programs, and no shell" test "$(cd root/usr && echo *bin/*)" = 'bin/quadhsm sbin/quadhsm-gateway sbin/quadhsmd'
+check "the image has four programs, and no shell" test "$(cd root/usr && echo *bin/*)" = 'bin/gzip bin/quadhsm sbin/quadhsm-gateway sbin/quadhsmd'
 check "it has the module" test -s root/usr/lib/*/pkcs11/libquadhsm-pkcs11.so
 check "it names the version of OpenSSL" grep '^Version: 3' root/var/lib/dpkg/status.d/libssl3*
 check "its user runs a node and a gateway, and makes a key" \
     inside dev --gateway --dir /var/lib/quadhsm -- quadhsm key generate --type ec:P-256 --label site
+check "and a support bundle" inside dev --dir /var/lib/quadhsm -- quadhsm support --out /tmp/support.tar.gz
 finish
