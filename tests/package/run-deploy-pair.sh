@@ -130,8 +130,8 @@ pids=$(main_pids)
 check "a typing error in the file of a running node is noted" prints '^note: beta keeps' deploy_officer apply
 check "and restarts nothing" test "$(main_pids)" = "$pids"
 run packages_copy newer "${version/git20/git21}"
-run cp packages/quadhsm-node_*.deb alpha/root/root/same.deb
-run remote alpha 'dpkg --unpack same.deb'
+run cp newer/quadhsm-node_*.deb alpha/root/root/alone.deb
+run remote alpha '! dpkg --install alone.deb'
 check "a package that is half installed is mended" prints '^done: alpha: install' deploy_officer apply
 run remote alpha 'rm /run/quadhsm/control.sock'
 check_refused "a service that gives no answer is not taken for stopped" 1 'quadhsmd runs and may serve' deploy_officer apply

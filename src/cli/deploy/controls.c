@@ -23,13 +23,12 @@ static bool wants_members(const struct deploy_config *config)
     return false;
 }
 
-/* Do the others unlock a node now? With @changed, only one that needs a new file counts. */
-static bool has_members(const struct deploy_config *config, const struct deploy_seen *seen,
-                        bool changed)
+/* Does a node that the others unlock need a new file? */
+static bool changes_member(const struct deploy_config *config, const struct deploy_seen *seen)
 {
     for (unsigned i = 0; i < config->host_count; i++) {
         if (seen[i].has_data && seen[i].edits.unlock.method == CONFIG_UNLOCK_MEMBER &&
-            (!changed || seen[i].edits.config == SEEN_CONFIG_OLD)) {
+            seen[i].edits.config == SEEN_CONFIG_OLD) {
             return true;
         }
     }
@@ -134,7 +133,7 @@ int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
         status = ask(deploy, false, approvals, &cluster->approvals);
     }
     if (status == EXIT_DONE &&
-        (config->shares.out != NULL || wants_members(config) || has_members(config, seen, true))) {
+        (config->shares.out != NULL || wants_members(config) || changes_member(config, seen))) {
         status = ask(deploy, true, unlocking, &cluster->unlocking);
     }
     if (status == EXIT_DONE && config->officer_count > 0) {
@@ -161,11 +160,11 @@ static bool has_text(const json_t *object, const char *key)
 }
 
 /* After a theft, an officer denies the key to restarted nodes. That must stay so, and a node that
- * is restarted meanwhile stays locked. */
-static void plan_members(const struct deploy_config *config, const struct deploy_seen *seen,
+ * is restarted meanwhile stays locked. Only a cluster without shares can have no such node. */
+static void plan_members(const struct deploy_config *config, const json_t *policy,
                          struct deploy_plan *plan)
 {
-    if (!has_members(config, seen, false)) {
+    if (!has_text(policy, "shares")) {
         deploy_plan_add(plan, STEP_MEMBERS, 0);
         return;
     }
@@ -177,7 +176,8 @@ static void plan_members(const struct deploy_config *config, const struct deploy
 
         if ((step->kind == STEP_RECONFIGURE &&
              plan->edits[step->index].unlock.method == CONFIG_UNLOCK_MEMBER) ||
-            (step->kind == STEP_REKEY && host->unlock.method == CONFIG_UNLOCK_MEMBER)) {
+            ((step->kind == STEP_REKEY || step->kind == STEP_JOIN || step->kind == STEP_REJOIN) &&
+             host->unlock.method == CONFIG_UNLOCK_MEMBER)) {
             CONFLICT(plan,
                      "%s: would stay locked after its restart; first run `quadhsm cluster "
                      "unlock-policy --members allow`",
@@ -203,9 +203,9 @@ static void plan_unlocking(const struct deploy_config *config, const struct depl
         CONFLICT(plan, "nobody could unlock the nodes of the method member after all were down; "
                        "add shares: to the file");
     }
-    if ((wants_members(config) || has_members(config, seen, true)) &&
+    if ((wants_members(config) || changes_member(config, seen)) &&
         !json_is_true(json_object_get(policy, "members"))) {
-        plan_members(config, seen, plan);
+        plan_members(config, policy, plan);
     }
 }
 

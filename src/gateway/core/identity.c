@@ -179,11 +179,30 @@ void identity_close(struct identity *identity)
     identity->context = NULL;
 }
 
+static bool is_valid_now(const X509 *certificate)
+{
+    return X509_cmp_timeframe(NULL, X509_get0_notBefore(certificate),
+                              X509_get0_notAfter(certificate)) == 0;
+}
+
 QH_RESULT identity_check(const struct gateway_config_port *config)
 {
     struct identity identity;
     enum qh_err err = identity_init(&identity, config);
+    STACK_OF(X509) *chain = NULL;
 
+    if (err == QH_OK) {
+        bool valid = is_valid_now(SSL_CTX_get0_certificate(identity.context));
+
+        (void)SSL_CTX_get0_chain_certs(identity.context, &chain);
+        for (int i = 0; i < sk_X509_num(chain); i++) {
+            valid = valid && is_valid_now(sk_X509_value(chain, i));
+        }
+        if (!valid) {
+            log_warning("a certificate in %s is not valid now; check their dates, and this clock",
+                        config->certificate);
+        }
+    }
     identity_close(&identity);
     return err;
 }

@@ -417,9 +417,9 @@ static void be_in_production(void)
 START_TEST(the_founder_begins_with_a_key_file_and_approvals_come_last)
 {
     static const enum deploy_step_kind kinds[] = {
-        STEP_INIT,     STEP_SHARES, STEP_MEMBERS,   STEP_JOIN,    STEP_JOIN,      STEP_REKEY,
-        STEP_RECOVERY, STEP_KEEP,   STEP_OFFICER,   STEP_OFFICER, STEP_PARTITION, STEP_CLIENT,
-        STEP_TIMER,    STEP_TIMER,  STEP_APPROVALS, STEP_BACKUP};
+        STEP_INIT,     STEP_MEMBERS, STEP_SHARES,    STEP_JOIN,    STEP_JOIN,      STEP_REKEY,
+        STEP_RECOVERY, STEP_KEEP,    STEP_OFFICER,   STEP_OFFICER, STEP_PARTITION, STEP_CLIENT,
+        STEP_TIMER,    STEP_TIMER,   STEP_APPROVALS, STEP_BACKUP};
 
     describe_production();
     make(false);
@@ -467,6 +467,12 @@ START_TEST(a_denial_of_the_key_stays_and_stops_restarts)
     make(true);
     ck_assert_uint_eq(plan.count + plan.conflict_count, 0);
     ck_assert_uint_eq(plan.note_count, 1);
+    for (unsigned i = 0; i < config->host_count; i++) { /* The lost node has left the file. */
+        seen[i].has_data = false;
+    }
+    make(true);
+    ck_assert_uint_eq(plan.count, 0);
+    seen[1].has_data = true;
     seen[1].edits.config = SEEN_CONFIG_OLD;
     make(true);
     ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "alpha: would stay locked"));
