@@ -70,6 +70,7 @@ limits:
 # metrics:
 #   listen: 10.0.0.1:7602       # TLS, only for clients that may monitor
 #   local: 127.0.0.1:7602       # plain HTTP, for everybody on this machine
+#   witness: 10.0.0.1:7602      # on a witness instead of local: plain HTTP, for everybody
 #   hardware: false             # temperatures, fans and power supplies
 
 # /livez and /readyz over plain HTTP, for an orchestrator.
