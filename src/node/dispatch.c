@@ -250,6 +250,7 @@ static struct verdict authorize(struct request *request, const struct operation 
 {
     const struct directory_partition *partition = NULL;
     const struct directory_client *client = NULL;
+    const Quadhsm__Request__OpCase op = request->message->op_case;
     struct verdict verdict = check_node(request->node);
 
     /* A drained node sends clients away, but a restarted member may need its key from there. */
@@ -257,9 +258,11 @@ static struct verdict authorize(struct request *request, const struct operation 
         operation->access == OPERATION_READS && view_keyring(request->node->view) != NULL) {
         return allowed();
     }
-    /* No other node has its uses of keys, and they must be exported before it is removed. */
-    if ((verdict.err == QH_ECANCELED || verdict.err == QH_EBUSY) &&
-        request->message->op_case == QUADHSM__REQUEST__OP_USES_READ &&
+    /* No other node has its uses of keys, and they must be exported before it is removed. A client
+     * that is sent away must learn where the others are. */
+    if (((op == QUADHSM__REQUEST__OP_USES_READ &&
+          (verdict.err == QH_ECANCELED || verdict.err == QH_EBUSY)) ||
+         (op == QUADHSM__REQUEST__OP_ENDPOINTS && verdict.err == QH_ECANCELED)) &&
         view_keyring(request->node->view) != NULL) {
         verdict = allowed();
     }

@@ -58,7 +58,9 @@ for node in alpha beta omega; do
 done
 run officer node drain beta
 check "a drained node is not ready" soon is_unready beta drained
-run officer node undrain beta
+printf 'endpoints: [%s.%s:7600]\nca: ca.crt\ncertificate: client.crt\nkey: client.key\n' "$net" "${node_number[beta]}" \
+    >"$work/admin/beta.yaml"
+check "a client that knows only that node finds the others" officer node undrain beta --config "$work/admin/beta.yaml"
 check "until that is undone" soon is_ready beta
 
 node_kill beta

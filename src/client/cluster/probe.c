@@ -222,14 +222,16 @@ static double round_trip_ms(const struct prober *prober, const struct probe *pro
 }
 
 /* A node that is cut off may have the list of a lost history, whose revision is too high. So the
- * list of a node with a leader replaces its list in any case. */
+ * list of a node with a leader replaces its list in any case. A drained node may be the only one
+ * that this client knows. */
 static bool wants_list(struct quadhsm *handle, const struct endpoint *endpoint,
                        const Quadhsm__Pong *pong)
 {
     struct endpoints *endpoints = &handle->endpoints;
 
-    if (pong->readiness != QUADHSM__READINESS__READINESS_READY || endpoint->health.strayed ||
-        pong->endpoints_revision == endpoints->revision ||
+    if ((pong->readiness != QUADHSM__READINESS__READINESS_READY &&
+         pong->readiness != QUADHSM__READINESS__READINESS_DRAINING) ||
+        endpoint->health.strayed || pong->endpoints_revision == endpoints->revision ||
         endpoints_is_superseded(endpoints, endpoint) || endpoints_is_outdone(endpoints, endpoint)) {
         return false;
     }
@@ -356,6 +358,7 @@ static void take_response(struct quadhsm *handle, struct probe *probe)
         }
         handle_lock(handle);
         probe->endpoint->listing = false;
+        ready = ready && probe->endpoint->health.readiness == QUADHSM_READY;
         handle_unlock(handle);
     }
     if (response->error == QH_ENOTENROLLED &&
