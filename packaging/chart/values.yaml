@@ -24,11 +24,12 @@ zones: []
 shareMachines: false
 
 # The claims data-POD. The class must wait for the first consumer. By default it is the cluster's default class.
+# Neither can change after the install; resize the claims themselves.
 storage:
   class: ""
   size: 10Gi
 
-# An upgrade waits this long after each pod. Clients of release 0.2 find a restarted pod only after DNS has its new address.
+# An upgrade waits this long after each pod. Older clients find a restarted pod only after DNS has its new address.
 minReadySeconds: 45
 clusterDomain: cluster.local
 resources:
