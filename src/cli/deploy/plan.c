@@ -138,6 +138,13 @@ static void plan_start(const struct view *view, unsigned index, bool founds,
         strcmp(seen->state, "locked") != 0) {
         return; /* Only the cluster knows whether this node would get its key again. */
     }
+    /* Nobody would unlock the only data node, so its rekey also brings the other settings. */
+    if (is_member && seen->state[0] != '\0' && edits->other_unlock &&
+        edits->unlock.method == CONFIG_UNLOCK_MEMBER &&
+        deploy_config_count(view->config, NODE_KIND_WITNESS, NULL) + 1 ==
+            view->config->host_count) {
+        writes = false;
+    }
     if (writes) { /* A node that is down starts first, because the other restarts wait for it. */
         deploy_plan_add(plan, is_member && seen->state[0] != '\0' ? STEP_RECONFIGURE : STEP_START,
                         index);

@@ -8,7 +8,7 @@
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 
-#define STARTING_LOOKS 10u
+#define STARTING_LOOKS 25u /* longer than MEMBER_KEY_NEAR_MS */
 #define STARTING_US 500000u
 
 struct upgrade {

@@ -460,6 +460,19 @@ START_TEST(other_officers_keys_and_shares_are_noted)
 }
 END_TEST
 
+START_TEST(the_only_data_node_gets_its_key_file_before_any_restart)
+{
+    be_in_production();
+    config->host_count = 2; /* the witness, and alpha */
+    config->hosts[1].unlock.method = CONFIG_UNLOCK_FILE;
+    seen[1].edits.config = SEEN_CONFIG_OLD;
+    seen[1].edits.other_unlock = true;
+    make(true);
+    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_REKEY);
+}
+END_TEST
+
 START_TEST(a_denial_of_the_key_stays_and_stops_restarts)
 {
     be_in_production();
@@ -712,6 +725,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_removed_officer_is_not_added_again, 0, 2);
     tcase_add_test(tcase, other_officers_keys_and_shares_are_noted);
     tcase_add_test(tcase, a_denial_of_the_key_stays_and_stops_restarts);
+    tcase_add_test(tcase, the_only_data_node_gets_its_key_file_before_any_restart);
     tcase_add_test(tcase, a_node_that_is_down_gets_its_new_file_before_others_restart);
     tcase_add_test(tcase, a_join_that_failed_is_repeated);
     tcase_add_test(tcase, a_policy_without_kinds_is_for_all);
