@@ -115,6 +115,9 @@ START_TEST(a_key_for_which_anybody_can_sign_is_refused)
     ck_assert_int_eq(signer_mechanism((struct bytes){infinity, sizeof infinity}, &mechanism),
                      QH_EMALFORMED);
     ck_assert_int_eq(signer_public(key, &rsa), QH_OK);
+    rsa.base[rsa.size - 6] ^= 1; /* The modulus gets the factor 2. */
+    ck_assert_int_eq(signer_mechanism(buffer_bytes(rsa), &mechanism), QH_EMALFORMED);
+    rsa.base[rsa.size - 6] ^= 1;
     /* The exponent 01 00 01 becomes 01. The key and its three envelopes shrink by two bytes. */
     rsa.size -= 2;
     rsa.base[rsa.size - 2] = 1;
