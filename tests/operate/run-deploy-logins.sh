@@ -145,6 +145,7 @@ host_config=$work/hosts/$net.2/etc/quadhsm/node.yaml
 run sed -i.kept 's|^  method: member|  method: file\n  file: /etc/gone.key|' "$host_config"
 check_refused "a node whose key file is gone is not restarted" 1 'beta is not restarted, because /etc/gone.key' deploy upgrade
 run mv "$host_config.kept" "$host_config"
+run cp "$work/beta.tls-key" "${host_config%/*}"
 check "a key without a passphrase finishes an upgrade" upgrade beta --user ben --user-key "$officers/ben.pem"
 check "the node serves clients again" soon prints_no '"drained": *true' "$quadhsm" cluster status --json
 
