@@ -130,8 +130,8 @@ pids=$(main_pids)
 check "a typing error in the file of a running node is noted" prints '^note: beta keeps' deploy_officer apply
 check "and restarts nothing" test "$(main_pids)" = "$pids"
 run packages_copy newer "${version/git20/git21}"
-run cp newer/quadhsm-node_*.deb alpha/root/root/alone.deb
-run remote alpha '! dpkg --install alone.deb'
+run cp packages/quadhsm-node_*.deb alpha/root/root/same.deb
+run remote alpha 'dpkg --unpack same.deb'
 check "a package that is half installed is mended" prints '^done: alpha: install' deploy_officer apply
 run remote alpha 'rm /run/quadhsm/control.sock'
 check_refused "a service that gives no answer is not taken for stopped" 1 'quadhsmd runs and may serve' deploy_officer apply
@@ -179,6 +179,14 @@ check_refused "an upgrade stops at a node with a passphrase" 1 'alpha is locked 
 run unlock_alpha
 check "and goes on when that node is unlocked" deploy_officer upgrade --packages newer
 check "so that all nodes run the new build" soon all_run "${version/git20/git21}"
+run packages_copy newest "${version/git20/git23}"
+run cp newest/quadhsm_*.deb beta/root/root/alone.deb
+run remote beta 'dpkg --install alone.deb'
+check_refused "an upgrade mends packages that do not fit each other" 1 'alpha is locked' \
+    deploy_officer upgrade --packages newest
+run unlock_alpha
+run deploy_officer upgrade --packages newest
+check "on that host too" remote beta 'apt-get check'
 run officer client revoke gateway1 --yes
 check_refused "the status fails for a gateway that was revoked" 1 '^gateway1 .*no client of the cluster' deploy status
 finish

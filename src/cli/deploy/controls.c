@@ -160,7 +160,7 @@ static bool has_text(const json_t *object, const char *key)
 }
 
 /* After a theft, an officer denies the key to restarted nodes. That must stay so, and a node that
- * is restarted meanwhile stays locked. Only a cluster without shares can have no such node. */
+ * is restarted meanwhile stays locked. Only without shares is it certain that nobody denied it. */
 static void plan_members(const struct deploy_config *config, const json_t *policy,
                          struct deploy_plan *plan)
 {

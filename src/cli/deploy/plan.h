@@ -14,8 +14,8 @@ enum deploy_step_kind {
     STEP_START_OLD, /* with the existing configuration */
     STEP_INIT,
     STEP_REPAIR_OFF, /* before roles change, so that no repair changes them back */
-    STEP_MEMBERS,    /* before the shares, which show that an earlier run has done this */
     STEP_SHARES,     /* before nodes join that members unlock */
+    STEP_MEMBERS,
     STEP_JOIN,
     STEP_REJOIN, /* after a join that has failed */
     STEP_PROMOTE,

@@ -85,47 +85,46 @@
  * standard input. quadhsm and quadhsm-node are always installed, quadhsm-chaos if $chaos says so,
  * and each package where it already is. quadhsm-chaos is removed if the files lack it, because it
  * needs the quadhsm of its own build. With $gateway, quadhsm-gateway takes the place of
- * quadhsm-node, and is the only package if the host has a node. apt accepts nothing after a half
- * installation, so dpkg ends that first. */
-#define DEPLOY_SCRIPT_INSTALL                                                                      \
-    "set -eu\n"                                                                                    \
-    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n"          \
-    "folder=$(mktemp -d /var/tmp/quadhsm.XXXXXX)\n"                                                \
-    "trap 'rm -rf \"$folder\"' EXIT\n"                                                             \
-    "trap 'exit 1' HUP INT TERM\n"                                                                 \
-    "chmod 755 \"$folder\"\n"                                                                      \
-    "is_installed() {\n"                                                                           \
-    "    case $(dpkg-query -W -f '${db:Status-Abbrev}' \"$1\" 2>/dev/null) in ?i*) ;; *) false "   \
-    ";; esac\n"                                                                                    \
-    "}\n"                                                                                          \
-    "role=node chosen=\n"                                                                          \
-    "[ \"$gateway\" = no ] || { is_installed quadhsm-node && role=guest || role=gateway; }\n"      \
-    "set -- $files\n"                                                                              \
-    "while [ $# -gt 0 ]; do\n"                                                                     \
-    "    head -c \"$2\" >\"$folder/$1\"\n"                                                         \
-    "    [ \"$(stat -c %s \"$folder/$1\")\" = \"$2\" ] || { echo \"$1 did not arrive whole\" "     \
-    ">&2; exit 1; }\n"                                                                             \
-    "    case ${1%%_*}:$chaos:$role in\n"                                                          \
-    "    quadhsm-gateway:*:gateway | quadhsm-gateway:*:guest) chosen=\"$chosen $folder/$1\" ;;\n"  \
-    "    *:guest | quadhsm-node:*:gateway) ;;\n"                                                   \
-    "    quadhsm:* | quadhsm-node:* | quadhsm-chaos:yes:node) chosen=\"$chosen $folder/$1\" ;;\n"  \
-    "    *) ! is_installed \"${1%%_*}\" || chosen=\"$chosen $folder/$1\" ;;\n"                     \
-    "    esac\n"                                                                                   \
-    "    shift 2\n"                                                                                \
-    "done\n"                                                                                       \
-    "case $(dpkg-query -W -f '${db:Status-Status} ' 'quadhsm*' 2>/dev/null) in *half* | "          \
-    "*unpacked*)\n"                                                                                \
-    "    { dpkg --unpack $chosen; dpkg --configure -a; } </dev/null >>\"$folder/log\" 2>&1 || :\n" \
-    "esac\n"                                                                                       \
-    "case $role$chosen in guest* | */quadhsm-chaos_*) ;; *)\n"                                     \
-    "    ! is_installed quadhsm-chaos || chosen=\"$chosen quadhsm-chaos-\"\n"                      \
-    "esac\n"                                                                                       \
-    "options='-q -y --no-install-recommends -o DPkg::Lock::Timeout=120'\n"                         \
-    "[ \"$back\" = no ] || options=\"$options --allow-downgrades\"\n"                              \
-    "install() { apt-get $options install $chosen </dev/null >>\"$folder/log\" 2>&1; }\n"          \
-    "install || { apt-get -q update </dev/null >>\"$folder/log\" 2>&1 && install; } || {\n"        \
-    "    tail -n 12 \"$folder/log\" >&2\n"                                                         \
-    "    exit 1\n"                                                                                 \
+ * quadhsm-node, and is the only package if the host has a node. */
+#define DEPLOY_SCRIPT_INSTALL                                                                     \
+    "set -eu\n"                                                                                   \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n"         \
+    "folder=$(mktemp -d /var/tmp/quadhsm.XXXXXX)\n"                                               \
+    "trap 'rm -rf \"$folder\"' EXIT\n"                                                            \
+    "trap 'exit 1' HUP INT TERM\n"                                                                \
+    "chmod 755 \"$folder\"\n"                                                                     \
+    "is_installed() {\n"                                                                          \
+    "    case $(dpkg-query -W -f '${db:Status-Abbrev}' \"$1\" 2>/dev/null) in ?i*) ;; *) false "  \
+    ";; esac\n"                                                                                   \
+    "}\n"                                                                                         \
+    "role=node chosen=\n"                                                                         \
+    "[ \"$gateway\" = no ] || { is_installed quadhsm-node && role=guest || role=gateway; }\n"     \
+    "set -- $files\n"                                                                             \
+    "while [ $# -gt 0 ]; do\n"                                                                    \
+    "    head -c \"$2\" >\"$folder/$1\"\n"                                                        \
+    "    [ \"$(stat -c %s \"$folder/$1\")\" = \"$2\" ] || { echo \"$1 did not arrive whole\" "    \
+    ">&2; exit 1; }\n"                                                                            \
+    "    case ${1%%_*}:$chaos:$role in\n"                                                         \
+    "    quadhsm-gateway:*:gateway | quadhsm-gateway:*:guest) chosen=\"$chosen $folder/$1\" ;;\n" \
+    "    *:guest | quadhsm-node:*:gateway) ;;\n"                                                  \
+    "    quadhsm:* | quadhsm-node:* | quadhsm-chaos:yes:node) chosen=\"$chosen $folder/$1\" ;;\n" \
+    "    *) ! is_installed \"${1%%_*}\" || chosen=\"$chosen $folder/$1\" ;;\n"                    \
+    "    esac\n"                                                                                  \
+    "    shift 2\n"                                                                               \
+    "done\n"                                                                                      \
+    "case $role$chosen in guest* | */quadhsm-chaos_*) ;; *)\n"                                    \
+    "    ! is_installed quadhsm-chaos || chosen=\"$chosen quadhsm-chaos-\"\n"                     \
+    "esac\n"                                                                                      \
+    "options='-q -y --no-install-recommends -o DPkg::Lock::Timeout=120'\n"                        \
+    "[ \"$back\" = no ] || options=\"$options --allow-downgrades\"\n"                             \
+    "install() { apt-get $options install $chosen </dev/null >>\"$folder/log\" 2>&1; }\n"         \
+    "case $(dpkg-query -W -f '${db:Status-Status} ' 'quadhsm*' 2>/dev/null) in\n"                 \
+    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 || : ;;\n"        \
+    "esac\n"                                                                                      \
+    "apt-get check </dev/null >/dev/null 2>&1 || options=\"$options --fix-broken --no-remove\"\n" \
+    "install || { apt-get -q update </dev/null >>\"$folder/log\" 2>&1 && install; } || {\n"       \
+    "    tail -n 12 \"$folder/log\" >&2\n"                                                        \
+    "    exit 1\n"                                                                                \
     "}\n"
 
 #define DEPLOY_SCRIPT_RESTART                                               \
@@ -269,7 +268,7 @@
         "done\n"                                                                              \
         "if [ -n \"$stems\" ] || [ -n \"$wanted\" ]; then\n"                                  \
         "    { [ -z \"$wanted\" ] && cat $file || printf %s \"$wanted\"; } |\n"               \
-        "        sed -E \"s#($home/)(($(echo $stems | tr ' ' '|'))[.](crt|key)\""             \
+        "        sed -E \"/^log:/d; s#($home/)(($(echo $stems | tr ' ' '|'))[.](crt|key)\""   \
         "'([^.[:alnum:]_-]|$))#\\1next-\\2#g' >\"$new\"\n"                                    \
         "    said=$(own quadhsm-gateway --config \"$new\" --check 2>&1) || fail \"$said\"\n"  \
         "    case $said in *'is not valid now'*) fail \"$said\" ;; esac\n"                    \

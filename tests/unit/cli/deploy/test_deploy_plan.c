@@ -417,9 +417,9 @@ static void be_in_production(void)
 START_TEST(the_founder_begins_with_a_key_file_and_approvals_come_last)
 {
     static const enum deploy_step_kind kinds[] = {
-        STEP_INIT,     STEP_MEMBERS, STEP_SHARES,    STEP_JOIN,    STEP_JOIN,      STEP_REKEY,
-        STEP_RECOVERY, STEP_KEEP,    STEP_OFFICER,   STEP_OFFICER, STEP_PARTITION, STEP_CLIENT,
-        STEP_TIMER,    STEP_TIMER,   STEP_APPROVALS, STEP_BACKUP};
+        STEP_INIT,     STEP_SHARES, STEP_MEMBERS,   STEP_JOIN,    STEP_JOIN,      STEP_REKEY,
+        STEP_RECOVERY, STEP_KEEP,   STEP_OFFICER,   STEP_OFFICER, STEP_PARTITION, STEP_CLIENT,
+        STEP_TIMER,    STEP_TIMER,  STEP_APPROVALS, STEP_BACKUP};
 
     describe_production();
     make(false);
