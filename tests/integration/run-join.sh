@@ -42,6 +42,21 @@ join_with_pause() { # NAME
     cat "$work/joining.log"
 }
 
+# The folder of the key file goes away after the node has checked it, and before a member answers.
+join_losing_keys() { # NAME
+    node_freeze alpha
+    node_freeze beta
+    : >"$work/joining.log"
+    join_begin "$1"
+    soon grep -q "asking a member" "$work/joining.log" && rm -r "$work/keys"
+    node_thaw alpha
+    node_thaw beta
+    process_wait joining
+    set -- $?
+    cat "$work/joining.log"
+    return "$1"
+}
+
 run cluster_single
 
 # --- clocks
@@ -81,6 +96,9 @@ node_config gamma west hsm "unlock:" "  method: file" "  file: $work/keys/gamma.
 run token gamma
 run node_start gamma
 check_refused "a node cannot make its key file" 1 "unlock.file" join gamma
+check "and the cluster has not listed it" prints_no gamma "$quadhsm" node list
+mkdir "$work/keys"
+check_refused "it loses that file after the cluster has accepted it" 1 "unlock.file" join_losing_keys gamma
 mkdir "$work/keys"
 run node_stop gamma
 mv "$work/gamma" "$work/gamma.first"
