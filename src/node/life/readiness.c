@@ -78,7 +78,8 @@ void readiness_publish(struct control *control)
         serves_behind = !lag.outlier && (!lag.joining || !atomic_load(&control->node->has_leader));
         if (lag.behind || lag.outlier) {
             readiness = QUADHSM__READINESS__READINESS_STARTING;
-        } else if (control->keyring != NULL && !lag.joining && gives_way(control)) {
+        } else if (control->keyring != NULL && control->node->view != NULL && !lag.joining &&
+                   gives_way(control)) {
             readiness = QUADHSM__READINESS__READINESS_DRAINING;
         }
     }
