@@ -356,7 +356,7 @@ START_TEST(the_state_of_the_node_is_told)
 
     for (unsigned i = 0; i < 6; i++) {
         atomic_store(&fixture.node.readiness, states[i].readiness);
-        ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_SLOTS), (struct side){0}),
+        ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_CLUSTER_STATUS), (struct side){0}),
                          states[i].error);
         ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_PING), (struct side){0}), QH_OK);
     }
