@@ -22,12 +22,12 @@ join_wrongly() { # NAME
     cp "$work/right.yaml" "$work/$1.yaml"
 }
 
-# alpha has bytes at its client port that it has not read.
-alpha_is_asked() {
+# One of these nodes has bytes at its client port that it has not read.
+is_asked() { # NUMBERS
     local -a part
 
     IFS=. read -ra part <<<"$net"
-    grep -qE "^ *[0-9]+: 01$(printf %02X "${part[2]}" "${part[1]}" "${part[0]}"):1DB0 [^ ]+ 01 0+:0*[1-9A-F]" /proc/net/tcp
+    grep -qE "^ *[0-9]+: 0[$1]$(printf %02X "${part[2]}" "${part[1]}" "${part[0]}"):1DB0 [^ ]+ 01 0+:0*[1-9A-F]" /proc/net/tcp
 }
 is_stopped() { ! grep -h '^State:' "/proc/${node_pid[$1]}"/task/*/status | grep -qv stopped; } # NAME
 
@@ -35,7 +35,7 @@ is_stopped() { ! grep -h '^State:' "/proc/${node_pid[$1]}"/task/*/status | grep 
 join_with_pause() { # NAME
     node_freeze alpha
     join_begin "$1"
-    soon alpha_is_asked && node_freeze "$1" && soon is_stopped "$1"
+    soon is_asked 1 && node_freeze "$1" && soon is_stopped "$1"
     node_thaw "$1"
     node_thaw alpha
     process_wait joining
@@ -46,9 +46,8 @@ join_with_pause() { # NAME
 join_losing_keys() { # NAME
     node_freeze alpha
     node_freeze beta
-    : >"$work/joining.log"
     join_begin "$1"
-    soon grep -q "asking a member" "$work/joining.log" && rm -r "$work/keys"
+    soon is_asked 12 && rm -r "$work/keys"
     node_thaw alpha
     node_thaw beta
     process_wait joining
