@@ -114,6 +114,16 @@ check "an officer brings it back" node_control join alpha --token-file "$work/to
 run lose_data omega
 check "a secret works once" waits omega "the token is unknown, used up"
 
+# Its own attempt now hangs at a frozen member, and the officer's join arrives meanwhile.
+run soon officer node replace omega --yes --out "$work/omega.token"
+node_freeze alpha
+run start omega "s/endpoints: .*/endpoints: [$net.1:7600]/"
+run soon test -e "$work/omega/identity"
+process_start joining "$quadhsm" node join --control "$(socket omega)" --token-file "$work/omega.token"
+check "an officer's join waits for the node's own attempt" soon grep -q "own attempt" "$work/joining.log"
+node_thaw alpha
+check "and then succeeds" process_wait joining
+
 run node_control rekey beta --method passphrase --new-passphrase-file "$so_password"
 run start beta "s/method: file/method: passphrase/" "/  file: /d"
 check "a locked node is not ready" soon answers beta locked 503

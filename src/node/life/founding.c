@@ -42,6 +42,7 @@ static struct {
     char waits_for[TEXT_ROOM];
     unsigned retry_ms;
     bool due;
+    struct request *held; /* an operator's join, which waits for the attempt's end */
     uv_work_t work;
     char obstacle[TEXT_ROOM]; /* "": the other nodes are empty */
 } attempt;
@@ -317,9 +318,30 @@ static bool is_half_started(const struct control *control)
             (node_kind_serves(control->node->config->kind) && control->node->services == NULL));
 }
 
+bool founding_holds(struct request *request, void (*handler)(struct request *request))
+{
+    const struct control *control = request->node->control;
+
+    if (!control_is_booting(control) || !job_find(control, &founding_job)->busy ||
+        attempt.held != NULL) {
+        return false;
+    }
+    request_progress(request, "waiting for the node's own attempt to join");
+    request->run = handler;
+    attempt.held = request;
+    return true;
+}
+
 static void answered(struct job *job, enum qh_err err, const char *detail)
 {
-    /* The pause also lets an operator's join in. */
+    struct request *held = attempt.held;
+
+    attempt.held = NULL;
+    if (held != NULL && job->control->state == CONTROL_STOPPING) {
+        request_answer(held, QH_ECANCELED, "the node is stopping");
+    } else if (held != NULL) {
+        request_run_on(held, REQUEST_CONTROL, held->run);
+    }
     attempt.retry_ms =
         err == QH_ECONN ? RETRY_MS : MIN(2 * attempt.retry_ms + RETRY_MS, RETRY_MAX_MS);
     job->next_ms = clock_monotonic_ms() + attempt.retry_ms;

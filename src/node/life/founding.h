@@ -28,6 +28,9 @@ bool founding_prove(const char *challenge, char ret_proof[FOUNDING_PROOF_ROOM]);
 
 /* What this empty node waits for, or "" if it has no `join`. */
 const char *founding_waits_for(void);
+/* If the node is trying to join by itself, take an operator's @request and return true. Its handler
+ * runs again when the attempt has ended. A refusal would lose a token that came through a pipe. */
+bool founding_holds(struct request *request, void (*handler)(struct request *request));
 /* The request that founds the file's cluster. It has no password. NULL if there is no file. */
 const Quadhsm__NodeInit *founding_request(void);
 /* The file while this node has leave to found its cluster, and otherwise NULL. */

@@ -24,6 +24,7 @@
 #include "node/jobs/addresses.h"
 #include "node/jobs/names.h"
 #include "node/jobs/watch.h"
+#include "node/life/founding.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
 #include "node/member/witness_signature.h"
@@ -626,6 +627,9 @@ static void handle_node_join(struct request *request)
 
     if (request->message->node_join->renew) {
         request_run_on(request, REQUEST_CONTROL, begin_renewal);
+        return;
+    }
+    if (founding_holds(request, handle_node_join)) {
         return;
     }
     state = request_state_new(request, sizeof *state, free_join);
