@@ -254,8 +254,9 @@ QH_RESULT jwt_trust_check(const struct jwt_trust *trust, const char **ret_detail
     }
     do {
         if (signer_mechanism(jwt_take_key(&keys), &ignored) != QH_OK) {
-            *ret_detail = "a key cannot verify JWTs: give only RSA keys of 2,048 to 8,192 bits, "
-                          "and keys on P-256, P-384, P-521 or Ed25519";
+            *ret_detail =
+                "a key cannot verify JWTs: give only sound RSA keys of 2,048 to 8,192 bits, "
+                "and keys on P-256, P-384, P-521 or Ed25519";
             return QH_EINVAL;
         }
     } while (keys.size > 0);

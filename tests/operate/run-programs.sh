@@ -192,6 +192,18 @@ check "a certificate of the bundle logs in" soon fails_with 1 "^rival cu team" a
 cat far.crt self.crt >two.pem
 check_refused "two programs in one file are refused" 1 "one chain" in_team credential add rival --certificate two.pem
 check_refused "a weak key is refused" 1 "too weak" in_team credential add rival --certificate weak.crt
+# With the exponent 1, a signature is the padded hash. OpenSSL signs without the primes if they do not fit.
+printf 'asn1=SEQUENCE:key\n[key]\n' >keyless.cnf
+part=0
+for value in 0 "0x$(openssl rsa -in strong.key -noout -modulus | cut -d = -f 2)1" 1 1 3 5 1 1 2; do
+    echo "part$((++part))=INTEGER:$value" >>keyless.cnf
+done
+run openssl asn1parse -genconf keyless.cnf -noout -out keyless.key
+run openssl req -x509 -key keyless.key -subj /CN=keyless -out keyless.crt
+run openssl req -new -key keyless.key -subj /CN=keyless -out keyless.csr
+check_refused "so is an authority for which anybody can sign" 1 "too weak" \
+    in_team credential add rival --authority keyless.crt --common-name keyless.example
+check_refused "and such a client" 1 "sound key" officer client enroll keyless --csr keyless.csr --out keyless
 check "RSA of 112 bits of strength is not" in_team credential add rival --certificate strong.crt
 check_refused "a certificate without its issuers might overlap" 1 "all issuers" in_team credential add rival --certificate db.der
 run openssl req -x509 -key middle.key -subj /CN=Middle -config /dev/null -addext basicConstraints=critical,CA:TRUE -out cross.crt

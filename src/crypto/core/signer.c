@@ -1,6 +1,7 @@
 /* Makes and verifies the signatures of people. */
 #include "crypto/core/signer.h"
 
+#include <openssl/core_names.h>
 #include <openssl/x509.h>
 #include <sodium.h>
 #include <string.h>
@@ -65,19 +66,25 @@ static QH_RESULT open_public(struct bytes der, EVP_PKEY **key, struct kind *ret_
     return *key != NULL && at == der.base + der.size ? key_kind(*key, ret_kind) : QH_EMALFORMED;
 }
 
-/* Anybody can sign for a point of small order, for the exponent 1, and for a modulus that is prime,
- * a prime's power or has a small factor (SP 800-56B, 6.4.2.2). Other weak keys do not show. */
-static bool needs_private_half(EVP_PKEY *key, const struct kind *kind)
+bool signer_is_keyless(EVP_PKEY *key)
 {
-    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *context = EVP_PKEY_CTX_new(key, NULL);
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *context = NULL;
+    SCOPED_BY(BN_free) BIGNUM *modulus = NULL;
+    SCOPED_BY(BN_free) BIGNUM *exponent = NULL;
     uint8_t point[crypto_core_ed25519_BYTES];
     size_t size = sizeof point;
 
-    if (kind->mechanism == CKM_EDDSA) {
-        return EVP_PKEY_get_raw_public_key(key, point, &size) == 1 &&
-               crypto_core_ed25519_is_valid_point(point) == 1;
+    if (EVP_PKEY_is_a(key, "ED25519")) {
+        return EVP_PKEY_get_raw_public_key(key, point, &size) != 1 ||
+               crypto_core_ed25519_is_valid_point(point) != 1;
     }
-    return context != NULL && EVP_PKEY_public_check(context) == 1;
+    if (EVP_PKEY_is_a(key, "EC")) {
+        context = EVP_PKEY_CTX_new(key, NULL);
+        return context == NULL || EVP_PKEY_public_check_quick(context) != 1;
+    }
+    return EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_N, &modulus) == 1 &&
+           (EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent) != 1 ||
+            BN_is_one(exponent) || !BN_is_odd(exponent) || !BN_is_odd(modulus));
 }
 
 QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mechanism)
@@ -90,7 +97,7 @@ QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mecha
         return err;
     }
     *ret_mechanism = kind.mechanism;
-    return needs_private_half(key, &kind) ? QH_OK : QH_EMALFORMED;
+    return signer_is_keyless(key) ? QH_EMALFORMED : QH_OK;
 }
 
 /* ---- signatures ---- */

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "crypto/core/signer.h"
 #include "crypto/pki/pki_private.h"
 
 #define SECURITY_LEVEL 2 /* of OpenSSL: RSA from 2,048 bits on, and no SHA-1 */
@@ -104,8 +105,9 @@ struct bytes caller_chain_name(const struct caller_chain *chain)
 
 bool caller_chain_is_weak(const struct caller_chain *chain)
 {
-    const EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain->certificates, 0));
-    bool is_weak = key != NULL && EVP_PKEY_get_security_bits(key) < SECURITY_BITS;
+    EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain->certificates, 0));
+    bool is_weak =
+        key != NULL && (EVP_PKEY_get_security_bits(key) < SECURITY_BITS || signer_is_keyless(key));
 
     ERR_clear_error();
     return is_weak;

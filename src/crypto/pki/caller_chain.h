@@ -17,7 +17,7 @@ void caller_chain_free(struct caller_chain *chain); /* NULL is allowed */
 
 /* The common name of the first certificate in UTF-8. It is empty unless there is exactly one. */
 struct bytes caller_chain_name(const struct caller_chain *chain);
-/* Has the key of the first certificate less than the strength of 112 bits? */
+/* Has the key of the first certificate less than the strength of 112 bits, or none? */
 bool caller_chain_is_weak(const struct caller_chain *chain);
 /* May the first certificate issue others? */
 bool caller_chain_is_authority(const struct caller_chain *chain);

@@ -58,6 +58,9 @@ bool pki_key_accepted(EVP_PKEY *key)
 {
     char group[32] = "";
 
+    if (signer_is_keyless(key)) {
+        return false;
+    }
     switch (EVP_PKEY_get_base_id(key)) {
     case EVP_PKEY_EC:
         return EVP_PKEY_get_group_name(key, group, sizeof group, NULL) == 1 &&
