@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/memory.h"
 #include "base/os/daemon.h"
 #include "base/version.h"
 #include "node/descriptors.h"
@@ -430,7 +431,7 @@ int main(int argc, char **argv)
         node_config_free(config);
         return status;
     }
-    if (config->memory_unlocked && resources_forgo_locks(resources_has_swap()) != QH_OK) {
+    if (config->memory_unlocked && resources_forgo_locks(memory_has_swap()) != QH_OK) {
         node_config_free(config);
         return 1;
     }

@@ -7,7 +7,6 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/resource.h>
-#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -415,13 +414,6 @@ static uint64_t raise_locked(uint64_t wanted)
     return allowed == RLIM_INFINITY || (allowed < wanted && may_lock(wanted)) ? wanted : allowed;
 }
 
-bool resources_has_swap(void)
-{
-    struct sysinfo machine;
-
-    return sysinfo(&machine) != 0 || machine.totalswap > 0;
-}
-
 QH_RESULT resources_forgo_locks(bool swaps)
 {
     if (swaps) {
@@ -493,7 +485,7 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
         .locked_size =
             config->memory_unlocked ? wanted.locked_size : raise_locked(wanted.locked_size),
         .mappings = read_mappings_max(),
-        .swaps = resources_has_swap(),
+        .swaps = memory_has_swap(),
         /* The kernel does not apply this limit to root. */
         .threads = geteuid() == 0 ? UINT64_MAX : raise_limit(RLIMIT_NPROC, wanted.threads),
     };

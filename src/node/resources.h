@@ -64,8 +64,6 @@ QH_RESULT resources_divide(const struct node_config *config, const struct resour
  * that loses them could allocate nothing more. Thread: before any other. */
 bool resources_lock_all(bool keeps_privileges);
 
-bool resources_has_swap(void);
-
 /* Obey memory.lock: false, unless the machine @swaps. Errors: QH_ECONFIG, logged. Thread: before
  * any other. */
 QH_RESULT resources_forgo_locks(bool swaps);

@@ -14,9 +14,10 @@ size_t memory_page_size(void);
  * cannot be locked. The address is a number, because no pointer leads to the unused stack. */
 bool memory_lock(uintptr_t begin, size_t size);
 
-/* From now on, memory that cannot be locked is no error in this process. Only a node without swap
- * space calls this, before it has threads. Linux only. */
+/* From now on, memory that cannot be locked is no error in this process. Call this before there
+ * are threads, and only on a machine without swap space. Linux only. */
 void memory_forgo_locks(void);
+bool memory_has_swap(void);
 bool memory_needs_locks(void);
 
 /* Let this process lock @size more bytes. Returns false if only its owner can raise the limit. */

@@ -2,6 +2,7 @@
 #include "base/os/memory.h"
 
 #include <sys/mman.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #define LARGE_PAGE_SIZE ((uintptr_t)2 << 20) /* bytes; harmless on machines with larger pages */
@@ -9,6 +10,13 @@
 size_t memory_page_size(void)
 {
     return (size_t)sysconf(_SC_PAGESIZE);
+}
+
+bool memory_has_swap(void)
+{
+    struct sysinfo machine;
+
+    return sysinfo(&machine) != 0 || machine.totalswap > 0;
 }
 
 static bool needs_locks = true;

@@ -1,8 +1,6 @@
 /* Runs quadhsmd on a stopped node's data. See offline.h. */
 #include "cli/local/offline.h"
 
-#include <sys/sysinfo.h>
-
 #include "base/key_name.h"
 #include "base/os/memory.h"
 #include "base/os/process_run.h"
@@ -43,10 +41,9 @@ void offline_share_memory_rule(const struct cli *cli)
     const char *path = options_text(&cli->options, "config");
     struct node_config *config = NULL;
     MEMORY_SCOPED char *error = NULL;
-    struct sysinfo machine;
 
     if (node_config_load(path != NULL ? path : OFFLINE_CONFIG, &config, &error) == QH_OK &&
-        config->memory_unlocked && sysinfo(&machine) == 0 && machine.totalswap == 0) {
+        config->memory_unlocked && !memory_has_swap()) {
         memory_forgo_locks();
     }
     node_config_free(config);
