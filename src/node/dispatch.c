@@ -246,6 +246,19 @@ static struct verdict check_rate(const struct request *request,
             (unsigned)partition->rules.operations_max, partition->name));
 }
 
+/* A drained node sends applications away. An administrator may reach no other node, and must be
+ * able to end the drain. */
+static bool administers_drained(const struct request *request)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const struct directory_node *self =
+        directory_node_by_name(directory, request->node->config->node);
+    const struct directory_client *client = directory_client(directory, request->fingerprint);
+
+    return request->origin == REQUEST_FROM_CLIENT && request->message->partition.len == 0 &&
+           self != NULL && self->drained && client != NULL && client->admin;
+}
+
 static struct verdict authorize(struct request *request, const struct operation *operation)
 {
     const struct directory_partition *partition = NULL;
@@ -260,10 +273,11 @@ static struct verdict authorize(struct request *request, const struct operation 
     }
     /* No other node has its uses of keys, and they must be exported before it is removed. A client
      * that is sent away must learn where the others are. */
-    if (((op == QUADHSM__REQUEST__OP_USES_READ &&
+    if (view_keyring(request->node->view) != NULL &&
+        ((op == QUADHSM__REQUEST__OP_USES_READ &&
           (verdict.err == QH_ECANCELED || verdict.err == QH_EBUSY)) ||
-         (op == QUADHSM__REQUEST__OP_ENDPOINTS && verdict.err == QH_ECANCELED)) &&
-        view_keyring(request->node->view) != NULL) {
+         (verdict.err == QH_ECANCELED &&
+          (op == QUADHSM__REQUEST__OP_ENDPOINTS || administers_drained(request))))) {
         verdict = allowed();
     }
     if (verdict.err != QH_OK) {

@@ -58,4 +58,15 @@ check "and leads" soon key generate --type ec:P-256 --label meanwhile
 check_refused "leadership does not go to the locked one" 1 "locked" officer cluster transfer beta
 check "which gets its key from the drained node" soon officer cluster unlock-policy --members allow
 check "and is ready" soon node_is_ready beta
+
+# As through one forwarded port, the officer reaches only the drained node.
+node_stop beta
+sed -i "s|advertise: .*:7600|advertise: $net.99:7600|" "$work/beta.yaml"
+run node_start beta
+run soon node_is_ready beta
+run soon prints "$net.99:7600" "$quadhsm" node list
+run soon node_is alpha drained
+rm -f "$work/admin/endpoints.cache"
+check "a drained node tells an administrator the status" prints drained "$quadhsm" cluster status
+check "and ends its drain" officer node undrain alpha
 finish
