@@ -195,15 +195,18 @@ static const struct option_spec recover_options[] = {
     OPT_YES,
     OPT_END,
 };
+#define OPT_MEMBERS \
+    OPT_TEXT("members", "allow|deny", "whether running nodes give the key to restarted ones")
 static const struct option_spec shares_options[] = {
     SHARE_SHEETS_OPTIONS(true),
     OPT_REQUIRED("out", "DIR", "a new folder for the shares, one file each"),
     OPT_FLAG("replace", "replace the existing shares, which then unlock nothing"),
+    OPT_MEMBERS,
     SHARE_SHEETS_AGAIN,
     OPT_END,
 };
 static const struct option_spec policy_options[] = {
-    OPT_TEXT("members", "allow|deny", "whether running nodes give the key to restarted ones"),
+    OPT_MEMBERS,
     OPT_FLAG("drop-shares", "stop unlocking nodes with shares"),
     OPT_END,
 };

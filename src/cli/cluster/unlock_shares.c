@@ -65,32 +65,39 @@ static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quad
     return err;
 }
 
-int cluster_run_unlock_policy(struct cli *cli)
+static int read_members(struct cli *cli, Quadhsm__UnlockPolicy *policy)
 {
     const char *members = options_text(&cli->options, "members");
-    Quadhsm__UnlockPolicy policy = {0};
-    MESSAGE_SCOPED Quadhsm__UnlockState *state = NULL;
-    enum qh_err err;
-    int status;
 
-    if (members != NULL && strcmp(members, "allow") != 0 && strcmp(members, "deny") != 0) {
+    if (members == NULL) {
+        return EXIT_DONE;
+    }
+    if (strcmp(members, "allow") != 0 && strcmp(members, "deny") != 0) {
         return output_misuse(&cli->output, "\"%s\" is not a rule: write allow or deny", members);
     }
-    if (members != NULL) {
-        policy.members = strcmp(members, "allow") == 0
-                             ? QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW
-                             : QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_DENY;
-    }
-    policy.drop_shares = options_flag(&cli->options, "drop-shares");
-    status = cli_login_so(cli);
+    policy->members = strcmp(members, "allow") == 0 ? QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW
+                                                    : QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_DENY;
+    return EXIT_DONE;
+}
+
+int cluster_run_unlock_policy(struct cli *cli)
+{
+    Quadhsm__UnlockPolicy policy = {.drop_shares = options_flag(&cli->options, "drop-shares")};
+    MESSAGE_SCOPED Quadhsm__UnlockState *state = NULL;
+    enum qh_err err;
+    int status = read_members(cli, &policy);
+
+    status = status == EXIT_DONE ? cli_login_so(cli) : status;
     if (status != EXIT_DONE) {
         return status;
     }
     err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, &state);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "%s",
-                        members != NULL || policy.drop_shares ? "changing how nodes are unlocked"
-                                                              : "asking how nodes are unlocked");
+                        policy.members != QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_KEEP ||
+                                policy.drop_shares
+                            ? "changing how nodes are unlocked"
+                            : "asking how nodes are unlocked");
     }
     if (cli->output.json) {
         output_json(&cli->output, state_json(state));
@@ -124,10 +131,9 @@ static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZ
     return true;
 }
 
-static int send_shares(struct cli *cli, const struct secret *secret, unsigned needed,
-                       unsigned count, Quadhsm__UnlockState **ret_state)
+static int send_shares(struct cli *cli, const struct secret *secret, Quadhsm__UnlockPolicy policy,
+                       Quadhsm__UnlockState **ret_state)
 {
-    Quadhsm__UnlockPolicy policy = {0};
     uint8_t public[RECOVERY_PUBLIC_SIZE];
     enum qh_err err;
 
@@ -136,8 +142,6 @@ static int send_shares(struct cli *cli, const struct secret *secret, unsigned ne
         return EXIT_DONE;
     }
     policy.share_key = (ProtobufCBinaryData){sizeof public, public};
-    policy.needed = needed;
-    policy.shares = count;
     policy.replace = options_flag(&cli->options, "replace");
     err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, ret_state);
     return err == QH_OK ? EXIT_DONE
@@ -189,10 +193,13 @@ int cluster_run_unlock_shares(struct cli *cli)
     SECRET_SCOPED struct secret *secret = NULL;
     const char *folder = options_text(&cli->options, "out");
     MESSAGE_SCOPED Quadhsm__UnlockState *state = NULL;
-    unsigned needed, count;
+    Quadhsm__UnlockPolicy policy = {0};
     json_t *result;
-    int status = share_sheets_numbers(cli, &needed, &count);
+    int status = share_sheets_numbers(cli, &policy.needed, &policy.shares);
 
+    if (status == EXIT_DONE) {
+        status = read_members(cli, &policy);
+    }
     if (status == EXIT_DONE) {
         status = share_sheets_check(cli);
     }
@@ -200,10 +207,10 @@ int cluster_run_unlock_shares(struct cli *cli)
         status = cli_login_so(cli);
     }
     if (status == EXIT_DONE) {
-        status = obtain_secret(cli, needed, count, &secret);
+        status = obtain_secret(cli, policy.needed, policy.shares, &secret);
     }
     if (status == EXIT_DONE) {
-        status = send_shares(cli, secret, needed, count, &state);
+        status = send_shares(cli, secret, policy, &state);
     }
     if (status != EXIT_DONE) {
         return status;
@@ -211,7 +218,7 @@ int cluster_run_unlock_shares(struct cli *cli)
     result = state_json(state);
     (void)json_object_set_new(result, "folder", cli_json_text(folder));
     (void)output_result(&cli->output, result, "%s has %u shares, and any %u of them unlock a node",
-                        folder, count, needed);
+                        folder, policy.shares, policy.needed);
     output_say(&cli->output, "next: give each share to a different person, and delete the files");
     if (options_flag(&cli->options, "replace") && !cli->output.json) {
         say_replaced(cli);

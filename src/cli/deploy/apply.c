@@ -407,7 +407,6 @@ static int do_step(struct deploy *deploy, const struct deploy_plan *plan,
     case STEP_REKEY:
         return restart(deploy, plan, step);
     case STEP_SHARES:
-    case STEP_MEMBERS:
     case STEP_RECOVERY:
     case STEP_KEEP:
     case STEP_OFFICER:

@@ -13,7 +13,7 @@
 
 #define NUMBER_ROOM 16u
 
-static bool wants_members(const struct deploy_config *config)
+bool deploy_wants_members(const struct deploy_config *config)
 {
     for (unsigned i = 0; i < config->host_count; i++) {
         if (config->hosts[i].unlock.method == CONFIG_UNLOCK_MEMBER) {
@@ -132,8 +132,8 @@ int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
     if (status == EXIT_DONE && config->has_approvals) {
         status = ask(deploy, false, approvals, &cluster->approvals);
     }
-    if (status == EXIT_DONE &&
-        (config->shares.out != NULL || wants_members(config) || changes_member(config, seen))) {
+    if (status == EXIT_DONE && (config->shares.out != NULL || deploy_wants_members(config) ||
+                                changes_member(config, seen))) {
         status = ask(deploy, true, unlocking, &cluster->unlocking);
     }
     if (status == EXIT_DONE && config->officer_count > 0) {
@@ -160,14 +160,10 @@ static bool has_text(const json_t *object, const char *key)
 }
 
 /* After a theft, an officer denies the key to restarted nodes. That must stay so, and a node that
- * is restarted meanwhile stays locked. Only without shares is it certain that nobody denied it. */
-static void plan_members(const struct deploy_config *config, const json_t *policy,
-                         struct deploy_plan *plan)
+ * is restarted meanwhile stays locked. So apply allows it only in the change that makes the shares.
+ */
+static void plan_members(const struct deploy_config *config, struct deploy_plan *plan)
 {
-    if (!has_text(policy, "shares")) {
-        deploy_plan_add(plan, STEP_MEMBERS, 0);
-        return;
-    }
     NOTE(plan, "running nodes do not give the key to restarted ones: when that is safe again, run "
                "`quadhsm cluster unlock-policy --members allow`");
     for (unsigned i = 0; i < plan->count; i++) {
@@ -199,13 +195,14 @@ static void plan_unlocking(const struct deploy_config *config, const struct depl
         }
     } else if (shares->out != NULL) {
         deploy_plan_add(plan, STEP_SHARES, 0);
-    } else if (wants_members(config)) {
+    } else if (deploy_wants_members(config)) {
         CONFLICT(plan, "nobody could unlock the nodes of the method member after all were down; "
                        "add shares: to the file");
     }
-    if ((wants_members(config) || changes_member(config, seen)) &&
+    if ((deploy_wants_members(config) ? has_text(policy, "shares")
+                                      : changes_member(config, seen)) &&
         !json_is_true(json_object_get(policy, "members"))) {
-        plan_members(config, policy, plan);
+        plan_members(config, plan);
     }
 }
 
@@ -367,6 +364,9 @@ static int make_secret(struct deploy *deploy, const char *group, const char *nam
         arguments_add_format(&arguments, "--need", "%u", secret->need);
         arguments_add_format(&arguments, "--of", "%u", secret->of);
     }
+    if (secret == &deploy->config->shares && deploy_wants_members(deploy->config)) {
+        arguments_add_option(&arguments, "--members", "allow");
+    }
     if (access(secret->out, F_OK) != 0) {
         (void)staged_make_folders(deploy->folder);
         if (file_replace(mark, text_bytes(secret->out)) != QH_OK) {
@@ -419,15 +419,11 @@ static int add_officer(struct deploy *deploy, const struct deploy_officer *offic
 
 int deploy_controls_do(struct deploy *deploy, const struct deploy_step *step)
 {
-    static const char *const members[] = {"cluster",   "unlock-policy", "--json",
-                                          "--members", "allow",         NULL};
     const struct deploy_config *config = deploy->config;
 
     switch ((int)step->kind) {
     case STEP_SHARES:
         return make_secret(deploy, "cluster", "unlock-shares", &config->shares);
-    case STEP_MEMBERS:
-        return deploy_command(deploy, true, members, "setting the unlock policy", NULL);
     case STEP_RECOVERY:
         return make_secret(deploy, "backup", "secret", &config->recovery);
     case STEP_KEEP:

@@ -119,7 +119,7 @@ static void plan_start(const struct view *view, unsigned index, bool founds,
     const struct deploy_host *host = &view->config->hosts[index];
     const struct deploy_seen *seen = &view->seen[index];
     struct deploy_edits *edits = &plan->edits[index];
-    bool is_member = deploy_seen_member(seen), writes;
+    bool is_member = deploy_seen_member(seen), writes, early;
 
     *edits = seen->edits;
     writes = edits->config == SEEN_CONFIG_NONE || edits->config == SEEN_CONFIG_OLD;
@@ -133,17 +133,13 @@ static void plan_start(const struct view *view, unsigned index, bool founds,
         edits->unlock = host->unlock;
         edits->other_unlock = false;
     }
-    if (is_member && view->cluster->status == NULL &&
-        edits->unlock.method == CONFIG_UNLOCK_MEMBER && seen->state[0] != '\0' &&
-        strcmp(seen->state, "locked") != 0) {
+    early = is_member && edits->unlock.method == CONFIG_UNLOCK_MEMBER && seen->state[0] != '\0' &&
+            strcmp(seen->state, "locked") != 0;
+    if (early && view->cluster->status == NULL) {
         return; /* Only the cluster knows whether this node would get its key again. */
     }
-    /* Nobody would unlock the only data node, so its rekey also brings the other settings. */
-    if (is_member && seen->state[0] != '\0' && edits->other_unlock &&
-        edits->unlock.method == CONFIG_UNLOCK_MEMBER &&
-        deploy_config_count(view->config, NODE_KIND_WITNESS, NULL) + 1 ==
-            view->config->host_count) {
-        writes = false;
+    if (early && edits->other_unlock) { /* Perhaps nobody would unlock it after another restart. */
+        edits->unlock = host->unlock;
     }
     if (writes) { /* A node that is down starts first, because the other restarts wait for it. */
         deploy_plan_add(plan, is_member && seen->state[0] != '\0' ? STEP_RECONFIGURE : STEP_START,
@@ -153,6 +149,7 @@ static void plan_start(const struct view *view, unsigned index, bool founds,
     }
     if (edits->other_unlock && (!is_member || view->cluster->status != NULL)) {
         deploy_plan_add(plan, STEP_REKEY, index);
+        plan->steps[plan->count - 1].early = early;
     }
 }
 
@@ -461,6 +458,9 @@ static unsigned rank(const struct deploy_config *config, const struct deploy_ste
     bool late = step->kind >= STEP_JOIN && step->kind <= STEP_PROMOTE &&
                 !node_kind_has_master_key(config->hosts[step->index].kind);
 
+    if (step->early) {
+        return 2u * STEP_RECONFIGURE - 1;
+    }
     return late ? 2u * STEP_PROMOTE + 1 : 2u * step->kind;
 }
 

@@ -15,13 +15,12 @@ enum deploy_step_kind {
     STEP_INIT,
     STEP_REPAIR_OFF, /* before roles change, so that no repair changes them back */
     STEP_SHARES,     /* before nodes join that members unlock */
-    STEP_MEMBERS,
     STEP_JOIN,
     STEP_REJOIN, /* after a join that has failed */
     STEP_PROMOTE,
     STEP_DEMOTE,
     STEP_RECONFIGURE, /* a node of the cluster */
-    STEP_REKEY,       /* by itself, because a start with a new key ends the way back */
+    STEP_REKEY,       /* changes nothing else, because a start with a new key ends the way back */
     STEP_PREFER,
     STEP_REPAIR, /* after all nodes have their roles and have restarted */
     STEP_RECOVERY,
@@ -46,6 +45,7 @@ struct deploy_step {
     enum deploy_step_kind kind;
     unsigned index;     /* of the host, partition, client, officer or gateway */
     unsigned partition; /* of STEP_GATEWAY_GRANT */
+    bool early;         /* A STEP_REKEY comes before STEP_RECONFIGURE. */
 };
 
 #define DEPLOY_STEPS_MAX                                                               \
@@ -96,6 +96,7 @@ void deploy_plan_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *
 
 /* ---- controls.c ---- */
 
+bool deploy_wants_members(const struct deploy_config *config);
 /* Add the steps to @plan, after those of the hosts. The second function adds the steps that come
  * after all others. Both do no I/O. */
 void deploy_controls_plan(const struct deploy_config *config, const struct deploy_seen *seen,

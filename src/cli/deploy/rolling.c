@@ -314,6 +314,7 @@ static int drain_first(struct deploy *deploy, const char *name, const json_t *st
                        bool *ret_drained)
 {
     const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
+    JSON_SCOPED json_t *after = NULL;
     unsigned ended = 0;
     int result;
 
@@ -326,7 +327,10 @@ static int drain_first(struct deploy *deploy, const char *name, const json_t *st
     if (result == EXIT_DONE && (ended > 0 || others_serve(status, name))) {
         result = mark_set(deploy, name);
         result = result == EXIT_DONE ? drain(deploy, name, ret_drained) : result;
-        if (!*ret_drained) {
+        /* A drain can be recorded and yet fail, if the node does not stop leading. */
+        after = *ret_drained ? NULL : deploy_peek_cluster(deploy);
+        node = deploy_json_find(json_object_get(after, "nodes"), "node", name);
+        if (node != NULL && !json_is_true(json_object_get(node, "drained"))) {
             (void)unlink(deploy->mark);
         }
     }

@@ -19,7 +19,6 @@ static const struct {
     [STEP_INIT] = {AT_NODE, true, NULL},
     [STEP_REPAIR_OFF] = {AT_CLUSTER, true, "switch repair off"},
     [STEP_SHARES] = {AT_CLUSTER, true, NULL},
-    [STEP_MEMBERS] = {AT_CLUSTER, true, "let running nodes give the key to restarted ones"},
     [STEP_JOIN] = {AT_NODE, true, NULL},
     [STEP_REJOIN] = {AT_NODE, true, "join the cluster again, in place of the attempt that failed"},
     [STEP_PROMOTE] = {AT_NODE, true, NULL},
@@ -104,6 +103,9 @@ static void describe_at_cluster(const struct deploy_config *config, const struct
     switch ((int)step->kind) {
     case STEP_SHARES:
         describe_secret(&config->shares, "the shares that unlock nodes", text);
+        if (deploy_wants_members(config)) {
+            text_add(text, ", and let running nodes give the key to restarted ones");
+        }
         break;
     case STEP_RECOVERY:
         describe_secret(&config->recovery, "the recovery secret", text);

@@ -417,9 +417,9 @@ static void be_in_production(void)
 START_TEST(the_founder_begins_with_a_key_file_and_approvals_come_last)
 {
     static const enum deploy_step_kind kinds[] = {
-        STEP_INIT,     STEP_SHARES, STEP_MEMBERS,   STEP_JOIN,    STEP_JOIN,      STEP_REKEY,
-        STEP_RECOVERY, STEP_KEEP,   STEP_OFFICER,   STEP_OFFICER, STEP_PARTITION, STEP_CLIENT,
-        STEP_TIMER,    STEP_TIMER,  STEP_APPROVALS, STEP_BACKUP};
+        STEP_INIT,     STEP_SHARES, STEP_JOIN,    STEP_JOIN,      STEP_REKEY,
+        STEP_RECOVERY, STEP_KEEP,   STEP_OFFICER, STEP_OFFICER,   STEP_PARTITION,
+        STEP_CLIENT,   STEP_TIMER,  STEP_TIMER,   STEP_APPROVALS, STEP_BACKUP};
 
     describe_production();
     make(false);
@@ -468,8 +468,10 @@ START_TEST(the_only_data_node_gets_its_key_file_before_any_restart)
     seen[1].edits.config = SEEN_CONFIG_OLD;
     seen[1].edits.other_unlock = true;
     make(true);
-    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_uint_eq(plan.count, 2);
     ck_assert_int_eq(plan.steps[0].kind, STEP_REKEY);
+    ck_assert_int_eq(plan.steps[1].kind, STEP_RECONFIGURE);
+    ck_assert_int_eq(plan.edits[1].unlock.method, CONFIG_UNLOCK_FILE);
 }
 END_TEST
 
