@@ -1,6 +1,6 @@
 #!/bin/bash
-# `quadhsm deploy` continues after a step that has happened only in part: shares, a drain, an installation, and the rekey of the
-# only node. Ends with "N passed, N failed".
+# `quadhsm deploy` continues after a step that has happened only in part: shares, an installation, and the rekey of the only
+# node. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/package/hosts.sh
 . "$(dirname "$0")/hosts.sh"
@@ -22,21 +22,11 @@ unlock: {method: member}
 shares: {need: 2, of: 3, out: shares}
 END
 export QUADHSM_CONFIG=$work/example/ops/client.yaml
-run remote beta 'mkdir -p /var/lib/quadhsm && mount -t tmpfs -o size=200m,mode=700 none /var/lib/quadhsm'
 
 process_start first "$quadhsm" deploy apply pair.yaml --password-file "$so_password"
 run wait_for 300 grep -q '^done.*make the shares' first.log
 process_stop first KILL
 check "an apply that was killed after the shares is continued" deploy_officer apply
-
-run officer cluster transfer alpha
-remote beta 'cat /dev/zero >/var/lib/quadhsm/fill'
-run soon prints '"disk_full": true' "$quadhsm" status --json
-echo 'metrics_port: 7602' >>pair.yaml
-check_refused "the leader cannot hand over to a node with a full disk" 1 'draining alpha' deploy_officer apply
-run remote beta 'rm /var/lib/quadhsm/fill'
-check "the next apply goes on" deploy_officer apply
-check "and leaves no node drained" soon prints_no drained deploy status
 
 run packages_copy newer "${version/git20/git21}"
 run cp packages/quadhsm-chaos_*.deb omega/root/root/chaos.deb

@@ -14,6 +14,8 @@ static uint64_t fake_ms; /* 0 in the other suites, which have the real clock and
 static unsigned percent_max;
 static const char *answer; /* of each program, if it is not NULL */
 static unsigned parallel_max;
+static const char
+    *after_drain; /* If it is not NULL, a drain fails, and this is the next @answer. */
 
 TEST_WRAPS(clock_monotonic_ms);
 __typeof__(clock_monotonic_ms) __real_clock_monotonic_ms;
@@ -45,6 +47,15 @@ enum qh_err __wrap_process_run_all(struct process_run *runs, unsigned count,
         return __real_process_run_all(runs, count, listener);
     }
     parallel_max = count > parallel_max ? count : parallel_max;
+    if (after_drain != NULL && strcmp(runs->arguments.list[0], "/proc/self/exe") != 0) {
+        runs->out = strdup("service=active\n"); /* of a host */
+        return QH_OK;
+    }
+    if (after_drain != NULL && strcmp(runs->arguments.list[2], "drain") == 0) {
+        answer = after_drain;
+        runs->status = EXIT_FAILED;
+        return QH_OK;
+    }
     if (answer != NULL) {
         for (unsigned i = 0; i < count; i++) {
             runs[i].out = strdup(answer);
@@ -185,6 +196,35 @@ START_TEST(a_host_that_ssh_no_longer_reaches_is_not_changed)
 }
 END_TEST
 
+#define PAIR(drained)                                                                            \
+    "{\"nodes\": [{\"node\": \"rho\", \"role\": \"hsm\", \"voter\": true, \"connected\": true, " \
+    "\"state\": \"ready\", \"drained\": " drained "}, "                                          \
+    "{\"node\": \"beta\", \"role\": \"hsm\", \"voter\": true, \"connected\": true, \"state\": "  \
+    "\"ready\"}]}"
+
+START_TEST(a_failed_drain_keeps_its_mark_if_it_was_recorded)
+{
+    static char client[] = "client.yaml", folder[256], mark[300];
+    const struct command command = {.common = cli_so_options};
+    struct cli cli = {.output.err = fopen("/dev/null", "we"), .options.command = &command};
+    struct deploy deploy = {
+        .cli = &cli, .client = client, .mark = mark, .config = &config, .asked = true};
+
+    test_make_dir(folder, sizeof folder);
+    (void)snprintf(mark, sizeof mark, "%s/mark", folder);
+    config.host_count = 1;
+    config.output = folder;
+    fake_ms = 1;
+    answer = PAIR("false");
+    after_drain = _i == 0 ? PAIR("false") : PAIR("true");
+    ck_assert_int_eq(deploy_cycle(&deploy, 0, must_not_change, NULL), EXIT_FAILED);
+    ck_assert_ptr_eq(answer, after_drain);
+    ck_assert_int_eq(deploy_is_interrupted(&deploy, 0), _i);
+    test_remove_dir(folder);
+    (void)fclose(cli.output.err);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("rolling");
@@ -198,6 +238,7 @@ TEST_MAIN()
     tcase_add_test(tcase, all_hosts_are_asked_in_groups);
     tcase_add_test(tcase, a_node_that_could_not_start_after_its_join_is_a_member_that_is_down);
     tcase_add_test(tcase, a_host_that_ssh_no_longer_reaches_is_not_changed);
+    tcase_add_loop_test(tcase, a_failed_drain_keeps_its_mark_if_it_was_recorded, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
