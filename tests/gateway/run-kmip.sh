@@ -57,6 +57,16 @@ run pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --
 run key generate --type aes:128 --label prepared --hand-out
 run nodes_catch_up alpha beta
 
+# These come first, because refusals fall into shares of the log at random, and those of the steps can use one up.
+run kmip_certificate unknown
+kmip_conf unknown east
+grep -v file "$work/shop-east.conf" >"$work/nobody-east.conf"
+check_refused "a certificate without a user is refused" 1 'authenticationnotsuccessful.*credential add' step fetch unknown-east pg
+check_refused "a client without a certificate fails in TLS" 1 'SSL|Connection' step fetch nobody-east pg
+check "the log has the cause, the address and the subject" \
+    grep -Eq 'request refused.*: no user has this certificate.* address=127.* subject=/CN=unknown' "$work/east.log"
+check "and the failed handshake" soon grep -Eq 'request refused.*certificate.* address=127.* operation=tls' "$work/east.log"
+
 check "each message is answered in its own version" step versions
 check "a batch has a placeholder, stops or goes on, and keeps to a size" step batches
 check "a key that is handed out is revoked without officers" step revoke batch
@@ -98,17 +108,9 @@ QUADHSM_PYKMIP_CONF=$work/shop-east.conf check "the player of test cases notices
 
 check "a port with legacy_ciphers takes an old suite" takes_cbc west
 check "and another port does not" not takes_cbc east
-run kmip_certificate unknown
-kmip_conf unknown east
 kmip_conf closed west
-grep -v file "$work/shop-east.conf" >"$work/nobody-east.conf"
-check_refused "a certificate without a user is refused" 1 'authenticationnotsuccessful.*credential add' step fetch unknown-east pg
 check_refused "and so is a user at a gateway that it does not name" 1 authenticationnotsuccessful step fetch closed-west pg
-check_refused "a client without a certificate fails in TLS" 1 'SSL|Connection' step fetch nobody-east pg
-check "without the name of the gateway's files" not grep -q client.yaml "$work/east.log"
-check "the log has the cause, the address and the subject" \
-    grep -Eq 'request refused.*: no user has this certificate.* address=127.* subject=/CN=unknown' "$work/east.log"
-check "and the failed handshake" soon grep -Eq 'request refused.*certificate.* address=127.* operation=tls' "$work/east.log"
+check "the log has no name of the gateway's files" not grep -q client.yaml "$work/east.log"
 check "a user of cu fetches a key" step fetch reader-east pg
 run approved "$quadhsm" credential remove --yes "$(sed -nE 's/.*"id": *"([^"]+)".*/\1/p' "$work/reader.json")" \
     --partition apps --pin-file "$pins/po"
