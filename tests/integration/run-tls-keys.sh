@@ -55,7 +55,9 @@ check "a node with a key file joins" node_join gamma
 check "a witness joins" node_join omega
 for node in alpha beta gamma omega; do
     check "the TLS key of $node is sealed" tls_key_is_sealed "$node"
+    node_freeze "$node" # It may still store what the join has changed, and the search fails if a temporary file vanishes.
     check "and nowhere in its directory" not has_private_key "$work/$node"
+    node_thaw "$node"
 done
 check "the search finds a private key where there is one" has_private_key "$work/admin"
 for file in alpha.tls-key gamma.key omega.tls-key; do
