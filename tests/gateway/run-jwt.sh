@@ -70,7 +70,9 @@ id_of() { # USER
     gateway_credential list "$1" | awk '$4 == "jwt" { print $1 }'
 }
 
+# A node can lose the note of a login that meets a change of the users, so this logs in again.
 names_clash() {
+    logs_in other "$(jwt rsa 600)" || return 1
     "$quadhsm" cluster status --json >status.json
     grep "user shop .* loses its logins to .* user other" status.json
 }
