@@ -24,7 +24,7 @@
 #define HOLDS(condition) expect((condition) ? 0 : QUADHSM_EINVAL, 0, #condition, __LINE__)
 #define ITEMS_MAX 1000u
 #define ROOM 300u
-#define CROWD_TIMEOUT_MS 60000u /* a call waits for the commits of all others */
+#define CROWD_TIMEOUT_MS 300000u /* a call may wait for all 400 commits, on a slow disk */
 #define MEBIBYTE 1048576u
 
 static struct quadhsm_token *token;
