@@ -126,7 +126,8 @@ check "an approval is cancelled while threads use it" cancel_stops_crowd marked 
 run officer partition rules apps --audit counts --mechanisms CKM_SHA256_RSA_PKCS
 run nodes_catch_up alpha beta
 check "a rule refuses each item" prints "^0 to 69: failed: .*mechanism" bulk sign ec 70
-run officer partition rules apps --mechanisms any --operations 40
+# A third of the items exceed the limit even if a new second begins among them.
+run officer partition rules apps --mechanisms any --operations 20
 run nodes_catch_up alpha beta
 check "items above the rate limit wait" prints "^0 to 59: signed" bulk sign ec 60
 check "because each of them counts" has_counted sign unavailable 20
