@@ -471,8 +471,11 @@ static void attempt(struct change *change)
         err = build_list(change, &list, &detail);
         view_leave();
     }
-    /* A refusal with a text of its own, such as a missing approval, is in the response. */
-    refusal = err == QH_OK && list.count == 0 ? (enum qh_err)request->response->error : err;
+    /* A refusal with a text of its own is in the response. One that proposes an approval counts
+     * too, because the cluster may have that approval, already signed. */
+    refusal = err == QH_OK && (list.count == 0 || request->response->error == QH_EAPPROVAL)
+                  ? (enum qh_err)request->response->error
+                  : err;
     if (refusal == QH_OK || !retry_after_barrier(change, refusal)) {
         if (err != QH_OK) {
             answer(change, err, detail);

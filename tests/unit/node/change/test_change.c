@@ -254,6 +254,26 @@ START_TEST(a_refusal_waits_until_the_node_has_caught_up)
 }
 END_TEST
 
+static enum qh_err build_proposal(struct request *request, const struct store *now,
+                                  struct change_list *list, const char **ret_detail)
+{
+    request->response->error = QH_EAPPROVAL;
+    return build_use(request, now, list, ret_detail);
+}
+
+/* The officers may have signed the approval that this node does not have yet. */
+START_TEST(no_approval_is_proposed_until_the_node_has_caught_up)
+{
+    change_run(new_use(1), build_proposal);
+    tick();
+    ck_assert_uint_eq(proposal.transaction.size, 0);
+    caught_up = true;
+    tick();
+    apply_proposal();
+    ck_assert_int_eq(last_error, QH_EAPPROVAL);
+}
+END_TEST
+
 START_TEST(a_node_that_cannot_catch_up_does_not_give_its_refusal)
 {
     send_copy();
@@ -466,6 +486,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_node_that_cannot_catch_up_does_not_give_its_refusal);
     tcase_add_test(tcase, a_refusal_waits_until_the_node_has_caught_up);
+    tcase_add_test(tcase, no_approval_is_proposed_until_the_node_has_caught_up);
     tcase_add_loop_test(tcase, a_node_that_is_alone_gives_up_the_changes_of_clients, 0, 2);
     tcase_add_test(tcase, two_copies_that_waited_for_the_node_are_both_answered);
     tcase_add_test(tcase, a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied);
