@@ -48,26 +48,15 @@ static unsigned choose(struct cli *cli, struct row *rows)
 
 static int measure(struct cli *cli, struct quadhsm_token *token, struct row *row)
 {
-    unsigned threads = options_number(&cli->options, "threads", THREADS_DEFAULT);
-    unsigned seconds = options_number(&cli->options, "seconds", SECONDS_DEFAULT);
-    struct bench_load load = {0};
-    enum qh_err err = (enum qh_err)bench_kind_open_cluster(row->kind, token, &load);
+    struct bench_extent extent = {options_number(&cli->options, "threads", THREADS_DEFAULT),
+                                  options_number(&cli->options, "seconds", SECONDS_DEFAULT)};
+    enum qh_err err = bench_kind_measure(row->kind, token, extent, &row->cluster);
 
-    if (err == QH_OK) {
-        err = bench_load_run(&load, threads, seconds, &row->cluster);
-    }
-    bench_kind_close(&load);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "measuring %s", row->kind->name);
     }
-    err = bench_kind_open_local(row->kind, &load);
-    if (err == QH_EUNSUPPORTED) {
-        return EXIT_DONE; /* The nodes have a newer OpenSSL than this machine. */
-    }
-    if (err == QH_OK) {
-        err = bench_load_run(&load, threads, 1, &row->here);
-    }
-    bench_kind_close(&load);
+    extent.seconds = 1;
+    err = bench_kind_measure_here(row->kind, extent, &row->here);
     return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "measuring OpenSSL");
 }
 

@@ -102,18 +102,13 @@ static int make_secret(struct remote *remote)
     return quadhsm_generate(remote->token, &mechanism, attributes, 3, &remote->key);
 }
 
-static QH_RESULT begin_remote(void *data, void **ret_state)
+static QH_RESULT run_remote(const void *data, unsigned thread)
 {
-    *ret_state = data;
-    return QH_OK;
-}
-
-static QH_RESULT run_remote(void *state)
-{
-    const struct remote *remote = state;
+    const struct remote *remote = data;
     uint8_t out[OUTPUT_ROOM];
     size_t size;
 
+    (void)thread;
     return (enum qh_err)(remote->kind->mechanism == QUADHSM_CKM_AES_GCM
                              ? quadhsm_encrypt(remote->token, remote->key, &remote->mechanism,
                                                input, data_size(remote->kind), out, sizeof out,
@@ -122,69 +117,51 @@ static QH_RESULT run_remote(void *state)
                                             data_size(remote->kind), out, sizeof out, &size));
 }
 
-static void end_remote(void *state)
+QH_RESULT bench_kind_measure(const struct bench_kind *kind, struct quadhsm_token *token,
+                             struct bench_extent extent, struct bench_result *result)
 {
-    (void)state;
-}
+    struct remote remote = {.kind = kind,
+                            .token = token,
+                            .mechanism = kind->mechanism == QUADHSM_CKM_AES_GCM
+                                             ? quadhsm_mechanism_gcm(iv, sizeof iv, NULL, 0)
+                                             : quadhsm_mechanism_of(kind->mechanism)};
+    enum qh_err err = (enum qh_err)(is_secret(kind) ? make_secret(&remote) : make_pair(&remote));
 
-int bench_kind_open_cluster(const struct bench_kind *kind, struct quadhsm_token *token,
-                            struct bench_load *ret_load)
-{
-    struct remote *remote = calloc(1, sizeof *remote);
-    int err;
-
-    if (remote == NULL) {
-        return QUADHSM_ENOMEM;
+    if (err == QH_OK) {
+        err = bench_load_run(&(struct bench_load){&remote, run_remote, quadhsm_last_node}, extent,
+                             result);
     }
-    *remote = (struct remote){.kind = kind,
-                              .token = token,
-                              .mechanism = kind->mechanism == QUADHSM_CKM_AES_GCM
-                                               ? quadhsm_mechanism_gcm(iv, sizeof iv, NULL, 0)
-                                               : quadhsm_mechanism_of(kind->mechanism)};
-    err = is_secret(kind) ? make_secret(remote) : make_pair(remote);
-    if (err != QUADHSM_OK) {
-        free(remote);
-        return err;
-    }
-    *ret_load =
-        (struct bench_load){remote, begin_remote, run_remote, end_remote, quadhsm_last_node};
-    return QUADHSM_OK;
+    quadhsm_object_free(remote.key);
+    return err;
 }
 
 /* ---- in this process ---- */
 
 struct local {
     const struct bench_kind *kind;
-    struct secret *material;
     struct mech_params params;
+    struct key *keys[BENCH_THREADS_MAX]; /* A key belongs to one thread. */
 };
 
-/* A key belongs to one thread. */
-struct local_state {
-    const struct local *local;
-    struct key *key;
-};
-
-static QH_RESULT make_material(struct local *local)
+static QH_RESULT make_material(const struct bench_kind *kind, struct secret **ret_material)
 {
     static const uint8_t exponent[] = {1, 0, 1};
-    const struct bench_kind *kind = local->kind;
     struct quadhsm_attribute params;
     struct key_public public;
     enum qh_err err;
 
     if (is_secret(kind)) {
-        return key_generate_secret(kind->type, 32, &local->material);
+        return key_generate_secret(kind->type, 32, ret_material);
     }
     if (kind->type == CKK_RSA) {
-        err = key_generate_rsa(kind->size, (struct bytes){exponent, sizeof exponent},
-                               &local->material, &public);
+        err = key_generate_rsa(kind->size, (struct bytes){exponent, sizeof exponent}, ret_material,
+                               &public);
     } else if (kind->type == CKK_ML_DSA) {
-        err = key_pq_generate(kind->type, kind->size, &local->material, &public);
+        err = key_pq_generate(kind->type, kind->size, ret_material, &public);
     } else {
         params = quadhsm_curve(kind->curve);
-        err = key_generate_ec(kind->type, (struct bytes){params.value, params.size},
-                              &local->material, &public);
+        err = key_generate_ec(kind->type, (struct bytes){params.value, params.size}, ret_material,
+                              &public);
     }
     if (err == QH_OK) {
         free(public.block);
@@ -192,77 +169,40 @@ static QH_RESULT make_material(struct local *local)
     return err;
 }
 
-static QH_RESULT begin_local(void *data, void **ret_state)
+static QH_RESULT run_local(const void *data, unsigned thread)
 {
     const struct local *local = data;
-    struct local_state *state = calloc(1, sizeof *state);
-    enum qh_err err;
-
-    if (state == NULL) {
-        return QH_ENOMEM;
-    }
-    state->local = local;
-    err = key_open(is_secret(local->kind) ? CKO_SECRET_KEY : CKO_PRIVATE_KEY, local->kind->type,
-                   (struct bytes){secret_view(local->material), secret_size(local->material)},
-                   &state->key);
-    if (err != QH_OK) {
-        free(state);
-        return err;
-    }
-    *ret_state = state;
-    return QH_OK;
-}
-
-static QH_RESULT run_local(void *data)
-{
-    const struct local_state *state = data;
-    const struct local *local = state->local;
+    struct key *key = local->keys[thread];
     struct bytes bytes = {input, data_size(local->kind)};
     uint8_t out[OUTPUT_ROOM];
     size_t size;
 
     return local->kind->mechanism == QUADHSM_CKM_AES_GCM
-               ? mech_encrypt(state->key, &local->params, bytes, out, sizeof out, &size)
-               : mech_sign(state->key, &local->params, bytes, out, sizeof out, &size);
+               ? mech_encrypt(key, &local->params, bytes, out, sizeof out, &size)
+               : mech_sign(key, &local->params, bytes, out, sizeof out, &size);
 }
 
-static void end_local(void *data)
+QH_RESULT bench_kind_measure_here(const struct bench_kind *kind, struct bench_extent extent,
+                                  struct bench_result *result)
 {
-    struct local_state *state = data;
-
-    key_free(state->key);
-    free(state);
-}
-
-QH_RESULT bench_kind_open_local(const struct bench_kind *kind, struct bench_load *ret_load)
-{
-    struct local *local = calloc(1, sizeof *local);
-    enum qh_err err;
-
-    if (local == NULL) {
-        return QH_ENOMEM;
-    }
-    *local = (struct local){
+    SECRET_SCOPED struct secret *material = NULL;
+    struct local local = {
         .kind = kind, .params = {.type = kind->mechanism, .iv = {iv, sizeof iv}, .tag_bits = 128}};
-    err = make_material(local);
-    if (err != QH_OK) {
-        free(local);
-        return err;
-    }
-    *ret_load = (struct bench_load){local, begin_local, run_local, end_local, NULL};
-    return QH_OK;
-}
+    enum qh_err err = make_material(kind, &material);
 
-void bench_kind_close(struct bench_load *load)
-{
-    if (load->data == NULL) {
-        return;
+    if (err == QH_EUNSUPPORTED) {
+        return QH_OK; /* The nodes have a newer OpenSSL than this machine. */
     }
-    if (load->begin == begin_local) {
-        secret_free(((struct local *)load->data)->material);
-    } else {
-        quadhsm_object_free(((struct remote *)load->data)->key);
+    for (unsigned i = 0; err == QH_OK && i < extent.threads; i++) {
+        err =
+            key_open(is_secret(kind) ? CKO_SECRET_KEY : CKO_PRIVATE_KEY, kind->type,
+                     (struct bytes){secret_view(material), secret_size(material)}, &local.keys[i]);
     }
-    free(load->data);
-    load->data = NULL;
+    if (err == QH_OK) {
+        err = bench_load_run(&(struct bench_load){&local, run_local, NULL}, extent, result);
+    }
+    for (unsigned i = 0; i < extent.threads; i++) {
+        key_free(local.keys[i]);
+    }
+    return err;
 }

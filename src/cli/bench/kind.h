@@ -23,14 +23,13 @@ struct bench_kind {
 extern const struct bench_kind bench_kinds[];
 const struct bench_kind *bench_kind_find(const char *name); /* NULL: there is none */
 
-/* Make a key for the operation, and a load that uses the key. The key is a session object, so the
- * cluster stores nothing. @ret_load->data stays valid until bench_kind_close().
- * Returns a QUADHSM_* code. */
-int bench_kind_open_cluster(const struct bench_kind *kind, struct quadhsm_token *token,
-                            struct bench_load *ret_load);
-/* The same with a key in this process. Errors: QH_EUNSUPPORTED (this machine's OpenSSL lacks the
- * algorithm), QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT bench_kind_open_local(const struct bench_kind *kind, struct bench_load *ret_load);
-void bench_kind_close(struct bench_load *load); /* data NULL is allowed */
+/* Make a key for the operation, and measure its use. The key is a session object, so the cluster
+ * stores nothing. Errors: those of the library and of bench_load_run(). */
+QH_RESULT bench_kind_measure(const struct bench_kind *kind, struct quadhsm_token *token,
+                             struct bench_extent extent, struct bench_result *result);
+/* The same with a key in this process. @result stays zero if this machine's OpenSSL lacks the
+ * algorithm. Errors: QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT bench_kind_measure_here(const struct bench_kind *kind, struct bench_extent extent,
+                                  struct bench_result *result);
 
 #endif

@@ -1,4 +1,4 @@
-/* The threads of a measurement. All begin their state first, and start together. */
+/* The threads of a measurement. All start together. */
 #include "cli/bench/load.h"
 
 #include <pthread.h>
@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "client/quadhsm.h"
 
 struct run {
@@ -20,7 +21,7 @@ struct run {
 struct worker {
     struct run *run;
     pthread_t thread;
-    void *state;
+    unsigned index;
     struct bench_result result;
 };
 
@@ -42,7 +43,7 @@ static void once(struct worker *worker)
     const struct bench_load *load = worker->run->load;
     struct bench_result *result = &worker->result;
     uint64_t from_ns = clock_monotonic_ns();
-    enum qh_err err = load->run(worker->state);
+    enum qh_err err = load->run(load->data, worker->index);
 
     if (err == QH_OK) {
         latency_add(&result->latency, clock_monotonic_ns() - from_ns);
@@ -81,56 +82,39 @@ static void add(struct bench_result *total, const struct bench_result *part)
     }
 }
 
-static QH_RESULT measure(struct run *run, struct worker *workers, unsigned threads,
-                         unsigned seconds, struct bench_result *ret_result)
-{
-    const struct timespec time = {.tv_sec = seconds};
-    uint64_t from_ns;
-    unsigned started = 0;
-
-    (void)pthread_mutex_lock(&run->gate);
-    while (started < threads &&
-           pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0) {
-        started++;
-    }
-    atomic_store(&run->stopping, started < threads);
-    from_ns = clock_monotonic_ns();
-    (void)pthread_mutex_unlock(&run->gate);
-    if (started == threads) {
-        (void)nanosleep(&time, NULL);
-    }
-    atomic_store(&run->stopping, true);
-    for (unsigned i = 0; i < started; i++) {
-        (void)pthread_join(workers[i].thread, NULL);
-        add(ret_result, &workers[i].result);
-    }
-    ret_result->per_second =
-        (double)ret_result->latency.count * 1e9 / (double)(clock_monotonic_ns() - from_ns);
-    return started == threads ? QH_OK : QH_ESYSTEM;
-}
-
-QH_RESULT bench_load_run(const struct bench_load *load, unsigned threads, unsigned seconds,
-                         struct bench_result *ret_result)
+QH_RESULT bench_load_run(const struct bench_load *load, struct bench_extent extent,
+                         struct bench_result *result)
 {
     struct run run = {.load = load, .gate = PTHREAD_MUTEX_INITIALIZER};
-    struct worker *workers = calloc(threads, sizeof *workers);
-    enum qh_err err = workers != NULL ? QH_OK : QH_ENOMEM;
-    unsigned begun = 0;
+    MEMORY_SCOPED struct worker *workers = calloc(extent.threads, sizeof *workers);
+    const struct timespec time = {.tv_sec = extent.seconds};
+    uint64_t from_ns;
+    unsigned started;
 
-    memset(ret_result, 0, sizeof *ret_result);
-    while (err == QH_OK && begun < threads) {
-        workers[begun].run = &run;
-        err = load->begin(load->data, &workers[begun].state);
-        begun += err == QH_OK;
+    if (workers == NULL) {
+        return QH_ENOMEM;
     }
-    if (err == QH_OK) {
-        err = measure(&run, workers, threads, seconds, ret_result);
+    (void)pthread_mutex_lock(&run.gate);
+    for (started = 0; started < extent.threads; started++) {
+        workers[started] = (struct worker){.run = &run, .index = started};
+        if (pthread_create(&workers[started].thread, NULL, work, &workers[started]) != 0) {
+            break;
+        }
     }
-    for (unsigned i = 0; i < begun; i++) {
-        load->end(workers[i].state);
+    atomic_store(&run.stopping, started < extent.threads);
+    from_ns = clock_monotonic_ns();
+    (void)pthread_mutex_unlock(&run.gate);
+    if (started == extent.threads) {
+        (void)nanosleep(&time, NULL);
     }
-    free(workers);
-    return err;
+    atomic_store(&run.stopping, true);
+    for (unsigned i = 0; i < started; i++) {
+        (void)pthread_join(workers[i].thread, NULL);
+        add(result, &workers[i].result);
+    }
+    result->per_second =
+        (double)result->latency.count * 1e9 / (double)(clock_monotonic_ns() - from_ns);
+    return started == extent.threads ? QH_OK : QH_ESYSTEM;
 }
 
 /* ---- latencies ---- */

@@ -24,12 +24,10 @@ uint64_t latency_within_ns(const struct latency *latency, double part);
 
 #define BENCH_THREADS_MAX 256u
 
-/* The operation to measure. Each thread has its own state. */
+/* The operation to measure. */
 struct bench_load {
-    void *data;
-    QH_RESULT (*begin)(void *data, void **ret_state);
-    QH_RESULT (*run)(void *state);
-    void (*end)(void *state);
+    const void *data;
+    QH_RESULT (*run)(const void *data, unsigned thread);
     const char *(*where)(void); /* the node that did the last operation; NULL: none */
 };
 
@@ -47,8 +45,12 @@ struct bench_result {
     struct bench_node nodes[NODES_MAX];
 };
 
-/* Errors: those of begin, QH_ENOMEM, QH_ESYSTEM (no thread). */
-QH_RESULT bench_load_run(const struct bench_load *load, unsigned threads, unsigned seconds,
-                         struct bench_result *ret_result);
+struct bench_extent {
+    unsigned threads, seconds;
+};
+
+/* @result is zero at first. Errors: QH_ENOMEM, QH_ESYSTEM (no thread). */
+QH_RESULT bench_load_run(const struct bench_load *load, struct bench_extent extent,
+                         struct bench_result *result);
 
 #endif
