@@ -151,12 +151,11 @@ static const char *advice_for(const char *log)
 /* Report a failure with the end of the file @log, because a temporary folder will be gone. */
 static int fail_with_log(const struct dev *dev, const char *log, const char *what, const char *why)
 {
-    char path[PATH_MAX], detail[2 * LOG_TAIL_SIZE];
+    char detail[2 * LOG_TAIL_SIZE];
     MEMORY_SCOPED char *text = NULL;
     size_t size;
 
-    (void)snprintf(path, sizeof path, "%s/%s", dev->home, log);
-    if (tail_of_file(path, LOG_TAIL_SIZE, &text, &size) != QH_OK) {
+    if (tail_of_file(dev_path(dev, log).text, LOG_TAIL_SIZE, &text, &size) != QH_OK) {
         text = NULL;
     }
     (void)snprintf(detail, sizeof detail, "%s; its last output was:\n%s%s", why,
@@ -166,49 +165,37 @@ static int fail_with_log(const struct dev *dev, const char *log, const char *wha
 
 /* ---- nodes ---- */
 
-struct dev_title dev_title_of(const struct dev_node *node)
+struct dev_text dev_title_of(const struct dev_node *node)
 {
-    struct dev_title title;
-
-    (void)snprintf(title.text, sizeof title.text, "%s %s", node->region != NULL ? "node" : "the",
-                   node->name);
-    return title;
+    return dev_format("%s %s", node->region != NULL ? "node" : "the", node->name);
 }
 
 int dev_start_node(struct dev *dev, struct dev_node *node)
 {
-    bool gateway = node == &dev->gateway;
-    char config[DEV_NAME_ROOM], name[DEV_NAME_ROOM];
-    const char *words[] = {gateway ? dev->gateway_program : dev->daemon, "--config",
-                           gateway ? DEV_GATEWAY_CONFIG : config, NULL};
-    int status;
+    struct dev_text config = dev_format("%s/node.yaml", node->name);
+    struct dev_text log = dev_format("%s.log", node->name), pid = dev_format("%s.pid", node->name);
+    const char *const *words = node == &dev->gateway
+                                   ? WORDS(dev->gateway_program, "--config", (DEV_GATEWAY_CONFIG))
+                                   : WORDS(dev->daemon, "--config", config.text);
+    int status = start_child(dev, words, log.text, log.text, O_APPEND, &node->process);
 
-    (void)snprintf(config, sizeof config, "%s/node.yaml", node->name);
-    (void)snprintf(name, sizeof name, "%s.log", node->name);
-    status = start_child(dev, words, name, name, O_APPEND, &node->process);
-    (void)snprintf(name, sizeof name, "%s.pid", node->name);
-    return status == EXIT_DONE ? dev_folder_write(dev, name, "%d\n", (int)node->process.pid)
+    return status == EXIT_DONE ? dev_folder_write(dev, pid.text, "%d\n", (int)node->process.pid)
                                : status;
 }
 
 bool dev_reap_node(const struct dev *dev, struct dev_node *node)
 {
-    char name[DEV_NAME_ROOM];
-
     if (node->process.state == PROCESS_DOWN || !process_wait(&node->process, 0)) {
         return false;
     }
-    (void)snprintf(name, sizeof name, "%s.pid", node->name);
-    (void)unlinkat(dev->home_fd, name, 0);
+    (void)unlinkat(dev->home_fd, dev_format("%s.pid", node->name).text, 0);
     return true;
 }
 
 int dev_fail_node(const struct dev *dev, const struct dev_node *node)
 {
-    char log[DEV_NAME_ROOM], what[2 * DEV_NAME_ROOM], why[3 * DEV_NAME_ROOM];
+    char why[3 * DEV_NAME_ROOM];
 
-    (void)snprintf(log, sizeof log, "%s.log", node->name);
-    (void)snprintf(what, sizeof what, "running %s", dev_title_of(node).text);
     if (node->process.state == PROCESS_DOWN) {
         (void)snprintf(why, sizeof why, "it has ended with status %d", node->process.status);
     } else {
@@ -217,7 +204,8 @@ int dev_fail_node(const struct dev *dev, const struct dev_node *node)
             dev->temporary ? " when the machine is less busy"
                            : ", and if that fails too, remove " DEV_HOME "/ to begin without keys");
     }
-    return fail_with_log(dev, log, what, why);
+    return fail_with_log(dev, dev_format("%s.log", node->name).text,
+                         dev_format("running %s", dev_title_of(node).text).text, why);
 }
 
 /* Nodes whose data is thrown away need no orderly stop. */
@@ -277,4 +265,14 @@ int dev_run_step(struct dev *dev, const char *doing, const char *const *words)
     int status = dev_try_step(dev, words, &failed);
 
     return status == EXIT_DONE && failed && doing != NULL ? dev_fail_step(dev, doing) : status;
+}
+
+int dev_run_steps(struct dev *dev, const char *doing, const char *const *const *steps)
+{
+    int status = EXIT_DONE;
+
+    for (; *steps != NULL && status == EXIT_DONE; steps++) {
+        status = dev_run_step(dev, doing, *steps);
+    }
+    return status;
 }

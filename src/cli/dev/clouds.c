@@ -4,7 +4,6 @@
  *   azure.key, azure.crt    the identity that stands for the user "azure"
  *   xks.json                the access key of the user "aws"; without it, both users are made anew
  *   xks-port.json, azure-port.json */
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/os/folder.h"
@@ -24,10 +23,9 @@ static int keep_access_key(const struct dev *dev)
 
 static int add_users(struct dev *dev)
 {
-    const char *const *const leftovers[] = {
-        WORDS("user", "remove", "azure", AS_PO("cu"), "--yes"),
-        WORDS("user", "remove", "aws", AS_PO("cu"), "--yes"),
-    };
+    const char *const *const *leftovers =
+        STEPS(WORDS("user", "remove", "azure", AS_PO("cu"), "--yes"),
+              WORDS("user", "remove", "aws", AS_PO("cu"), "--yes"));
     const char *const *const steps[] = {
         WORDS("user", "add", "azure", AS_PO("cu"), "--gateway", DEV_GATEWAY_CLIENT),
         WORDS("credential", "add", "azure", AS_PO("cu"), "--certificate", (DEV_AZURE_STEM ".crt")),
@@ -39,8 +37,8 @@ static int add_users(struct dev *dev)
 
     (void)unlinkat(dev->home_fd, DEV_XKS_KEY, 0);
     status = dev_make_certificate(dev, DEV_AZURE_STEM, NULL);
-    for (size_t i = 0; i < sizeof leftovers / sizeof *leftovers && status == EXIT_DONE; i++) {
-        status = again ? dev_run_step(dev, NULL, leftovers[i]) : EXIT_DONE;
+    if (status == EXIT_DONE && again) {
+        status = dev_run_steps(dev, NULL, leftovers);
     }
     for (size_t i = 0; i < sizeof steps / sizeof *steps && status == EXIT_DONE; i++) {
         status = dev_run_new_step(dev, "making the users for the clouds", steps[i]);

@@ -18,7 +18,6 @@
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
-#include "config/address.h"
 
 #define LAYOUT "layout.json"
 #define READY_POLL_MS 25u
@@ -35,16 +34,9 @@ static const struct dev_node quad_nodes[DEV_NODES_MAX] = {
 };
 
 /* The path of a node's file below the home folder. */
-struct name {
-    char text[DEV_NAME_ROOM];
-};
-
-static struct name name_of(const struct dev_node *node, const char *file)
+static struct dev_text name_of(const struct dev_node *node, const char *file)
 {
-    struct name name;
-
-    (void)snprintf(name.text, sizeof name.text, "%s/%s", node->name, file);
-    return name;
+    return dev_format("%s/%s", node->name, file);
 }
 
 /* ---- the layout ---- */
@@ -255,13 +247,13 @@ static int require(const struct dev *dev, const char *name, const char *remedy)
 /* Without one of these files a node runs, but never gets ready. It reports other damage itself. */
 static int check_node(const struct dev *dev, const struct dev_node *node)
 {
-    char remedy[2 * DEV_NAME_ROOM + sizeof RESTORE];
-    int status;
+    int status = require(dev, name_of(node, "data/identity").text,
+                         dev_format("the data of node %s is missing: " RESTORE, node->name).text);
 
-    (void)snprintf(remedy, sizeof remedy, "the data of node %s is missing: " RESTORE, node->name);
-    status = require(dev, name_of(node, "data/identity").text, remedy);
-    (void)snprintf(remedy, sizeof remedy, "the key of node %s is missing: " RESTORE, node->name);
-    return status == EXIT_DONE ? require(dev, name_of(node, "unlock.key").text, remedy) : status;
+    return status == EXIT_DONE
+               ? require(dev, name_of(node, "unlock.key").text,
+                         dev_format("the key of node %s is missing: " RESTORE, node->name).text)
+               : status;
 }
 
 /* Check the files that DIR/env names, and configure the client. A handle that makes no call starts
@@ -275,7 +267,6 @@ static int prepare_client(const struct dev *dev)
         {"so.password", "the security officer's password is missing: " RESTORE},
         {"client/ca.crt", "the client's authority is missing: " RESTORE},
     };
-    char path[PATH_MAX], detail[PATH_MAX];
     struct quadhsm *handle = NULL;
     int status = EXIT_DONE;
 
@@ -283,10 +274,11 @@ static int prepare_client(const struct dev *dev)
         status = require(dev, files[i].name, files[i].remedy);
     }
     status = status == EXIT_DONE ? configure_client(dev) : status;
-    (void)snprintf(path, sizeof path, "%s/client/client.yaml", dev->home);
-    if (status == EXIT_DONE && quadhsm_open(path, &handle) != QUADHSM_OK) {
-        (void)snprintf(detail, sizeof detail, "%s; " RESTORE, quadhsm_error_detail());
-        status = output_fail(&dev->cli->output, QH_EMALFORMED, detail, "opening the client");
+    if (status == EXIT_DONE &&
+        quadhsm_open(dev_path(dev, "client/client.yaml").text, &handle) != QUADHSM_OK) {
+        status = output_fail(&dev->cli->output, QH_EMALFORMED,
+                             dev_format("%s; " RESTORE, quadhsm_error_detail()).text,
+                             "opening the client");
     }
     quadhsm_close(handle);
     return status;
@@ -310,12 +302,11 @@ static int check_nodes(const struct dev *dev, unsigned count, int survivor)
 static bool ask_node(const struct dev *dev, const struct dev_node *node, struct cli_request request,
                      Quadhsm__Response__ResultCase result, Quadhsm__Response **ret_answer)
 {
-    char path[CONTROL_PATH_ROOM], detail[CONTROL_DETAIL_ROOM];
+    struct dev_text path = dev_format("/proc/self/fd/%d/%s/control.sock", dev->home_fd, node->name);
+    char detail[CONTROL_DETAIL_ROOM];
     Quadhsm__Response *answer = NULL;
 
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d/%s", dev->home_fd,
-                   name_of(node, "control.sock").text);
-    return control_call(path, &request.message, NULL, NULL, &answer, detail) == QH_OK &&
+    return control_call(path.text, &request.message, NULL, NULL, &answer, detail) == QH_OK &&
            cli_take_answer(answer, result, ret_answer) == QH_OK;
 }
 
@@ -323,15 +314,14 @@ static bool knows_own_address(const struct dev *dev, const struct dev_node *node
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__ClusterStatus status = {0};
-    char address[CONFIG_HOST_LENGTH_MAX + sizeof ":65535"];
+    struct dev_text address = dev_format("%s:%u", dev->advertise, node->ports[DEV_CLIENT_PORT]);
     bool known = false;
 
-    (void)snprintf(address, sizeof address, "%s:%u", dev->advertise, node->ports[DEV_CLIENT_PORT]);
     if (ask_node(dev, node, CLI_OP(cluster_status, &status), CLI_RESULT(CLUSTER), &answer)) {
         for (size_t i = 0; i < answer->cluster->n_nodes; i++) {
             const Quadhsm__ClusterNode *member = answer->cluster->nodes[i];
 
-            known |= member->self && strcmp(member->client_address, address) == 0;
+            known |= member->self && strcmp(member->client_address, address.text) == 0;
         }
     }
     return known;
@@ -412,7 +402,7 @@ static int start_empty(struct dev *dev, struct dev_node *node)
 
 static int join(struct dev *dev, struct dev_node *node)
 {
-    struct name token = name_of(node, "token"), control = name_of(node, "control.sock");
+    struct dev_text token = name_of(node, "token"), control = name_of(node, "control.sock");
     int status = start_empty(dev, node);
 
     if (status == EXIT_DONE) {
@@ -447,12 +437,9 @@ static int make(struct dev *dev)
     /* co and cu share a PIN, so that QUADHSM_PIN fits an application with either role. */
     const char *const *const secrets[] = {WORDS("so.password"), WORDS("po.pin"),
                                           WORDS("co.pin", "cu.pin")};
-    const char *const *const steps[] = {
-        WORDS("partition", "create", DEV_PARTITION, AS_SO),
-        WORDS(SET_PIN("po"), AS_SO),
-        WORDS(SET_PIN("co"), "--pin-file", "po.pin"),
-        WORDS(SET_PIN("cu"), "--pin-file", "po.pin"),
-    };
+    const char *const *const *steps = STEPS(
+        WORDS("partition", "create", DEV_PARTITION, AS_SO), WORDS(SET_PIN("po"), AS_SO),
+        WORDS(SET_PIN("co"), "--pin-file", "po.pin"), WORDS(SET_PIN("cu"), "--pin-file", "po.pin"));
     int status = dev_folder_empty(dev, "client");
 
     for (size_t i = 0; i < sizeof secrets / sizeof secrets[0] && status == EXIT_DONE; i++) {
@@ -466,8 +453,8 @@ static int make(struct dev *dev)
     }
     status = status == EXIT_DONE ? configure_client(dev) : status;
     status = status == EXIT_DONE ? await(dev, GOAL_SERVES) : status;
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0] && status == EXIT_DONE; i++) {
-        status = dev_run_step(dev, "making the partition " DEV_PARTITION, steps[i]);
+    if (status == EXIT_DONE) {
+        status = dev_run_steps(dev, "making the partition " DEV_PARTITION, steps);
     }
     return status == EXIT_DONE ? complete(dev) : status;
 }
@@ -485,7 +472,7 @@ static int resume(struct dev *dev)
 
 static int run_recover(struct dev *dev, const struct dev_node *node, bool show)
 {
-    struct name config = name_of(node, "node.yaml");
+    struct dev_text config = name_of(node, "node.yaml");
     int status = configure_node(dev, node);
 
     return status == EXIT_DONE

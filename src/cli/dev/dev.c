@@ -1,7 +1,6 @@
 /* `quadhsm dev` starts a throw-away cluster, and stops it at the end. See dev.h. */
 #include "cli/dev/dev.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -10,12 +9,6 @@
 #include "base/text.h"
 #include "cli/local/installed.h"
 #include "config/address.h"
-
-static void say_node(const struct dev *dev, const struct dev_node *node)
-{
-    output_say(&dev->cli->output, "node %-5s  region %s  %s:%u  process %d", node->name,
-               node->region, dev->advertise, node->ports[DEV_CLIENT_PORT], (int)node->process.pid);
-}
 
 static json_t *ready_json(const struct dev *dev, const char *env)
 {
@@ -51,7 +44,10 @@ static int announce(const struct dev *dev)
     int status;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
-        say_node(dev, &dev->nodes[i]);
+        const struct dev_node *node = &dev->nodes[i];
+
+        output_say(output, "node %-5s  region %s  %s:%u  process %d", node->name, node->region,
+                   dev->advertise, node->ports[DEV_CLIENT_PORT], (int)node->process.pid);
     }
     if (dev->has_gateway) {
         output_say(output, "gateway     https://%s:%u  process %d", dev->advertise,

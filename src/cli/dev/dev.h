@@ -87,7 +87,16 @@ struct dev {
     unsigned kmip_port, xks_port, azure_port;
 };
 
+/* A path or another text that is needed only for one call. It is cut to fit. */
+struct dev_text {
+    char text[PATH_MAX];
+};
+
 /* ---- folder.c ---- */
+
+struct dev_text dev_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* The absolute path of the file @name of the home folder. */
+struct dev_text dev_path(const struct dev *dev, const char *name);
 
 /* Make or open @dir, or a temporary folder if it is NULL, and lock it. From then on a janitor
  * process cleans up if this process is killed.
@@ -122,10 +131,7 @@ bool dev_is_stop_signal(int signal);
 int dev_interrupted(const struct dev *dev);
 
 /* Return "node alpha" or "the gateway". */
-struct dev_title {
-    char text[DEV_NAME_ROOM];
-};
-struct dev_title dev_title_of(const struct dev_node *node);
+struct dev_text dev_title_of(const struct dev_node *node);
 
 /* Start a node or the gateway. It is killed when this process ends. */
 int dev_start_node(struct dev *dev, struct dev_node *node);
@@ -143,6 +149,9 @@ void dev_stop_nodes(struct dev *dev);
 #define DEV_STEP_LOG "step.log" /* its errors */
 #define DEV_STEP_CONFIG "client/step.yaml"
 int dev_run_step(struct dev *dev, const char *doing, const char *const *words);
+/* Run each of @steps, which end with NULL, until one fails. */
+#define STEPS(...) ((const char *const *const[]){__VA_ARGS__, NULL})
+int dev_run_steps(struct dev *dev, const char *doing, const char *const *const *steps);
 /* The two halves of dev_run_step(), for a caller that accepts some failures. */
 int dev_try_step(struct dev *dev, const char *const *words, bool *ret_failed);
 int dev_fail_step(const struct dev *dev, const char *doing);

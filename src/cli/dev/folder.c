@@ -14,6 +14,7 @@
 #include "base/os/folder.h"
 #include "base/os/ssh.h"
 #include "base/os/system.h"
+#include "base/text.h"
 #include "cli/dev/dev.h"
 #include "cli/local/installed.h"
 #include "client/api/credential.h"
@@ -32,6 +33,19 @@ static int fail(const struct dev *dev, const char *doing, const char *path)
 }
 
 /* ---- files ---- */
+
+struct dev_text dev_format(const char *format, ...)
+{
+    struct dev_text result;
+
+    TEXT_FORMAT(result.text, sizeof result.text, format);
+    return result;
+}
+
+struct dev_text dev_path(const struct dev *dev, const char *name)
+{
+    return dev_format("%s/%s", dev->home, name);
+}
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
 {
@@ -128,16 +142,10 @@ struct env {
     bool export, failed;
 };
 
-/* The value is @first followed by @second. */
-static void set(struct env *env, const char *name, const char *first, const char *second)
+static void set(struct env *env, const char *name, const char *value)
 {
-    MEMORY_SCOPED char *value = NULL;
-    MEMORY_SCOPED char *quoted = NULL;
+    MEMORY_SCOPED char *quoted = ssh_quote(value);
 
-    if (asprintf(&value, "%s%s", first, second) < 0) {
-        value = NULL;
-    }
-    quoted = value != NULL ? ssh_quote(value) : NULL;
     env->failed |= quoted == NULL || fprintf(env->file, "export %s=%s\n", name, quoted) < 0 ||
                    (env->export && setenv(name, value, 1) != 0);
 }
@@ -164,30 +172,27 @@ static void extend_path(struct env *env)
 static void set_clouds(const struct dev *dev, struct env *env)
 {
     JSON_SCOPED json_t *access_key = dev_folder_json(dev, DEV_XKS_KEY);
-    char text[DEV_NAME_ROOM];
 
-    (void)snprintf(text, sizeof text, "%s:%u/" DEV_PARTITION, dev->host, dev->xks_port);
-    set(env, "XKS_URL", "https://", text);
-    set(env, "XKS_ACCESS_KEY_ID", cli_json_field_text(access_key, "id"), "");
-    set(env, "XKS_SECRET_ACCESS_KEY", cli_json_field_text(access_key, "secret"), "");
-    (void)snprintf(text, sizeof text, "%s:%u/" DEV_PARTITION, dev->host, dev->azure_port);
-    set(env, "AZURE_EKM_URL", "https://", text);
-    set(env, "AZURE_EKM_CERT", dev->home, "/" DEV_AZURE_STEM ".crt");
-    set(env, "AZURE_EKM_KEY", dev->home, "/" DEV_AZURE_STEM ".key");
+    set(env, "XKS_URL", dev_format("https://%s:%u/" DEV_PARTITION, dev->host, dev->xks_port).text);
+    set(env, "XKS_ACCESS_KEY_ID", cli_json_field_text(access_key, "id"));
+    set(env, "XKS_SECRET_ACCESS_KEY", cli_json_field_text(access_key, "secret"));
+    set(env, "AZURE_EKM_URL",
+        dev_format("https://%s:%u/" DEV_PARTITION, dev->host, dev->azure_port).text);
+    set(env, "AZURE_EKM_CERT", dev_path(dev, DEV_AZURE_STEM ".crt").text);
+    set(env, "AZURE_EKM_KEY", dev_path(dev, DEV_AZURE_STEM ".key").text);
 }
 
 static void set_gateway(const struct dev *dev, struct env *env)
 {
-    char text[PATH_MAX], token[CREDENTIAL_TOKEN_LENGTH_MAX + 2];
+    char token[CREDENTIAL_TOKEN_LENGTH_MAX + 2];
 
-    (void)snprintf(text, sizeof text, "%s:%u", dev->host, dev->gateway.ports[DEV_CLIENT_PORT]);
-    set(env, "VAULT_ADDR", "https://", text);
-    (void)snprintf(text, sizeof text, "%s/" DEV_GATEWAY_TOKEN, dev->home);
-    (void)file_read_line(text, token, sizeof token);
-    set(env, "VAULT_TOKEN", token, "");
-    set(env, "VAULT_CACERT", dev->home, "/" DEV_GATEWAY_CA);
-    set(env, "QUADHSM_PYKMIP_CONF", dev->home, "/" DEV_KMIP_CONF);
-    set(env, "QUADHSM_KMS_SOCKET", dev->home, "/" DEV_GATEWAY_SOCKET);
+    set(env, "VAULT_ADDR",
+        dev_format("https://%s:%u", dev->host, dev->gateway.ports[DEV_CLIENT_PORT]).text);
+    (void)file_read_line(dev_path(dev, DEV_GATEWAY_TOKEN).text, token, sizeof token);
+    set(env, "VAULT_TOKEN", token);
+    set(env, "VAULT_CACERT", dev_path(dev, DEV_GATEWAY_CA).text);
+    set(env, "QUADHSM_PYKMIP_CONF", dev_path(dev, DEV_KMIP_CONF).text);
+    set(env, "QUADHSM_KMS_SOCKET", dev_path(dev, DEV_GATEWAY_SOCKET).text);
 }
 
 /* The PIN leaves guarded memory on purpose, because PKCS#11 tools take no file. */
@@ -196,18 +201,16 @@ static void set_all(const struct dev *dev, struct env *env)
     char path[PATH_MAX], pin[PIN_SIZE_MAX + 1];
 
     (void)fprintf(env->file, "%s\n", ENV_MARK);
-    set(env, "QUADHSM_CONFIG", dev->home, "/client/client.yaml");
-    set(env, "QUADHSM_PARTITION", DEV_PARTITION, "");
-    set(env, "QUADHSM_PIN_FILE", dev->home, "/co.pin");
-    set(env, "QUADHSM_PASSWORD_FILE", dev->home, "/so.password");
-    set(env, "QUADHSM_DEV_HOME", dev->home, "");
-    (void)snprintf(path, sizeof path, "%d", (int)getpid());
-    set(env, "QUADHSM_DEV_PID", path, "");
-    (void)snprintf(path, sizeof path, "%s/co.pin", dev->home);
-    (void)file_read_line(path, pin, sizeof pin);
-    set(env, "QUADHSM_PIN", pin, "");
+    set(env, "QUADHSM_CONFIG", dev_path(dev, "client/client.yaml").text);
+    set(env, "QUADHSM_PARTITION", DEV_PARTITION);
+    set(env, "QUADHSM_PIN_FILE", dev_path(dev, "co.pin").text);
+    set(env, "QUADHSM_PASSWORD_FILE", dev_path(dev, "so.password").text);
+    set(env, "QUADHSM_DEV_HOME", dev->home);
+    set(env, "QUADHSM_DEV_PID", dev_format("%d", (int)getpid()).text);
+    (void)file_read_line(dev_path(dev, "co.pin").text, pin, sizeof pin);
+    set(env, "QUADHSM_PIN", pin);
     if (installed_module(path)) {
-        set(env, "QUADHSM_MODULE", path, "");
+        set(env, "QUADHSM_MODULE", path);
     } else {
         cli_notice(dev->cli, "the PKCS#11 module was not found, so QUADHSM_MODULE is not set");
     }
@@ -298,12 +301,9 @@ static int make_temporary(struct dev *dev)
 /* Like `mkdir -p`. */
 static int make_named(struct dev *dev, const char *dir)
 {
-    char path[PATH_MAX];
-
-    for (size_t i = 1; dir[i] != '\0' && i < sizeof path; i++) {
+    for (size_t i = 1; dir[i] != '\0' && i < PATH_MAX; i++) {
         if (dir[i] == '/') {
-            (void)snprintf(path, sizeof path, "%.*s", (int)i, dir);
-            (void)mkdir(path, 0777);
+            (void)mkdir(dev_format("%.*s", (int)i, dir).text, 0777);
         }
     }
     dev->dir = mkdir(dir, 0777) == 0 || errno == EEXIST ? realpath(dir, NULL) : NULL;

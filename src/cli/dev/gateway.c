@@ -6,10 +6,8 @@
  *   hosts                       the names in tls.crt
  *   gateway.yaml, port.json, kms.sock, token.chosen */
 #include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -75,18 +73,16 @@ static int keep_token(const struct dev *dev)
 static int enroll(struct dev *dev)
 {
     /* An interrupted start may have left these. Any other failure shows in the steps. */
-    const char *const *const leftovers[] = {
-        WORDS("user", "remove", TRANSIT_USER, AS_PO("co"), "--yes"),
-        WORDS("user", "remove", KUBERNETES, AS_PO("cu"), "--yes"),
-        WORDS("client", "revoke", CLIENT, AS_SO, "--yes"),
-    };
-    const char *const *const steps[] = {
-        WORDS("client", "enroll", CLIENT, "--gateway", "--out", (CLIENT_FOLDER), AS_SO),
-        WORDS("user", "add", KUBERNETES, AS_PO("cu"), "--gateway", CLIENT),
-        WORDS("credential", "add", KUBERNETES, AS_PO("cu"), "--client", CLIENT),
-        WORDS("user", "add", TRANSIT_USER, AS_PO("co"), "--gateway", CLIENT),
-        WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json"),
-    };
+    const char *const *const *leftovers =
+        STEPS(WORDS("user", "remove", TRANSIT_USER, AS_PO("co"), "--yes"),
+              WORDS("user", "remove", KUBERNETES, AS_PO("cu"), "--yes"),
+              WORDS("client", "revoke", CLIENT, AS_SO, "--yes"));
+    const char *const *const *steps =
+        STEPS(WORDS("client", "enroll", CLIENT, "--gateway", "--out", (CLIENT_FOLDER), AS_SO),
+              WORDS("user", "add", KUBERNETES, AS_PO("cu"), "--gateway", CLIENT),
+              WORDS("credential", "add", KUBERNETES, AS_PO("cu"), "--client", CLIENT),
+              WORDS("user", "add", TRANSIT_USER, AS_PO("co"), "--gateway", CLIENT),
+              WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json"));
     bool again = folder_has(dev->home, DEV_GATEWAY);
     int status =
         dev_run_new_step(dev, "making the key " KUBERNETES,
@@ -99,28 +95,16 @@ static int enroll(struct dev *dev)
     if (status == EXIT_DONE && dev->token != NULL) {
         status = dev_folder_write(dev, DEV_GATEWAY_CHOSEN, "%s\n", secret_view(dev->token));
     }
-    for (size_t i = 0; i < sizeof leftovers / sizeof *leftovers && status == EXIT_DONE; i++) {
-        status = again ? dev_run_step(dev, NULL, leftovers[i]) : EXIT_DONE;
+    if (status == EXIT_DONE && again) {
+        status = dev_run_steps(dev, NULL, leftovers);
     }
-    for (size_t i = 0; i < sizeof steps / sizeof *steps && status == EXIT_DONE; i++) {
-        status = dev_run_step(dev, "enrolling the gateway", steps[i]);
+    if (status == EXIT_DONE) {
+        status = dev_run_steps(dev, "enrolling the gateway", steps);
     }
     return status == EXIT_DONE ? keep_token(dev) : status;
 }
 
 /* ---- the certificate ---- */
-
-struct file_name {
-    char text[DEV_NAME_ROOM];
-};
-
-static struct file_name name_of(const char *stem, const char *suffix)
-{
-    struct file_name name;
-
-    (void)snprintf(name.text, sizeof name.text, "%s.%s", stem, suffix);
-    return name;
-}
 
 bool dev_has_certificate(const struct dev *dev, const char *stem, const char *last)
 {
@@ -129,8 +113,8 @@ bool dev_has_certificate(const struct dev *dev, const char *stem, const char *la
     uint64_t now_s = clock_unix_ms() / 1000;
     struct pki_life life;
 
-    return folder_has(dev->home, last) && folder_has(dev->home, name_of(stem, "key").text) &&
-           folder_read(dev->home, name_of(stem, "crt").text, FILE_SIZE_MAX, &pem) == QH_OK &&
+    return folder_has(dev->home, last) && folder_has(dev->home, dev_format("%s.key", stem).text) &&
+           folder_read(dev->home, dev_format("%s.crt", stem).text, FILE_SIZE_MAX, &pem) == QH_OK &&
            pki_cert_from_pem(buffer_bytes(pem), &cert) == QH_OK &&
            pki_cert_life(buffer_bytes(cert), &life) == QH_OK && life.from_s <= now_s &&
            now_s + (uint64_t)RENEW_BEFORE_S < life.until_s;
@@ -168,10 +152,10 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
         (void)unlinkat(dev->home_fd, ca_name, 0);
     }
     status = err == QH_OK
-                 ? dev_folder_write(dev, name_of(stem, "key").text, "%s", secret_view(key))
+                 ? dev_folder_write(dev, dev_format("%s.key", stem).text, "%s", secret_view(key))
                  : output_fail(&dev->cli->output, err, NULL, "making the gateway's certificate");
     if (status == EXIT_DONE) {
-        status = dev_folder_write(dev, name_of(stem, "crt").text, "%s", cert.base);
+        status = dev_folder_write(dev, dev_format("%s.crt", stem).text, "%s", cert.base);
     }
     if (status == EXIT_DONE && ca_name != NULL) {
         status = dev_folder_write(dev, ca_name, "%s", ca.base);
@@ -182,11 +166,10 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
 /* Is @line the first line of the file @name? @absent stands for a missing file. */
 static bool has_line(const struct dev *dev, const char *name, const char *line, const char *absent)
 {
-    char path[PATH_MAX], found[HOSTS_ROOM];
-    bool same;
+    char found[HOSTS_ROOM];
+    bool exists = file_read_line(dev_path(dev, name).text, found, sizeof found);
+    bool same = strcmp(exists ? found : absent, line) == 0;
 
-    (void)snprintf(path, sizeof path, "%s/%s", dev->home, name);
-    same = strcmp(file_read_line(path, found, sizeof found) ? found : absent, line) == 0;
     sodium_memzero(found, sizeof found); /* It may be the token. */
     return same;
 }
@@ -263,15 +246,13 @@ static bool port_listens(const struct dev *dev, unsigned port)
 
 static bool listens(const struct dev *dev)
 {
-    char path[DEV_NAME_ROOM];
+    struct dev_text path = dev_format("/proc/self/fd/%d/" DEV_GATEWAY_SOCKET, dev->home_fd);
     int local = -1;
-    bool all;
+    bool all = socket_connect_local(path.text, false, &local) == QH_OK &&
+               port_listens(dev, dev->gateway.ports[DEV_CLIENT_PORT]) &&
+               port_listens(dev, dev->kmip_port) && port_listens(dev, dev->xks_port) &&
+               port_listens(dev, dev->azure_port);
 
-    (void)snprintf(path, sizeof path, "/proc/self/fd/%d/" DEV_GATEWAY_SOCKET, dev->home_fd);
-    all = socket_connect_local(path, false, &local) == QH_OK &&
-          port_listens(dev, dev->gateway.ports[DEV_CLIENT_PORT]) &&
-          port_listens(dev, dev->kmip_port) && port_listens(dev, dev->xks_port) &&
-          port_listens(dev, dev->azure_port);
     (void)close(local);
     return all;
 }

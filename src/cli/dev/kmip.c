@@ -3,7 +3,6 @@
  *   kmip.key, kmip.crt    the identity of KMIP's clients, which stands for the user "kmip"
  *   pykmip.conf           without it, the identity and the user are made anew
  *   kmip-port.json */
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/os/folder.h"
@@ -14,7 +13,9 @@
 
 static int add_user(struct dev *dev)
 {
-    const char *doing = "making the user for KMIP";
+    const char *const *const *steps =
+        STEPS(WORDS("user", "add", USER, AS_PO("co"), "--gateway", DEV_GATEWAY_CLIENT),
+              WORDS("credential", "add", USER, AS_PO("co"), "--certificate", (STEM ".crt")));
     bool again = folder_has(dev->home, STEM ".crt");
     int status;
 
@@ -26,14 +27,7 @@ static int add_user(struct dev *dev)
     if (status == EXIT_DONE && again) {
         status = dev_run_step(dev, NULL, WORDS("user", "remove", USER, AS_PO("co"), "--yes"));
     }
-    if (status == EXIT_DONE) {
-        status = dev_run_step(
-            dev, doing, WORDS("user", "add", USER, AS_PO("co"), "--gateway", DEV_GATEWAY_CLIENT));
-    }
-    return status == EXIT_DONE ? dev_run_step(dev, doing,
-                                              WORDS("credential", "add", USER, AS_PO("co"),
-                                                    "--certificate", (STEM ".crt")))
-                               : status;
+    return status == EXIT_DONE ? dev_run_steps(dev, "making the user for KMIP", steps) : status;
 }
 
 /* Python's reader of such files takes "%" for the start of a variable. */
