@@ -22,13 +22,16 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
                "address, write a new one into `endpoints` of each client's configuration");
 }
 
-static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *left_out)
+static int restore_cluster(struct cli *cli, struct backup_input *input)
 {
+    static const char doing[] = "restoring the cluster";
+    JSON_SCOPED json_t *left_out = backup_input_left_out(input);
     SECRET_SCOPED struct secret *text = NULL;
     char path[BACKUP_INPUT_PATH_ROOM];
     struct arguments options = {.list = {"--restore-cluster", path}};
     json_t *done = NULL;
     enum qh_err err = backup_input_hand_over(input, path);
+    int status;
 
     arguments_add_option(&options, "--passphrase-file",
                          options_text(&cli->options, "passphrase-file"));
@@ -36,11 +39,10 @@ static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *
     if (err == QH_OK) {
         err = recovery_write(input->secret, &text);
     }
-    if (err == QH_OK) {
-        err = offline_ask(cli, options.list, cli_span(text), &done);
-    }
-    if (err != QH_OK) {
-        return offline_fail(cli, err, "restoring the cluster");
+    status = err == QH_OK ? offline_ask(cli, options.list, cli_span(text), doing, &done)
+                          : output_fail(&cli->output, err, NULL, doing);
+    if (status != EXIT_DONE) {
+        return status;
     }
     (void)json_object_set(done, "left_out", left_out);
     backup_input_add_origin(done, input);
@@ -75,12 +77,7 @@ int backup_restore_cluster(struct cli *cli)
                    head->cluster_name, head->revision, count, count == 1 ? "" : "s");
         status = cli_confirm_word(cli, head->cluster_name, "restore the cluster here");
     }
-    if (status == EXIT_DONE) {
-        JSON_SCOPED json_t *left_out = backup_input_left_out(&input);
-
-        status = restore_cluster(cli, &input, left_out);
-    }
-    return status;
+    return status == EXIT_DONE ? restore_cluster(cli, &input) : status;
 }
 
 const struct option_spec backup_restore_cluster_options[] = {

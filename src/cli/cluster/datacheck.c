@@ -33,18 +33,17 @@ static void say_found(const struct cli *cli, const json_t *found)
 int node_run_check(struct cli *cli)
 {
     const char *options[OPTIONS_ARGUMENTS_MAX + 2] = {"--check-data"};
-    json_t *found;
-    enum qh_err err;
+    json_t *found = NULL;
+    int status;
 
     cli->output.local = true;
     for (unsigned i = 0; i < cli->options.argument_count; i++) {
         options[i + 1] = options_argument(&cli->options, i);
     }
-    err = offline_ask(cli, options, (struct bytes){NULL, 0}, &found);
-    if (err != QH_OK) {
-        return offline_fail(cli, err, "checking the data directory");
+    status = offline_ask(cli, options, (struct bytes){0}, "checking the data directory", &found);
+    if (status == EXIT_DONE) {
+        say_found(cli, found);
+        output_json_only(&cli->output, found);
     }
-    say_found(cli, found);
-    output_json_only(&cli->output, found);
-    return EXIT_DONE;
+    return status;
 }

@@ -3,11 +3,11 @@
 #include "cli/cluster/commands.h"
 #include "cli/local/offline.h"
 
-static QH_RESULT ask_daemon(const struct cli *cli, const char *mode, json_t **ret_answer)
+static int ask_daemon(const struct cli *cli, const char *mode, const char *doing,
+                      json_t **ret_answer)
 {
-    const char *const options[] = {mode, NULL};
-
-    return offline_ask(cli, options, (struct bytes){NULL, 0}, ret_answer);
+    return offline_ask(cli, (const char *const[]){mode, NULL}, (struct bytes){0}, doing,
+                       ret_answer);
 }
 
 static void say_found(const struct cli *cli, const json_t *found)
@@ -49,10 +49,10 @@ static int confirm(struct cli *cli, const json_t *found)
 static int recover(struct cli *cli, json_t *found)
 {
     JSON_SCOPED json_t *done = NULL;
-    enum qh_err err = ask_daemon(cli, "--recover", &done);
+    int status = ask_daemon(cli, "--recover", "recovering the node", &done);
 
-    if (err != QH_OK) {
-        return offline_fail(cli, err, "recovering the node");
+    if (status != EXIT_DONE) {
+        return status;
     }
     (void)json_object_update(found, done);
     output_say(&cli->output, "recovered: generation %lld", cli_json_field(found, "generation"));
@@ -67,13 +67,12 @@ static int recover(struct cli *cli, json_t *found)
 int cluster_run_recover(struct cli *cli)
 {
     JSON_SCOPED json_t *found = NULL;
-    enum qh_err err;
-    int status = EXIT_DONE;
+    int status;
 
     cli->output.local = true;
-    err = ask_daemon(cli, "--show-survivor", &found);
-    if (err != QH_OK) {
-        return offline_fail(cli, err, "looking at the node");
+    status = ask_daemon(cli, "--show-survivor", "looking at the node", &found);
+    if (status != EXIT_DONE) {
+        return status;
     }
     say_found(cli, found);
     if (!options_flag(&cli->options, "show")) {

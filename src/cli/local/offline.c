@@ -7,14 +7,12 @@
 #include "cli/local/installed.h"
 #include "config/node_config.h"
 
-/* Why the last offline_ask() has failed, or "" if the daemon has said why. */
-static char problem[PROCESS_ERR_ROOM + 512];
-
-static enum qh_err judge(const struct cli *cli, const struct process_run *run, enum qh_err err)
+static int fail(const struct cli *cli, const struct process_run *run, enum qh_err err,
+                const char *doing)
 {
     const char *daemon = options_text(&cli->options, "daemon");
+    char problem[PROCESS_ERR_ROOM + 512] = "see the message of quadhsmd above";
 
-    problem[0] = '\0';
     if (err == QH_ENOTFOUND && daemon == NULL) {
         (void)snprintf(problem, sizeof problem,
                        "quadhsmd was not found: run this on the node's machine, or give its path "
@@ -30,10 +28,15 @@ static enum qh_err judge(const struct cli *cli, const struct process_run *run, e
                        "%.200s has ended with status %d and without an answer: check that it is "
                        "quadhsmd, in the version of this command",
                        run->arguments.list[0], run->status);
+    } else if (!cli->output.json) {
+        (void)fprintf(cli->output.err, "quadhsm: %s failed: %s\n", doing, problem);
+        return (int)output_exit_status(QH_EREFUSED);
     }
-    return err == QH_OK                             ? QH_EREFUSED
-           : err == QH_ENOTFOUND || err == QH_EPERM ? QH_ENOTFOUND
-                                                    : QH_ESYSTEM;
+    return output_fail(&cli->output,
+                       err == QH_OK                             ? QH_EREFUSED
+                       : err == QH_ENOTFOUND || err == QH_EPERM ? QH_ENOTFOUND
+                                                                : QH_ESYSTEM,
+                       problem, "%s", doing);
 }
 
 void offline_share_memory_rule(const struct cli *cli)
@@ -49,8 +52,8 @@ void offline_share_memory_rule(const struct cli *cli)
     node_config_free(config);
 }
 
-QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
-                      json_t **ret_answer)
+int offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
+                const char *doing, json_t **ret_answer)
 {
     const char *config = options_text(&cli->options, "config");
     char daemon[PATH_MAX];
@@ -64,24 +67,12 @@ QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct 
     enum qh_err err;
 
     if (!installed_daemon(options_text(&cli->options, "daemon"), daemon)) {
-        return judge(cli, &run, QH_ENOTFOUND);
+        return fail(cli, &run, QH_ENOTFOUND, doing);
     }
     arguments_add_all(&run.arguments, options);
     err = process_run(&run, PROCESS_FOREVER);
     *ret_answer = err == QH_OK && run.status == 0 ? json_loads(run.out, 0, NULL) : NULL;
-    return *ret_answer != NULL ? QH_OK : judge(cli, &run, err);
-}
-
-int offline_fail(struct cli *cli, enum qh_err err, const char *what)
-{
-    if (problem[0] == '\0' && !cli->output.json) {
-        (void)fprintf(cli->output.err, "quadhsm: %s failed: see the message of quadhsmd above\n",
-                      what);
-        return (int)output_exit_status(err);
-    }
-    return output_fail(&cli->output, err,
-                       problem[0] != '\0' ? problem : "see the message of quadhsmd above", "%s",
-                       what);
+    return *ret_answer != NULL ? EXIT_DONE : fail(cli, &run, err, doing);
 }
 
 void offline_say_skips(const struct cli *cli)

@@ -19,12 +19,9 @@ void offline_share_memory_rule(const struct cli *cli);
 /* Run quadhsmd with the configuration of --config and with @options, which end with NULL, and read
  * the JSON object that it prints. Its log goes to the terminal. @input is its standard input. If
  * @input is empty, the daemon inherits this command's standard input.
- * Errors: QH_ENOTFOUND (the daemon is not installed), QH_ESYSTEM, QH_EREFUSED (the daemon has
- * logged why). */
-QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
-                      json_t **ret_answer);
-/* Report an error of offline_ask(). Returns an exit status. */
-int offline_fail(struct cli *cli, enum qh_err err, const char *what);
+ * Returns an exit status. A failure is reported with @doing. */
+int offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
+                const char *doing, json_t **ret_answer);
 
 /* After a restore or a recovery: say that rotations will skip numbers. */
 void offline_say_skips(const struct cli *cli);
