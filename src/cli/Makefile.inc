@@ -27,7 +27,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/verify.c \
 	src/cli/audit/verify_chain.c src/cli/audit/verify_chain.h \
 	src/cli/audit/verify_file.c src/cli/audit/verify_file.h \
-	src/cli/audit/verify_older.c src/cli/audit/verify_older.h \
 	src/cli/backup/ask.c src/cli/backup/ask.h \
 	src/cli/backup/backup.c \
 	src/cli/backup/commands.h \

@@ -7,7 +7,7 @@
 
 #include "base/err.h"
 #include "base/limits.h"
-#include "cli/audit/verify_older.h"
+#include "crypto/audit/chain.h"
 #include "crypto/audit/usage.h"
 #include "proto/audit.pb-c.h"
 
@@ -20,6 +20,24 @@ struct audit_anchor {
     uint64_t first, last; /* the uses that the node had at that time */
     uint8_t link[AUDIT_LINK_SIZE];
     uint64_t event; /* the number of the trail's event */
+};
+
+struct audit_older_chain {
+    uint64_t first_position; /* 0: nothing was checked */
+    uint64_t count;          /* of its events that were checked */
+    uint64_t last_event;
+    uint64_t since_event; /* from its end: it has all of the role's events from this one on */
+    uint8_t link[AUDIT_LINK_SIZE];
+    bool ended;
+};
+
+/* The chains with older events of officers, which precede the cluster's trail in a file
+ * (node/audit/retention.h). */
+struct audit_older {
+    bool begun;
+    uint8_t cluster[16];
+    uint64_t trail_event; /* from the ends: the first event of the cluster's trail */
+    struct audit_older_chain so, po;
 };
 
 struct audit_checker {     /* all zero at first, except @public */
