@@ -78,38 +78,35 @@ static void ignore_event(void *data, const Quadhsm__AuditEvent *event)
     (void)event;
 }
 
-/* Check and write all blocks of @feed, and close it. */
-static int copy_chain(struct export *export, struct audit_feed *feed)
+/* Check and write all blocks of the uses of @node, or of the trail if it is NULL. */
+static int copy_chain(struct export *export, const char *node)
 {
     const struct output *output = &export->cli->output;
+    SCOPED(audit_feed_close)
+    struct audit_feed feed = audit_feed_of(export->cli, node, 0, export->chains.mark);
     const Quadhsm__AuditBlock *block;
-    int status = audit_feed_next(feed, &block);
+    int status;
 
-    while (status == EXIT_DONE && block != NULL) {
+    while ((status = audit_feed_next(&feed, &block)) == EXIT_DONE && block != NULL) {
         enum qh_err err = audit_chains_add(&export->chains, block, ignore_event, NULL);
 
         status = err == QH_OK ? audit_file_write(export->file, output, block)
                               : audit_chains_fail(&export->chains, output, err);
-        if (status == EXIT_DONE) {
-            status = audit_feed_next(feed, &block);
+        if (status != EXIT_DONE) {
+            break;
         }
     }
-    audit_feed_close(feed);
     return status;
 }
 
 /* The trail comes first, so that each usage log is at least as new as its anchors. */
 static int copy_chains(struct export *export)
 {
-    struct audit_feed feed;
+    int status = copy_chain(export, NULL);
     enum qh_err err;
-    int status;
 
-    audit_feed_init_trail(&feed, export->cli);
-    status = copy_chain(export, &feed);
     for (size_t i = 0; i < export->source.node_count && status == EXIT_DONE; i++) {
-        audit_feed_init_uses(&feed, export->cli, export->source.nodes[i], 0, export->chains.mark);
-        status = copy_chain(export, &feed);
+        status = copy_chain(export, export->source.nodes[i]);
     }
     if (status != EXIT_DONE) {
         return status;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/os/file.h"
-#include "cli/term/scoped.h"
 #include "wire/frame.h"
 
 #define MAGIC_SIZE (sizeof AUDIT_FILE_MAGIC - 1)

@@ -17,15 +17,13 @@ static int learn_keys(struct audit_live *live)
     struct audit_checker checker = {.public = live->source.public};
     struct audit_keys *keys = &live->filter->keys;
     const Quadhsm__AuditBlock *block;
-    struct audit_feed feed;
+    SCOPED(audit_feed_close) struct audit_feed feed = audit_feed_of(live->source.cli, NULL, 0, 0);
     int status;
 
-    audit_feed_init_trail(&feed, live->source.cli);
     do {
         status = audit_feed_next(&feed, &block);
     } while (status == EXIT_DONE && block != NULL &&
              audit_checker_add(&checker, block, learn_event, keys) == QH_OK);
-    audit_feed_close(&feed);
     return status == EXIT_DONE && keys->err != QH_OK
                ? output_fail(&live->source.cli->output, keys->err, NULL, "looking for the key")
                : status;
@@ -53,18 +51,16 @@ int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filte
     live->count = 1 + live->source.node_count;
     for (size_t i = 0; i < live->count; i++) {
         struct audit_live_chain *chain = &live->chains[i];
+        const char *node = i > 0 ? live->source.nodes[i - 1] : NULL;
 
         live->lanes[i] = (struct audit_lane){.spool = &chain->spool, .open = true};
         chain->checker.public = live->source.public;
-        if (i == 0) {
-            audit_feed_init_trail(&chain->feed, cli);
-            continue;
+        chain->feed = audit_feed_of(cli, node, filter->since_unix_ms, 0);
+        if (node != NULL) {
+            memcpy(chain->checker.node, node, sizeof chain->checker.node);
+            chain->checker.part = filter->since_unix_ms > 0;
+            chain->checker.tolerant = true;
         }
-        audit_feed_init_uses(&chain->feed, cli, live->source.nodes[i - 1], filter->since_unix_ms,
-                             0);
-        memcpy(chain->checker.node, live->source.nodes[i - 1], sizeof chain->checker.node);
-        chain->checker.part = filter->since_unix_ms > 0;
-        chain->checker.tolerant = true;
     }
     return EXIT_DONE;
 }
@@ -77,12 +73,6 @@ void audit_live_close(struct audit_live *live)
         audit_feed_close(&live->chains[i].feed);
     }
     audit_keys_close(&live->filter->keys);
-}
-
-static int fail_check(const struct audit_live *live, const struct audit_checker *checker,
-                      enum qh_err err)
-{
-    return audit_check_fail(&live->source.cli->output, err, checker->problem);
 }
 
 /* ---- blocks ---- */
@@ -126,7 +116,7 @@ static int fill(struct audit_live *live, size_t index)
         err = audit_checker_end(&chain->checker);
     }
     if (err != QH_OK) {
-        return fail_check(live, &chain->checker, err);
+        return audit_check_fail(&live->source.cli->output, err, chain->checker.problem);
     }
     live->lanes[index].at = 0;
     live->lanes[index].end = spool_size(&chain->spool);
@@ -140,7 +130,8 @@ static int compare(struct audit_live *live, struct audit_live_chain *chain,
 {
     enum qh_err err = audit_checker_anchor(&chain->checker, anchor, link);
 
-    return err == QH_OK ? EXIT_DONE : fail_check(live, &chain->checker, err);
+    return err == QH_OK ? EXIT_DONE
+                        : audit_check_fail(&live->source.cli->output, err, chain->checker.problem);
 }
 
 /* Ask the node for the link. If it has dropped that use, there is nothing to compare. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/os/file.h"
+#include "base/text.h"
 #include "cli/audit/rows.h"
 #include "wire/frame.h"
 
@@ -20,44 +21,33 @@ void audit_receipt_close(struct audit_receipt *receipt)
     memset(receipt, 0, sizeof *receipt);
 }
 
-/* Unpack the signed body. It is well formed unless another version wrote it. */
-static QH_RESULT read_body(ProtobufCBinaryData signed_body, struct audit_receipt *ret_receipt)
-{
-    struct audit_receipt receipt = {0};
-    ProtobufCMessage *message;
-    enum qh_err err =
-        wire_unpack(&quadhsm__use_receipt_body__descriptor, wire_span(signed_body), &message);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    receipt.body = (Quadhsm__UseReceiptBody *)message;
-    err = wire_unpack(&quadhsm__audit_event__descriptor, wire_span(receipt.body->event), &message);
-    if (err != QH_OK) {
-        audit_receipt_close(&receipt);
-        return err;
-    }
-    receipt.event = (Quadhsm__AuditEvent *)message;
-    *ret_receipt = receipt;
-    return QH_OK;
-}
-
 QH_RESULT audit_receipt_read(struct bytes file, const uint8_t public[AUDIT_PUBLIC_SIZE],
                              struct audit_receipt *ret_receipt)
 {
-    const Quadhsm__UseReceipt *receipt;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    ProtobufCMessage *body = NULL, *event = NULL;
     enum qh_err err = wire_unpack(&quadhsm__use_receipt__descriptor, file, &message);
+    const Quadhsm__UseReceipt *receipt = (const Quadhsm__UseReceipt *)message;
 
+    if (err != QH_OK || receipt->body.len == 0) {
+        return err != QH_OK ? err : QH_EMALFORMED;
+    }
+    err = audit_receipt_check(public, wire_span(receipt->body), wire_span(receipt->signature));
+    /* The signed body is well formed unless another version wrote it. */
+    if (err == QH_OK) {
+        err = wire_unpack(&quadhsm__use_receipt_body__descriptor, wire_span(receipt->body), &body);
+    }
+    if (err == QH_OK) {
+        err = wire_unpack(&quadhsm__audit_event__descriptor,
+                          wire_span(((Quadhsm__UseReceiptBody *)body)->event), &event);
+    }
     if (err != QH_OK) {
+        wire_message_free(body);
         return err;
     }
-    receipt = (const Quadhsm__UseReceipt *)message;
-    err = receipt->body.len > 0 ? QH_OK : QH_EMALFORMED;
-    if (err == QH_OK) {
-        err = audit_receipt_check(public, wire_span(receipt->body), wire_span(receipt->signature));
-    }
-    return err == QH_OK ? read_body(receipt->body, ret_receipt) : err;
+    *ret_receipt =
+        (struct audit_receipt){(Quadhsm__UseReceiptBody *)body, (Quadhsm__AuditEvent *)event};
+    return QH_OK;
 }
 
 /* ---- the command ---- */
@@ -105,12 +95,12 @@ static void show_hex(const struct cli *cli, const char *name, ProtobufCBinaryDat
     }
 }
 
-static void show_text(const struct cli *cli, const char *name, const char *text, size_t length)
+static void show_text(const struct cli *cli, const char *name, struct bytes text)
 {
     char safe[256];
 
-    if (length > 0) {
-        output_safe(text, length, safe, sizeof safe);
+    if (text.size > 0) {
+        output_safe((const char *)text.base, text.size, safe, sizeof safe);
         output_say(&cli->output, "  %-12s %s", name, safe);
     }
 }
@@ -123,18 +113,17 @@ static void show(const struct cli *cli, const char *path, const struct audit_rec
     output_say(&cli->output, "%s is genuine: %s at %s UTC", path, event->operation,
                output_time(event->unix_ms / 1000, TIME_SECOND, time));
     if (event->n_objects > 0) {
-        show_text(cli, "key", (const char *)event->objects[0]->label.data,
-                  event->objects[0]->label.len);
+        show_text(cli, "key", wire_span(event->objects[0]->label));
         show_hex(cli, "key id", event->objects[0]->id);
     }
     show_hex(cli, "public key", receipt->body->public_key);
     audit_mechanism_text(event->mechanism, mechanism);
     output_say(&cli->output, "  %-12s %s", "mechanism", mechanism);
     show_hex(cli, "SHA-256", event->digest);
-    show_text(cli, "client", event->client, strlen(event->client));
-    show_text(cli, "user", event->user, strlen(event->user));
-    show_text(cli, "partition", event->partition_name, strlen(event->partition_name));
-    show_text(cli, "node", receipt->body->node, strlen(receipt->body->node));
+    show_text(cli, "client", text_bytes(event->client));
+    show_text(cli, "user", text_bytes(event->user));
+    show_text(cli, "partition", text_bytes(event->partition_name));
+    show_text(cli, "node", text_bytes(receipt->body->node));
     output_say(&cli->output, "  %-12s %" PRIu64, "event", event->number);
 }
 

@@ -152,17 +152,13 @@ int audit_source_open(struct cli *cli, bool with_nodes, struct audit_source *ret
 
 /* ---- feeds ---- */
 
-void audit_feed_init_trail(struct audit_feed *feed, struct cli *cli)
+struct audit_feed audit_feed_of(struct cli *cli, const char *node, uint64_t since_unix_ms,
+                                uint64_t mark)
 {
-    *feed = (struct audit_feed){.cli = cli,
-                                .trail = {.jumps = true, .older = true, .with_members = true}};
-}
-
-void audit_feed_init_uses(struct audit_feed *feed, struct cli *cli, const char *node,
-                          uint64_t since_unix_ms, uint64_t mark)
-{
-    *feed = (struct audit_feed){
-        .cli = cli, .node = node, .uses = {.since_unix_ms = since_unix_ms, .mark = mark}};
+    return (struct audit_feed){.cli = cli,
+                               .node = node,
+                               .trail = {.jumps = true, .older = true, .with_members = true},
+                               .uses = {.since_unix_ms = since_unix_ms, .mark = mark}};
 }
 
 void audit_feed_close(struct audit_feed *feed)

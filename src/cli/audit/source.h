@@ -40,11 +40,11 @@ struct audit_feed {
     uint64_t awaited_event, until_ms;
     bool ended;
 };
-/* The feed of the trail waits a short time for events that are in no block yet. */
-void audit_feed_init_trail(struct audit_feed *feed, struct cli *cli);
-/* Uses before @since_unix_ms may be left out. @mark: see crypto/audit/export.h; 0: none. */
-void audit_feed_init_uses(struct audit_feed *feed, struct cli *cli, const char *node,
-                          uint64_t since_unix_ms, uint64_t mark);
+/* The feed of the uses at @node, or of the trail if @node is NULL. That of the trail waits a short
+ * time for events that are in no block yet. Uses before @since_unix_ms may be left out. @mark: see
+ * crypto/audit/export.h; 0: none. */
+struct audit_feed audit_feed_of(struct cli *cli, const char *node, uint64_t since_unix_ms,
+                                uint64_t mark);
 void audit_feed_close(struct audit_feed *feed);
 
 /* Get the next block, or NULL after the signed end. A node without uses may have no block at all.
