@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/array.h"
 #include "base/text.h"
 #include "cli/core/cli.h"
 #include "crypto/recovery/backup_file.h"
@@ -59,34 +58,11 @@ bool backup_keep_is_name(const char *name, const char *cluster)
 /* The newest comes first, and names with a later date than @newest come last. */
 static int compare_names(const void *left, const void *right, void *newest)
 {
-    const char *one = *(char *const *)left, *other = *(char *const *)right;
+    const char *one = (*(struct dirent *const *)left)->d_name;
+    const char *other = (*(struct dirent *const *)right)->d_name;
     int later = (strcmp(one, newest) > 0) - (strcmp(other, newest) > 0);
 
     return later != 0 ? later : strcmp(other, one);
-}
-
-/* List the names of the cluster's backups. The caller frees each name and the list. */
-static size_t list_backups(const char *path, const char *cluster, char ***ret_names)
-{
-    DIR *folder = opendir(path);
-    struct dirent *entry;
-    char **names = NULL;
-    size_t count = 0;
-
-    while (folder != NULL && (entry = readdir(folder)) != NULL) {
-        if (!backup_keep_is_name(entry->d_name, cluster)) {
-            continue;
-        }
-        if (!ARRAY_GROW(names, count) || (names[count] = strdup(entry->d_name)) == NULL) {
-            break;
-        }
-        count++;
-    }
-    if (folder != NULL) {
-        (void)closedir(folder);
-    }
-    *ret_names = names;
-    return count;
 }
 
 static bool remove_one(const struct output *output, const char *folder, const char *name)
@@ -105,18 +81,23 @@ json_t *backup_keep_newest(const struct output *output, const char *folder, cons
                            const char *newest, unsigned keep)
 {
     json_t *removed = json_array();
-    MEMORY_SCOPED char **names = NULL;
-    size_t count = list_backups(folder, cluster, &names);
+    MEMORY_SCOPED struct dirent **entries = NULL;
+    int count = scandir(folder, &entries, NULL, NULL);
+    unsigned found = 0;
 
     if (count > 0) {
-        qsort_r(names, count, sizeof *names, compare_names, (void *)(uintptr_t)newest);
+        qsort_r(entries, (size_t)count, sizeof(struct dirent *), compare_names,
+                (void *)(uintptr_t)newest);
     }
-    for (size_t i = 0; i < count; i++) {
-        if (i >= keep && remove_one(output, folder, names[i])) {
-            (void)json_array_append_new(removed, cli_json_text(names[i]));
-            output_say(output, "removed %s: %u newer ones exist", names[i], keep);
+    for (int i = 0; i < count; i++) {
+        const char *name = entries[i]->d_name;
+
+        if (backup_keep_is_name(name, cluster) && ++found > keep &&
+            remove_one(output, folder, name)) {
+            (void)json_array_append_new(removed, cli_json_text(name));
+            output_say(output, "removed %s: %u newer ones exist", name, keep);
         }
-        free(names[i]);
+        free(entries[i]);
     }
     return removed;
 }
