@@ -97,10 +97,10 @@ static bool is_elsewhere(enum qh_err err)
 #define TURN_PAUSE_MS 500u
 
 /* Without a majority the node's own records are better than no backup. */
-static int ask_first(struct making *making, Quadhsm__Response **ret_response)
+static QH_RESULT ask_first(struct making *making, Quadhsm__Response **ret_response,
+                           char detail[CONTROL_DETAIL_ROOM])
 {
     uint64_t until_ms = clock_monotonic_ms() + TURN_WAIT_MS;
-    char detail[CONTROL_DETAIL_ROOM] = "";
     enum qh_err err;
 
     for (;;) {
@@ -116,19 +116,10 @@ static int ask_first(struct making *making, Quadhsm__Response **ret_response)
             continue;
         }
         if (!is_elsewhere(err) || making->node + 1 >= making->node_count) {
-            return err == QH_OK ? EXIT_DONE : fail_page(making, err, detail);
+            return err;
         }
         making->node++;
     }
-}
-
-static int check_page(struct making *making, Quadhsm__Response *response)
-{
-    if (response->result_case == CLI_RESULT(BACKUP) &&
-        strlen(response->backup->cluster_name) < sizeof making->cluster) {
-        return EXIT_DONE;
-    }
-    return cli_malformed(making->cli, "reading a backup");
 }
 
 static int write_page(struct making *making, const Quadhsm__BackupPage *page)
@@ -143,27 +134,6 @@ static int write_page(struct making *making, const Quadhsm__BackupPage *page)
     (void)snprintf(text, sizeof text, "reading the backup: %" PRIu64 " of %" PRIu64 " records",
                    page->records_done, page->record_count);
     progress_set(making->progress, text);
-    return status;
-}
-
-static int read_rest(struct making *making, bool last)
-{
-    int status = EXIT_DONE;
-
-    for (uint32_t page = 1; status == EXIT_DONE && !last; page++) {
-        char detail[CONTROL_DETAIL_ROOM] = "";
-        ANSWER_SCOPED Quadhsm__Response *response = NULL;
-        enum qh_err err = ask_page(making, page, &response, detail);
-
-        if (err != QH_OK) {
-            return fail_page(making, err, detail);
-        }
-        status = check_page(making, response);
-        if (status == EXIT_DONE) {
-            status = write_page(making, response->backup);
-            last = response->backup->last;
-        }
-    }
     return status;
 }
 
@@ -272,6 +242,44 @@ static int check_file(struct making *making, char ret_id[RECOVERY_ID_ROOM])
 
 /* ---- the command ---- */
 
+static int take_page(struct making *making, const Quadhsm__Response *response, bool first)
+{
+    const Quadhsm__BackupPage *page = response->backup;
+    int status = EXIT_DONE;
+
+    if (response->result_case != CLI_RESULT(BACKUP) ||
+        strlen(page->cluster_name) >= sizeof making->cluster) {
+        return cli_malformed(making->cli, "reading a backup");
+    }
+    if (first) {
+        (void)snprintf(making->cluster, sizeof making->cluster, "%s", page->cluster_name);
+        making->revision = page->revision;
+        making->record_count = page->record_count;
+        status = begin_file(making);
+    }
+    return status == EXIT_DONE ? write_page(making, page) : status;
+}
+
+static int read_pages(struct making *making)
+{
+    int status = EXIT_DONE;
+    bool last = false;
+
+    for (uint32_t page = 0; status == EXIT_DONE && !last; page++) {
+        char detail[CONTROL_DETAIL_ROOM] = "";
+        ANSWER_SCOPED Quadhsm__Response *response = NULL;
+        enum qh_err err = page == 0 ? ask_first(making, &response, detail)
+                                    : ask_page(making, page, &response, detail);
+
+        if (err != QH_OK) {
+            return fail_page(making, err, detail);
+        }
+        status = take_page(making, response, page == 0);
+        last = status == EXIT_DONE && response->backup->last;
+    }
+    return status;
+}
+
 /* Tell the cluster that the backup is safe. The backup is good even if this fails. A backup that no
  * majority has confirmed may lack keys, so it does not count. */
 static bool record(struct making *making)
@@ -327,33 +335,11 @@ static void say_done(struct making *making, const char *key_id, bool recorded)
                   "removed", removed, "backup", making->backup, "signed", making->is_signed));
 }
 
-static int take_first(struct making *making, Quadhsm__Response *response)
-{
-    const Quadhsm__BackupPage *page = response->backup;
-    int status = check_page(making, response);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    (void)snprintf(making->cluster, sizeof making->cluster, "%s", page->cluster_name);
-    making->revision = page->revision;
-    making->record_count = page->record_count;
-    status = begin_file(making);
-    if (status == EXIT_DONE) {
-        status = write_page(making, page);
-    }
-    return status == EXIT_DONE ? read_rest(making, page->last) : status;
-}
-
 static int make(struct making *making)
 {
     char key_id[RECOVERY_ID_ROOM];
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = ask_first(making, &response);
+    int status = read_pages(making);
 
-    if (status == EXIT_DONE) {
-        status = take_first(making, response);
-    }
     if (status == EXIT_DONE) {
         status = outfile_new_sync(&making->file, &making->cli->output);
     }
@@ -371,14 +357,6 @@ static int make(struct making *making)
     return status;
 }
 
-static void add_node(struct making *making, const Quadhsm__ClusterNode *node)
-{
-    if (node_kind_has_master_key(wire_kind(&node->base)) && making->node_count < NODES_MAX) {
-        (void)snprintf(making->nodes[making->node_count++], sizeof making->nodes[0], "%s",
-                       node->node);
-    }
-}
-
 /* List the nodes to ask, starting with the node that answered. That node is the leader, if there is
  * one, and so has the newest records. */
 static int choose_nodes(struct making *making)
@@ -394,8 +372,10 @@ static int choose_nodes(struct making *making)
     for (size_t i = 0; i < 2 * state->n_nodes; i++) {
         const Quadhsm__ClusterNode *node = state->nodes[i % state->n_nodes];
 
-        if (node->self == (i < state->n_nodes)) {
-            add_node(making, node);
+        if (node->self == (i < state->n_nodes) &&
+            node_kind_has_master_key(wire_kind(&node->base)) && making->node_count < NODES_MAX) {
+            (void)snprintf(making->nodes[making->node_count++], sizeof making->nodes[0], "%s",
+                           node->node);
         }
     }
     return EXIT_DONE;
