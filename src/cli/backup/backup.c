@@ -6,41 +6,11 @@
 #include "cli/backup/ask.h"
 #include "cli/backup/commands.h"
 #include "cli/reach/cluster_state.h"
-#include "cli/core/outfile.h"
 #include "cli/shares/share_input.h"
 #include "cli/shares/share_sheets.h"
-#include "crypto/recovery/backup_file.h"
+#include "crypto/recovery/recovery.h"
 
 /* ---- the recovery secret ---- */
-
-/* Format the four lines of the secret, below a comment that explains them. */
-static QH_RESULT write_sheet(const struct secret *secret, const char *cluster, const char *key_id,
-                             struct secret **ret_sheet)
-{
-    SECRET_SCOPED struct secret *lines = NULL;
-    struct secret *sheet;
-    char head[512], safe[128];
-    enum qh_err err = recovery_write(secret, &lines);
-    int length;
-
-    if (err != QH_OK) {
-        return err;
-    }
-    output_safe(cluster, strlen(cluster), safe, sizeof safe);
-    length = snprintf(
-        head, sizeof head,
-        "# Recovery secret %s of the Quadhsm cluster %s\n"
-        "# Only this secret opens the cluster's backups. Print it or copy it to a safe place,\n"
-        "# then delete this file. No node has a copy.\n",
-        key_id, safe);
-    err = secret_new((size_t)length + secret_size(lines), &sheet);
-    if (err == QH_OK) {
-        memcpy(secret_bytes(sheet), head, (size_t)length);
-        memcpy(secret_bytes(sheet) + length, secret_view(lines), secret_size(lines));
-        *ret_sheet = sheet;
-    }
-    return err;
-}
 
 /* Owns: wire_message_free() of *ret_response, whose result has the settings. */
 static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Level level,
@@ -54,28 +24,23 @@ static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Level level,
 }
 
 /* Return true if an earlier call has stored the key. Sending it again would need a new approval. */
-static bool has_key(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE])
+static bool has_key(struct cli *cli, const uint8_t id[RECOVERY_ID_SIZE])
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    uint8_t id[RECOVERY_ID_SIZE];
 
-    if (ask_settings(cli, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &response) != QH_OK) {
-        return false;
-    }
-    recovery_id(public, id);
-    return response->kept->backup_key_id.len == sizeof id &&
-           sodium_memcmp(response->kept->backup_key_id.data, id, sizeof id) == 0;
+    return ask_settings(cli, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &response) == QH_OK &&
+           response->kept->backup_key_id.len == RECOVERY_ID_SIZE &&
+           sodium_memcmp(response->kept->backup_key_id.data, id, RECOVERY_ID_SIZE) == 0;
 }
 
-static int send_key(struct cli *cli, const struct secret *secret)
+static int send_key(struct cli *cli, uint8_t public[RECOVERY_PUBLIC_SIZE],
+                    const uint8_t id[RECOVERY_ID_SIZE])
 {
-    uint8_t public[RECOVERY_PUBLIC_SIZE];
-    Quadhsm__BackupSettings settings = {.key = {sizeof public, public},
+    Quadhsm__BackupSettings settings = {.key = {RECOVERY_PUBLIC_SIZE, public},
                                         .replace = options_flag(&cli->options, "replace")};
     enum qh_err err;
 
-    recovery_public(secret, public);
-    if (options_flag(&cli->options, "again") && has_key(cli, public)) {
+    if (options_flag(&cli->options, "again") && has_key(cli, id)) {
         return EXIT_DONE;
     }
     err = backup_ask_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
@@ -83,53 +48,16 @@ static int send_key(struct cli *cli, const struct secret *secret)
                         : share_sheets_fail(cli, err, "registering the recovery secret");
 }
 
-static int write_secret(struct cli *cli, const struct secret *secret, const char *key_id,
-                        unsigned needed, unsigned count)
-{
-    SECRET_SCOPED struct secret *sheet = NULL;
-    char cluster[BACKUP_FILE_NAME_ROOM];
-    int status = share_sheets_cluster(cli, cluster);
-    enum qh_err err;
-
-    if (status != EXIT_DONE || count > 0) {
-        return status == EXIT_DONE
-                   ? share_sheets_write(cli, SHAMIR_RECOVERY, secret, needed, count, cluster)
-                   : status;
-    }
-    err = write_sheet(secret, cluster, key_id, &sheet);
-    if (err != QH_OK) {
-        return output_fail(&cli->output, err, NULL, "making the recovery secret");
-    }
-    return outfile_write(cli, cli_span(sheet), 0600);
-}
-
-/* Read the secret that an earlier call wrote to --out. */
-static int read_secret(struct cli *cli, bool shares, struct secret **ret_secret)
-{
-    SECRET_SCOPED struct secret *share = NULL;
-    struct share_input input;
-    int status;
-
-    if (shares) {
-        return share_sheets_read(cli, SHAMIR_RECOVERY, ret_secret);
-    }
-    status = share_input_open(cli, options_text(&cli->options, "out"), &input);
-    if (status == EXIT_DONE) {
-        status = share_input_next(cli, &input, &share, ret_secret);
-    }
-    share_input_close(&input);
-    return status != EXIT_DONE || *ret_secret != NULL
-               ? status
-               : output_fail(&cli->output, QH_EMALFORMED, "it has no recovery secret", "%s",
-                             options_text(&cli->options, "out"));
-}
-
-static void say_key(struct cli *cli, const char *key_id, unsigned needed, unsigned count)
+static void say_key(struct cli *cli, const uint8_t id[RECOVERY_ID_SIZE], unsigned needed,
+                    unsigned count)
 {
     const char *path = options_text(&cli->options, "out");
-    json_t *result = json_pack("{s:s, s:o}", "recovery_key", key_id, count > 0 ? "folder" : "file",
-                               cli_json_text(path));
+    char key_id[RECOVERY_ID_ROOM];
+    json_t *result;
 
+    recovery_id_text(id, key_id);
+    result = json_pack("{s:s, s:o}", "recovery_key", key_id, count > 0 ? "folder" : "file",
+                       cli_json_text(path));
     if (count > 0) {
         (void)output_result(
             &cli->output, result,
@@ -150,14 +78,14 @@ static void say_key(struct cli *cli, const char *key_id, unsigned needed, unsign
 
 /* Make a secret that is bound to the cluster, or with --again read the secret of the earlier call.
  * A cluster that cannot tell its audit key still gets a secret, because it needs backups most. */
-static int get_secret(struct cli *cli, bool shares, struct secret **ret_secret)
+static int get_secret(struct cli *cli, struct secret **ret_secret)
 {
     uint8_t audit_key[AUDIT_PUBLIC_SIZE];
     bool known = backup_ask_audit_key(cli, audit_key) == QH_OK;
     int status = EXIT_DONE;
 
     if (options_flag(&cli->options, "again")) {
-        status = read_secret(cli, shares, ret_secret);
+        status = share_sheets_read(cli, SHAMIR_RECOVERY, ret_secret);
         if (status == EXIT_DONE && known &&
             recovery_binding(*ret_secret, audit_key) == RECOVERY_BOUND_TO_OTHER) {
             return share_sheets_fail_foreign(cli);
@@ -185,8 +113,6 @@ static int run_key(struct cli *cli)
 {
     SECRET_SCOPED struct secret *secret = NULL;
     uint8_t public[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
-    bool again = options_flag(&cli->options, "again");
-    char key_id[RECOVERY_ID_ROOM];
     unsigned needed, count;
     int status = share_sheets_numbers(cli, &needed, &count);
 
@@ -200,20 +126,19 @@ static int run_key(struct cli *cli)
         status = cli_login_so(cli);
     }
     if (status == EXIT_DONE) {
-        status = get_secret(cli, count > 0, &secret);
+        status = get_secret(cli, &secret);
+    }
+    if (status == EXIT_DONE && !options_flag(&cli->options, "again")) {
+        status = share_sheets_write(cli, SHAMIR_RECOVERY, secret, needed, count);
     }
     if (status != EXIT_DONE) {
         return status;
     }
     recovery_public(secret, public);
     recovery_id(public, id);
-    recovery_id_text(id, key_id);
-    status = again ? EXIT_DONE : write_secret(cli, secret, key_id, needed, count);
+    status = send_key(cli, public, id);
     if (status == EXIT_DONE) {
-        status = send_key(cli, secret);
-    }
-    if (status == EXIT_DONE) {
-        say_key(cli, key_id, needed, count);
+        say_key(cli, id, needed, count);
     }
     return status;
 }

@@ -44,7 +44,8 @@ static void print_state(const struct cli *cli, const Quadhsm__UnlockState *state
                               : "do not give the key to restarted nodes");
 }
 
-/* Send @policy as the security officer. Owns: wire_message_free() of *ret_state. */
+/* Send @policy as the security officer. The answer replaces *ret_state, which is NULL at first.
+ * Owns: wire_message_free(). */
 static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quadhsm__Level level,
                             Quadhsm__UnlockState **ret_state)
 {
@@ -60,6 +61,7 @@ static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quad
                           &message);
     }
     if (err == QH_OK) {
+        wire_message_free((ProtobufCMessage *)*ret_state);
         *ret_state = (Quadhsm__UnlockState *)message;
     }
     return err;
@@ -110,25 +112,17 @@ int cluster_run_unlock_policy(struct cli *cli)
 /* ---- shares ---- */
 
 /* Return true if an earlier call has given the cluster these shares. Sending them again would be
- * refused, or need a new approval. */
+ * refused, or need a new approval. The caller owns *ret_state in any case. */
 static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZE],
                        Quadhsm__UnlockState **ret_state)
 {
     Quadhsm__UnlockPolicy policy = {0};
-    Quadhsm__UnlockState *state = NULL;
     uint8_t id[RECOVERY_ID_SIZE];
 
-    if (ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &state) != QH_OK) {
-        return false;
-    }
     recovery_id(public, id);
-    if (state->shares_id.len != sizeof id ||
-        sodium_memcmp(state->shares_id.data, id, sizeof id) != 0) {
-        wire_message_free(&state->base);
-        return false;
-    }
-    *ret_state = state;
-    return true;
+    return ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, ret_state) == QH_OK &&
+           (*ret_state)->shares_id.len == sizeof id &&
+           sodium_memcmp((*ret_state)->shares_id.data, id, sizeof id) == 0;
 }
 
 static int send_shares(struct cli *cli, const struct secret *secret, Quadhsm__UnlockPolicy policy,
@@ -152,21 +146,14 @@ static int send_shares(struct cli *cli, const struct secret *secret, Quadhsm__Un
 static int obtain_secret(struct cli *cli, unsigned needed, unsigned count,
                          struct secret **ret_secret)
 {
-    char cluster[BACKUP_FILE_NAME_ROOM];
     enum qh_err err;
-    int status;
 
     if (options_flag(&cli->options, "again")) {
         return share_sheets_read(cli, SHAMIR_UNLOCK, ret_secret);
     }
-    status = share_sheets_cluster(cli, cluster);
-    if (status != EXIT_DONE) {
-        return status;
-    }
     err = recovery_new(ret_secret);
-    return err == QH_OK
-               ? share_sheets_write(cli, SHAMIR_UNLOCK, *ret_secret, needed, count, cluster)
-               : output_fail(&cli->output, err, NULL, "making the unlock secret");
+    return err == QH_OK ? share_sheets_write(cli, SHAMIR_UNLOCK, *ret_secret, needed, count)
+                        : output_fail(&cli->output, err, NULL, "making the unlock secret");
 }
 
 /* A node that has not received the new shares still opens only with the earlier ones. */

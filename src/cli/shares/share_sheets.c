@@ -3,17 +3,19 @@
 
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/os/file.h"
 #include "base/os/staged.h"
+#include "base/text.h"
 #include "cli/core/outfile.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/shares/share_input.h"
 #include "cli/term/newfile.h"
+#include "crypto/recovery/backup_file.h"
 
 #define HEAD_ROOM 768u
+#define CLUSTER_ROOM 128u
 
 int share_sheets_numbers(struct cli *cli, unsigned *ret_needed, unsigned *ret_count)
 {
@@ -32,16 +34,56 @@ int share_sheets_numbers(struct cli *cli, unsigned *ret_needed, unsigned *ret_co
     return EXIT_DONE;
 }
 
-int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM])
+/* Get the cluster's name as the sheets have it. */
+static int ask_cluster(struct cli *cli, char ret_name[CLUSTER_ROOM])
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    enum qh_err err = cluster_state_ask(cli->handle, &response);
+    int status = cluster_state_get(cli, "the cluster's name", &response);
+
+    if (status == EXIT_DONE) {
+        const char *name = response->cluster->cluster_name;
+
+        output_safe(name, strnlen(name, BACKUP_FILE_NAME_ROOM - 1), ret_name, CLUSTER_ROOM);
+    }
+    return status;
+}
+
+/* Write the lines of a secret below the comment @head, which explains them. */
+static int write_sheet(struct cli *cli, const char *path, const char *head,
+                       const struct secret *lines)
+{
+    SCOPED(staged_close) struct staged file = {.fd = -1};
+    int status = outfile_new_begin(&file, &cli->output, path);
+
+    if (status == EXIT_DONE) {
+        status = outfile_new_write(&file, &cli->output, text_bytes(head));
+    }
+    if (status == EXIT_DONE) {
+        status = outfile_new_write(&file, &cli->output, cli_span(lines));
+    }
+    return status == EXIT_DONE ? outfile_new_commit(&file, &cli->output) : status;
+}
+
+static int write_whole(struct cli *cli, const struct secret *secret, const char *cluster)
+{
+    SECRET_SCOPED struct secret *lines = NULL;
+    uint8_t public[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
+    char head[HEAD_ROOM], key_id[RECOVERY_ID_ROOM];
+    enum qh_err err = recovery_write(secret, &lines);
 
     if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for the cluster's name");
+        return output_fail(&cli->output, err, NULL, "making the recovery secret");
     }
-    (void)snprintf(ret_name, BACKUP_FILE_NAME_ROOM, "%s", response->cluster->cluster_name);
-    return EXIT_DONE;
+    recovery_public(secret, public);
+    recovery_id(public, id);
+    recovery_id_text(id, key_id);
+    (void)snprintf(
+        head, sizeof head,
+        "# Recovery secret %s of the Quadhsm cluster %s\n"
+        "# Only this secret opens the cluster's backups. Print it or copy it to a safe place,\n"
+        "# then delete this file. No node has a copy.\n",
+        key_id, cluster);
+    return write_sheet(cli, options_text(&cli->options, "out"), head, lines);
 }
 
 /* The caller frees the result, which is NULL if memory runs out. */
@@ -54,35 +96,32 @@ static char *path_of(const struct cli *cli, unsigned number)
                : NULL;
 }
 
-static int write_head(char ret_head[HEAD_ROOM], const struct shamir_head *head, unsigned count,
-                      const char *cluster)
+static void write_head(char ret_head[HEAD_ROOM], const struct shamir_head *head, unsigned count,
+                       const char *cluster)
 {
     bool unlocks = head->kind == SHAMIR_UNLOCK;
-    char id[RECOVERY_ID_ROOM], safe[128];
+    char id[RECOVERY_ID_ROOM];
 
     recovery_id_text(head->id, id);
-    output_safe(cluster, strlen(cluster), safe, sizeof safe);
-    return snprintf(ret_head, HEAD_ROOM,
-                    "# Share %u of %u of the %s %s of the Quadhsm cluster %s\n"
-                    "# Any %u of these shares together %s\n"
-                    "# Print this share or copy it to a safe place of its own, then delete the "
-                    "file.\n"
-                    "# No node has a copy.\n",
-                    head->number, count, unlocks ? "unlock secret" : "recovery secret", id, safe,
-                    head->needed,
-                    unlocks ? "unlock a node: quadhsm node unlock --share FILE"
-                            : "open the cluster's backups: --recovery FILE, once for each share");
+    (void)snprintf(ret_head, HEAD_ROOM,
+                   "# Share %u of %u of the %s %s of the Quadhsm cluster %s\n"
+                   "# Any %u of these shares together %s\n"
+                   "# Print this share or copy it to a safe place of its own, then delete the "
+                   "file.\n"
+                   "# No node has a copy.\n",
+                   head->number, count, unlocks ? "unlock secret" : "recovery secret", id, cluster,
+                   head->needed,
+                   unlocks ? "unlock a node: quadhsm node unlock --share FILE"
+                           : "open the cluster's backups: --recovery FILE, once for each share");
 }
 
 static int write_share(struct cli *cli, const struct secret *share, unsigned count,
                        const char *cluster)
 {
     SECRET_SCOPED struct secret *lines = NULL;
-    SCOPED(staged_close) struct staged file = {.fd = -1};
     struct shamir_head head = {.number = 0};
     char text[HEAD_ROOM];
     MEMORY_SCOPED char *path = NULL;
-    int status;
     enum qh_err err = shamir_look(cli_span(share), &head);
 
     if (err == QH_OK) {
@@ -92,17 +131,8 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
     if (err != QH_OK || path == NULL) {
         return output_fail(&cli->output, err != QH_OK ? err : QH_ENOMEM, NULL, "making the shares");
     }
-    status = outfile_new_begin(&file, &cli->output, path);
-    if (status == EXIT_DONE) {
-        int length = write_head(text, &head, count, cluster);
-
-        status = outfile_new_write(&file, &cli->output,
-                                   (struct bytes){(const uint8_t *)text, (size_t)length});
-    }
-    if (status == EXIT_DONE) {
-        status = outfile_new_write(&file, &cli->output, cli_span(lines));
-    }
-    return status == EXIT_DONE ? outfile_new_commit(&file, &cli->output) : status;
+    write_head(text, &head, count, cluster);
+    return write_sheet(cli, path, text, lines);
 }
 
 static void remove_shares(const struct cli *cli)
@@ -115,8 +145,8 @@ static void remove_shares(const struct cli *cli)
     (void)rmdir(options_text(&cli->options, "out"));
 }
 
-int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
-                       unsigned needed, unsigned count, const char *cluster)
+static int write_shares(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
+                        unsigned needed, unsigned count, const char *cluster)
 {
     const char *folder = options_text(&cli->options, "out");
     struct secret *shares[SHAMIR_SHARES_MAX] = {NULL};
@@ -148,13 +178,46 @@ int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secr
     return status;
 }
 
+int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
+                       unsigned needed, unsigned count)
+{
+    char cluster[CLUSTER_ROOM];
+    int status = ask_cluster(cli, cluster);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return count > 0 ? write_shares(cli, kind, secret, needed, count, cluster)
+                     : write_whole(cli, secret, cluster);
+}
+
+/* The results are those of share_input_next(). */
+static int read_sheet(struct cli *cli, const char *path, struct secret **ret_share,
+                      struct secret **ret_whole)
+{
+    SCOPED(share_input_close) struct share_input input;
+    int status = share_input_open(cli, path, &input);
+
+    return status == EXIT_DONE ? share_input_next(cli, &input, ret_share, ret_whole) : status;
+}
+
+static int read_whole(struct cli *cli, struct secret **ret_secret)
+{
+    SECRET_SCOPED struct secret *share = NULL;
+    const char *path = options_text(&cli->options, "out");
+    int status = read_sheet(cli, path, &share, ret_secret);
+
+    return status != EXIT_DONE || *ret_secret != NULL
+               ? status
+               : output_fail(&cli->output, QH_EMALFORMED, "it has no recovery secret", "%s", path);
+}
+
 static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
                       struct shamir_set *set)
 {
     MEMORY_SCOPED char *path = path_of(cli, number);
     SECRET_SCOPED struct secret *share = NULL;
     SECRET_SCOPED struct secret *whole = NULL;
-    struct share_input input;
     const char *detail = "it has no share";
     enum qh_err err = QH_EMALFORMED;
     int status;
@@ -162,11 +225,7 @@ static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
     if (path == NULL) {
         return output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
     }
-    status = share_input_open(cli, path, &input);
-    if (status == EXIT_DONE) {
-        status = share_input_next(cli, &input, &share, &whole);
-    }
-    share_input_close(&input);
+    status = read_sheet(cli, path, &share, &whole);
     if (status == EXIT_DONE && share != NULL) {
         err = shamir_set_add(set, kind, cli_span(share), &detail);
     }
@@ -208,17 +267,6 @@ static int check_numbers(struct cli *cli, unsigned needed)
                        options_text(&cli->options, "out"));
 }
 
-static int check_complete(struct cli *cli)
-{
-    return is_missing(cli, 1)
-               ? output_fail(&cli->output, QH_ENOTFOUND,
-                             "the file is not there; if the command was interrupted before it "
-                             "wrote this file, the cluster "
-                             "has not changed: run it with a new folder and without --again",
-                             "%s/share-1.txt", options_text(&cli->options, "out"))
-               : EXIT_DONE;
-}
-
 int share_sheets_fail_foreign(struct cli *cli)
 {
     return output_fail(&cli->output, QH_EINVAL,
@@ -232,15 +280,13 @@ static int check_cluster(struct cli *cli)
 {
     static const char before[] = " of the Quadhsm cluster ";
     MEMORY_SCOPED char *path = path_of(cli, 1);
-    char cluster[BACKUP_FILE_NAME_ROOM], safe[128], line[HEAD_ROOM];
+    char cluster[CLUSTER_ROOM], line[HEAD_ROOM];
     const char *named =
         path != NULL && file_read_line(path, line, sizeof line) ? strstr(line, before) : NULL;
-    int status = share_sheets_cluster(cli, cluster);
+    int status = ask_cluster(cli, cluster);
 
-    if (status == EXIT_DONE && named != NULL) {
-        output_safe(cluster, strlen(cluster), safe, sizeof safe);
-        status =
-            strcmp(named + strlen(before), safe) == 0 ? status : share_sheets_fail_foreign(cli);
+    if (status == EXIT_DONE && named != NULL && strcmp(named + strlen(before), cluster) != 0) {
+        status = share_sheets_fail_foreign(cli);
     }
     explicit_bzero(line, sizeof line);
     return status;
@@ -249,10 +295,20 @@ static int check_cluster(struct cli *cli)
 int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret)
 {
     SCOPED(shamir_set_close) struct shamir_set set = {0};
-    int status = check_complete(cli);
     enum qh_err err;
+    int status;
 
-    status = status == EXIT_DONE ? check_cluster(cli) : status;
+    if (options_number(&cli->options, "of", 0) == 0) {
+        return read_whole(cli, ret_secret);
+    }
+    if (is_missing(cli, 1)) {
+        return output_fail(
+            &cli->output, QH_ENOTFOUND,
+            "the file is not there; if the command was interrupted before it wrote this file, the "
+            "cluster has not changed: run it with a new folder and without --again",
+            "%s/share-1.txt", options_text(&cli->options, "out"));
+    }
+    status = check_cluster(cli);
     if (status == EXIT_DONE) {
         status = read_share(cli, 1, kind, &set);
     }

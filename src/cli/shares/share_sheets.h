@@ -1,10 +1,9 @@
-/* Writes the shares of a new secret into a folder, one file for each person: share-1.txt and so on.
+/* Writes a new secret into a file, or its shares into a folder: share-1.txt and so on.
  * Each function reports its errors and returns an exit status. Thread: one. */
 #ifndef QH_CLI_CORE_SHARE_SHEETS_H
 #define QH_CLI_CORE_SHARE_SHEETS_H
 
 #include "cli/core/cli.h"
-#include "crypto/recovery/backup_file.h"
 #include "crypto/recovery/shamir.h"
 
 /* The options --need and --of, for commands that make shares. */
@@ -21,15 +20,12 @@
 /* Read the numbers of --need and --of. Both are 0 if neither was given. */
 int share_sheets_numbers(struct cli *cli, unsigned *ret_needed, unsigned *ret_count);
 
-/* Get the cluster's name, which is printed on the sheets. */
-int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM]);
-
-/* Make the folder of --out, which must not exist, and write the shares. After an error, nothing is
- * left. */
+/* Write a new secret to --out, which must not exist: @count shares into a folder or, if @count is
+ * 0, the whole recovery secret into a file. After an error, nothing is left. */
 int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
-                       unsigned needed, unsigned count, const char *cluster);
-/* Read the secret from the shares that an earlier call has written. They must be as many as --of
- * and --need say, and not name another cluster. Owns: secret_free(). */
+                       unsigned needed, unsigned count);
+/* Read the secret that an earlier call has written. Its shares must be as many as --of and --need
+ * say, and not name another cluster. Owns: secret_free(). */
 int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret);
 
 /* Report that --out has the secret of another cluster. */
