@@ -72,6 +72,26 @@ uint64_t facts_all(const struct facts *facts)
     return facts->node_count > 0 ? UINT64_MAX >> (64u - facts->node_count) : 0;
 }
 
+uint64_t facts_select(const struct facts *facts, bool (*test)(const struct facts_node *node))
+{
+    uint64_t nodes = 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        nodes |= test(&facts->nodes[i]) ? FACTS_BIT(i) : 0;
+    }
+    return nodes;
+}
+
+static bool is_voter(const struct facts_node *node)
+{
+    return node->voter;
+}
+
+uint64_t facts_voters(const struct facts *facts)
+{
+    return facts_select(facts, is_voter);
+}
+
 uint64_t facts_region(const struct facts *facts, const char *region)
 {
     uint64_t nodes = 0;
@@ -224,13 +244,11 @@ const char *facts_gateway_seen(const struct facts_gateway *gateway, char room[FA
 void facts_placement(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
 {
     bool repairs = facts->repair_after_s > 0;
-    bool matters = repairs || facts->preferred_count > 0;
+    bool matters =
+        repairs || facts->preferred_count > 0 || facts_select(facts, facts_is_replica) != 0;
     char after[DURATION_TEXT_ROOM] = "";
     struct roster regions = {0};
 
-    for (unsigned i = 0; i < facts->node_count; i++) {
-        matters = matters || facts_is_replica(&facts->nodes[i]);
-    }
     for (unsigned i = 0; i < facts->preferred_count; i++) {
         roster_add(&regions, "%s", facts->preferred[i]);
     }

@@ -201,6 +201,9 @@ bool facts_refuses_all(const struct facts *facts, uint64_t age_ms);
 
 /* Returns the set of all nodes. */
 uint64_t facts_all(const struct facts *facts);
+/* Returns the set of the nodes that pass @test. */
+uint64_t facts_select(const struct facts *facts, bool (*test)(const struct facts_node *node));
+uint64_t facts_voters(const struct facts *facts);
 uint64_t facts_region(const struct facts *facts, const char *region);
 unsigned facts_count(uint64_t nodes);
 

@@ -18,19 +18,15 @@ const struct facts_node *judge_placement_successor(const struct judge *judge, ui
     return NULL;
 }
 
-/* Returns the nodes of @region whose role lets them lead, whether they run or not. */
+/* Does its role let the node lead, whether it runs or not? */
+static bool is_candidate(const struct facts_node *node)
+{
+    return node_kind_may_lead(node->kind) && !node->leaving && !node->left_out;
+}
+
 static uint64_t find_candidates(const struct facts *facts, const char *region)
 {
-    uint64_t nodes = 0;
-
-    for (unsigned i = 0; i < facts->node_count; i++) {
-        const struct facts_node *node = &facts->nodes[i];
-
-        if (node_kind_may_lead(node->kind) && !node->leaving && !node->left_out) {
-            nodes |= FACTS_BIT(i);
-        }
-    }
-    return nodes & facts_region(facts, region);
+    return facts_select(facts, is_candidate) & facts_region(facts, region);
 }
 
 static void judge_regions(const struct judge *judge)

@@ -191,12 +191,9 @@ static void judge_regions(const struct facts *facts, const struct parts *parts,
 
 void outlook_judge(const struct facts *facts, struct outlook *ret_outlook)
 {
-    struct outlook outlook = {0};
+    struct outlook outlook = {.voters = facts_count(facts_voters(facts))};
     struct parts parts;
 
-    for (unsigned i = 0; i < facts->node_count; i++) {
-        outlook.voters += facts->nodes[i].voter ? 1u : 0u;
-    }
     find_parts(facts, outlook.voters, &parts);
     drop_stale(facts, &parts, &outlook);
     outlook.answering = count_answering(facts, &parts);

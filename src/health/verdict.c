@@ -98,17 +98,10 @@ static const struct facts_node *observing_replica(const struct facts *facts)
     return NULL;
 }
 
-/* The command has asked each of them for a leader. */
-static unsigned count_asked_replicas(const struct judge *judge)
+/* The command has asked each such replica for a leader. */
+static bool is_asked_replica(const struct facts_node *node)
 {
-    unsigned count = 0;
-
-    for (unsigned i = 0; i < judge->facts->node_count; i++) {
-        count += facts_is_replica(&judge->facts->nodes[i]) &&
-                 facts_answered(&judge->facts->nodes[i]) &&
-                 judge->facts->nodes[i].state != FACTS_LOCKED;
-    }
-    return count;
+    return facts_is_replica(node) && facts_answered(node) && node->state != FACTS_LOCKED;
 }
 
 static void add_split(const struct judge *judge)
@@ -144,7 +137,8 @@ static void add_no_quorum(const struct judge *judge, unsigned alive)
     if (behind) {
         findings_advise(finding, "a voter that catches up does not count yet: unlock any locked "
                                  "node, start those that do not answer, and wait");
-    } else if (replica != NULL && alive == 0 && count_asked_replicas(judge) > 1) {
+    } else if (replica != NULL && alive == 0 &&
+               facts_count(facts_select(judge->facts, is_asked_replica)) > 1) {
         findings_advise(finding, "start the voters, or check the network between them and the "
                                  "replicas; run `quadhsm cluster recover` only if their disks "
                                  "are lost");

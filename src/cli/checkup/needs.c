@@ -147,12 +147,7 @@ static bool is_replica(const struct facts_node *node)
 
 static unsigned count_voters(const struct facts *facts, const char *region)
 {
-    unsigned count = 0;
-
-    for (unsigned i = 0; i < facts->node_count; i++) {
-        count += votes(&facts->nodes[i]) && strcmp(facts->nodes[i].region, region) == 0;
-    }
-    return count;
+    return facts_count(facts_select(facts, votes) & facts_region(facts, region));
 }
 
 /* Returns true if a replica's region has fewer voters than the largest one. */

@@ -12,21 +12,11 @@
 #include "cli/term/progress.h"
 #include "health/roster.h"
 
-static uint64_t find_voters(const struct facts *view)
-{
-    uint64_t voters = 0;
-
-    for (unsigned i = 0; i < view->node_count; i++) {
-        voters |= view->nodes[i].voter ? FACTS_BIT(i) : 0;
-    }
-    return voters;
-}
-
 /* Name the regions whose loss would stop changes, and say if repair will act on that. */
 static void tell_regions(const struct cli *cli, const struct facts *view, bool repairs)
 {
     struct outlook outlook = preview_outlook(view);
-    uint64_t voters = find_voters(view);
+    uint64_t voters = facts_voters(view);
     struct roster regions = {0};
 
     for (unsigned i = 0; i < outlook.region_count; i++) {
@@ -77,7 +67,7 @@ static int plan_vote(struct cli *cli, const char *doing, const struct facts *bef
                            "%s %s", doing, node->name);
     }
     preview_tell(cli, "now", before);
-    if (find_voters(&after) != 0) {
+    if (facts_voters(&after) != 0) {
         preview_tell(cli, "after", &after);
     }
     tell_regions(cli, &after, before->repair_after_s > 0);

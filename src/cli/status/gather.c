@@ -68,16 +68,6 @@ static void ping_node(void *data, unsigned index)
     node->jitter_ms = sum_ms / count - least_ms;
 }
 
-static void ping_nodes(struct gathering *gathering)
-{
-    uint64_t nodes = 0;
-
-    for (unsigned i = 0; i < gathering->facts->node_count; i++) {
-        nodes |= facts_answered(&gathering->facts->nodes[i]) ? FACTS_BIT(i) : 0;
-    }
-    parallel_run(nodes, ping_node, gathering);
-}
-
 static void note_unresolved(const struct quadhsm_endpoint *endpoints, size_t count,
                             struct facts *facts)
 {
@@ -147,7 +137,7 @@ QH_RESULT status_gather(struct quadhsm *handle, ProtobufCBinaryData ticket, stru
 
         fill_facts(answer->cluster, endpoints, count, ret_view);
         note_unresolved(endpoints, count, ret_view);
-        ping_nodes(&gathering);
+        parallel_run(facts_select(ret_view, facts_answered), ping_node, &gathering);
         ask_unreported(&gathering);
     }
     return err;
