@@ -163,25 +163,6 @@ void facts_names(const struct facts *facts, uint64_t nodes, char ret_text[FACTS_
     (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%s", names.text);
 }
 
-/* Returns the version of all nodes, "" if none is known, or NULL if they differ. */
-static const char *common_version(const struct facts *facts)
-{
-    const char *common = "";
-
-    for (unsigned i = 0; i < facts->node_count; i++) {
-        const char *version = facts->nodes[i].version;
-
-        if (version[0] == '\0') {
-            continue;
-        }
-        if (common[0] != '\0' && strcmp(common, version) != 0) {
-            return NULL;
-        }
-        common = version;
-    }
-    return common;
-}
-
 static struct roster count_versions(const struct facts *facts)
 {
     struct roster versions = {0};
@@ -210,20 +191,22 @@ static struct roster count_versions(const struct facts *facts)
 
 bool facts_versions(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
 {
-    const char *common = common_version(facts);
     struct roster versions = {0};
+    const char *last = "";
+    bool differ = false;
 
-    ret_text[0] = '\0';
-    if (common != NULL) {
-        if (common[0] != '\0') {
-            (void)snprintf(ret_text, FACTS_TEXT_ROOM, "version %s", common);
-        }
-        return false;
-    }
     for (unsigned i = 0; i < facts->node_count; i++) {
-        if (facts->nodes[i].version[0] != '\0') {
-            roster_add(&versions, "%s %s", facts->nodes[i].name, facts->nodes[i].version);
+        const struct facts_node *node = &facts->nodes[i];
+
+        if (node->version[0] != '\0') {
+            differ = differ || (last[0] != '\0' && strcmp(last, node->version) != 0);
+            last = node->version;
+            roster_add(&versions, "%s %s", node->name, node->version);
         }
+    }
+    if (!differ) {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%s%s", last[0] != '\0' ? "version " : "", last);
+        return false;
     }
     if (versions.omitted > 0) {
         versions = count_versions(facts);

@@ -4,13 +4,16 @@
 
 #include "base/duration.h"
 #include "base/family.h"
+#include "base/text.h"
 #include "health/judge.h"
 
 #define CHECK_DISK "check the device of its data directory and the kernel's log there"
 
-/* Add a warning whose texts begin with the node's name: "beta is locked", "beta locked". */
-static struct finding *warn(const struct judge *judge, int index, enum finding_kind kind,
-                            const char *what, const char *brief)
+/* Add a warning whose texts begin with the node's name: "beta is locked", "beta locked". The format
+ * gives the advice. */
+__attribute__((format(printf, 6, 7))) static struct finding *
+warn(const struct judge *judge, int index, enum finding_kind kind, const char *what,
+     const char *brief, const char *format, ...)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
     struct finding *finding = findings_add(judge->findings, kind, FINDING_WARNING, index, "%s%s %s",
@@ -18,7 +21,10 @@ static struct finding *warn(const struct judge *judge, int index, enum finding_k
                                            : facts_is_replica(node)      ? "replica "
                                                                          : "",
                                            node->name, what);
+    char advice[FINDING_TEXT_ROOM];
 
+    TEXT_FORMAT(advice, sizeof(advice), format);
+    findings_advise(finding, "%s", advice);
     findings_brief(finding, "%s %s", node->name, brief);
     return finding;
 }
@@ -71,41 +77,39 @@ static void judge_unheard(const struct judge *judge, int index)
 
     advise_succession(judge, node, succession);
     if (facts_answered(node) && facts_is_replica(node)) {
-        findings_advise(warn(judge, index, FINDING_CUT_OFF,
-                             "answers here, but the voters do not hear it, so it gets no records",
-                             "cut off"),
-                        "check its network to the peer ports of the voters, whether its disk "
-                        "hangs, and whether their logs refuse its TLS key");
+        warn(judge, index, FINDING_CUT_OFF,
+             "answers here, but the voters do not hear it, so it gets no records", "cut off",
+             "check its network to the peer ports of the voters, whether its disk "
+             "hangs, and whether their logs refuse its TLS key");
     } else if (facts_answered(node) && judge->side != 0) {
-        findings_advise(warn(judge, index, FINDING_CUT_OFF,
-                             "answers here, but is on another side of the split", "cut off"),
-                        "check the network between the nodes, their peer ports, and whether their "
-                        "logs refuse a TLS key");
+        warn(judge, index, FINDING_CUT_OFF, "answers here, but is on another side of the split",
+             "cut off",
+             "check the network between the nodes, their peer ports, and whether their "
+             "logs refuse a TLS key");
     } else if (facts_answered(node) && node->silent) {
-        findings_advise(warn(judge, index, FINDING_CUT_OFF,
-                             "answers here, but is silent to the other nodes", "silent"),
-                        "check the network between the nodes, and whether its disk hangs%s",
-                        succession);
+        warn(judge, index, FINDING_CUT_OFF, "answers here, but is silent to the other nodes",
+             "silent", "check the network between the nodes, and whether its disk hangs%s",
+             succession);
     } else if (facts_answered(node)) {
-        findings_advise(warn(judge, index, FINDING_CUT_OFF,
-                             "answers here, but the other nodes do not reach it", "cut off"),
-                        "check the network between the nodes, their peer ports, and whether their "
-                        "logs refuse its TLS key%s",
-                        succession);
+        warn(judge, index, FINDING_CUT_OFF, "answers here, but the other nodes do not reach it",
+             "cut off",
+             "check the network between the nodes, their peer ports, and whether their "
+             "logs refuse its TLS key%s",
+             succession);
     } else if (node->silent) {
-        findings_advise(warn(judge, index, FINDING_SILENT,
-                             "does not answer, although its connections are open", brief),
-                        "check whether its process or its machine is frozen, and whether the "
-                        "network drops packets%s",
-                        succession);
+        warn(judge, index, FINDING_SILENT, "does not answer, although its connections are open",
+             brief,
+             "check whether its process or its machine is frozen, and whether the "
+             "network drops packets%s",
+             succession);
     } else if (judge->no_quorum) {
-        findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
-                        "start quadhsmd there and see its log");
+        warn(judge, index, FINDING_DOWN, "does not answer", brief,
+             "start quadhsmd there and see its log");
     } else {
-        findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
-                        "start quadhsmd there and see its log; if its data is lost, run "
-                        "`quadhsm node replace %s`%s",
-                        node->name, succession);
+        warn(judge, index, FINDING_DOWN, "does not answer", brief,
+             "start quadhsmd there and see its log; if its data is lost, run "
+             "`quadhsm node replace %s`%s",
+             node->name, succession);
     }
 }
 
@@ -122,21 +126,19 @@ static void judge_contact(const struct judge *judge, int index)
         judge_unheard(judge, index);
     }
     if (node->unresolved_here) {
-        findings_advise(warn(judge, index, FINDING_UNRESOLVED_HERE,
-                             "has a host name that does not resolve here", "not resolved here"),
-                        "check the name service of this machine for %s", node->address);
+        warn(judge, index, FINDING_UNRESOLVED_HERE, "has a host name that does not resolve here",
+             "not resolved here", "check the name service of this machine for %s", node->address);
     } else if ((heard || hidden) && node->state == FACTS_UNREACHABLE) {
-        findings_advise(warn(judge, index, FINDING_UNREACHABLE_HERE,
-                             hidden ? "does not answer here, and no voter tells whether it runs"
-                                    : "does not answer here, but the other nodes reach it",
-                             "unreachable from here"),
-                        "check the network between this machine and %s, and whether the node hangs",
-                        node->address);
+        warn(judge, index, FINDING_UNREACHABLE_HERE,
+             hidden ? "does not answer here, and no voter tells whether it runs"
+                    : "does not answer here, but the other nodes reach it",
+             "unreachable from here",
+             "check the network between this machine and %s, and whether the node hangs",
+             node->address);
     }
     if (node->hangs) {
-        findings_advise(
-            warn(judge, index, FINDING_HANGS, "has a control thread that hangs", "hangs"),
-            "check its disk, and restart the node if the disk works");
+        warn(judge, index, FINDING_HANGS, "has a control thread that hangs", "hangs",
+             "check its disk, and restart the node if the disk works");
     }
 }
 
@@ -149,23 +151,23 @@ static void judge_state(const struct judge *judge, int index)
     /* A node with a stalled disk may not know that it is drained. */
     if (node->drained && (node->state == FACTS_DRAINING || node->state == FACTS_UNASKED ||
                           (node->state == FACTS_READY && has_stalled_disk(node)))) {
-        findings_advise(warn(judge, index, FINDING_DRAINED, "is drained", "drained"),
-                        "run `quadhsm node undrain %s` after the maintenance", node->name);
+        warn(judge, index, FINDING_DRAINED, "is drained", "drained",
+             "run `quadhsm node undrain %s` after the maintenance", node->name);
     } else if (node->state == FACTS_DRAINING) {
-        findings_advise(warn(judge, index, FINDING_STOPPING, "is stopping", "stopping"),
-                        "start quadhsmd there after the maintenance");
+        warn(judge, index, FINDING_STOPPING, "is stopping", "stopping",
+             "start quadhsmd there after the maintenance");
     } else if (node->state == FACTS_LOCKED) {
-        findings_advise(warn(judge, index, FINDING_LOCKED, "is locked", "locked"),
-                        "run `quadhsm node unlock` there");
+        warn(judge, index, FINDING_LOCKED, "is locked", "locked",
+             "run `quadhsm node unlock` there");
     } else if (node->condition.catching_up || node->history_damaged) {
         return; /* This explains why it is not ready. */
     } else if (node->state == FACTS_STALE) {
-        findings_advise(warn(judge, index, FINDING_STALE, "has old records", "stale"),
-                        "check its connections to the other nodes, and its log");
+        warn(judge, index, FINDING_STALE, "has old records", "stale",
+             "check its connections to the other nodes, and its log");
     } else if (node->state == FACTS_STARTING || node->state == FACTS_UNINITIALIZED) {
-        findings_advise(warn(judge, index, FINDING_STARTING, "is starting",
-                             node->state == FACTS_STARTING ? "starting" : "uninitialized"),
-                        "see its log if this takes longer than some minutes");
+        warn(judge, index, FINDING_STARTING, "is starting",
+             node->state == FACTS_STARTING ? "starting" : "uninitialized",
+             "see its log if this takes longer than some minutes");
     }
 }
 
@@ -179,9 +181,9 @@ static void judge_staleness(const struct judge *judge, int index)
         return; /* The finding about the whole cluster says it. */
     }
     (void)snprintf(what, sizeof(what), "refuses %s", names);
-    findings_advise(warn(judge, index, FINDING_MAX_STALENESS, what, "too stale"),
-                    node->condition.catching_up ? "wait until it has caught up"
-                                                : "check its links to the voters");
+    warn(judge, index, FINDING_MAX_STALENESS, what, "too stale",
+         node->condition.catching_up ? "wait until it has caught up"
+                                     : "check its links to the voters");
 }
 
 /* The leader changes the membership after a node's record has got another kind. */
@@ -190,24 +192,21 @@ static void judge_role(const struct judge *judge, int index)
     const struct facts_node *node = &judge->facts->nodes[index];
 
     if (facts_is_demoting(node)) {
-        findings_advise(
-            warn(judge, index, FINDING_DEMOTING, "was demoted and still votes", "still a voter"),
-            "wait; if this takes longer than a minute, bring back the other voters, because a "
-            "majority of them has to answer, and with repair also each promoted node");
+        warn(judge, index, FINDING_DEMOTING, "was demoted and still votes", "still a voter",
+             "wait; if this takes longer than a minute, bring back the other voters, because a "
+             "majority of them has to answer, and with repair also each promoted node");
     } else if (!facts_is_joining(node) || node->condition.catching_up) {
         return;
     } else if (!node_kind_votes(node->kind)) {
-        findings_advise(
-            warn(judge, index, FINDING_JOINING, "is not a member yet", "not a member yet"),
-            "wait until the leader has added it; see the leader's log if this takes longer than "
-            "some minutes");
+        warn(judge, index, FINDING_JOINING, "is not a member yet", "not a member yet",
+             "wait until the leader has added it; see the leader's log if this takes longer than "
+             "some minutes");
     } else {
-        findings_advise(
-            warn(judge, index, FINDING_JOINING, "is not a voter yet", "not a voter yet"),
-            node->connected ? "wait until it has all records; see its log if this "
-                              "takes longer than some minutes"
-                            : "check its link to the leader, and its peer address; if the address "
-                              "is wrong, correct its configuration and restart it");
+        warn(judge, index, FINDING_JOINING, "is not a voter yet", "not a voter yet",
+             node->connected ? "wait until it has all records; see its log if this "
+                               "takes longer than some minutes"
+                             : "check its link to the leader, and its peer address; if the address "
+                               "is wrong, correct its configuration and restart it");
     }
 }
 
@@ -216,18 +215,17 @@ static void judge_membership(const struct judge *judge, int index)
     const struct facts_node *node = &judge->facts->nodes[index];
 
     if (node->left_out) {
-        findings_advise(warn(judge, index, FINDING_LEFT_OUT,
-                             "is left out, because the cluster was recovered without it",
-                             "left out"),
-                        "stop that node, move its data directory away, and run `quadhsm node "
-                        "replace %s` or `quadhsm node remove %s`",
-                        node->name, node->name);
+        warn(judge, index, FINDING_LEFT_OUT,
+             "is left out, because the cluster was recovered without it", "left out",
+             "stop that node, move its data directory away, and run `quadhsm node "
+             "replace %s` or `quadhsm node remove %s`",
+             node->name, node->name);
         return;
     }
     if (node->leaving) {
-        findings_advise(warn(judge, index, FINDING_LEAVING,
-                             "was removed and is still in the membership", "leaving the cluster"),
-                        "start the other nodes, because a majority of them has to agree");
+        warn(judge, index, FINDING_LEAVING, "was removed and is still in the membership",
+             "leaving the cluster",
+             "start the other nodes, because a majority of them has to agree");
         return;
     }
     judge_contact(judge, index);
@@ -368,13 +366,12 @@ static void judge_log(const struct judge *judge, int index)
 
     if (node->history_damaged) {
         finding = warn(judge, index, FINDING_HISTORY_DAMAGED,
-                       "has a history that differs from the leader's", "has another history");
+                       "has a history that differs from the leader's", "has another history",
+                       "read its log, and keep a copy of its data directory, which may have "
+                       "changes that the others lack; then run `quadhsm node remove %s` and let "
+                       "it join anew, or `quadhsm cluster recover` if no other data node is left",
+                       node->name);
         finding->level = FINDING_CRITICAL;
-        findings_advise(finding,
-                        "read its log, and keep a copy of its data directory, which may have "
-                        "changes that the others lack; then run `quadhsm node remove %s` and let "
-                        "it join anew, or `quadhsm cluster recover` if no other data node is left",
-                        node->name);
     }
     if (has_stalled_disk(node) || node->condition.catching_up) {
         return; /* This explains why it is behind. */
