@@ -6,6 +6,7 @@
 
 #include "base/duration.h"
 #include "base/paste.h"
+#include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
 #include "cli/login/signer.h"
@@ -31,16 +32,6 @@ static const char *kind_name(Quadhsm__ApprovalKind kind)
         }
     }
     return kind == QUADHSM__APPROVAL_KIND__APPROVAL_USE ? "use" : "unknown";
-}
-
-static unsigned all_kinds(void)
-{
-    unsigned all = 0;
-
-    for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
-        all |= 1u << effect_kinds[i].kind;
-    }
-    return all;
 }
 
 /* ---- asking ---- */
@@ -75,36 +66,38 @@ static void id_text(const Quadhsm__ApprovalInfo *info, char ret_text[ID_ROOM])
     }
 }
 
-/* Return the approval whose id begins with the argument. Prints an error and returns NULL unless
- * exactly one matches. */
-static const Quadhsm__ApprovalInfo *choose(struct cli *cli, const Quadhsm__ApprovalInfoList *list)
+/* Find the only approval whose id begins with the argument. *ret_info points into *ret_response,
+ * which the caller owns also after a failure. */
+static int find(struct cli *cli, Quadhsm__Response **ret_response,
+                const Quadhsm__ApprovalInfo **ret_info)
 {
     const char *wanted = options_argument(&cli->options, 0);
-    const Quadhsm__ApprovalInfo *found = NULL;
     uint8_t bytes[ID_ROOM / 2] = {0};
-    size_t length =
-        paste_hex((struct bytes){(const uint8_t *)wanted, strlen(wanted)}, bytes, sizeof bytes);
+    size_t length = paste_hex(text_bytes(wanted), bytes, sizeof bytes);
     char id[ID_ROOM], digits[ID_ROOM];
     unsigned count = 0;
+    int status = ask_list(cli, ret_response);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     cli_hex(bytes, sizeof bytes, digits, sizeof digits);
-    for (size_t i = 0; i < list->n_approvals && length >= ID_LEAST; i++) {
-        id_text(list->approvals[i], id);
+    for (size_t i = 0; i < (*ret_response)->approvals->n_approvals && length >= ID_LEAST; i++) {
+        id_text((*ret_response)->approvals->approvals[i], id);
         if (strncmp(id, digits, length) == 0) {
-            found = list->approvals[i];
+            *ret_info = (*ret_response)->approvals->approvals[i];
             count++;
         }
     }
     if (count == 1) {
-        return found;
+        return EXIT_DONE;
     }
     (void)output_fail(&cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
                       count == 0 ? "there is no such approval: `quadhsm approval list` shows which "
-                                   "exist; it may have been "
-                                   "used or cancelled, or it has expired"
+                                   "exist; it may have been used or cancelled, or it has expired"
                                  : "several approvals begin like this: write more digits of its id",
                       "approval %s", wanted);
-    return NULL;
+    return EXIT_FAILED;
 }
 
 /* ---- printing ---- */
@@ -207,20 +200,6 @@ static void print_list(const struct cli *cli, const Quadhsm__ApprovalInfoList *l
             (void)fprintf(output->out, "   uses left: %" PRIu32 "\n", info->uses_left);
         }
     }
-}
-
-/* Find the approval that the argument names. *ret_info points into *ret_response, which the caller
- * owns also after a failure. */
-static int find(struct cli *cli, Quadhsm__Response **ret_response,
-                const Quadhsm__ApprovalInfo **ret_info)
-{
-    int status = ask_list(cli, ret_response);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    *ret_info = choose(cli, (*ret_response)->approvals);
-    return *ret_info != NULL ? EXIT_DONE : EXIT_FAILED;
 }
 
 /* ---- list and show ---- */
@@ -339,15 +318,17 @@ static void print_policy(const struct cli *cli, const Quadhsm__ApprovalPolicy *p
     }
 }
 
-/* Return the bit mask for @name, or 0 if the name is unknown. */
+/* Return the bit mask for @name, which may be "all", or 0 if the name is unknown. */
 static unsigned kinds_of(const char *name)
 {
+    unsigned kinds = 0;
+
     for (size_t i = 0; i < EFFECT_KIND_COUNT; i++) {
-        if (strcmp(name, effect_kinds[i].name) == 0) {
-            return 1u << effect_kinds[i].kind;
+        if (strcmp(name, effect_kinds[i].name) == 0 || strcmp(name, "all") == 0) {
+            kinds |= 1u << effect_kinds[i].kind;
         }
     }
-    return strcmp(name, "all") == 0 ? all_kinds() : 0;
+    return kinds;
 }
 
 /* Read --for, which may be given several times. */
@@ -380,7 +361,7 @@ static int set_policy(struct cli *cli, const Quadhsm__ApprovalPolicy *before)
     }
     policy.needed = options_number(&cli->options, "need", before->needed);
     if (set == 0) {
-        set = before->needed > 0 ? before->kinds & ~before->implied : all_kinds();
+        set = before->needed > 0 ? before->kinds & ~before->implied : kinds_of("all");
     }
     policy.kinds = policy.needed > 0 ? set : 0;
     status = cli_login_so(cli);

@@ -74,24 +74,6 @@ static int send_enroll(struct cli *cli, const struct credentials *credentials, b
                    ret_answer);
 }
 
-static int say_enrolled(struct cli *cli, const char *name, const char *dir)
-{
-    json_t *json =
-        json_pack("{s:o, s:o}", "client", cli_json_text(name), "folder", cli_json_text(dir));
-
-    if (cli_given(cli, "csr")) {
-        return output_result(&cli->output, json,
-                             "client %s is enrolled; copy the files in %s to the folder on its "
-                             "machine that holds client.key",
-                             name, dir);
-    }
-    (void)output_result(&cli->output, json, "client %s is enrolled; copy %s to its machine", name,
-                        dir);
-    output_say(&cli->output, "it holds client.key, which is secret, and client.yaml; point "
-                             "QUADHSM_CONFIG at client.yaml");
-    return EXIT_DONE;
-}
-
 int client_enroll(struct cli *cli, bool gateway)
 {
     static const struct cli_advice advice[] = {
@@ -138,11 +120,26 @@ int client_enroll(struct cli *cli, bool gateway)
 
 static int run_enroll(struct cli *cli)
 {
+    const char *name = options_argument(&cli->options, 0),
+               *dir = options_text(&cli->options, "out");
     int status = client_enroll(cli, options_flag(&cli->options, "gateway"));
+    json_t *json;
 
-    return status == EXIT_DONE ? say_enrolled(cli, options_argument(&cli->options, 0),
-                                              options_text(&cli->options, "out"))
-                               : status;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    json = json_pack("{s:o, s:o}", "client", cli_json_text(name), "folder", cli_json_text(dir));
+    if (cli_given(cli, "csr")) {
+        return output_result(&cli->output, json,
+                             "client %s is enrolled; copy the files in %s to the folder on its "
+                             "machine that holds client.key",
+                             name, dir);
+    }
+    (void)output_result(&cli->output, json, "client %s is enrolled; copy %s to its machine", name,
+                        dir);
+    output_say(&cli->output, "it holds client.key, which is secret, and client.yaml; point "
+                             "QUADHSM_CONFIG at client.yaml");
+    return EXIT_DONE;
 }
 
 /* ---- list and revoke ---- */
@@ -267,37 +264,24 @@ static int run_list(struct cli *cli)
     return EXIT_DONE;
 }
 
-/* List the partitions that the client may use. The names are borrowed from @list. An empty result
- * means all partitions. */
-static void find_partitions(const Quadhsm__ClientInfoList *list, const char *name,
-                            const char *ret_partitions[PARTITIONS_MAX + 1])
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < list->n_clients; i++) {
-        const Quadhsm__ClientInfo *info = list->clients[i];
-
-        while (strcmp(info->name, name) == 0 && count < info->n_partitions &&
-               count < PARTITIONS_MAX) {
-            ret_partitions[count] = info->partitions[count];
-            count++;
-        }
-    }
-    ret_partitions[count] = NULL;
-}
-
+/* The change concerns the partitions that the client could use. An empty list means all. */
 static void say_revoked(struct cli *cli, const char *name, const Quadhsm__ClientInfoList *before)
 {
-    const char *partitions[PARTITIONS_MAX + 1];
+    const char *partitions[PARTITIONS_MAX + 1] = {NULL};
     struct unreached unreached;
 
-    output_say(&cli->output, "client %s is revoked", name);
-    find_partitions(before, name, partitions);
-    unreached_ask(cli, partitions, &unreached);
-    if (cli->output.json) {
-        output_json(&cli->output, json_pack("{s:o, s:o}", "revoked", cli_json_text(name),
-                                            "unreached", unreached_json(&unreached)));
+    for (size_t i = 0; i < before->n_clients; i++) {
+        const Quadhsm__ClientInfo *info = before->clients[i];
+
+        for (size_t k = 0;
+             strcmp(info->name, name) == 0 && k < info->n_partitions && k < PARTITIONS_MAX; k++) {
+            partitions[k] = info->partitions[k];
+        }
     }
+    output_say(&cli->output, "client %s is revoked", name);
+    unreached_ask(cli, partitions, &unreached);
+    output_json_only(&cli->output, json_pack("{s:o, s:o}", "revoked", cli_json_text(name),
+                                             "unreached", unreached_json(&unreached)));
     unreached_say(cli, &unreached);
 }
 

@@ -218,33 +218,11 @@ static void say_changed(struct cli *cli, const Quadhsm__ClientAccess *access,
         unreached_ask(cli, partitions, &unreached);
         unreached_say(cli, &unreached);
     }
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:o, s:b, s:o, s:o, s:o}", "client", cli_json_text(access->name),
-                              "changed", (int)changes, "before", access_json(list->clients[0]),
-                              "after", access_json(list->clients[1]), "unreached",
-                              unreached_json(&unreached)));
-    }
-}
-
-static int change(struct cli *cli, Quadhsm__ClientAccess *access)
-{
-    ANSWER_SCOPED Quadhsm__Response *plan = NULL;
-    ANSWER_SCOPED Quadhsm__Response *done = NULL;
-    bool changes = false;
-    int status = send(cli, access, true, &plan);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    status = confirm(cli, access, plan->clients, &changes);
-    if (status == EXIT_DONE && changes) {
-        status = send(cli, access, false, &done);
-    }
-    if (status == EXIT_DONE) {
-        say_changed(cli, access, done != NULL ? done->clients : plan->clients, changes);
-    }
-    return status;
+    output_json_only(&cli->output,
+                     json_pack("{s:o, s:b, s:o, s:o, s:o}", "client", cli_json_text(access->name),
+                               "changed", (int)changes, "before", access_json(list->clients[0]),
+                               "after", access_json(list->clients[1]), "unreached",
+                               unreached_json(&unreached)));
 }
 
 static int run_change(struct cli *cli, Quadhsm__ClientAccessChange kind)
@@ -254,12 +232,27 @@ static int run_change(struct cli *cli, Quadhsm__ClientAccessChange kind)
         .name = wire_borrow(options_argument(&cli->options, 0)),
         .partition = wire_borrow(options_text(&cli->options, "partition")),
     };
+    ANSWER_SCOPED Quadhsm__Response *plan = NULL;
+    ANSWER_SCOPED Quadhsm__Response *done = NULL;
+    bool changes = false;
     int status = read_roles(cli, &access.roles);
 
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    return status == EXIT_DONE ? change(cli, &access) : status;
+    if (status == EXIT_DONE) {
+        status = send(cli, &access, true, &plan);
+    }
+    if (status == EXIT_DONE) {
+        status = confirm(cli, &access, plan->clients, &changes);
+    }
+    if (status == EXIT_DONE && changes) {
+        status = send(cli, &access, false, &done);
+    }
+    if (status == EXIT_DONE) {
+        say_changed(cli, &access, done != NULL ? done->clients : plan->clients, changes);
+    }
+    return status;
 }
 
 int access_run_grant(struct cli *cli)

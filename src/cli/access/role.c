@@ -191,24 +191,24 @@ static int say_done(const struct cli *cli, const char *verb, int role)
                          partition != NULL ? partition : "", said);
 }
 
-/* Report the new PIN of a partition's role, and list the unreached nodes, which still accept the
- * old PIN. */
+/* Report a new PIN, and list the unreached nodes, which still accept the old one. The security
+ * officer's old password changes nothing on a cut-off node, so list none for it. */
 static int say_new_pin(struct cli *cli, const char *verb, int role, uint32_t overlap_s)
 {
     const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
     struct unreached unreached;
 
-    if (!cli->output.json) {
+    if (!cli->output.json || role == QUADHSM__ROLE__ROLE_SO) {
         (void)say_done(cli, verb, role);
         say_overlap(cli, overlap_s);
     }
-    unreached_ask(cli, partitions, &unreached);
-    unreached_say(cli, &unreached);
-    if (cli->output.json) {
-        output_json(&cli->output,
-                    json_pack("{s:s, s:o, s:o, s:I}", verb, cli_role_name(role), "partition",
-                              cli_json_text(partitions[0]), "unreached", unreached_json(&unreached),
-                              "overlap_s", (json_int_t)overlap_s));
+    if (role != QUADHSM__ROLE__ROLE_SO) {
+        unreached_ask(cli, partitions, &unreached);
+        unreached_say(cli, &unreached);
+        output_json_only(&cli->output,
+                         json_pack("{s:s, s:o, s:o, s:I}", verb, cli_role_name(role), "partition",
+                                   cli_json_text(partitions[0]), "unreached",
+                                   unreached_json(&unreached), "overlap_s", (json_int_t)overlap_s));
     }
     return EXIT_DONE;
 }
@@ -269,13 +269,22 @@ static int init_pin(struct cli *cli, int role, uint32_t overlap_s)
 /* ---- with the old PIN ---- */
 
 /* @new_pin NULL ends an overlap. */
-static int passwd_user(struct cli *cli, int role, struct secret *old_pin, struct secret *new_pin,
+static int send_passwd(struct cli *cli, int role, struct secret *old_pin, struct secret *new_pin,
                        uint32_t overlap_s)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    int status = cli_open_token(cli, &token);
-    int err;
+    int status, err;
 
+    if (role == QUADHSM__ROLE__ROLE_SO) {
+        Quadhsm__RolePasswd passwd = {.role = QUADHSM__ROLE__ROLE_SO,
+                                      .old_pin = cli_borrow(old_pin),
+                                      .new_pin = cli_borrow(new_pin),
+                                      .overlap_s = overlap_s};
+
+        return cli_ask(cli, CLI_OP(role_passwd, &passwd), CLI_ANY_RESULT,
+                       "changing the security officer's password", NULL);
+    }
+    status = cli_open_token(cli, &token);
     if (status != EXIT_DONE) {
         return status;
     }
@@ -287,18 +296,6 @@ static int passwd_user(struct cli *cli, int role, struct secret *old_pin, struct
                           cli_role_name(role));
     }
     return status;
-}
-
-static int passwd_so(struct cli *cli, struct secret *old_password, struct secret *new_password,
-                     uint32_t overlap_s)
-{
-    Quadhsm__RolePasswd passwd = {.role = QUADHSM__ROLE__ROLE_SO,
-                                  .old_pin = cli_borrow(old_password),
-                                  .new_pin = cli_borrow(new_password),
-                                  .overlap_s = overlap_s};
-
-    return cli_ask(cli, CLI_OP(role_passwd, &passwd), CLI_ANY_RESULT,
-                   "changing the security officer's password", NULL);
 }
 
 static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
@@ -332,14 +329,12 @@ static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
         return status;
     }
     cli->advice = advice;
-    return role == QUADHSM__ROLE__ROLE_SO ? passwd_so(cli, old_pin, new_pin, overlap_s)
-                                          : passwd_user(cli, role, old_pin, new_pin, overlap_s);
+    return send_passwd(cli, role, old_pin, new_pin, overlap_s);
 }
 
 /* Only the present PIN is valid from now on. */
 static int end_overlap(struct cli *cli, int role)
 {
-    const uint32_t end = QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_END;
     SECRET_SCOPED struct secret *pin = NULL;
     int status;
 
@@ -357,8 +352,7 @@ static int end_overlap(struct cli *cli, int role)
         return status;
     }
     cli_notice(cli, "logins with the old PIN end at once, also in running applications");
-    return role == QUADHSM__ROLE__ROLE_SO ? passwd_so(cli, pin, NULL, end)
-                                          : passwd_user(cli, role, pin, NULL, end);
+    return send_passwd(cli, role, pin, NULL, QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_END);
 }
 
 /* ---- the commands ---- */
@@ -408,16 +402,7 @@ static int run_passwd(struct cli *cli)
     if (status == EXIT_DONE && !ends) {
         status = change_secret(cli, role, overlap_s);
     }
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    /* The security officer's old password changes nothing on a cut-off node, so list none. */
-    if (has_partition) {
-        return say_new_pin(cli, verb, role, overlap_s);
-    }
-    (void)say_done(cli, verb, role);
-    say_overlap(cli, overlap_s);
-    return EXIT_DONE;
+    return status == EXIT_DONE ? say_new_pin(cli, verb, role, overlap_s) : status;
 }
 
 static int run_unlock(struct cli *cli)
