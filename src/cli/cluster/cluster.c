@@ -19,25 +19,20 @@
 
 static int gather(struct cli *cli, struct facts *ret_view)
 {
+    static const char doing[] = "asking for the cluster's state";
     ProtobufCBinaryData ticket = {.data = cli->so_ticket, .len = cli->so_ticket_size};
-    enum qh_err err = status_gather(cli->handle, ticket, ret_view);
-
-    if (err == QH_EMALFORMED) {
-        return cli_malformed(cli, "asking for the cluster's state");
-    }
-    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "asking for the cluster's state");
-}
-
-static int gather_with_progress(struct cli *cli, struct facts *ret_view)
-{
     struct progress *progress;
     int status = cli_open(cli);
+    enum qh_err err;
 
     if (status != EXIT_DONE) {
         return status;
     }
     progress = progress_begin(&cli->output, true, "measuring the nodes");
-    status = gather(cli, ret_view);
+    err = status_gather(cli->handle, ticket, ret_view);
+    if (err != QH_OK) {
+        status = err == QH_EMALFORMED ? cli_malformed(cli, doing) : cli_fail(cli, (int)err, doing);
+    }
     progress_end(progress);
     return status;
 }
@@ -46,7 +41,7 @@ static int show(struct cli *cli, bool clear)
 {
     static struct facts view; /* too large for the stack */
     static struct verdict verdict;
-    int status = gather_with_progress(cli, &view);
+    int status = gather(cli, &view);
 
     if (clear) {
         (void)fputs("\033[H\033[J", cli->output.out);
@@ -107,7 +102,7 @@ int cluster_run_status(struct cli *cli)
 int cluster_run_nodes(struct cli *cli)
 {
     static struct facts view;
-    int status = gather_with_progress(cli, &view);
+    int status = gather(cli, &view);
 
     if (status != EXIT_DONE) {
         return status;

@@ -2,7 +2,6 @@
  * cluster exists. The commands that ask the cluster are in members.c. */
 #include <inttypes.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/duration.h"
 #include "base/explain.h"
@@ -19,20 +18,17 @@
 
 #define CLUSTER_ID_SIZE 16u
 
-static const char *readiness_name(Quadhsm__Readiness readiness)
-{
-    static const char *const names[] = {"uninitialized", "locked", "ready",
-                                        "stopping",      "stale",  "starting"};
-
-    return (unsigned)readiness < sizeof(names) / sizeof(names[0]) ? names[readiness] : "unknown";
-}
-
 /* A drained node refuses clients as a stopping one does. */
 static const char *state_name(const Quadhsm__NodeState *state)
 {
-    return state->drained && state->readiness == QUADHSM__READINESS__READINESS_DRAINING
-               ? "drained"
-               : readiness_name(state->readiness);
+    static const char *const names[] = {"uninitialized", "locked", "ready",
+                                        "stopping",      "stale",  "starting"};
+    unsigned index = (unsigned)state->readiness;
+
+    if (state->drained && state->readiness == QUADHSM__READINESS__READINESS_DRAINING) {
+        return "drained";
+    }
+    return index < sizeof(names) / sizeof(names[0]) ? names[index] : "unknown";
 }
 
 /* ---- status ---- */
@@ -169,23 +165,6 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
     }
 }
 
-static const char *what_next(const Quadhsm__NodeState *state)
-{
-    switch ((int)state->readiness) {
-    case QUADHSM__READINESS__READINESS_UNINITIALIZED:
-        return "next: `quadhsm node init` makes a new cluster, `quadhsm node join` joins one";
-    case QUADHSM__READINESS__READINESS_LOCKED:
-        return !node_kind_has_master_key(wire_kind(&state->base)) ? ""
-               : strcmp(state->unlock, "member") == 0
-                   ? "it asks the running nodes for its keys; if all nodes were down, `quadhsm "
-                     "node "
-                     "unlock --share FILE` opens them"
-                   : "next: `quadhsm node unlock` opens its keys";
-    default:
-        return "";
-    }
-}
-
 /* Format the cluster's name, or its id if the node has no keys to read the name. */
 static void cluster_text(const Quadhsm__NodeState *state, char *ret_text, size_t room)
 {
@@ -265,8 +244,15 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     faults_print_node(state, &cli->output);
     if (state->waits_for[0] != '\0') {
         output_say(&cli->output, "waiting: %s", state->waits_for);
-    } else if (what_next(state)[0] != '\0') {
-        output_say(&cli->output, "%s", what_next(state));
+    } else if (state->readiness == QUADHSM__READINESS__READINESS_UNINITIALIZED) {
+        output_say(&cli->output,
+                   "next: `quadhsm node init` makes a new cluster, `quadhsm node join` joins one");
+    } else if (state->readiness == QUADHSM__READINESS__READINESS_LOCKED &&
+               node_kind_has_master_key(wire_kind(&state->base))) {
+        output_say(&cli->output, strcmp(state->unlock, "member") == 0
+                                     ? "it asks the running nodes for its keys; if all nodes were "
+                                       "down, `quadhsm node unlock --share FILE` opens them"
+                                     : "next: `quadhsm node unlock` opens its keys");
     }
 }
 
@@ -405,28 +391,28 @@ static int take_init(struct cli *cli, struct credentials *credentials,
     return EXIT_DONE;
 }
 
-static int init_node(struct cli *cli, const Quadhsm__NodeState *state,
-                     struct credentials *credentials, bool *ret_sent)
+static int init_node(struct cli *cli, const Quadhsm__NodeState *state)
 {
+    struct credentials credentials = {0};
     struct init_answers answers = {0};
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = read_authority(cli, &answers);
 
     if (status == EXIT_DONE) {
         status = credentials_begin(cli, options_text(&cli->options, "out"),
-                                   options_text(&cli->options, "admin"), credentials);
+                                   options_text(&cli->options, "admin"), &credentials);
     }
     if (status == EXIT_DONE) {
         status = ask_secrets(cli, state, &answers);
     }
     if (status == EXIT_DONE) {
-        status = send_init(cli, credentials, &answers, &response);
+        status = send_init(cli, &credentials, &answers, &response);
     }
     init_answers_close(&answers);
     if (status == EXIT_DONE) {
-        *ret_sent = true;
-        status = take_init(cli, credentials, response, state->client_address);
+        status = take_init(cli, &credentials, response, state->client_address);
     }
+    credentials_close(&credentials, response != NULL || cli->unsure);
     return status;
 }
 
@@ -529,37 +515,38 @@ static bool was_interrupted(const struct cli *cli, const Quadhsm__NodeState *sta
 
 int node_run_init(struct cli *cli)
 {
-    struct credentials credentials = {0};
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    bool sent = false, has_request = cli_given(cli, "csr");
+    bool has_request = cli_given(cli, "csr");
     int status = has_request != cli_given(cli, "out")
                      ? cli_ask_node_state(cli, &response)
                      : output_misuse(&cli->output, "give either --out DIR or --csr FILE");
+    const Quadhsm__NodeState *state;
 
     if (status != EXIT_DONE || response == NULL) {
         return status;
     }
+    state = response->node;
     if (has_request) {
-        status = init_for_request(cli, response->node);
-    } else if (was_interrupted(cli, response->node)) {
-        status = finish_init(cli, response->node);
-    } else if (response->node->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
-        status = output_fail(
+        return init_for_request(cli, state);
+    }
+    if (was_interrupted(cli, state)) {
+        return finish_init(cli, state);
+    }
+    if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
+        return output_fail(
             &cli->output, QH_EEXIST,
             "the node belongs to a cluster already; a new one needs an empty data directory",
-            "making a cluster of %s", response->node->node);
-    } else if (!node_kind_may_lead(wire_kind(&response->node->base))) {
-        status = output_fail(
+            "making a cluster of %s", state->node);
+    }
+    if (!node_kind_may_lead(wire_kind(&state->base))) {
+        return output_fail(
             &cli->output, QH_EREFUSED,
             explain_text(
                 "a %s cannot begin a cluster: init a node of role hsm, and join this one to it",
-                node_kind_name(wire_kind(&response->node->base))),
-            "making a cluster of %s", response->node->node);
-    } else {
-        status = init_node(cli, response->node, &credentials, &sent);
+                node_kind_name(wire_kind(&state->base))),
+            "making a cluster of %s", state->node);
     }
-    credentials_close(&credentials, sent || cli->unsure);
-    return status;
+    return init_node(cli, state);
 }
 
 int node_run_show_admin(struct cli *cli)

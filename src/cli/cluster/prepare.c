@@ -1,7 +1,6 @@
 /* `quadhsm cluster prepare` writes the files with which nodes found a cluster without a person. It
  * asks no node. */
 #include <errno.h>
-#include <limits.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>

@@ -1,6 +1,5 @@
 /* `quadhsm node rekey` changes how this machine's node is unlocked. */
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -8,6 +7,7 @@
 #include "base/limits.h"
 #include "base/os/file.h"
 #include "base/os/staged.h"
+#include "base/text.h"
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
@@ -61,22 +61,16 @@ static int find_file(struct cli *cli, char ret_path[PATH_ROOM])
 {
     const char *file = options_text(&cli->options, "file");
     char folder[PATH_ROOM / 2];
-    int length;
+    bool fits = true;
 
     ret_path[0] = '\0';
-    if (file == NULL) {
-        return EXIT_DONE;
+    if (file != NULL && file_is_absolute(file)) {
+        fits = text_append(ret_path, PATH_ROOM, "%s", file);
+    } else if (file != NULL) {
+        fits = getcwd(folder, sizeof(folder)) != NULL &&
+               text_append(ret_path, PATH_ROOM, "%s/%s", folder, file);
     }
-    if (file[0] == '/') {
-        length = snprintf(ret_path, PATH_ROOM, "%s", file);
-    } else if (getcwd(folder, sizeof(folder)) != NULL) {
-        length = snprintf(ret_path, PATH_ROOM, "%s/%s", folder, file);
-    } else {
-        length = -1;
-    }
-    return length > 0 && length < (int)PATH_ROOM
-               ? EXIT_DONE
-               : output_misuse(&cli->output, "--file needs an absolute path");
+    return fits ? EXIT_DONE : output_misuse(&cli->output, "--file needs an absolute path");
 }
 
 /* Make a key file for the user at the other end of the control socket. */
