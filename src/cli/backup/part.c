@@ -85,22 +85,17 @@ static QH_RESULT send_batch(struct restoring *restoring, struct batch *batch,
                    ret_response);
 }
 
-/* An older node leaves a name out if it stands for other keys. */
-static void note_taken(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
+static void note_answer(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
 {
+    restoring->restored += answer->n_kept;
+    returned_add_shared(&restoring->returned, answer);
+    /* An older node leaves a name out if it stands for other keys. */
     for (size_t i = 0; i < answer->n_taken_names; i++) {
         backup_input_note(restoring->left_out, "the name %.*s, which now stands for another key",
                           (int)answer->taken_names[i].len,
                           (const char *)answer->taken_names[i].data);
     }
     restoring->taken += answer->n_taken_names;
-}
-
-static void note_answer(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
-{
-    restoring->restored += answer->n_kept;
-    returned_add_shared(&restoring->returned, answer);
-    note_taken(restoring, answer);
     for (size_t i = 0; i < answer->n_kept; i++) {
         returned_add(&restoring->returned, answer->kept[i]);
         if (restoring->key != NULL) {

@@ -1,32 +1,17 @@
 /* Runs the checks in the order in which an application would meet the faults. */
 #include "cli/checkup/checkup.h"
 
-#include <stdlib.h>
-
 #include "cli/checkup/folder.h"
 #include "cli/checkup/nodes.h"
 #include "client/api/client.h"
 
-/* Returns true if no node can be reached. */
-static bool check_nodes(struct checkup_report *report, const struct quadhsm *handle,
-                        const char *cache)
-{
-    static struct survey survey; /* too large for the stack */
-    bool unreachable;
-
-    survey_run(&survey, handle, cache);
-    checkup_nodes_judge(report, &survey, handle->config);
-    unreachable = checkup_nodes_unreachable(&survey);
-    survey_close(&survey);
-    return unreachable;
-}
-
 /* The handle gets no cache, because a cache that root wrote would be useless to the application.
- * Owns: @config. */
+ * Returns true if no node can be reached. Owns: @config. */
 static bool check_client(struct cli *cli, struct checkup_report *report,
                          struct client_config *config)
 {
-    char *cache = config->cache;
+    static struct survey survey; /* too large for the stack */
+    MEMORY_SCOPED char *cache = config->cache;
     bool unreachable = false;
     enum qh_err err;
 
@@ -35,7 +20,10 @@ static bool check_client(struct cli *cli, struct checkup_report *report,
     if (err == QH_OK) {
         checkup_folder_certificate(report, config, SSL_CTX_get0_certificate(cli->handle->context));
         checkup_folder_cache(report, cache);
-        unreachable = check_nodes(report, cli->handle, cache);
+        survey_run(&survey, cli->handle, cache);
+        checkup_nodes_judge(report, &survey, config);
+        unreachable = checkup_nodes_unreachable(&survey);
+        survey_close(&survey);
     } else {
         checkup_report_add(report, err == QH_ETLS ? "file" : "configuration", FINDING_CRITICAL,
                            err == QH_ETLS ? "copy the whole folder that `quadhsm client enroll` "
@@ -44,7 +32,6 @@ static bool check_client(struct cli *cli, struct checkup_report *report,
                            "%s: %s", err_message(err), quadhsm_error_detail());
         client_config_free(config);
     }
-    free(cache);
     return unreachable;
 }
 

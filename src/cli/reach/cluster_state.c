@@ -1,7 +1,6 @@
 /* Asks the nodes for the cluster's state. */
 #include "cli/reach/cluster_state.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"

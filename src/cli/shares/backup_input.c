@@ -160,14 +160,6 @@ static int fail_foreign(struct cli *cli, const struct backup_input *input)
     return output_fail(&cli->output, QH_ESIGNATURE, detail, "%s", name_of(input));
 }
 
-static int judge(struct cli *cli, struct backup_input *input)
-{
-    enum qh_err err = restored_judge(&input->restored, trusted_of(input), input->secret);
-
-    input->origin = input->restored.origin;
-    return err == QH_OK ? EXIT_DONE : fail_foreign(cli, input);
-}
-
 int backup_input_check_maker(struct cli *cli, struct backup_input *input,
                              const uint8_t audit_key[AUDIT_PUBLIC_SIZE])
 {
@@ -297,12 +289,13 @@ int backup_input_rehearse(struct cli *cli, struct backup_input *input)
     int status = backup_input_load(cli, input);
     enum qh_err err;
 
-    if (status == EXIT_DONE) {
-        status = judge(cli, input);
-    }
     if (status != EXIT_DONE) {
         return status;
     }
+    if (restored_judge(&input->restored, trusted_of(input), input->secret) != QH_OK) {
+        return fail_foreign(cli, input);
+    }
+    input->origin = input->restored.origin;
     err = restored_found(&input->restored, &stand_in, clock_unix_ms() / 1000);
     return err == QH_OK ? EXIT_DONE : fail(cli, input, err);
 }

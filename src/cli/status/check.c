@@ -267,17 +267,14 @@ static enum check_status judge_failure(enum qh_err err)
 
 static int fail(const struct cli *cli, enum qh_err err)
 {
+    bool silent = err == QH_ECONN || err == QH_ETIMEOUT || err == QH_EUNKNOWN;
     const char *detail = quadhsm_error_detail();
     char why[LINE_ROOM];
 
-    if (err == QH_ECONN || err == QH_ETIMEOUT || err == QH_EUNKNOWN) {
-        (void)snprintf(why, sizeof(why),
-                       "no node answers, start quadhsmd on the nodes or check the network%s%.900s",
-                       detail[0] != '\0' ? ": " : "", detail);
-    } else {
-        (void)snprintf(why, sizeof(why), "%s%s%.900s", err_message(err),
-                       detail[0] != '\0' ? ": " : "", detail);
-    }
+    (void)snprintf(why, sizeof(why), "%s%s%.900s",
+                   silent ? "no node answers, start quadhsmd on the nodes or check the network"
+                          : err_message(err),
+                   detail[0] != '\0' ? ": " : "", detail);
     for (char *at = why; *at != '\0'; at++) {
         *at = *at == '\n' ? ',' : *at;
     }
