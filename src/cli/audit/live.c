@@ -139,7 +139,7 @@ static int compare_far(struct audit_live *live, struct audit_live_chain *chain,
                        const struct audit_anchor *anchor)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    int status = audit_source_peek(live->source.cli, chain->feed.node, anchor->last, &answer);
+    int status = audit_feed_peek(&chain->feed, anchor->last, &answer);
     const Quadhsm__AuditBlock *block;
     const uint8_t *link;
 

@@ -16,7 +16,6 @@ _Static_assert(PATIENCE_MS >= 1000 + DISTANCE_FARTHEST_MS(3), "too short for far
 #define POLL_MS 100u
 
 #define AFTER_ALL_USES ((uint64_t)INT64_MAX) /* A node adds 1 to this number. */
-#define DOING_ROOM (64u + NODE_NAME_LENGTH_MAX)
 #define READING_TRAIL "reading the audit trail"
 
 /* ---- requests ---- */
@@ -43,17 +42,11 @@ static QH_RESULT try_uses(struct cli *cli, const char *node, Quadhsm__UsesRead *
     return cli_try(cli, request, CLI_RESULT(USES), ret_answer);
 }
 
-static const char *doing_at(const char *node, char ret_doing[DOING_ROOM])
-{
-    (void)snprintf(ret_doing, DOING_ROOM, "reading the uses of keys at node %s", node);
-    return ret_doing;
-}
-
-static int ask_uses(struct cli *cli, const char *node, Quadhsm__UsesRead *read,
+static int ask_uses(const struct audit_feed *feed, Quadhsm__UsesRead read,
                     Quadhsm__Response **ret_answer)
 {
-    enum qh_err err = try_uses(cli, node, read, ret_answer);
-    char doing[DOING_ROOM], detail[1024];
+    enum qh_err err = try_uses(feed->cli, feed->node, &read, ret_answer);
+    char detail[1024];
 
     if (err == QH_OK) {
         return EXIT_DONE;
@@ -62,15 +55,12 @@ static int ask_uses(struct cli *cli, const char *node, Quadhsm__UsesRead *read,
                    "%.800s%sthe node answered at first, so the result is incomplete: run the "
                    "command again",
                    quadhsm_error_detail(), quadhsm_error_detail()[0] != '\0' ? "\n" : "");
-    return cli_report(cli, err, detail, doing_at(node, doing));
+    return cli_report(feed->cli, err, detail, feed->doing);
 }
 
-int audit_source_peek(struct cli *cli, const char *node, uint64_t after,
-                      Quadhsm__Response **ret_answer)
+int audit_feed_peek(const struct audit_feed *feed, uint64_t after, Quadhsm__Response **ret_answer)
 {
-    Quadhsm__UsesRead read = {.after = after};
-
-    return ask_uses(cli, node, &read, ret_answer);
+    return ask_uses(feed, (Quadhsm__UsesRead){.after = after}, ret_answer);
 }
 
 /* ---- the nodes ---- */
@@ -155,10 +145,16 @@ int audit_source_open(struct cli *cli, bool with_nodes, struct audit_source *ret
 struct audit_feed audit_feed_of(struct cli *cli, const char *node, uint64_t since_unix_ms,
                                 uint64_t mark)
 {
-    return (struct audit_feed){.cli = cli,
-                               .node = node,
-                               .trail = {.jumps = true, .older = true, .with_members = true},
-                               .uses = {.since_unix_ms = since_unix_ms, .mark = mark}};
+    struct audit_feed feed = {.cli = cli,
+                              .node = node,
+                              .doing = READING_TRAIL,
+                              .trail = {.jumps = true, .older = true, .with_members = true},
+                              .uses = {.since_unix_ms = since_unix_ms, .mark = mark}};
+
+    if (node != NULL) {
+        (void)snprintf(feed.doing, sizeof feed.doing, "reading the uses of keys at node %s", node);
+    }
+    return feed;
 }
 
 void audit_feed_close(struct audit_feed *feed)
@@ -169,8 +165,7 @@ void audit_feed_close(struct audit_feed *feed)
 
 /* The chain does not continue with the next event. Fail if its fresh @end shows that the event was
  * dropped. Any other gap is for the checker to name. */
-static int check_dropped(const struct audit_feed *feed, const Quadhsm__AuditBlock *end,
-                         const char *doing)
+static int check_dropped(const struct audit_feed *feed, const Quadhsm__AuditBlock *end)
 {
     char detail[256];
 
@@ -181,7 +176,7 @@ static int check_dropped(const struct audit_feed *feed, const Quadhsm__AuditBloc
                    "events %" PRIu64 " to %" PRIu64 " were dropped to make room while the command "
                    "ran, so the result is incomplete: run the command again",
                    feed->next_event, end->oldest_event - 1);
-    return output_fail(&feed->cli->output, QH_ECONFLICT, detail, "%s", doing);
+    return output_fail(&feed->cli->output, QH_ECONFLICT, detail, "%s", feed->doing);
 }
 
 /* ---- the cluster's trail ---- */
@@ -207,7 +202,7 @@ static int read_trail_page(struct audit_feed *feed)
         return EXIT_DONE;
     }
     status = ask_end(feed->cli, READING_TRAIL, &fresh);
-    return status == EXIT_DONE ? check_dropped(feed, fresh->audit->end, READING_TRAIL) : status;
+    return status == EXIT_DONE ? check_dropped(feed, fresh->audit->end) : status;
 }
 
 /* Return true if the end of @page is good enough. Only the events that were pending at the first
@@ -273,21 +268,20 @@ static bool is_same_chain(const struct audit_feed *feed, const Quadhsm__AuditBlo
 static int check_continued(const struct audit_feed *feed, const Quadhsm__UsesPage *page)
 {
     ANSWER_SCOPED Quadhsm__Response *fresh = NULL;
-    char doing[DOING_ROOM];
     int status;
 
     if (page->n_blocks == 0 || !is_same_chain(feed, page->blocks[0])) {
         return output_fail(&feed->cli->output, QH_ECONFLICT,
                            "the node has lost its usage log while the command ran, so the result "
                            "is incomplete: run the command again",
-                           "%s", doing_at(feed->node, doing));
+                           "%s", feed->doing);
     }
     if (page->blocks[0]->first_event == feed->next_event) {
         return EXIT_DONE;
     }
-    status = audit_source_peek(feed->cli, feed->node, AFTER_ALL_USES, &fresh);
+    status = audit_feed_peek(feed, AFTER_ALL_USES, &fresh);
     return status == EXIT_DONE && fresh->uses->n_blocks > 0
-               ? check_dropped(feed, fresh->uses->blocks[0], doing_at(feed->node, doing))
+               ? check_dropped(feed, fresh->uses->blocks[0])
                : status;
 }
 
@@ -296,7 +290,7 @@ static int read_uses_page(struct audit_feed *feed)
     int status;
 
     audit_feed_close(feed);
-    status = ask_uses(feed->cli, feed->node, &feed->uses, &feed->answer);
+    status = ask_uses(feed, feed->uses, &feed->answer);
     feed->uses.since_unix_ms = 0; /* Later pages must leave nothing out. */
     return status == EXIT_DONE && feed->next_event > 0 ? check_continued(feed, feed->answer->uses)
                                                        : status;
@@ -305,7 +299,6 @@ static int read_uses_page(struct audit_feed *feed)
 static int next_of_node(struct audit_feed *feed, const Quadhsm__AuditBlock **ret_block)
 {
     const Quadhsm__AuditBlock *block;
-    char doing[DOING_ROOM];
 
     if (feed->answer == NULL || feed->index == feed->answer->uses->n_blocks) {
         int status = read_uses_page(feed);
@@ -321,7 +314,7 @@ static int next_of_node(struct audit_feed *feed, const Quadhsm__AuditBlock **ret
     block = feed->answer->uses->blocks[feed->index++];
     if (block->chain.len != sizeof feed->chain || strcmp(block->node, feed->node) != 0 ||
         block->first_event == 0 || (block->n_events == 0 && !block->end)) {
-        return cli_malformed(feed->cli, doing_at(feed->node, doing));
+        return cli_malformed(feed->cli, feed->doing);
     }
     memcpy(feed->chain, block->chain.data, sizeof feed->chain);
     feed->next_event = block->first_event + block->n_events;

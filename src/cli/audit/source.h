@@ -21,14 +21,10 @@ struct audit_source {
 /* Log in and ask for the public key. If @with_nodes is true, also find the nodes that answer. */
 int audit_source_open(struct cli *cli, bool with_nodes, struct audit_source *ret_source);
 
-/* Ask @node for the block of its uses that follows the use @after.
- * Owns: the caller owns *ret_answer, whose UsesPage may have no block. */
-int audit_source_peek(struct cli *cli, const char *node, uint64_t after,
-                      Quadhsm__Response **ret_answer);
-
 struct audit_feed {
     struct cli *cli;
-    const char *node; /* NULL: the cluster's trail */
+    const char *node;                      /* NULL: the cluster's trail */
+    char doing[64 + NODE_NAME_LENGTH_MAX]; /* for messages */
     Quadhsm__AuditRead trail;
     Quadhsm__UsesRead uses;
     Quadhsm__Response *answer; /* the current page, or NULL */
@@ -46,6 +42,10 @@ struct audit_feed {
 struct audit_feed audit_feed_of(struct cli *cli, const char *node, uint64_t since_unix_ms,
                                 uint64_t mark);
 void audit_feed_close(struct audit_feed *feed);
+
+/* Ask the feed's node for the block of its uses that follows the use @after.
+ * Owns: the caller owns *ret_answer, whose UsesPage may have no block. */
+int audit_feed_peek(const struct audit_feed *feed, uint64_t after, Quadhsm__Response **ret_answer);
 
 /* Get the next block, or NULL after the signed end. A node without uses may have no block at all.
  * Owns: the block is valid until the next call. */
