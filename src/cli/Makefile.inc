@@ -3,12 +3,12 @@ noinst_LIBRARIES += libqh-cli.a
 libqh_cli_a_SOURCES = \
 	src/cli/access/approval.c \
 	src/cli/access/certfile.c src/cli/access/certfile.h \
-	src/cli/access/client.c \
+	src/cli/access/client.c src/cli/access/client.h \
 	src/cli/access/credential.h src/cli/access/credential.c \
 	src/cli/access/credentials.c src/cli/access/credentials.h \
 	src/cli/access/gateway.c \
-	src/cli/access/grant.c src/cli/access/grant.h \
-	src/cli/access/renewal.c src/cli/access/renewal.h \
+	src/cli/access/grant.c \
+	src/cli/access/renewal.c \
 	src/cli/access/role.c \
 	src/cli/access/user.c \
 	src/cli/audit/audit.c src/cli/audit/commands.h \

@@ -2,9 +2,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/access/client.h"
 #include "cli/access/credentials.h"
-#include "cli/access/grant.h"
-#include "cli/access/renewal.h"
 #include "cli/checkup/checkup.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"

@@ -1,5 +1,5 @@
 /* `quadhsm client grant` and `client deny`: the partitions and roles of a client. */
-#include "cli/access/grant.h"
+#include "cli/access/client.h"
 
 #include <string.h>
 

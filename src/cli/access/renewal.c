@@ -1,5 +1,5 @@
 /* `quadhsm client request` and `renew` request and renew client certificates manually. */
-#include "cli/access/renewal.h"
+#include "cli/access/client.h"
 
 #include "cli/access/credentials.h"
 #include "cli/core/ask.h"

@@ -1,5 +1,5 @@
 /* Tests how a client's access rights are shown, as text and as JSON. */
-#include "cli/access/grant.h"
+#include "cli/access/client.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,12 +1,15 @@
-/* Shows and changes which partitions and roles a client may use. Thread: one. */
-#ifndef QH_CLI_ACCESS_GRANT_H
-#define QH_CLI_ACCESS_GRANT_H
+/* The commands of `quadhsm client` that have a file of their own, and the texts for the partitions
+ * and roles of a client. Thread: one. */
+#ifndef QH_CLI_ACCESS_CLIENT_H
+#define QH_CLI_ACCESS_CLIENT_H
 
 #include "cli/core/cli.h"
 
-/* `quadhsm client grant` and `client deny`. Both return an exit status. */
+/* `quadhsm client grant`, `deny`, `request` and `renew`. Each returns an exit status. */
 int access_run_grant(struct cli *cli);
 int access_run_deny(struct cli *cli);
+int renewal_run_request(struct cli *cli);
+int renewal_run_renew(struct cli *cli);
 
 /* "web: cu; mail: po, co, cu", "all", "all: cu", or "none"; cut to fit. If @every_role is false,
  * partitions where the client may have every role appear without roles: "web, mail: cu". */
