@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/host.h"
+#include "base/number.h"
 #include "cli/status/fill.h"
 
 #define PLACE_ROOM (NODE_NAME_LENGTH_MAX + CONFIG_HOST_LENGTH_MAX + SOCKET_ADDRESS_TEXT_ROOM + 32u)
@@ -155,9 +156,8 @@ static uint64_t youngest_age_ms(const struct survey *survey)
 
     for (size_t i = 0; i < survey->visit_count; i++) {
         if (serves(&survey->visits[i])) {
-            uint64_t age_ms = fill_majority_age_ms(pong_of(&survey->visits[i]));
-
-            youngest_ms = age_ms < youngest_ms ? age_ms : youngest_ms;
+            youngest_ms =
+                number_min(youngest_ms, fill_majority_age_ms(pong_of(&survey->visits[i])));
         }
     }
     return youngest_ms;

@@ -102,19 +102,6 @@ static void add_self_test(struct table *table, const Quadhsm__NodeState *state)
     }
 }
 
-static void print_quorum_contact(const struct cli *cli, const Quadhsm__NodeState *state)
-{
-    char age[DURATION_TEXT_ROOM];
-
-    if (state->heard_ms_ago > 0) {
-        duration_text(state->heard_ms_ago / 1000u, age);
-        output_say(&cli->output,
-                   "it last heard from a majority %s ago, and refuses partitions whose maximum "
-                   "staleness is less",
-                   age);
-    }
-}
-
 static void print_history(const struct cli *cli, const Quadhsm__NodeState *state)
 {
     if (state->forged_by[0] != '\0') {
@@ -154,7 +141,15 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
             "alone: no majority of the voters answers, so changes are refused; keys are used as "
             "of revision %" PRIu64,
             state->revision);
-        print_quorum_contact(cli, state);
+        if (state->heard_ms_ago > 0) {
+            char age[DURATION_TEXT_ROOM];
+
+            duration_text(state->heard_ms_ago / 1000u, age);
+            output_say(&cli->output,
+                       "it last heard from a majority %s ago, and refuses partitions whose maximum "
+                       "staleness is less",
+                       age);
+        }
     }
     if (state->uncertain_entries > 0) {
         output_say(
@@ -289,8 +284,8 @@ int node_run_status(struct cli *cli)
 
 /* ---- init ---- */
 
-/* Ask for the passphrase if the node unlocks with one. @fresh means that it is being set. */
-static int ask_passphrase(struct cli *cli, const Quadhsm__NodeState *state, bool fresh,
+/* Ask for a new passphrase if the node unlocks with one. */
+static int ask_passphrase(struct cli *cli, const Quadhsm__NodeState *state,
                           struct secret **ret_passphrase)
 {
     if (strcmp(state->unlock, "passphrase") != 0) {
@@ -300,7 +295,7 @@ static int ask_passphrase(struct cli *cli, const Quadhsm__NodeState *state, bool
                                                  "--passphrase-file out, or write method: "
                                                  "passphrase in its configuration");
     }
-    return cli_password(cli, "passphrase-file", "passphrase of this node", fresh, PASSWORD_SIZE_MIN,
+    return cli_password(cli, "passphrase-file", "passphrase of this node", true, PASSWORD_SIZE_MIN,
                         ret_passphrase);
 }
 
@@ -342,7 +337,7 @@ static int ask_secrets(struct cli *cli, const Quadhsm__NodeState *state,
     int status = cli_password(cli, "password-file", "new password of the security officer", true,
                               PASSWORD_SIZE_MIN, &answers->password);
 
-    return status == EXIT_DONE ? ask_passphrase(cli, state, true, &answers->passphrase) : status;
+    return status == EXIT_DONE ? ask_passphrase(cli, state, &answers->passphrase) : status;
 }
 
 static int send_init(struct cli *cli, const struct credentials *credentials,
@@ -590,7 +585,7 @@ static int join_node(struct cli *cli, const Quadhsm__NodeState *state)
     int status = join_token_read(cli, &token);
 
     if (status == EXIT_DONE) {
-        status = ask_passphrase(cli, state, true, &passphrase);
+        status = ask_passphrase(cli, state, &passphrase);
     }
     if (status == EXIT_DONE) {
         Quadhsm__NodeJoin join = {.token = (char *)secret_bytes(token),

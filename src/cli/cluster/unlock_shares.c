@@ -216,30 +216,21 @@ int cluster_run_unlock_shares(struct cli *cli)
 /* ---- this machine's node ---- */
 
 /* A node whose unlock method is member has no passphrase. It asks the other nodes at once. */
-static int ask_passphrase(struct cli *cli, struct secret **ret_passphrase)
-{
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    bool needed = true;
-    int status = EXIT_DONE;
-
-    if (!cli_given(cli, "passphrase-file")) {
-        status = cli_ask_node_state(cli, &response);
-        needed = status == EXIT_DONE && strcmp(response->node->unlock, "member") != 0;
-    }
-    return needed ? cli_password(cli, "passphrase-file", "passphrase of this node", false,
-                                 PASSWORD_SIZE_MIN, ret_passphrase)
-                  : status;
-}
-
 static int unlock_without_shares(struct cli *cli)
 {
     SECRET_SCOPED struct secret *passphrase = NULL;
-    int status = ask_passphrase(cli, &passphrase);
-    Quadhsm__NodeUnlock unlock = {.passphrase = cli_borrow(passphrase)};
+    ANSWER_SCOPED Quadhsm__Response *state = NULL;
+    Quadhsm__NodeUnlock unlock = {0};
+    int status = cli_given(cli, "passphrase-file") ? EXIT_DONE : cli_ask_node_state(cli, &state);
 
+    if (status == EXIT_DONE && (state == NULL || strcmp(state->node->unlock, "member") != 0)) {
+        status = cli_password(cli, "passphrase-file", "passphrase of this node", false,
+                              PASSWORD_SIZE_MIN, &passphrase);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
+    unlock.passphrase = cli_borrow(passphrase);
     return cli_ask(cli, CLI_OP(node_unlock, &unlock), CLI_ANY_RESULT, "unlocking the node", NULL);
 }
 
@@ -276,7 +267,7 @@ static int send_share(struct cli *cli, const struct share_input *input, struct s
  * other holders come later. */
 static int send_file(struct cli *cli, const char *path, struct tally *tally)
 {
-    struct share_input input;
+    SCOPED(share_input_close) struct share_input input;
     int status = share_input_open(cli, path, &input);
     bool more = true;
 
@@ -298,7 +289,6 @@ static int send_file(struct cli *cli, const char *path, struct tally *tally)
         }
         more = share != NULL && share_input_has_more(&input);
     }
-    share_input_close(&input);
     return status;
 }
 

@@ -160,15 +160,6 @@ static const char *explain_back(struct bytes label)
                         safe);
 }
 
-/* An id from the list of destroyed keys does not mean the key that is in use again. */
-static const struct keyref_object *find_back(const struct keyref_set *set,
-                                             const struct keyref_object *object)
-{
-    const struct keyref_object *live = keyref_live_copy(set, object);
-
-    return (object->hits & (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT)) != 0 ? live : NULL;
-}
-
 /* Return why the text is not enough, or NULL. Without --whole, no further key is destroyed. */
 static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
                                  char detail[KEYREF_DETAIL_ROOM])
@@ -187,8 +178,9 @@ static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
         if (object->mark < KEYREF_PART || object->object_class == CKO_DATA) {
             continue;
         }
-        live = find_back(set, object);
-        if (live != NULL) {
+        /* An id from the list of destroyed keys does not mean the key that is in use again. */
+        live = keyref_live_copy(set, object);
+        if (live != NULL && (object->hits & (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT)) != 0) {
             return explain_back(live->label);
         }
         if (!whole && object->mark == KEYREF_PART && object->name.size > 0 &&

@@ -127,13 +127,10 @@ static enum qh_err remove_if_pid(void *data, int dir_fd, const char *name)
 static void withdraw(const struct dev *dev)
 {
     if (dev->home_fd >= 0) {
-        enum qh_err ignored;
-
         if (!has_foreign_env(dev->dir)) {
             (void)unlinkat(dev->home_fd, ENV, 0);
         }
-        ignored = folder_walk(dev->home_fd, remove_if_pid, NULL);
-        (void)ignored;
+        (void)!folder_walk(dev->home_fd, remove_if_pid, NULL);
     }
 }
 
