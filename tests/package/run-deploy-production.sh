@@ -253,6 +253,7 @@ check "Prometheus scrapes the node" soon prometheus_counts 1 'up{job="rho"} == 1
 check "nothing is left to do" is_settled
 
 run officer node remove omega --yes
+run soon remote omega '! systemctl is-active --quiet quadhsmd'
 check_refused "a removed node is not started again" 1 'omega: has a node.s data' deploy_officer apply
 run write 'hosts: [{name: omega, gone: true}]'
 check "without the witness there is no third place" soon doctor_finds third_place=lacking
