@@ -104,12 +104,11 @@ libqh_cli_a_SOURCES = \
 	src/cli/key/destroy.c \
 	src/cli/key/export.c \
 	src/cli/key/import.c \
+	src/cli/key/importer.c src/cli/key/importer.h \
 	src/cli/key/key.c \
 	src/cli/key/names.c src/cli/key/names.h \
 	src/cli/key/state.c \
-	src/cli/key/present.c src/cli/key/present.h \
-	src/cli/key/report.c src/cli/key/report.h \
-	src/cli/key/wrapped.c src/cli/key/wrapped.h \
+	src/cli/key/wrapped.c \
 	src/cli/keyfile/bind.c \
 	src/cli/keyfile/cause.c \
 	src/cli/keyfile/certificate.c \

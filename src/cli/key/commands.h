@@ -5,7 +5,8 @@
 
 #include "cli/core/cli.h"
 
-extern const struct option_spec keyexport_options[], keyimport_options[], keystate_tag_options[];
+extern const struct option_spec keyexport_options[], keyimport_options[], keystate_tag_options[],
+    keywrapped_options[];
 
 int keydestroy_run(struct cli *cli);
 int keyexport_run(struct cli *cli);
@@ -14,5 +15,10 @@ int keystate_run_disable(struct cli *cli);
 int keystate_run_enable(struct cli *cli);
 int keystate_run_state(struct cli *cli);
 int keystate_run_tag(struct cli *cli);
+int keywrapped_run(struct cli *cli);    /* `quadhsm key wrapping-key` */
+int keywrapped_import(struct cli *cli); /* `quadhsm key import --wrapped` */
+
+/* Read --oaep-hash. */
+int keywrapped_hash(struct cli *cli, uint64_t *ret_hash);
 
 #endif

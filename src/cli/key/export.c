@@ -8,7 +8,6 @@
 #include "base/cryptoki.h"
 #include "base/limits.h"
 #include "cli/core/outfile.h"
-#include "cli/key/wrapped.h"
 #include "cli/keyfile/keyfile.h"
 #include "cli/object/find.h"
 #include "cli/object/transfer.h"

@@ -5,7 +5,6 @@
 #include "cli/core/cli.h"
 #include "cli/key/commands.h"
 #include "cli/key/names.h"
-#include "cli/key/wrapped.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/describe.h"
 #include "cli/object/find.h"
@@ -22,29 +21,26 @@
 static int read_pages(struct cli *cli, struct quadhsm_token *token, struct listing *listing)
 {
     struct quadhsm_place after;
-    int status = EXIT_DONE;
     bool more = true;
 
-    while (more && status == EXIT_DONE) {
-        struct quadhsm_object **objects = NULL;
-        size_t count = 0;
+    while (more) {
+        OBJECTS_SCOPED struct objects page = {0};
         int err = quadhsm_find_page(token, NULL, 0, listing->count == 0 ? NULL : &after, 0,
-                                    &objects, &count, &more);
+                                    &page.list, &page.count, &more);
 
         if (err != QUADHSM_OK) {
             return cli_fail(cli, err, "listing the keys");
         }
-        if (listing_add(listing, objects, count) != QH_OK) {
-            status = output_fail(&cli->output, QH_ENOMEM, NULL, "listing the keys");
+        if (page.count == 0) {
+            break;
         }
-        if (count > 0) {
-            memcpy(after.id, objects[count - 1]->id, sizeof(after.id));
-            after.created = objects[count - 1]->created;
+        if (listing_add(listing, page.list, page.count) != QH_OK) {
+            return output_fail(&cli->output, QH_ENOMEM, NULL, "listing the keys");
         }
-        more = more && count > 0;
-        quadhsm_objects_free(objects, count);
+        memcpy(after.id, page.list[page.count - 1]->id, sizeof(after.id));
+        after.created = page.list[page.count - 1]->created;
     }
-    return status;
+    return EXIT_DONE;
 }
 
 static int run_list(struct cli *cli)
@@ -131,16 +127,16 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
 static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const struct keyplan *plan)
 {
     const char *label = options_text(&cli->options, "label");
-    struct attrlist query = {.count = 0};
-    SCOPED(keyfind_close) struct keyfind found = {0};
+    uint64_t object_class = plan->pair ? CKO_PRIVATE_KEY : CKO_SECRET_KEY;
+    OBJECTS_SCOPED struct objects found = {0};
     struct keyinfo info;
-    int status;
+    int status = keyfind_query(
+        cli, token,
+        ATTRLIST(quadhsm_number(CKA_CLASS, object_class), quadhsm_text(CKA_LABEL, label)), label,
+        &found);
 
-    attrlist_add_number(&query, CKA_CLASS, plan->pair ? CKO_PRIVATE_KEY : CKO_SECRET_KEY);
-    attrlist_add(&query, CKA_LABEL, label, strlen(label));
-    status = keyfind_query(cli, token, &query, label, &found);
-    if (status == EXIT_DONE && found.count > 0) {
-        keyinfo_of(found.objects[0], &info);
+    if (found.count > 0) {
+        keyinfo_of(found.list[0], &info);
         cli_notice(cli,
                    "key %s has this label already, and this command makes another one; if an "
                    "interrupted run made the first, destroy one of them by its id",

@@ -129,8 +129,8 @@ static json_t *head_json(const struct quadhsm_object *head)
         (json_int_t)number_of(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION), "rotate_every_s",
         (json_int_t)number_of(head, CKA_QUADHSM_ROTATE_EVERY), "rotated_unix_s",
         (json_int_t)number_of(head, CKA_QUADHSM_ROTATED_AT), "revision", (json_int_t)head->revision,
-        "hmac", (int)attrlist_flag_of(head, CKA_QUADHSM_WITH_HMAC), "disabled",
-        (int)attrlist_flag_of(head, CKA_QUADHSM_DISABLED));
+        "hmac", (int)quadhsm_object_flag(head, CKA_QUADHSM_WITH_HMAC), "disabled",
+        (int)quadhsm_object_flag(head, CKA_QUADHSM_DISABLED));
 }
 
 static void cell_time(struct table *table, const json_t *value)
@@ -173,7 +173,7 @@ static void warn_if_overdue(const struct cli *cli, const struct quadhsm_object *
     uint64_t every_s = number_of(head, CKA_QUADHSM_ROTATE_EVERY);
     char name[NAME_ROOM];
 
-    if (every_s > 0 && !attrlist_flag_of(head, CKA_QUADHSM_DISABLED) &&
+    if (every_s > 0 && !quadhsm_object_flag(head, CKA_QUADHSM_DISABLED) &&
         clock_unix_ms() / 1000u > number_of(head, CKA_QUADHSM_ROTATED_AT) + every_s + OVERDUE_S) {
         name_of(head, name);
         output_aside(&cli->output, "quadhsm: ",
@@ -194,22 +194,20 @@ static void print_head(const struct cli *cli, const struct quadhsm_object *head)
 
 static int list_names(struct cli *cli, struct quadhsm_token *token)
 {
-    struct quadhsm_object **heads = NULL;
-    size_t count = 0;
-    int err = quadhsm_find_names(token, &heads, &count);
+    OBJECTS_SCOPED struct objects heads = {0};
+    int err = quadhsm_find_names(token, &heads.list, &heads.count);
 
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "listing the names");
     }
-    for (size_t i = 0; i < count; i++) {
-        warn_if_overdue(cli, heads[i]);
+    for (size_t i = 0; i < heads.count; i++) {
+        warn_if_overdue(cli, heads.list[i]);
     }
-    if (count == 0 && !cli->output.json) {
+    if (heads.count == 0 && !cli->output.json) {
         output_say(&cli->output, "none yet: `quadhsm key generate --name` makes one");
     } else {
-        output_rows(&cli->output, head_columns, CLI_JSON_LIST(heads, count, head_json));
+        output_rows(&cli->output, head_columns, CLI_JSON_LIST(heads.list, heads.count, head_json));
     }
-    quadhsm_objects_free(heads, count);
     return EXIT_DONE;
 }
 
@@ -245,9 +243,8 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
         {"", "disabled", STYLE_PLAIN, cell_disabled},
         {NULL, NULL, STYLE_PLAIN, NULL},
     };
-    struct quadhsm_object **keys = NULL;
+    OBJECTS_SCOPED struct objects keys = {0};
     OBJECT_SCOPED struct quadhsm_object *head = NULL;
-    size_t count = 0;
     int status = find_head(cli, token, text, &head), err;
     char name[NAME_ROOM];
 
@@ -255,7 +252,7 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
         return status;
     }
     name_of(head, name);
-    err = quadhsm_find_versions(token, name, &keys, &count);
+    err = quadhsm_find_versions(token, name, &keys.list, &keys.count);
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "listing the versions of %s", name);
     }
@@ -263,9 +260,8 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
         print_head(cli, head);
         output_say(&cli->output, "%s", "");
     }
-    output_rows(&cli->output, columns, CLI_JSON_LIST(keys, count, keyinfo_object_json));
+    output_rows(&cli->output, columns, CLI_JSON_LIST(keys.list, keys.count, keyinfo_object_json));
     warn_if_overdue(cli, head);
-    quadhsm_objects_free(keys, count);
     return EXIT_DONE;
 }
 
@@ -289,8 +285,7 @@ static int name_pair(const struct usekey *key, const char *name, struct quadhsm_
     struct bytes info = attrlist_bytes_of(key->hidden, CKA_PUBLIC_KEY_INFO);
     const struct quadhsm_object *public = key->public;
     struct attrlist query = {.count = 0};
-    struct quadhsm_object **list = NULL;
-    size_t count = 0;
+    OBJECTS_SCOPED struct objects found = {0};
     int err = QUADHSM_OK;
 
     if (public == NULL && info.size > 0) {
@@ -298,16 +293,15 @@ static int name_pair(const struct usekey *key, const char *name, struct quadhsm_
         attrlist_add_flag(&query, CKA_MODIFIABLE, true);
         attrlist_add_bytes(&query, CKA_ID, attrlist_bytes_of(key->hidden, CKA_ID));
         attrlist_add_bytes(&query, CKA_PUBLIC_KEY_INFO, info);
-        err = quadhsm_find(key->token, query.list, query.count, KEYREF_KEYS_MAX, &list, &count);
+        err = quadhsm_find(key->token, query.list, query.count, KEYREF_KEYS_MAX, &found.list,
+                           &found.count);
     }
-    for (size_t i = 0; public == NULL && i < count; i++) {
-        public = attrlist_bytes_of(list[i], CKA_QUADHSM_NAME).size == 0 ? list[i] : NULL;
+    for (size_t i = 0; public == NULL && i < found.count; i++) {
+        public =
+            attrlist_bytes_of(found.list[i], CKA_QUADHSM_NAME).size == 0 ? found.list[i] : NULL;
     }
-    if (err == QUADHSM_OK) {
-        err = quadhsm_name_key(key->token, key->hidden, public, name, ret_head);
-    }
-    quadhsm_objects_free(list, count);
-    return err;
+    return err == QUADHSM_OK ? quadhsm_name_key(key->token, key->hidden, public, name, ret_head)
+                             : err;
 }
 
 static int adopt(const struct usekey *key, const char *name, struct quadhsm_object **ret_head)
@@ -355,23 +349,21 @@ static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t vers
 static void warn_of_namesake(const struct cli *cli, struct quadhsm_token *token, const char *name)
 {
     const struct quadhsm_attribute wanted = quadhsm_text(CKA_LABEL, name);
-    struct quadhsm_object **list = NULL;
+    OBJECTS_SCOPED struct objects found = {0};
     bool has_own = false, has_other = false;
-    size_t count = 0;
 
-    if (quadhsm_find(token, &wanted, 1, KEYREF_KEYS_MAX, &list, &count) != QUADHSM_OK) {
+    if (quadhsm_find(token, &wanted, 1, KEYREF_KEYS_MAX, &found.list, &found.count) != QUADHSM_OK) {
         return;
     }
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < found.count; i++) {
         char its_name[NAME_ROOM];
 
-        name_of(list[i], its_name);
-        if (attrlist_class_is(list[i], CKO_SECRET_KEY) ||
-            attrlist_class_is(list[i], CKO_PRIVATE_KEY)) {
+        name_of(found.list[i], its_name);
+        if (attrlist_class_is(found.list[i], CKO_SECRET_KEY) ||
+            attrlist_class_is(found.list[i], CKO_PRIVATE_KEY)) {
             *(strcmp(its_name, name) == 0 ? &has_own : &has_other) = true;
         }
     }
-    quadhsm_objects_free(list, count);
     if (has_own && has_other) {
         cli_notice(cli,
                    "another key also has the label %s, so applications find both: give it another "

@@ -27,16 +27,11 @@ static int say_changed(struct cli *cli, const char *key, const char *word)
 static int change_object(const struct usekey *key, const struct quadhsm_object *object,
                          uint64_t type, uint64_t value)
 {
-    struct attrlist change = {.count = 0};
+    const struct quadhsm_attribute change =
+        type == CKA_QUADHSM_DISABLED ? quadhsm_flag(type, value != 0) : quadhsm_number(type, value);
     OBJECT_SCOPED struct quadhsm_object *changed = NULL;
-    int err;
+    int err = quadhsm_set_attributes(key->token, object, &change, 1, &changed);
 
-    if (type == CKA_QUADHSM_DISABLED) {
-        attrlist_add_flag(&change, type, value != 0);
-    } else {
-        attrlist_add_number(&change, type, value);
-    }
-    err = quadhsm_set_attributes(key->token, object, change.list, change.count, &changed);
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(key->cli, err, "changing key %s", key->name);
 }
 
@@ -52,7 +47,7 @@ static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_
         return err == QUADHSM_ENOTFOUND ? EXIT_DONE
                                         : cli_fail(key->cli, err, "changing key %s", key->name);
     }
-    if (type == CKA_QUADHSM_DISABLED ? attrlist_flag_of(object, type) != (value != 0)
+    if (type == CKA_QUADHSM_DISABLED ? quadhsm_object_flag(object, type) != (value != 0)
                                      : attrlist_number_of(object, CKA_QUADHSM_STATE, 0) < value) {
         status = change_object(key, object, type, value);
     }
@@ -101,22 +96,20 @@ static bool is_label_of_name(const struct usekey *key)
 static void warn_if_still_disabled(const struct usekey *key)
 {
     struct bytes name = attrlist_bytes_of(key->found.head, CKA_QUADHSM_NAME);
-    struct attrlist query = {.count = 0};
-    struct quadhsm_object **list = NULL;
+    const struct quadhsm_attribute wanted[] = {
+        quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size),
+        quadhsm_flag(CKA_QUADHSM_DISABLED, true)};
+    OBJECTS_SCOPED struct objects found = {0};
     struct keyref_object part;
-    size_t count = 0;
 
-    attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
-    attrlist_add_flag(&query, CKA_QUADHSM_DISABLED, true);
-    if (quadhsm_find(key->token, query.list, query.count, 1, &list, &count) == QUADHSM_OK &&
-        count > 0) {
-        keyfind_describe(list[0], &part);
+    if (quadhsm_find(key->token, wanted, 2, 1, &found.list, &found.count) == QUADHSM_OK &&
+        found.count > 0) {
+        keyfind_describe(found.list[0], &part);
         cli_notice(key->cli,
                    "a version is disabled by itself: run quadhsm key enable %.*s:v%" PRIu32
                    ", and look for others with quadhsm key list --versions",
                    (int)name.size, (const char *)name.base, part.version);
     }
-    quadhsm_objects_free(list, count);
 }
 
 static int disable_name(struct usekey *key, bool disabled)
@@ -137,7 +130,7 @@ static int disable_key(struct usekey *key, bool disabled)
     if (status != EXIT_DONE || !is_label_of_name(key)) {
         return status == EXIT_DONE ? change_key(key, CKA_QUADHSM_DISABLED, disabled) : status;
     }
-    if (disabled || attrlist_flag_of(key->found.head, CKA_QUADHSM_DISABLED)) {
+    if (disabled || quadhsm_object_flag(key->found.head, CKA_QUADHSM_DISABLED)) {
         return disable_name(key, disabled);
     }
     return change_key(key, CKA_QUADHSM_DISABLED, disabled);

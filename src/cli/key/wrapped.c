@@ -1,18 +1,12 @@
-/* Imports keys that were wrapped elsewhere. See wrapped.h. */
-#include "cli/key/wrapped.h"
+/* Makes a wrapping key in the partition, and imports keys that others have wrapped with its public
+ * half. */
+#include "cli/key/commands.h"
 
-#include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
-#include "base/cryptoki.h"
 #include "cli/core/outfile.h"
+#include "cli/key/importer.h"
 #include "cli/key/names.h"
-#include "cli/key/present.h"
-#include "cli/key/report.h"
-#include "cli/keyfile/keyfile.h"
-#include "cli/object/find.h"
-#include "cli/object/template.h"
 #include "cli/object/transfer.h"
 #include "cli/term/progress.h"
 #include "client/api/parameter_set.h"
@@ -53,32 +47,16 @@ int keywrapped_hash(struct cli *cli, uint64_t *ret_hash)
 static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *label,
                      struct quadhsm_object **ret_public)
 {
-    static const uint64_t no_public[] = {CKA_VERIFY, CKA_ENCRYPT};
-    static const uint64_t no_private[] = {CKA_SIGN, CKA_DECRYPT};
     unsigned bits = options_number(&cli->options, "bits", 0) / 8u * 8u;
-    struct attrlist public = {.count = 0};
-    struct attrlist private = {.count = 0};
+    const struct keyplan_id id = keyplan_random_id();
+    const struct attrlist *both =
+        ATTRLIST(quadhsm_text(CKA_LABEL, label), quadhsm_bytes(CKA_ID, id.bytes, id.size),
+                 quadhsm_flag(CKA_TOKEN, true));
     OBJECT_SCOPED struct quadhsm_object *made = NULL;
-    struct progress *progress;
-    uint8_t id[KEYPLAN_ID_SIZE_MAX];
-    size_t size;
-    int err;
+    struct progress *progress =
+        progress_begin(&cli->output, false, "making a pair of keys to wrap with");
+    int err = transfer_generate(token, bits, both, ret_public, &made);
 
-    keyplan_random_id(id, &size);
-    attrlist_add_text(&public, CKA_LABEL, label);
-    attrlist_add(&public, CKA_ID, id, size);
-    attrlist_add_text(&private, CKA_LABEL, label);
-    attrlist_add(&private, CKA_ID, id, size);
-    keyplan_add_protection(&public, CKO_PUBLIC_KEY, false);
-    keyplan_add_protection(&private, CKO_PRIVATE_KEY, false);
-    attrlist_add_flag(&public, CKA_WRAP, true);
-    attrlist_add_flag(&private, CKA_UNWRAP, true);
-    for (unsigned i = 0; i < 2; i++) {
-        attrlist_add_flag(&public, no_public[i], false);
-        attrlist_add_flag(&private, no_private[i], false);
-    }
-    progress = progress_begin(&cli->output, false, "making a pair of keys to wrap with");
-    err = transfer_generate(token, bits, &public, &private, ret_public, &made);
     progress_end(progress);
     if (err == QUADHSM_EKEYSIZE) {
         return output_fail(&cli->output, QH_EKEYSIZE,
@@ -90,17 +68,6 @@ static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *l
                ? EXIT_DONE
                : cli_fail(cli, err, "making the wrapping key %s%s", label,
                           err == QUADHSM_EMECHANISM ? " with CKM_RSA_PKCS_KEY_PAIR_GEN" : "");
-}
-
-/* Find only the private half, because it also has all public components. */
-static int find_pair(struct cli *cli, struct quadhsm_token *token, const char *label,
-                     struct keyfind *ret_found)
-{
-    struct attrlist query = {.count = 0};
-
-    attrlist_add_number(&query, CKA_CLASS, CKO_PRIVATE_KEY);
-    attrlist_add_text(&query, CKA_LABEL, label);
-    return keyfind_query(cli, token, &query, "the wrapping key", ret_found);
 }
 
 static int write_public(struct cli *cli, const struct quadhsm_object *object, const char *label,
@@ -132,45 +99,44 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, co
                          made ? "is made" : "was there already", path);
 }
 
+/* Find only the private half, because it also has all public components. */
 static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *label)
 {
     OBJECT_SCOPED struct quadhsm_object *public = NULL;
-    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    int status = find_pair(cli, token, label, &found);
+    OBJECTS_SCOPED struct objects found = {0};
+    int status = keyfind_query(
+        cli, token,
+        ATTRLIST(quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY), quadhsm_text(CKA_LABEL, label)),
+        "the wrapping key", &found);
 
-    if (status == EXIT_DONE && found.count > 1) {
-        status = output_fail(&cli->output, QH_EINVAL, "name another with --label",
-                             "several private keys are called %s", label);
-    } else if (status == EXIT_DONE && found.count == 1) {
-        const struct quadhsm_object *pair = found.objects[0];
-
-        status =
-            attrlist_flag_of(pair, CKA_UNWRAP) && attrlist_bytes_of(pair, CKA_MODULUS).size > 0
-                ? write_public(cli, pair, label, false)
-                : output_fail(&cli->output, QH_EKEYUSE,
-                              "it is not an RSA key that may unwrap; name another with --label",
-                              "key %s", label);
-    } else if (status == EXIT_DONE) {
-        status = make_pair(cli, token, label, &public);
-        if (status == EXIT_DONE) {
-            status = write_public(cli, public, label, true);
-        }
+    if (found.count == 0) {
+        status = status == EXIT_DONE ? make_pair(cli, token, label, &public) : status;
+        return status == EXIT_DONE ? write_public(cli, public, label, true) : status;
     }
-    return status;
+    if (found.count > 1) {
+        return output_fail(&cli->output, QH_EINVAL, "name another with --label",
+                           "several private keys are called %s", label);
+    }
+    if (!quadhsm_object_flag(found.list[0], CKA_UNWRAP) ||
+        attrlist_bytes_of(found.list[0], CKA_MODULUS).size == 0) {
+        return output_fail(&cli->output, QH_EKEYUSE,
+                           "it is not an RSA key that may unwrap; name another with --label",
+                           "key %s", label);
+    }
+    return write_public(cli, found.list[0], label, false);
 }
 
 int keywrapped_run(struct cli *cli)
 {
-    const char *label = options_text(&cli->options, "label");
+    const char *label =
+        cli_given(cli, "label") ? options_text(&cli->options, "label") : DEFAULT_LABEL;
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status = outfile_check(cli);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = cli_open_logged_in(cli, QUADHSM_CO, &token);
     }
-    status = cli_open_logged_in(cli, QUADHSM_CO, &token);
-    return status == EXIT_DONE ? use_pair(cli, token, label != NULL ? label : DEFAULT_LABEL)
-                               : status;
+    return status == EXIT_DONE ? use_pair(cli, token, label) : status;
 }
 
 /* ---- import ---- */
@@ -221,8 +187,7 @@ static void add_public_value(const struct quadhsm_object *private, struct attrli
 }
 
 /* Create the public key from the private half, unless it exists. */
-static int create_public(struct cli *cli, struct quadhsm_token *token,
-                         const struct quadhsm_object *private, struct keyreport *report)
+static int create_public(struct importer *importer, const struct quadhsm_object *private)
 {
     static const uint64_t same[] = {CKA_KEY_TYPE,        CKA_LABEL,     CKA_ID,      CKA_MODULUS,
                                     CKA_PUBLIC_EXPONENT, CKA_EC_PARAMS, CKA_EC_POINT};
@@ -231,7 +196,6 @@ static int create_public(struct cli *cli, struct quadhsm_token *token,
     struct quadhsm_object *object = NULL;
     uint64_t key_type = attrlist_number_of(private, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     int status;
-    int err;
 
     attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
     for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
@@ -242,59 +206,52 @@ static int create_public(struct cli *cli, struct quadhsm_token *token,
         }
     }
     add_public_value(private, &template);
-    keynames_add_name(cli, &template);
+    keynames_add_name(importer->cli, &template);
     keyplan_add_protection(&template, CKO_PUBLIC_KEY, false);
-    keyplan_add_uses(&template, CKO_PUBLIC_KEY, key_type, options_flag(&cli->options, "sign-only"));
+    keyplan_add_uses(&template, CKO_PUBLIC_KEY, key_type,
+                     options_flag(&importer->cli->options, "sign-only"));
     attrlist_add_bytes(&identity, CKA_ID, attrlist_bytes_of(private, CKA_ID));
     attrlist_add_bytes(&identity, CKA_PUBLIC_KEY_INFO,
                        attrlist_bytes_of(private, CKA_PUBLIC_KEY_INFO));
-    status = keypresent_by_label(cli, token, &template, &identity, &object);
+    status = importer_look(importer, IMPORTER_BY_LABEL, &template, &identity, &object);
     if (object != NULL) {
-        keyreport_add(report, object, false);
+        importer_add(importer, object, false);
+        return EXIT_DONE;
     }
-    if (status != EXIT_DONE || object != NULL) {
-        return status;
-    }
-    err = quadhsm_create(token, template.list, template.count, &object);
-    if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "making the public key of %s",
-                        options_text(&cli->options, "label"));
-    }
-    keyreport_add(report, object, true);
-    return EXIT_DONE;
+    return status == EXIT_DONE ? importer_create(importer, &template, "making the public key")
+                               : status;
 }
 
 struct incoming {
+    struct importer *importer;
     struct bytes content;
     const struct wrapped_type *type;
     uint64_t hash;
-    uint8_t id[KEYPLAN_ID_SIZE_MAX];
-    size_t id_size;
     bool id_is_open; /* the id is random, and should become that of the public key */
     const struct quadhsm_object *wrapping;
     struct quadhsm_object *key; /* the key in the partition, once it is found or made */
 };
 
 /* Refuse an --id that a key of the same class already has. */
-static int check_free(struct cli *cli, struct quadhsm_token *token, const struct incoming *incoming)
+static int check_free(const struct importer *importer, uint64_t object_class)
 {
-    struct attrlist query = {.count = 0};
-    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    int status;
+    const struct attrlist *query =
+        ATTRLIST(quadhsm_number(CKA_CLASS, object_class),
+                 quadhsm_bytes(CKA_ID, importer->id.bytes, importer->id.size));
+    OBJECTS_SCOPED struct objects found = {0};
+    int status =
+        keyfind_query(importer->cli, importer->token, query, "keys with the same id", &found);
 
-    attrlist_add_number(&query, CKA_CLASS, incoming->type->object_class);
-    attrlist_add(&query, CKA_ID, incoming->id, incoming->id_size);
-    status = keyfind_query(cli, token, &query, "keys with the same id", &found);
-    if (status == EXIT_DONE && found.count > 0) {
-        status = output_fail(&cli->output, QH_EEXIST,
-                             "a key of the partition has this id; give another --id, or destroy "
-                             "that one",
-                             "importing %s", options_text(&cli->options, "label"));
+    if (found.count > 0) {
+        return output_fail(&importer->cli->output, QH_EEXIST,
+                           "a key of the partition has this id; give another --id, or destroy "
+                           "that one",
+                           "importing %s", importer->label);
     }
     return status;
 }
 
-static int fail_unwrap(struct cli *cli, int err)
+static int fail_unwrap(const struct importer *importer, int err)
 {
     const char *hint =
         err == QUADHSM_EWRAPPED || err == QUADHSM_EWRAPPEDSIZE
@@ -307,47 +264,44 @@ static int fail_unwrap(struct cli *cli, int err)
             ? "this key may not unwrap: `quadhsm key wrapping-key` makes a key that may unwrap"
             : quadhsm_error_detail();
 
-    return output_fail(&cli->output, (enum qh_err)err, hint, "importing %s",
-                       options_text(&cli->options, "label"));
+    return output_fail(&importer->cli->output, (enum qh_err)err, hint, "importing %s",
+                       importer->label);
 }
 
-static void fill_template(const struct cli *cli, const struct incoming *incoming,
-                          struct attrlist *template)
+static void fill_template(const struct incoming *incoming, struct attrlist *template)
 {
-    attrlist_add_number(template, CKA_CLASS, incoming->type->object_class);
-    attrlist_add_number(template, CKA_KEY_TYPE, incoming->type->key_type);
-    attrlist_add_text(template, CKA_LABEL, options_text(&cli->options, "label"));
-    attrlist_add(template, CKA_ID, incoming->id, incoming->id_size);
-    keynames_add_name(cli, template);
-    keyplan_add_protection(template, incoming->type->object_class,
-                           options_flag(&cli->options, "extractable"));
-    keyplan_add_uses(template, incoming->type->object_class, incoming->type->key_type,
-                     options_flag(&cli->options, "sign-only"));
+    const struct wrapped_type *type = incoming->type;
+
+    importer_describe(incoming->importer, type->object_class, type->key_type, template);
+    keyplan_add_uses(template, type->object_class, type->key_type,
+                     options_flag(&incoming->importer->cli->options, "sign-only"));
 }
 
-static int unwrap(struct quadhsm_token *token, const struct incoming *incoming,
-                  const struct attrlist *template, struct quadhsm_object **ret_object)
+static int unwrap(const struct incoming *incoming, const struct attrlist *template,
+                  struct quadhsm_object **ret_object)
 {
     const struct quadhsm_mechanism mechanism = transfer_mechanism(incoming->hash);
 
-    return quadhsm_unwrap(token, incoming->wrapping, &mechanism, incoming->content.base,
-                          incoming->content.size, template->list, template->count, ret_object);
+    return quadhsm_unwrap(incoming->importer->token, incoming->wrapping, &mechanism,
+                          incoming->content.base, incoming->content.size, template->list,
+                          template->count, ret_object);
 }
 
 /* Take the id that certificates of @key have. Returns false if it cannot be computed. */
-static bool take_id(struct incoming *incoming, const struct quadhsm_object *key)
+static bool take_id(struct importer *importer, const struct quadhsm_object *key)
 {
-    if (key_id(attrlist_bytes_of(key, CKA_PUBLIC_KEY_INFO), incoming->id) != QH_OK) {
+    if (key_id(attrlist_bytes_of(key, CKA_PUBLIC_KEY_INFO), importer->id.bytes) != QH_OK) {
         return false;
     }
-    incoming->id_size = KEY_ID_SIZE;
+    importer->id.size = KEY_ID_SIZE;
     return true;
 }
 
 /* Unwrap the key as a session object, to learn its id and whether the partition has it. That is
  * left out if it would spend an approved use, or if CKA_UNWRAP_TEMPLATE forbids it. */
-static int look_inside(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+static int look_inside(struct incoming *incoming)
 {
+    struct importer *importer = incoming->importer;
     uint64_t mark =
         incoming->type->object_class == CKO_SECRET_KEY ? CKA_CHECK_VALUE : CKA_PUBLIC_KEY_INFO;
     struct attrlist template = {.count = 0};
@@ -355,126 +309,110 @@ static int look_inside(struct cli *cli, struct quadhsm_token *token, struct inco
     OBJECT_SCOPED struct quadhsm_object *trial = NULL;
     int status;
 
-    fill_template(cli, incoming, &template);
+    fill_template(incoming, &template);
     attrlist_replace(&template, CKA_TOKEN, "\0", 1);
-    if (!attrlist_flag_of(incoming->wrapping, CKA_QUADHSM_APPROVAL)) {
-        int err = unwrap(token, incoming, &template, &trial);
+    if (!quadhsm_object_flag(incoming->wrapping, CKA_QUADHSM_APPROVAL)) {
+        int err = unwrap(incoming, &template, &trial);
 
         if (err != QUADHSM_OK && err != QUADHSM_ETEMPLATE) {
-            return fail_unwrap(cli, err);
+            return fail_unwrap(importer, err);
         }
     }
     if (trial == NULL || attrlist_bytes_of(trial, mark).size == 0) {
-        return check_free(cli, token, incoming);
+        return check_free(importer, incoming->type->object_class);
     }
     attrlist_add_number(&identity, CKA_KEY_TYPE, incoming->type->key_type);
     attrlist_add_bytes(&identity, mark, attrlist_bytes_of(trial, mark));
-    status = cli_given(cli, "id")
-                 ? keypresent_by_id(cli, token, &template, &identity, &incoming->key)
-                 : keypresent_by_label(cli, token, &template, &identity, &incoming->key);
-    incoming->id_is_open = incoming->id_is_open && !take_id(incoming, trial);
+    status =
+        importer_look(importer, cli_given(importer->cli, "id") ? IMPORTER_BY_ID : IMPORTER_BY_LABEL,
+                      &template, &identity, &incoming->key);
+    incoming->id_is_open = incoming->id_is_open && !take_id(importer, trial);
     return status;
 }
 
 /* Set the id of a key that was unwrapped without a look inside. */
-static void mend_id(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+static void mend_id(struct importer *importer, struct quadhsm_object **key)
 {
-    struct attrlist change = {.count = 0};
+    bool known = take_id(importer, *key);
+    struct quadhsm_attribute change = quadhsm_bytes(CKA_ID, importer->id.bytes, importer->id.size);
     struct quadhsm_object *changed = NULL;
-    bool known = take_id(incoming, incoming->key);
 
-    attrlist_add(&change, CKA_ID, incoming->id, incoming->id_size);
-    if (known && quadhsm_set_attributes(token, incoming->key, change.list, change.count,
-                                        &changed) == QUADHSM_OK) {
-        quadhsm_object_free(incoming->key);
-        incoming->key = changed;
+    if (known &&
+        quadhsm_set_attributes(importer->token, *key, &change, 1, &changed) == QUADHSM_OK) {
+        quadhsm_object_free(*key);
+        *key = changed;
     } else {
-        (void)fprintf(cli->output.err, "quadhsm: warning: the key keeps a random id; give it as "
-                                       "--id when you import the key's certificate\n");
+        (void)fprintf(importer->cli->output.err,
+                      "quadhsm: warning: the key keeps a random id; give it as "
+                      "--id when you import the key's certificate\n");
     }
 }
 
-static int make_key(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+static int make_key(struct incoming *incoming)
 {
     struct attrlist template = {.count = 0};
-    int status;
-    int err;
+    int status, err;
 
-    fill_template(cli, incoming, &template);
-    status = keypresent_warn_label(cli, token, &template);
+    fill_template(incoming, &template);
+    status = importer_warn_label(incoming->importer, &template);
     if (status != EXIT_DONE) {
         return status;
     }
-    err = unwrap(token, incoming, &template, &incoming->key);
+    err = unwrap(incoming, &template, &incoming->key);
     if (err != QUADHSM_OK) {
-        return fail_unwrap(cli, err);
+        return fail_unwrap(incoming->importer, err);
     }
     if (incoming->id_is_open) {
-        mend_id(cli, token, incoming);
+        mend_id(incoming->importer, &incoming->key);
     }
     return EXIT_DONE;
 }
 
-static int import_key(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
+static int import_key(struct incoming *incoming)
 {
-    struct keyreport report = {.count = 0};
-    int status = look_inside(cli, token, incoming);
+    int status = look_inside(incoming);
     bool is_new = incoming->key == NULL;
 
     if (status == EXIT_DONE && is_new) {
-        status = make_key(cli, token, incoming);
+        status = make_key(incoming);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    keyreport_add(&report, incoming->key, is_new);
+    importer_add(incoming->importer, incoming->key, is_new);
     if (incoming->type->object_class == CKO_PRIVATE_KEY) {
-        status = create_public(cli, token, incoming->key, &report);
+        status = create_public(incoming->importer, incoming->key);
     }
-    keyreport_end(&report, cli, token, status);
-    return status;
-}
-
-static int find_and_unwrap(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
-{
-    const char *name = options_text(&cli->options, "wrapping-key");
-    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    int status = keypresent_catch_up(cli, token);
-
-    if (status == EXIT_DONE) {
-        status = keyfind_open(cli, token, name, &found);
-    }
-    if (status == EXIT_DONE) {
-        incoming->wrapping = keyfind_only(cli, &found, KEYFIND_PRIVATE, name);
-        status = incoming->wrapping != NULL ? import_key(cli, token, incoming) : EXIT_FAILED;
-    }
+    importer_report(incoming->importer, status);
     return status;
 }
 
 int keywrapped_import(struct cli *cli)
 {
     const char *path = options_text(&cli->options, "wrapped");
+    const char *name = options_text(&cli->options, "wrapping-key");
     const char *hex = options_text(&cli->options, "id");
     SECRET_SCOPED struct secret *text = NULL;
     SECRET_SCOPED struct secret *content = NULL;
     char detail[KEYFILE_DETAIL_ROOM] = "";
-    struct incoming incoming = {.type = read_type(cli)};
-    TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    const char *problem = NULL;
+    SCOPED(importer_close)
+    struct importer importer = {
+        .cli = cli, .label = options_text(&cli->options, "label"), .id = keyplan_random_id()};
+    struct incoming incoming = {.importer = &importer, .type = read_type(cli)};
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     enum qh_err err;
     int status;
 
     if (incoming.type == NULL) {
         return EXIT_USAGE;
     }
-    if (!cli_given(cli, "wrapping-key")) {
+    if (name == NULL) {
         return output_misuse(&cli->output,
                              "--wrapping-key LABEL is missing: name the key that unwraps it");
     }
     incoming.id_is_open = hex == NULL && incoming.type->object_class == CKO_PRIVATE_KEY;
-    keyplan_random_id(incoming.id, &incoming.id_size);
-    if (hex != NULL && keyplan_id(hex, incoming.id, &incoming.id_size, &problem) != QH_OK) {
-        return output_misuse(&cli->output, "%s", problem);
+    if (hex != NULL && !keyplan_read_id(hex, &importer.id)) {
+        return output_misuse(&cli->output, KEYPLAN_ID_RULE);
     }
     status = keywrapped_hash(cli, &incoming.hash);
     if (status != EXIT_DONE) {
@@ -488,6 +426,13 @@ int keywrapped_import(struct cli *cli)
         return output_fail(&cli->output, err, detail, "reading %s", path);
     }
     incoming.content = cli_span(content);
-    status = cli_open_logged_in(cli, QUADHSM_CO, &token);
-    return status == EXIT_DONE ? find_and_unwrap(cli, token, &incoming) : status;
+    status = importer_open(&importer);
+    if (status == EXIT_DONE) {
+        status = keyfind_open(cli, importer.token, name, &found);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    incoming.wrapping = keyfind_only(cli, &found, KEYFIND_PRIVATE, name);
+    return incoming.wrapping != NULL ? import_key(&incoming) : EXIT_FAILED;
 }

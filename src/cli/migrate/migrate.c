@@ -4,8 +4,8 @@
 #include <unistd.h>
 
 #include "cli/core/cli.h"
-#include "cli/key/present.h"
 #include "cli/migrate/copy.h"
+#include "cli/object/find.h"
 #include "cli/term/progress.h"
 
 /* ---- the work ---- */
@@ -116,7 +116,7 @@ static int run_opened(struct migration *migration)
     }
     /* A stale answer would cause an object to be copied twice. */
     if (status == EXIT_DONE && !migration->dry_run) {
-        status = keypresent_catch_up(migration->cli, migration->token);
+        status = keyfind_catch_up(migration->cli, migration->token);
     }
     if (status == EXIT_DONE) {
         status = prepare(migration);

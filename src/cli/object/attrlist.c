@@ -31,32 +31,31 @@ void attrlist_add_from(struct attrlist *list, const struct attrlist *from, uint6
     }
 }
 
+void attrlist_add_all(struct attrlist *list, const struct attrlist *from)
+{
+    for (size_t i = 0; i < from->count; i++) {
+        attrlist_add(list, from->list[i].type, from->list[i].value, from->list[i].size);
+    }
+}
+
 void attrlist_replace(struct attrlist *list, uint64_t type, const void *value, size_t size)
 {
     const struct quadhsm_attribute *found = attrlist_find(list, type);
 
     QH_ASSERT(found != NULL);
-    list->list[found - list->list].value = value;
-    list->list[found - list->list].size = size;
+    list->list[found - list->list] = quadhsm_bytes(type, value, size);
 }
 
 void attrlist_add_flag(struct attrlist *list, uint64_t type, bool value)
 {
-    static const uint8_t flags[2] = {0, 1};
-
-    attrlist_add(list, type, &flags[value], 1);
+    attrlist_add(list, type, quadhsm_flag(type, value).value, 1);
 }
 
 void attrlist_add_number(struct attrlist *list, uint64_t type, uint64_t value)
 {
-    uint8_t *number;
-    struct bytes_writer writer;
-
     QH_ASSERT(list->count < ATTRIBUTES_MAX);
-    number = list->numbers[list->count];
-    bytes_writer_init(&writer, number, sizeof(list->numbers[0]));
-    bytes_write_u64(&writer, value);
-    attrlist_add(list, type, number, sizeof(list->numbers[0]));
+    list->numbers[list->count] = quadhsm_little_endian(value);
+    attrlist_add(list, type, &list->numbers[list->count], sizeof(list->numbers[0]));
 }
 
 const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint64_t type)
@@ -69,19 +68,20 @@ const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint6
     return NULL;
 }
 
-bool attrlist_flag_of(const struct quadhsm_object *object, uint64_t type)
+static struct bytes value_of(const struct quadhsm_attribute *attribute)
 {
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
+    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
+                             : (struct bytes){NULL, 0};
+}
 
-    return attribute != NULL && attribute->size == 1 && *(const uint8_t *)attribute->value == 1;
+struct bytes attrlist_value(const struct attrlist *list, uint64_t type)
+{
+    return value_of(attrlist_find(list, type));
 }
 
 struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t type)
 {
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-
-    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
-                             : (struct bytes){NULL, 0};
+    return value_of(quadhsm_object_attribute(object, type));
 }
 
 uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise)
@@ -93,12 +93,15 @@ uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, 
 
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class)
 {
-    uint64_t number;
-
-    return quadhsm_object_number(object, CKA_CLASS, &number) && number == object_class;
+    return attrlist_number_of(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION) == object_class;
 }
 
 void attrlist_object_cleanup(struct quadhsm_object **object)
 {
     quadhsm_object_free(*object);
+}
+
+void attrlist_objects_cleanup(struct objects *objects)
+{
+    quadhsm_objects_free(objects->list, objects->count);
 }

@@ -1,10 +1,6 @@
-/* Builds templates for commands, and reads attributes of objects. */
+/* Builds templates for commands, reads attributes of objects, and holds lists of objects. */
 #ifndef QH_CLI_OBJECT_ATTRLIST_H
 #define QH_CLI_OBJECT_ATTRLIST_H
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -15,8 +11,15 @@
 struct attrlist {
     struct quadhsm_attribute list[ATTRIBUTES_MAX];
     size_t count;
-    uint8_t numbers[ATTRIBUTES_MAX][8];
+    uint64_t numbers[ATTRIBUTES_MAX]; /* little-endian */
 };
+
+/* A template of the results of quadhsm_number(), quadhsm_text() and the like. It lasts to the end
+ * of the block. */
+#define ATTRLIST(...)                                                                      \
+    (&(const struct attrlist){.list = {__VA_ARGS__},                                       \
+                              .count = sizeof((struct quadhsm_attribute[]){__VA_ARGS__}) / \
+                                       sizeof(struct quadhsm_attribute)})
 
 void attrlist_add(struct attrlist *list, uint64_t type, const void *value, size_t size);
 void attrlist_add_bytes(struct attrlist *list, uint64_t type, struct bytes value);
@@ -25,14 +28,16 @@ void attrlist_add_flag(struct attrlist *list, uint64_t type, bool value);
 void attrlist_add_number(struct attrlist *list, uint64_t type, uint64_t value);
 /* Add the attribute @type of @from, if it has one. */
 void attrlist_add_from(struct attrlist *list, const struct attrlist *from, uint64_t type);
+void attrlist_add_all(struct attrlist *list, const struct attrlist *from);
 /* Give the attribute @type, which @list must have, another value. */
 void attrlist_replace(struct attrlist *list, uint64_t type, const void *value, size_t size);
 /* Returns NULL if there is no such attribute. */
 const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint64_t type);
+/* The value is empty if there is no such attribute. */
+struct bytes attrlist_value(const struct attrlist *list, uint64_t type);
 
-/* Read attributes of an object. If one is missing or has another type, the result is false,
- * empty or @otherwise. */
-bool attrlist_flag_of(const struct quadhsm_object *object, uint64_t type);
+/* Read attributes of an object. If one is missing or has another type, the result is empty,
+ * @otherwise or false. */
 struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t type);
 uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise);
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class);
@@ -40,5 +45,13 @@ bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_clas
 /* Frees the object on every way out of the variable's scope. */
 #define OBJECT_SCOPED __attribute__((cleanup(attrlist_object_cleanup)))
 void attrlist_object_cleanup(struct quadhsm_object **object);
+
+/* The result of a search. It owns the objects, except those that the caller has set to NULL. */
+struct objects {
+    struct quadhsm_object **list;
+    size_t count;
+};
+#define OBJECTS_SCOPED __attribute__((cleanup(attrlist_objects_cleanup)))
+void attrlist_objects_cleanup(struct objects *objects);
 
 #endif

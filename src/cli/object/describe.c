@@ -107,7 +107,7 @@ static void usage_of(const struct quadhsm_object *object, char *ret_text, size_t
 
     ret_text[0] = '\0';
     for (size_t i = 0; i < sizeof(uses) / sizeof(uses[0]); i++) {
-        if (attrlist_flag_of(object, uses[i].type)) {
+        if (quadhsm_object_flag(object, uses[i].type)) {
             (void)text_join(ret_text, room, ",", "%s", uses[i].name);
         }
     }
@@ -147,9 +147,9 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
         hex_of(quadhsm_object_attribute(object, CKA_CHECK_VALUE), ret_info->check_value,
                sizeof(ret_info->check_value));
     }
-    ret_info->extractable = attrlist_flag_of(object, CKA_EXTRACTABLE);
-    ret_info->sensitive = attrlist_flag_of(object, CKA_SENSITIVE);
-    ret_info->is_private = attrlist_flag_of(object, CKA_PRIVATE);
+    ret_info->extractable = quadhsm_object_flag(object, CKA_EXTRACTABLE);
+    ret_info->sensitive = quadhsm_object_flag(object, CKA_SENSITIVE);
+    ret_info->is_private = quadhsm_object_flag(object, CKA_PRIVATE);
 }
 
 json_t *keyinfo_json(const struct keyinfo *info)
@@ -208,7 +208,7 @@ json_t *keyinfo_object_json(const struct quadhsm_object *object)
     if (quadhsm_object_number(object, CKA_QUADHSM_STATE, &number)) {
         (void)json_object_set_new(json, "state", json_string(key_name_state(number)));
     }
-    if (attrlist_flag_of(object, CKA_QUADHSM_DISABLED)) {
+    if (quadhsm_object_flag(object, CKA_QUADHSM_DISABLED)) {
         (void)json_object_set_new(json, "disabled", json_true());
     }
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
@@ -277,10 +277,10 @@ void keyinfo_print(const struct quadhsm_object *object, const struct output *out
     table_pair(&table, "access", STYLE_PLAIN, "%s, %s, %s", info.is_private ? "private" : "public",
                info.sensitive ? "sensitive" : "not sensitive",
                info.extractable ? "extractable" : "not extractable");
-    if (attrlist_flag_of(object, CKA_QUADHSM_HAND_OUT)) {
+    if (quadhsm_object_flag(object, CKA_QUADHSM_HAND_OUT)) {
         table_pair(&table, "hand-out", STYLE_PLAIN, "co and cu can fetch its value all the same");
     }
-    if (attrlist_flag_of(object, CKA_QUADHSM_APPROVAL)) {
+    if (quadhsm_object_flag(object, CKA_QUADHSM_APPROVAL)) {
         table_pair(&table, "approval", STYLE_PLAIN, "officers approve each use");
     }
     add_lifecycle(object, &table);

@@ -20,20 +20,11 @@
 /* ---- asking ---- */
 
 int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
-                  const char *name, struct keyfind *ret_found)
+                  const char *name, struct objects *ret_found)
 {
-    MEMORY_SCOPED struct quadhsm_object **list = NULL;
-    size_t count = 0;
-    int err = quadhsm_find(token, query->list, query->count, KEYFIND_MAX + 1, &list, &count);
+    int err = quadhsm_find(token, query->list, query->count, KEYFIND_MAX, &ret_found->list,
+                           &ret_found->count);
 
-    *ret_found = (struct keyfind){.more = count > KEYFIND_MAX};
-    for (size_t i = 0; i < count; i++) {
-        if (i < KEYFIND_MAX) {
-            ret_found->objects[ret_found->count++] = list[i];
-        } else {
-            quadhsm_object_free(list[i]);
-        }
-    }
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
 }
 
@@ -70,23 +61,15 @@ static void take(struct search *search, struct quadhsm_object **list, size_t cou
 }
 
 /* Read up to @limit objects with these attributes, or all of them if @limit is 0. */
-static void read_with(struct search *search, const struct quadhsm_attribute *wanted,
-                      size_t wanted_count, size_t limit)
+static void read_with(struct search *search, const struct attrlist *query, size_t limit)
 {
     MEMORY_SCOPED struct quadhsm_object **list = NULL;
     size_t count = 0;
 
     if (search->err == QUADHSM_OK) {
-        search->err = quadhsm_find(search->token, wanted, wanted_count, limit, &list, &count);
+        search->err = quadhsm_find(search->token, query->list, query->count, limit, &list, &count);
     }
     take(search, list, count);
-}
-
-static void read_by(struct search *search, uint64_t type, struct bytes value, size_t limit)
-{
-    const struct quadhsm_attribute wanted = quadhsm_bytes(type, value.base, value.size);
-
-    read_with(search, &wanted, 1, limit);
 }
 
 static void read_object(struct search *search)
@@ -110,9 +93,9 @@ void keyfind_describe(const struct quadhsm_object *object, struct keyref_object 
                                          .key_id = attrlist_bytes_of(object, CKA_ID)};
     memcpy(ret_object->id, object->id, sizeof ret_object->id);
     (void)quadhsm_object_number(object, CKA_CLASS, &ret_object->object_class);
-    ret_object->needs_officers = attrlist_flag_of(object, CKA_QUADHSM_APPROVAL);
+    ret_object->needs_officers = quadhsm_object_flag(object, CKA_QUADHSM_APPROVAL);
     ret_object->is_permanent = quadhsm_object_attribute(object, CKA_DESTROYABLE) != NULL &&
-                               !attrlist_flag_of(object, CKA_DESTROYABLE);
+                               !quadhsm_object_flag(object, CKA_DESTROYABLE);
     if (series.size > KEY_NAME_SERIES_SIZE) {
         memcpy(ret_object->series, series.base, KEY_NAME_SERIES_SIZE);
         ret_object->name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
@@ -138,42 +121,37 @@ static const struct quadhsm_object *head_of(const struct keyfind *found, struct 
 /* Read the name object of @name and the parts of @version, which is 0 for the newest one. */
 static void read_version(struct search *search, struct bytes name, uint64_t version)
 {
-    struct quadhsm_attribute wanted[2] = {quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size)};
-    struct attrlist query = {.count = 0};
+    const struct quadhsm_attribute named = quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size);
     const struct quadhsm_object *head;
     char label[KEY_NAME_LABEL_ROOM];
 
     (void)snprintf(label, sizeof label, "%.*s" KEY_NAME_SUFFIX, (int)name.size,
                    (const char *)name.base);
-    wanted[1] = quadhsm_text(CKA_LABEL, label);
-    read_with(search, wanted, 2, KEYFIND_MAX);
+    read_with(search, ATTRLIST(named, quadhsm_text(CKA_LABEL, label)), KEYFIND_MAX);
     head = head_of(search->found, name);
     if (head != NULL &&
         (version > 0 || quadhsm_object_number(head, CKA_QUADHSM_VERSION, &version))) {
-        attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
-        attrlist_add_number(&query, CKA_QUADHSM_VERSION, version);
-        read_with(search, query.list, query.count, KEYFIND_MAX);
+        read_with(search, ATTRLIST(named, quadhsm_number(CKA_QUADHSM_VERSION, version)),
+                  KEYFIND_MAX);
     }
 }
 
 /* No index has the series, but a partition has few names. */
 static void read_series(struct search *search)
 {
-    struct quadhsm_object **heads = NULL;
+    OBJECTS_SCOPED struct objects heads = {0};
     struct keyref_object head;
-    size_t count = 0;
 
     if (search->err == QUADHSM_OK) {
-        search->err = quadhsm_find_names(search->token, &heads, &count);
+        search->err = quadhsm_find_names(search->token, &heads.list, &heads.count);
     }
-    for (size_t i = 0; i < count; i++) {
-        keyfind_describe(heads[i], &head);
+    for (size_t i = 0; i < heads.count; i++) {
+        keyfind_describe(heads.list[i], &head);
         if ((keyref_hits(&search->ref, &head) & KEYREF_BY_SERIES) != 0 &&
             search->found->pool_count == 0) {
             read_version(search, head.name, 0);
         }
     }
-    quadhsm_objects_free(heads, count);
 }
 
 /* ---- choosing ---- */
@@ -268,13 +246,13 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
     if (ref->text.size == 0) {
         return EXIT_DONE;
     }
-    read_by(&search, CKA_LABEL, ref->text, KEYFIND_MAX + 1);
+    read_with(&search, ATTRLIST(quadhsm_text(CKA_LABEL, name)), KEYFIND_MAX + 1);
     ret_found->more = ret_found->pool_count > KEYFIND_MAX;
     if (ref->name.size > 0 && (parts || needs_name(&search))) {
         read_version(&search, ref->name, ref->version);
     }
     if (ref->id_size > 0) {
-        read_by(&search, CKA_ID, (struct bytes){ref->id, ref->id_size}, KEYFIND_MAX + 1);
+        read_with(&search, ATTRLIST(quadhsm_bytes(CKA_ID, ref->id, ref->id_size)), KEYFIND_MAX + 1);
     }
     if (ref->id_size == QUADHSM_OBJECT_ID_SIZE) {
         read_object(&search);
@@ -289,29 +267,34 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
     return search.err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, search.err, "looking for %s", name);
 }
 
-int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
-                         const char *name, struct keyfind *found)
+static int catch_up(struct cli *cli, struct quadhsm_token *token)
 {
-    struct search search = {.token = token, .found = found, .err = keyfind_catch_up(cli, token)};
+    OBJECTS_SCOPED struct objects found = {0};
+    int err;
 
-    keyref_read(name, &search.ref);
-    read_by(&search, CKA_QUADHSM_NAME, key_name, 0);
-    choose(&search);
-    return search.err == QUADHSM_OK ? EXIT_DONE
-                                    : cli_fail(cli, search.err, "listing the versions of %s", name);
+    quadhsm_set_level(cli->handle, QUADHSM_LINEARIZABLE);
+    err = quadhsm_find(token, NULL, 0, 1, &found.list, &found.count);
+    quadhsm_set_level(cli->handle, QUADHSM_SESSION);
+    return err;
 }
 
 int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token)
 {
-    struct quadhsm_object **list = NULL;
-    size_t count = 0;
-    int err;
+    int err = catch_up(cli, token);
 
-    quadhsm_set_level(cli->handle, QUADHSM_LINEARIZABLE);
-    err = quadhsm_find(token, NULL, 0, 1, &list, &count);
-    quadhsm_set_level(cli->handle, QUADHSM_SESSION);
-    quadhsm_objects_free(list, count);
-    return err;
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "reading the partition");
+}
+
+int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
+                         const char *name, struct keyfind *found)
+{
+    struct search search = {.token = token, .found = found, .err = catch_up(cli, token)};
+
+    keyref_read(name, &search.ref);
+    read_with(&search, ATTRLIST(quadhsm_bytes(CKA_QUADHSM_NAME, key_name.base, key_name.size)), 0);
+    choose(&search);
+    return search.err == QUADHSM_OK ? EXIT_DONE
+                                    : cli_fail(cli, search.err, "listing the versions of %s", name);
 }
 
 /* Returns false if no majority answers soon. The first answer then stands. */
@@ -321,7 +304,7 @@ static bool catch_up_briefly(struct cli *cli, struct quadhsm_token *token)
     int err;
 
     (void)quadhsm_set_timeout(cli->handle, timeout.ms < CATCH_UP_MS ? timeout.ms : CATCH_UP_MS);
-    err = keyfind_catch_up(cli, token);
+    err = catch_up(cli, token);
     client_restore_timeout(cli->handle, timeout);
     return err == QUADHSM_OK;
 }
@@ -352,9 +335,6 @@ int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char 
 
 void keyfind_close(struct keyfind *found)
 {
-    for (size_t i = 0; found->pool == NULL && i < found->count; i++) {
-        quadhsm_object_free(found->objects[i]);
-    }
     quadhsm_objects_free(found->pool, found->pool_count);
     keyref_close(&found->set);
     *found = (struct keyfind){.count = 0};
@@ -483,10 +463,10 @@ static const struct keyref_object *marked_newest(const struct keyref_set *set)
 static void say_no_newest(struct cli *cli, struct quadhsm_token *token, const char *name)
 {
     const struct quadhsm_attribute wanted = quadhsm_text(CKA_QUADHSM_NAME, name);
-    struct quadhsm_object **list = NULL;
-    size_t count = 0;
+    OBJECTS_SCOPED struct objects found = {0};
 
-    if (quadhsm_find(token, &wanted, 1, 2, &list, &count) == QUADHSM_OK && count == 1) {
+    if (quadhsm_find(token, &wanted, 1, 2, &found.list, &found.count) == QUADHSM_OK &&
+        found.count == 1) {
         output_say(&cli->output,
                    "the name %s has no version left, and stays taken; `quadhsm key destroy %s` "
                    "frees it",
@@ -497,14 +477,13 @@ static void say_no_newest(struct cli *cli, struct quadhsm_token *token, const ch
                    "`quadhsm key rotate %s` makes one",
                    name, name);
     }
-    quadhsm_objects_free(list, count);
 }
 
 uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
                             const struct keyref_set *set)
 {
     const struct keyref_object *gone = marked_newest(set);
-    struct quadhsm_object *head = NULL;
+    OBJECT_SCOPED struct quadhsm_object *head = NULL;
     char name[KEY_NAME_SIZE_MAX + 1];
     uint64_t newest = 0;
 
@@ -514,7 +493,6 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
     (void)snprintf(name, sizeof name, "%.*s", (int)gone->name.size, (const char *)gone->name.base);
     if (quadhsm_find_name(token, name, &head) == QUADHSM_OK) {
         (void)quadhsm_object_number(head, CKA_QUADHSM_VERSION, &newest);
-        quadhsm_object_free(head);
     }
     if (newest == gone->version) {
         say_no_newest(cli, token, name);

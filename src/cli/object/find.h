@@ -13,8 +13,8 @@ struct keyfind {
     struct quadhsm_object *objects[KEYFIND_MAX];
     size_t count;
     bool more; /* there are more than KEYFIND_MAX */
-    /* Except after keyfind_query(), @objects are those that are marked KEYREF_NAMED in @set. The
-     * pool owns them, and the source of each description. */
+    /* @objects are those that are marked KEYREF_NAMED in @set. The pool owns them, and the source
+     * of each description. */
     struct keyref_set set;
     const struct quadhsm_object *head; /* the name object of the version or name, or NULL */
     struct quadhsm_object **pool;
@@ -37,13 +37,15 @@ int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char 
 /* Also read all objects of @key_name after keyfind_catch_up(), and choose again for @name. */
 int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
                          const char *name, struct keyfind *found);
-/* Find the objects with all these attributes. @name is for the error message. */
-int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
-                  const char *name, struct keyfind *ret_found);
 void keyfind_close(struct keyfind *found);
 
-/* Make one linearizable read. Afterwards no node gives this client an older answer. Returns an
- * error of quadhsm_find(), and reports nothing. */
+/* Find up to KEYFIND_MAX objects with all these attributes. @name is for the error message. Returns
+ * an exit status. */
+int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
+                  const char *name, struct objects *ret_found);
+
+/* Make one linearizable read. Afterwards no node gives this client an older answer, which could
+ * lack the keys of the previous command. Returns an exit status. */
 int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token);
 
 /* For commands that cannot be undone. These two return an exit status. The first one refuses the

@@ -74,7 +74,7 @@ static void pack_state(const struct quadhsm_object *object, struct listing_row *
     keyfind_describe(object, &described);
     (void)quadhsm_object_number(object, CKA_QUADHSM_STATE, &state);
     row->state = (uint8_t)state;
-    row->disabled = attrlist_flag_of(object, CKA_QUADHSM_DISABLED);
+    row->disabled = quadhsm_object_flag(object, CKA_QUADHSM_DISABLED);
     row->outside_dates = state == QUADHSM_ACTIVE && is_outside_dates(object);
     row->is_head = keyref_is_head(&described);
     row->is_hmac = described.part == KEY_NAME_HMAC;

@@ -262,47 +262,41 @@ static QH_RESULT plan_type(const char *type, struct keyplan *plan, const char **
     return plan_curve(type, false, plan, ret_problem);
 }
 
-void keyplan_random_id(uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size)
+struct keyplan_id keyplan_random_id(void)
 {
-    randombytes_buf(ret_id, RANDOM_ID_SIZE);
-    *ret_size = RANDOM_ID_SIZE;
+    struct keyplan_id id = {.size = RANDOM_ID_SIZE};
+
+    randombytes_buf(id.bytes, id.size);
+    return id;
 }
 
-QH_RESULT keyplan_id(const char *id_hex, uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size,
-                     const char **ret_problem)
+bool keyplan_read_id(const char *hex, struct keyplan_id *ret_id)
 {
-    size_t size = paste_id(id_hex, ret_id, KEYPLAN_ID_SIZE_MAX);
-
-    if (size == 0) {
-        *ret_problem = "an id is 1 to 64 bytes in hexadecimal: write for example --id 01a0";
-        return QH_EINVAL;
-    }
-    *ret_size = size;
-    return QH_OK;
+    ret_id->size = paste_id(hex, ret_id->bytes, sizeof(ret_id->bytes));
+    return ret_id->size > 0;
 }
 
 static void add_common(struct attrlist *list, const struct keyplan *plan, const char *label)
 {
     attrlist_add_text(list, CKA_LABEL, label);
-    if (plan->id_size > 0) {
-        attrlist_add(list, CKA_ID, plan->id, plan->id_size);
+    if (plan->id.size > 0) {
+        attrlist_add(list, CKA_ID, plan->id.bytes, plan->id.size);
     }
 }
 
 QH_RESULT keyplan_generate(const char *type, const char *label, const char *id_hex,
                            bool extractable, struct keyplan *ret_plan, const char **ret_problem)
 {
-    enum qh_err err;
-
     *ret_plan = (struct keyplan){0};
-    err = plan_type(type, ret_plan, ret_problem);
-    if (err == QH_OK && id_hex != NULL) {
-        err = keyplan_id(id_hex, ret_plan->id, &ret_plan->id_size, ret_problem);
-    } else if (err == QH_OK && !ret_plan->pair) {
-        keyplan_random_id(ret_plan->id, &ret_plan->id_size);
+    if (plan_type(type, ret_plan, ret_problem) != QH_OK) {
+        return QH_EINVAL;
     }
-    if (err != QH_OK) {
-        return err;
+    if (id_hex != NULL && !keyplan_read_id(id_hex, &ret_plan->id)) {
+        *ret_problem = KEYPLAN_ID_RULE;
+        return QH_EINVAL;
+    }
+    if (id_hex == NULL && !ret_plan->pair) {
+        ret_plan->id = keyplan_random_id();
     }
     add_common(&ret_plan->first, ret_plan, label);
     if (ret_plan->pair) {

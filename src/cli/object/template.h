@@ -8,6 +8,12 @@
 #include "crypto/key/parts.h"
 
 #define KEYPLAN_ID_SIZE_MAX 64u
+#define KEYPLAN_ID_RULE "an id is 1 to 64 bytes in hexadecimal: write for example --id 01a0"
+
+struct keyplan_id {
+    uint8_t bytes[KEYPLAN_ID_SIZE_MAX];
+    size_t size;
+};
 
 /* A request to generate a key. Attributes point into the struct and to the caller's texts, so the
  * struct must not be moved. */
@@ -17,8 +23,7 @@ struct keyplan {
     bool slow;               /* generating it takes a while */
     struct attrlist first;   /* template of the secret key, or of the public key */
     struct attrlist private; /* template of the private key of a pair */
-    uint8_t id[KEYPLAN_ID_SIZE_MAX];
-    size_t id_size; /* 0: the cluster sets the id */
+    struct keyplan_id id;    /* empty: the cluster sets the id */
 };
 
 /* @type is rsa:2048, ec:P-256, ed25519, x25519, aes:256, hmac:256, ml-dsa-65 ... If @id_hex is
@@ -27,12 +32,10 @@ struct keyplan {
 QH_RESULT keyplan_generate(const char *type, const char *label, const char *id_hex,
                            bool extractable, struct keyplan *ret_plan, const char **ret_problem);
 
-/* Read an id: 1 to KEYPLAN_ID_SIZE_MAX bytes in hexadecimal. Errors: QH_EINVAL, with
- * *ret_problem. */
-QH_RESULT keyplan_id(const char *id_hex, uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size,
-                     const char **ret_problem);
+/* Returns false if @hex breaks KEYPLAN_ID_RULE. */
+bool keyplan_read_id(const char *hex, struct keyplan_id *ret_id);
 /* Eight random bytes. */
-void keyplan_random_id(uint8_t ret_id[KEYPLAN_ID_SIZE_MAX], size_t *ret_size);
+struct keyplan_id keyplan_random_id(void);
 
 /* Add all attributes for uses, true or false, for an object of this class and CKK_*. @sign_only is
  * for an RSA pair that does not encrypt. */

@@ -24,48 +24,31 @@ struct quadhsm_mechanism transfer_mechanism(uint64_t hash)
 }
 
 /* The role co cannot read the rules. A node refuses a size before it computes anything. */
-int transfer_generate(struct quadhsm_token *token, unsigned bits, const struct attrlist *public,
-                      const struct attrlist *private, struct quadhsm_object **ret_public,
-                      struct quadhsm_object **ret_private)
+int transfer_generate(struct quadhsm_token *token, unsigned bits, const struct attrlist *both,
+                      struct quadhsm_object **ret_public, struct quadhsm_object **ret_private)
 {
     static const unsigned sizes[] = {3072, 4096, 6144, KEY_RSA_BITS_MAX};
-    static const uint8_t exponent[] = {0x01, 0x00, 0x01};
     const struct quadhsm_mechanism mechanism = {.type = CKM_RSA_PKCS_KEY_PAIR_GEN};
     size_t count = bits > 0 ? 1 : sizeof(sizes) / sizeof(sizes[0]);
+    struct attrlist private =
+        *ATTRLIST(quadhsm_flag(CKA_PRIVATE, true), quadhsm_flag(CKA_SENSITIVE, true),
+                  quadhsm_flag(CKA_EXTRACTABLE, false), quadhsm_flag(CKA_SIGN, false),
+                  quadhsm_flag(CKA_DECRYPT, false), quadhsm_flag(CKA_UNWRAP, true));
     int err = QUADHSM_EKEYSIZE;
 
+    attrlist_add_all(&private, both);
     for (size_t i = 0; i < count && err == QUADHSM_EKEYSIZE; i++) {
-        struct attrlist sized = {.count = 0};
+        struct attrlist public =
+            *ATTRLIST(quadhsm_flag(CKA_PRIVATE, false), quadhsm_flag(CKA_VERIFY, false),
+                      quadhsm_flag(CKA_ENCRYPT, false), quadhsm_flag(CKA_WRAP, true),
+                      quadhsm_bytes(CKA_PUBLIC_EXPONENT, "\x01\x00\x01", 3));
 
-        for (size_t j = 0; j < public->count; j++) {
-            attrlist_add(&sized, public->list[j].type, public->list[j].value, public->list[j].size);
-        }
-        attrlist_add_number(&sized, CKA_MODULUS_BITS, bits > 0 ? bits : sizes[i]);
-        attrlist_add(&sized, CKA_PUBLIC_EXPONENT, exponent, sizeof(exponent));
-        err = quadhsm_generate_pair(token, &mechanism, sized.list, sized.count, private->list,
-                                    private->count, ret_public, ret_private);
+        attrlist_add_all(&public, both);
+        attrlist_add_number(&public, CKA_MODULUS_BITS, bits > 0 ? bits : sizes[i]);
+        err = quadhsm_generate_pair(token, &mechanism, public.list, public.count, private.list,
+                                    private.count, ret_public, ret_private);
     }
     return err;
-}
-
-static int make_pair(struct transfer *transfer)
-{
-    struct attrlist public = {.count = 0};
-    struct attrlist private = {.count = 0};
-
-    attrlist_add_flag(&public, CKA_TOKEN, false);
-    attrlist_add_flag(&public, CKA_VERIFY, false);
-    attrlist_add_flag(&public, CKA_ENCRYPT, false);
-    attrlist_add_flag(&public, CKA_WRAP, true);
-    attrlist_add_flag(&private, CKA_TOKEN, false);
-    attrlist_add_flag(&private, CKA_PRIVATE, true);
-    attrlist_add_flag(&private, CKA_SENSITIVE, true);
-    attrlist_add_flag(&private, CKA_EXTRACTABLE, false);
-    attrlist_add_flag(&private, CKA_SIGN, false);
-    attrlist_add_flag(&private, CKA_DECRYPT, false);
-    attrlist_add_flag(&private, CKA_UNWRAP, true);
-    return transfer_generate(transfer->token, 0, &public, &private, &transfer->public,
-                             &transfer->private);
 }
 
 static QH_RESULT open_public(struct transfer *transfer)
@@ -90,7 +73,8 @@ int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer
     if (transfer != NULL) {
         transfer->token = token;
         progress = progress_begin(&cli->output, true, "the cluster makes a pair for the transfer");
-        err = make_pair(transfer);
+        err = transfer_generate(token, 0, ATTRLIST(quadhsm_flag(CKA_TOKEN, false)),
+                                &transfer->public, &transfer->private);
         progress_end(progress);
     }
     if (err == QUADHSM_OK) {

@@ -31,12 +31,11 @@ int transfer_wrapped(struct transfer *transfer, struct bytes wrapped, uint64_t m
 struct bytes transfer_modulus(const struct transfer *transfer);
 struct bytes transfer_exponent(const struct transfer *transfer);
 
-/* Generate an RSA pair from templates without a size and an exponent. If @bits is 0, the size is
- * the first of 3072, 4096, 6144 and 8192 that the partition's rules allow. Returns a code of
- * quadhsm.h. Owns: quadhsm_object_free() for both halves. */
-int transfer_generate(struct quadhsm_token *token, unsigned bits, const struct attrlist *public,
-                      const struct attrlist *private, struct quadhsm_object **ret_public,
-                      struct quadhsm_object **ret_private);
+/* Generate an RSA pair that only wraps and unwraps. Both halves get the attributes of @both. If
+ * @bits is 0, the size is the first of 3072, 4096, 6144 and 8192 that the partition's rules allow.
+ * Returns a code of quadhsm.h. Owns: quadhsm_object_free() for both halves. */
+int transfer_generate(struct quadhsm_token *token, unsigned bits, const struct attrlist *both,
+                      struct quadhsm_object **ret_public, struct quadhsm_object **ret_private);
 
 /* CKM_RSA_AES_KEY_WRAP with this hash for OAEP and its mask, and an AES key of 256 bits. */
 struct quadhsm_mechanism transfer_mechanism(uint64_t hash);

@@ -243,24 +243,22 @@ static int choose_version(struct message *message)
     struct usekey *key = message->key;
     struct bytes name = attrlist_bytes_of(key->object, CKA_QUADHSM_NAME);
     struct bytes wanted = {message->envelope.id, message->envelope.id_size};
-    struct quadhsm_object **versions = NULL;
+    OBJECTS_SCOPED struct objects versions = {0};
     char text[KEY_NAME_SIZE_MAX + 1];
-    size_t count = 0;
     int err;
 
     if (name.size == 0 || bytes_compare(id_of(key->object), wanted) == 0) {
         return EXIT_DONE;
     }
     (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
-    err = quadhsm_find_versions(key->token, text, &versions, &count);
-    for (size_t i = 0; i < count && key->made == NULL; i++) {
-        if (bytes_compare(id_of(versions[i]), wanted) == 0) {
-            key->object = key->made = versions[i];
-            versions[i] = NULL;
+    err = quadhsm_find_versions(key->token, text, &versions.list, &versions.count);
+    for (size_t i = 0; i < versions.count && key->made == NULL; i++) {
+        if (bytes_compare(id_of(versions.list[i]), wanted) == 0) {
+            key->object = key->made = versions.list[i];
+            versions.list[i] = NULL;
             keyinfo_of(key->object, &key->info);
         }
     }
-    quadhsm_objects_free(versions, count);
     return err == QUADHSM_OK || err == QUADHSM_ENOTFOUND ? EXIT_DONE : usekey_fail(key, err, NULL);
 }
 

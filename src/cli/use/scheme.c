@@ -262,7 +262,7 @@ QH_RESULT scheme_choose(const struct scheme_wish *wish, struct scheme *ret_schem
     while (use->flag != wish->use) {
         use++;
     }
-    if (hurdle != HURDLE_TYPE && !attrlist_flag_of(wish->key, use->attribute)) {
+    if (hurdle != HURDLE_TYPE && !quadhsm_object_flag(wish->key, use->attribute)) {
         (void)snprintf(ret_detail, SCHEME_TEXT_ROOM,
                        "its %s is false; `quadhsm key list` shows the uses of each key",
                        use->attribute_name);

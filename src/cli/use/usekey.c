@@ -374,7 +374,7 @@ static int authenticate(struct usekey *key)
     SECRET_SCOPED struct secret *pin = NULL;
     int status, err;
 
-    if (!attrlist_flag_of(key->object, CKA_ALWAYS_AUTHENTICATE)) {
+    if (!quadhsm_object_flag(key->object, CKA_ALWAYS_AUTHENTICATE)) {
         return EXIT_DONE;
     }
     if (cli_given(cli, "user-key") || (pin_file != NULL && stream_is_named(pin_file))) {

@@ -1,0 +1,205 @@
+/* Looks for keys before they are imported, and reports the imported objects. See importer.h. */
+#include "cli/key/importer.h"
+
+#include "base/assert.h"
+#include "cli/key/names.h"
+#include "cli/object/describe.h"
+
+int importer_open(struct importer *importer)
+{
+    int status = cli_open_logged_in(importer->cli, QUADHSM_CO, &importer->token);
+
+    return status == EXIT_DONE ? keyfind_catch_up(importer->cli, importer->token) : status;
+}
+
+void importer_close(struct importer *importer)
+{
+    for (unsigned i = 0; i < importer->count; i++) {
+        quadhsm_object_free(importer->objects[i]);
+    }
+    quadhsm_token_close(importer->token);
+}
+
+void importer_describe(const struct importer *importer, uint64_t object_class, uint64_t key_type,
+                       struct attrlist *template)
+{
+    attrlist_add_number(template, CKA_CLASS, object_class);
+    attrlist_add_number(template, CKA_KEY_TYPE, key_type);
+    attrlist_add_text(template, CKA_LABEL, importer->label);
+    attrlist_add(template, CKA_ID, importer->id.bytes, importer->id.size);
+    keyplan_add_protection(template, object_class,
+                           options_flag(&importer->cli->options, "extractable"));
+    keynames_add_name(importer->cli, template);
+    if (importer->trial) {
+        attrlist_replace(template, CKA_TOKEN, "\0", 1);
+    }
+}
+
+/* ---- what is there already ---- */
+
+/* A secret key without a check value cannot be compared, so it counts as another key. */
+static bool is_same(const struct quadhsm_object *object, const struct attrlist *identity)
+{
+    return keyfind_agrees(object, identity) &&
+           (!attrlist_class_is(object, CKO_SECRET_KEY) ||
+            attrlist_bytes_of(object, CKA_CHECK_VALUE).size > 0);
+}
+
+int importer_look(const struct importer *importer, enum importer_place place,
+                  const struct attrlist *template, const struct attrlist *identity,
+                  struct quadhsm_object **ret_object)
+{
+    struct cli *cli = importer->cli;
+    OBJECTS_SCOPED struct objects found = {0};
+    struct attrlist query = {.count = 0};
+    const char *what = "keys with the same id";
+    int status;
+
+    attrlist_add_from(&query, template, CKA_CLASS);
+    if (place == IMPORTER_BY_ID) {
+        attrlist_add_from(&query, template, CKA_ID);
+    } else if (place == IMPORTER_BY_LABEL) {
+        what = "keys with the same label";
+        attrlist_add_from(&query, template, CKA_LABEL);
+        attrlist_add_from(&query, template, CKA_EXTRACTABLE);
+        attrlist_add_all(&query, identity);
+    } else {
+        what = options_text(&cli->options, "name");
+        attrlist_add_from(&query, template, CKA_QUADHSM_NAME);
+        attrlist_add_number(&query, CKA_QUADHSM_VERSION,
+                            options_number(&cli->options, "version", 1));
+        attrlist_add_all(&query, identity);
+    }
+    status = keyfind_query(cli, importer->token, &query, what, &found);
+    for (size_t i = 0; place == IMPORTER_BY_ID && i < found.count; i++) {
+        if (!is_same(found.list[i], identity)) {
+            return output_fail(&cli->output, QH_EEXIST,
+                               "another key of the partition has this id; give this one a "
+                               "different --id, or destroy that one",
+                               "importing %s", importer->label);
+        }
+    }
+    if (found.count > 0) {
+        size_t index = place == IMPORTER_BY_VERSION ? found.count - 1 : 0;
+
+        *ret_object = found.list[index];
+        found.list[index] = NULL;
+    }
+    return status;
+}
+
+int importer_warn_label(const struct importer *importer, const struct attrlist *template)
+{
+    struct bytes name = attrlist_value(template, CKA_QUADHSM_NAME);
+    OBJECTS_SCOPED struct objects found = {0};
+    struct attrlist query = {.count = 0};
+    int status;
+
+    attrlist_add_from(&query, template, CKA_CLASS);
+    attrlist_add_from(&query, template, CKA_LABEL);
+    status =
+        keyfind_query(importer->cli, importer->token, &query, "keys with the same label", &found);
+    for (size_t i = 0; i < found.count; i++) {
+        if (name.size == 0 ||
+            bytes_compare(attrlist_bytes_of(found.list[i], CKA_QUADHSM_NAME), name) != 0) {
+            (void)fprintf(importer->cli->output.err,
+                          "quadhsm: warning: another key has the label %s, and an application that "
+                          "asks for it may get either; name them by id, or destroy one\n",
+                          importer->label);
+            break;
+        }
+    }
+    return status;
+}
+
+/* ---- the objects ---- */
+
+void importer_add(struct importer *importer, struct quadhsm_object *object, bool made)
+{
+    if (importer->trial) {
+        quadhsm_object_free(object);
+        return;
+    }
+    QH_ASSERT(importer->count < IMPORTER_OBJECTS_MAX);
+    importer->objects[importer->count] = object;
+    importer->made[importer->count++] = made;
+}
+
+int importer_create(struct importer *importer, const struct attrlist *template, const char *doing)
+{
+    struct quadhsm_object *object = NULL;
+    int err = quadhsm_create(importer->token, template->list, template->count, &object);
+
+    if (err != QUADHSM_OK) {
+        return cli_fail(importer->cli, err, "%s of %s", doing, importer->label);
+    }
+    importer_add(importer, object, true);
+    return EXIT_DONE;
+}
+
+/* Leave only the new objects that cannot be destroyed. The first failure ends the attempts, because
+ * each of them may wait for a cluster that does not answer. */
+static void take_back(struct importer *importer)
+{
+    unsigned destroyed = 0;
+    int err = QUADHSM_OK;
+
+    for (unsigned i = importer->count; i-- > 0;) {
+        if (importer->made[i] && err == QUADHSM_OK) {
+            err = quadhsm_destroy(importer->token, importer->objects[i]->id);
+            destroyed += err == QUADHSM_OK ? 1 : 0;
+        }
+        if (!importer->made[i] || err == QUADHSM_OK) {
+            quadhsm_object_free(importer->objects[i]);
+            importer->objects[i] = NULL;
+        }
+    }
+    if (err != QUADHSM_OK) {
+        (void)fprintf(importer->cli->output.err,
+                      "quadhsm: warning: a part of the import stays, because it cannot be "
+                      "destroyed (%s); run the command again to complete it\n",
+                      quadhsm_error_message(err));
+    } else if (destroyed > 0) {
+        (void)fprintf(
+            importer->cli->output.err,
+            "quadhsm: the objects that were imported before the failure are destroyed again\n");
+    }
+}
+
+void importer_report(struct importer *importer, int status)
+{
+    static const char *const heads[] = {"id",    "label",       "type", "size",
+                                        "usage", "check value", "",     NULL};
+    const struct output *output = &importer->cli->output;
+    JSON_SCOPED json_t *lists = json_pack("{s:[], s:[]}", "imported", "present");
+    SCOPED(table_close) struct table table;
+    bool stops_libp11 = false;
+
+    if (status != EXIT_DONE) {
+        take_back(importer);
+    }
+    table_init(&table, heads);
+    for (unsigned i = 0; i < importer->count; i++) {
+        bool made = importer->made[i];
+        struct keyinfo info;
+
+        if (importer->objects[i] == NULL) {
+            continue;
+        }
+        keyinfo_of(importer->objects[i], &info);
+        keyinfo_add_cells(&info, &table);
+        table_cell(&table, STYLE_PLAIN, "%s", info.check_value[0] != '\0' ? info.check_value : "-");
+        table_cell(&table, made ? STYLE_GOOD : STYLE_DIM, made ? "imported" : "was there already");
+        (void)json_array_append_new(json_object_get(lists, made ? "imported" : "present"),
+                                    keyinfo_json(&info));
+        stops_libp11 = stops_libp11 || (made && keyinfo_object_stops_libp11(importer->objects[i]));
+    }
+    if (!output->json) {
+        table_print(&table, output, 0, table.count > 0);
+    } else if (status == EXIT_DONE) {
+        output_json(output, json_incref(lists));
+    }
+    if (stops_libp11) {
+        keyinfo_warn_libp11(output);
+    }
+}
