@@ -139,7 +139,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/manual/manual.c src/cli/manual/manual.h \
 	src/cli/migrate/compare.c src/cli/migrate/compare.h \
 	src/cli/migrate/copy.c src/cli/migrate/copy.h \
-	src/cli/migrate/existing.c src/cli/migrate/existing.h \
 	src/cli/migrate/migrate.c \
 	src/cli/migrate/report.c \
 	src/cli/object/attrlist.c src/cli/object/attrlist.h \

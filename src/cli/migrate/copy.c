@@ -1,6 +1,7 @@
 /* Copies one object of another module into a partition. See copy.h. */
 #include "cli/migrate/copy.h"
 
+#include <search.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,6 +61,7 @@ static const struct {
 };
 #define COPIED_COUNT (sizeof(copied) / sizeof(copied[0]))
 #define IDENTITY_MAX 4u
+#define NAME_DIGEST_SIZE 16u
 #define TOO_WEAK "too weak, unless the partition's rules allow old keys"
 
 struct copy {
@@ -252,6 +254,63 @@ static void describe(struct copy *copy)
 
 /* ---- what is there already ---- */
 
+/* The objects with one class, label and id, as they were at the first request. */
+struct name {
+    uint8_t digest[NAME_DIGEST_SIZE]; /* It comes first, because it is the key of the search. */
+    struct objects found;
+};
+
+static int compare_names(const void *left, const void *right)
+{
+    return sodium_compare(left, right, NAME_DIGEST_SIZE);
+}
+
+static void free_name(void *name)
+{
+    attrlist_objects_cleanup(&((struct name *)name)->found);
+    free(name);
+}
+
+void migrate_forget(struct migration *migration)
+{
+    tdestroy(migration->names, free_name);
+    migration->names = NULL;
+}
+
+/* The cluster is asked once for each name. The time therefore grows with the number of objects and
+ * not with its square, even if thousands of them have the same name. Returns a code of quadhsm.h.
+ */
+static int find_name(struct migration *migration, const struct attrlist *query,
+                     struct objects **ret_found)
+{
+    struct name *name = calloc(1, sizeof(*name)), **known;
+    crypto_generichash_state state;
+
+    if (name == NULL) {
+        return QUADHSM_ENOMEM;
+    }
+    (void)crypto_generichash_init(&state, NULL, 0, sizeof(name->digest));
+    for (size_t i = 0; i < query->count; i++) {
+        const uint64_t head[] = {query->list[i].type, query->list[i].size};
+
+        (void)crypto_generichash_update(&state, (const uint8_t *)head, sizeof(head));
+        (void)crypto_generichash_update(&state, query->list[i].value, query->list[i].size);
+    }
+    (void)crypto_generichash_final(&state, name->digest, sizeof(name->digest));
+    known = tsearch(name, &migration->names, compare_names);
+    if (known == NULL) {
+        free(name);
+        return QUADHSM_ENOMEM;
+    }
+    *ret_found = &(*known)->found;
+    if (*known != name) {
+        free(name);
+        return QUADHSM_OK;
+    }
+    return quadhsm_find(migration->token, query->list, query->count, 0, &name->found.list,
+                        &name->found.count);
+}
+
 /* Compare the resulting public keys, because points and curves have several encodings. */
 static bool same_public(const struct copy *copy, const struct quadhsm_object *ours)
 {
@@ -302,7 +361,7 @@ static bool looks_same(const struct copy *copy, const struct quadhsm_object *our
 
 /* Find the object in @name that equals the source's object, or NULL. Keys are compared by using
  * them, because different keys may have the same readable attributes. */
-static int find_same(struct copy *copy, const struct there_name *name,
+static int find_same(struct copy *copy, const struct objects *name,
                      struct quadhsm_object ***ret_same)
 {
     struct migrate_comparison result = {.verdict = VERDICT_NONE};
@@ -335,13 +394,13 @@ static int look(struct copy *copy)
 {
     struct quadhsm_object **same = NULL;
     struct attrlist query = {.count = 0};
-    struct there_name *name = NULL;
+    struct objects *name = NULL;
     int err;
 
     attrlist_add_from(&query, &copy->template, CKA_CLASS);
     attrlist_add_from(&query, &copy->template, CKA_LABEL);
     attrlist_add_from(&query, &copy->template, CKA_ID);
-    err = there_find(copy->migration->there, &query, &name);
+    err = find_name(copy->migration, &query, &name);
     if (err == QUADHSM_OK) {
         err = find_same(copy, name, &same);
     }

@@ -3,7 +3,6 @@
 #define QH_CLI_MIGRATE_COPY_H
 
 #include "cli/foreign/module.h"
-#include "cli/migrate/existing.h"
 #include "cli/object/describe.h"
 #include "cli/object/transfer.h"
 
@@ -35,7 +34,7 @@ struct migration {
     struct transfer *transfer; /* NULL with @dry_run */
     bool dry_run, extractable;
     char no_wrapping[SOURCE_WHY_ROOM]; /* why the source cannot wrap; "" if it can */
-    struct there *there;
+    void *names; /* a tree of tsearch(), with the objects that the partition has under each name */
 };
 
 /* Is it a private or secret key? */
@@ -46,6 +45,8 @@ bool migrate_is_hidden(const struct migrate_item *item);
  * cannot be reached, the other token is gone, or there is no memory. That was then reported. */
 int migrate_copy(struct migration *migration, CK_OBJECT_HANDLE object,
                  struct migrate_item *ret_item);
+/* Release what migrate_copy() has learnt about the partition. */
+void migrate_forget(struct migration *migration);
 
 /* Reports the result of a migration for people and for programs: how many objects of each kind were
  * copied, which ones were not and why. The exit status summarizes it. Thread: one. */

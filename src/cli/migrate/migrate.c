@@ -91,19 +91,17 @@ static int copy_and_report(struct migration *migration)
     size_t count = 0;
     int status;
 
-    migration->there = there_new(migration->token, total);
-    if (items == NULL || migration->there == NULL) {
-        status = output_fail(&migration->cli->output, QH_ENOMEM, NULL, "copying");
-    } else {
-        catch_interrupt();
-        status = copy_all(migration, items, &count);
-        if (count > 0 || status == EXIT_DONE) {
-            int reported = migrate_report(migration, items, count, total);
-
-            status = status != EXIT_DONE ? status : reported;
-        }
+    if (items == NULL) {
+        return output_fail(&migration->cli->output, QH_ENOMEM, NULL, "copying");
     }
-    there_free(migration->there);
+    catch_interrupt();
+    status = copy_all(migration, items, &count);
+    migrate_forget(migration);
+    if (count > 0 || status == EXIT_DONE) {
+        int reported = migrate_report(migration, items, count, total);
+
+        status = status != EXIT_DONE ? status : reported;
+    }
     return status;
 }
 
