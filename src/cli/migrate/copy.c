@@ -12,11 +12,11 @@
 #include "cli/object/template.h"
 #include "crypto/key/key.h"
 
-#define DATA 0x01u
-#define CERTIFICATE 0x02u
-#define PUBLIC 0x04u
-#define PRIVATE 0x08u
-#define SECRET 0x10u
+#define DATA (1u << CKO_DATA)
+#define CERTIFICATE (1u << CKO_CERTIFICATE)
+#define PUBLIC (1u << CKO_PUBLIC_KEY)
+#define PRIVATE (1u << CKO_PRIVATE_KEY)
+#define SECRET (1u << CKO_SECRET_KEY)
 #define PAIR (PUBLIC | PRIVATE)
 #define KEYS (PAIR | SECRET)
 
@@ -69,36 +69,20 @@ struct copy {
     const struct source *source;
     CK_OBJECT_HANDLE object;
     struct migrate_item *item;
-    unsigned set; /* of one class */
+    unsigned set; /* of one class; 0 if the cluster has no such class */
     bool weak;    /* a legacy key, which only some partitions accept */
     struct attrlist template, identity;
     struct secret *values[COPIED_COUNT + IDENTITY_MAX]; /* the values that the lists borrow */
     size_t value_count;
 };
 
-static void decide(struct copy *copy, enum migrate_fate fate, const char *why)
+/* Returns EXIT_DONE, because the migration goes on whatever the fate of one object is. */
+static int decide(struct copy *copy, enum migrate_fate fate, const char *why)
 {
     copy->item->decided = true;
     copy->item->fate = fate;
     (void)snprintf(copy->item->why, sizeof(copy->item->why), "%s", why);
-}
-
-static unsigned set_of(CK_OBJECT_CLASS object_class)
-{
-    switch (object_class) {
-    case CKO_DATA:
-        return DATA;
-    case CKO_CERTIFICATE:
-        return CERTIFICATE;
-    case CKO_PUBLIC_KEY:
-        return PUBLIC;
-    case CKO_PRIVATE_KEY:
-        return PRIVATE;
-    case CKO_SECRET_KEY:
-        return SECRET;
-    default:
-        return 0;
-    }
+    return EXIT_DONE;
 }
 
 static bool type_is_supported(unsigned set, CK_KEY_TYPE key_type)
@@ -199,15 +183,6 @@ static enum qh_err read_template(struct copy *copy)
     return err;
 }
 
-/* Return an attribute of the copy's template, or an empty span. */
-static struct bytes template_bytes(const struct copy *copy, CK_ATTRIBUTE_TYPE type)
-{
-    const struct quadhsm_attribute *attribute = attrlist_find(&copy->template, type);
-
-    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
-                             : (struct bytes){NULL, 0};
-}
-
 /* Read the attributes that distinguish two objects with the same label and id. Secret keys are
  * compared by using them, because tokens compute CKA_CHECK_VALUE differently. */
 static enum qh_err read_identity(struct copy *copy)
@@ -234,22 +209,6 @@ static enum qh_err read_identity(struct copy *copy)
         break;
     }
     return err;
-}
-
-static void describe(struct copy *copy)
-{
-    const struct quadhsm_attribute *label = attrlist_find(&copy->template, CKA_LABEL);
-    const struct quadhsm_attribute *id = attrlist_find(&copy->template, CKA_ID);
-
-    if (label != NULL && label->size > 0) {
-        output_safe(label->value, label->size, copy->item->label, sizeof(copy->item->label));
-    }
-    if (id != NULL && id->size > 0) {
-        size_t most = (sizeof(copy->item->id) - 1) / 2;
-
-        (void)sodium_bin2hex(copy->item->id, sizeof(copy->item->id), id->value,
-                             id->size > most ? most : id->size);
-    }
 }
 
 /* ---- what is there already ---- */
@@ -320,11 +279,12 @@ static bool same_public(const struct copy *copy, const struct quadhsm_object *ou
     bool same;
 
     if (copy->item->key_type == CKK_RSA) {
-        err = key_import_rsa_public(template_bytes(copy, CKA_MODULUS),
-                                    template_bytes(copy, CKA_PUBLIC_EXPONENT), &public);
+        err = key_import_rsa_public(attrlist_value(&copy->template, CKA_MODULUS),
+                                    attrlist_value(&copy->template, CKA_PUBLIC_EXPONENT), &public);
     } else {
-        err = key_import_ec_public(copy->item->key_type, template_bytes(copy, CKA_EC_PARAMS),
-                                   template_bytes(copy, CKA_EC_POINT), &public);
+        err = key_import_ec_public(copy->item->key_type,
+                                   attrlist_value(&copy->template, CKA_EC_PARAMS),
+                                   attrlist_value(&copy->template, CKA_EC_POINT), &public);
     }
     same = err == QH_OK && public.spki.size == info.size &&
            sodium_memcmp(public.spki.base, info.base, info.size) == 0;
@@ -337,12 +297,9 @@ static bool same_curve(const struct copy *copy, const struct quadhsm_object *obj
 {
     SECRET_SCOPED struct secret *params = NULL;
     const char *here = keyplan_curve_name(attrlist_bytes_of(object, CKA_EC_PARAMS));
-    const char *there = NULL;
+    const char *there;
 
-    if (here == NULL) {
-        return true;
-    }
-    if (source_read(copy->source, copy->object, CKA_EC_PARAMS, &params) != QH_OK ||
+    if (here == NULL || source_read(copy->source, copy->object, CKA_EC_PARAMS, &params) != QH_OK ||
         params == NULL) {
         return true;
     }
@@ -411,7 +368,7 @@ static int look(struct copy *copy)
         /* Each match counts for only one source object, so that duplicates are all copied. */
         quadhsm_object_free(*same);
         *same = NULL;
-        decide(copy, MIGRATE_THERE, "");
+        (void)decide(copy, MIGRATE_THERE, "");
     }
     return EXIT_DONE;
 }
@@ -439,8 +396,8 @@ static int verify(struct copy *copy, const struct quadhsm_object *object)
     int err = migrate_compare(copy->source, copy->object, token, object, &result);
 
     if (err == QUADHSM_OK && result.verdict == VERDICT_OTHER) {
-        decide(copy, MIGRATE_FAILED,
-               "the copy did something else than the key, and was destroyed again");
+        (void)decide(copy, MIGRATE_FAILED,
+                     "the copy did something else than the key, and was destroyed again");
         err = quadhsm_destroy(token, object->id);
     }
     if (err != QUADHSM_OK) {
@@ -454,7 +411,7 @@ static int verify(struct copy *copy, const struct quadhsm_object *object)
 
 /* Record why the cluster refused the object. A refusal because of the object's type or size is
  * permanent. */
-static void refuse(struct copy *copy, int err)
+static int refuse(struct copy *copy, int err)
 {
     const char *detail = quadhsm_error_detail();
     /* Older nodes give no detail for an object that is too large. */
@@ -470,24 +427,21 @@ static void refuse(struct copy *copy, int err)
     } else if (detail[0] == '\0') {
         detail = quadhsm_error_message(err);
     }
-    decide(copy, never ? MIGRATE_LEFT : MIGRATE_FAILED, detail);
+    return decide(copy, never ? MIGRATE_LEFT : MIGRATE_FAILED, detail);
 }
 
+/* Takes over @object. */
 static int settle(struct copy *copy, int err, struct quadhsm_object *object)
 {
-    int status = EXIT_DONE;
+    int status;
 
-    if (err == QUADHSM_OK) {
-        decide(copy, MIGRATE_COPIED, "");
-        if (migrate_is_hidden(copy->item)) {
-            status = verify(copy, object);
-        }
-        quadhsm_object_free(object);
-    } else if (is_fatal(err)) {
-        status = cli_fail(copy->migration->cli, err, "copying %s", copy->item->label);
-    } else {
-        refuse(copy, err);
+    if (err != QUADHSM_OK) {
+        return is_fatal(err) ? cli_fail(copy->migration->cli, err, "copying %s", copy->item->label)
+                             : refuse(copy, err);
     }
+    (void)decide(copy, MIGRATE_COPIED, "");
+    status = migrate_is_hidden(copy->item) ? verify(copy, object) : EXIT_DONE;
+    quadhsm_object_free(object);
     return status;
 }
 
@@ -511,14 +465,12 @@ static int copy_read(struct copy *copy)
     int answer;
 
     if (err == QH_EKEYSIZE || err == QH_ECURVE) {
-        decide(copy, MIGRATE_LEFT, err_message(err));
-        return EXIT_DONE;
+        return decide(copy, MIGRATE_LEFT, err_message(err));
     }
     if (err != QH_OK) {
-        decide(copy, MIGRATE_FAILED,
-               err == QH_EPERM ? "the other module does not let its value be read"
-                               : err_message(err));
-        return EXIT_DONE;
+        return decide(copy, MIGRATE_FAILED,
+                      err == QH_EPERM ? "the other module does not let its value be read"
+                                      : err_message(err));
     }
     answer = transfer_key(copy->migration->transfer, material, &copy->template, &object);
     return settle(copy, answer, object);
@@ -530,17 +482,15 @@ static int copy_key(struct copy *copy)
     struct quadhsm_object *object = NULL;
     struct source_wrapped wrapped;
     char why[SOURCE_WHY_ROOM];
-    enum qh_err err;
+    enum qh_err err = source_wrap(copy->source, copy->object, &wrapped, why);
     int answer;
 
-    err = source_wrap(copy->source, copy->object, &wrapped, why);
     if (err != QH_OK && readable) {
         return copy_read(copy);
     }
     if (err != QH_OK) {
-        decide(copy, MIGRATE_LEFT,
-               copy->migration->no_wrapping[0] != '\0' ? copy->migration->no_wrapping : why);
-        return EXIT_DONE;
+        return decide(copy, MIGRATE_LEFT,
+                      copy->migration->no_wrapping[0] != '\0' ? copy->migration->no_wrapping : why);
     }
     answer = transfer_wrapped(copy->migration->transfer, buffer_bytes(wrapped.bytes),
                               wrapped.mechanism, wrapped.hash, &copy->template, &object);
@@ -557,65 +507,60 @@ static int copy_object(struct copy *copy)
     bool hidden = migrate_is_hidden(copy->item);
 
     if (hidden && !source_flag(copy->source, copy->object, CKA_EXTRACTABLE, false)) {
-        decide(copy, MIGRATE_LEFT,
-               source_flag(copy->source, copy->object, CKA_SENSITIVE, true)
-                   ? "sensitive and not extractable"
-                   : "not extractable");
-        return EXIT_DONE;
+        return decide(copy, MIGRATE_LEFT,
+                      source_flag(copy->source, copy->object, CKA_SENSITIVE, true)
+                          ? "sensitive and not extractable"
+                          : "not extractable");
     }
     if (copy->migration->dry_run) {
         /* Only a real import would show whether the partition's rules accept a weak key. */
         bool weak = hidden && copy->item->key_type == CKK_DES3;
 
-        decide(copy, weak ? MIGRATE_LEFT : MIGRATE_COPIED,
-               weak ? "too weak, unless the partition takes old keys" : "");
-        return EXIT_DONE;
+        return decide(copy, weak ? MIGRATE_LEFT : MIGRATE_COPIED,
+                      weak ? "too weak, unless the partition takes old keys" : "");
     }
     return hidden ? copy_key(copy) : copy_plain(copy);
 }
 
-static bool is_supported(struct copy *copy)
+/* Returns NULL if the cluster can keep the object. */
+static const char *why_unsupported(const struct copy *copy)
 {
     if (copy->set == 0) {
         bool own = copy->item->object_class == CKO_PROFILE ||
                    copy->item->object_class == CKO_MECHANISM ||
                    copy->item->object_class == CKO_HW_FEATURE;
 
-        decide(copy, MIGRATE_LEFT,
-               own ? "it describes the other token" : "objects of this class are not kept here");
-        return false;
+        return own ? "it describes the other token" : "objects of this class are not kept here";
     }
     if (!type_is_supported(copy->set, copy->item->key_type)) {
-        decide(copy, MIGRATE_LEFT, "keys of this type are not kept here");
-        return false;
+        return "keys of this type are not kept here";
     }
     if (copy->set == CERTIFICATE &&
         source_number(copy->source, copy->object, CKA_CERTIFICATE_TYPE, CKC_X_509) != CKC_X_509) {
-        decide(copy, MIGRATE_LEFT, "certificates other than X.509 are not kept here");
-        return false;
+        return "certificates other than X.509 are not kept here";
     }
-    return true;
+    return NULL;
 }
 
 static int consider(struct copy *copy)
 {
-    bool supported = is_supported(copy);
+    const char *unsupported = why_unsupported(copy);
     enum qh_err err = read_template(copy);
     int status;
 
-    describe(copy);
-    if (!supported) {
-        return EXIT_DONE;
+    keyinfo_name(attrlist_value(&copy->template, CKA_LABEL),
+                 attrlist_value(&copy->template, CKA_ID), copy->item->label, copy->item->id);
+    if (unsupported != NULL) {
+        return decide(copy, MIGRATE_LEFT, unsupported);
     }
     if (err == QH_OK) {
         err = read_identity(copy);
     }
     if (err != QH_OK) {
-        decide(copy, err == QH_ELIMIT ? MIGRATE_LEFT : MIGRATE_FAILED,
-               err == QH_ELIMIT
-                   ? explain_text("an attribute has more than %u bytes", ATTRIBUTE_SIZE_MAX)
-                   : "the other module does not tell its attributes");
-        return EXIT_DONE;
+        return decide(copy, err == QH_ELIMIT ? MIGRATE_LEFT : MIGRATE_FAILED,
+                      err == QH_ELIMIT
+                          ? explain_text("an attribute has more than %u bytes", ATTRIBUTE_SIZE_MAX)
+                          : "the other module does not tell its attributes");
     }
     status = look(copy);
     return status == EXIT_DONE && copy->item->fate != MIGRATE_THERE ? copy_object(copy) : status;
@@ -629,7 +574,8 @@ bool migrate_is_hidden(const struct migrate_item *item)
 int migrate_copy(struct migration *migration, CK_OBJECT_HANDLE object,
                  struct migrate_item *ret_item)
 {
-    struct copy *copy = calloc(1, sizeof(*copy));
+    struct copy copy = {
+        .migration = migration, .source = &migration->source, .object = object, .item = ret_item};
     int status;
 
     *ret_item = (struct migrate_item){
@@ -639,25 +585,17 @@ int migrate_copy(struct migration *migration, CK_OBJECT_HANDLE object,
             source_number(&migration->source, object, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION),
         .fate = MIGRATE_FAILED,
     };
-    if (copy == NULL) {
-        return output_fail(&migration->cli->output, QH_ENOMEM, NULL, "copying");
-    }
-    copy->migration = migration;
-    copy->source = &migration->source;
-    copy->object = object;
-    copy->item = ret_item;
-    copy->set = set_of(ret_item->object_class);
-    status = consider(copy);
+    copy.set = ret_item->object_class <= CKO_SECRET_KEY ? 1u << ret_item->object_class : 0;
+    status = consider(&copy);
     if (status == EXIT_DONE && ret_item->fate != MIGRATE_COPIED &&
-        ret_item->fate != MIGRATE_THERE && !source_answers(copy->source)) {
+        ret_item->fate != MIGRATE_THERE && !source_answers(copy.source)) {
         ret_item->decided = false;
         status = output_fail(&migration->cli->output, QH_ESYSTEM,
                              "find out why, and run this command again: it goes on from here",
                              "the other token no longer answers");
     }
-    for (size_t i = 0; i < copy->value_count; i++) {
-        secret_free(copy->values[i]);
+    for (size_t i = 0; i < copy.value_count; i++) {
+        secret_free(copy.values[i]);
     }
-    free(copy);
     return status;
 }

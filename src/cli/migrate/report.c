@@ -1,7 +1,5 @@
-/* Reports the result of a migration, as text or JSON. See report.h. */
+/* Reports the result of a migration, as text or JSON. See copy.h. */
 #include "cli/migrate/copy.h"
-
-#include "cli/object/describe.h"
 
 enum row { ROW_PRIVATE, ROW_SECRET, ROW_PUBLIC, ROW_CERTIFICATE, ROW_DATA, ROW_OTHER, ROWS };
 static const struct {
@@ -76,6 +74,13 @@ static bool came_over(const struct migrate_item *item)
     return item->fate == MIGRATE_COPIED || item->fate == MIGRATE_THERE;
 }
 
+/* Has the migration tried to compare a key of the partition with @item? */
+static bool was_compared(const struct migration *migration, const struct migrate_item *item)
+{
+    return migrate_is_hidden(item) && came_over(item) &&
+           (item->fate == MIGRATE_THERE || !migration->dry_run);
+}
+
 static void count_items(struct tally *tally)
 {
     for (size_t i = 0; i < tally->count; i++) {
@@ -98,53 +103,39 @@ static void count_items(struct tally *tally)
 
 static json_t *item_json(const struct migration *migration, const struct migrate_item *item)
 {
-    json_t *object = json_pack("{s:s, s:o, s:s}", "type", kind_of(item), "label",
-                               cli_json_text(item->label), "id", item->id);
+    bool copied_key = migrate_is_hidden(item) && item->fate == MIGRATE_COPIED;
 
-    if (migrate_is_hidden(item) && came_over(item)) {
-        if (item->fate == MIGRATE_COPIED) {
-            (void)json_object_set_new(object, "wrapped", json_boolean(item->wrapped));
-        }
-        if (item->fate == MIGRATE_THERE || !migration->dry_run) {
-            (void)json_object_set_new(object, "verified", json_boolean(item->verified_by != NULL));
-        }
-        if (item->verified_by != NULL) {
-            (void)json_object_set_new(object, "verified_by", json_string(item->verified_by));
-        }
-    }
-    if (item->why[0] != '\0') {
-        (void)json_object_set_new(object, "why", cli_json_text(item->why));
-    }
-    return object;
+    return json_pack("{s:s, s:o, s:s, s:o*, s:o*, s:s*, s:o*}", "type", kind_of(item), "label",
+                     cli_json_text(item->label), "id", item->id, "wrapped",
+                     copied_key ? json_boolean(item->wrapped) : NULL, "verified",
+                     was_compared(migration, item) ? json_boolean(item->verified_by != NULL) : NULL,
+                     "verified_by", came_over(item) ? item->verified_by : NULL, "why",
+                     item->why[0] != '\0' ? cli_json_text(item->why) : NULL);
 }
 
 static void report_json(const struct migration *migration, const struct tally *tally)
 {
     static const char *const names[FATES] = {"copied", "present", "left", "failed"};
-    json_t *lists[FATES];
     json_t *counts = json_object();
-    json_t *whole;
-    unsigned verified = 0;
+    json_t *whole = json_pack(
+        "{s:o, s:b, s:b, s:o}", "token", cli_json_text(migration->source.name), "dry_run",
+        (int)migration->dry_run, "complete", (int)(tally->count == tally->total), "counts", counts);
 
-    for (unsigned i = 0; i < FATES; i++) {
-        lists[i] = json_array();
+    for (unsigned fate = 0; fate < FATES; fate++) {
+        json_t *list = json_array();
+
+        for (size_t i = 0; i < tally->count; i++) {
+            if (tally->items[i].fate == fate) {
+                (void)json_array_append_new(list, item_json(migration, &tally->items[i]));
+            }
+        }
+        (void)json_object_set_new(counts, names[fate],
+                                  json_integer((json_int_t)json_array_size(list)));
+        (void)json_object_set_new(whole, names[fate], list);
     }
-    for (size_t i = 0; i < tally->count; i++) {
-        (void)json_array_append_new(lists[tally->items[i].fate],
-                                    item_json(migration, &tally->items[i]));
-    }
-    whole = json_pack("{s:o, s:b, s:b, s:o}", "token", cli_json_text(migration->source.name),
-                      "dry_run", (int)migration->dry_run, "complete",
-                      (int)(tally->count == tally->total), "counts", counts);
-    for (unsigned i = 0; i < FATES; i++) {
-        (void)json_object_set_new(counts, names[i],
-                                  json_integer((json_int_t)json_array_size(lists[i])));
-        (void)json_object_set_new(whole, names[i], lists[i]);
-    }
-    for (unsigned row = 0; row < ROWS; row++) {
-        verified += tally->verified[row];
-    }
-    (void)json_object_set_new(counts, "verified", json_integer(verified));
+    (void)json_object_set_new(
+        counts, "verified",
+        json_integer(tally->verified[ROW_PRIVATE] + tally->verified[ROW_SECRET]));
     (void)json_object_set_new(counts, "remaining",
                               json_integer((json_int_t)(tally->total - tally->count)));
     output_json(&migration->cli->output, whole);
@@ -163,10 +154,8 @@ static void add_item(struct table *table, const struct migrate_item *item, enum 
 
 static void print_items(const struct migration *migration, struct table *table)
 {
-    bool any = table->count > 0;
-
-    table_print(table, &migration->cli->output, 0, any);
-    if (any) {
+    if (table->count > 0) {
+        table_print(table, &migration->cli->output, 0, true);
         output_say(&migration->cli->output, "%s", "");
     }
 }
@@ -186,8 +175,7 @@ static void print_lists(const struct migration *migration, const struct tally *t
         if (!came_over(item)) {
             add_item(&stayed, item, item->fate == MIGRATE_FAILED ? STYLE_BAD : STYLE_WARN,
                      item->why);
-        } else if (migrate_is_hidden(item) && item->verified_by == NULL &&
-                   (item->fate == MIGRATE_THERE || !migration->dry_run)) {
+        } else if (was_compared(migration, item) && item->verified_by == NULL) {
             add_item(&unverified, item, STYLE_WARN,
                      "the other token does nothing with it that can be compared");
         }

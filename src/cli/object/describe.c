@@ -1,25 +1,17 @@
 /* Describes keys for output. See describe.h. */
 #include "cli/object/describe.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/template.h"
 #include "client/api/parameter_set.h"
-
-static const char *curve_name(const struct quadhsm_object *object)
-{
-    struct bytes params = attrlist_bytes_of(object, CKA_EC_PARAMS);
-    const char *name = keyplan_curve_name(params);
-
-    return name != NULL ? name : params.size > 0 ? "other" : "";
-}
 
 static const char *class_name(uint64_t object_class)
 {
@@ -77,7 +69,13 @@ static void size_of(const struct quadhsm_object *object, uint64_t key_type, char
     if (set != NULL) {
         (void)snprintf(ret_text, room, "%s", set->name + strlen(key_type_name(key_type)) + 1);
     } else if (key_type == CKK_EC || key_type == CKK_EC_EDWARDS || key_type == CKK_EC_MONTGOMERY) {
-        (void)snprintf(ret_text, room, "%s", curve_name(object));
+        struct bytes params = attrlist_bytes_of(object, CKA_EC_PARAMS);
+        const char *curve = keyplan_curve_name(params);
+
+        (void)snprintf(ret_text, room, "%s",
+                       curve != NULL     ? curve
+                       : params.size > 0 ? "other"
+                                         : "");
     } else if (quadhsm_object_number(object, CKA_MODULUS_BITS, &number)) {
         (void)snprintf(ret_text, room, "%llu", (unsigned long long)number);
     } else if (key_type == CKK_RSA && modulus != NULL) {
@@ -113,38 +111,39 @@ static void usage_of(const struct quadhsm_object *object, char *ret_text, size_t
     }
 }
 
-static void hex_of(const struct quadhsm_attribute *attribute, char *ret_text, size_t room)
+/* The text is cut to fit. */
+static void hex_of(struct bytes value, char *ret_text, size_t room)
 {
-    size_t size = attribute != NULL ? attribute->size : 0;
-
-    size = size > (room - 1) / 2 ? (room - 1) / 2 : size;
     ret_text[0] = '\0';
-    if (size > 0) {
-        (void)sodium_bin2hex(ret_text, room, attribute->value, size);
+    if (value.size > 0) {
+        cli_hex(value.base, (size_t)number_min(value.size, (room - 1) / 2), ret_text, room);
     }
+}
+
+void keyinfo_name(struct bytes label, struct bytes id, char ret_label[KEYINFO_TEXT_ROOM],
+                  char ret_id[KEYINFO_TEXT_ROOM])
+{
+    output_safe((const char *)label.base, label.size, ret_label, KEYINFO_TEXT_ROOM);
+    hex_of(id, ret_id, KEYINFO_TEXT_ROOM);
 }
 
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
 {
-    const struct quadhsm_attribute *label = quadhsm_object_attribute(object, CKA_LABEL);
     uint64_t object_class = attrlist_number_of(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
     bool key;
 
     *ret_info = (struct keyinfo){0};
-    (void)sodium_bin2hex(ret_info->handle, sizeof(ret_info->handle), object->id,
-                         QUADHSM_OBJECT_ID_SIZE);
-    hex_of(quadhsm_object_attribute(object, CKA_ID), ret_info->id, sizeof(ret_info->id));
-    if (label != NULL && label->size > 0) {
-        output_safe(label->value, label->size, ret_info->label, sizeof(ret_info->label));
-    }
+    cli_hex(object->id, sizeof(object->id), ret_info->handle, sizeof(ret_info->handle));
+    keyinfo_name(attrlist_bytes_of(object, CKA_LABEL), attrlist_bytes_of(object, CKA_ID),
+                 ret_info->label, ret_info->id);
     key = quadhsm_object_number(object, CKA_KEY_TYPE, &key_type);
     (void)snprintf(ret_info->type, sizeof(ret_info->type), "%s%s",
                    key ? key_type_name(key_type) : "", class_name(object_class));
     size_of(object, key_type, ret_info->size, sizeof(ret_info->size));
     usage_of(object, ret_info->usage, sizeof(ret_info->usage));
     if (object_class == CKO_SECRET_KEY) {
-        hex_of(quadhsm_object_attribute(object, CKA_CHECK_VALUE), ret_info->check_value,
+        hex_of(attrlist_bytes_of(object, CKA_CHECK_VALUE), ret_info->check_value,
                sizeof(ret_info->check_value));
     }
     ret_info->extractable = quadhsm_object_flag(object, CKA_EXTRACTABLE);

@@ -2,11 +2,7 @@
 #ifndef QH_CLI_OBJECT_DESCRIBE_H
 #define QH_CLI_OBJECT_DESCRIBE_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
+#include "base/bytes.h"
 #include "cli/term/output.h"
 #include "client/quadhsm.h"
 
@@ -23,6 +19,9 @@ struct keyinfo {
     bool extractable, sensitive, is_private;
 };
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info);
+/* Write only the label and the id, as a struct keyinfo has them. */
+void keyinfo_name(struct bytes label, struct bytes id, char ret_label[KEYINFO_TEXT_ROOM],
+                  char ret_id[KEYINFO_TEXT_ROOM]);
 json_t *keyinfo_json(const struct keyinfo *info);
 /* keyinfo_json(), and the name, version, state, times and tags that @object has. */
 json_t *keyinfo_object_json(const struct quadhsm_object *object);
