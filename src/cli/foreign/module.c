@@ -15,35 +15,30 @@
 #define FIND_COUNT 256u
 #define DETAIL_ROOM 512u
 
-static const struct source_words migrate_words = {"other", "choose one with --token or --slot",
-                                                  "source-pin-file"};
-
 /* @what describes the action, for example "logging in to". */
 static int fail(struct cli *cli, const struct source *source, CK_RV rv, const char *what)
 {
     const struct source_words *words = source->words;
-    char detail[DETAIL_ROOM];
+    const char *detail;
     enum qh_err err = QH_ESYSTEM;
 
     switch (rv) {
     case CKR_PIN_INCORRECT:
     case CKR_PIN_LEN_RANGE:
         err = QH_EPIN;
-        (void)snprintf(detail, sizeof(detail), "the %s token refuses the PIN: --%s", words->which,
-                       words->pin_option);
+        detail =
+            explain_text("the %s token refuses the PIN: --%s", words->which, words->pin_option);
         break;
     case CKR_PIN_LOCKED:
         err = QH_EPINLOCKED;
-        (void)snprintf(detail, sizeof(detail), "the %s token's PIN is locked: unlock it there",
-                       words->which);
+        detail = explain_text("the %s token's PIN is locked: unlock it there", words->which);
         break;
     case CKR_USER_PIN_NOT_INITIALIZED:
         err = QH_ENOPIN;
-        (void)snprintf(detail, sizeof(detail), "the %s token has no user PIN yet", words->which);
+        detail = explain_text("the %s token has no user PIN yet", words->which);
         break;
     default:
-        (void)snprintf(detail, sizeof(detail), "the %s module answered CK_RV 0x%lx", words->which,
-                       rv);
+        detail = explain_text("the %s module answered CK_RV 0x%lx", words->which, rv);
     }
     (void)output_fail(&cli->output, err, detail, "%s the %s token", what, words->which);
     return EXIT_FAILED;
@@ -55,11 +50,10 @@ static int load(struct cli *cli, const char *path, struct source *source)
 {
     CK_C_INITIALIZE_ARGS arguments = {.flags = CKF_OS_LOCKING_OK};
     CK_C_GetFunctionList get_list = NULL;
-    void *symbol;
+    void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+    void *symbol = library != NULL ? dlsym(library, "C_GetFunctionList") : NULL;
     CK_RV rv;
 
-    source->library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
-    symbol = source->library != NULL ? dlsym(source->library, "C_GetFunctionList") : NULL;
     if (symbol == NULL) {
         const char *why = dlerror();
 
@@ -79,26 +73,19 @@ static int load(struct cli *cli, const char *path, struct source *source)
     return EXIT_DONE;
 }
 
-/* Copy a blank-padded PKCS#11 string without its padding. */
-static void copy_text(const CK_UTF8CHAR *text, size_t size, char ret_text[SOURCE_NAME_ROOM])
-{
-    while (size > 0 && (text[size - 1] == ' ' || text[size - 1] == '\0')) {
-        size--;
-    }
-    output_safe((const char *)text, size, ret_text, SOURCE_NAME_ROOM);
-}
-
 static bool read_token(struct source *source, CK_SLOT_ID slot)
 {
-    CK_TOKEN_INFO info;
+    CK_TOKEN_INFO info = {.flags = 0};
+    size_t size = sizeof(info.label);
 
-    memset(&info, 0, sizeof(info));
     if (source->module->C_GetTokenInfo(slot, &info) != CKR_OK ||
         (info.flags & CKF_TOKEN_INITIALIZED) == 0) {
         return false;
     }
-    copy_text(info.label, sizeof(info.label), source->name);
-    copy_text(info.model, sizeof(info.model), source->model);
+    while (size > 0 && (info.label[size - 1] == ' ' || info.label[size - 1] == '\0')) {
+        size--; /* padding */
+    }
+    output_safe((const char *)info.label, size, source->name, sizeof(source->name));
     source->login_required = (info.flags & CKF_LOGIN_REQUIRED) != 0;
     source->slot = slot;
     return true;
@@ -165,8 +152,8 @@ static int find_token(struct cli *cli, const char *label, const char *slot, stru
                         : fail(cli, source, rv, "listing the slots beside");
 }
 
-int source_open_as(struct cli *cli, const struct source_words *words, const char *path,
-                   const char *label, const char *slot, struct source *ret_source)
+int source_open(struct cli *cli, const struct source_words *words, const char *path,
+                const char *label, const char *slot, struct source *ret_source)
 {
     int status;
     CK_RV rv;
@@ -183,12 +170,6 @@ int source_open_as(struct cli *cli, const struct source_words *words, const char
                                            &ret_source->session);
     ret_source->open = rv == CKR_OK;
     return rv == CKR_OK ? EXIT_DONE : fail(cli, ret_source, rv, "opening a session of");
-}
-
-int source_open(struct cli *cli, const char *path, const char *label, const char *slot,
-                struct source *ret_source)
-{
-    return source_open_as(cli, &migrate_words, path, label, slot, ret_source);
 }
 
 int source_login(struct cli *cli, struct source *source, const struct secret *pin)
@@ -243,10 +224,9 @@ void source_close(struct source *source)
 
 bool source_answers(const struct source *source)
 {
-    CK_SESSION_INFO session;
+    CK_SESSION_INFO session = {.state = 0};
     CK_TOKEN_INFO token;
 
-    memset(&session, 0, sizeof(session));
     return source->module->C_GetSessionInfo(source->session, &session) == CKR_OK &&
            source->module->C_GetTokenInfo(source->slot, &token) == CKR_OK &&
            (source->pin == NULL || session.state == CKS_RO_USER_FUNCTIONS ||
@@ -286,10 +266,7 @@ QH_RESULT source_read(const struct source *source, CK_OBJECT_HANDLE object, CK_A
         err = explain_limit(NULL, "an attribute has more than %u bytes", ATTRIBUTE_SIZE_MAX);
     }
     if (err != QH_OK || size == 0) {
-        if (err == QH_OK) {
-            *ret_value = NULL;
-        }
-        return err;
+        return scoped_give(err, &value, ret_value);
     }
     err = secret_new(size, &value);
     if (err != QH_OK) {

@@ -22,12 +22,11 @@ struct source_words {
 
 struct source {
     const struct source_words *words;
-    void *library;
     CK_FUNCTION_LIST *module;
     bool initialized, open;
     CK_SLOT_ID slot;
     CK_SESSION_HANDLE session;
-    char name[SOURCE_NAME_ROOM], model[SOURCE_NAME_ROOM]; /* of the token, safe to print */
+    char name[SOURCE_NAME_ROOM]; /* of the token, safe to print */
     bool login_required;
     const struct secret *pin; /* for keys that need it for each use; NULL without a login */
     CK_OBJECT_HANDLE *objects;
@@ -38,12 +37,10 @@ struct source {
 };
 
 /* Open the token with @label or @slot (a number as text). If neither is given, there must be only
- * one token. Returns an exit status. Owns: source_close(), whatever is returned. */
-int source_open(struct cli *cli, const char *path, const char *label, const char *slot,
-                struct source *ret_source);
-/* The same with other words in messages. The caller keeps @words until source_close(). */
-int source_open_as(struct cli *cli, const struct source_words *words, const char *path,
-                   const char *label, const char *slot, struct source *ret_source);
+ * one token. The caller keeps @words until source_close(). Returns an exit status.
+ * Owns: source_close(), whatever is returned. */
+int source_open(struct cli *cli, const struct source_words *words, const char *path,
+                const char *label, const char *slot, struct source *ret_source);
 /* The caller keeps @pin until source_close(). */
 int source_login(struct cli *cli, struct source *source, const struct secret *pin);
 /* List all visible objects. */
@@ -90,12 +87,11 @@ QH_RESULT source_material(const struct source *source, CK_OBJECT_HANDLE object,
 
 /* ---- use (module_use.c) ---- */
 
-enum source_use { SOURCE_SIGN, SOURCE_ENCRYPT, SOURCE_DECRYPT };
-
-/* Do one complete operation with a key of the token. A key that always authenticates gets the PIN.
+/* Do one complete operation with a key of the token. @use is CKA_SIGN, CKA_ENCRYPT or CKA_DECRYPT.
+ * A key that always authenticates gets the PIN.
  * Errors of all functions below: QH_EMECHANISM (the token does not do this with the key),
  * QH_ENOMEM. */
-QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT_HANDLE key,
+QH_RESULT source_use(const struct source *source, CK_ATTRIBUTE_TYPE use, CK_OBJECT_HANDLE key,
                      CK_MECHANISM mechanism, struct bytes data, uint8_t *out, size_t room,
                      size_t *ret_size);
 /* Derive a secret of @size bytes with @key, or unwrap one with it. Owns: secret_free(). */

@@ -11,14 +11,14 @@
 #include "base/limits.h"
 #include "cli/foreign/module.h"
 #include "crypto/key/key.h"
+#include "crypto/key/material.h"
 
 #define CARRIER_SIZE 32u /* bytes of the AES key */
 
 static bool can_wrap(const struct source *source, CK_MECHANISM_TYPE type)
 {
-    CK_MECHANISM_INFO info;
+    CK_MECHANISM_INFO info = {.flags = 0};
 
-    memset(&info, 0, sizeof(info));
     return source->module->C_GetMechanismInfo(source->slot, type, &info) == CKR_OK &&
            (info.flags & CKF_WRAP) != 0;
 }
@@ -65,23 +65,6 @@ static CK_RV create_public(struct source *source, struct bytes modulus, struct b
         source->session, template, sizeof(template) / sizeof(template[0]), &source->wrapping);
 }
 
-static CK_RV generate_carrier(struct source *source)
-{
-    CK_MECHANISM mechanism = {.mechanism = CKM_AES_KEY_GEN};
-    CK_ULONG size = CARRIER_SIZE;
-    CK_BBOOL yes = CK_TRUE;
-    CK_BBOOL no = CK_FALSE;
-    CK_ATTRIBUTE template[] = {
-        {CKA_TOKEN, &no, sizeof(no)},         {CKA_PRIVATE, &yes, sizeof(yes)},
-        {CKA_SENSITIVE, &yes, sizeof(yes)},   {CKA_EXTRACTABLE, &yes, sizeof(yes)},
-        {CKA_WRAP, &yes, sizeof(yes)},        {CKA_UNWRAP, &no, sizeof(no)},
-        {CKA_VALUE_LEN, &size, sizeof(size)},
-    };
-
-    return source->module->C_GenerateKey(source->session, &mechanism, template,
-                                         sizeof(template) / sizeof(template[0]), &source->carrier);
-}
-
 /* Query the size, then wrap @key. The result is @before followed by the wrapped key. */
 static CK_RV wrap_behind(const struct source *source, CK_MECHANISM *mechanism,
                          CK_OBJECT_HANDLE wrapping, CK_OBJECT_HANDLE key, struct bytes before,
@@ -114,18 +97,16 @@ static CK_RV wrap_behind(const struct source *source, CK_MECHANISM *mechanism,
     return CKR_OK;
 }
 
-/* Every module supports OAEP with SHA-1, and SHA-1 is safe in this use. */
-static CK_RSA_PKCS_OAEP_PARAMS oaep(void)
+/* Wrap for the public key. @type is CKM_RSA_PKCS_OAEP or CKM_RSA_AES_KEY_WRAP. Every module
+ * supports OAEP with SHA-1, and SHA-1 is safe in this use. */
+static CK_RV wrap_by_rsa(const struct source *source, CK_MECHANISM_TYPE type,
+                         CK_OBJECT_HANDLE object, struct buffer *ret_bytes)
 {
-    return (CK_RSA_PKCS_OAEP_PARAMS){
+    CK_RSA_PKCS_OAEP_PARAMS oaep = {
         .hashAlg = CKM_SHA_1, .mgf = CKG_MGF1_SHA1, .source = CKZ_DATA_SPECIFIED};
-}
-
-static CK_RV wrap_directly(const struct source *source, CK_OBJECT_HANDLE object,
-                           struct buffer *ret_bytes)
-{
-    CK_RSA_PKCS_OAEP_PARAMS params = oaep();
-    CK_MECHANISM mechanism = {CKM_RSA_PKCS_OAEP, &params, sizeof(params)};
+    CK_RSA_AES_KEY_WRAP_PARAMS both = {8u * CARRIER_SIZE, &oaep};
+    CK_MECHANISM mechanism = type == CKM_RSA_PKCS_OAEP ? (CK_MECHANISM){type, &oaep, sizeof(oaep)}
+                                                       : (CK_MECHANISM){type, &both, sizeof(both)};
 
     return wrap_behind(source, &mechanism, source->wrapping, object, (struct bytes){NULL, 0},
                        ret_bytes);
@@ -133,9 +114,23 @@ static CK_RV wrap_directly(const struct source *source, CK_OBJECT_HANDLE object,
 
 static CK_RV prepare_carrier(struct source *source)
 {
-    CK_RV rv = generate_carrier(source);
+    CK_MECHANISM mechanism = {.mechanism = CKM_AES_KEY_GEN};
+    CK_ULONG size = CARRIER_SIZE;
+    CK_BBOOL yes = CK_TRUE;
+    CK_BBOOL no = CK_FALSE;
+    CK_ATTRIBUTE template[] = {
+        {CKA_TOKEN, &no, sizeof(no)},         {CKA_PRIVATE, &yes, sizeof(yes)},
+        {CKA_SENSITIVE, &yes, sizeof(yes)},   {CKA_EXTRACTABLE, &yes, sizeof(yes)},
+        {CKA_WRAP, &yes, sizeof(yes)},        {CKA_UNWRAP, &no, sizeof(no)},
+        {CKA_VALUE_LEN, &size, sizeof(size)},
+    };
+    CK_RV rv =
+        source->module->C_GenerateKey(source->session, &mechanism, template,
+                                      sizeof(template) / sizeof(template[0]), &source->carrier);
 
-    return rv == CKR_OK ? wrap_directly(source, source->carrier, &source->carrier_wrapped) : rv;
+    return rv == CKR_OK
+               ? wrap_by_rsa(source, CKM_RSA_PKCS_OAEP, source->carrier, &source->carrier_wrapped)
+               : rv;
 }
 
 QH_RESULT source_prepare(struct source *source, struct bytes modulus, struct bytes exponent,
@@ -160,17 +155,6 @@ QH_RESULT source_prepare(struct source *source, struct bytes modulus, struct byt
 }
 
 /* ---- wrapping ---- */
-
-static CK_RV wrap_whole(const struct source *source, CK_OBJECT_HANDLE object,
-                        struct buffer *ret_bytes)
-{
-    CK_RSA_PKCS_OAEP_PARAMS params = oaep();
-    CK_RSA_AES_KEY_WRAP_PARAMS both = {8u * CARRIER_SIZE, &params};
-    CK_MECHANISM mechanism = {CKM_RSA_AES_KEY_WRAP, &both, sizeof(both)};
-
-    return wrap_behind(source, &mechanism, source->wrapping, object, (struct bytes){NULL, 0},
-                       ret_bytes);
-}
 
 static CK_RV wrap_parts(const struct source *source, CK_OBJECT_HANDLE object,
                         struct buffer *ret_bytes)
@@ -206,11 +190,11 @@ QH_RESULT source_wrap(const struct source *source, CK_OBJECT_HANDLE object,
     }
     if (source->carrier_wrapped.base != NULL && gets_padded(source, object)) {
         type = CKM_RSA_PKCS_OAEP;
-        rv = wrap_directly(source, object, &bytes);
+        rv = wrap_by_rsa(source, type, object, &bytes);
     } else if (source->carrier_wrapped.base != NULL) {
         rv = wrap_parts(source, object, &bytes);
     } else {
-        rv = wrap_whole(source, object, &bytes);
+        rv = wrap_by_rsa(source, type, object, &bytes);
     }
     if (rv != CKR_OK) {
         return refused(rv, ret_why);
@@ -221,35 +205,28 @@ QH_RESULT source_wrap(const struct source *source, CK_OBJECT_HANDLE object,
 
 /* ---- reading ---- */
 
-#define RSA_PARTS 8u
-
 static enum qh_err read_rsa(const struct source *source, CK_OBJECT_HANDLE object,
                             struct secret **ret_material)
 {
-    static const CK_ATTRIBUTE_TYPE types[RSA_PARTS] = {
+    static const CK_ATTRIBUTE_TYPE types[MATERIAL_RSA_PARTS] = {
         CKA_MODULUS, CKA_PUBLIC_EXPONENT, CKA_PRIVATE_EXPONENT, CKA_PRIME_1,
         CKA_PRIME_2, CKA_EXPONENT_1,      CKA_EXPONENT_2,       CKA_COEFFICIENT};
-    struct secret *parts[RSA_PARTS] = {NULL};
-    struct key_rsa_parts numbers;
+    struct secret *parts[MATERIAL_RSA_PARTS] = {NULL};
+    struct bytes list[MATERIAL_RSA_PARTS] = {{NULL, 0}};
     struct key_public public = {.block = NULL};
     enum qh_err err = QH_OK;
 
-    for (unsigned i = 0; i < RSA_PARTS && err == QH_OK; i++) {
+    for (unsigned i = 0; i < MATERIAL_RSA_PARTS && err == QH_OK; i++) {
         err = source_read(source, object, types[i], &parts[i]);
+        list[i] = cli_span(parts[i]);
     }
     if (err == QH_OK) {
-        numbers = (struct key_rsa_parts){.n = cli_span(parts[0]),
-                                         .e = cli_span(parts[1]),
-                                         .d = cli_span(parts[2]),
-                                         .p = cli_span(parts[3]),
-                                         .q = cli_span(parts[4]),
-                                         .dp = cli_span(parts[5]),
-                                         .dq = cli_span(parts[6]),
-                                         .qinv = cli_span(parts[7])};
+        struct key_rsa_parts numbers = material_unlist_rsa(list);
+
         err = key_import_rsa_private(&numbers, ret_material, &public);
     }
     free(public.block);
-    for (unsigned i = 0; i < RSA_PARTS; i++) {
+    for (unsigned i = 0; i < MATERIAL_RSA_PARTS; i++) {
         secret_free(parts[i]);
     }
     return err;

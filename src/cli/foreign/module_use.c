@@ -12,32 +12,20 @@ static enum qh_err use_error(CK_RV rv)
     return rv == CKR_HOST_MEMORY ? QH_ENOMEM : QH_EMECHANISM;
 }
 
-/* C_Sign, C_Encrypt and C_Decrypt have the same shape. */
-struct operation {
-    CK_RV (*begin)(CK_SESSION_HANDLE, CK_MECHANISM *, CK_OBJECT_HANDLE);
-    CK_RV (*end)(CK_SESSION_HANDLE, CK_BYTE *, CK_ULONG, CK_BYTE *, CK_ULONG *);
-};
-
-static struct operation operation_of(const CK_FUNCTION_LIST *module, enum source_use use)
-{
-    switch (use) {
-    case SOURCE_SIGN:
-        return (struct operation){module->C_SignInit, module->C_Sign};
-    case SOURCE_ENCRYPT:
-        return (struct operation){module->C_EncryptInit, module->C_Encrypt};
-    case SOURCE_DECRYPT:
-    default:
-        return (struct operation){module->C_DecryptInit, module->C_Decrypt};
-    }
-}
-
-QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT_HANDLE key,
+QH_RESULT source_use(const struct source *source, CK_ATTRIBUTE_TYPE use, CK_OBJECT_HANDLE key,
                      CK_MECHANISM mechanism, struct bytes data, uint8_t *out, size_t room,
                      size_t *ret_size)
 {
-    struct operation operation = operation_of(source->module, use);
+    /* C_Sign, C_Encrypt and C_Decrypt have the same shape. */
+    const CK_FUNCTION_LIST *module = source->module;
+    CK_C_SignInit begin = use == CKA_SIGN      ? module->C_SignInit
+                          : use == CKA_ENCRYPT ? module->C_EncryptInit
+                                               : module->C_DecryptInit;
+    CK_C_Sign end = use == CKA_SIGN      ? module->C_Sign
+                    : use == CKA_ENCRYPT ? module->C_Encrypt
+                                         : module->C_Decrypt;
     CK_ULONG size = (CK_ULONG)room;
-    CK_RV rv = operation.begin(source->session, &mechanism, key);
+    CK_RV rv = begin(source->session, &mechanism, key);
 
     if (rv != CKR_OK) {
         return use_error(rv);
@@ -48,7 +36,7 @@ QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT
                                       unconst(cli_span(source->pin)),
                                       (CK_ULONG)secret_size(source->pin));
     }
-    rv = operation.end(source->session, unconst(data), (CK_ULONG)data.size, out, &size);
+    rv = end(source->session, unconst(data), (CK_ULONG)data.size, out, &size);
     if (rv != CKR_OK || size > room) {
         return use_error(rv);
     }

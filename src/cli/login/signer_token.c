@@ -86,19 +86,6 @@ static QH_RESULT read_numbers(const struct source *source, CK_OBJECT_HANDLE obje
                : key_import_ec_public(type, cli_span(first), cli_span(second), ret_public);
 }
 
-/* Cards with certificates often have no other public object. */
-static QH_RESULT read_certificate(const struct source *source, CK_OBJECT_HANDLE object,
-                                  struct buffer *ret_public_key)
-{
-    SECRET_SCOPED struct secret *value = NULL;
-
-    if (source_read(source, object, CKA_VALUE, &value) != QH_OK || value == NULL ||
-        keyfile_certificate_key(cli_span(value), ret_public_key) != QH_OK) {
-        return QH_ENOTFOUND;
-    }
-    return QH_OK;
-}
-
 /* Only an RSA private key has the public components. The point of an EC key is in the public key or
  * certificate with the same id. */
 static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
@@ -113,7 +100,12 @@ static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
         if (find(source, CKO_PUBLIC_KEY, "", cli_span(id), &other) > 0) {
             err = read_numbers(source, other, &public);
         } else if (find(source, CKO_CERTIFICATE, "", cli_span(id), &other) > 0) {
-            return read_certificate(source, other, ret_public_key);
+            /* Cards with certificates often have no other public object. */
+            SECRET_SCOPED struct secret *value = NULL;
+            bool found = source_read(source, other, CKA_VALUE, &value) == QH_OK && value != NULL &&
+                         keyfile_certificate_key(cli_span(value), ret_public_key) == QH_OK;
+
+            return found ? QH_OK : QH_ENOTFOUND;
         }
     }
     if (err == QH_OK) {
@@ -157,8 +149,8 @@ static int open_token(struct cli *cli, const struct cli_signer_place *place,
     token->words = (struct source_words){.which = "key's",
                                          .choose = "choose one with pkcs11:token=LABEL",
                                          .pin_option = place->pin_option};
-    return source_open_as(cli, &token->words, module, uri->token[0] != '\0' ? uri->token : NULL,
-                          uri->slot[0] != '\0' ? uri->slot : NULL, &token->source);
+    return source_open(cli, &token->words, module, uri->token[0] != '\0' ? uri->token : NULL,
+                       uri->slot[0] != '\0' ? uri->slot : NULL, &token->source);
 }
 
 int signer_token_open(struct cli *cli, const struct cli_signer_place *place, bool private,
@@ -216,7 +208,6 @@ QH_RESULT signer_token_sign(const struct signer_token *token, CK_MECHANISM_TYPE 
         }
         text = (struct bytes){hash, sizeof(hash)};
     }
-    return source_use(&token->source, SOURCE_SIGN, token->key,
-                      (CK_MECHANISM){.mechanism = mechanism}, text, ret_signature,
-                      SIGNER_SIGNATURE_SIZE_MAX, ret_size);
+    return source_use(&token->source, CKA_SIGN, token->key, (CK_MECHANISM){.mechanism = mechanism},
+                      text, ret_signature, SIGNER_SIGNATURE_SIZE_MAX, ret_size);
 }

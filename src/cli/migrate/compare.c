@@ -19,6 +19,7 @@ struct pair {
     const struct quadhsm_object *ours;
     CK_KEY_TYPE key_type;
     struct key *public; /* the public half of our key; NULL for a secret key */
+    struct bytes data;  /* random */
     int error;          /* the cluster's error */
 };
 
@@ -81,18 +82,14 @@ static enum migrate_verdict by_signature(struct pair *pair, const struct way *wa
 {
     struct mech_params params = params_of(way);
     union parameter parameter;
-    uint8_t data[DATA_SIZE];
     uint8_t signature[OUT_SIZE_MAX];
     size_t size = 0;
 
-    randombytes_buf(data, sizeof(data));
-    if (source_use(pair->source, SOURCE_SIGN, pair->theirs, mechanism_of(way, &parameter),
-                   (struct bytes){data, sizeof(data)}, signature, sizeof(signature),
-                   &size) != QH_OK) {
+    if (source_use(pair->source, CKA_SIGN, pair->theirs, mechanism_of(way, &parameter), pair->data,
+                   signature, sizeof(signature), &size) != QH_OK) {
         return VERDICT_NONE;
     }
-    switch ((int)mech_verify(pair->public, &params, (struct bytes){data, sizeof(data)},
-                             (struct bytes){signature, size})) {
+    switch ((int)mech_verify(pair->public, &params, pair->data, (struct bytes){signature, size})) {
     case QH_OK:
         return VERDICT_SAME;
     case QH_ESIGNATURE:
@@ -106,30 +103,28 @@ static enum migrate_verdict by_decryption(struct pair *pair, const struct way *w
 {
     struct mech_params params = params_of(way);
     union parameter parameter;
-    uint8_t data[DATA_SIZE];
     uint8_t sealed[OUT_SIZE_MAX];
     uint8_t opened[OUT_SIZE_MAX];
     SECRET_SCOPED struct secret *value = NULL;
     size_t sealed_size = 0;
     size_t size = 0;
 
-    randombytes_buf(data, sizeof(data));
-    if (mech_encrypt(pair->public, &params, (struct bytes){data, sizeof(data)}, sealed,
-                     sizeof(sealed), &sealed_size) != QH_OK) {
+    if (mech_encrypt(pair->public, &params, pair->data, sealed, sizeof(sealed), &sealed_size) !=
+        QH_OK) {
         return VERDICT_NONE;
     }
     if (way->use == CKA_DECRYPT) {
-        return source_use(pair->source, SOURCE_DECRYPT, pair->theirs, mechanism_of(way, &parameter),
+        return source_use(pair->source, CKA_DECRYPT, pair->theirs, mechanism_of(way, &parameter),
                           (struct bytes){sealed, sealed_size}, opened, sizeof(opened),
                           &size) == QH_OK
-                   ? same_bytes((struct bytes){data, sizeof(data)}, (struct bytes){opened, size})
+                   ? same_bytes(pair->data, (struct bytes){opened, size})
                    : VERDICT_NONE;
     }
     if (source_unwrap(pair->source, pair->theirs, mechanism_of(way, &parameter),
                       (struct bytes){sealed, sealed_size}, &value) != QH_OK) {
         return VERDICT_NONE;
     }
-    return same_bytes((struct bytes){data, sizeof(data)}, cli_span(value));
+    return same_bytes(pair->data, cli_span(value));
 }
 
 /* Strip the OCTET STRING from a point, because some modules accept only raw points. */
@@ -179,27 +174,21 @@ static enum migrate_verdict by_agreement(struct pair *pair, const struct way *wa
 
 /* ---- secret keys, used on both sides ---- */
 
-static int use_ours(struct pair *pair, const struct way *way, struct bytes data,
-                    uint8_t out[OUT_SIZE_MAX], size_t *ret_size)
+static int use_ours(struct pair *pair, const struct way *way, uint8_t out[OUT_SIZE_MAX],
+                    size_t *ret_size)
 {
     static const uint8_t iv[AES_BLOCK_SIZE];
     struct quadhsm_mechanism mechanism = {.type = way->type};
+    __typeof__(quadhsm_sign) *use = way->use == CKA_SIGN      ? quadhsm_sign
+                                    : way->use == CKA_ENCRYPT ? quadhsm_encrypt
+                                                              : quadhsm_decrypt;
 
     if (way->type == CKM_AES_CBC) {
         mechanism.iv = iv;
         mechanism.iv_size = sizeof(iv);
     }
-    switch (way->use) {
-    case CKA_SIGN:
-        return quadhsm_sign(pair->token, pair->ours, &mechanism, data.base, data.size, out,
-                            OUT_SIZE_MAX, ret_size);
-    case CKA_ENCRYPT:
-        return quadhsm_encrypt(pair->token, pair->ours, &mechanism, data.base, data.size, out,
-                               OUT_SIZE_MAX, ret_size);
-    default:
-        return quadhsm_decrypt(pair->token, pair->ours, &mechanism, data.base, data.size, out,
-                               OUT_SIZE_MAX, ret_size);
-    }
+    return use(pair->token, pair->ours, &mechanism, pair->data.base, pair->data.size, out,
+               OUT_SIZE_MAX, ret_size);
 }
 
 /* Return true if the key cannot be used in this way. Any other error means that the cluster could
@@ -222,24 +211,18 @@ static bool same_size(const struct pair *pair)
 
 static enum migrate_verdict by_both(struct pair *pair, const struct way *way)
 {
-    enum source_use use = way->use == CKA_SIGN      ? SOURCE_SIGN
-                          : way->use == CKA_ENCRYPT ? SOURCE_ENCRYPT
-                                                    : SOURCE_DECRYPT;
     union parameter parameter;
-    uint8_t data[DATA_SIZE];
     uint8_t theirs[OUT_SIZE_MAX];
     uint8_t ours[OUT_SIZE_MAX];
     size_t their_size = 0;
     size_t our_size = 0;
     int error;
 
-    randombytes_buf(data, sizeof(data));
-    if (source_use(pair->source, use, pair->theirs, mechanism_of(way, &parameter),
-                   (struct bytes){data, sizeof(data)}, theirs, sizeof(theirs),
-                   &their_size) != QH_OK) {
+    if (source_use(pair->source, way->use, pair->theirs, mechanism_of(way, &parameter), pair->data,
+                   theirs, sizeof(theirs), &their_size) != QH_OK) {
         return VERDICT_NONE;
     }
-    error = use_ours(pair, way, (struct bytes){data, sizeof(data)}, ours, &our_size);
+    error = use_ours(pair, way, ours, &our_size);
     if (error != QUADHSM_OK) {
         pair->error = is_unfit(error) ? QUADHSM_OK : error;
         return VERDICT_NONE;
@@ -251,7 +234,7 @@ static enum migrate_verdict by_both(struct pair *pair, const struct way *way)
 
 /* Compare the three-byte check values, for keys that allow no other test. A mismatch counts only
  * for AES, because tokens compute the value of generic secrets in several ways. */
-static enum migrate_verdict by_check_value(struct pair *pair, const struct way *way)
+static enum migrate_verdict by_check_value(const struct pair *pair)
 {
     struct bytes ours = attrlist_bytes_of(pair->ours, CKA_CHECK_VALUE);
     SECRET_SCOPED struct secret *value = NULL;
@@ -263,7 +246,7 @@ static enum migrate_verdict by_check_value(struct pair *pair, const struct way *
         return VERDICT_NONE;
     }
     verdict = same_bytes(ours, cli_span(value));
-    return verdict == VERDICT_OTHER && way->key_type != CKK_AES ? VERDICT_NONE : verdict;
+    return verdict == VERDICT_OTHER && pair->key_type != CKK_AES ? VERDICT_NONE : verdict;
 }
 
 /* ---- the ways, the best ones first ---- */
@@ -312,7 +295,6 @@ static const struct {
 static struct migrate_comparison compare(struct pair *pair)
 {
     struct migrate_comparison result = {.verdict = VERDICT_NONE};
-    struct way check_value = {.key_type = pair->key_type};
 
     for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
         enum migrate_verdict verdict;
@@ -330,7 +312,7 @@ static struct migrate_comparison compare(struct pair *pair)
         }
     }
     if (result.verdict == VERDICT_NONE && pair->public == NULL) {
-        result.verdict = by_check_value(pair, &check_value);
+        result.verdict = by_check_value(pair);
         result.by = result.verdict != VERDICT_NONE ? "check value" : NULL;
     }
     return result;
@@ -340,9 +322,15 @@ int migrate_compare(const struct source *source, CK_OBJECT_HANDLE theirs,
                     struct quadhsm_token *token, const struct quadhsm_object *ours,
                     struct migrate_comparison *ret_result)
 {
-    struct pair pair = {.source = source, .theirs = theirs, .token = token, .ours = ours};
+    uint8_t data[DATA_SIZE];
+    struct pair pair = {.source = source,
+                        .theirs = theirs,
+                        .token = token,
+                        .ours = ours,
+                        .data = {data, sizeof(data)}};
     struct migrate_comparison result = {.verdict = VERDICT_NONE};
 
+    randombytes_buf(data, sizeof(data));
     pair.key_type = attrlist_number_of(ours, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     if (!attrlist_class_is(ours, CKO_PRIVATE_KEY) ||
         key_open(CKO_PUBLIC_KEY, pair.key_type, attrlist_bytes_of(ours, CKA_PUBLIC_KEY_INFO),

@@ -129,6 +129,8 @@ static int run_opened(struct migration *migration)
 
 static int run_module(struct cli *cli, const char *path)
 {
+    static const struct source_words words = {"other", "choose one with --token or --slot",
+                                              "source-pin-file"};
     SECRET_SCOPED struct secret *pin = NULL;
     struct migration migration = {.cli = cli,
                                   .dry_run = options_flag(&cli->options, "dry-run"),
@@ -140,7 +142,7 @@ static int run_module(struct cli *cli, const char *path)
     if (slot != NULL && label != NULL) {
         return output_misuse(&cli->output, "give --token or --slot, not both");
     }
-    status = source_open(cli, path, label, slot, &migration.source);
+    status = source_open(cli, &words, path, label, slot, &migration.source);
     if (status == EXIT_DONE && migration.source.login_required) {
         status =
             cli_password(cli, "source-pin-file", "user PIN of the other token", false, 1, &pin);
