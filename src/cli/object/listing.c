@@ -53,17 +53,15 @@ static bool is_outside_dates(const struct quadhsm_object *object)
 {
     struct bytes start = attrlist_bytes_of(object, CKA_START_DATE);
     struct bytes end = attrlist_bytes_of(object, CKA_END_DATE);
-    char day[OUTPUT_TIME_ROOM] = "", today[8];
+    char day[OUTPUT_TIME_ROOM];
+    struct bytes today;
 
     if (quadhsm_object_attribute(object, CKA_QUADHSM_STATE) == NULL) {
         return false;
     }
-    (void)output_time(clock_unix_ms() / 1000u, TIME_DAY, day);
-    memcpy(today, day, 4);
-    memcpy(today + 4, day + 5, 2);
-    memcpy(today + 6, day + 8, 2);
-    return (start.size == sizeof today && memcmp(today, start.base, sizeof today) < 0) ||
-           (end.size == sizeof today && memcmp(today, end.base, sizeof today) > 0);
+    today = text_bytes(text_time(clock_unix_ms() / 1000u, "%Y%m%d", day, sizeof day));
+    return (start.size == today.size && bytes_compare(today, start) < 0) ||
+           (end.size == today.size && bytes_compare(today, end) > 0);
 }
 
 static void pack_state(const struct quadhsm_object *object, struct listing_row *row)

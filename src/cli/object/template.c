@@ -8,6 +8,7 @@
 #include "base/cryptoki.h"
 #include "base/number.h"
 #include "base/paste.h"
+#include "cli/term/similar.h"
 #include "client/api/parameter_set.h"
 #include "crypto/key/curve.h"
 
@@ -19,6 +20,7 @@
 
 struct curve_type {
     const char *name;
+    const char *other_names; /* of OpenSSL and SEC 2, with blanks between them */
     CK_KEY_TYPE key_type;
     struct bytes oid; /* DER */
 };
@@ -28,23 +30,23 @@ struct curve_type {
     }
 #define BRAINPOOL(last) OID("\x06\x09\x2b\x24\x03\x03\x02\x08\x01\x01" last)
 static const struct curve_type curves[] = {
-    {"P-256", CKK_EC, OID("\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07")},
-    {"P-384", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x22")},
-    {"P-521", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x23")},
-    {"P-224", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x21")},
-    {"secp256k1", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x0a")},
-    {"brainpoolP256r1", CKK_EC, BRAINPOOL("\x07")},
-    {"brainpoolP256t1", CKK_EC, BRAINPOOL("\x08")},
-    {"brainpoolP320r1", CKK_EC, BRAINPOOL("\x09")},
-    {"brainpoolP320t1", CKK_EC, BRAINPOOL("\x0a")},
-    {"brainpoolP384r1", CKK_EC, BRAINPOOL("\x0b")},
-    {"brainpoolP384t1", CKK_EC, BRAINPOOL("\x0c")},
-    {"brainpoolP512r1", CKK_EC, BRAINPOOL("\x0d")},
-    {"brainpoolP512t1", CKK_EC, BRAINPOOL("\x0e")},
-    {"ed25519", CKK_EC_EDWARDS, OID("\x06\x03\x2b\x65\x70")},
-    {"ed448", CKK_EC_EDWARDS, OID("\x06\x03\x2b\x65\x71")},
-    {"x25519", CKK_EC_MONTGOMERY, OID("\x06\x03\x2b\x65\x6e")},
-    {"x448", CKK_EC_MONTGOMERY, OID("\x06\x03\x2b\x65\x6f")},
+    {"P-256", "prime256v1 secp256r1", CKK_EC, OID("\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07")},
+    {"P-384", "secp384r1", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x22")},
+    {"P-521", "secp521r1", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x23")},
+    {"P-224", "secp224r1", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x21")},
+    {"secp256k1", "", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x0a")},
+    {"brainpoolP256r1", "", CKK_EC, BRAINPOOL("\x07")},
+    {"brainpoolP256t1", "", CKK_EC, BRAINPOOL("\x08")},
+    {"brainpoolP320r1", "", CKK_EC, BRAINPOOL("\x09")},
+    {"brainpoolP320t1", "", CKK_EC, BRAINPOOL("\x0a")},
+    {"brainpoolP384r1", "", CKK_EC, BRAINPOOL("\x0b")},
+    {"brainpoolP384t1", "", CKK_EC, BRAINPOOL("\x0c")},
+    {"brainpoolP512r1", "", CKK_EC, BRAINPOOL("\x0d")},
+    {"brainpoolP512t1", "", CKK_EC, BRAINPOOL("\x0e")},
+    {"ed25519", "", CKK_EC_EDWARDS, OID("\x06\x03\x2b\x65\x70")},
+    {"ed448", "", CKK_EC_EDWARDS, OID("\x06\x03\x2b\x65\x71")},
+    {"x25519", "", CKK_EC_MONTGOMERY, OID("\x06\x03\x2b\x65\x6e")},
+    {"x448", "", CKK_EC_MONTGOMERY, OID("\x06\x03\x2b\x65\x6f")},
 };
 #define CURVES (sizeof(curves) / sizeof(curves[0]))
 
@@ -67,13 +69,6 @@ const char *keyplan_curve_name(struct bytes ec_params)
 /* ---- uses ---- */
 
 /* Also set the false flags, because a cluster may allow a use that the template omits. */
-static void add_uses(struct attrlist *list, uint64_t one, bool may_one, uint64_t other,
-                     bool may_other)
-{
-    attrlist_add_flag(list, one, may_one);
-    attrlist_add_flag(list, other, may_other);
-}
-
 void keyplan_add_uses(struct attrlist *list, uint64_t object_class, uint64_t key_type,
                       bool sign_only)
 {
@@ -81,10 +76,12 @@ void keyplan_add_uses(struct attrlist *list, uint64_t object_class, uint64_t key
     bool sign = key_type != CKK_AES && key_type != CKK_EC_MONTGOMERY && key_type != CKK_ML_KEM;
 
     if (object_class != CKO_PRIVATE_KEY) {
-        add_uses(list, CKA_VERIFY, sign, CKA_ENCRYPT, cipher);
+        attrlist_add_flag(list, CKA_VERIFY, sign);
+        attrlist_add_flag(list, CKA_ENCRYPT, cipher);
     }
     if (object_class != CKO_PUBLIC_KEY) {
-        add_uses(list, CKA_SIGN, sign, CKA_DECRYPT, cipher);
+        attrlist_add_flag(list, CKA_SIGN, sign);
+        attrlist_add_flag(list, CKA_DECRYPT, cipher);
         if (key_type == CKK_EC_MONTGOMERY) {
             attrlist_add_flag(list, CKA_DERIVE, true);
         }
@@ -97,13 +94,13 @@ void keyplan_add_uses(struct attrlist *list, uint64_t object_class, uint64_t key
 
 void keyplan_add_opening_uses(struct attrlist *list, uint64_t object_class)
 {
-    bool hidden = object_class != CKO_PUBLIC_KEY;
-
     if (object_class != CKO_PRIVATE_KEY) {
-        add_uses(list, CKA_VERIFY, true, CKA_ENCRYPT, false);
+        attrlist_add_flag(list, CKA_VERIFY, true);
+        attrlist_add_flag(list, CKA_ENCRYPT, false);
     }
-    if (hidden) {
-        add_uses(list, CKA_SIGN, false, CKA_DECRYPT, true);
+    if (object_class != CKO_PUBLIC_KEY) {
+        attrlist_add_flag(list, CKA_SIGN, false);
+        attrlist_add_flag(list, CKA_DECRYPT, true);
         attrlist_add_flag(list, CKA_UNWRAP, true);
     }
 }
@@ -160,30 +157,16 @@ static QH_RESULT plan_rsa(const char *size, struct keyplan *plan, const char **r
     return QH_OK;
 }
 
-/* OpenSSL and SEC 2 have other names for NIST's curves. */
-static const char *own_curve_name(const char *name)
-{
-    static const char *const names[][2] = {
-        {"prime256v1", "P-256"}, {"secp256r1", "P-256"}, {"secp384r1", "P-384"},
-        {"secp521r1", "P-521"},  {"secp224r1", "P-224"},
-    };
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (strcasecmp(names[i][0], name) == 0) {
-            return names[i][1];
-        }
-    }
-    return name;
-}
-
 /* Curves of type CKK_EC need the prefix "ec:". The other curves need only their name. */
 static QH_RESULT plan_curve(const char *name, bool ec, struct keyplan *plan,
                             const char **ret_problem)
 {
     for (size_t i = 0; i < CURVES; i++) {
         CK_KEY_TYPE key_type = curves[i].key_type;
+        bool fits = strcasecmp(curves[i].name, name) == 0 ||
+                    similar_is_among(name, strlen(name), curves[i].other_names);
 
-        if (strcasecmp(curves[i].name, own_curve_name(name)) == 0 && (ec || key_type != CKK_EC)) {
+        if (fits && (ec || key_type != CKK_EC)) {
             attrlist_add_bytes(&plan->first, CKA_EC_PARAMS, curves[i].oid);
             plan_pair(key_type == CKK_EC           ? CKM_EC_KEY_PAIR_GEN
                       : key_type == CKK_EC_EDWARDS ? CKM_EC_EDWARDS_KEY_PAIR_GEN
@@ -228,23 +211,16 @@ static QH_RESULT plan_hmac(const char *size, struct keyplan *plan, const char **
     return QH_OK;
 }
 
-/* Plan a post-quantum key pair of the parameter set @set. */
-static void plan_set(const struct pq_set *set, struct keyplan *plan)
-{
-    uint64_t mechanism = set->type == CKK_ML_DSA   ? CKM_ML_DSA_KEY_PAIR_GEN
-                         : set->type == CKK_ML_KEM ? CKM_ML_KEM_KEY_PAIR_GEN
-                                                   : CKM_SLH_DSA_KEY_PAIR_GEN;
-
-    attrlist_add_number(&plan->first, CKA_PARAMETER_SET, set->number);
-    plan_pair(mechanism, (CK_KEY_TYPE)set->type, plan);
-}
-
 static QH_RESULT plan_type(const char *type, struct keyplan *plan, const char **ret_problem)
 {
     const struct pq_set *set = parameter_set_named(type);
 
     if (set != NULL) {
-        plan_set(set, plan);
+        attrlist_add_number(&plan->first, CKA_PARAMETER_SET, set->number);
+        plan_pair(set->type == CKK_ML_DSA   ? CKM_ML_DSA_KEY_PAIR_GEN
+                  : set->type == CKK_ML_KEM ? CKM_ML_KEM_KEY_PAIR_GEN
+                                            : CKM_SLH_DSA_KEY_PAIR_GEN,
+                  (CK_KEY_TYPE)set->type, plan);
         return QH_OK;
     }
     if (strncmp(type, "rsa:", 4) == 0) {
