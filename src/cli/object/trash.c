@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/array.h"
 #include "base/clock.h"
@@ -62,46 +61,34 @@ static int keep(struct trash_asking *asking, Quadhsm__Response *response)
     return EXIT_DONE;
 }
 
-/* Append the response's items to the list. */
-static int take_page(struct trash_asking *asking, Quadhsm__Response *response)
-{
-    int status = keep(asking, response);
-    Quadhsm__KeptInfo **found;
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    found = reallocarray(asking->found, asking->count + response->kept->n_kept + 1, sizeof *found);
-    if (found == NULL) {
-        return output_fail(&asking->cli->output, QH_ENOMEM, NULL, "asking what was deleted");
-    }
-    asking->found = found;
-    for (size_t i = 0; i < response->kept->n_kept; i++) {
-        asking->found[asking->count++] = response->kept->kept[i];
-    }
-    return EXIT_DONE;
-}
-
 int trash_ask_all(struct trash_asking *asking)
 {
     Quadhsm__KeptList list = {0};
-    int status;
 
     do {
         struct cli_request request = CLI_OP(kept_list, &list);
         Quadhsm__Response *response = NULL;
+        int status;
 
         request.token = asking->token;
         status =
             cli_ask(asking->cli, request, CLI_RESULT(KEPT), "asking what was deleted", &response);
         if (status == EXIT_DONE) {
-            status = take_page(asking, response);
+            status = keep(asking, response);
         }
-        if (status == EXIT_DONE) {
-            list.after = response->kept->next;
+        if (status != EXIT_DONE) {
+            return status;
         }
-    } while (status == EXIT_DONE && list.after.len > 0);
-    return status;
+        for (size_t i = 0; i < response->kept->n_kept; i++) {
+            if (!ARRAY_GROW(asking->found, asking->count)) {
+                return output_fail(&asking->cli->output, QH_ENOMEM, NULL,
+                                   "asking what was deleted");
+            }
+            asking->found[asking->count++] = response->kept->kept[i];
+        }
+        list.after = response->kept->next;
+    } while (list.after.len > 0);
+    return EXIT_DONE;
 }
 
 void trash_close_asking(struct trash_asking *asking)
@@ -271,14 +258,17 @@ static const char *explain_not_deleted(struct cli *cli, const char *name)
                : "\n`quadhsm partition deleted` names those that can be restored";
 }
 
-/* Find the deleted partition whose name or id is the argument. */
+/* Log in, and find the deleted partition whose name or id is the argument. */
 static int choose_partition(struct trash_asking *asking, Quadhsm__KeptInfo **ret_info)
 {
     const char *name = options_argument(&asking->cli->options, 0);
     Quadhsm__KeptInfo *chosen = NULL;
     unsigned count = 0;
-    int status = trash_ask_all(asking);
+    int status = cli_login_so(asking->cli);
 
+    if (status == EXIT_DONE) {
+        status = trash_ask_all(asking);
+    }
     for (size_t i = 0; status == EXIT_DONE && i < asking->count; i++) {
         if (strcmp(asking->found[i]->name, name) == 0 ||
             cli_is_hex_of(name, asking->found[i]->partition)) {
@@ -380,11 +370,8 @@ int trash_run_undelete(struct cli *cli)
     const char *rename = options_text(&cli->options, "name");
     Quadhsm__KeptInfo *info = NULL;
     SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
-    int status = cli_login_so(cli);
+    int status = choose_partition(&asking, &info);
 
-    if (status == EXIT_DONE) {
-        status = choose_partition(&asking, &info);
-    }
     if (status == EXIT_DONE) {
         status = trash_send_restore(&asking, &info, 1, false, rename);
     }
@@ -398,11 +385,8 @@ int trash_run_purge(struct cli *cli)
 {
     Quadhsm__KeptInfo *info = NULL;
     SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
-    int status = cli_login_so(cli);
+    int status = choose_partition(&asking, &info);
 
-    if (status == EXIT_DONE) {
-        status = choose_partition(&asking, &info);
-    }
     if (status == EXIT_DONE) {
         unreached_warn(cli);
         status =

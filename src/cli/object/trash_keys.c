@@ -1,8 +1,8 @@
 /* Lists, restores and purges destroyed keys. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/text.h"
 #include "cli/object/returned.h"
 #include "cli/object/trash.h"
 #include "cli/object/trash_private.h"
@@ -83,7 +83,7 @@ int trash_run_keys(struct cli *cli)
 static QH_RESULT add_described(struct keyref_set *set, Quadhsm__KeptInfo *info)
 {
     struct keyref_object object = {.object_class = info->object_class,
-                                   .label = {(const uint8_t *)info->label, strlen(info->label)},
+                                   .label = text_bytes(info->label),
                                    .key_id = wire_span(info->id),
                                    .until_unix_s = info->until_unix_s,
                                    .version = info->version,
@@ -236,10 +236,7 @@ static int choose_keys(struct trash_asking *asking, const char *name, bool disca
 
 static int compare_by_id(const void *left, const void *right)
 {
-    const Quadhsm__KeptInfo *a = *(Quadhsm__KeptInfo *const *)left;
-    const Quadhsm__KeptInfo *b = *(Quadhsm__KeptInfo *const *)right;
-
-    return trash_compare_ids(a, b);
+    return trash_compare_ids(*(Quadhsm__KeptInfo *const *)left, *(Quadhsm__KeptInfo *const *)right);
 }
 
 /* Count the key pairs among the first @count objects, which are sorted by id afterwards. */
