@@ -9,10 +9,7 @@
 #include "cli/use/usekey.h"
 
 struct destroying {
-    struct cli *cli;
-    struct quadhsm_token *token;
-    const char *text;
-    struct keyfind found;
+    struct usekey key;
     bool has_key; /* something else than a certificate is meant */
     /* Of a version or a name: */
     char name[KEY_NAME_SIZE_MAX + 1];
@@ -23,31 +20,16 @@ struct destroying {
 /* Certificates are public and may be needed longer than their key. */
 static bool is_doomed(const struct destroying *destroying, const struct keyref_object *object)
 {
-    return keyref_is_meant(&destroying->found.set, object) &&
+    return keyref_is_meant(&destroying->key.found.set, object) &&
            (object->object_class != CKO_CERTIFICATE || !destroying->has_key);
-}
-
-static void show_doomed(const struct destroying *destroying)
-{
-    const struct keyref_set *set = &destroying->found.set;
-
-    for (size_t i = 0; i < set->count; i++) {
-        if (is_doomed(destroying, &set->list[i])) {
-            keyinfo_print(set->list[i].source, &destroying->cli->output);
-        }
-    }
 }
 
 static int choose(struct destroying *destroying)
 {
-    struct cli *cli = destroying->cli;
-    struct keyfind *found = &destroying->found;
-    char detail[KEYREF_DETAIL_ROOM];
-    int status = keyfind_open_parts(cli, destroying->token, destroying->text, found);
+    struct cli *cli = destroying->key.cli;
+    struct keyfind *found = &destroying->key.found;
+    int status = keyfind_check_label(cli, destroying->key.token, destroying->key.name, found);
 
-    if (status == EXIT_DONE) {
-        status = keyfind_check_label(cli, destroying->token, destroying->text, found);
-    }
     if (status == EXIT_DONE && found->head != NULL) {
         struct bytes name = attrlist_bytes_of(found->head, CKA_QUADHSM_NAME);
 
@@ -55,14 +37,15 @@ static int choose(struct destroying *destroying)
                        (const char *)name.base);
         (void)quadhsm_object_number(found->head, CKA_QUADHSM_VERSION, &destroying->newest);
         if (found->set.kind == KEYREF_NAME) {
-            status = keyfind_add_versions(cli, destroying->token, name, destroying->text, found);
+            status =
+                keyfind_add_versions(cli, destroying->key.token, name, destroying->key.name, found);
         }
     }
     if (status != EXIT_DONE) {
         return status;
     }
     if (found->more || found->set.kind == KEYREF_NOTHING) {
-        return keyfind_fail_none(cli, found, destroying->text);
+        return keyfind_fail_none(cli, found, destroying->key.name);
     }
     for (size_t i = 0; i < found->set.count; i++) {
         destroying->has_key =
@@ -70,8 +53,7 @@ static int choose(struct destroying *destroying)
                                     found->set.list[i].object_class != CKO_CERTIFICATE);
     }
     if (found->set.several) {
-        return output_fail(&cli->output, QH_EREFUSED, keyref_explain(&found->set, detail),
-                           "destroying %s", destroying->text);
+        return usekey_fail_ambiguous(&destroying->key, QH_EREFUSED, "destroying");
     }
     for (size_t i = 0; status == EXIT_DONE && i < found->set.count; i++) {
         if (is_doomed(destroying, &found->set.list[i])) {
@@ -83,19 +65,22 @@ static int choose(struct destroying *destroying)
 
 static int confirm(const struct destroying *destroying, uint32_t period_s)
 {
-    struct cli *cli = destroying->cli;
+    struct cli *cli = destroying->key.cli;
+    const struct keyref_set *set = &destroying->key.found.set;
     const char *ever = period_s > 0 ? "" : ", for ever";
 
     unreached_warn(cli);
-    if (destroying->found.set.kind == KEYREF_NAME) {
+    if (set->kind == KEYREF_NAME) {
         cli_notice(cli,
                    "applications can then decrypt nothing that any version of %s has encrypted",
                    destroying->name);
         return cli_confirm(cli, "destroy all versions of %s, up to version %" PRIu64 "%s",
                            destroying->name, destroying->newest, ever);
     }
-    if (!options_flag(&cli->options, "yes")) {
-        show_doomed(destroying);
+    for (size_t i = 0; !options_flag(&cli->options, "yes") && i < set->count; i++) {
+        if (is_doomed(destroying, &set->list[i])) {
+            keyinfo_print(set->list[i].source, &cli->output);
+        }
     }
     cli_notice(cli, "running applications lose their handles of this key");
     return cli_confirm(cli, "destroy this key%s", ever);
@@ -106,11 +91,11 @@ static int confirm(const struct destroying *destroying, uint32_t period_s)
 static int destroy_one(struct destroying *destroying, const struct keyref_object *object,
                        int *ret_err)
 {
-    struct cli *cli = destroying->cli;
+    struct cli *cli = destroying->key.cli;
     struct keyinfo info;
 
     keyinfo_of(object->source, &info);
-    *ret_err = quadhsm_destroy(destroying->token, object->id);
+    *ret_err = quadhsm_destroy(destroying->key.token, object->id);
     if (*ret_err != QUADHSM_OK) {
         return cli_fail(cli, *ret_err, "destroying %s key %s", info.type, info.label);
     }
@@ -138,14 +123,14 @@ static enum turn turn_of(const struct keyref_object *object)
  * which has room for one error. */
 static int destroy_all(struct destroying *destroying)
 {
-    struct keyref_set *set = &destroying->found.set;
+    struct keyref_set *set = &destroying->key.found.set;
     int status = EXIT_DONE, err = QUADHSM_OK;
 
     keyref_sort(set);
     for (enum turn turn = TURN_MARKED; turn < TURNS && status == EXIT_DONE; turn++) {
         for (size_t i = set->count;
-             i-- > 0 &&
-             (err == QUADHSM_OK || (err == QUADHSM_EAPPROVAL && !destroying->cli->output.json));) {
+             i-- > 0 && (err == QUADHSM_OK ||
+                         (err == QUADHSM_EAPPROVAL && !destroying->key.cli->output.json));) {
             if (is_doomed(destroying, &set->list[i]) && turn_of(&set->list[i]) == turn) {
                 int one = destroy_one(destroying, &set->list[i], &err);
 
@@ -160,13 +145,13 @@ static int destroy_all(struct destroying *destroying)
 
 static void say_certificates(const struct destroying *destroying)
 {
-    const struct keyfind *found = &destroying->found;
+    const struct keyfind *found = &destroying->key.found;
     struct keyinfo info;
 
     for (size_t i = 0; destroying->has_key && i < found->count; i++) {
         if (attrlist_class_is(found->objects[i], CKO_CERTIFICATE)) {
             keyinfo_of(found->objects[i], &info);
-            output_say(&destroying->cli->output,
+            output_say(&destroying->key.cli->output,
                        "its certificate %s stays; `quadhsm key destroy %s` removes it", info.label,
                        info.handle);
         }
@@ -175,12 +160,12 @@ static void say_certificates(const struct destroying *destroying)
 
 static void say_destroyed(const struct destroying *destroying, uint32_t period_s)
 {
-    struct cli *cli = destroying->cli;
+    struct cli *cli = destroying->key.cli;
     const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
-    uint64_t newest = keyfind_say_newest(cli, destroying->token, &destroying->found.set);
+    uint64_t newest = keyfind_say_newest(cli, destroying->key.token, &destroying->key.found.set);
     struct unreached unreached;
 
-    if (destroying->found.set.kind == KEYREF_NAME) {
+    if (destroying->key.found.set.kind == KEYREF_NAME) {
         output_say(&cli->output, "%s is destroyed, with all its versions", destroying->name);
     }
     trash_say_deleted(cli, period_s, "quadhsm key undelete");
@@ -200,9 +185,8 @@ static void say_destroyed(const struct destroying *destroying, uint32_t period_s
 
 int keydestroy_run(struct cli *cli)
 {
-    struct destroying destroying = {
-        .cli = cli, .text = options_argument(&cli->options, 0), .destroyed = json_array()};
-    int status = usekey_login(cli, &destroying.token);
+    struct destroying destroying = {.destroyed = json_array()};
+    int status = usekey_open_parts(cli, &destroying.key);
     uint32_t period_s = 0;
 
     if (status == EXIT_DONE) {
@@ -219,7 +203,6 @@ int keydestroy_run(struct cli *cli)
         say_destroyed(&destroying, period_s);
     }
     json_decref(destroying.destroyed);
-    keyfind_close(&destroying.found);
-    quadhsm_token_close(destroying.token);
+    usekey_close(&destroying.key);
     return status;
 }

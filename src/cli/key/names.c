@@ -8,6 +8,7 @@
 #include "base/cryptoki.h"
 #include "base/duration.h"
 #include "base/key_name.h"
+#include "base/text.h"
 #include "cli/object/describe.h"
 #include "cli/term/progress.h"
 #include "cli/use/usekey.h"
@@ -36,13 +37,6 @@ static void name_of(const struct quadhsm_object *object, char ret_name[NAME_ROOM
     output_safe((const char *)name.base, name.size, ret_name, NAME_ROOM);
 }
 
-static int check_spelling(struct cli *cli, const char *name)
-{
-    return key_name_valid((struct bytes){(const uint8_t *)name, strlen(name)})
-               ? EXIT_DONE
-               : output_misuse(&cli->output, "%s", key_name_rule);
-}
-
 /* ---- options ---- */
 
 int keynames_choose_label(struct cli *cli)
@@ -66,7 +60,8 @@ int keynames_choose_label(struct cli *cli)
     if (!cli_given(cli, "label")) {
         options_supply(&cli->options, "label", name);
     }
-    return check_spelling(cli, name);
+    return key_name_valid(text_bytes(name)) ? EXIT_DONE
+                                            : output_misuse(&cli->output, "%s", key_name_rule);
 }
 
 void keynames_add_name(const struct cli *cli, struct attrlist *template)
@@ -300,8 +295,10 @@ static int name_pair(const struct usekey *key, const char *name, struct quadhsm_
         public =
             attrlist_bytes_of(found.list[i], CKA_QUADHSM_NAME).size == 0 ? found.list[i] : NULL;
     }
-    return err == QUADHSM_OK ? quadhsm_name_key(key->token, key->hidden, public, name, ret_head)
-                             : err;
+    if (err == QUADHSM_OK) {
+        err = quadhsm_name_key(key->token, key->hidden, public, name, ret_head);
+    }
+    return err;
 }
 
 static int adopt(const struct usekey *key, const char *name, struct quadhsm_object **ret_head)
@@ -422,13 +419,11 @@ static void warn_of_certificates(const struct usekey *key)
 int keynames_run_rotate(struct cli *cli)
 {
     OBJECT_SCOPED struct quadhsm_object *adopted = NULL;
-    char detail[KEYREF_DETAIL_ROOM];
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status = usekey_open_parts(cli, &key);
 
     if (status == EXIT_DONE && key.found.head == NULL && key.found.set.contested) {
-        status = output_fail(&cli->output, QH_EINVAL, keyref_explain(&key.found.set, detail),
-                             "rotating %s", key.name);
+        status = usekey_fail_ambiguous(&key, QH_EINVAL, "rotating");
     }
     if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
         status = usekey_pick(&key);

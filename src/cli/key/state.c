@@ -57,18 +57,17 @@ static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_
 /* Change the picked key, and then its other half and the other parts of its version. */
 static int change_key(const struct usekey *key, uint64_t type, uint64_t value)
 {
-    const struct quadhsm_object *first = key->hidden != NULL ? key->hidden : key->public;
     const struct keyref_set *set = &key->found.set;
-    int status = change_object(key, first, type, value);
+    int status = change_object(key, key->first, type, value);
     struct keyref_object own;
 
-    keyfind_describe(first, &own);
+    keyfind_describe(key->first, &own);
     for (size_t i = 0; status == EXIT_DONE && i < set->count; i++) {
         const struct keyref_object *object = &set->list[i];
         bool is_part = object->mark >= KEYREF_COMPANION && object->name.size > 0 &&
                        !keyref_is_head(object) && object->version == own.version;
 
-        if (object->source != first && (object->source == key->public || is_part)) {
+        if (object->source != key->first && (object->source == key->public || is_part)) {
             status = change_if_behind(key, object->id, type, value);
         }
     }
@@ -127,10 +126,11 @@ static int disable_key(struct usekey *key, bool disabled)
 {
     int status = usekey_pick(key);
 
-    if (status != EXIT_DONE || !is_label_of_name(key)) {
-        return status == EXIT_DONE ? change_key(key, CKA_QUADHSM_DISABLED, disabled) : status;
+    if (status != EXIT_DONE) {
+        return status;
     }
-    if (disabled || quadhsm_object_flag(key->found.head, CKA_QUADHSM_DISABLED)) {
+    if (is_label_of_name(key) &&
+        (disabled || quadhsm_object_flag(key->found.head, CKA_QUADHSM_DISABLED))) {
         return disable_name(key, disabled);
     }
     return change_key(key, CKA_QUADHSM_DISABLED, disabled);
@@ -138,15 +138,13 @@ static int disable_key(struct usekey *key, bool disabled)
 
 static int set_disabled(struct cli *cli, bool disabled)
 {
-    char detail[KEYREF_DETAIL_ROOM];
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status = usekey_open_parts(cli, &key);
 
     if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
         status = disable_key(&key, disabled);
     } else if (status == EXIT_DONE && key.found.set.several && !key.found.set.contested) {
-        status = output_fail(&cli->output, QH_EINVAL, keyref_explain(&key.found.set, detail),
-                             "changing key %s", key.name);
+        status = usekey_fail_ambiguous(&key, QH_EINVAL, "changing key");
     } else if (status == EXIT_DONE) {
         status = disable_name(&key, disabled);
     }
@@ -172,8 +170,7 @@ int keystate_run_enable(struct cli *cli)
 
 static int change_state(struct usekey *key, uint64_t state)
 {
-    uint64_t now = attrlist_number_of(key->hidden != NULL ? key->hidden : key->public,
-                                      CKA_QUADHSM_STATE, QUADHSM_ACTIVE);
+    uint64_t now = attrlist_number_of(key->first, CKA_QUADHSM_STATE, QUADHSM_ACTIVE);
     int status = EXIT_DONE;
 
     if (state < now) {
@@ -196,7 +193,6 @@ int keystate_run_state(struct cli *cli)
 {
     const char *word = options_argument(&cli->options, 1);
     uint64_t state = QUADHSM_ACTIVE;
-    char detail[KEYREF_DETAIL_ROOM];
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status;
 
@@ -211,8 +207,7 @@ int keystate_run_state(struct cli *cli)
         status = keyfind_check_label(cli, key.token, key.name, &key.found);
     }
     if (status == EXIT_DONE && key.found.set.contested) {
-        status = output_fail(&cli->output, QH_EINVAL, keyref_explain(&key.found.set, detail),
-                             "changing key %s", key.name);
+        status = usekey_fail_ambiguous(&key, QH_EINVAL, "changing key");
     }
     if (status == EXIT_DONE) {
         status = usekey_pick(&key);
@@ -265,27 +260,25 @@ static int read_new_tags(struct cli *cli, struct tagging *tagging)
 
 static int write_tags(struct usekey *key, struct tagging *tagging)
 {
-    const struct quadhsm_object *object = key->hidden != NULL ? key->hidden : key->public;
     OBJECT_SCOPED struct quadhsm_object *changed = NULL;
     struct quadhsm_attribute change;
     struct quadhsm_tag tag;
     int err;
 
-    for (size_t i = 0; tagging->count < TAGS_MAX && quadhsm_object_tag(object, i, &tag); i++) {
+    for (size_t i = 0; tagging->count < TAGS_MAX && quadhsm_object_tag(key->first, i, &tag); i++) {
         if (!is_named_by(key->cli, "set", tag.name) && !is_named_by(key->cli, "remove", tag.name)) {
             tagging->list[tagging->count++] = tag;
         }
     }
     err = quadhsm_tags(tagging->list, tagging->count, tagging->encoded, &change);
     if (err == QUADHSM_OK) {
-        err = quadhsm_set_attributes_if(key->token, object, &change, 1, &changed);
+        err = quadhsm_set_attributes_if(key->token, key->first, &change, 1, &changed);
     }
     if (err != QUADHSM_OK) {
         return cli_fail(key->cli, err, "tagging key %s", key->name);
     }
-    (void)output_result(&key->cli->output, keyinfo_object_json(changed), "%s has %zu tag%s",
-                        key->info.label, tagging->count, tagging->count == 1 ? "" : "s");
-    return EXIT_DONE;
+    return output_result(&key->cli->output, keyinfo_object_json(changed), "%s has %zu tag%s",
+                         key->info.label, tagging->count, tagging->count == 1 ? "" : "s");
 }
 
 int keystate_run_tag(struct cli *cli)

@@ -4,11 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/os/stream.h"
+#include "base/text.h"
 #include "cli/keyfile/keyfile.h"
 #include "cli/object/template.h"
-#include "base/os/stream.h"
-
-#include "base/text.h"
 #include "crypto/mech/mech.h"
 
 #define SEVERAL_SHOWN_MAX 8u /* keys that an error lists */
@@ -137,6 +136,14 @@ static int fail_several(const struct usekey *key)
     return usekey_fail(key, QH_EINVAL, detail);
 }
 
+int usekey_fail_ambiguous(const struct usekey *key, enum qh_err err, const char *doing)
+{
+    char detail[KEYREF_DETAIL_ROOM];
+
+    return output_fail(&key->cli->output, err, keyref_explain(&key->found.set, detail), "%s %s",
+                       doing, key->name);
+}
+
 /* Certificates and data objects with the same name do not count. */
 int usekey_pick(struct usekey *key)
 {
@@ -157,10 +164,11 @@ int usekey_pick(struct usekey *key)
         (key->hidden != NULL && key->public != NULL && !is_pair(key->hidden, key->public))) {
         return fail_several(key);
     }
-    if (key->hidden == NULL && key->public == NULL) {
+    key->first = key->hidden != NULL ? key->hidden : key->public;
+    if (key->first == NULL) {
         return keyfind_fail_none(key->cli, &key->found, key->name);
     }
-    keyinfo_of(key->hidden != NULL ? key->hidden : key->public, &key->info);
+    keyinfo_of(key->first, &key->info);
     return EXIT_DONE;
 }
 
@@ -189,21 +197,6 @@ int usekey_public_info(const struct usekey *key, struct bytes *ret_der)
                                            "import its public key with `quadhsm key import`");
 }
 
-static int create_public(struct usekey *key, const struct keyfile_key *half)
-{
-    struct attrlist template = {.count = 0};
-    int err;
-
-    attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
-    attrlist_add_number(&template, CKA_KEY_TYPE, half->key_type);
-    attrlist_add_flag(&template, CKA_TOKEN, false);
-    attrlist_add_flag(&template, key->use == CKF_VERIFY ? CKA_VERIFY : CKA_ENCRYPT, true);
-    keyplan_add_public(&template, half->key_type, &half->public);
-    err = quadhsm_create(key->token, template.list, template.count, &key->made);
-    key->object = key->made;
-    return err == QUADHSM_OK ? EXIT_DONE : usekey_fail(key, err, NULL);
-}
-
 /* Applications can store a private key without its public half, and an object's id names only one
  * half. A session object then takes the place of the public half. */
 static int make_public(struct usekey *key)
@@ -211,6 +204,7 @@ static int make_public(struct usekey *key)
     SECRET_SCOPED struct secret *content = NULL;
     char detail[KEYFILE_DETAIL_ROOM] = "";
     SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
+    struct attrlist template = {.count = 0};
     struct bytes der = {0};
     int status = usekey_public_info(key, &der);
     enum qh_err err;
@@ -225,13 +219,19 @@ static int make_public(struct usekey *key)
     if (err != QH_OK) {
         return usekey_fail(key, (int)err, detail);
     }
-    return create_public(key, &file.keys[0]);
+    attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
+    attrlist_add_number(&template, CKA_KEY_TYPE, file.keys[0].key_type);
+    attrlist_add_flag(&template, CKA_TOKEN, false);
+    attrlist_add_flag(&template, key->use == CKF_VERIFY ? CKA_VERIFY : CKA_ENCRYPT, true);
+    keyplan_add_public(&template, file.keys[0].key_type, &file.keys[0].public);
+    err = (enum qh_err)quadhsm_create(key->token, template.list, template.count, &key->made);
+    key->object = key->made;
+    return err == QH_OK ? EXIT_DONE : usekey_fail(key, (int)err, NULL);
 }
 
 static int choose_half(struct usekey *key, struct scheme_wish *wish)
 {
     bool hidden = key->use == CKF_SIGN || key->use == CKF_DECRYPT || key->public == NULL;
-    int status = EXIT_DONE;
 
     if (hidden && key->hidden == NULL) {
         return usekey_fail(key, QH_ENOTFOUND,
@@ -242,10 +242,9 @@ static int choose_half(struct usekey *key, struct scheme_wish *wish)
     if ((key->use == CKF_VERIFY || key->use == CKF_ENCRYPT) &&
         attrlist_class_is(key->object, CKO_PRIVATE_KEY)) {
         wish->other_half = key->hidden;
-        status = make_public(key);
+        return make_public(key);
     }
-    wish->key = key->object;
-    return status;
+    return EXIT_DONE;
 }
 
 static int read_rules(struct usekey *key, struct allowed *ret_rules)
@@ -280,6 +279,7 @@ static int choose(struct usekey *key, const struct scheme_hash *hash)
     if (status != EXIT_DONE) {
         return status;
     }
+    wish.key = key->object;
     wish.pss = (key->use & (CKF_SIGN | CKF_VERIFY)) != 0 && options_flag(&key->cli->options, "pss");
     err = scheme_choose(&wish, &key->scheme, detail);
     if (err != QH_OK) {
@@ -436,31 +436,27 @@ static int prepare(struct usekey *key, struct data_in *in, struct buffer *ret_ha
                : status;
 }
 
-static int sign(struct usekey *key, const struct data_in *in, const struct use_source *source,
-                struct buffer *ret_signature)
+int usekey_sign(struct usekey *key, struct data_in *in, struct buffer *ret_signature)
 {
     uint8_t signature[SCHEME_SIGNATURE_SIZE_MAX];
+    struct use_source source = {.size = 0};
+    SCOPED(buffer_free) struct buffer hash = {0};
     size_t size = 0;
-    int err = use_source_sign(key->token, key->object, &key->scheme.mechanism, source, signature,
-                              sizeof(signature), &size);
+    int status = prepare(key, in, &hash, &source), err;
 
+    if (status == EXIT_DONE) {
+        status = authenticate(key);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = use_source_sign(key->token, key->object, &key->scheme.mechanism, &source, signature,
+                          sizeof(signature), &size);
     if (err != QUADHSM_OK) {
         return in->status != EXIT_DONE ? in->status : usekey_fail(key, err, NULL);
     }
     err = (int)scheme_to_openssl(&key->scheme, (struct bytes){signature, size}, ret_signature);
     return err == QH_OK ? EXIT_DONE : usekey_fail(key, err, "");
-}
-
-int usekey_sign(struct usekey *key, struct data_in *in, struct buffer *ret_signature)
-{
-    struct use_source source = {.size = 0};
-    SCOPED(buffer_free) struct buffer hash = {0};
-    int status = prepare(key, in, &hash, &source);
-
-    if (status == EXIT_DONE) {
-        status = authenticate(key);
-    }
-    return status == EXIT_DONE ? sign(key, in, &source, ret_signature) : status;
 }
 
 /* OpenSSL 3.0 gives PSS the longest salt by default (RFC 8017, 9.1.1), and later versions a salt as

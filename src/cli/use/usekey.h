@@ -18,8 +18,8 @@ struct usekey { /* all zero at first */
     struct keyfind found;
     /* The private or secret key, and the public key. One of them may be NULL. */
     const struct quadhsm_object *hidden, *public;
-    struct quadhsm_object
-        *made; /* a session object for a missing public half, or an older version */
+    const struct quadhsm_object *first; /* @hidden, or else @public; @info describes it */
+    struct quadhsm_object *made; /* a session object for a public half, or an older version */
     struct keyinfo info;
     /* If usekey_open() got a use: */
     CK_FLAGS use;
@@ -39,6 +39,8 @@ void usekey_close(struct usekey *key);
 int usekey_open_parts(struct cli *cli, struct usekey *ret_key);
 /* Then set the halves and the description, or fail unless the named objects are one key. */
 int usekey_pick(struct usekey *key);
+/* Report with @err that the text fits several keys. @doing precedes the text. */
+int usekey_fail_ambiguous(const struct usekey *key, enum qh_err err, const char *doing);
 
 /* Open --in, --out with these @flags, and the key, and call @act with them. The files come first,
  * so that a wrong name costs neither a PIN nor an approved use. */
