@@ -11,6 +11,7 @@
 #include <openssl/objects.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "cli/keyfile/keyfile.h"
 #include "crypto/core/der.h"
 
@@ -172,9 +173,7 @@ static void read_header(struct envelope_reader *reader)
     reader->next_size = header[1] == 0x80 ? INDEFINITE : count == 0 ? header[1] : 0;
     if (reader->err == QH_OK && count > 0) {
         read_all(reader, length, count);
-        for (size_t i = 0; i < count; i++) {
-            reader->next_size = reader->next_size << 8 | length[i];
-        }
+        reader->next_size = number_get_big(length, count);
     }
 }
 

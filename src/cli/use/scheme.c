@@ -2,10 +2,10 @@
 #include "cli/use/scheme.h"
 
 #include <ctype.h>
-#include <openssl/ec.h>
-#include <openssl/x509.h>
+#include <openssl/obj_mac.h>
 #include <stdio.h>
 
+#include "cli/keyfile/keyfile.h"
 #include "cli/object/attrlist.h"
 #include "crypto/core/der.h"
 #include "crypto/key/curve.h"
@@ -251,14 +251,12 @@ static enum qh_err explain(const struct scheme_wish *wish, enum hurdle hurdle,
 QH_RESULT scheme_choose(const struct scheme_wish *wish, struct scheme *ret_scheme,
                         char ret_detail[SCHEME_TEXT_ROOM])
 {
-    uint64_t key_type = attrlist_number_of(wish->key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+    CK_KEY_TYPE key_type =
+        (CK_KEY_TYPE)attrlist_number_of(wish->key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     const struct use *use = uses;
-    struct scheme best;
-    enum hurdle hurdle;
+    struct scheme best = {.key_type = key_type, .bits = bits_of(wish->key, key_type)};
+    enum hurdle hurdle = find_best(wish, &best);
 
-    best = (struct scheme){.key_type = (CK_KEY_TYPE)key_type};
-    best.bits = bits_of(wish->key, best.key_type);
-    hurdle = find_best(wish, &best);
     while (use->flag != wish->use) {
         use++;
     }
@@ -278,40 +276,26 @@ QH_RESULT scheme_choose(const struct scheme_wish *wish, struct scheme *ret_schem
 
 /* ---- forms ---- */
 
-/* Take the result of an i2d function. */
-static QH_RESULT take_der(uint8_t *der, int size, struct buffer *ret_der)
-{
-    enum qh_err err =
-        size > 0 ? buffer_copy((struct bytes){der, (size_t)size}, ret_der) : QH_ENOMEM;
-
-    OPENSSL_free(der);
-    return err;
-}
-
-/* PKCS#1 v1.5 signs a DigestInfo (RFC 8017, 9.2), which OpenSSL calls X509_SIG. */
+/* PKCS#1 v1.5 signs a DigestInfo (RFC 8017, 9.2). */
 QH_RESULT scheme_encode_hash(const struct scheme *scheme, struct bytes hash,
                              struct buffer *ret_data)
 {
-    X509_ALGOR *algorithm;
-    ASN1_OCTET_STRING *digest;
-    uint8_t *der = NULL;
-    X509_SIG *info;
-    int size = 0;
+    uint8_t der[2 * MECH_DIGEST_SIZE_MAX];
+    struct der_writer writer;
+    size_t whole, algorithm;
 
     if (scheme->mechanism.type != CKM_RSA_PKCS) {
         return buffer_copy(hash, ret_data);
     }
-    info = X509_SIG_new();
-    if (info == NULL) {
-        return QH_ENOMEM;
-    }
-    X509_SIG_getm(info, &algorithm, &digest);
-    if (X509_ALGOR_set0(algorithm, OBJ_nid2obj(scheme->hash->nid), V_ASN1_NULL, NULL) == 1 &&
-        ASN1_OCTET_STRING_set(digest, hash.base, (int)hash.size) == 1) {
-        size = i2d_X509_SIG(info, &der);
-    }
-    X509_SIG_free(info);
-    return take_der(der, size, ret_data);
+    der_writer_init(&writer, der, sizeof(der));
+    whole = der_mark(&writer);
+    der_write(&writer, DER_OCTET_STRING, hash);
+    algorithm = der_mark(&writer);
+    der_write(&writer, DER_NULL, (struct bytes){NULL, 0});
+    der_write(&writer, DER_OID, keyfile_oid(scheme->hash->nid));
+    der_wrap(&writer, DER_SEQUENCE, algorithm);
+    der_wrap(&writer, DER_SEQUENCE, whole);
+    return buffer_copy(der_written(&writer), ret_data);
 }
 
 QH_RESULT scheme_to_openssl(const struct scheme *scheme, struct bytes signature,

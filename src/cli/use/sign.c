@@ -241,17 +241,9 @@ static const struct option_spec random_options[] = {
 };
 
 const struct command random_commands[] = {
-    {.group = "random",
-     .name = "",
-     .arguments = "[BYTES]",
-     .arguments_max = 1,
-     .summary = "Get random bytes from a node.",
-     .text =
-         "BYTES is 32 by default, and at most 1073741824 (1 GiB). A file or a pipe gets the bytes\n"
-         "themselves, and a terminal gets hexadecimal digits. No login is needed.",
-     .example = "quadhsm random 32 --hex",
-     .options = random_options,
-     .common = cli_client_options,
-     .run = run_random},
+    {"random", "", "[BYTES]", 0, 1, "Get random bytes from a node.",
+     "BYTES is 32 by default, and at most 1073741824 (1 GiB). A file or a pipe gets the bytes\n"
+     "themselves, and a terminal gets hexadecimal digits. No login is needed.",
+     "quadhsm random 32 --hex", random_options, cli_client_options, run_random},
     {.run = NULL},
 };
