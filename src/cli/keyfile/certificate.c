@@ -1,6 +1,5 @@
 /* Converts the certificates of a key file to PKCS#11 attributes. See keyfile.h. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
@@ -8,8 +7,6 @@
 #include "cli/keyfile/keyfile_private.h"
 #include "crypto/core/scoped.h"
 #include "crypto/key/curve.h"
-
-#define PARTS 4u
 
 /* Use the common name, or else the organisational unit, or else the organisation. */
 static void name_of(const X509 *certificate, char *ret_name)
@@ -32,39 +29,25 @@ static void name_of(const X509 *certificate, char *ret_name)
     }
 }
 
-/* Encode the certificate, its subject, its issuer and its serial number into one allocation. */
-static QH_RESULT encode(X509 *x509, struct keyfile_certificate *ret_certificate)
+/* Encode the certificate, its subject, its issuer and its serial number. */
+static QH_RESULT encode(const struct keyfile_reading *reading, X509 *x509,
+                        struct keyfile_certificate *certificate)
 {
-    X509_NAME *subject = X509_get_subject_name(x509);
-    X509_NAME *issuer = X509_get_issuer_name(x509);
-    ASN1_INTEGER *serial = X509_get_serialNumber(x509);
-    const int sizes[PARTS] = {i2d_X509(x509, NULL), i2d_X509_NAME(subject, NULL),
-                              i2d_X509_NAME(issuer, NULL), i2d_ASN1_INTEGER(serial, NULL)};
-    struct bytes *parts[PARTS] = {&ret_certificate->value, &ret_certificate->subject,
-                                  &ret_certificate->issuer, &ret_certificate->serial};
-    size_t size = 0;
-    uint8_t *to;
+    uint8_t **der = certificate->der;
+    const int sizes[] = {i2d_X509(x509, &der[0]),
+                         i2d_X509_NAME(X509_get_subject_name(x509), &der[1]),
+                         i2d_X509_NAME(X509_get_issuer_name(x509), &der[2]),
+                         i2d_ASN1_INTEGER(X509_get_serialNumber(x509), &der[3])};
+    struct bytes *parts[] = {&certificate->value, &certificate->subject, &certificate->issuer,
+                             &certificate->serial};
 
-    for (unsigned i = 0; i < PARTS; i++) {
+    for (unsigned i = 0; i < KEYFILE_CERTIFICATE_PARTS; i++) {
         if (sizes[i] <= 0 || sizes[i] > (int)ATTRIBUTE_SIZE_MAX) {
-            return explain_limit(NULL, "a certificate has at most %u bytes of DER",
-                                 ATTRIBUTE_SIZE_MAX);
+            return keyfile_say(
+                reading, QH_ELIMIT, "%s",
+                explain_text("a certificate has at most %u bytes of DER", ATTRIBUTE_SIZE_MAX));
         }
-        size += (size_t)sizes[i];
-    }
-    ret_certificate->block = malloc(size);
-    if (ret_certificate->block == NULL) {
-        return QH_ENOMEM;
-    }
-    to = ret_certificate->block;
-    for (unsigned i = 0; i < PARTS; i++) {
-        *parts[i] = (struct bytes){to, (size_t)sizes[i]};
-        to += sizes[i];
-    }
-    to = ret_certificate->block;
-    if (i2d_X509(x509, &to) != sizes[0] || i2d_X509_NAME(subject, &to) != sizes[1] ||
-        i2d_X509_NAME(issuer, &to) != sizes[2] || i2d_ASN1_INTEGER(serial, &to) != sizes[3]) {
-        return QH_EMALFORMED;
+        *parts[i] = (struct bytes){der[i], (size_t)sizes[i]};
     }
     return QH_OK;
 }
@@ -108,25 +91,16 @@ QH_RESULT keyfile_take_certificate(struct keyfile_reading *reading, X509 *certif
             reading, QH_ELIMIT, "%s",
             explain_text("a file has at most %u certificates; split it", KEYFILE_CERTIFICATES_MAX));
     }
-    *next = (struct keyfile_certificate){.block = NULL};
+    file->certificate_count++; /* After a failure, keyfile_close() releases the parts. */
+    name_of(certificate, next->name);
     err = check_curve(reading, certificate);
     if (err == QH_OK) {
-        err = encode(certificate, next);
+        err = encode(reading, certificate, next);
     }
     if (err == QH_OK && X509_pubkey_digest(certificate, EVP_sha1(), next->id, &size) != 1) {
         err = QH_EMALFORMED;
     }
-    if (err == QH_ELIMIT) {
-        (void)snprintf(reading->detail, KEYFILE_DETAIL_ROOM,
-                       "a certificate has at most %u bytes of DER", ATTRIBUTE_SIZE_MAX);
-    }
-    if (err != QH_OK) {
-        free(next->block);
-        return err;
-    }
-    name_of(certificate, next->name);
-    file->certificate_count++;
-    return QH_OK;
+    return err;
 }
 
 void keyfile_match_certificates(struct keyfile *file)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/paste.h"
+#include "base/text.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "crypto/core/der.h"
 #include "crypto/key/curve.h"
@@ -40,7 +41,7 @@ static struct bytes value_of(struct jwk *jwk, const char *member, bool required)
     if (jwk->err != QH_OK || (!required && (found == NULL || json_is_null(found)))) {
         return (struct bytes){NULL, 0};
     }
-    jwk->err = paste_base64((struct bytes){(const uint8_t *)text, strlen(text)}, value);
+    jwk->err = paste_base64(text_bytes(text), value);
     if (jwk->err == QH_EMALFORMED) {
         (void)keyfile_say(jwk->reading, jwk->err, "the JSON Web Key is damaged: \"%s\" is %s",
                           member, found == NULL ? "missing" : "not base64url");
@@ -298,12 +299,11 @@ static void wipe_and_free(void *memory)
 QH_RESULT keyfile_take_jwk(struct keyfile_reading *reading, struct bytes content,
                            struct bytes plain)
 {
-    static const char member[] = "\"kty\"";
     json_error_t error;
     json_t *root;
     enum qh_err err;
 
-    if (memmem(plain.base, plain.size, member, sizeof(member) - 1) == NULL) {
+    if (!text_contains(plain, "\"kty\"")) {
         return QH_ENOTFOUND;
     }
     json_set_alloc_funcs(malloc, wipe_and_free);

@@ -179,11 +179,9 @@ static QH_RESULT take_private(EVP_PKEY *pkey, struct keyfile_key *key)
 
         err = i2d_PKCS8_PRIV_KEY_INFO(info, &to) == size ? QH_OK : QH_EMALFORMED;
     }
-    if (err != QH_OK) {
-        return err;
-    }
-    return key_import_pkcs8(key->key_type, (struct bytes){secret_view(pkcs8), (size_t)size},
-                            &key->material, &key->public);
+    return err == QH_OK
+               ? key_import_pkcs8(key->key_type, keyfile_bytes(pkcs8), &key->material, &key->public)
+               : err;
 }
 
 /* Sign and verify once, because a damaged key that still parses would make invalid signatures.
@@ -211,22 +209,19 @@ static QH_RESULT try_rsa(const struct keyfile_key *key, struct key *private)
 /* Test the pair, because the public half in the file may also belong to another key. */
 static QH_RESULT try_key(const struct keyfile_key *key, EVP_PKEY *pkey)
 {
-    struct bytes material = {secret_view(key->material), secret_size(key->material)};
     KEY_SCOPED struct key *private = NULL;
-    EVP_PKEY_CTX *ctx;
-    enum qh_err err = key_open(CKO_PRIVATE_KEY, key->key_type, material, &private);
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *ctx = NULL;
+    enum qh_err err =
+        key_open(CKO_PRIVATE_KEY, key->key_type, keyfile_bytes(key->material), &private);
 
     if (err != QH_OK) {
         return err;
     }
     if (key->key_type == CKK_RSA && key_bits(private) >= KEY_RSA_BITS_MIN) {
-        err = try_rsa(key, private);
-    } else {
-        ctx = EVP_PKEY_CTX_new_from_pkey(NULL, pkey, NULL);
-        err = ctx == NULL ? QH_ENOMEM : EVP_PKEY_pairwise_check(ctx) == 1 ? QH_OK : QH_EMALFORMED;
-        EVP_PKEY_CTX_free(ctx);
+        return try_rsa(key, private);
     }
-    return err;
+    ctx = EVP_PKEY_CTX_new_from_pkey(NULL, pkey, NULL);
+    return ctx == NULL ? QH_ENOMEM : EVP_PKEY_pairwise_check(ctx) == 1 ? QH_OK : QH_EMALFORMED;
 }
 
 static QH_RESULT convert(EVP_PKEY *pkey, bool private, struct keyfile_key *key)
@@ -299,13 +294,9 @@ QH_RESULT keyfile_take_key(struct keyfile_reading *reading, EVP_PKEY *pkey, bool
                               .key_type = type_of(pkey)};
     enum qh_err err = convert(pkey, private, &key);
 
-    if (err != QH_OK) {
-        release(&key);
-        return explain(reading, err, pkey);
+    if (err == QH_OK && is_new(reading->file, &key)) {
+        return keyfile_add(reading, &key, name);
     }
-    if (!is_new(reading->file, &key)) {
-        release(&key);
-        return QH_OK;
-    }
-    return keyfile_add(reading, &key, name);
+    release(&key);
+    return err == QH_OK ? QH_OK : explain(reading, err, pkey);
 }

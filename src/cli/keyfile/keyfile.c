@@ -194,36 +194,33 @@ static QH_RESULT take_pkcs7(struct keyfile_reading *reading, const PKCS7 *pkcs7)
 static const char *way_from(struct bytes content)
 {
     static const struct {
-        const char *begin;
-        size_t size;
-        const char *way;
+        const char *begin, *way;
     } all[] = {
-        {"\xfe\xed\xfe\xed", 4,
+        {"\xfe\xed\xfe\xed",
          "it is a Java keystore in the old form; convert it: keytool -importkeystore -srckeystore "
-         "FILE "
-         "-destkeystore FILE.p12 -deststoretype pkcs12"},
-        {"\xce\xce\xce\xce", 4,
+         "FILE -destkeystore FILE.p12 -deststoretype pkcs12"},
+        {"\xce\xce\xce\xce",
          "it is a Java keystore (JCEKS); convert it: keytool -importkeystore -srckeystore FILE "
          "-srcstoretype jceks -destkeystore FILE.p12 -deststoretype pkcs12"},
-        {"PuTTY-User-Key-File-", 20,
+        {"PuTTY-User-Key-File-",
          "it is a key of PuTTY; convert it: puttygen FILE -O private-openssh -o NEW"},
-        {"ssh-", 4, "it is a public key of OpenSSH; convert it: ssh-keygen -e -m PKCS8 -f FILE"},
-        {"ecdsa-sha2-", 11,
+        {"ssh-", "it is a public key of OpenSSH; convert it: ssh-keygen -e -m PKCS8 -f FILE"},
+        {"ecdsa-sha2-",
          "it is a public key of OpenSSH; convert it: ssh-keygen -e -m PKCS8 -f FILE"},
-        {"\x1e\xf1\xb5\xb0", 4,
+        {"\x1e\xf1\xb5\xb0",
          "it is a key in Microsoft's PVK form; convert it: openssl rsa -inform PVK -in FILE -out "
          "NEW"},
-        {"{", 1,
+        {"{",
          "it is JSON, but has neither PEM nor a JSON Web Key; if it is an encrypted key (JWE), "
          "decrypt it: jose jwe dec -i FILE -p"},
     };
 
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-        if (content.size > all[i].size && memcmp(content.base, all[i].begin, all[i].size) == 0) {
+        if (content.size > strlen(all[i].begin) && text_begins(content, all[i].begin)) {
             return all[i].way;
         }
     }
-    return memmem(content.base, content.size, "DNSKEY", strlen("DNSKEY")) != NULL
+    return text_contains(content, "DNSKEY")
                ? "it is the public record of a DNSSEC key; name the file that ends with .private"
                : NULL;
 }
@@ -418,18 +415,6 @@ static QH_RESULT take_content(struct keyfile_reading *reading, const struct secr
 
 /* ---- the whole ---- */
 
-static QH_RESULT say_empty(const struct keyfile_reading *reading)
-{
-    const struct keyfile *file = reading->file;
-
-    if (file->left_count == 0) {
-        return keyfile_say(reading, QH_EMALFORMED, KEYFILE_DAMAGED);
-    }
-    (void)snprintf(reading->detail, KEYFILE_DETAIL_ROOM,
-                   "it has neither a key nor a certificate, but %s", file->left[0]);
-    return QH_EMALFORMED;
-}
-
 /* Load the legacy provider, for files from Windows, Java 8 and OpenSSL 1. It stays loaded, because
  * OpenSSL 3.0 does not unload a provider cleanly. The default provider comes first, because the
  * legacy provider finds MD5 only in a provider that was loaded before it. A private OpenSSL
@@ -460,7 +445,11 @@ QH_RESULT keyfile_parse(const struct secret *content, keyfile_ask ask, void *arg
     reading.old_ciphers = load_old_ciphers();
     err = take_content(&reading, content);
     if (err == QH_OK && ret_file->key_count == 0 && ret_file->certificate_count == 0) {
-        err = say_empty(&reading);
+        err =
+            ret_file->left_count == 0
+                ? keyfile_say(&reading, QH_EMALFORMED, KEYFILE_DAMAGED)
+                : keyfile_say(&reading, QH_EMALFORMED,
+                              "it has neither a key nor a certificate, but %s", ret_file->left[0]);
     }
     ERR_clear_error();
     secret_free(reading.passphrase);
@@ -479,7 +468,9 @@ void keyfile_close(struct keyfile *file)
         free(file->keys[i].public.block);
     }
     for (unsigned i = 0; i < file->certificate_count; i++) {
-        free(file->certificates[i].block);
+        for (unsigned k = 0; k < KEYFILE_CERTIFICATE_PARTS; k++) {
+            OPENSSL_free(file->certificates[i].der[k]);
+        }
     }
     *file = (struct keyfile){.key_count = 0};
 }

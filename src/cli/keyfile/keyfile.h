@@ -12,6 +12,7 @@
 #define KEYFILE_SIZE_MAX 65536u /* bytes of a file */
 #define KEYFILE_KEYS_MAX 16u
 #define KEYFILE_CERTIFICATES_MAX 16u
+#define KEYFILE_CERTIFICATE_PARTS 4u
 #define KEYFILE_LEFT_MAX 8u
 #define KEYFILE_NAME_ROOM 128u
 #define KEYFILE_DETAIL_ROOM 320u
@@ -30,9 +31,9 @@ struct keyfile_key {
 struct keyfile_certificate {
     struct bytes value, subject, issuer, serial;
     uint8_t id[KEY_ID_SIZE];
-    char name[KEYFILE_NAME_ROOM]; /* common name, or another part of its name */
-    unsigned key;                 /* the index of its key in @keys, or KEYFILE_NO_KEY */
-    uint8_t *block;
+    char name[KEYFILE_NAME_ROOM];            /* common name, or another part of its name */
+    unsigned key;                            /* the index of its key in @keys, or KEYFILE_NO_KEY */
+    uint8_t *der[KEYFILE_CERTIFICATE_PARTS]; /* owns the first four fields */
 };
 
 struct keyfile {

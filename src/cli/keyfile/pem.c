@@ -47,11 +47,6 @@ static bool all_base64(struct bytes text)
 
 /* ---- blocks ---- */
 
-static struct bytes rest_of(const struct keytext *text)
-{
-    return (struct bytes){secret_view(text->text) + text->at, secret_size(text->text) - text->at};
-}
-
 /* Find @word after a dash, and return the position after the word, or NULL. */
 static const uint8_t *find_word(struct bytes text, const char *word)
 {
@@ -183,7 +178,7 @@ static QH_RESULT write_pem(const char *label, struct bytes body, struct secret *
 QH_RESULT keytext_next(struct keytext *text, char ret_label[KEYTEXT_LABEL_ROOM],
                        struct secret **ret_pem)
 {
-    struct bytes rest = rest_of(text);
+    struct bytes rest = {secret_view(text->text) + text->at, secret_size(text->text) - text->at};
     const uint8_t *end = rest.base + rest.size;
     const uint8_t *from = find_word(rest, BEGIN);
     const uint8_t *to;

@@ -4,6 +4,7 @@
 
 #include "base/explain.h"
 #include "cli/keyfile/keyfile_private.h"
+#include "crypto/core/scoped.h"
 
 #define BAG_DEPTH_MAX 4u /* levels of nested bags */
 #define PART_DAMAGED "it is PKCS#12, but one of its parts is damaged"
@@ -25,18 +26,16 @@ static QH_RESULT take_private(struct keyfile_reading *reading, PKCS12_SAFEBAG *b
 
 static QH_RESULT take_certificate(struct keyfile_reading *reading, const PKCS12_SAFEBAG *bag)
 {
+    SCOPED_BY(X509_free)
     X509 *certificate = PKCS12_SAFEBAG_get_bag_nid(bag) == NID_x509Certificate
                             ? PKCS12_SAFEBAG_get1_cert(bag)
                             : NULL;
-    enum qh_err err = QH_OK;
 
     if (certificate == NULL) {
         keyfile_leave(reading->file, "a certificate that is not X.509");
-    } else {
-        err = keyfile_take_certificate(reading, certificate);
+        return QH_OK;
     }
-    X509_free(certificate);
-    return err;
+    return keyfile_take_certificate(reading, certificate);
 }
 
 static QH_RESULT take_bag(struct keyfile_reading *reading, PKCS12_SAFEBAG *bag, unsigned depth)

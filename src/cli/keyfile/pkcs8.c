@@ -53,15 +53,13 @@ PKCS8_PRIV_KEY_INFO *keyfile_decode_pkcs8(struct bytes der)
 QH_RESULT keyfile_take_pkcs8(struct keyfile_reading *reading, const PKCS8_PRIV_KEY_INFO *info,
                              const char *name)
 {
-    EVP_PKEY *pkey = EVP_PKCS82PKEY(info);
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = EVP_PKCS82PKEY(info);
     uint8_t *der = NULL;
     enum qh_err err;
     int size;
 
     if (pkey != NULL) {
-        err = keyfile_take_key(reading, pkey, true, name);
-        EVP_PKEY_free(pkey);
-        return err;
+        return keyfile_take_key(reading, pkey, true, name);
     }
     size = i2d_PKCS8_PRIV_KEY_INFO(info, &der);
     if (size <= 0) {
