@@ -22,9 +22,6 @@
 
 /* ---- lists of commands ---- */
 
-/* Prints lists of commands, sorted by name. term/options.h prints the help of one command.
- * Thread: one. */
-
 #define USAGE "usage: quadhsm [GROUP] COMMAND [options]\n"
 
 static bool is_one_command(const struct group *group)

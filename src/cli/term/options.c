@@ -393,12 +393,6 @@ static void print_option(const struct option_spec *spec, FILE *file)
                   spec->kind == OPTION_MANY ? " (may be repeated)" : "");
 }
 
-/* Return true if the command's help text lists its own exit statuses. */
-static bool has_own_statuses(const struct command *command)
-{
-    return command->text != NULL && strstr(command->text, "exit status: ") != NULL;
-}
-
 static void print_old_options(const struct command *command, FILE *file)
 {
     const struct option_spec *old;
@@ -412,6 +406,7 @@ static void print_old_options(const struct command *command, FILE *file)
 
 void options_print_help(const struct command *command, FILE *file)
 {
+    bool has_own_statuses = command->text != NULL && strstr(command->text, "exit status: ") != NULL;
     const struct option_spec *spec;
 
     options_print_usage(command, file);
@@ -425,5 +420,5 @@ void options_print_help(const struct command *command, FILE *file)
     }
     print_old_options(command, file);
     (void)fprintf(file, "\nexample:\n  %s\n\n%s", command->example,
-                  has_own_statuses(command) ? "" : OUTPUT_EXIT_HELP);
+                  has_own_statuses ? "" : OUTPUT_EXIT_HELP);
 }

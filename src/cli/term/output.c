@@ -12,6 +12,7 @@
 #include "base/explain.h"
 #include "base/os/terminal.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 #define TEXT_ROOM 1024u
 #define LINE_ROOM 2048u
@@ -50,25 +51,13 @@ const char *output_plain(const struct output *output)
 static size_t sequence_length(const unsigned char *text, size_t left)
 {
     size_t length = text[0] < 0x80 ? 1 : text[0] < 0xe0 ? 2 : text[0] < 0xf0 ? 3 : 4;
-    bool overlong;
 
-    if (length == 1) {
-        return text[0] >= 0x20 && text[0] != 0x7f ? 1 : 0;
-    }
-    if (text[0] < 0xc2 || text[0] > 0xf4 || length > left) {
+    if (length > left || !utf8_is_text((const char *)text, length)) {
         return 0;
     }
-    for (size_t i = 1; i < length; i++) {
-        if ((text[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    overlong = (text[0] == 0xe0 && text[1] < 0xa0) || (text[0] == 0xf0 && text[1] < 0x90) ||
-               (text[0] == 0xed && text[1] > 0x9f) || (text[0] == 0xf4 && text[1] > 0x8f);
-    /* U+0080 to U+009F are controls. U+202A to U+202E and U+2066 to U+2069 reorder text. */
-    return overlong || (text[0] == 0xc2 && text[1] < 0xa0) ||
-                   (text[0] == 0xe2 && text[1] == 0x80 && text[2] >= 0xaa && text[2] <= 0xae) ||
-                   (text[0] == 0xe2 && text[1] == 0x81 && text[2] >= 0xa6 && text[2] <= 0xa9)
+    /* U+202A to U+202E and U+2066 to U+2069 reorder text. */
+    return text[0] == 0xe2 && ((text[1] == 0x80 && text[2] >= 0xaa && text[2] <= 0xae) ||
+                               (text[1] == 0x81 && text[2] >= 0xa6 && text[2] <= 0xa9))
                ? 0
                : length;
 }
