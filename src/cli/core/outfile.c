@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/explain.h"
 #include "base/os/stream.h"
@@ -18,7 +17,6 @@
 int outfile_check_streams(const struct output *output)
 {
     int errnum = stream_check_output(fileno(output->out));
-    char detail[128];
 
     if (!stream_fill_standard()) {
         return EXIT_FAILED;
@@ -26,11 +24,12 @@ int outfile_check_streams(const struct output *output)
     if (errnum == 0) {
         return EXIT_DONE;
     }
-    (void)snprintf(detail, sizeof(detail),
-                   "standard output cannot be written (%s), so nothing was "
-                   "done: redirect it elsewhere",
-                   strerror(errnum));
-    return output_fail(output, QH_EIO, detail, "printing");
+    return output_fail(
+        output, QH_EIO,
+        explain_text(
+            "standard output cannot be written (%s), so nothing was done: redirect it elsewhere",
+            strerror(errnum)),
+        "printing");
 }
 
 int outfile_probe(const struct cli *cli, const char *path)

@@ -155,18 +155,14 @@ static int show(struct cli *cli, const struct ticket_folder *folder,
 
 struct target {
     Quadhsm__Role roles[ROLES_MAX + 1]; /* for login_anew() */
-    struct quadhsm_token *token;        /* NULL if no role is of a partition */
+    size_t count;
+    struct quadhsm_token *token; /* NULL if no role is of a partition */
 };
 
 static void add_roles(struct target *target, const Quadhsm__Role *roles)
 {
-    size_t count = 0;
-
-    while (target->roles[count] != LOGIN_ROLE(NONE)) {
-        count++;
-    }
-    while (*roles != LOGIN_ROLE(NONE) && count < ROLES_MAX) {
-        target->roles[count++] = *roles++;
+    while (*roles != LOGIN_ROLE(NONE) && target->count < ROLES_MAX) {
+        target->roles[target->count++] = *roles++;
     }
 }
 
@@ -446,7 +442,7 @@ static int remove_files(struct cli *cli, const struct ticket_folder *folder,
 static int run_logout(struct cli *cli)
 {
     SCOPED(ticket_folder_close) struct ticket_folder folder = {.fd = -1};
-    json_t *removed = json_array();
+    JSON_SCOPED json_t *removed = json_array();
     size_t count = TICKET_FILES_MAX;
     int status = options_flag(&cli->options, "all") ? EXIT_DONE : cli_open(cli);
 
@@ -463,7 +459,6 @@ static int run_logout(struct cli *cli)
         ticket_files_free(files);
     }
     if (status != EXIT_DONE) {
-        json_decref(removed);
         return status;
     }
     output_say(&cli->output, "%s",
@@ -471,7 +466,7 @@ static int run_logout(struct cli *cli)
                    ? "nobody was logged in"
                    : "the cluster cannot withdraw a single ticket: if somebody may have copied "
                      "one, change the password");
-    output_json_only(&cli->output, removed);
+    output_json_only(&cli->output, json_incref(removed));
     return EXIT_DONE;
 }
 

@@ -91,21 +91,12 @@ static int person_prove(struct cli *cli, const struct person *person, Quadhsm__R
                            &ret_login->signature_size);
 }
 
-/* A wrong signature and an unknown name get the same exit status as a wrong password. */
-static int fail_login(struct cli *cli, int err, const char *name)
-{
-    int status = cli_fail(cli, err, "logging in as %s", name);
-
-    return err == QUADHSM_ESIGNATURE || err == QUADHSM_ENOTFOUND ? EXIT_LOGIN : status;
-}
-
 /* Describe a login with the shared password of @role. A variable is named, because a wrong password
  * in it would otherwise lock the role without anybody seeing why. Returns @ret_text. */
 static const char *describe_shared(const struct cli *cli, int role, const char *option,
                                    char ret_text[DOING_ROOM])
 {
-    const char *variable =
-        options_text(&cli->options, option) == NULL ? cli_role_variable(role) : NULL;
+    const char *variable = !cli_given(cli, option) ? cli_role_variable(role) : NULL;
 
     (void)snprintf(ret_text, DOING_ROOM, "logging in as %s%s%s", cli_role_name(role),
                    variable != NULL ? " with " : "", variable != NULL ? variable : "");
@@ -219,7 +210,7 @@ static bool lacks_role(const struct cli *cli)
 
     for (unsigned i = 0; (spec = options_spec_at(cli->options.command, i)) != NULL; i++) {
         if (strcmp(spec->name, "role") == 0) {
-            return options_text(&cli->options, "role") == NULL;
+            return !cli_given(cli, "role");
         }
     }
     return false;
@@ -337,7 +328,9 @@ static int log_in_person(struct cli *cli, const struct person *person, const Qua
     if (err == QH_ENOTFOUND && i > 1) {
         return fail_unknown(cli, person->name, roles);
     }
-    return fail_login(cli, (int)err, person->name);
+    status = cli_fail(cli, (int)err, "logging in as %s", person->name);
+    /* A wrong signature and an unknown name get the same exit status as a wrong password. */
+    return err == QH_ESIGNATURE || err == QH_ENOTFOUND ? EXIT_LOGIN : status;
 }
 
 int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
@@ -364,15 +357,14 @@ int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token
 /* Does the command line or the environment say how to log in as @role? */
 static bool has_credential(const struct cli *cli, Quadhsm__Role role, const char *pin_option)
 {
-    return options_text(&cli->options, pin_option) != NULL ||
-           options_text(&cli->options, "user-key") != NULL ||
-           (options_text(&cli->options, "user") == NULL && cli_role_variable((int)role) != NULL);
+    return cli_given(cli, pin_option) || cli_given(cli, "user-key") ||
+           (!cli_given(cli, "user") && cli_role_variable((int)role) != NULL);
 }
 
 /* A user's password may also be in --password-file, if the command has that option. */
 static const char *pin_option_of(const struct cli *cli, Quadhsm__Role role)
 {
-    bool in_password_file = options_text(&cli->options, "user") != NULL &&
+    bool in_password_file = cli_given(cli, "user") &&
                             options_maybe_text(&cli->options, "pin-file") == NULL &&
                             options_maybe_text(&cli->options, "password-file") != NULL;
 
@@ -405,7 +397,7 @@ int cli_login_monitor(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    return options_text(&cli->options, "user") != NULL
+    return cli_given(cli, "user")
                ? log_in(cli, roles, roles, NULL)
                : kept_resume(cli, LOGIN_ROLES(LOGIN_ROLE(MONITOR)), NULL, &found);
 }
@@ -426,7 +418,7 @@ int cli_login_auditor(struct cli *cli)
 int cli_open_as_auditor(struct cli *cli, struct quadhsm_token **ret_token)
 {
     const Quadhsm__Role *roles = LOGIN_ROLES(LOGIN_ROLE(AUDITOR));
-    bool found = options_text(&cli->options, "user") != NULL;
+    bool found = cli_given(cli, "user");
     int status = cli_open_token(cli, ret_token);
     struct client_ticket ticket = {.ticket_size = 0};
 
@@ -476,8 +468,7 @@ int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_r
     if (role != QUADHSM_CO || options_maybe_text(&cli->options, "role") != NULL) {
         return log_in(cli, only, only, token);
     }
-    is_limited =
-        options_text(&cli->options, "user") != NULL && login_user_role(cli) == LOGIN_ROLE(CU);
+    is_limited = cli_given(cli, "user") && login_user_role(cli) == LOGIN_ROLE(CU);
     status = log_in(cli, both, is_limited ? cu_first : both, token);
     if (status == EXIT_DONE && quadhsm_token_role(token) == QUADHSM_CU && cli->advice == NULL) {
         cli->advice = as_cu;
@@ -487,17 +478,15 @@ int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_r
 
 int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token)
 {
-    struct quadhsm_token *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status = cli_open_token(cli, &token);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = cli_login_token(cli, token, role);
     }
-    status = cli_login_token(cli, token, role);
     if (status == EXIT_DONE) {
         *ret_token = token;
-    } else {
-        quadhsm_token_close(token);
+        token = NULL;
     }
     return status;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 
 /* Decode percent escapes, and append a zero byte that *ret_size does not count. Returns false for a
  * wrong escape or an overlong value. */
@@ -40,7 +41,7 @@ static enum qh_err refuse(char *ret_detail, const char *why, const char *text, s
 }
 
 /* Return the field for the attribute @name, or NULL if the name is unknown. */
-static char *place(struct signer_uri *uri, const char *name, size_t length, bool query)
+static char *place(struct signer_uri *uri, struct bytes name, bool query)
 {
     const struct {
         const char *name;
@@ -53,8 +54,7 @@ static char *place(struct signer_uri *uri, const char *name, size_t length, bool
     };
 
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-        if (all[i].query == query && strlen(all[i].name) == length &&
-            memcmp(all[i].name, name, length) == 0) {
+        if (all[i].query == query && text_equals(name, all[i].name)) {
             return all[i].place;
         }
     }
@@ -66,14 +66,14 @@ static QH_RESULT take(struct signer_uri *uri, const char *text, size_t length, b
                       char *ret_detail)
 {
     const char *equals = memchr(text, '=', length);
-    size_t name_length = equals != NULL ? (size_t)(equals - text) : length;
-    char *to = place(uri, text, name_length, query);
+    struct bytes name = {(const uint8_t *)text, equals != NULL ? (size_t)(equals - text) : length};
+    char *to = place(uri, name, query);
     size_t size = 0;
 
-    if (name_length == 4 && memcmp(text, "type", 4) == 0 && !query) {
+    if (text_equals(name, "type") && !query) {
         return QH_OK; /* the caller knows which half it needs */
     }
-    if (name_length == 9 && memcmp(text, "pin-value", 9) == 0) {
+    if (text_equals(name, "pin-value")) {
         return refuse(ret_detail, "other users can read a PIN on the command line",
                       "use pin-source", 14);
     }
@@ -81,9 +81,9 @@ static QH_RESULT take(struct signer_uri *uri, const char *text, size_t length, b
         return refuse(ret_detail,
                       "only token, slot-id, object, id and, after a question mark, module-path and "
                       "pin-source are known, not this",
-                      text, name_length);
+                      text, name.size);
     }
-    if (!decode(equals + 1, length - name_length - 1, (uint8_t *)to, &size) || size == 0 ||
+    if (!decode(equals + 1, length - name.size - 1, (uint8_t *)to, &size) || size == 0 ||
         (to != (char *)uri->id && strlen(to) != size)) {
         return refuse(ret_detail,
                       explain_text("a value is empty, has a wrong escape or more than %u bytes",
