@@ -20,24 +20,11 @@ const struct command groups_version_commands[] = {
     {.run = NULL},
 };
 
-/* Return true if @name comes after @previous and before @best. Both may be NULL. */
-static bool is_between(const char *previous, const char *name, const char *best)
-{
-    return (previous == NULL || strcmp(previous, name) < 0) &&
-           (best == NULL || strcmp(name, best) < 0);
-}
-
 const struct group *groups_next(const struct group *previous)
 {
-    const struct group *next = NULL;
+    const struct group *next = previous != NULL ? previous + 1 : groups_table;
 
-    for (const struct group *at = groups_table; at->name != NULL; at++) {
-        if (is_between(previous != NULL ? previous->name : NULL, at->name,
-                       next != NULL ? next->name : NULL)) {
-            next = at;
-        }
-    }
-    return next;
+    return next->name != NULL ? next : NULL;
 }
 
 const struct command *groups_next_command(const struct group *group, const struct command *previous)
@@ -45,8 +32,8 @@ const struct command *groups_next_command(const struct group *group, const struc
     const struct command *next = NULL;
 
     for (const struct command *at = group->commands; at->run != NULL; at++) {
-        if (is_between(previous != NULL ? previous->name : NULL, at->name,
-                       next != NULL ? next->name : NULL)) {
+        if ((previous == NULL || strcmp(previous->name, at->name) < 0) &&
+            (next == NULL || strcmp(at->name, next->name) < 0)) {
             next = at;
         }
     }

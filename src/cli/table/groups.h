@@ -24,7 +24,7 @@ struct old_command {
 
 /* ---- what groups_all.c and groups_client.c define; a program links one of them ---- */
 
-/* The tables end with a row whose first field is NULL. */
+/* The tables end with a row whose first field is NULL. The groups are sorted by name. */
 extern const struct group groups_table[];
 extern const struct old_command groups_old_commands[];
 

@@ -2,7 +2,6 @@
 #include "cli/term/output.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -359,9 +358,9 @@ int output_fail(const struct output *output, enum qh_err err, const char *detail
 
         join_lines(detail, safe_detail, sizeof(safe_detail));
         fail_json(output, err, safe, safe_detail, status);
-        return status;
+    } else {
+        fail_text(output, err, safe, detail);
     }
-    fail_text(output, err, safe, detail);
     return status;
 }
 
@@ -380,49 +379,40 @@ int output_misuse(const struct output *output, const char *format, ...)
     return EXIT_USAGE;
 }
 
-__attribute__((format(printf, 3, 0))) static void print_line(FILE *file, const char *prefix,
-                                                             const char *format, va_list arguments)
+static void print_line(const struct output *output, FILE *file, const char *prefix,
+                       const char *text)
 {
-    char text[LINE_ROOM];
     char safe[LINE_ROOM];
 
-    (void)vsnprintf(text, sizeof(text), format, arguments);
-    output_safe(text, strlen(text), safe, sizeof(safe));
-    (void)fprintf(file, "%s%s\n", prefix, safe);
+    if (!output->json) {
+        output_safe(text, strlen(text), safe, sizeof(safe));
+        (void)fprintf(file, "%s%s\n", prefix, safe);
+    }
 }
 
 void output_say(const struct output *output, const char *format, ...)
 {
-    va_list arguments;
+    char text[LINE_ROOM];
 
-    if (!output->json) {
-        va_start(arguments, format);
-        print_line(output->out, "", format, arguments);
-        va_end(arguments);
-    }
+    TEXT_FORMAT(text, sizeof(text), format);
+    print_line(output, output->out, "", text);
 }
 
 void output_aside(const struct output *output, const char *prefix, const char *format, ...)
 {
-    va_list arguments;
+    char text[LINE_ROOM];
 
-    if (!output->json) {
-        va_start(arguments, format);
-        print_line(output->err, prefix, format, arguments);
-        va_end(arguments);
-    }
+    TEXT_FORMAT(text, sizeof(text), format);
+    print_line(output, output->err, prefix, text);
 }
 
 int output_result(const struct output *output, json_t *value, const char *format, ...)
 {
-    va_list arguments;
+    char text[LINE_ROOM];
 
     output_json_only(output, value);
-    if (!output->json) {
-        va_start(arguments, format);
-        print_line(output->out, "", format, arguments);
-        va_end(arguments);
-    }
+    TEXT_FORMAT(text, sizeof(text), format);
+    print_line(output, output->out, "", text);
     return EXIT_DONE;
 }
 
