@@ -39,7 +39,7 @@ struct import {
     struct keyfile file;
     const struct keyfile_key *key; /* the key being imported, or NULL */
     char label[KEYFILE_NAME_ROOM]; /* of this key and its certificate */
-    struct transfer *transfer;     /* made for the first key that needs it */
+    struct transfer transfer;      /* made for the first key that needs it */
 };
 
 /* ---- the file ---- */
@@ -258,7 +258,7 @@ static int import_key(struct import *import)
     struct importer *importer = &import->importer;
     struct attrlist template = {.count = 0};
     struct quadhsm_object *object = NULL;
-    int status = import->transfer == NULL
+    int status = import->transfer.key == NULL
                      ? transfer_begin(importer->cli, importer->token, &import->transfer)
                      : EXIT_DONE;
     int err;
@@ -267,7 +267,7 @@ static int import_key(struct import *import)
         return status;
     }
     begin_template(import, import->key->object_class, &template);
-    err = transfer_key(import->transfer, import->key->material, &template, &object);
+    err = transfer_key(&import->transfer, import->key->material, &template, &object);
     if (err != QUADHSM_OK) {
         return cli_fail(importer->cli, err, "importing %s%s", import->label,
                         err == QUADHSM_EMECHANISM ? " with CKM_RSA_AES_KEY_WRAP" : "");
@@ -404,7 +404,7 @@ static int import_file(struct cli *cli)
     }
     if (status == EXIT_DONE) {
         status = import_all(&import);
-        transfer_end(import.transfer);
+        transfer_end(&import.transfer);
         importer_report(&import.importer, status);
         for (unsigned i = 0; i < import.file.left_count && i < KEYFILE_LEFT_MAX; i++) {
             output_say(&cli->output, "not imported: the file also has %s", import.file.left[i]);

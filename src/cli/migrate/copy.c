@@ -472,7 +472,7 @@ static int copy_read(struct copy *copy)
                       err == QH_EPERM ? "the other module does not let its value be read"
                                       : err_message(err));
     }
-    answer = transfer_key(copy->migration->transfer, material, &copy->template, &object);
+    answer = transfer_key(&copy->migration->transfer, material, &copy->template, &object);
     return settle(copy, answer, object);
 }
 
@@ -492,7 +492,7 @@ static int copy_key(struct copy *copy)
         return decide(copy, MIGRATE_LEFT,
                       copy->migration->no_wrapping[0] != '\0' ? copy->migration->no_wrapping : why);
     }
-    answer = transfer_wrapped(copy->migration->transfer, buffer_bytes(wrapped.bytes),
+    answer = transfer_wrapped(&copy->migration->transfer, buffer_bytes(wrapped.bytes),
                               wrapped.mechanism, wrapped.hash, &copy->template, &object);
     buffer_free(&wrapped.bytes);
     if ((answer == QUADHSM_EWRAPPED || answer == QUADHSM_EWRAPPEDSIZE) && readable) {

@@ -31,7 +31,7 @@ struct migration {
     struct cli *cli;
     struct quadhsm_token *token;
     struct source source;
-    struct transfer *transfer; /* NULL with @dry_run */
+    struct transfer transfer; /* unused with @dry_run */
     bool dry_run, extractable;
     char no_wrapping[SOURCE_WHY_ROOM]; /* why the source cannot wrap; "" if it can */
     void *names; /* a tree of tsearch(), with the objects that the partition has under each name */

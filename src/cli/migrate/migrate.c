@@ -77,8 +77,8 @@ static int prepare(struct migration *migration)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = source_prepare(&migration->source, transfer_modulus(migration->transfer),
-                         transfer_exponent(migration->transfer), migration->no_wrapping);
+    err = source_prepare(&migration->source, migration->transfer.modulus,
+                         migration->transfer.exponent, migration->no_wrapping);
     return err != QH_ENOMEM
                ? EXIT_DONE
                : output_fail(&migration->cli->output, err, NULL, "asking the other token to wrap");
@@ -122,7 +122,7 @@ static int run_opened(struct migration *migration)
     if (status == EXIT_DONE) {
         status = copy_and_report(migration);
     }
-    transfer_end(migration->transfer);
+    transfer_end(&migration->transfer);
     quadhsm_token_close(migration->token);
     return status;
 }

@@ -9,12 +9,6 @@
 
 #define AES_BITS 256u
 
-struct transfer {
-    struct quadhsm_token *token;
-    struct quadhsm_object *public, *private;
-    struct key *key; /* the public half */
-};
-
 struct quadhsm_mechanism transfer_mechanism(uint64_t hash)
 {
     return (struct quadhsm_mechanism){.type = CKM_RSA_AES_KEY_WRAP,
@@ -54,9 +48,11 @@ int transfer_generate(struct quadhsm_token *token, unsigned bits, const struct a
 static QH_RESULT open_public(struct transfer *transfer)
 {
     struct key_public public = {.block = NULL};
-    enum qh_err err =
-        key_import_rsa_public(transfer_modulus(transfer), transfer_exponent(transfer), &public);
+    enum qh_err err;
 
+    transfer->modulus = attrlist_bytes_of(transfer->public, CKA_MODULUS);
+    transfer->exponent = attrlist_bytes_of(transfer->public, CKA_PUBLIC_EXPONENT);
+    err = key_import_rsa_public(transfer->modulus, transfer->exponent, &public);
     if (err == QH_OK) {
         err = key_open(CKO_PUBLIC_KEY, CKK_RSA, public.spki, &transfer->key);
     }
@@ -64,51 +60,32 @@ static QH_RESULT open_public(struct transfer *transfer)
     return err;
 }
 
-int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer **ret_transfer)
+int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer *transfer)
 {
-    struct transfer *transfer = calloc(1, sizeof(*transfer));
-    struct progress *progress;
-    int err = QUADHSM_ENOMEM;
-
-    if (transfer != NULL) {
-        transfer->token = token;
-        progress = progress_begin(&cli->output, true, "the cluster makes a pair for the transfer");
-        err = transfer_generate(token, 0, ATTRLIST(quadhsm_flag(CKA_TOKEN, false)),
+    struct progress *progress =
+        progress_begin(&cli->output, true, "the cluster makes a pair for the transfer");
+    int err = transfer_generate(token, 0, ATTRLIST(quadhsm_flag(CKA_TOKEN, false)),
                                 &transfer->public, &transfer->private);
-        progress_end(progress);
-    }
+
+    progress_end(progress);
+    transfer->token = token;
     if (err == QUADHSM_OK) {
         err = (int)open_public(transfer);
     }
     if (err != QUADHSM_OK) {
-        transfer_end(transfer);
         return cli_fail(cli, err, "making a pair of keys for the transfer%s",
                         err == QUADHSM_EMECHANISM
                             ? ", which needs CKM_RSA_PKCS_KEY_PAIR_GEN and CKM_RSA_AES_KEY_WRAP"
                             : "");
     }
-    *ret_transfer = transfer;
     return EXIT_DONE;
 }
 
 void transfer_end(struct transfer *transfer)
 {
-    if (transfer != NULL) {
-        key_free(transfer->key);
-        quadhsm_object_free(transfer->public);
-        quadhsm_object_free(transfer->private);
-        free(transfer);
-    }
-}
-
-struct bytes transfer_modulus(const struct transfer *transfer)
-{
-    return attrlist_bytes_of(transfer->public, CKA_MODULUS);
-}
-
-struct bytes transfer_exponent(const struct transfer *transfer)
-{
-    return attrlist_bytes_of(transfer->public, CKA_PUBLIC_EXPONENT);
+    key_free(transfer->key);
+    quadhsm_object_free(transfer->public);
+    quadhsm_object_free(transfer->private);
 }
 
 int transfer_wrapped(struct transfer *transfer, struct bytes wrapped, uint64_t mechanism,
@@ -132,7 +109,7 @@ int transfer_key(struct transfer *transfer, const struct secret *plain,
                                        .hash = CKM_SHA256,
                                        .mgf = CKG_MGF1_SHA256,
                                        .key_bits = AES_BITS};
-    struct bytes bytes = {secret_view(plain), secret_size(plain)};
+    struct bytes bytes = cli_span(plain);
     size_t room = mech_wrapped_size(transfer->key, &params, bytes.size);
     MEMORY_SCOPED uint8_t *wrapped = room > 0 ? malloc(room) : NULL;
     size_t size = 0;

@@ -10,13 +10,18 @@
 #include "cli/core/cli.h"
 #include "cli/object/attrlist.h"
 
-struct transfer;
+struct transfer { /* all zero at first */
+    struct quadhsm_token *token;
+    struct quadhsm_object *public, *private;
+    struct bytes modulus, exponent; /* of @public, big-endian */
+    struct key *key;                /* @public, opened */
+};
 
 /* Ask the cluster for the key pair, which takes some hundred milliseconds. The user must be logged
  * in as co. Returns an exit status.
- * Owns: transfer_end(), before the token is closed. */
-int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer **ret_transfer);
-void transfer_end(struct transfer *transfer); /* NULL is allowed */
+ * Owns: transfer_end(), whatever was returned, before the token is closed. */
+int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer *transfer);
+void transfer_end(struct transfer *transfer);
 
 /* @plain is a key's material (crypto/key/key.h). Returns a code of quadhsm.h.
  * Owns: quadhsm_object_free(*ret_object). */
@@ -27,9 +32,6 @@ int transfer_key(struct transfer *transfer, const struct secret *plain,
 int transfer_wrapped(struct transfer *transfer, struct bytes wrapped, uint64_t mechanism,
                      uint64_t hash, const struct attrlist *attributes,
                      struct quadhsm_object **ret_object);
-/* The transfer's public key, big-endian. */
-struct bytes transfer_modulus(const struct transfer *transfer);
-struct bytes transfer_exponent(const struct transfer *transfer);
 
 /* Generate an RSA pair that only wraps and unwraps. Both halves get the attributes of @both. If
  * @bits is 0, the size is the first of 3072, 4096, 6144 and 8192 that the partition's rules allow.
