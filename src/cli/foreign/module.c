@@ -299,3 +299,22 @@ bool source_flag(const struct source *source, CK_OBJECT_HANDLE object, CK_ATTRIB
 
     return rv == CKR_OK && attribute.ulValueLen == sizeof(flag) ? flag != CK_FALSE : otherwise;
 }
+
+QH_RESULT source_public(const struct source *source, CK_OBJECT_HANDLE object,
+                        struct key_public *ret_public)
+{
+    CK_KEY_TYPE type = source_number(source, object, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+    bool rsa = type == CKK_RSA;
+    SECRET_SCOPED struct secret *first = NULL;
+    SECRET_SCOPED struct secret *second = NULL;
+    enum qh_err err = source_read(source, object, rsa ? CKA_MODULUS : CKA_EC_PARAMS, &first);
+
+    if (err == QH_OK) {
+        err = source_read(source, object, rsa ? CKA_PUBLIC_EXPONENT : CKA_EC_POINT, &second);
+    }
+    if (err != QH_OK || first == NULL || second == NULL) {
+        return err == QH_OK ? QH_ENOTFOUND : err;
+    }
+    return rsa ? key_import_rsa_public(cli_span(first), cli_span(second), ret_public)
+               : key_import_ec_public(type, cli_span(first), cli_span(second), ret_public);
+}

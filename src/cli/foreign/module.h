@@ -9,6 +9,7 @@
 #include "base/cryptoki.h"
 #include "base/secret.h"
 #include "cli/core/cli.h"
+#include "crypto/key/key.h"
 
 #define SOURCE_OBJECTS_MAX 1000000u
 #define SOURCE_NAME_ROOM 33u
@@ -60,6 +61,10 @@ CK_ULONG source_number(const struct source *source, CK_OBJECT_HANDLE object, CK_
                        CK_ULONG otherwise);
 bool source_flag(const struct source *source, CK_OBJECT_HANDLE object, CK_ATTRIBUTE_TYPE type,
                  bool otherwise);
+/* Build the public key from the object's components. Errors: those of source_read() and
+ * crypto/key/key.h. Owns: free(ret_public->block). */
+QH_RESULT source_public(const struct source *source, CK_OBJECT_HANDLE object,
+                        struct key_public *ret_public);
 
 /* ---- keys (module_key.c) ---- */
 

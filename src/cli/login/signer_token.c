@@ -8,7 +8,6 @@
 #include "cli/keyfile/keyfile.h"
 #include "cli/login/signer_uri.h"
 #include "cli/term/password.h"
-#include "crypto/key/key.h"
 
 #define FOUND_MAX 2u /* enough to detect an ambiguous match */
 #define HASH_SIZE 32u
@@ -65,27 +64,6 @@ static int find_key(struct cli *cli, const struct source *source, const struct s
 
 /* ---- the public half ---- */
 
-/* Build the public key from the object's components.
- * Errors: QH_ENOTFOUND, and those of crypto/key/key.h. */
-static QH_RESULT read_numbers(const struct source *source, CK_OBJECT_HANDLE object,
-                              struct key_public *ret_public)
-{
-    CK_KEY_TYPE type = source_number(source, object, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
-    bool rsa = type == CKK_RSA;
-    SECRET_SCOPED struct secret *first = NULL;
-    SECRET_SCOPED struct secret *second = NULL;
-    enum qh_err err = source_read(source, object, rsa ? CKA_MODULUS : CKA_EC_PARAMS, &first);
-
-    if (err == QH_OK) {
-        err = source_read(source, object, rsa ? CKA_PUBLIC_EXPONENT : CKA_EC_POINT, &second);
-    }
-    if (err != QH_OK || first == NULL || second == NULL) {
-        return err == QH_OK ? QH_ENOTFOUND : err;
-    }
-    return rsa ? key_import_rsa_public(cli_span(first), cli_span(second), ret_public)
-               : key_import_ec_public(type, cli_span(first), cli_span(second), ret_public);
-}
-
 /* Only an RSA private key has the public components. The point of an EC key is in the public key or
  * certificate with the same id. */
 static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
@@ -94,11 +72,11 @@ static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
     SECRET_SCOPED struct secret *id = NULL;
     struct key_public public = {.block = NULL};
     CK_OBJECT_HANDLE other;
-    enum qh_err err = read_numbers(source, key, &public);
+    enum qh_err err = source_public(source, key, &public);
 
     if (err == QH_ENOTFOUND && source_read(source, key, CKA_ID, &id) == QH_OK && id != NULL) {
         if (find(source, CKO_PUBLIC_KEY, "", cli_span(id), &other) > 0) {
-            err = read_numbers(source, other, &public);
+            err = source_public(source, other, &public);
         } else if (find(source, CKO_CERTIFICATE, "", cli_span(id), &other) > 0) {
             /* Cards with certificates often have no other public object. */
             SECRET_SCOPED struct secret *value = NULL;

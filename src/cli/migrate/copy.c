@@ -273,21 +273,10 @@ static int find_name(struct migration *migration, const struct attrlist *query,
 /* Compare the resulting public keys, because points and curves have several encodings. */
 static bool same_public(const struct copy *copy, const struct quadhsm_object *ours)
 {
-    struct bytes info = attrlist_bytes_of(ours, CKA_PUBLIC_KEY_INFO);
     struct key_public public = {.block = NULL};
-    enum qh_err err;
-    bool same;
+    bool same = source_public(copy->source, copy->object, &public) == QH_OK &&
+                bytes_compare(public.spki, attrlist_bytes_of(ours, CKA_PUBLIC_KEY_INFO)) == 0;
 
-    if (copy->item->key_type == CKK_RSA) {
-        err = key_import_rsa_public(attrlist_value(&copy->template, CKA_MODULUS),
-                                    attrlist_value(&copy->template, CKA_PUBLIC_EXPONENT), &public);
-    } else {
-        err = key_import_ec_public(copy->item->key_type,
-                                   attrlist_value(&copy->template, CKA_EC_PARAMS),
-                                   attrlist_value(&copy->template, CKA_EC_POINT), &public);
-    }
-    same = err == QH_OK && public.spki.size == info.size &&
-           sodium_memcmp(public.spki.base, info.base, info.size) == 0;
     free(public.block);
     return same;
 }
