@@ -265,13 +265,13 @@ static void on_timer(uv_timer_t *timer)
 
 static void authenticate(struct request *request)
 {
-    const struct port_link *link = server_link(request->exchange);
-    struct logins *logins = request->proxy->gateway->logins;
-    bool signs = request->proxy->cloud->verify != NULL;
+    struct proxy *proxy = request->proxy;
+    const struct logins_claim claim = {.link = server_link(request->exchange),
+                                       .scope =
+                                           proxy->cloud->verify != NULL ? &request->scope : NULL};
     enum qh_err err;
 
-    request->login = signs ? logins_find_scope(logins, &request->scope)
-                           : logins_find_certificate(logins, link->tls);
+    request->login = logins_find(proxy->gateway->logins, &claim);
     if (request->login != NULL) {
         admit(request);
         return;
@@ -283,15 +283,11 @@ static void authenticate(struct request *request)
         return;
     }
     request->wait.done = on_login;
-    if (LIST_EMPTY(&request->proxy->waiting)) {
-        (void)uv_timer_start(&request->proxy->timer, on_timer, LOOK_MS, LOOK_MS);
+    if (LIST_EMPTY(&proxy->waiting)) {
+        (void)uv_timer_start(&proxy->timer, on_timer, LOOK_MS, LOOK_MS);
     }
-    LIST_INSERT_HEAD(&request->proxy->waiting, request, in_waiting);
-    err = signs ? logins_begin_scope(logins, &request->scope, link, &request->wait)
-                : logins_begin_certificate(logins, link, &request->wait);
-    if (err != QH_OK) {
-        on_login(&request->wait, NULL, (int)err, "");
-    }
+    LIST_INSERT_HEAD(&proxy->waiting, request, in_waiting);
+    logins_begin(proxy->gateway->logins, &claim, &request->wait);
 }
 
 /* Check all that needs no login. */

@@ -9,6 +9,8 @@
 #include <sys/queue.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
+#include "base/text.h"
 #include "client/api/latest.h"
 #include "gateway/core/chain.h"
 #include "gateway/core/wipe.h"
@@ -96,6 +98,22 @@ static void hash_scope(const struct logins *logins, const struct credential_scop
     hash_parts(logins, 's', parts, 3, ret_hash);
 }
 
+/* Errors: those of chain_init(). Owns: chain_close() of the zeroed @chain. */
+static QH_RESULT hash_claim(const struct logins *logins, const struct logins_claim *claim,
+                            struct chain *chain, uint8_t ret_hash[HASH_SIZE])
+{
+    enum qh_err err = QH_OK;
+
+    if (claim->token.base != NULL) {
+        hash_parts(logins, 't', &claim->token, 1, ret_hash);
+    } else if (claim->scope != NULL) {
+        hash_scope(logins, claim->scope, ret_hash);
+    } else if ((err = chain_init(chain, claim->link->tls)) == QH_OK) {
+        hash_parts(logins, 'c', chain->certificates, chain->count, ret_hash);
+    }
+    return err;
+}
+
 static bool has_scope(const struct entry *entry)
 {
     return entry->scope.access_key_id[0] != '\0';
@@ -128,9 +146,12 @@ static void uncache(struct logins *logins, struct entry *entry)
     free_if_unused(entry);
 }
 
-static struct login *hold(struct logins *logins, const uint8_t hash[HASH_SIZE])
+struct login *logins_find(struct logins *logins, const struct logins_claim *claim)
 {
-    struct entry *entry = look_up(logins, hash);
+    SCOPED(chain_close) struct chain chain = {0};
+    uint8_t hash[HASH_SIZE];
+    struct entry *entry =
+        hash_claim(logins, claim, &chain, hash) == QH_OK ? look_up(logins, hash) : NULL;
 
     if (entry == NULL || !entry->cached) {
         return NULL;
@@ -145,35 +166,6 @@ static struct login *hold(struct logins *logins, const uint8_t hash[HASH_SIZE])
     entry->used_ms = uv_now(logins->gateway->loop);
     entry->holders++;
     return &entry->login;
-}
-
-struct login *logins_find(struct logins *logins, struct bytes secret)
-{
-    uint8_t hash[HASH_SIZE];
-
-    hash_parts(logins, 't', &secret, 1, hash);
-    return hold(logins, hash);
-}
-
-struct login *logins_find_certificate(struct logins *logins, const SSL *tls)
-{
-    uint8_t hash[HASH_SIZE];
-    struct chain chain;
-
-    if (chain_init(&chain, tls) != QH_OK) {
-        return NULL;
-    }
-    hash_parts(logins, 'c', chain.certificates, chain.count, hash);
-    chain_close(&chain);
-    return hold(logins, hash);
-}
-
-struct login *logins_find_scope(struct logins *logins, const struct credential_scope *scope)
-{
-    uint8_t hash[HASH_SIZE];
-
-    hash_scope(logins, scope, hash);
-    return hold(logins, hash);
 }
 
 bool logins_has_ended(const struct login *login, int err)
@@ -232,8 +224,7 @@ static void log_in(struct work *work)
         return;
     }
     (void)snprintf(name, sizeof name, "user %s %d %s", who->partition, (int)who->role, who->user);
-    entry->login.caller =
-        work_caller(gateway->pool, (struct bytes){(const uint8_t *)name, strlen(name)});
+    entry->login.caller = work_caller(gateway->pool, text_bytes(name));
 }
 
 static void cache_if_proven(struct logins *logins, struct entry *entry)
@@ -323,14 +314,6 @@ static enum qh_err begin(struct logins *logins, struct entry *wanted, struct log
     return QH_OK;
 }
 
-static enum qh_err begin_for(struct logins *logins, struct entry *wanted,
-                             const struct port_link *link, struct logins_wait *wait)
-{
-    wanted->work = (struct work){.caller = link->source, .stranger = true};
-    memcpy(wanted->address, link->address, sizeof wanted->address);
-    return begin(logins, wanted, wait);
-}
-
 void logins_cancel(struct logins_wait *wait)
 {
     struct entry *entry = (struct entry *)wait->awaited;
@@ -345,44 +328,29 @@ void logins_cancel(struct logins_wait *wait)
     }
 }
 
-QH_RESULT logins_begin(struct logins *logins, struct bytes secret, const struct port_link *link,
-                       struct logins_wait *wait)
+void logins_begin(struct logins *logins, const struct logins_claim *claim, struct logins_wait *wait)
 {
-    struct entry wanted = {.login.proven = true};
-    enum qh_err err;
-
-    if (secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
-        return QH_EINVAL;
-    }
-    memcpy(wanted.secret, secret.base, secret.size);
-    wanted.secret_size = secret.size;
-    hash_parts(logins, 't', &secret, 1, wanted.hash);
-    err = begin_for(logins, &wanted, link, wait);
-    sodium_memzero(wanted.secret, sizeof wanted.secret);
-    return err;
-}
-
-QH_RESULT logins_begin_certificate(struct logins *logins, const struct port_link *link,
-                                   struct logins_wait *wait)
-{
-    struct entry wanted = {.login.proven = true};
-    enum qh_err err = chain_init(&wanted.chain, link->tls);
+    struct entry wanted = {.login.proven = claim->scope == NULL,
+                           .work = {.caller = claim->link->source, .stranger = true},
+                           .secret_size = claim->token.size};
+    enum qh_err err = wanted.secret_size <= sizeof wanted.secret
+                          ? hash_claim(logins, claim, &wanted.chain, wanted.hash)
+                          : QH_EINVAL;
 
     if (err == QH_OK) {
-        hash_parts(logins, 'c', wanted.chain.certificates, wanted.chain.count, wanted.hash);
-        err = begin_for(logins, &wanted, link, wait);
-        chain_close(&wanted.chain);
+        if (claim->token.base != NULL) {
+            memcpy(wanted.secret, claim->token.base, wanted.secret_size);
+        } else if (claim->scope != NULL) {
+            wanted.scope = *claim->scope;
+        }
+        memcpy(wanted.address, claim->link->address, sizeof wanted.address);
+        err = begin(logins, &wanted, wait);
     }
-    return err;
-}
-
-QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
-                             const struct port_link *link, struct logins_wait *wait)
-{
-    struct entry wanted = {.scope = *scope};
-
-    hash_scope(logins, scope, wanted.hash);
-    return begin_for(logins, &wanted, link, wait);
+    chain_close(&wanted.chain);
+    sodium_memzero(wanted.secret, sizeof wanted.secret);
+    if (err != QH_OK) {
+        wait->done(wait, NULL, (int)err, "");
+    }
 }
 
 /* This is work of the user, so that a flood of strangers does not delay it. The next login inherits

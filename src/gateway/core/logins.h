@@ -22,7 +22,20 @@ struct login {
     struct quadhsm_token *token;
     struct credential_caller who;
     uint64_t caller; /* for work.h; all credentials of a user have the same */
-    bool proven;     /* see logins_begin_scope() */
+    bool proven;     /* see struct logins_claim */
+};
+
+/* What the caller at @link offers for a login: a token, an access key with its scope, or else the
+ * certificates that it has sent, whose handshake is complete. The whole chain is the key of the
+ * cache. Ports never resume a session, so the chain is always there.
+ *
+ * The login of an access key has the signing key of @scope. Anybody can name a scope, so the cache
+ * keeps the login only if a callback has found a right signature and has set @proven. The login
+ * then stays for its day, and the cache fetches the next day's before it is needed. */
+struct logins_claim {
+    const struct port_link *link;
+    struct bytes token;                   /* its base is NULL for the other credentials */
+    const struct credential_scope *scope; /* the same */
 };
 
 /* Embed this in a request that waits for a login. */
@@ -38,26 +51,13 @@ struct logins_wait {
 /* Errors: QH_ENOMEM. Owns: the cache lives as long as the process. */
 QH_RESULT logins_new(struct gateway *gateway, struct logins **ret_logins);
 
-/* The cached login of the token @secret, or NULL. Owns: logins_release(). */
-struct login *logins_find(struct logins *logins, struct bytes secret);
-/* Log in, as work of the stranger at @link. Call this only after logins_find() has failed. All
- * requests with the same token wait for one login.
- * Errors: QH_ENOMEM, QH_EINVAL (@secret is too long); the callback is not called then. */
-QH_RESULT logins_begin(struct logins *logins, struct bytes secret, const struct port_link *link,
-                       struct logins_wait *wait);
-/* The same for the certificates that the client has sent, whose handshake is complete. The
- * whole chain is the key of the cache. Ports never resume a session, so the chain is always there.
- * Errors: QH_ENOMEM, QH_EPIN (the client has sent no certificate). */
-struct login *logins_find_certificate(struct logins *logins, const SSL *tls);
-QH_RESULT logins_begin_certificate(struct logins *logins, const struct port_link *link,
-                                   struct logins_wait *wait);
-/* The same for an access key, whose login has the signing key of @scope. Anybody can name a scope,
- * so the cache keeps the login only if a callback has found a right signature and has set @proven.
- * The login then stays for its day, and the cache fetches the next day's before it is needed.
- * Errors: QH_ENOMEM. */
-struct login *logins_find_scope(struct logins *logins, const struct credential_scope *scope);
-QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
-                             const struct port_link *link, struct logins_wait *wait);
+/* The cached login of @claim, or NULL. Owns: logins_release(). */
+struct login *logins_find(struct logins *logins, const struct logins_claim *claim);
+/* Log in, as work of a stranger. Call this only after logins_find() has failed. All requests with
+ * the same credential wait for one login. The callback runs at once for QH_ENOMEM, QH_EINVAL (the
+ * token is too long) and QH_EPIN (the client has sent no certificate). */
+void logins_begin(struct logins *logins, const struct logins_claim *claim,
+                  struct logins_wait *wait);
 /* End a wait without its callback. The login goes on, so that the caller's next request finds it.
  * A signing key then stays for LOGINS_IDLE_MS without a proof, if the cache is half empty. */
 void logins_cancel(struct logins_wait *wait);

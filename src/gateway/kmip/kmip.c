@@ -243,10 +243,11 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
 static void authenticate(struct connection *connection)
 {
     struct port_link *link = &connection->link;
+    const struct logins_claim claim = {.link = link};
     struct logins *logins = port_gateway(link->port)->logins;
     enum qh_err err;
 
-    connection->login = logins_find_certificate(logins, link->tls);
+    connection->login = logins_find(logins, &claim);
     if (connection->login != NULL) {
         admit(connection);
     } else if ((err = port_count(link, &port_shares(link->port)->strangers, link->source)) !=
@@ -255,10 +256,7 @@ static void authenticate(struct connection *connection)
                      "this address has its share of the logins in progress; try again");
     } else {
         connection->wait.done = on_login;
-        err = logins_begin_certificate(logins, link, &connection->wait);
-        if (err != QH_OK) {
-            on_login(&connection->wait, NULL, (int)err, "");
-        }
+        logins_begin(logins, &claim, &connection->wait);
     }
 }
 

@@ -218,20 +218,16 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
 
 static void authenticate(struct request *request)
 {
-    struct bytes token = auth_token(server_message(request->exchange));
-    struct logins *logins = request->gateway->logins;
-    enum qh_err err;
+    const struct logins_claim claim = {.link = server_link(request->exchange),
+                                       .token = auth_token(server_message(request->exchange))};
 
-    if (token.size == 0) {
+    if (claim.token.size == 0) {
         refuse(request, 403, "permission denied: missing client token");
-    } else if ((request->login = logins_find(logins, token)) != NULL) {
+    } else if ((request->login = logins_find(request->gateway->logins, &claim)) != NULL) {
         admit(request);
     } else if (admit_stranger(request)) {
         request->wait.done = on_login;
-        err = logins_begin(logins, token, server_link(request->exchange), &request->wait);
-        if (err != QH_OK) {
-            on_login(&request->wait, NULL, (int)err, "");
-        }
+        logins_begin(request->gateway->logins, &claim, &request->wait);
     }
 }
 

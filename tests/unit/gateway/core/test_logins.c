@@ -74,12 +74,14 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
 static void log_in(uint16_t number, unsigned requests)
 {
     struct logins_wait waits[] = {{.done = on_login}, {.done = on_login}};
-    struct bytes secret = {(const uint8_t *)&number, sizeof number};
+    const struct logins_claim claim = {&stranger,
+                                       .token = {(const uint8_t *)&number, sizeof number}};
 
     answers = 0;
     for (unsigned i = 0; i < requests; i++) {
-        ck_assert_int_eq(logins_begin(gateway.logins, secret, &stranger, &waits[i]), QH_OK);
+        logins_begin(gateway.logins, &claim, &waits[i]);
     }
+    ck_assert_uint_eq(answers, 0);
     while (answers < requests) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
@@ -87,7 +89,10 @@ static void log_in(uint16_t number, unsigned requests)
 
 static struct login *find(uint16_t number)
 {
-    return logins_find(gateway.logins, (struct bytes){(const uint8_t *)&number, sizeof number});
+    const struct logins_claim claim = {&stranger,
+                                       .token = {(const uint8_t *)&number, sizeof number}};
+
+    return logins_find(gateway.logins, &claim);
 }
 
 static void sign(bool rightly)
@@ -97,7 +102,8 @@ static void sign(bool rightly)
 
     answers = 0;
     signed_rightly = rightly;
-    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, &stranger, &wait), QH_OK);
+    logins_begin(gateway.logins, &(struct logins_claim){&stranger, .scope = &scope}, &wait);
+    ck_assert_uint_eq(answers, 0);
     while (answers == 0) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
@@ -106,7 +112,8 @@ static void sign(bool rightly)
 static bool has_day(uint32_t day)
 {
     const struct credential_scope scope = {"ID", "region", day};
-    struct login *login = logins_find_scope(gateway.logins, &scope);
+    struct login *login =
+        logins_find(gateway.logins, &(struct logins_claim){&stranger, .scope = &scope});
 
     if (login != NULL) {
         logins_release(login, false);
@@ -214,7 +221,8 @@ START_TEST(a_login_that_its_request_has_left_serves_the_next_one_for_a_while)
     struct logins_wait wait = {.done = on_login};
 
     answers = 0;
-    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, &stranger, &wait), QH_OK);
+    logins_begin(gateway.logins, &(struct logins_claim){&stranger, .scope = &scope}, &wait);
+    ck_assert_uint_eq(answers, 0);
     logins_cancel(&wait);
     while (!has_day(DAY)) {
         (void)uv_run(&loop, UV_RUN_ONCE);
