@@ -189,9 +189,6 @@ static QH_RESULT serve(void)
         err = work_pool_new(&loop, &gateway.change_pool);
     }
     if (err == QH_OK) {
-        err = stats_new(&gateway.stats);
-    }
-    if (err == QH_OK) {
         err = logins_new(&gateway, &gateway.logins);
     }
     if (err == QH_OK) {

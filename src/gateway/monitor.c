@@ -155,7 +155,7 @@ static void show(struct promtext *text)
                            protocols[i]->name, NULL);
         }
     }
-    stats_show(gateway->stats, text);
+    stats_show(text);
 }
 
 static void answer_metrics(struct exchange *exchange)

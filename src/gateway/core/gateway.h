@@ -24,7 +24,6 @@ struct gateway {
     struct work_pool *change_pool; /* changes wait for a majority, and must not hold up uses */
     struct work_pool *prompt_pool; /* NULL unless a protocol has a short deadline */
     struct logins *logins;
-    struct stats *stats;
     unsigned connections; /* that all ports with TLS want together */
     bool healthy;         /* a node has answered the last check, and the gateway is not stopping */
     bool serves;          /* a node has served one of the partitions at the last check */

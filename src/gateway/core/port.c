@@ -113,7 +113,7 @@ static ptrdiff_t after_tls(struct port_link *link, int result)
 
         port_refuse(link, &(struct refusal){.operation = "tls",
                                             .reason = text != NULL ? text : "TLS has failed"});
-        stats_dropped(link->port->gateway->stats, hooks->protocol, "tls");
+        stats_dropped(hooks->protocol, "tls");
     }
     ERR_clear_error();
     link->shut = true;
@@ -232,7 +232,7 @@ void port_close(struct port_link *link, const char *reason)
 
     QH_ASSERT(link->phase != PORT_HANDLING);
     if (reason != NULL) {
-        stats_dropped(port->gateway->stats, port->hooks.protocol, reason);
+        stats_dropped(port->hooks.protocol, reason);
     }
     port->hooks.closed(link);
     TAILQ_REMOVE(&port->links, link, in_port);
@@ -357,7 +357,7 @@ static void on_connection(uv_poll_t *poll, int status, int events)
             return;
         }
         if ((port->count >= port->count_max && !make_room(port)) || !adopt(port, fd, &peer)) {
-            stats_dropped(port->gateway->stats, port->hooks.protocol, "full");
+            stats_dropped(port->hooks.protocol, "full");
             (void)close(fd);
         }
     }
@@ -433,7 +433,7 @@ QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *c
     TAILQ_INIT(&port->links);
     (void)uv_poll_start(&port->poll, UV_READABLE, on_connection);
     if (port->identity.context != NULL) {
-        stats_watch_identity(gateway->stats, hooks->protocol, &port->identity);
+        stats_watch_identity(hooks->protocol, &port->identity);
     }
     log_info("listening: protocol=%s host=%s port=%u", hooks->protocol, config->listen.host,
              config->listen.port);

@@ -11,7 +11,7 @@ void health_answer_ready(const struct gateway *gateway, struct exchange *exchang
 {
     const char *why = NULL;
 
-    if (stats_certificate_has_ended(gateway->stats, clock_unix_ms() / 1000)) {
+    if (stats_certificate_has_ended(clock_unix_ms() / 1000)) {
         why = "the certificate of a port has expired; replace its files\n";
     } else if (err == QUADHSM_ENOTFOUND) {
         why = "the gateway has no such partition; see quadhsm client list\n";

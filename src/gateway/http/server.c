@@ -86,8 +86,8 @@ void server_answer(struct exchange *exchange, const struct server_answer *answer
     port_move(&exchange->link, PORT_ANSWERING);
     port_uncount(&exchange->link);
     if (answer->operation != NULL) {
-        stats_request(port_gateway(server->port)->stats, server->hooks.protocol, answer->operation,
-                      answer->status, clock_monotonic_ns() - exchange->begun_ns);
+        stats_request(server->hooks.protocol, answer->operation, answer->status,
+                      clock_monotonic_ns() - exchange->begun_ns);
     }
     exchange->last = message->state != MESSAGE_COMPLETE || !message->keep_alive ||
                      port_is_stopping(server->port);

@@ -108,8 +108,8 @@ static void respond(struct connection *connection)
     uint64_t duration_ns = clock_monotonic_ns() - connection->begun_ns;
 
     for (unsigned i = 0; i < envelope->count; i++) {
-        stats_request(port_gateway(connection->link.port)->stats, NAME,
-                      envelope->results[i].operation, envelope->results[i].reason, duration_ns);
+        stats_request(NAME, envelope->results[i].operation, envelope->results[i].reason,
+                      duration_ns);
     }
     if (envelope->fault.reason != FAULT_NONE) {
         const struct fault *fault = &envelope->fault;

@@ -92,7 +92,7 @@ static void release_if_unused(struct connection *connection)
 static void disconnect(struct connection *connection, const char *reason)
 {
     if (reason != NULL) {
-        stats_dropped(connection->server->gateway->stats, NAME, reason);
+        stats_dropped(NAME, reason);
     }
     grpc_end(connection->grpc);
     (void)flush(connection);
@@ -125,8 +125,8 @@ static void job_answer(struct job *job)
         refusal_log(&(struct refusal){operations[job->call.method], job->call.text, "-", brief},
                     NAME, "socket", 0, NULL);
     }
-    stats_request(connection->server->gateway->stats, NAME, operations[job->call.method],
-                  job->call.status, uv_hrtime() - job->began_ns);
+    stats_request(NAME, operations[job->call.method], job->call.status,
+                  uv_hrtime() - job->began_ns);
     if (connection->grpc != NULL) {
         grpc_answer(connection->grpc, &job->call, now_of(connection->server));
     }
@@ -276,7 +276,7 @@ static void on_listener(uv_poll_t *poll, int status, int events)
     if (fd < 0 && errno != EAGAIN) {
         (void)uv_poll_stop(poll);
     } else if (fd >= 0 && !adopt(server, fd)) {
-        stats_dropped(server->gateway->stats, NAME, "full");
+        stats_dropped(NAME, "full");
         socket_close(fd);
     }
 }
