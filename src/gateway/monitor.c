@@ -260,7 +260,8 @@ static void on_request(void *unused, struct exchange *exchange)
 QH_RESULT monitor_start(struct gateway *gateway, void *const *states)
 {
     static const struct server_hooks hooks = {.protocol = "metrics", .request = on_request};
-    enum qh_err err = work_pool_new_small(gateway->loop, &monitor.pool);
+    enum qh_err err =
+        work_pool_new(gateway->loop, WORK_SMALL_THREADS, WORK_SMALL_THREADS, &monitor.pool);
 
     monitor.checks[0] = (struct check){.work = {.run = check_nodes, .done = on_checked},
                                        .good = "the cluster answers",

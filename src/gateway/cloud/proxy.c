@@ -359,7 +359,8 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
     enum qh_err err = proxy != NULL ? QH_OK : QH_ENOMEM;
 
     if (err == QH_OK && gateway->prompt_pool == NULL) {
-        err = work_pool_new_prompt(gateway->loop, &gateway->prompt_pool);
+        err = work_pool_new(gateway->loop, WORK_PROMPT_THREADS, WORK_PROMPT_CALLER_THREADS_MAX,
+                            &gateway->prompt_pool);
     }
     if (err == QH_OK) {
         *proxy =

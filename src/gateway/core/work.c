@@ -14,8 +14,6 @@
 #define STACK_SIZE (1u << 20)
 #define BUCKETS 256u
 
-_Static_assert(WORK_THREADS <= WORK_PROMPT_THREADS, "the arrays fit both kinds of pool");
-
 /* The work of one caller. It exists while some of this work waits or runs. */
 struct lane {
     LIST_ENTRY(lane) in_bucket;
@@ -171,11 +169,12 @@ static void on_finished(uv_async_t *async)
     }
 }
 
-static QH_RESULT make_pool(uv_loop_t *loop, unsigned threads, unsigned caller_threads_max,
-                           struct work_pool **ret_pool)
+QH_RESULT work_pool_new(uv_loop_t *loop, unsigned threads, unsigned caller_threads_max,
+                        struct work_pool **ret_pool)
 {
     struct work_pool *pool = calloc(1, sizeof *pool);
 
+    QH_ASSERT(threads <= WORK_PROMPT_THREADS);
     if (pool == NULL) {
         return QH_ENOMEM;
     }
@@ -201,21 +200,6 @@ static QH_RESULT make_pool(uv_loop_t *loop, unsigned threads, unsigned caller_th
     }
     *ret_pool = pool;
     return QH_OK;
-}
-
-QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool)
-{
-    return make_pool(loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, ret_pool);
-}
-
-QH_RESULT work_pool_new_prompt(uv_loop_t *loop, struct work_pool **ret_pool)
-{
-    return make_pool(loop, WORK_PROMPT_THREADS, WORK_PROMPT_CALLER_THREADS_MAX, ret_pool);
-}
-
-QH_RESULT work_pool_new_small(uv_loop_t *loop, struct work_pool **ret_pool)
-{
-    return make_pool(loop, WORK_SMALL_THREADS, WORK_SMALL_THREADS, ret_pool);
 }
 
 static void on_closed(uv_handle_t *handle)

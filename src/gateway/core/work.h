@@ -21,11 +21,11 @@
 #define WORK_THREADS 64u
 #define WORK_CALLER_THREADS_MAX 40u
 #define WORK_STRANGER_THREADS_MAX 8u
-/* A thread waits for a node, so 1,800 requests a second with two uses each occupy 108 threads if
- * the nodes are 30 ms away. */
+/* For requests that have a short deadline. A thread waits for a node, so 1,800 requests a second
+ * with two uses each occupy 108 threads if the nodes are 30 ms away. */
 #define WORK_PROMPT_THREADS 144u
 #define WORK_PROMPT_CALLER_THREADS_MAX 128u
-#define WORK_SMALL_THREADS 10u /* strangers leave two of them */
+#define WORK_SMALL_THREADS 10u /* for health checks; strangers leave two of them */
 
 /* Embed this in a request. The pool owns it from work_submit() until it calls @done. */
 struct work {
@@ -46,12 +46,10 @@ struct work {
 
 struct work_pool;
 
-/* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: the pool lives until work_pool_close(). */
-QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool);
-/* The same with more threads, for requests that have a short deadline. */
-QH_RESULT work_pool_new_prompt(uv_loop_t *loop, struct work_pool **ret_pool);
-/* The same with few threads, for health checks. */
-QH_RESULT work_pool_new_small(uv_loop_t *loop, struct work_pool **ret_pool);
+/* @threads is at most WORK_PROMPT_THREADS, and one caller gets @caller_threads_max of them.
+ * Errors: QH_ENOMEM, QH_ESYSTEM. Owns: the pool lives until work_pool_close(). */
+QH_RESULT work_pool_new(uv_loop_t *loop, unsigned threads, unsigned caller_threads_max,
+                        struct work_pool **ret_pool);
 /* Call this only when all work is done. The memory goes in the next turn of the loop. */
 void work_pool_close(struct work_pool *pool);
 
