@@ -42,7 +42,7 @@ static struct {
     struct gateway *gateway;
     void *const *states;
     struct gateway_config_port config;
-    struct port *port; /* NULL: no port */
+    void *port; /* NULL: no port */
     struct work_pool *pool;
     struct check checks[2];
     bool stopping;
@@ -239,11 +239,10 @@ static void answer_partition(struct exchange *exchange, const char *text)
     free(question);
 }
 
-static void on_request(void *unused, struct exchange *exchange)
+static void on_request(struct exchange *exchange)
 {
     const struct message *message = server_message(exchange);
 
-    (void)unused;
     if (message->state == MESSAGE_BAD) {
         server_answer_text(exchange, message->status, message->reason);
     } else if (strcmp(message->method, "GET") != 0 && strcmp(message->method, "HEAD") != 0) {
@@ -259,7 +258,9 @@ static void on_request(void *unused, struct exchange *exchange)
 
 QH_RESULT monitor_start(struct gateway *gateway, void *const *states)
 {
-    static const struct server_hooks hooks = {.protocol = "metrics", .request = on_request};
+    static struct server_hooks hooks = {.protocol = "metrics",
+                                        .request = on_request,
+                                        .stranger_size_max = SERVER_STRANGER_SIZE_MAX};
     enum qh_err err =
         work_pool_new(gateway->loop, WORK_SMALL_THREADS, WORK_SMALL_THREADS, &monitor.pool);
 

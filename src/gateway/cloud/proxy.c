@@ -19,6 +19,7 @@
 #define LOOK_MS 5u             /* between two looks at the requests that wait for a login */
 
 struct proxy {
+    struct server_hooks hooks; /* first */
     struct gateway *gateway;
     const struct proxy_cloud *cloud;
     unsigned deadline_ms;
@@ -317,10 +318,10 @@ static bool inspect(struct request *request, const struct message *message)
     return wrong == NULL || proxy_call_fail(call, PROXY_STRANGER, "%s", wrong);
 }
 
-static void on_request(void *data, struct exchange *exchange)
+static void on_request(struct exchange *exchange)
 {
     static const struct server_answer no_memory = {.status = 500, .type = "application/json"};
-    struct proxy *proxy = data;
+    struct proxy *proxy = server_link(exchange)->data;
     struct request *request;
 
     if (health_answer(proxy->gateway, exchange)) {
@@ -348,14 +349,6 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
                         const struct proxy_cloud *cloud, void **ret_state)
 {
     struct proxy *proxy = calloc(1, sizeof *proxy);
-    /* A signature covers the body, so the server reads all of it before the login. */
-    const struct server_hooks hooks = {.protocol = cloud->name,
-                                       .data = proxy,
-                                       .request = on_request,
-                                       .needs_certificate = cloud->verify == NULL,
-                                       .needs_tls_1_3 = cloud->needs_tls_1_3,
-                                       .stranger_size_max = PROXY_BODY_SIZE_MAX};
-    struct port *port = NULL;
     enum qh_err err = proxy != NULL ? QH_OK : QH_ENOMEM;
 
     if (err == QH_OK && gateway->prompt_pool == NULL) {
@@ -363,9 +356,16 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
                             &gateway->prompt_pool);
     }
     if (err == QH_OK) {
-        *proxy =
-            (struct proxy){.gateway = gateway, .cloud = cloud, .deadline_ms = config->deadline_ms};
-        err = server_open(gateway, &config->port, &hooks, &port);
+        /* A signature covers the body, so the server reads all of it before the login. */
+        *proxy = (struct proxy){.hooks = {.protocol = cloud->name,
+                                          .request = on_request,
+                                          .needs_certificate = cloud->verify == NULL,
+                                          .needs_tls_1_3 = cloud->needs_tls_1_3,
+                                          .stranger_size_max = PROXY_BODY_SIZE_MAX},
+                                .gateway = gateway,
+                                .cloud = cloud,
+                                .deadline_ms = config->deadline_ms};
+        err = server_open(gateway, &config->port, &proxy->hooks, ret_state);
     }
     if (err != QH_OK) {
         free(proxy);
@@ -373,6 +373,5 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
     }
     (void)uv_timer_init(gateway->loop, &proxy->timer);
     proxy->timer.data = proxy;
-    *ret_state = port;
     return QH_OK;
 }

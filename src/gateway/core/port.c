@@ -13,6 +13,7 @@
 #include "base/number.h"
 #include "base/os/ip_socket.h"
 #include "gateway/core/identity.h"
+#include "gateway/core/share.h"
 #include "gateway/core/stats.h"
 #include "gateway/core/work.h"
 
@@ -30,11 +31,64 @@ struct port {
     int listener; /* -1 after the stop */
     bool resting; /* accept() has lacked descriptors or memory */
     unsigned count, count_max, strangers;
-    TAILQ_HEAD(, port_link) links; /* the one that was quiet for longest first */
-    struct share owners;           /* only counts */
-    struct port_shares shares;
+    TAILQ_HEAD(, port_link) links;            /* the one that was quiet for longest first */
+    struct share owners;                      /* only counts */
+    struct share requests, stranger_requests; /* in progress, after and before their login */
+    struct share memory;                      /* bytes */
     uint64_t watched_ms;
 };
+
+/* ---- the shares of a request ---- */
+
+static void uncount(struct port_link *link)
+{
+    if (link->counted != NULL) {
+        share_give(link->counted, link->counted_for, 1);
+        link->counted = NULL;
+    }
+}
+
+static QH_RESULT count_in(struct port_link *link, struct share *share, uint64_t caller)
+{
+    enum qh_err err;
+
+    uncount(link);
+    err = share_take(share, caller, 1);
+    if (err == QH_OK) {
+        link->counted = share;
+        link->counted_for = caller;
+    }
+    return err;
+}
+
+QH_RESULT port_admit_stranger(struct port_link *link)
+{
+    return count_in(link, &link->port->stranger_requests, link->source);
+}
+
+QH_RESULT port_admit(struct port_link *link, uint64_t caller)
+{
+    struct port *port = link->port;
+
+    if (caller != link->caller && share_take(&port->owners, caller, 1) == QH_OK) {
+        share_give(&port->owners, link->caller, 1);
+        port->strangers -= !link->known;
+        link->caller = caller;
+        link->known = true;
+    }
+    return count_in(link, &port->requests, caller);
+}
+
+QH_RESULT port_hold(struct port_link *link, uint64_t size)
+{
+    uint64_t more = number_max(size, link->memory) - link->memory;
+    enum qh_err err;
+
+    link->memory_for = link->memory == 0 ? link->caller : link->memory_for;
+    err = share_take(&link->port->memory, link->memory_for, more);
+    link->memory += err == QH_OK ? more : 0;
+    return err;
+}
 
 /* ---- links ---- */
 
@@ -136,10 +190,10 @@ ptrdiff_t port_write(struct port_link *link, const void *base, size_t size)
     return after_tls(link, SSL_write(link->tls, base, size < INT_MAX ? (int)size : INT_MAX));
 }
 
-bool port_flush(struct port_link *link, struct bytes output, size_t *written)
+bool port_flush(struct port_link *link, struct bytes output, bool last)
 {
-    while (*written < output.size) {
-        ptrdiff_t size = port_write(link, output.base + *written, output.size - *written);
+    while (link->written < output.size) {
+        ptrdiff_t size = port_write(link, output.base + link->written, output.size - link->written);
 
         if (size < 0) {
             port_close(link, NULL);
@@ -147,8 +201,11 @@ bool port_flush(struct port_link *link, struct bytes output, size_t *written)
         if (size <= 0) {
             return false;
         }
-        *written += (size_t)size;
+        link->written += (size_t)size;
     }
+    share_give(&link->port->memory, link->memory_for, link->memory);
+    link->memory = link->written = 0;
+    port_move(link, last || port_is_stopping(link) ? PORT_LINGERING : PORT_READING);
     return true;
 }
 
@@ -164,7 +221,7 @@ static void shut(struct port_link *link)
 
 void port_allow(struct port_link *link, unsigned time_ms)
 {
-    link->deadline_ms = uv_now(link->port->gateway->loop) + time_ms;
+    link->deadline_ms = uv_now(link->gateway->loop) + time_ms;
 }
 
 void port_move(struct port_link *link, enum port_phase next)
@@ -183,41 +240,10 @@ void port_move(struct port_link *link, enum port_phase next)
     port_allow(link, next == PORT_READING     ? hooks->idle_ms
                      : next == PORT_LINGERING ? LINGER_MS
                                               : hooks->message_ms);
-    if (next == PORT_LINGERING) {
+    if (next == PORT_ANSWERING) {
+        uncount(link);
+    } else if (next == PORT_LINGERING) {
         shut(link);
-    }
-}
-
-void port_uncount(struct port_link *link)
-{
-    if (link->counted != NULL) {
-        share_give(link->counted, link->counted_for, 1);
-        link->counted = NULL;
-    }
-}
-
-QH_RESULT port_count(struct port_link *link, struct share *share, uint64_t caller)
-{
-    enum qh_err err;
-
-    port_uncount(link);
-    err = share_take(share, caller, 1);
-    if (err == QH_OK) {
-        link->counted = share;
-        link->counted_for = caller;
-    }
-    return err;
-}
-
-void port_assign(struct port_link *link, uint64_t caller)
-{
-    struct port *port = link->port;
-
-    if (caller != link->caller && share_take(&port->owners, caller, 1) == QH_OK) {
-        share_give(&port->owners, link->caller, 1);
-        port->strangers -= !link->known;
-        link->caller = caller;
-        link->known = true;
     }
 }
 
@@ -235,6 +261,8 @@ void port_close(struct port_link *link, const char *reason)
         stats_dropped(port->hooks.protocol, reason);
     }
     port->hooks.closed(link);
+    uncount(link);
+    share_give(&port->memory, link->memory_for, link->memory);
     TAILQ_REMOVE(&port->links, link, in_port);
     share_give(&port->owners, link->caller, 1);
     port->strangers -= !link->known;
@@ -322,6 +350,8 @@ static bool adopt(struct port *port, int fd, const struct sockaddr_in6 *peer)
     (void)uv_ip_name((const struct sockaddr *)peer, link->address, sizeof link->address);
     link->poll.data = link;
     link->port = port;
+    link->gateway = port->gateway;
+    link->data = port->hooks.data;
     link->source = link->caller = source;
     link->deadline_ms = uv_now(loop) + port->hooks.greeting_ms;
     TAILQ_INSERT_TAIL(&port->links, link, in_port);
@@ -401,7 +431,7 @@ static unsigned connections_possible(const char *protocol, unsigned wanted, unsi
 }
 
 QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *config,
-                    const struct port_hooks *hooks, struct port **ret_port)
+                    const struct port_hooks *hooks, void **ret_state)
 {
     struct port *port = calloc(1, sizeof *port);
 
@@ -427,8 +457,8 @@ QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *c
                                                                        : config->connections_max);
     port->owners.capacity = UINT32_MAX;
     /* Together these stay below the connections, so a new connection can always replace one. */
-    port->shares.requests.capacity = port->shares.strangers.capacity = port->count_max / 2;
-    port->shares.memory.capacity = hooks->memory_max;
+    port->requests.capacity = port->stranger_requests.capacity = port->count_max / 2;
+    port->memory.capacity = hooks->memory_max;
     port->poll.data = port;
     TAILQ_INIT(&port->links);
     (void)uv_poll_start(&port->poll, UV_READABLE, on_connection);
@@ -437,13 +467,8 @@ QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *c
     }
     log_info("listening: protocol=%s host=%s port=%u", hooks->protocol, config->listen.host,
              config->listen.port);
-    *ret_port = port;
+    *ret_state = port;
     return QH_OK;
-}
-
-void *port_data(const struct port *port)
-{
-    return port->hooks.data;
 }
 
 unsigned port_connections(const void *state)
@@ -451,19 +476,9 @@ unsigned port_connections(const void *state)
     return ((const struct port *)state)->count;
 }
 
-struct gateway *port_gateway(const struct port *port)
+bool port_is_stopping(const struct port_link *link)
 {
-    return port->gateway;
-}
-
-struct port_shares *port_shares(struct port *port)
-{
-    return &port->shares;
-}
-
-bool port_is_stopping(const struct port *port)
-{
-    return port->listener < 0;
+    return link->port->listener < 0;
 }
 
 void port_tick(void *state, uint64_t now_ms)

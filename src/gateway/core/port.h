@@ -25,7 +25,6 @@
 
 #include "gateway/core/gateway.h"
 #include "gateway/core/refusal.h"
-#include "gateway/core/share.h"
 
 #define PORT_ACCEPTS_MAX \
     8u /* in one turn of the loop, so that handshakes leave time for requests */
@@ -36,25 +35,23 @@ struct port;
 
 enum port_phase { PORT_READING, PORT_HANDLING, PORT_READING_REST, PORT_ANSWERING, PORT_LINGERING };
 
-/* What the callers of a port divide among themselves. */
-struct port_shares {
-    struct share requests, strangers; /* in progress, after and before their login */
-    struct share memory;              /* bytes */
-};
-
 /* The first member of a protocol's own struct for a connection. */
 struct port_link {
     enum port_phase phase;
     struct share *counted; /* the share in which the request counts, or NULL */
-    uint64_t counted_for;  /* the caller for whom it counts, or last did */
     bool idle;             /* the protocol sets it if the deadline is nobody's fault */
     uint64_t source;       /* the caller's number for the peer's address */
     SSL *tls;              /* NULL without TLS */
     char address[INET6_ADDRSTRLEN];
     _Atomic bool gone; /* the peer has closed the connection; a worker may read this */
-    struct port *port;
+    struct gateway *gateway;
+    void *data; /* of the port's hooks */
     /* The rest is private. */
-    uint64_t deadline_ms; /* of uv_now() */
+    struct port *port;
+    uint64_t counted_for;        /* the caller for whom the request counts */
+    uint64_t memory, memory_for; /* the bytes that the request holds, and for which caller */
+    size_t written;              /* of the answer */
+    uint64_t deadline_ms;        /* of uv_now() */
     TAILQ_ENTRY(port_link) in_port;
     uv_poll_t poll;
     int fd, events;
@@ -81,11 +78,8 @@ struct port_hooks {
  * Errors: QH_ENOMEM; QH_ETLS and QH_ESYSTEM, logged. Owns: the port lives as long as the process,
  * and so must @config. */
 QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *config,
-                    const struct port_hooks *hooks, struct port **ret_port);
-void *port_data(const struct port *port);
-struct gateway *port_gateway(const struct port *port);
-struct port_shares *port_shares(struct port *port);
-bool port_is_stopping(const struct port *port);
+                    const struct port_hooks *hooks, void **ret_state);
+bool port_is_stopping(const struct port_link *link);
 
 /* A struct gateway_protocol whose state is a port. It uses the next four functions. */
 #define PORT_PROTOCOL(word, section, begin)                                                 \
@@ -109,20 +103,22 @@ void port_refuse(const struct port_link *link, const struct refusal *refusal);
 void port_move(struct port_link *link, enum port_phase next);
 /* Move the deadline to @time_ms from now. */
 void port_allow(struct port_link *link, unsigned time_ms);
-/* Count the request in @share, and no longer in another. Errors: those of share_take(). */
-QH_RESULT port_count(struct port_link *link, struct share *share, uint64_t caller);
-void port_uncount(struct port_link *link);
+/* Count the request until its answer begins: as one of the link's stranger, or as one of @caller,
+ * who has logged in and now owns the link. Errors: those of share_take(). */
+QH_RESULT port_admit_stranger(struct port_link *link);
+QH_RESULT port_admit(struct port_link *link, uint64_t caller);
+/* Let the request hold @size bytes in all, until its answer has been sent. Errors: the same. */
+QH_RESULT port_hold(struct port_link *link, uint64_t size);
 
 /* These return the number of bytes, 0 if the link now waits for its next event, or -1 if the
  * connection has ended. After 0, the next write must offer the same bytes. */
 ptrdiff_t port_read(struct port_link *link, void *base, size_t room);
 ptrdiff_t port_write(struct port_link *link, const void *base, size_t size);
-/* Write @output from *@written on. Returns false if the link now waits, or was closed. */
-bool port_flush(struct port_link *link, struct bytes output, size_t *written);
+/* Write the rest of the answer @output, and move on to PORT_READING. After the @last answer, or at
+ * a stop, the link lingers instead. Returns false if the link now waits, or was closed. */
+bool port_flush(struct port_link *link, struct bytes output, bool last);
 /* Wait for input. With @more, or if TLS has buffered input, the link is ready in the next turn. */
 void port_await(struct port_link *link, bool more);
-/* The link now belongs to this caller, who has logged in. */
-void port_assign(struct port_link *link, uint64_t caller);
 /* The link must not be in PORT_HANDLING. @reason is a static word for the metrics, or NULL for a
  * normal end. The memory goes in the next turn of the loop. */
 void port_close(struct port_link *link, const char *reason);

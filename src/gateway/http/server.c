@@ -18,33 +18,21 @@ struct exchange {
     struct message message;
     struct wipe_buffer ahead; /* input that came after the request */
     struct wipe_buffer output;
-    size_t written;
     bool begun, last;
     uint64_t begun_ns;
-    void *context;
-    uint64_t memory; /* taken from the port's share */
+    void *context; /* NULL until server_admit() */
 };
 
-struct server {
-    struct server_hooks hooks;
-    struct port *port;
-};
-
-static struct server *server_of(const struct exchange *exchange)
+static const struct server_hooks *hooks_of(const struct exchange *exchange)
 {
-    return port_data(exchange->link.port);
+    return exchange->link.data;
 }
 
-/* The memory of a body stands for that of its answer too, so it counts until the answer is sent. */
 static void end_request(struct exchange *exchange)
 {
-    port_uncount(&exchange->link);
-    share_give(&port_shares(exchange->link.port)->memory, exchange->link.counted_for,
-               exchange->memory);
-    exchange->memory = 0;
     message_clear(&exchange->message);
     wipe_clear(&exchange->output);
-    exchange->written = 0;
+    exchange->context = NULL;
     exchange->begun = false;
 }
 
@@ -53,7 +41,7 @@ static void on_closed(struct port_link *link)
     struct exchange *exchange = (struct exchange *)link;
 
     if (exchange->link.phase == PORT_READING_REST) {
-        server_of(exchange)->hooks.lost(exchange->context);
+        hooks_of(exchange)->lost(exchange->context);
     }
     end_request(exchange);
     wipe_clear(&exchange->ahead);
@@ -65,32 +53,26 @@ static void write_answer(struct exchange *exchange)
 {
     const struct bytes output = {exchange->output.base, exchange->output.size};
 
-    if (!port_flush(&exchange->link, output, &exchange->written)) {
-        return;
+    if (port_flush(&exchange->link, output, exchange->last)) {
+        end_request(exchange);
+        port_await(&exchange->link, exchange->ahead.size > 0);
     }
-    end_request(exchange);
-    port_move(&exchange->link, exchange->last || port_is_stopping(exchange->link.port)
-                                   ? PORT_LINGERING
-                                   : PORT_READING);
-    port_await(&exchange->link, exchange->ahead.size > 0);
 }
 
 void server_answer(struct exchange *exchange, const struct server_answer *answer)
 {
-    struct server *server = server_of(exchange);
     struct message *message = &exchange->message;
     bool only_head = strcmp(message->method, "HEAD") == 0;
     char head[320];
     int length;
 
     port_move(&exchange->link, PORT_ANSWERING);
-    port_uncount(&exchange->link);
     if (answer->operation != NULL) {
-        stats_request(server->hooks.protocol, answer->operation, answer->status,
+        stats_request(hooks_of(exchange)->protocol, answer->operation, answer->status,
                       clock_monotonic_ns() - exchange->begun_ns);
     }
     exchange->last = message->state != MESSAGE_COMPLETE || !message->keep_alive ||
-                     port_is_stopping(server->port);
+                     port_is_stopping(&exchange->link);
     length =
         snprintf(head, sizeof head,
                  "HTTP/1.1 %u %s\r\nCache-Control: no-store\r\nContent-Type: %s\r\n"
@@ -129,16 +111,13 @@ static bool begin_body(struct exchange *exchange)
            port_write(&exchange->link, go_on, sizeof go_on - 1) == sizeof go_on - 1;
 }
 
+/* The memory of a body stands for that of its answer too, so it counts until the answer is sent. */
 static void count_memory(struct exchange *exchange)
 {
     struct message *message = &exchange->message;
-    uint64_t more = message->body.size - exchange->memory;
-    enum qh_err err =
-        share_take(&port_shares(exchange->link.port)->memory, exchange->link.counted_for, more);
+    enum qh_err err = port_hold(&exchange->link, message->body.size);
 
-    if (err == QH_OK) {
-        exchange->memory += more;
-    } else if (message->state != MESSAGE_BAD) {
+    if (err != QH_OK && message->state != MESSAGE_BAD) {
         message->state = MESSAGE_BAD;
         message->status = err == QH_EBUSY ? 429 : 500;
         message->reason = err != QH_EBUSY ? "out of memory"
@@ -175,7 +154,7 @@ static bool take(struct exchange *exchange, struct bytes input)
 /* Read one piece in each turn of the loop, so that a fast sender does not hold up the others. */
 static void read_request(struct exchange *exchange)
 {
-    const struct server_hooks *hooks = &server_of(exchange)->hooks;
+    const struct server_hooks *hooks = hooks_of(exchange);
     const struct message *message = &exchange->message;
     struct wipe_buffer ahead = exchange->ahead;
     uint8_t piece[READ_SIZE];
@@ -202,7 +181,7 @@ static void read_request(struct exchange *exchange)
                (message->state >= MESSAGE_COMPLETE ||
                 message->body.size > hooks->stranger_size_max)) {
         port_move(&exchange->link, PORT_HANDLING);
-        hooks->request(hooks->data, exchange);
+        hooks->request(exchange);
     } else if (size > 0) {
         port_await(&exchange->link, false);
     }
@@ -225,22 +204,17 @@ static void on_ready(struct port_link *link)
 QH_RESULT server_admit_stranger(struct exchange *exchange)
 {
     /* A request that logs in again keeps its place, and its memory keeps its owner. */
-    return exchange->link.counted != NULL
-               ? QH_OK
-               : port_count(&exchange->link, &port_shares(exchange->link.port)->strangers,
-                            exchange->link.source);
+    return exchange->link.counted != NULL ? QH_OK : port_admit_stranger(&exchange->link);
 }
 
 QH_RESULT server_admit(struct exchange *exchange, uint64_t caller, void *context)
 {
-    struct share *requests = &port_shares(exchange->link.port)->requests;
     enum qh_err err;
 
-    if (exchange->link.counted == requests) {
+    if (exchange->context != NULL) {
         return QH_OK;
     }
-    port_assign(&exchange->link, caller);
-    err = port_count(&exchange->link, requests, caller);
+    err = port_admit(&exchange->link, caller);
     if (err != QH_OK) {
         return err;
     }
@@ -265,9 +239,8 @@ const struct port_link *server_link(const struct exchange *exchange)
 /* ---- the server ---- */
 
 QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port *config,
-                      const struct server_hooks *hooks, struct port **ret_port)
+                      struct server_hooks *hooks, void **ret_state)
 {
-    struct server *server = calloc(1, sizeof *server);
     const struct port_hooks port_hooks = {
         .protocol = hooks->protocol,
         .link_size = sizeof(struct exchange),
@@ -275,23 +248,12 @@ QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port 
         .idle_ms = SERVER_IDLE_MS,
         .message_ms = SERVER_BODY_MS,
         .memory_max = SERVER_MEMORY_MAX,
-        .data = server,
+        .data = hooks,
         .ready = on_ready,
         .closed = on_closed,
         .needs_certificate = hooks->needs_certificate,
         .needs_tls_1_3 = hooks->needs_tls_1_3,
         .plain_answer = "HTTP/1.0 400 Bad Request\r\n\r\nThis port needs TLS. Use https.\n"};
-    enum qh_err err =
-        server != NULL ? port_open(gateway, config, &port_hooks, &server->port) : QH_ENOMEM;
 
-    if (err != QH_OK) {
-        free(server);
-        return err;
-    }
-    server->hooks = *hooks;
-    if (hooks->stranger_size_max == 0) {
-        server->hooks.stranger_size_max = SERVER_STRANGER_SIZE_MAX;
-    }
-    *ret_port = server->port;
-    return QH_OK;
+    return port_open(gateway, config, &port_hooks, ret_state);
 }

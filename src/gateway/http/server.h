@@ -1,7 +1,7 @@
 /* Serves HTTP/1.1 at a port, one request at a time on each connection.
  *
  * The handler gets a request when it is complete, or when its body has grown beyond
- * SERVER_STRANGER_SIZE_MAX. The server reads more only for a caller who has logged in. Callers
+ * @stranger_size_max. The server reads more only for a caller who has logged in. Callers
  * share the requests in progress and the memory of bodies as share.h says.
  *
  * Thread: the loop's. A worker may read the message and the certificates of a request in progress.
@@ -22,15 +22,14 @@ struct exchange; /* a request in progress, until server_answer() or the hook @lo
 
 struct server_hooks {
     const char *protocol;
-    void *data;
     /* A new request, whose state may be MESSAGE_BAD. */
-    void (*request)(void *data, struct exchange *exchange);
+    void (*request)(struct exchange *exchange);
     /* After server_admit() with the state MESSAGE_BODY, one of these follows. @body comes when the
      * message is complete or bad, and @lost when the connection has ended. */
     void (*body)(void *context);
     void (*lost)(void *context);
     bool needs_certificate, needs_tls_1_3; /* as in port.h */
-    size_t stranger_size_max;              /* 0: SERVER_STRANGER_SIZE_MAX */
+    size_t stranger_size_max;              /* bytes of a body that are read before the login */
 };
 
 struct server_answer {
@@ -41,18 +40,20 @@ struct server_answer {
 };
 
 /* After port_stop(), each connection closes after its next answer.
- * Errors: those of port_open(). Owns: the server lives as long as the process. */
+ * Errors: those of port_open(). Owns: the server lives as long as the process, and so must @hooks.
+ */
 QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port *config,
-                      const struct server_hooks *hooks, struct port **ret_port);
+                      struct server_hooks *hooks, void **ret_state);
 
 const struct message *server_message(const struct exchange *exchange);
+/* The @data of the link is the server's hooks. */
 const struct port_link *server_link(const struct exchange *exchange);
 
 /* Count the request as one of a stranger, before work is queued for it.
  * Errors: QH_EBUSY (the stranger's address has its share of such requests), QH_ENOMEM. */
 QH_RESULT server_admit_stranger(struct exchange *exchange);
-/* Count the request as one of @caller, and read the rest of its body. @context is for the hooks,
- * which never run during this call. Errors: the same. */
+/* Count the request as one of @caller, and read the rest of its body. @context, which is not NULL,
+ * is for the hooks. These never run during this call. Errors: the same. */
 QH_RESULT server_admit(struct exchange *exchange, uint64_t caller, void *context);
 /* Send the answer, and end the exchange. The server copies the body. */
 void server_answer(struct exchange *exchange, const struct server_answer *answer);

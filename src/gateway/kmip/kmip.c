@@ -23,14 +23,12 @@ struct connection {
     struct wipe_buffer input;
     size_t size; /* of the whole request, once its head is read */
     struct envelope *envelope;
-    size_t written;
     uint64_t begun_ns;
     struct work work;
     struct logins_wait wait;
     struct login *login;
     bool fresh; /* the login was made for this request */
     bool complete;
-    uint64_t caller, memory; /* what the request has taken from the port's share, and for whom */
 };
 
 static void authenticate(struct connection *connection);
@@ -42,18 +40,10 @@ static struct bytes request_of(const struct connection *connection)
 
 /* ---- shares ---- */
 
-/* Let the request hold @size bytes in all. */
+/* Let the request hold @size bytes in all. Small messages do not count. */
 static QH_RESULT hold(struct connection *connection, size_t size)
 {
-    enum qh_err err;
-
-    if (size <= KMIP_STRANGER_SIZE_MAX || size <= connection->memory) {
-        return QH_OK;
-    }
-    err = share_take(&port_shares(connection->link.port)->memory, connection->caller,
-                     size - connection->memory);
-    connection->memory = err == QH_OK ? size : connection->memory;
-    return err;
+    return size > KMIP_STRANGER_SIZE_MAX ? port_hold(&connection->link, size) : QH_OK;
 }
 
 static void release_login(struct connection *connection)
@@ -70,16 +60,14 @@ static void end_request(struct port_link *link)
 {
     struct connection *connection = (struct connection *)link;
 
-    port_uncount(&connection->link);
     release_login(connection);
-    share_give(&port_shares(connection->link.port)->memory, connection->caller, connection->memory);
     if (connection->envelope != NULL) {
         envelope_clear(connection->envelope);
         free(connection->envelope);
     }
     wipe_clear(&connection->input);
     connection->envelope = NULL;
-    connection->memory = connection->size = connection->written = 0;
+    connection->size = 0;
     connection->fresh = false;
 }
 
@@ -89,17 +77,12 @@ static void write_response(struct connection *connection)
 {
     const struct wipe_buffer *output = &connection->envelope->response.buffer;
     /* After a request that was not read to its end, the next one could not be found. */
-    bool last =
-        connection->input.size != connection->size || port_is_stopping(connection->link.port);
+    bool last = connection->input.size != connection->size;
 
-    if (!port_flush(&connection->link, (struct bytes){output->base, output->size},
-                    &connection->written)) {
-        return;
+    if (port_flush(&connection->link, (struct bytes){output->base, output->size}, last)) {
+        end_request(&connection->link);
+        port_await(&connection->link, false);
     }
-    end_request(&connection->link);
-    port_move(&connection->link, last ? PORT_LINGERING : PORT_READING);
-
-    port_await(&connection->link, false);
 }
 
 static void respond(struct connection *connection)
@@ -126,7 +109,6 @@ static void respond(struct connection *connection)
                                          : brief});
     }
     port_move(&connection->link, PORT_ANSWERING);
-    port_uncount(&connection->link);
     release_login(connection);
     /* The batch may have changed something, so a refusal in place of its response would lie. */
     if (envelope->response.failed || hold(connection, envelope->response.buffer.size) != QH_OK) {
@@ -168,7 +150,7 @@ static void run(struct work *work)
 {
     struct connection *connection = connection_of(work);
 
-    connection->envelope->revision = quadhsm_revision(port_gateway(connection->link.port)->handle);
+    connection->envelope->revision = quadhsm_revision(connection->link.gateway->handle);
     connection->complete = envelope_serve(connection->envelope, request_of(connection),
                                           connection->login->token, !connection->fresh);
     sodium_stackzero(STACK_WIPE_SIZE);
@@ -189,7 +171,7 @@ static void on_done(struct work *work)
 
 static void submit(struct connection *connection)
 {
-    const struct gateway *gateway = port_gateway(connection->link.port);
+    const struct gateway *gateway = connection->link.gateway;
     bool changes = envelope_changes(request_of(connection));
 
     connection->work = (struct work){.run = run,
@@ -203,13 +185,9 @@ static void submit(struct connection *connection)
 
 static void admit(struct connection *connection)
 {
-    uint64_t caller = connection->login->caller;
-    enum qh_err err;
+    enum qh_err err = port_admit(&connection->link, connection->login->caller);
 
-    port_assign(&connection->link, caller);
-    connection->caller = connection->memory == 0 ? caller : connection->caller;
-    if ((err = port_count(&connection->link, &port_shares(connection->link.port)->requests,
-                          caller)) != QH_OK) {
+    if (err != QH_OK) {
         refuse_share(connection, err,
                      "this user has its share of the requests in progress; send fewer at once");
     } else if ((err = hold(connection, connection->size)) != QH_OK) {
@@ -244,14 +222,13 @@ static void authenticate(struct connection *connection)
 {
     struct port_link *link = &connection->link;
     const struct logins_claim claim = {.link = link};
-    struct logins *logins = port_gateway(link->port)->logins;
+    struct logins *logins = link->gateway->logins;
     enum qh_err err;
 
     connection->login = logins_find(logins, &claim);
     if (connection->login != NULL) {
         admit(connection);
-    } else if ((err = port_count(link, &port_shares(link->port)->strangers, link->source)) !=
-               QH_OK) {
+    } else if ((err = port_admit_stranger(link)) != QH_OK) {
         refuse_share(connection, err,
                      "this address has its share of the logins in progress; try again");
     } else {
@@ -336,7 +313,7 @@ static void read_request(struct connection *connection)
     if (had_nothing && connection->input.size > 0) {
         port_allow(&connection->link, KMIP_MESSAGE_MS);
         connection->link.idle = false;
-    } else if (had_nothing && !connection->link.idle && !port_is_stopping(connection->link.port) &&
+    } else if (had_nothing && !connection->link.idle && !port_is_stopping(&connection->link) &&
                SSL_is_init_finished(connection->link.tls) == 1) {
         port_allow(&connection->link, KMIP_IDLE_MS);
         connection->link.idle = true;
@@ -380,11 +357,8 @@ static enum qh_err start(struct gateway *gateway, void **ret_state)
                                      .ready = on_ready,
                                      .closed = end_request,
                                      .needs_certificate = true};
-    struct port *port = NULL;
-    enum qh_err err = port_open(gateway, &gateway->config->kmip, &hooks, &port);
 
-    *ret_state = port;
-    return err;
+    return port_open(gateway, &gateway->config->kmip, &hooks, ret_state);
 }
 
 const struct gateway_protocol kmip_protocol = PORT_PROTOCOL(NAME, kmip, start);

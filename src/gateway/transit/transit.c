@@ -253,10 +253,11 @@ static void dispatch(struct request *request, const struct message *message)
     }
 }
 
-static void on_request(void *gateway, struct exchange *exchange)
+static void on_request(struct exchange *exchange)
 {
     static const struct server_answer no_memory = {.status = 500, .type = "application/json"};
     const struct message *message = server_message(exchange);
+    struct gateway *gateway = server_link(exchange)->gateway;
     struct request *request;
 
     if (health_answer(gateway, exchange)) {
@@ -283,16 +284,13 @@ static void on_request(void *gateway, struct exchange *exchange)
 
 static enum qh_err start(struct gateway *gateway, void **ret_state)
 {
-    const struct server_hooks hooks = {.protocol = "transit",
-                                       .data = gateway,
-                                       .request = on_request,
-                                       .body = submit,
-                                       .lost = release};
-    struct port *port = NULL;
-    enum qh_err err = server_open(gateway, &gateway->config->transit, &hooks, &port);
+    static struct server_hooks hooks = {.protocol = "transit",
+                                        .request = on_request,
+                                        .body = submit,
+                                        .lost = release,
+                                        .stranger_size_max = SERVER_STRANGER_SIZE_MAX};
 
-    *ret_state = port;
-    return err;
+    return server_open(gateway, &gateway->config->transit, &hooks, ret_state);
 }
 
 const struct gateway_protocol transit_protocol = PORT_PROTOCOL("transit", transit, start);
