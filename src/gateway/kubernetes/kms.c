@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "base/os/thread.h"
 #include "base/text.h"
 #include "client/api/credential.h"
 #include "gateway/kubernetes/key_id.h"
@@ -26,21 +25,14 @@ const char *const kms_paths[KMS_METHODS + 1] = {
     [KMS_DECRYPT] = "/v2.KeyManagementService/Decrypt",
 };
 
-struct login {
+struct kms_login {
     struct quadhsm_token *token;
     unsigned holders; /* the calls that use it, and struct kms */
 };
 
-struct kms {
-    struct kms_settings settings;
-    struct mutex lock; /* for the fields below, and for the holders of all logins */
-    struct login *login;
-    int health; /* the result of the last Status */
-};
-
 /* ---- the login ---- */
 
-static void login_release(struct kms *kms, struct login *login, bool ended)
+static void login_release(struct kms *kms, struct kms_login *login, bool ended)
 {
     bool last;
 
@@ -58,11 +50,10 @@ static void login_release(struct kms *kms, struct login *login, bool ended)
 }
 
 /* The lock is free during a login, so that no call waits for the time-outs of other calls. */
-static int login_hold(struct kms *kms, struct login **ret_login)
+static int login_hold(struct kms *kms, struct kms_login **ret_login)
 {
-    const struct kms_settings *settings = &kms->settings;
     struct credential_caller caller;
-    struct login *login;
+    struct kms_login *login;
     int error;
 
     mutex_lock(&kms->lock);
@@ -76,8 +67,8 @@ static int login_hold(struct kms *kms, struct login **ret_login)
         return QUADHSM_OK;
     }
     login = calloc(1, sizeof *login);
-    error = login != NULL ? credential_login_client(settings->handle, settings->partition,
-                                                    settings->user, &login->token, &caller)
+    error = login != NULL ? credential_login_client(kms->handle, kms->partition, kms->user,
+                                                    &login->token, &caller)
                           : QUADHSM_ENOMEM;
     if (error != QUADHSM_OK) {
         free(login);
@@ -140,15 +131,15 @@ static void refuse_login(const struct kms *kms, struct grpc_call *call, int erro
         detail = "the user does not have this gateway's client as a credential; add it with "
                  "`quadhsm credential add --client`";
     }
-    grpc_refuse(call, status_of(error), "logging in as %s in partition %s: %s", kms->settings.user,
-                kms->settings.partition, detail[0] != '\0' ? detail : quadhsm_error_message(error));
+    grpc_refuse(call, status_of(error), "logging in as %s in partition %s: %s", kms->user,
+                kms->partition, detail[0] != '\0' ? detail : quadhsm_error_message(error));
 }
 
 static void refuse_use(const struct kms *kms, struct grpc_call *call, int error)
 {
     const char *detail = quadhsm_error_detail();
 
-    grpc_refuse(call, status_of(error), "using key %s: %s%s%s", kms->settings.key,
+    grpc_refuse(call, status_of(error), "using key %s: %s%s%s", kms->key,
                 quadhsm_error_message(error), detail[0] != '\0' ? ": " : "", detail);
 }
 
@@ -169,7 +160,7 @@ static int use_key(struct kms *kms, struct work *work, struct grpc_call *call)
 {
     const struct quadhsm_mechanism gcm = quadhsm_mechanism_gcm_random(purpose, sizeof purpose - 1);
     const struct quadhsm_use use = {.kind = work->kind,
-                                    .name = kms->settings.key,
+                                    .name = kms->key,
                                     .version = work->version,
                                     .mechanism = &gcm,
                                     .data = work->input.base,
@@ -179,7 +170,7 @@ static int use_key(struct kms *kms, struct work *work, struct grpc_call *call)
 
     quadhsm_set_reference(work->uid);
     for (unsigned tries = 0; ended && tries < 2; tries++) {
-        struct login *login;
+        struct kms_login *login;
 
         error = login_hold(kms, &login);
         if (error != QUADHSM_OK) {
@@ -216,7 +207,7 @@ static void note_health(struct kms *kms, int error, const char *text)
     mutex_unlock(&kms->lock);
     if (error != before && error != QUADHSM_OK) {
         log_warning("the key for Kubernetes cannot be used: %s",
-                    strstr(text, kms->settings.key) == NULL ? text : quadhsm_error_message(error));
+                    strstr(text, kms->key) == NULL ? text : quadhsm_error_message(error));
     } else if (error != before) {
         log_info("the key for Kubernetes can be used again");
     }
@@ -233,7 +224,7 @@ static void serve_status(struct kms *kms, const ProtobufCMessage *request, struc
     (void)request;
     note_health(kms, error, call->text);
     if (error == QUADHSM_OK) {
-        key_id_format(kms->settings.key, &work.used, id);
+        key_id_format(kms->key, &work.used, id);
     }
     /* Go refuses a string that is not UTF-8, and the text may have been cut inside a character. */
     text_make_printable(call->text);
@@ -256,7 +247,7 @@ static void serve_encrypt(struct kms *kms, const ProtobufCMessage *message, stru
         grpc_refuse(call, GRPC_INVALID_ARGUMENT, "the plaintext has %zu bytes; send 1 to %u",
                     work.input.size, KMS_PLAINTEXT_SIZE_MAX);
     } else if (use_key(kms, &work, call) == QUADHSM_OK) {
-        key_id_format(kms->settings.key, &work.used, id);
+        key_id_format(kms->key, &work.used, id);
         kms__encrypt_response__init(&answer);
         answer.ciphertext = (ProtobufCBinaryData){work.used.size, work.output};
         answer.key_id = id;
@@ -273,11 +264,11 @@ static void serve_decrypt(struct kms *kms, const ProtobufCMessage *message, stru
         .kind = QUADHSM_DECRYPT, .input = wire_span(request->ciphertext), .uid = request->uid};
     Kms__DecryptResponse answer;
 
-    if (!key_id_version(request->key_id, kms->settings.key, &work.version)) {
+    if (!key_id_version(request->key_id, kms->key, &work.version)) {
         grpc_refuse(call, GRPC_INVALID_ARGUMENT,
                     "the key id \"%.100s\" names no version of key %s; configure the key that has "
                     "encrypted the data",
-                    request->key_id, kms->settings.key);
+                    request->key_id, kms->key);
     } else if (work.input.size <= GCM_OVERHEAD || work.input.size > CIPHERTEXT_SIZE_MAX) {
         grpc_refuse(call, GRPC_INVALID_ARGUMENT,
                     "the ciphertext has %zu bytes, so Encrypt has not made it; send it unchanged",
@@ -315,25 +306,4 @@ void kms_serve(struct kms *kms, struct grpc_call *call)
     }
     methods[call->method].serve(kms, request, call);
     wire_message_free(request);
-}
-
-QH_RESULT kms_new(const struct kms_settings *settings, struct kms **ret_kms)
-{
-    struct kms *kms = calloc(1, sizeof *kms);
-
-    if (kms == NULL) {
-        return QH_ENOMEM;
-    }
-    kms->settings = *settings;
-    mutex_init(&kms->lock);
-    *ret_kms = kms;
-    return QH_OK;
-}
-
-void kms_free(struct kms *kms)
-{
-    if (kms != NULL && kms->login != NULL) {
-        login_release(kms, kms->login, false);
-    }
-    free(kms);
 }

@@ -4,6 +4,7 @@
 #ifndef QH_GATEWAY_KUBERNETES_KMS_H
 #define QH_GATEWAY_KUBERNETES_KMS_H
 
+#include "base/os/thread.h"
 #include "client/quadhsm.h"
 #include "gateway/kubernetes/grpc.h"
 
@@ -13,17 +14,15 @@
 enum kms_method { KMS_STATUS, KMS_ENCRYPT, KMS_DECRYPT, KMS_METHODS };
 extern const char *const kms_paths[KMS_METHODS + 1]; /* for grpc_new() */
 
-struct kms_settings {
+/* Set the handle and the texts, which are borrowed, zero the rest, and call mutex_init(). The login
+ * lives as long as the process. */
+struct kms {
     struct quadhsm *handle;
     const char *partition, *user, *key;
+    struct mutex lock; /* for the fields below, and for the holders of all logins */
+    struct kms_login *login;
+    int health; /* the result of the last Status */
 };
-
-struct kms;
-
-/* The handle and the texts are borrowed. Errors: QH_ENOMEM. Owns: kms_free(), which accepts NULL.
- */
-QH_RESULT kms_new(const struct kms_settings *settings, struct kms **ret_kms);
-void kms_free(struct kms *kms);
 
 /* Replace the request in @call with its answer. This blocks while it asks the cluster. */
 void kms_serve(struct kms *kms, struct grpc_call *call);

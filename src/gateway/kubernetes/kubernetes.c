@@ -31,7 +31,7 @@ struct connection {
 
 struct server {
     struct gateway *gateway;
-    struct kms *kms;
+    struct kms kms;
     struct listener listener; /* closed while the gateway stops */
     uv_poll_t poll;
     struct connection *connections[KUBERNETES_CONNECTIONS_MAX];
@@ -164,7 +164,7 @@ static void submit_calls(struct connection *connection)
         job->work =
             (struct work){.run = on_job, .done = on_job_done, .caller = work_caller(pool, caller)};
         job->connection = connection;
-        job->kms = connection->server->kms;
+        job->kms = &connection->server->kms;
         job->began_ns = uv_hrtime();
         if (work_submit(pool, &job->work) == QH_OK) {
             connection->running++;
@@ -290,31 +290,26 @@ static bool is_configured(const struct gateway_config *config)
 
 static enum qh_err start(struct gateway *gateway, void **ret_state)
 {
+    static struct server server;
     const struct gateway_config_kubernetes *config = &gateway->config->kubernetes;
-    const struct kms_settings settings = {gateway->handle, config->partition, config->user,
-                                          config->key};
-    struct server *server = calloc(1, sizeof *server);
     const char *detail = "there is no memory";
-    enum qh_err err = server != NULL ? kms_new(&settings, &server->kms) : QH_ENOMEM;
+    enum qh_err err = listener_open(config->socket, config->allow_group, &server.listener, &detail);
 
-    if (err == QH_OK) {
-        err = listener_open(config->socket, config->allow_group, &server->listener, &detail);
-    }
-    if (err == QH_OK && uv_poll_init(gateway->loop, &server->poll, server->listener.fd) != 0) {
-        listener_close(&server->listener);
+    if (err == QH_OK && uv_poll_init(gateway->loop, &server.poll, server.listener.fd) != 0) {
+        listener_close(&server.listener);
         err = QH_ESYSTEM;
     }
     if (err != QH_OK) {
         log_error("cannot listen on %s: %s", config->socket, detail);
-        kms_free(server != NULL ? server->kms : NULL);
-        free(server);
         return err;
     }
-    server->gateway = gateway;
-    server->poll.data = server;
-    (void)uv_poll_start(&server->poll, UV_READABLE, on_listener);
+    server.gateway = gateway;
+    server.kms = (struct kms){gateway->handle, config->partition, config->user, .key = config->key};
+    mutex_init(&server.kms.lock);
+    server.poll.data = &server;
+    (void)uv_poll_start(&server.poll, UV_READABLE, on_listener);
     log_info("listening for Kubernetes: socket=%s", config->socket);
-    *ret_state = server;
+    *ret_state = &server;
     return QH_OK;
 }
 
