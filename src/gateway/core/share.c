@@ -20,13 +20,10 @@ static struct share_holder **place_of(struct share *share, uint64_t caller)
     return place;
 }
 
-uint64_t share_held(const struct share *share, uint64_t caller)
+uint64_t share_held(struct share *share, uint64_t caller)
 {
-    const struct share_holder *holder = share->buckets[caller % SHARE_BUCKETS];
+    const struct share_holder *holder = *place_of(share, caller);
 
-    while (holder != NULL && holder->caller != caller) {
-        holder = holder->next;
-    }
     return holder != NULL ? holder->held : 0;
 }
 

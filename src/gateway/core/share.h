@@ -19,6 +19,6 @@ struct share {
 /* @caller comes from work_caller(). Errors: QH_EBUSY (the caller has its share), QH_ENOMEM. */
 QH_RESULT share_take(struct share *share, uint64_t caller, uint64_t amount);
 void share_give(struct share *share, uint64_t caller, uint64_t amount);
-uint64_t share_held(const struct share *share, uint64_t caller);
+uint64_t share_held(struct share *share, uint64_t caller);
 
 #endif

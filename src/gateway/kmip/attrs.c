@@ -134,24 +134,18 @@ static const struct attrs_rule *rule_of_tag(uint32_t tag)
 /* The size of the vendor's name before the first hyphen, or 0 if @name is not custom. */
 static size_t vendor_size(struct bytes name)
 {
-    for (size_t i = 0; i < name.size; i++) {
-        uint8_t letter = name.base[i] | 0x20, byte = name.base[i];
+    size_t size = 0;
 
-        if (byte == '-') {
-            return i;
-        }
-        if ((letter < 'a' || letter > 'z') && (byte < '0' || byte > '9') && byte != '_' &&
-            byte != '.') {
-            break;
-        }
+    while (size < name.size && text_is_alnum(name.base[size], "_.")) {
+        size++;
     }
-    return 0;
+    return size < name.size && name.base[size] == '-' ? size : 0;
 }
 
 const struct attrs_rule *attrs_rule_of_name(struct bytes name)
 {
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
-        if (bytes_compare(text_bytes(words_name(rules[i].tag)), name) == 0) {
+        if (text_equals(name, words_name(rules[i].tag))) {
             return &rules[i];
         }
     }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/key_name.h"
 #include "gateway/kmip/verbs.h"
 
 #define BLOCK 16u
@@ -83,7 +84,7 @@ static bool check_key(struct item *item, bool encrypts)
     if (state == QUADHSM_PRE_ACTIVE || (encrypts && state != QUADHSM_ACTIVE)) {
         leave_event(item, encrypts);
         return fault_set(&item->fault, FAULT_WRONG_STATE, "the key is %s; %s",
-                         managed_state_name(state),
+                         key_name_state(state),
                          state == QUADHSM_PRE_ACTIVE ? "activate it" : "encrypt with another key");
     }
     if (encrypts ? attrs_number(attrs, KMIP_PROTECT_STOP_DATE, INT64_MAX) <= item->now_s

@@ -1,6 +1,7 @@
 /* Add Attribute, Modify Attribute and Delete Attribute. Before 2.0 a request names an instance by
  * its index, and the answer repeats the attribute. From 2.0 on it names an instance by its value.
  */
+#include "base/key_name.h"
 #include "gateway/kmip/verbs.h"
 
 /* Append the attribute of the field @tag to the given ones. */
@@ -34,7 +35,7 @@ static bool check_state(struct item *item, const struct attr *attr)
     if (state > (tag == KMIP_ACTIVATION_DATE ? QUADHSM_PRE_ACTIVE : QUADHSM_ACTIVE)) {
         return fault_set(&item->fault, FAULT_WRONG_STATE,
                          "the key is %s, so its %s stays; use Re-key for a key with other dates",
-                         managed_state_name(state), words_name(tag));
+                         key_name_state(state), words_name(tag));
     }
     if (state == QUADHSM_ACTIVE &&
         attrs_number(&item->managed.attrs, tag, INT64_MAX) <= item->now_s) {

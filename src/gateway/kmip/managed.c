@@ -270,13 +270,6 @@ bool managed_read(struct managed *managed, const struct quadhsm_object *object, 
     return true;
 }
 
-const char *managed_state_name(enum quadhsm_state state)
-{
-    static const char *const names[] = {"pre-active", "active", "deactivated", "compromised"};
-
-    return names[state - QUADHSM_PRE_ACTIVE];
-}
-
 /* ---- from attributes to a key ---- */
 
 void managed_put(struct managed_template *template, struct quadhsm_attribute attribute)

@@ -41,7 +41,6 @@ bool managed_id_parse(struct bytes text, uint8_t ret_id[QUADHSM_OBJECT_ID_SIZE])
 
 /* Returns false if @object is no secret key. */
 bool managed_read(struct managed *managed, const struct quadhsm_object *object, int64_t now_s);
-const char *managed_state_name(enum quadhsm_state state);
 
 void managed_put(struct managed_template *template, struct quadhsm_attribute attribute);
 void managed_put_number(struct managed_template *template, uint64_t type, uint64_t number);

@@ -1,5 +1,6 @@
 /* Activate, Revoke and Destroy. The nodes record the time of each step, so a request that is
  * repeated after an approval asks for the same change. */
+#include "base/key_name.h"
 #include "client/api/conditional.h"
 #include "gateway/kmip/verbs.h"
 
@@ -43,7 +44,7 @@ static bool activate(struct item *item)
     if (item->managed.state != QUADHSM_PRE_ACTIVE) {
         return fault_set(&item->fault, FAULT_WRONG_STATE,
                          "the object is %s already; activate only a pre-active one",
-                         managed_state_name(item->managed.state));
+                         key_name_state(item->managed.state));
     }
     if (attrs_find(&item->managed.attrs, KMIP_ACTIVATION_DATE) != NULL) {
         (void)attrs_set_number(&item->managed.attrs, KMIP_ACTIVATION_DATE, item->now_s);
@@ -92,7 +93,7 @@ static bool revoke_object(struct item *item)
     if (state_at_nodes(item) >= state) {
         return fault_set(&item->fault, FAULT_WRONG_STATE,
                          "the object is %s already; keep it to decrypt, or destroy it",
-                         managed_state_name(item->managed.state));
+                         key_name_state(item->managed.state));
     }
     if (compromised) {
         (void)attrs_set_number(attrs, KMIP_COMPROMISE_OCCURRENCE_DATE,

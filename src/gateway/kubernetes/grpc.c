@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/number.h"
 #include "base/text.h"
+#include "gateway/core/wipe.h"
 
 #define PREFIX_SIZE 5u /* of a message: a flag for compression, and a big-endian size */
 #define FRAME_HEADER_SIZE 9u
@@ -73,8 +74,7 @@ static void stream_move(struct stream *stream, enum stream_state state)
 
 static void stream_remove(struct grpc *grpc, unsigned index)
 {
-    explicit_bzero(grpc->streams[index], sizeof(struct stream));
-    free(grpc->streams[index]);
+    wipe_free(grpc->streams[index]);
     grpc->stream_count--;
     for (unsigned i = index; i < grpc->stream_count; i++) {
         grpc->streams[i] = grpc->streams[i + 1];
@@ -410,8 +410,7 @@ void grpc_free(struct grpc *grpc)
     while (grpc->stream_count > 0) {
         stream_remove(grpc, grpc->stream_count - 1);
     }
-    explicit_bzero(grpc, sizeof *grpc);
-    free(grpc);
+    wipe_free(grpc);
 }
 
 void grpc_receive(struct grpc *grpc, struct bytes input, uint64_t now_ms)

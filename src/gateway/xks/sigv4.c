@@ -5,10 +5,13 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/text.h"
+
 #define ALGORITHM "AWS4-HMAC-SHA256"
 #define SCOPE_END "/kms-xks-proxy/aws4_request"
 #define DIGITS "0123456789"
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
+#define TIME_FORMAT "%Y%m%dT%H%M%SZ"
 #define DATE_LENGTH 8u
 #define ID_LENGTH_MIN 20u
 #define HASH_SIZE crypto_hash_sha256_BYTES
@@ -126,36 +129,17 @@ static const char *read_claim(const struct message *message, struct claim *claim
     return NULL;
 }
 
-static int number_at(const char *text, size_t length)
-{
-    int number = 0;
-
-    for (size_t i = 0; i < length; i++) {
-        number = number * 10 + (text[i] - '0');
-    }
-    return number;
-}
-
-/* Read YYYYMMDDTHHMMSSZ. timegm() carries over what is out of range, so such a time changes. */
+/* strptime() is lenient, and timegm() carries over what is out of range. A valid time is therefore
+ * one that is written in the same way again. */
 static bool read_time(const char *text, uint64_t *ret_unix_s)
 {
-    struct tm parts, given;
-    time_t seconds;
+    char again[sizeof "YYYYMMDDTHHMMSSZ"];
+    struct tm parts = {0};
+    time_t seconds = strptime(text, TIME_FORMAT, &parts) != NULL ? timegm(&parts) : -1;
 
-    if (strspn(text, DIGITS) != DATE_LENGTH || text[8] != 'T' || strspn(text + 9, DIGITS) != 6 ||
-        strcmp(text + 15, "Z") != 0) {
-        return false;
-    }
-    parts = given = (struct tm){.tm_year = number_at(text, 4) - 1900,
-                                .tm_mon = number_at(text + 4, 2) - 1,
-                                .tm_mday = number_at(text + 6, 2),
-                                .tm_hour = number_at(text + 9, 2),
-                                .tm_min = number_at(text + 11, 2),
-                                .tm_sec = number_at(text + 13, 2)};
-    seconds = timegm(&parts);
     *ret_unix_s = (uint64_t)seconds;
-    return seconds >= 0 && parts.tm_mon == given.tm_mon && parts.tm_mday == given.tm_mday &&
-           parts.tm_hour == given.tm_hour && parts.tm_min == given.tm_min;
+    return seconds >= 0 &&
+           strcmp(text_time(*ret_unix_s, TIME_FORMAT, again, sizeof again), text) == 0;
 }
 
 const char *sigv4_read_scope(const struct message *message, uint64_t now_unix_s,

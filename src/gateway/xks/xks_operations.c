@@ -272,24 +272,6 @@ static void run_decrypt(struct proxy_call *call)
     }
 }
 
-static json_t *usages_of(const struct quadhsm_object *key)
-{
-    static const struct {
-        uint64_t flag;
-        const char *name;
-    } usages[] = {{QUADHSM_CKA_ENCRYPT, "ENCRYPT"}, {QUADHSM_CKA_DECRYPT, "DECRYPT"}};
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < sizeof usages / sizeof *usages; i++) {
-        if (quadhsm_object_flag(key, usages[i].flag) &&
-            json_array_append_new(list, json_string(usages[i].name)) != 0) {
-            json_decref(list);
-            return NULL;
-        }
-    }
-    return list;
-}
-
 static void run_metadata(struct proxy_call *call)
 {
     char spec[24] = "OTHER";
@@ -304,9 +286,11 @@ static void run_metadata(struct proxy_call *call)
     if (bits > 0) {
         (void)snprintf(spec, sizeof spec, "%s_%u", type == QUADHSM_CKK_AES ? "AES" : "RSA", bits);
     }
-    proxy_call_answer(call, json_pack("{s:s, s:o, s:s}", "keySpec", spec, "keyUsage",
-                                      usages_of(key.object), "keyStatus",
-                                      key.active && !key.disabled ? "ENABLED" : "DISABLED"));
+    proxy_call_answer(
+        call, json_pack("{s:s, s:[s*, s*], s:s}", "keySpec", spec, "keyUsage",
+                        quadhsm_object_flag(key.object, QUADHSM_CKA_ENCRYPT) ? "ENCRYPT" : NULL,
+                        quadhsm_object_flag(key.object, QUADHSM_CKA_DECRYPT) ? "DECRYPT" : NULL,
+                        "keyStatus", key.active && !key.disabled ? "ENABLED" : "DISABLED"));
     quadhsm_object_free(key.object);
 }
 
