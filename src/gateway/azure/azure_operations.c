@@ -9,14 +9,7 @@
 
 static bool read_context(struct proxy_call *call)
 {
-    const json_t *context = json_object_get(call->input, "request_context");
-
-    if (!json_is_object(context)) {
-        return proxy_call_fail(call, PROXY_INVALID,
-                               "request_context is required, and must be an object");
-    }
-    proxy_call_refer(call, proxy_call_text(call, context, "correlation_id"));
-    return call->fault == PROXY_NO_FAULT;
+    return proxy_call_refer(call, "request_context", "correlation_id");
 }
 
 static bool read_algorithm(struct proxy_call *call, struct quadhsm_mechanism *ret_mechanism)

@@ -146,10 +146,18 @@ const char *proxy_call_text(struct proxy_call *call, const json_t *object, const
     return text != NULL ? text : "";
 }
 
-void proxy_call_refer(struct proxy_call *call, const char *id)
+bool proxy_call_refer(struct proxy_call *call, const char *name, const char *id)
 {
-    call->reference[reference_clean(id, (uint8_t *)call->reference)] = '\0';
+    const json_t *object = json_object_get(call->input, name);
+    const char *text;
+
+    if (!json_is_object(object)) {
+        return proxy_call_fail(call, PROXY_INVALID, "%s is required, and must be an object", name);
+    }
+    text = proxy_call_text(call, object, id);
+    call->reference[reference_clean(text, (uint8_t *)call->reference)] = '\0';
     quadhsm_set_reference(call->reference);
+    return call->fault == PROXY_NO_FAULT;
 }
 
 uint8_t *proxy_call_room(struct proxy_call *call, size_t size)

@@ -75,8 +75,9 @@ bool proxy_call_parse(struct proxy_call *call, struct bytes body);
 bool proxy_call_has(const json_t *object, const char *name);
 /* A required string. Returns "" after a failure. */
 const char *proxy_call_text(struct proxy_call *call, const json_t *object, const char *name);
-/* Put the cloud's id of the request into the audit events of this thread's calls. */
-void proxy_call_refer(struct proxy_call *call, const char *id);
+/* Put the cloud's id of the request into the audit events of this thread's calls. It is the member
+ * @id of the required object @name. Returns false if the call has failed. */
+bool proxy_call_refer(struct proxy_call *call, const char *name, const char *id);
 /* A required member of the input in Base64, which with @url has the alphabet of URLs and needs no
  * padding. The call owns the bytes. They are empty after a failure. */
 struct bytes proxy_call_bytes(struct proxy_call *call, const char *name, bool url);

@@ -19,29 +19,21 @@ static struct share_of_lines *share_of(const struct refusal *refusal, uint64_t s
     return &shares[source % REFUSAL_SHARES];
 }
 
-/* A stranger chooses the subject, so it comes last. */
-static void describe(const struct refusal *refusal, const SSL *tls, char *ret_text, size_t room)
-{
-    const X509 *certificate = tls != NULL ? SSL_get0_peer_certificate(tls) : NULL;
-    char subject[256];
-
-    (void)text_append(ret_text, room, " operation=%s user=%s", refusal->operation,
-                      refusal->user != NULL ? refusal->user : "-");
-    if (certificate != NULL &&
-        X509_NAME_oneline(X509_get_subject_name(certificate), subject, sizeof subject) != NULL) {
-        (void)text_append(ret_text, room, " subject=%s", subject);
-    }
-}
-
 void refusal_log(const struct refusal *refusal, const char *protocol, const char *address,
                  uint64_t source, const SSL *tls)
 {
     struct share_of_lines *share = share_of(refusal, source);
     uint64_t now_ms = clock_monotonic_ms();
-    char who[480];
+    const X509 *certificate = tls != NULL ? SSL_get0_peer_certificate(tls) : NULL;
+    char who[480], subject[256];
 
-    (void)snprintf(who, sizeof who, "protocol=%s address=%s", protocol, address);
-    describe(refusal, tls, who, sizeof who);
+    (void)snprintf(who, sizeof who, "protocol=%s address=%s operation=%s user=%s", protocol,
+                   address, refusal->operation, refusal->user != NULL ? refusal->user : "-");
+    /* A stranger chooses the subject, so it comes last. */
+    if (certificate != NULL &&
+        X509_NAME_oneline(X509_get_subject_name(certificate), subject, sizeof subject) != NULL) {
+        (void)text_append(who, sizeof who, " subject=%s", subject);
+    }
     if (log_has_level(LOG_LEVEL_DEBUG)) {
         log_debug("request refused: %s %s", refusal->reason, who);
         return;

@@ -143,14 +143,8 @@ static bool opens_again(struct proxy_call *call, struct sealed *sealed, struct b
 /* AWS adds members over time, and asks proxies not to judge them. */
 static bool read_request_metadata(struct proxy_call *call)
 {
-    const json_t *metadata = json_object_get(call->input, "requestMetadata");
-
-    if (!json_is_object(metadata)) {
-        return proxy_call_fail(call, PROXY_INVALID,
-                               "requestMetadata is required, and must be an object");
-    }
-    proxy_call_refer(call, proxy_call_text(call, metadata, "kmsRequestId"));
-    (void)proxy_call_text(call, metadata, "kmsOperation");
+    (void)proxy_call_refer(call, "requestMetadata", "kmsRequestId");
+    (void)proxy_call_text(call, json_object_get(call->input, "requestMetadata"), "kmsOperation");
     return call->fault == PROXY_NO_FAULT;
 }
 
