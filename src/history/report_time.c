@@ -288,11 +288,12 @@ static void print_track(const struct stats *stats, const struct stats_client *cl
     (void)fputs("</span>", file);
 }
 
-static void print_client(const struct report *report, const struct stats_client *client, FILE *file)
+static void print_client(const struct report *report, uint32_t index, FILE *file)
 {
     static const char *const ways[LINE_THROUGHS] = {"library", "PKCS#11", "KMIP", "Transit"};
+    const struct stats_client *client = &report->stats->clients[index];
     const struct trace *trace = report->trace;
-    const struct line_run *run = &trace->runs[trace->client_list[client->client].run];
+    const struct line_run *run = &trace->runs[trace->client_list[index].run];
     char tag[TAG_TEXT_ROOM], calls[REPORT_NUMBER_ROOM], failures[REPORT_NUMBER_ROOM];
     char median[REPORT_TIME_ROOM], p99[REPORT_TIME_ROOM], longest[REPORT_TIME_ROOM];
     char pause[REPORT_TIME_ROOM], clock[REPORT_TIME_ROOM];
@@ -312,7 +313,7 @@ static void print_client(const struct report *report, const struct stats_client 
                   report_clock(client->pause.start_us, clock));
     print_track(report->stats, client, file);
     (void)fprintf(file, "<code class=\"dim\">%s</code></div>\n",
-                  tag_text(trace->clients.list[client->client], tag));
+                  tag_text(trace->clients.list[index], tag));
 }
 
 void report_clients(const struct report *report, FILE *file)
@@ -321,7 +322,7 @@ void report_clients(const struct report *report, FILE *file)
 
     (void)fputs("<h2>Instances of the client library</h2>\n<div class=\"card\">", file);
     for (uint32_t i = 0; i < stats->client_count && i < CLIENTS_SHOWN; i++) {
-        print_client(report, &stats->clients[i], file);
+        print_client(report, i, file);
     }
     if (stats->client_count > CLIENTS_SHOWN) {
         (void)fprintf(file, "<p class=\"dim\">and %u more</p>",

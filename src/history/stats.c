@@ -8,13 +8,6 @@
 #include "base/array.h"
 #include "base/number.h"
 
-struct moment {
-    uint32_t client;
-    uint32_t took_us; /* capped at UINT32_MAX */
-    uint64_t end_us;
-    uint16_t file;
-};
-
 static enum stats_group group_of(const struct trace_call *call)
 {
     if (line_is_write(call->operation)) {
@@ -28,26 +21,13 @@ bool stats_has_failed(const struct trace_call *call)
     return call->outcome == LINE_REFUSED || call->outcome == LINE_UNKNOWN;
 }
 
-static int compare_by_end(const void *left, const void *right)
-{
-    const struct moment *a = left, *b = right;
-
-    return a->client != b->client ? (a->client > b->client) - (a->client < b->client)
-                                  : (a->end_us > b->end_us) - (a->end_us < b->end_us);
-}
-
-static int compare_by_time(const void *left, const void *right)
-{
-    const struct moment *a = left, *b = right;
-
-    return a->client != b->client ? (a->client > b->client) - (a->client < b->client)
-                                  : (a->took_us > b->took_us) - (a->took_us < b->took_us);
-}
-
 void stats_close(struct stats *stats)
 {
+    for (uint32_t i = 0; i < stats->client_count; i++) {
+        free(stats->clients[i].took_us);
+        free(stats->clients[i].ends);
+    }
     free(stats->clients);
-    free(stats->client_ends);
     *stats = (struct stats){0};
 }
 
@@ -65,67 +45,29 @@ static void find_times(const struct trace *trace, struct stats *stats)
     }
 }
 
-static void add_series(const struct trace *trace, struct stats *stats)
+static QH_RESULT count_call(struct stats *stats, const struct trace_call *call)
 {
-    uint64_t length_us = stats->end_us - stats->start_us + 1;
+    struct stats_series *series = &stats->series[group_of(call)];
+    struct stats_client *client = &stats->clients[call->client];
+    uint64_t length_us = stats->end_us - stats->start_us + 1,
+             took_us = call->end_us - call->start_us;
+    size_t bin = (size_t)((call->end_us - stats->start_us) * STATS_BINS / length_us);
 
-    for (uint32_t i = 0; i < trace->call_count; i++) {
-        const struct trace_call *call = &trace->calls[i];
-        struct stats_series *series = &stats->series[group_of(call)];
-        size_t bin = (size_t)((call->end_us - stats->start_us) * STATS_BINS / length_us);
-
-        if (call->listed) {
-            continue;
-        }
-        if (stats_has_failed(call)) {
-            series->failed[bin]++;
-            series->failures++;
-        } else {
-            series->done[bin]++;
-            series->count++;
-        }
-        stats->longest_us[bin] = number_max(stats->longest_us[bin], call->end_us - call->start_us);
-    }
-}
-
-/* ---- clients ---- */
-
-static void add_client(struct stats *stats, const struct moment *moments, uint32_t count)
-{
-    struct stats_client *client = &stats->clients[stats->client_count++];
-
-    client->client = moments[0].client;
-    client->file = moments[0].file;
-    client->calls = count;
-    client->median_us = moments[count / 2].took_us;
-    client->p99_us = moments[(uint64_t)count * 99 / 100].took_us;
-    client->longest_us = moments[count - 1].took_us;
-}
-
-/* Compute the latencies of each client. @moments is scratch space. */
-static QH_RESULT add_clients(const struct trace *trace, struct stats *stats, struct moment *moments)
-{
-    uint32_t count = 0, end;
-
-    for (uint32_t i = 0; i < trace->call_count; i++) {
-        const struct trace_call *call = &trace->calls[i];
-        uint64_t took_us = call->end_us - call->start_us;
-
-        if (!call->listed) {
-            moments[count++] =
-                (struct moment){call->client, took_us < UINT32_MAX ? (uint32_t)took_us : UINT32_MAX,
-                                call->end_us, call->file};
-        }
-    }
-    qsort(moments, count, sizeof *moments, compare_by_time);
-    stats->clients = calloc((size_t)trace->clients.count + 1, sizeof *stats->clients);
-    if (stats->clients == NULL) {
+    if (!ARRAY_GROW(client->took_us, client->calls) ||
+        !ARRAY_GROW(client->ends, client->end_count)) {
         return QH_ENOMEM;
     }
-    for (uint32_t i = 0; i < count; i = end) {
-        for (end = i; end < count && moments[end].client == moments[i].client; end++) {
-        }
-        add_client(stats, &moments[i], end - i);
+    client->file = call->file;
+    client->took_us[client->calls++] = number_min(took_us, UINT32_MAX);
+    stats->longest_us[bin] = number_max(stats->longest_us[bin], took_us);
+    if (stats_has_failed(call)) {
+        series->failed[bin]++;
+        series->failures++;
+        client->failures++;
+    } else {
+        series->done[bin]++;
+        series->count++;
+        client->ends[client->end_count++] = call->end_us;
     }
     return QH_OK;
 }
@@ -147,57 +89,40 @@ static struct stats_pause longest_pause(const uint64_t *ends, uint32_t count, ui
     return pause;
 }
 
-/* Find each client's longest pause. This refills @moments with the successful calls, sorted by
- * client and end. */
-static void add_pauses(const struct trace *trace, struct stats *stats, struct moment *moments)
+static void sum_up(struct stats_client *client)
 {
-    uint32_t count = 0, at = 0;
-
-    for (uint32_t i = 0; i < trace->call_count; i++) {
-        const struct trace_call *call = &trace->calls[i];
-
-        if (!call->listed && !stats_has_failed(call)) {
-            moments[count++] = (struct moment){call->client, 0, call->end_us, call->file};
-        }
-    }
-    qsort(moments, count, sizeof *moments, compare_by_end);
-    for (uint32_t i = 0; i < stats->client_count; i++) {
-        struct stats_client *client = &stats->clients[i];
-
-        client->ends = &stats->client_ends[at];
-        while (at < count && moments[at].client == client->client) {
-            stats->client_ends[at] = moments[at].end_us;
-            client->end_count++;
-            at++;
-        }
-        client->failures = client->calls - client->end_count;
-        if (client->end_count > 0) {
-            client->pause = longest_pause(client->ends, client->end_count, client->ends[0],
-                                          client->ends[client->end_count - 1]);
-        }
+    qsort(client->took_us, client->calls, sizeof *client->took_us, number_compare);
+    qsort(client->ends, client->end_count, sizeof *client->ends, number_compare);
+    client->median_us = client->took_us[client->calls / 2];
+    client->p99_us = client->took_us[(uint64_t)client->calls * 99 / 100];
+    client->longest_us = client->took_us[client->calls - 1];
+    if (client->end_count > 0) {
+        client->pause = longest_pause(client->ends, client->end_count, client->ends[0],
+                                      client->ends[client->end_count - 1]);
     }
 }
 
 QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats)
 {
-    struct moment *moments = malloc(((size_t)trace->call_count + 1) * sizeof *moments);
-    struct stats stats = {0};
-    enum qh_err err = QH_ENOMEM;
+    struct stats stats = {.clients =
+                              calloc((size_t)trace->clients.count + 1, sizeof *stats.clients),
+                          .client_count = trace->clients.count};
 
-    stats.client_ends = malloc(((size_t)trace->call_count + 1) * sizeof *stats.client_ends);
-    if (moments != NULL && stats.client_ends != NULL) {
-        find_times(trace, &stats);
-        add_series(trace, &stats);
-        err = add_clients(trace, &stats, moments);
+    if (stats.clients == NULL) {
+        return QH_ENOMEM;
     }
-    if (err == QH_OK) {
-        add_pauses(trace, &stats, moments);
-        *ret_stats = stats;
-    } else {
-        stats_close(&stats);
+    find_times(trace, &stats);
+    for (uint32_t i = 0; i < trace->call_count; i++) {
+        if (!trace->calls[i].listed && count_call(&stats, &trace->calls[i]) != QH_OK) {
+            stats_close(&stats);
+            return QH_ENOMEM;
+        }
     }
-    free(moments);
-    return err;
+    for (uint32_t i = 0; i < stats.client_count; i++) {
+        sum_up(&stats.clients[i]);
+    }
+    *ret_stats = stats;
+    return QH_OK;
 }
 
 /* Return the longest pause that overlaps the time from @from_us to @to_us. @ends are the sorted end

@@ -21,12 +21,12 @@ struct stats_pause {
 };
 
 struct stats_client {
-    uint32_t client;
     uint16_t file;
     uint32_t calls, failures; /* the answer "no such key" is not a failure */
     uint64_t median_us, p99_us, longest_us;
     struct stats_pause pause; /* the longest pause */
-    const uint64_t *ends;     /* end times of the successful calls, sorted */
+    uint64_t *took_us;        /* durations of all calls, sorted, and capped at UINT32_MAX */
+    uint64_t *ends;           /* end times of the successful calls, sorted */
     uint32_t end_count;
 };
 
@@ -34,9 +34,8 @@ struct stats {
     uint64_t start_us, end_us; /* of the first and the last call; equal if there are no calls */
     struct stats_series series[STATS_GROUPS];
     uint64_t longest_us[STATS_BINS]; /* duration of the slowest call that ended in each bin */
-    struct stats_client *clients;    /* only clients that made calls */
+    struct stats_client *clients;    /* by client; each has made a call */
     uint32_t client_count;
-    uint64_t *client_ends;
 };
 
 /* Errors: QH_ENOMEM. Owns: stats_close(). */
