@@ -134,15 +134,13 @@ static void check_linear(struct state *state, const struct subject *subject)
     size_t count = 0, wrong = 0;
 
     for (uint32_t i = 0; i < subject->count; i++) {
-        if (to_linear(state->trace, &subject->calls[i], &state->linear[count])) {
-            state->sources[count++] = &subject->calls[i];
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        const struct linear_call *call = &state->linear[i];
+        struct linear_call *call = &state->linear[count];
 
-        if (call->kind == LINEAR_IS) {
-            state->named[call->value] = true;
+        if (to_linear(state->trace, &subject->calls[i], call)) {
+            state->sources[count++] = &subject->calls[i];
+            if (call->kind == LINEAR_IS) {
+                state->named[call->value] = true;
+            }
         }
     }
     for (size_t i = 0; i < count; i++) {
@@ -221,18 +219,6 @@ static struct subject subject_at(const struct trace *trace, uint32_t begin)
     return subject;
 }
 
-static void check_all(struct state *state)
-{
-    struct subject subject;
-
-    for (uint32_t i = 0; i < state->trace->call_count; i += subject.count) {
-        subject = subject_at(state->trace, i);
-        if (subject.key != TAGS_NONE) {
-            check_subject(state, &subject);
-        }
-    }
-}
-
 /* ---- the whole check ---- */
 
 /* After a recovery or a restore, @view gets a copy of the calls. The report counts the originals.
@@ -287,8 +273,11 @@ static QH_RESULT open_state(struct state *state)
     if (state->linear == NULL || state->sources == NULL) {
         return QH_ENOMEM;
     }
-    return known_open(trace, state->check->faults, state->writers, state->check->limit_us, largest,
-                      &state->known);
+    state->known = (struct known){.trace = trace,
+                                  .faults = state->check->faults,
+                                  .writers = state->writers,
+                                  .limit_us = state->check->limit_us};
+    return known_open(&state->known, largest);
 }
 
 static void close_state(struct state *state)
@@ -304,16 +293,18 @@ QH_RESULT check_run(struct check *check)
 {
     struct trace view = *check->trace;
     SCOPED(close_state) struct state state = {.check = check, .trace = &view};
-    enum qh_err err = allow_losses(check, &view);
+    struct subject subject;
 
-    if (err == QH_OK) {
-        err = open_state(&state);
+    if (allow_losses(check, &view) != QH_OK || open_state(&state) != QH_OK) {
+        return QH_ENOMEM;
     }
-    if (err == QH_OK) {
-        check_all(&state);
-        err = signatures_check(check->trace, &check->findings, &check->signatures);
+    for (uint32_t i = 0; i < view.call_count; i += subject.count) {
+        subject = subject_at(&view, i);
+        if (subject.key != TAGS_NONE) {
+            check_subject(&state, &subject);
+        }
     }
-    if (err != QH_OK || check->findings.out_of_memory) {
+    if (signatures_check(check->trace, &check->findings, &check->signatures) != QH_OK) {
         return QH_ENOMEM;
     }
     check->verdict = check->findings.total > 0                                ? CHECK_WRONG
@@ -324,7 +315,6 @@ QH_RESULT check_run(struct check *check)
 
 void check_close(struct check *check)
 {
-    findings_close(&check->findings);
     free(check->calls);
     check->calls = NULL;
 }

@@ -48,12 +48,6 @@ const char *finding_meaning(enum finding_kind kind)
     return kinds[kind].meaning;
 }
 
-void findings_close(struct findings *findings)
-{
-    free(findings->list);
-    *findings = (struct findings){0};
-}
-
 /* Returns NULL if the finding is counted but not stored. */
 static struct finding *add(struct findings *findings, enum finding_kind kind, uint32_t key)
 {
@@ -61,11 +55,7 @@ static struct finding *add(struct findings *findings, enum finding_kind kind, ui
 
     findings->counts[kind]++;
     findings->total++;
-    if (findings->list == NULL) {
-        findings->list = calloc(FINDINGS_MAX, sizeof *findings->list);
-        findings->out_of_memory = findings->list == NULL;
-    }
-    if (findings->list == NULL || findings->count == FINDINGS_MAX) {
+    if (findings->count == FINDINGS_MAX) {
         return NULL;
     }
     finding = &findings->list[findings->count++];
@@ -131,8 +121,8 @@ void findings_print(const struct findings *findings, const struct trace *trace, 
     for (unsigned i = 0; i < findings->count; i++) {
         const struct finding *finding = &findings->list[i];
 
-        tag_text(finding->key != TAGS_NONE ? trace->keys.list[finding->key] : (struct tag){0}, key);
-        (void)fprintf(file, "%s: key %s\n", finding_name(finding->kind), key);
+        (void)fprintf(file, "%s: key %s\n", finding_name(finding->kind),
+                      tag_text(trace->keys.list[finding->key], key));
         for (unsigned j = 0; j < finding->proof_count; j++) {
             const struct finding_proof *proof = &finding->proofs[j];
 

@@ -37,7 +37,7 @@ struct finding_proof {
 
 struct finding {
     enum finding_kind kind;
-    uint32_t key; /* TAGS_NONE: none */
+    uint32_t key;
     unsigned proof_count;
     struct finding_proof proofs[FINDING_PROOFS_MAX];
 };
@@ -45,12 +45,10 @@ struct finding {
 struct findings {
     uint64_t counts[FINDING_KINDS];
     uint64_t total;
-    struct finding *list;
+    struct finding list[FINDINGS_MAX];
     unsigned count;
-    bool out_of_memory;
 };
 
-void findings_close(struct findings *findings);
 /* Add a finding. Each call that is not NULL becomes a proof. */
 void findings_add(struct findings *findings, enum finding_kind kind, uint32_t key,
                   const struct trace_call *first, const struct trace_call *second,

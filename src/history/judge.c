@@ -77,9 +77,8 @@ static json_t *finding_json(const struct trace *trace, const struct finding *fin
                                                      trace->files[finding->proofs[i].file], "line",
                                                      (json_int_t)finding->proofs[i].line));
     }
-    tag_text(finding->key != TAGS_NONE ? trace->keys.list[finding->key] : (struct tag){0}, text);
-    return json_pack("{s:s, s:s, s:o}", "violation", finding_name(finding->kind), "key", text,
-                     "proofs", lines);
+    return json_pack("{s:s, s:s, s:o}", "violation", finding_name(finding->kind), "key",
+                     tag_text(trace->keys.list[finding->key], text), "proofs", lines);
 }
 
 static json_t *calls_json(const struct pauses_calls *calls)

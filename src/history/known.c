@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/number.h"
 #include "history/stats.h"
 
 /* The calls that prove what a scope has seen. Each pointer may be NULL. */
@@ -59,29 +60,19 @@ static bool may_go_back(const struct known *known, const struct trace_call *call
     return false;
 }
 
-QH_RESULT known_open(const struct trace *trace, const struct faults *faults,
-                     const struct trace_call *const *writers, uint64_t limit_us,
-                     uint32_t subject_room, struct known *ret_known)
+QH_RESULT known_open(struct known *known, uint32_t subject_room)
 {
-    uint32_t states =
-        trace->clients.count > trace->node_count ? trace->clients.count : trace->node_count;
-    struct known known = {.trace = trace,
-                          .faults = faults,
-                          .writers = writers,
-                          .limit_us = limit_us,
-                          .room = subject_room};
+    size_t states = (size_t)number_max(known->trace->clients.count, known->trace->node_count);
 
-    known.states = calloc((size_t)states + 1, sizeof *known.states);
-    known.seen = malloc(((size_t)subject_room + 1) * sizeof *known.seen);
-    known.ends = malloc(((size_t)subject_room + 1) * sizeof *known.ends);
-    known.waited_us = malloc((faults->count + 1) * sizeof *known.waited_us);
-    if (known.waited_us == NULL || known.states == NULL || known.seen == NULL ||
-        known.ends == NULL) {
-        known_close(&known);
+    known->states = calloc(states + 1, sizeof *known->states);
+    known->seen = malloc(((size_t)subject_room + 1) * sizeof *known->seen);
+    known->ends = malloc(((size_t)subject_room + 1) * sizeof *known->ends);
+    known->waited_us = malloc((known->faults->count + 1) * sizeof *known->waited_us);
+    if (known->waited_us == NULL || known->states == NULL || known->seen == NULL ||
+        known->ends == NULL) {
         return QH_ENOMEM;
     }
-    find_waits(&known);
-    *ret_known = known;
+    find_waits(known);
     return QH_OK;
 }
 
@@ -162,9 +153,7 @@ static void learn(const struct sweep *sweep, const struct trace_call *call,
                sweep->scope != SCOPE_LIMIT) {
         seen->gone = call; /* the key existed before, so it was destroyed */
     }
-    if (call->end_us < seen->since_us) {
-        seen->since_us = call->end_us;
-    }
+    seen->since_us = number_min(seen->since_us, call->end_us);
 }
 
 /* ---- the judgement ---- */
@@ -192,7 +181,7 @@ static void judge(const struct sweep *sweep, const struct trace_call *call,
 
     /* A PKCS#11 module may answer a read from its cache for some seconds. */
     if (sweep->scope == SCOPE_LIMIT && call->operation == LINE_READ &&
-        trace_through_module(sweep->known->trace, call)) {
+        trace_through(sweep->known->trace, call) == LINE_PKCS11) {
         return;
     }
     if (shows_value(call)) {
@@ -331,7 +320,8 @@ void truth_allow_losses(const struct trace *trace, const struct faults *faults,
         }
         for (uint32_t k = 0; k < count && doubtful; k++) {
             struct trace_call *call = &calls[k];
-            bool cached = !line_is_write(call->operation) && trace_through_module(trace, call);
+            bool cached =
+                !line_is_write(call->operation) && trace_through(trace, call) == LINE_PKCS11;
 
             if (overlaps(trace, call, fault, cached ? MODULE_CACHE_US : 0)) {
                 call->outcome = may_lose(trace, call, fault) ? LINE_UNKNOWN : LINE_REFUSED;
@@ -353,7 +343,8 @@ static void check_refusal(const struct known *known, const struct trace_call *ca
         return;
     }
     if (call->outcome == LINE_ABSENT && created != NULL &&
-        created->end_us + slack_us < call->start_us && trace_through_gateway(known->trace, call)) {
+        created->end_us + slack_us < call->start_us &&
+        trace_through(known->trace, call) >= LINE_KMIP) {
         findings_add(findings, FINDING_NOT_FOUND, call->key, call, created, NULL);
     }
     /* A verification always follows its rotation. Other uses have no data from elsewhere. */

@@ -35,14 +35,12 @@ struct known {
     struct known_seen *seen;                 /* by call of the subject */
     uint32_t *ends;                          /* the calls in the order of their ends */
     uint64_t *waited_us; /* by fault: from when a call had waited; TRACE_NEVER: none has */
-    uint32_t room;       /* calls of the largest subject */
     uint32_t generation;
 };
 
-/* @subject_room is the number of calls of the largest subject. Errors: QH_ENOMEM. */
-QH_RESULT known_open(const struct trace *trace, const struct faults *faults,
-                     const struct trace_call *const *writers, uint64_t limit_us,
-                     uint32_t subject_room, struct known *ret_known);
+/* The caller sets the fields up to @limit_us, and zeroes the rest. @subject_room is the number of
+ * calls of the largest subject. Errors: QH_ENOMEM. Owns: known_close(), also after an error. */
+QH_RESULT known_open(struct known *known, uint32_t subject_room);
 void known_close(struct known *known);
 void known_check(struct known *known, const struct subject *subject, struct findings *findings);
 

@@ -142,11 +142,9 @@ static void print_findings(const struct report *report, FILE *file)
     for (unsigned i = 0; i < findings->count && i < FINDINGS_SHOWN; i++) {
         const struct finding *finding = &findings->list[i];
 
-        tag_text(finding->key != TAGS_NONE ? report->trace->keys.list[finding->key]
-                                           : (struct tag){0},
-                 key);
         (void)fprintf(file, "<details%s><summary><b>%s</b> <code>%s</code></summary><p>%s</p><ul>",
-                      i < 3 ? " open" : "", finding_name(finding->kind), key,
+                      i < 3 ? " open" : "", finding_name(finding->kind),
+                      tag_text(report->trace->keys.list[finding->key], key),
                       finding_meaning(finding->kind));
         for (unsigned j = 0; j < finding->proof_count; j++) {
             print_proof(report, &finding->proofs[j], file);

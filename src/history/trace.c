@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/number.h"
 
 void trace_close(struct trace *trace)
 {
@@ -366,20 +367,16 @@ static const struct line_run *first_of_boot(const struct trace *trace, const str
 
 static void find_slack(struct trace *trace, uint64_t clock_error_us)
 {
-    for (unsigned i = 0; i < trace->run_count; i++) {
-        uint64_t error_us =
-            clock_error_us != TRACE_NEVER ? clock_error_us : trace->runs[i].clock_error_us;
+    uint64_t largest_us = 0;
 
-        if (error_us > trace->slack_us) {
-            trace->slack_us = error_us;
-        }
+    for (unsigned i = 0; i < trace->run_count; i++) {
+        largest_us = number_max(largest_us, trace->runs[i].clock_error_us);
     }
     for (unsigned i = 0; i < trace->run_count; i++) {
         if (first_of_boot(trace, &trace->runs[i]) != trace->runs) {
-            return;
+            trace->slack_us = clock_error_us != TRACE_NEVER ? clock_error_us : largest_us;
         }
     }
-    trace->slack_us = 0;
 }
 
 /* In a damaged file, a call may begin before its run. */
@@ -423,12 +420,7 @@ bool trace_has_run(const struct trace *trace, struct tag tag)
     return find_run(trace, tag.run) != NULL;
 }
 
-bool trace_through_module(const struct trace *trace, const struct trace_call *call)
+enum line_through trace_through(const struct trace *trace, const struct trace_call *call)
 {
-    return trace->runs[trace->client_list[call->client].run].through == LINE_PKCS11;
-}
-
-bool trace_through_gateway(const struct trace *trace, const struct trace_call *call)
-{
-    return trace->runs[trace->client_list[call->client].run].through >= LINE_KMIP;
+    return trace->runs[trace->client_list[call->client].run].through;
 }

@@ -91,7 +91,6 @@ uint64_t trace_count_calls(const struct trace *trace);
 
 /* Was the run of @tag recorded in these files? */
 bool trace_has_run(const struct trace *trace, struct tag tag);
-bool trace_through_module(const struct trace *trace, const struct trace_call *call);
-bool trace_through_gateway(const struct trace *trace, const struct trace_call *call);
+enum line_through trace_through(const struct trace *trace, const struct trace_call *call);
 
 #endif
