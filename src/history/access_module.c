@@ -263,22 +263,17 @@ static bool find_slot(const char *label, CK_SLOT_ID *ret_slot)
 {
     CK_SLOT_ID slots[SLOTS_MAX];
     CK_ULONG count = SLOTS_MAX;
-    size_t length = strlen(label);
+    char padded[TOKEN_LABEL_SIZE + 1];
 
     if (!succeeded(loaded->C_GetSlotList(CK_TRUE, slots, &count), "C_GetSlotList")) {
         return false;
     }
+    (void)snprintf(padded, sizeof padded, "%-*s", (int)TOKEN_LABEL_SIZE, label);
     for (CK_ULONG i = 0; i < count; i++) {
         CK_TOKEN_INFO info;
-        size_t used = TOKEN_LABEL_SIZE;
 
-        if (loaded->C_GetTokenInfo(slots[i], &info) != CKR_OK) {
-            continue;
-        }
-        while (used > 0 && info.label[used - 1] == ' ') {
-            used--;
-        }
-        if (used == length && memcmp(info.label, label, length) == 0) {
+        if (loaded->C_GetTokenInfo(slots[i], &info) == CKR_OK &&
+            memcmp(info.label, padded, TOKEN_LABEL_SIZE) == 0) {
             *ret_slot = slots[i];
             return true;
         }

@@ -21,18 +21,13 @@ void faults_close(struct faults *faults)
 /* A long text is truncated at a UTF-8 character boundary. */
 static void copy_text(const json_t *value, char ret_text[FAULT_TEXT_ROOM])
 {
-    const char *text = json_string_value(value);
-    size_t length = text != NULL ? strlen(text) : 0;
+    const char *text = json_is_string(value) ? json_string_value(value) : "";
+    size_t length = strnlen(text, FAULT_TEXT_ROOM - 1);
 
-    if (length >= FAULT_TEXT_ROOM) {
-        length = FAULT_TEXT_ROOM - 1;
-        while (length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80) {
-            length--;
-        }
+    while (length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80) {
+        length--;
     }
-    if (length > 0) {
-        memcpy(ret_text, text, length);
-    }
+    memcpy(ret_text, text, length);
     ret_text[length] = '\0';
 }
 

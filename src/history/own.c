@@ -1,11 +1,13 @@
 /* Tells the workload's keys from other objects in a partition. See own.h. */
 #include "history/own.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/scoped.h"
+#include "client/api/token.h"
 
 struct place {
     struct access_library library;
@@ -75,33 +77,17 @@ static void print_label(const struct quadhsm_object *object)
     }
 }
 
-static QH_RESULT find_id(struct quadhsm *handle, const char *name,
-                         uint8_t ret_partition[PARTITION_ID_SIZE])
-{
-    struct quadhsm_partition *list;
-    enum qh_err err = QH_ESYSTEM;
-    size_t count;
-
-    if (quadhsm_partitions(handle, &list, &count) != QUADHSM_OK) {
-        return QH_ESYSTEM;
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(list[i].name, name) == 0) {
-            memcpy(ret_partition, list[i].id, PARTITION_ID_SIZE);
-            err = QH_OK;
-        }
-    }
-    free(list);
-    return err;
-}
-
 QH_RESULT own_check(const struct access_options *options, const struct secret *pin,
                     uint8_t ret_partition[PARTITION_ID_SIZE])
 {
     SCOPED(place_close) struct place place = {0};
     enum qh_err err = place_open(options, pin, &place);
+    struct client_ticket ticket;
 
-    for (size_t i = 0; err == QH_OK && i < place.count; i++) {
+    if (err != QH_OK) {
+        return err;
+    }
+    for (size_t i = 0; i < place.count; i++) {
         if (!is_own(place.list[i])) {
             (void)fprintf(stderr,
                           "quadhsm-history: partition %s has objects of somebody else, such "
@@ -109,10 +95,13 @@ QH_RESULT own_check(const struct access_options *options, const struct secret *p
                           options->partition);
             print_label(place.list[i]);
             (void)fprintf(stderr, "\": make a partition that only quadhsm-history uses\n");
-            err = QH_EREFUSED;
+            return QH_EREFUSED;
         }
     }
-    return err == QH_OK ? find_id(place.library.handle, options->partition, ret_partition) : err;
+    client_token_ticket(place.library.token, &ticket);
+    memcpy(ret_partition, ticket.partition, PARTITION_ID_SIZE);
+    sodium_memzero(&ticket, sizeof ticket);
+    return QH_OK;
 }
 
 QH_RESULT own_clean(const struct access_options *options, const struct secret *pin,

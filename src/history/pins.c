@@ -1,9 +1,9 @@
 /* Runs the PIN part of the workload. See pins.h. */
 #include "history/pins.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "base/os/thread.h"
 #include "base/scoped.h"
@@ -138,10 +138,7 @@ static QH_RESULT new_pin(struct secret **ret_pin)
     if (err != QH_OK) {
         return err;
     }
-    if (getrandom(secret_bytes(*ret_pin), PIN_SIZE, 0) != (ssize_t)PIN_SIZE) {
-        secret_cleanup(ret_pin);
-        return QH_ESYSTEM;
-    }
+    randombytes_buf(secret_bytes(*ret_pin), PIN_SIZE);
     for (size_t i = 0; i < PIN_SIZE; i++) {
         secret_bytes(*ret_pin)[i] = (uint8_t)digits[secret_bytes(*ret_pin)[i] & 15];
     }

@@ -3,9 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/timex.h>
 #include <time.h>
 #include <unistd.h>
@@ -65,11 +65,7 @@ static void write_line(struct record *record, const struct line *line)
 
 QH_RESULT record_open(const char *path, struct line_run *run, struct record *ret_record)
 {
-    struct line line = {.is_run = true};
-
-    if (getrandom(&run->run, sizeof run->run, 0) != sizeof run->run) {
-        return QH_ESYSTEM;
-    }
+    randombytes_buf(&run->run, sizeof run->run);
     (void)gethostname(run->host, sizeof run->host - 1);
     (void)file_read_line(BOOT_FILE, run->boot, LINE_BOOT_ROOM);
     run->clock_offset_us = clock_offset_us();
@@ -82,8 +78,7 @@ QH_RESULT record_open(const char *path, struct line_run *run, struct record *ret
         (void)fprintf(stderr, "quadhsm-history: %s: %s\n", path, strerror(errno));
         return QH_EIO;
     }
-    line.run = *run;
-    write_line(ret_record, &line);
+    write_line(ret_record, &(struct line){.is_run = true, .run = *run});
     if (atomic_load(&ret_record->failed)) {
         record_close(ret_record);
         return QH_EIO;
@@ -119,18 +114,12 @@ void record_begin(struct record *record, struct line_call *call)
     call->outcome = LINE_BEGUN;
     call->start_us = now_us(record);
     if (line_is_change(call->operation)) {
-        struct line line = {.call = *call};
-
-        write_line(record, &line);
+        write_line(record, &(struct line){.call = *call});
     }
 }
 
 void record_end(struct record *record, struct line_call *call)
 {
-    struct line line;
-
     call->end_us = now_us(record);
-    line.is_run = false;
-    line.call = *call;
-    write_line(record, &line);
+    write_line(record, &(struct line){.call = *call});
 }

@@ -23,7 +23,7 @@ struct record {
 
 /* Open or create the file at @path, and write the first line of a new run. The caller sets
  * partition and through in @run. Failures are explained on standard error.
- * Errors: QH_EIO, QH_ESYSTEM, QH_ENOMEM. */
+ * Errors: QH_EIO. */
 QH_RESULT record_open(const char *path, struct line_run *run, struct record *ret_record);
 void record_close(struct record *record);
 

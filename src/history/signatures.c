@@ -1,7 +1,6 @@
 /* Verifies all signatures of a trace. */
 #include "history/check.h"
 
-#include <openssl/ecdsa.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 #include <pthread.h>
@@ -10,9 +9,9 @@
 #include <unistd.h>
 
 #include "base/scoped.h"
+#include "crypto/core/der.h"
 
 #define THREADS_MAX 64u
-#define DER_SIZE_MAX 80u /* bytes of a DER signature with two 32-byte numbers */
 
 enum answer { RIGHT, WRONG, UNCHECKED };
 
@@ -26,24 +25,6 @@ struct part {
     pthread_t thread;
 };
 
-static size_t to_der(const uint8_t raw[LINE_SIGNATURE_SIZE], uint8_t ret_der[DER_SIZE_MAX])
-{
-    ECDSA_SIG *signature = ECDSA_SIG_new();
-    BIGNUM *r = BN_bin2bn(raw, 32, NULL);
-    BIGNUM *s = BN_bin2bn(raw + 32, 32, NULL);
-    uint8_t *at = ret_der;
-    int size = 0;
-
-    if (signature != NULL && r != NULL && s != NULL && ECDSA_SIG_set0(signature, r, s) == 1) {
-        r = s = NULL; /* the signature owns them */
-        size = i2d_ECDSA_SIG(signature, &at);
-    }
-    BN_free(r);
-    BN_free(s);
-    ECDSA_SIG_free(signature);
-    return size > 0 ? (size_t)size : 0;
-}
-
 /* @context holds the key and is reused for all of its signatures, because OpenSSL takes longer to
  * set up a context than to verify. */
 static bool verify(const struct trace *trace, const struct trace_signature *signature,
@@ -51,13 +32,13 @@ static bool verify(const struct trace *trace, const struct trace_signature *sign
 {
     struct line_call call = {.client = trace->clients.list[signature->client],
                              .number = signature->number};
-    uint8_t der[DER_SIZE_MAX], digest[crypto_hash_sha256_BYTES];
+    uint8_t room[DER_PAIR_ROOM], digest[crypto_hash_sha256_BYTES];
     char data[LINE_DATA_ROOM];
     size_t size = line_signed_data(&call, data);
-    size_t der_size = to_der(signature->bytes, der);
+    struct bytes der = der_from_pair((struct bytes){signature->bytes, LINE_SIGNATURE_SIZE}, room);
 
     (void)crypto_hash_sha256(digest, (const uint8_t *)data, size);
-    return EVP_PKEY_verify(context, der, der_size, digest, sizeof digest) == 1;
+    return EVP_PKEY_verify(context, der.base, der.size, digest, sizeof digest) == 1;
 }
 
 /* Returns NULL if OpenSSL cannot verify with @public_key. */
@@ -116,13 +97,10 @@ static void verify_all(const struct part *whole)
             i > 0 && pthread_create(&parts[i].thread, NULL, verify_part, &parts[i]) == 0;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (!parts[i].has_thread) {
-            (void)verify_part(&parts[i]);
-        }
-    }
-    for (uint32_t i = 0; i < count; i++) {
         if (parts[i].has_thread) {
             (void)pthread_join(parts[i].thread, NULL);
+        } else {
+            (void)verify_part(&parts[i]);
         }
     }
 }

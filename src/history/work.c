@@ -2,9 +2,9 @@
 #include "history/work.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
+#include "base/os/thread.h"
 #include "history/known.h"
 #include "history/limits.h"
 #include "history/splitmix.h"
@@ -15,8 +15,8 @@
 #define DESTROYED_FOR_MS 400u
 #define CHANGES_PERCENT 20u /* of the calls */
 #define ROTATE_INTERVAL_MS 3000u
-#define ROTATIONS_MAX 50u  /* of one key */
-#define RETRY_NS 200000000 /* between the calls that two probes enclose */
+#define ROTATIONS_MAX 50u /* of one key */
+#define RETRY_US 200000u  /* between the calls that two probes enclose */
 #define NS_PER_S 1000000000u
 
 struct known_key {
@@ -305,7 +305,7 @@ static void examine(struct work *work, struct known_key *known, bool signs)
     }
     end_ms = clock_monotonic_ms() + TRUTH_PATIENCE_US / 1000;
     do {
-        (void)nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
+        thread_sleep_us(RETRY_US);
         (signs ? sign : read)(work, known);
         if (!work->failed || !tag_equal(client, work->access->client)) {
             return;
@@ -376,10 +376,7 @@ void work_run(struct access *access, struct record *record, const struct secret 
         uint64_t now_ns = clock_monotonic_ns();
 
         if (now_ns < next_ns) {
-            struct timespec until = {.tv_sec = (time_t)(next_ns / NS_PER_S),
-                                     .tv_nsec = (long)(next_ns % NS_PER_S)};
-
-            (void)clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
+            thread_sleep_us((next_ns - now_ns) / 1000);
         } else if (now_ns - next_ns > NS_PER_S) {
             next_ns = now_ns; /* do not catch up after a long pause */
         }
