@@ -38,27 +38,20 @@ void access_disconnect(struct access_library *library)
     quadhsm_close(library->handle);
 }
 
-void access_label(struct tag value, char ret_label[ACCESS_LABEL_ROOM])
+char *access_write(const char *prefix, struct tag tag, char ret_text[ACCESS_TEXT_ROOM])
 {
     char text[TAG_TEXT_ROOM];
 
-    (void)snprintf(ret_label, ACCESS_LABEL_ROOM, "%s%s", ACCESS_LABEL, tag_text(value, text));
+    (void)snprintf(ret_text, ACCESS_TEXT_ROOM, "%s%s", prefix, tag_text(tag, text));
+    return ret_text;
 }
 
-bool access_label_parse(const void *label, size_t size, struct tag *ret_value)
+bool access_parse(const char *prefix, const void *text, size_t size, struct tag *ret_tag)
 {
-    const size_t length = sizeof ACCESS_LABEL - 1;
+    const size_t length = strlen(prefix);
 
-    return size > length && strncmp(label, ACCESS_LABEL, length) == 0 &&
-           tag_parse((const char *)label + length, size - length, ret_value);
-}
-
-bool access_name_parse(const void *name, size_t size, struct tag *ret_key)
-{
-    const size_t length = sizeof ACCESS_NAME - 1;
-
-    return size > length && strncmp(name, ACCESS_NAME, length) == 0 &&
-           tag_parse((const char *)name + length, size - length, ret_key);
+    return size > length && strncmp(text, prefix, length) == 0 &&
+           tag_parse((const char *)text + length, size - length, ret_tag);
 }
 
 void access_end_list(const struct access *access, struct line_call *call,
@@ -125,10 +118,11 @@ static void note_public(struct line_call *call, const struct quadhsm_object *obj
     }
 }
 
-static int generate(struct quadhsm_token *token, const char *id, const char *label,
-                    struct quadhsm_object **ret_private)
+static void library_create(struct access *access, struct line_call *call,
+                           union access_object *ret_object)
 {
     const struct quadhsm_mechanism mechanism = quadhsm_mechanism_of(QUADHSM_CKM_EC_KEY_PAIR_GEN);
+    char label[ACCESS_TEXT_ROOM], id[TAG_TEXT_ROOM];
     struct quadhsm_object *public_key = NULL;
     const struct quadhsm_attribute of_public[] = {
         quadhsm_flag(QUADHSM_CKA_TOKEN, false),
@@ -137,28 +131,16 @@ static int generate(struct quadhsm_token *token, const char *id, const char *lab
     const struct quadhsm_attribute of_private[] = {
         quadhsm_flag(QUADHSM_CKA_TOKEN, true),
         quadhsm_flag(QUADHSM_CKA_SIGN, true),
-        quadhsm_text(QUADHSM_CKA_ID, id),
-        quadhsm_text(QUADHSM_CKA_LABEL, label),
+        quadhsm_text(QUADHSM_CKA_ID, tag_text(call->key, id)),
+        quadhsm_text(QUADHSM_CKA_LABEL, access_write(ACCESS_LABEL, call->value, label)),
     };
     int error = quadhsm_generate_pair(
-        token, &mechanism, of_public, sizeof of_public / sizeof of_public[0], of_private,
-        sizeof of_private / sizeof of_private[0], &public_key, ret_private);
+        token_of(access), &mechanism, of_public, sizeof of_public / sizeof of_public[0], of_private,
+        sizeof of_private / sizeof of_private[0], &public_key, &ret_object->found);
 
+    access_note(call, error);
     if (error == QUADHSM_OK) {
         quadhsm_object_free(public_key);
-    }
-    return error;
-}
-
-static void library_create(struct access *access, struct line_call *call,
-                           union access_object *ret_object)
-{
-    char label[ACCESS_LABEL_ROOM], id[TAG_TEXT_ROOM];
-
-    tag_text(call->key, id);
-    access_label(call->value, label);
-    access_note(call, generate(token_of(access), id, label, &ret_object->found));
-    if (call->outcome == LINE_OK) {
         note_public(call, ret_object->found);
     }
 }
@@ -166,12 +148,11 @@ static void library_create(struct access *access, struct line_call *call,
 static void library_change(struct access *access, union access_object object,
                            struct line_call *call)
 {
-    char label[ACCESS_LABEL_ROOM];
+    char label[ACCESS_TEXT_ROOM];
     struct quadhsm_object *changed = NULL;
-    struct quadhsm_attribute attribute;
+    const struct quadhsm_attribute attribute =
+        quadhsm_text(QUADHSM_CKA_LABEL, access_write(ACCESS_LABEL, call->value, label));
 
-    access_label(call->value, label);
-    attribute = quadhsm_text(QUADHSM_CKA_LABEL, label);
     access_note(call,
                 quadhsm_set_attributes(token_of(access), object.found, &attribute, 1, &changed));
     quadhsm_object_free(changed);
@@ -187,7 +168,7 @@ bool access_value_of(const struct quadhsm_object *object, struct tag *ret_value)
 {
     const struct quadhsm_attribute *label = quadhsm_object_attribute(object, QUADHSM_CKA_LABEL);
 
-    return label != NULL && access_label_parse(label->value, label->size, ret_value);
+    return label != NULL && access_parse(ACCESS_LABEL, label->value, label->size, ret_value);
 }
 
 static void library_read(struct access *access, struct line_call *call,
@@ -294,18 +275,17 @@ void access_probe(const struct access_options *options, const struct secret *pin
                   struct line_call *call)
 {
     const struct quadhsm_mechanism mechanism = quadhsm_mechanism_of(QUADHSM_CKM_ECDSA_SHA256);
-    char name[sizeof ACCESS_NAME + TAG_TEXT_ROOM] = ACCESS_NAME;
-    char *id = name + strlen(name);
-    struct quadhsm_attribute attribute;
+    char name[ACCESS_TEXT_ROOM], room[TAG_TEXT_ROOM];
+    const char *id = tag_text(call->key, room);
+    const struct quadhsm_attribute attribute =
+        options->kmip != NULL || options->transit != NULL
+            ? quadhsm_text(QUADHSM_CKA_LABEL, access_write(ACCESS_NAME, call->key, name))
+            : quadhsm_text(QUADHSM_CKA_ID, id);
     struct quadhsm_object **list = NULL;
     SCOPED(access_disconnect) struct access_library library = {0};
     size_t count = 0, size = 0;
     int error = access_connect(options, false, pin, &library);
 
-    tag_text(call->key, id);
-    attribute = options->kmip != NULL || options->transit != NULL
-                    ? quadhsm_text(QUADHSM_CKA_LABEL, name)
-                    : quadhsm_text(QUADHSM_CKA_ID, id);
     if (error == QUADHSM_OK) {
         error = quadhsm_find(library.token, &attribute, 1, 0, &list, &count);
     }

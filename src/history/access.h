@@ -11,9 +11,9 @@
 /* The label of a workload key is this prefix and a tag, the key's value. Its CKA_ID is also a
  * tag. */
 #define ACCESS_LABEL "quadhsm-history "
-#define ACCESS_LABEL_ROOM (sizeof ACCESS_LABEL + TAG_TEXT_ROOM)
 /* Through a gateway, the name of a key is this prefix and its tag. */
 #define ACCESS_NAME "quadhsm-history."
+#define ACCESS_TEXT_ROOM (sizeof ACCESS_LABEL + TAG_TEXT_ROOM) /* for either */
 
 /* A reference to a key that was found or created, for later calls. */
 union access_object {
@@ -100,11 +100,9 @@ void access_probe(const struct access_options *options, const struct secret *pin
 
 /* Did the call fail because the login has ended? */
 bool access_needs_login(const struct line_call *call);
-/* Write the label "quadhsm-history TAG" for @value. */
-void access_label(struct tag value, char ret_label[ACCESS_LABEL_ROOM]);
-bool access_label_parse(const void *label, size_t size, struct tag *ret_value);
-/* Read the tag from the name "quadhsm-history.TAG". */
-bool access_name_parse(const void *name, size_t size, struct tag *ret_key);
+/* Write a tag after @prefix, which is ACCESS_LABEL or ACCESS_NAME, and return @ret_text. */
+char *access_write(const char *prefix, struct tag tag, char ret_text[ACCESS_TEXT_ROOM]);
+bool access_parse(const char *prefix, const void *text, size_t size, struct tag *ret_tag);
 /* End a list that has taken several requests. A key that has gone meanwhile is no failure, and a
  * list that has failed keeps none of its @objects. */
 void access_end_list(const struct access *access, struct line_call *call,

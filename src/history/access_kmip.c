@@ -14,7 +14,6 @@
 
 #define GROUP "quadhsm-history"
 #define VALUE_ATTRIBUTE "x-value"
-#define NAME_ROOM (sizeof ACCESS_NAME + TAG_TEXT_ROOM)
 #define REPLY_ROOM 16384u
 #define BLOCK_SIZE 16u
 #define PAST_UNIX_S 1000000000 /* a key with this Activation Date is active at once */
@@ -167,12 +166,11 @@ static void put_text(struct ttlv_writer *out, const char *name, const char *text
 
 static void put_name(struct ttlv_writer *out, struct tag key)
 {
-    char name[NAME_ROOM] = ACCESS_NAME;
+    char name[ACCESS_TEXT_ROOM];
     size_t attribute = open_attribute(out, "Name");
     size_t value = ttlv_open(out, KMIP_ATTRIBUTE_VALUE);
 
-    tag_text(key, name + strlen(name));
-    ttlv_put_text(out, KMIP_NAME_VALUE, name);
+    ttlv_put_text(out, KMIP_NAME_VALUE, access_write(ACCESS_NAME, key, name));
     ttlv_put_number(out, KMIP_NAME_TYPE, TTLV_ENUMERATION, TEXT_NAME);
     ttlv_close(out, value);
     ttlv_close(out, attribute);
@@ -202,7 +200,7 @@ static struct line_pair describe(struct kmip *kmip, const char *id, struct line_
         if (value.type == TTLV_TEXT) {
             (void)tag_parse((const char *)value.value.base, value.value.size, &pair.value);
         } else {
-            (void)access_name_parse(name.base, name.size, &pair.key);
+            (void)access_parse(ACCESS_NAME, name.base, name.size, &pair.key);
         }
     }
     return pair;

@@ -66,7 +66,7 @@ static void module_login(struct access *access, const struct secret *pin, struct
 static CK_RV read_object(const struct module *module, CK_OBJECT_HANDLE object, struct tag *ret_key,
                          struct tag *ret_value, struct line_call *call)
 {
-    char id[TAG_TEXT_ROOM], label[ACCESS_LABEL_ROOM];
+    char id[TAG_TEXT_ROOM], label[ACCESS_TEXT_ROOM];
     CK_ATTRIBUTE attributes[] = {
         {CKA_ID, id, sizeof id},
         {CKA_LABEL, label, sizeof label},
@@ -77,7 +77,7 @@ static CK_RV read_object(const struct module *module, CK_OBJECT_HANDLE object, s
     if (rv == CKR_OK) {
         call->public_size = attributes[2].ulValueLen;
         (void)tag_parse(id, attributes[0].ulValueLen, ret_key);
-        (void)access_label_parse(label, attributes[1].ulValueLen, ret_value);
+        (void)access_parse(ACCESS_LABEL, label, attributes[1].ulValueLen, ret_value);
     }
     return rv;
 }
@@ -89,13 +89,13 @@ static void module_create(struct access *access, struct line_call *call,
     struct module *module = module_of(access);
     CK_MECHANISM mechanism = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
     CK_OBJECT_HANDLE public_key = CK_INVALID_HANDLE;
-    char label[ACCESS_LABEL_ROOM], id[TAG_TEXT_ROOM];
+    char label[ACCESS_TEXT_ROOM], id[TAG_TEXT_ROOM];
     CK_BBOOL yes = CK_TRUE, no = CK_FALSE;
     struct tag key, value;
     CK_RV rv;
 
     tag_text(call->key, id);
-    access_label(call->value, label);
+    access_write(ACCESS_LABEL, call->value, label);
     rv = loaded->C_GenerateKeyPair(
         module->session, &mechanism,
         (CK_ATTRIBUTE[]){{CKA_TOKEN, &no, sizeof no}, {CKA_EC_PARAMS, p256, sizeof p256}}, 2,
@@ -114,11 +114,10 @@ static void module_create(struct access *access, struct line_call *call,
 
 static void module_change(struct access *access, union access_object object, struct line_call *call)
 {
-    char label[ACCESS_LABEL_ROOM];
-    CK_ATTRIBUTE attribute = {CKA_LABEL, label, 0};
+    char label[ACCESS_TEXT_ROOM];
+    CK_ATTRIBUTE attribute = {CKA_LABEL, label,
+                              strlen(access_write(ACCESS_LABEL, call->value, label))};
 
-    access_label(call->value, label);
-    attribute.ulValueLen = strlen(label);
     note(call,
          loaded->C_SetAttributeValue(module_of(access)->session, object.module, &attribute, 1));
 }
@@ -153,15 +152,12 @@ static void module_read(struct access *access, struct line_call *call,
 {
     struct module *module = module_of(access);
     char id[TAG_TEXT_ROOM];
-    CK_ATTRIBUTE attribute = {CKA_ID, id, 0};
+    CK_ATTRIBUTE attribute = {CKA_ID, id, strlen(tag_text(call->key, id))};
     CK_OBJECT_HANDLE list[4];
     CK_ULONG count = 0;
     struct tag key;
-    CK_RV rv;
+    CK_RV rv = find(module, &attribute, list, 4, &count);
 
-    tag_text(call->key, id);
-    attribute.ulValueLen = strlen(id);
-    rv = find(module, &attribute, list, 4, &count);
     call->count = (unsigned)count;
     if (rv == CKR_OK && count == 0) {
         rv = CKR_OBJECT_HANDLE_INVALID;

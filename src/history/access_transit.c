@@ -88,19 +88,17 @@ static json_t *ask(struct access *access, struct line_call *call, const char *be
                    struct tag key, const char *after, const char *body)
 {
     struct transit *transit = transit_of(access);
-    char request[REQUEST_ROOM], tag[TAG_TEXT_ROOM] = "";
+    char request[REQUEST_ROOM], name[ACCESS_TEXT_ROOM];
     struct reply reply = {0};
     json_t *answer = NULL, *data = NULL;
     int length;
 
-    if (!tag_is_none(key)) {
-        tag_text(key, tag);
-    }
     length = snprintf(request, sizeof request,
-                      "%s /v1/transit/%s%s%s%s HTTP/1.1\r\nHost: gateway\r\nX-Vault-Token: %s\r\n"
+                      "%s /v1/transit/%s%s%s HTTP/1.1\r\nHost: gateway\r\nX-Vault-Token: %s\r\n"
                       "Content-Length: %zu\r\n\r\n%s",
-                      body[0] != '\0' ? "POST" : "GET", before, tag[0] != '\0' ? ACCESS_NAME : "",
-                      tag, after, (const char *)secret_view(transit->token), strlen(body), body);
+                      body[0] != '\0' ? "POST" : "GET", before,
+                      tag_is_none(key) ? "" : access_write(ACCESS_NAME, key, name), after,
+                      (const char *)secret_view(transit->token), strlen(body), body);
     if (remote_send(&transit->remote, call, request, (size_t)length)) {
         answer = receive(transit, &reply);
     }
@@ -191,7 +189,7 @@ static void transit_read(struct access *access, struct line_call *call,
 
 static bool is_of_process(const struct access *access, const json_t *name, struct tag *ret_key)
 {
-    return access_name_parse(json_string_value(name), json_string_length(name), ret_key) &&
+    return access_parse(ACCESS_NAME, json_string_value(name), json_string_length(name), ret_key) &&
            ret_key->run == access->client.run &&
            ret_key->number / RECORD_NAMES_PER_PROCESS ==
                access->client.number / RECORD_NAMES_PER_PROCESS;

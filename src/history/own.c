@@ -52,9 +52,9 @@ static bool is_own(const struct quadhsm_object *object)
     }
     colon = memchr(label->value, ':', label->size);
     return access_value_of(object, &tag) ||
-           access_name_parse(
-               label->value,
-               colon != NULL ? (size_t)(colon - (const char *)label->value) : label->size, &tag);
+           access_parse(ACCESS_NAME, label->value,
+                        colon != NULL ? (size_t)(colon - (const char *)label->value) : label->size,
+                        &tag);
 }
 
 static bool is_data(const struct quadhsm_object *object)
