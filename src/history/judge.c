@@ -142,43 +142,33 @@ static QH_RESULT read_all(const struct judge_options *options, struct trace *tra
     return err;
 }
 
-static QH_RESULT write_report(const struct check *check, const struct pauses *pauses,
-                              const char *path)
+static int lack_memory(void)
 {
-    struct stats stats;
-    struct report report = {check->trace, check->faults, check, &stats, pauses};
-    enum qh_err err = stats_open(check->trace, &stats);
-
-    if (err != QH_OK) {
-        (void)fprintf(stderr, "quadhsm-history: out of memory\n");
-        return err;
-    }
-    err = report_write(&report, path);
-    stats_close(&stats);
-    return err;
+    (void)fprintf(stderr, "quadhsm-history: out of memory\n");
+    return JUDGE_FAILED;
 }
 
 int judge_run(const struct judge_options *options)
 {
     SCOPED(trace_close) struct trace trace = {0};
     SCOPED(faults_close) struct faults faults = {0};
-    struct check check = {.trace = &trace, .faults = &faults, .limit_us = options->limit_us};
+    SCOPED(check_close) struct check check = {&trace, &faults, .limit_us = options->limit_us};
     SCOPED(pauses_close) struct pauses pauses = {0};
-    int status = JUDGE_FAILED;
+    SCOPED(stats_close) struct stats stats = {0};
+    const struct report report = {&trace, &faults, &check, &stats, &pauses};
 
-    if (read_all(options, &trace, &faults) == QH_OK) {
-        trace_finish(&trace, options->clock_error_us);
-        if (check_run(&check) == QH_OK && pauses_open(&trace, &pauses) == QH_OK) {
-            (options->json ? print_json : print)(&check, &pauses);
-            status = exits[check.verdict];
-            if (options->report != NULL &&
-                write_report(&check, &pauses, options->report) != QH_OK) {
-                status = JUDGE_FAILED;
-            }
-        } else {
-            (void)fprintf(stderr, "quadhsm-history: out of memory\n");
-        }
-        check_close(&check);
+    if (read_all(options, &trace, &faults) != QH_OK) {
+        return JUDGE_FAILED;
     }
-    return status;
+    trace_finish(&trace, options->clock_error_us);
+    if (check_run(&check) != QH_OK || pauses_open(&trace, &pauses) != QH_OK) {
+        return lack_memory();
+    }
+    (options->json ? print_json : print)(&check, &pauses);
+    if (options->report != NULL && stats_open(&trace, &stats) != QH_OK) {
+        return lack_memory();
+    }
+    return options->report == NULL || report_write(&report, options->report) == QH_OK
+               ? exits[check.verdict]
+               : JUDGE_FAILED;
 }

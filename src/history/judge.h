@@ -12,7 +12,7 @@
 enum judge_exit { JUDGE_CORRECT = 0, JUDGE_WRONG = 1, JUDGE_FAILED = 2, JUDGE_UNDECIDED = 3 };
 
 struct judge_options {
-    const char *files[JUDGE_FILES_MAX];
+    char *const *files;
     unsigned file_count;
     const char *faults[JUDGE_FAULTS_MAX];
     unsigned fault_count;

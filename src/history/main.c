@@ -266,9 +266,8 @@ static int check(int argc, char **argv)
         (void)fprintf(stderr, "quadhsm-history: name 1 to %u history files\n", JUDGE_FILES_MAX);
         return EXIT_USAGE;
     }
-    while (optind < argc) {
-        options.files[options.file_count++] = argv[optind++];
-    }
+    options.files = argv + optind;
+    options.file_count = (unsigned)(argc - optind);
     return judge_run(&options);
 }
 

@@ -27,7 +27,7 @@ struct known_pin {
 };
 
 struct pins {
-    const struct pins_options *options;
+    const struct pins_given *given;
     struct record *record;
     struct pin_client setter, other;
     struct known_pin now, before;
@@ -115,7 +115,7 @@ static void try_pin(struct pins *pins, const struct pin_client *client, const st
 
 static enum line_outcome set_pin(struct pins *pins, const struct secret *pin, struct tag value)
 {
-    const struct secret *po_pin = pins->options->po_pin;
+    const struct secret *po_pin = pins->given->po;
     struct line_call call;
 
     begin(pins, &call, LINE_SET_PIN, &pins->setter, value);
@@ -178,7 +178,7 @@ static QH_RESULT step(struct pins *pins)
  * it. */
 static bool change_back(const struct pins *pins, const struct secret *old)
 {
-    const struct secret *pin = pins->options->cu_pin;
+    const struct secret *pin = pins->given->cu;
 
     return old != NULL &&
            quadhsm_set_pin(pins->setter.user.token, QUADHSM_CU, secret_view(old), secret_size(old),
@@ -188,7 +188,7 @@ static bool change_back(const struct pins *pins, const struct secret *old)
 static void give_back(struct pins *pins)
 {
     for (unsigned i = 0; i < RESTORE_TRIES && !pins->needs_approval; i++) {
-        if (set_pin(pins, pins->options->cu_pin, record_new_tag(pins->record)) == LINE_OK) {
+        if (set_pin(pins, pins->given->cu, record_new_tag(pins->record)) == LINE_OK) {
             return;
         }
         thread_sleep_us(INTERVAL_MS * 1000u);
@@ -202,17 +202,17 @@ static void give_back(struct pins *pins)
                   "clean with the same options\n");
 }
 
-QH_RESULT pins_run(const struct pins_options *options, struct record *record,
-                   const _Atomic bool *stopping)
+QH_RESULT pins_run(const struct access_options *access, const struct pins_given *given,
+                   uint64_t seed, struct record *record, const _Atomic bool *stopping)
 {
-    struct pins pins = {.options = options, .record = record, .random = options->seed};
-    enum qh_err err = client_open(options->access, options->po_pin, &pins.setter);
+    struct pins pins = {.given = given, .record = record, .random = seed};
+    enum qh_err err = client_open(access, given->po, &pins.setter);
 
     if (err != QH_OK) {
         client_close(&pins.setter);
         return err;
     }
-    err = client_open(options->access, NULL, &pins.other);
+    err = client_open(access, NULL, &pins.other);
     pins.setter.client = record_new_tag(record);
     pins.other.client = record_new_tag(record);
     while (err == QH_OK && !pins.needs_approval && !atomic_load(stopping) &&
@@ -230,26 +230,23 @@ QH_RESULT pins_run(const struct pins_options *options, struct record *record,
     return err;
 }
 
-static bool has_pin(const struct pin_client *client, const struct secret *pin)
-{
-    return quadhsm_login(client->user.token, QUADHSM_CU, secret_view(pin), secret_size(pin)) ==
-           QUADHSM_OK;
-}
-
-QH_RESULT pins_restore(const struct pins_options *options)
+QH_RESULT pins_restore(const struct access_options *access, const struct pins_given *given)
 {
     SCOPED(client_close) struct pin_client client = {0};
-    enum qh_err err = client_open(options->access, options->po_pin, &client);
-    int error = QUADHSM_OK;
+    enum qh_err err = client_open(access, given->po, &client);
+    const struct secret *pin = given->cu;
+    int error;
 
     if (err != QH_OK) {
         return err;
     }
     /* Officers are not asked to approve a PIN that cu already has. */
-    if (!token_has_approvals(client.user.token) || !has_pin(&client, options->cu_pin)) {
-        error = quadhsm_init_pin(client.officer, QUADHSM_CU, secret_view(options->cu_pin),
-                                 secret_size(options->cu_pin));
+    if (token_has_approvals(client.user.token) &&
+        quadhsm_login(client.user.token, QUADHSM_CU, secret_view(pin), secret_size(pin)) ==
+            QUADHSM_OK) {
+        return QH_OK;
     }
+    error = quadhsm_init_pin(client.officer, QUADHSM_CU, secret_view(pin), secret_size(pin));
     if (error != QUADHSM_OK) {
         (void)fprintf(stderr, "quadhsm-history: setting the PIN of cu: %s. %s\n",
                       quadhsm_error_message(error), quadhsm_error_detail());

@@ -7,11 +7,10 @@
 #include "history/access.h"
 #include "history/record.h"
 
-struct pins_options {
-    const struct access_options *access;
-    const struct secret *po_pin; /* of the partition officer, who sets the PINs */
-    const struct secret *cu_pin; /* the crypto user's PIN before and after the run */
-    uint64_t seed;
+/* The PINs of the partition's roles. The partition officer sets the new PINs, and @cu is the crypto
+ * user's PIN before and after the run. These two are NULL if the run changes no PIN. */
+struct pins_given {
+    struct secret *co, *po, *cu;
 };
 
 /* Check that PINs can be set without approvals. This changes nothing in the cluster.
@@ -19,10 +18,10 @@ struct pins_options {
 QH_RESULT pins_check(const struct access_options *access);
 /* Work until *@stopping is set, or until a new PIN needs an approval. A failure to restore the PIN
  * is reported on standard error. Errors: QH_ESYSTEM, QH_ENOMEM. */
-QH_RESULT pins_run(const struct pins_options *options, struct record *record,
-                   const _Atomic bool *stopping);
+QH_RESULT pins_run(const struct access_options *access, const struct pins_given *given,
+                   uint64_t seed, struct record *record, const _Atomic bool *stopping);
 /* Restore the PIN without recording the call. On a cluster with approvals, a PIN that is already
  * right is left alone. Errors: QH_ESYSTEM; standard error says why. */
-QH_RESULT pins_restore(const struct pins_options *options);
+QH_RESULT pins_restore(const struct access_options *access, const struct pins_given *given);
 
 #endif

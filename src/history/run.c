@@ -84,16 +84,10 @@ static bool stream_input_ended(void)
 
 /* ---- a run ---- */
 
-struct pins_of_run {
-    struct secret *co, *po, *cu; /* the last two may be NULL */
-};
-
 struct worker {
+    const struct recorder *recorder;
     struct access *access;
-    struct record *record;
-    const struct secret *pin;
     struct work_options work;
-    const _Atomic bool *stopping;
     pthread_t thread;
 };
 
@@ -101,7 +95,7 @@ struct recorder {
     const struct run_options *options;
     struct record *record;
     struct stream *stream; /* NULL unless the run is attached */
-    struct pins_of_run pins;
+    struct pins_given pins;
     _Atomic bool stopping, failed;
     struct access *accesses[RUN_THREADS_MAX];
     unsigned access_count, worker_count;
@@ -139,7 +133,7 @@ static QH_RESULT read_pin(const char *path, struct secret **ret_pin)
     return secret_from(secret_view(text), length, ret_pin);
 }
 
-static void pins_close(struct pins_of_run *pins)
+static void pins_close(struct pins_given *pins)
 {
     secret_cleanup(&pins->co);
     secret_cleanup(&pins->po);
@@ -147,7 +141,7 @@ static void pins_close(struct pins_of_run *pins)
 }
 
 /* Owns: pins_close(), whatever is returned. */
-static QH_RESULT pins_open(const struct run_options *options, struct pins_of_run *pins)
+static QH_RESULT pins_open(const struct run_options *options, struct pins_given *pins)
 {
     enum qh_err err = read_pin(options->pin_file, &pins->co);
 
@@ -181,21 +175,21 @@ static QH_RESULT relock(struct secret **secret)
 
 static void *work(void *data)
 {
-    struct worker *worker = data;
+    const struct worker *worker = data;
+    const struct recorder *recorder = worker->recorder;
 
-    work_run(worker->access, worker->record, worker->pin, &worker->work, worker->stopping);
+    work_run(worker->access, recorder->record, recorder->pins.co, &worker->work,
+             &recorder->stopping);
     return NULL;
 }
 
 static void *work_on_pin(void *data)
 {
     struct recorder *recorder = data;
-    struct pins_options options = {.access = &recorder->options->access,
-                                   .po_pin = recorder->pins.po,
-                                   .cu_pin = recorder->pins.cu,
-                                   .seed = recorder->options->work.seed};
+    const struct run_options *options = recorder->options;
 
-    if (pins_run(&options, recorder->record, &recorder->stopping) != QH_OK) {
+    if (pins_run(&options->access, &recorder->pins, options->work.seed, recorder->record,
+                 &recorder->stopping) != QH_OK) {
         atomic_store(&recorder->failed, true);
         atomic_store(&recorder->stopping, true);
     }
@@ -262,11 +256,7 @@ static QH_RESULT start_threads(struct recorder *recorder, unsigned number)
     for (unsigned i = 0; i < options->threads; i++) {
         struct worker *worker = &recorder->workers[i];
 
-        *worker = (struct worker){.access = access_of_thread(recorder, i),
-                                  .record = recorder->record,
-                                  .pin = recorder->pins.co,
-                                  .work = options->work,
-                                  .stopping = &recorder->stopping};
+        *worker = (struct worker){recorder, access_of_thread(recorder, i), .work = options->work};
         worker->work.seed += (uint64_t)number * RUN_THREADS_MAX + i;
         worker->work.news = through_of(&options->access) >= LINE_KMIP ? &recorder->news : NULL;
         worker->work.probe = &options->access;
@@ -442,21 +432,14 @@ int run_record(const struct run_options *options)
 
 int run_clean(const struct run_options *options)
 {
-    struct pins_options restore = {.access = &options->access};
-    SCOPED(pins_close) struct pins_of_run pins = {0};
-    enum qh_err err = pins_open(options, &pins);
+    SCOPED(pins_close) struct pins_given pins = {0};
     unsigned count = 0;
 
-    if (err == QH_OK) {
-        err = own_clean(&options->access, pins.co, &count);
+    if (pins_open(options, &pins) != QH_OK ||
+        own_clean(&options->access, pins.co, &count) != QH_OK) {
+        return EXIT_FAILURE;
     }
-    if (err == QH_OK) {
-        (void)printf("%u keys destroyed\n", count);
-    }
-    if (err == QH_OK && pins.po != NULL) {
-        restore.po_pin = pins.po;
-        restore.cu_pin = pins.cu;
-        err = pins_restore(&restore);
-    }
-    return err == QH_OK ? EXIT_SUCCESS : EXIT_FAILURE;
+    (void)printf("%u keys destroyed\n", count);
+    return pins.po == NULL || pins_restore(&options->access, &pins) == QH_OK ? EXIT_SUCCESS
+                                                                             : EXIT_FAILURE;
 }
