@@ -22,29 +22,11 @@
 #define LOSS_MILD_PERCENT 5
 #define RATE_MILD_KBIT 10000 /* and from this rate on */
 
-static const char *const names[FAULT_KINDS + 1] = {
-    [FAULT_KILL] = "kill",
-    [FAULT_POWER] = "power",
-    [FAULT_FREEZE] = "freeze",
-    [FAULT_RESTART] = "restart",
-    [FAULT_CUT] = "cut",
-    [FAULT_CUT_LINK] = "cut-link",
-    [FAULT_DELAY] = "delay",
-    [FAULT_LOSS] = "loss",
-    [FAULT_BANDWIDTH] = "bandwidth",
-    [FAULT_FORGET] = "forget",
-    [FAULT_DNS_HANG] = "dns-hang",
-    [FAULT_DNS_FAIL] = "dns-fail",
-    [FAULT_FULL_DISK] = "full-disk",
-    [FAULT_SLOW_DISK] = "slow-disk",
-    [FAULT_HUNG_DISK] = "hung-disk",
-    [FAULT_CLOCK] = "clock",
-    [FAULT_TRANSFER] = "transfer",
-    [FAULT_REPLACE] = "replace",
-    [FAULT_FADE] = "fade",
-    [FAULT_RECOVER] = "recover",
-    [FAULT_RESTORE] = "restore",
-};
+#define NAME(kind, name, ...) name,
+#define ROW(kind, name, duration_s, unit, amount, summary) \
+    {summary, duration_s, FAULT_UNIT_##unit, amount},
+
+static const char *const names[FAULT_KINDS + 1] = {FAULT_TABLE(NAME)};
 
 const char *const fault_directions[] = {"both", "in", "out", NULL};
 
@@ -53,32 +35,7 @@ static const struct {
     uint32_t duration_s;
     enum fault_unit unit;
     int64_t amount;
-} kinds[FAULT_KINDS] = {
-    [FAULT_KILL] = {"kill the node (SIGKILL), and start it again at the end", 30, 0, 0},
-    [FAULT_POWER] = {"kill all targets at the same moment, and start them again", 5, 0, 0},
-    [FAULT_FREEZE] = {"freeze the node (SIGSTOP): connections stay, nobody answers", 30, 0, 0},
-    [FAULT_RESTART] = {"stop the node in order, and start it again", 0, 0, 0},
-    [FAULT_CUT] = {"drop all packets between the target and the other nodes", 30, 0, 0},
-    [FAULT_CUT_LINK] = {"drop all packets between two nodes; without --to: the leader", 30, 0, 0},
-    [FAULT_DELAY] = {"delay the packets between the target and the others, each way", 30,
-                     FAULT_UNIT_MS, 100},
-    [FAULT_LOSS] = {"lose some of these packets, each way", 30, FAULT_UNIT_PERCENT, 10},
-    [FAULT_BANDWIDTH] = {"limit the rate of these packets, each way", 30, FAULT_UNIT_KBIT, 1000},
-    [FAULT_FORGET] = {"drop the packets of open connections; new connections work", 30, 0, 0},
-    [FAULT_DNS_HANG] = {"leave the node's DNS queries without an answer", 30, 0, 0},
-    [FAULT_DNS_FAIL] = {"make the node's DNS queries fail at once", 30, 0, 0},
-    [FAULT_FULL_DISK] = {"fill the file system of the node's data", 30, 0, 0},
-    [FAULT_SLOW_DISK] = {"make each operation of the node's disk slower", 30, FAULT_UNIT_MS, 50},
-    [FAULT_HUNG_DISK] = {"let no write to the node's disk finish", 30, 0, 0},
-    [FAULT_CLOCK] = {"restart the node with another time, and again at the end", 30, FAULT_UNIT_S,
-                     3600},
-    [FAULT_TRANSFER] = {"make the target lead; of the leader: another node", 0, 0, 0},
-    [FAULT_REPLACE] = {"lose the node's data, and let a new node take its place", 300, 0, 0},
-    [FAULT_FADE] = {"the line of the target's hosts loses packets, and then fails", 30,
-                    FAULT_UNIT_PERCENT, 30},
-    [FAULT_RECOVER] = {"stop the node, then lose all others and recover from it", 5, 0, 0},
-    [FAULT_RESTORE] = {"make a backup, then lose all nodes and restore it on this one", 5, 0, 0},
-};
+} kinds[FAULT_KINDS] = {FAULT_TABLE(ROW)};
 
 struct fault fault_default(enum fault_kind kind)
 {

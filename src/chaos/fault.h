@@ -10,30 +10,37 @@
 
 #define FAULT_DURATION_MAX_S 86400u /* a day */
 
-enum fault_kind {
-    FAULT_KILL,      /* SIGKILL, and the node is started again at the end */
-    FAULT_POWER,     /* the same, on all targets at the same moment */
-    FAULT_FREEZE,    /* SIGSTOP and SIGCONT */
-    FAULT_RESTART,   /* an orderly stop and a start */
-    FAULT_CUT,       /* no packets between the target and the other nodes */
-    FAULT_CUT_LINK,  /* no packets between two nodes */
-    FAULT_DELAY,     /* packets delayed by some milliseconds each way */
-    FAULT_LOSS,      /* a percentage of the packets dropped each way */
-    FAULT_BANDWIDTH, /* a limit of kbit/s each way */
-    FAULT_FORGET,    /* no packets on the connections that are open at the beginning */
-    FAULT_DNS_HANG,  /* the node's DNS queries get no answer */
-    FAULT_DNS_FAIL,  /* they fail at once */
-    FAULT_FULL_DISK,
-    FAULT_SLOW_DISK, /* a limit of one I/O operation per so many milliseconds */
-    FAULT_HUNG_DISK, /* no write of the node finishes */
-    FAULT_CLOCK,     /* the node's clock is ahead or behind */
-    FAULT_TRANSFER,  /* the leadership moves to another node */
-    FAULT_REPLACE,   /* the node loses its data, and a new one takes its place */
-    FAULT_FADE,      /* the line of the target's host loses packets, and then fails */
-    FAULT_RECOVER,   /* the target misses changes, and is then the only node that is left */
-    FAULT_RESTORE,   /* all nodes lose their data, and the target gets an older backup */
-    FAULT_KINDS,
-};
+/* X(kind, name, default duration in seconds, unit of the amount, default amount, help text) */
+#define FAULT_TABLE(X)                                                                             \
+    X(KILL, "kill", 30, NONE, 0, "kill the node (SIGKILL), and start it again at the end")         \
+    X(POWER, "power", 5, NONE, 0, "kill all targets at the same moment, and start them again")     \
+    X(FREEZE, "freeze", 30, NONE, 0,                                                               \
+      "freeze the node (SIGSTOP): connections stay, nobody answers")                               \
+    X(RESTART, "restart", 0, NONE, 0, "stop the node in order, and start it again")                \
+    X(CUT, "cut", 30, NONE, 0, "drop all packets between the target and the other nodes")          \
+    X(CUT_LINK, "cut-link", 30, NONE, 0,                                                           \
+      "drop all packets between two nodes; without --to: the leader")                              \
+    X(DELAY, "delay", 30, MS, 100,                                                                 \
+      "delay the packets between the target and the others, each way")                             \
+    X(LOSS, "loss", 30, PERCENT, 10, "lose some of these packets, each way")                       \
+    X(BANDWIDTH, "bandwidth", 30, KBIT, 1000, "limit the rate of these packets, each way")         \
+    X(FORGET, "forget", 30, NONE, 0, "drop the packets of open connections; new connections work") \
+    X(DNS_HANG, "dns-hang", 30, NONE, 0, "leave the node's DNS queries without an answer")         \
+    X(DNS_FAIL, "dns-fail", 30, NONE, 0, "make the node's DNS queries fail at once")               \
+    X(FULL_DISK, "full-disk", 30, NONE, 0, "fill the file system of the node's data")              \
+    X(SLOW_DISK, "slow-disk", 30, MS, 50, "make each operation of the node's disk slower")         \
+    X(HUNG_DISK, "hung-disk", 30, NONE, 0, "let no write to the node's disk finish")               \
+    X(CLOCK, "clock", 30, S, 3600, "restart the node with another time, and again at the end")     \
+    X(TRANSFER, "transfer", 0, NONE, 0, "make the target lead; of the leader: another node")       \
+    X(REPLACE, "replace", 300, NONE, 0, "lose the node's data, and let a new node take its place") \
+    X(FADE, "fade", 30, PERCENT, 30,                                                               \
+      "the line of the target's hosts loses packets, and then fails")                              \
+    X(RECOVER, "recover", 5, NONE, 0, "stop the node, then lose all others and recover from it")   \
+    X(RESTORE, "restore", 5, NONE, 0,                                                              \
+      "make a backup, then lose all nodes and restore it on this one")
+
+#define FAULT_CONSTANT(kind, ...) FAULT_##kind,
+enum fault_kind { FAULT_TABLE(FAULT_CONSTANT) FAULT_KINDS };
 
 /* The unit of a fault's amount. */
 enum fault_unit {
