@@ -112,6 +112,8 @@ static QH_RESULT check_nothing(struct site *site)
 static const struct {
     QH_RESULT (*check)(struct site *site);
     QH_RESULT (*begin)(struct site *site);
+    /* This also undoes a fault that was applied only in part or by another process. A second call
+     * is not an error. */
     QH_RESULT (*end)(struct site *site);
 } acts[FAULT_KINDS] = {
     [FAULT_KILL] = {check_process, begin_kill, site_start},
@@ -144,13 +146,6 @@ static QH_RESULT act_check(struct site *site, enum fault_kind kind)
     enum qh_err err = acts[kind].check(site);
 
     return err == QH_OK && queues ? firewall_check_queue(site) : err;
-}
-
-/* Undo the fault, even if it was applied only in part or by another process. A second call is not
- * an error. */
-static QH_RESULT act_end(struct site *site)
-{
-    return acts[site->task->fault.kind].end(site);
 }
 
 /* ---- input from the controller ---- */
@@ -267,7 +262,7 @@ static QH_RESULT take_back(struct buffer text, char ret_error[UNDO_ERROR_ROOM])
     }
     err = site_open(&task, &site);
     if (err == QH_OK) {
-        err = act_end(&site);
+        err = acts[task.fault.kind].end(&site);
     }
     if (err != QH_OK) {
         (void)snprintf(ret_error, UNDO_ERROR_ROOM, "%s: %s", fault_name(task.fault.kind),
@@ -395,7 +390,7 @@ static int hold_fault(struct site *site, int signals)
     if (err != QH_OK) {
         (void)snprintf(error, sizeof(error), "%s", site->error);
     }
-    if (act_end(site) != QH_OK) {
+    if (acts[site->task->fault.kind].end(site) != QH_OK) {
         record_release(&record); /* for `undo` */
         return answer_failed(site->error);
     }

@@ -143,26 +143,6 @@ static void read_answers(struct contact *contact)
     }
 }
 
-static bool all_reached(const struct contact *contacts, unsigned count, enum contact_state state)
-{
-    for (unsigned i = 0; i < count; i++) {
-        if (contacts[i].state < state) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool any_lost(const struct contact *contacts, unsigned count)
-{
-    for (unsigned i = 0; i < count; i++) {
-        if (contacts[i].lost) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool wait_for(struct contact *contacts, unsigned count, enum contact_state state,
                      bool until_lost, uint64_t timeout_ms, const volatile sig_atomic_t *stop)
 {
@@ -171,19 +151,22 @@ static bool wait_for(struct contact *contacts, unsigned count, enum contact_stat
     uint64_t beat_ms = now_ms + BEAT_MS;
     struct pollfd polled[NODES_MAX];
 
-    while (!all_reached(contacts, count, state)) {
-        if (now_ms >= end_ms || (stop != NULL && *stop != 0) ||
-            (until_lost && any_lost(contacts, count))) {
-            return false;
+    for (;; now_ms = clock_monotonic_ms()) {
+        bool reached = true, lost = false;
+
+        for (unsigned i = 0; i < count; i++) {
+            reached = reached && contacts[i].state >= state;
+            lost = lost || contacts[i].lost;
+            /* poll() ignores negative descriptors. */
+            polled[i] = (struct pollfd){
+                .fd = contacts[i].state < CONTACT_ENDED ? contacts[i].out : -1, .events = POLLIN};
+        }
+        if (reached || now_ms >= end_ms || (stop != NULL && *stop != 0) || (until_lost && lost)) {
+            return reached;
         }
         if (now_ms >= beat_ms) {
             contact_tell(contacts, count, AGENT_BEAT);
             beat_ms = now_ms + BEAT_MS;
-        }
-        for (unsigned i = 0; i < count; i++) {
-            /* poll() ignores negative descriptors. */
-            polled[i] = (struct pollfd){
-                .fd = contacts[i].state < CONTACT_ENDED ? contacts[i].out : -1, .events = POLLIN};
         }
         if (poll(polled, count, (int)(beat_ms - now_ms)) > 0) {
             for (unsigned i = 0; i < count; i++) {
@@ -192,9 +175,7 @@ static bool wait_for(struct contact *contacts, unsigned count, enum contact_stat
                 }
             }
         }
-        now_ms = clock_monotonic_ms();
     }
-    return true;
 }
 
 bool contact_wait(struct contact *contacts, unsigned count, enum contact_state state,

@@ -1,5 +1,5 @@
-/* Checks, begins and ends each kind of fault on this machine, as act.h describes. firewall_remove()
- * ends the faults of the network and of DNS. Thread: one. */
+/* Checks, begins and ends each kind of fault on this machine, for the table in agent.c.
+ * firewall_remove() ends the faults of the network and of DNS. Thread: one. */
 #ifndef QH_CHAOS_KINDS_H
 #define QH_CHAOS_KINDS_H
 

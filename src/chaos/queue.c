@@ -38,14 +38,12 @@ struct queue {
 
 /* ---- messages ---- */
 
-struct message {
-    union {
-        struct nlmsghdr head;
-        char bytes[MESSAGE_ROOM];
-    };
+union message {
+    struct nlmsghdr head;
+    char bytes[MESSAGE_ROOM];
 };
 
-static void begin_message(struct message *message, const struct queue *queue, unsigned type,
+static void begin_message(union message *message, const struct queue *queue, unsigned type,
                           bool answer)
 {
     struct nfgenmsg *part = (struct nfgenmsg *)(message->bytes + NLMSG_HDRLEN);
@@ -59,7 +57,7 @@ static void begin_message(struct message *message, const struct queue *queue, un
     part->res_id = htons(queue->number);
 }
 
-static void add(struct message *message, unsigned type, const void *value, size_t size)
+static void add(union message *message, unsigned type, const void *value, size_t size)
 {
     struct nlattr *attribute = (struct nlattr *)(message->bytes + message->head.nlmsg_len);
 
@@ -69,15 +67,15 @@ static void add(struct message *message, unsigned type, const void *value, size_
     message->head.nlmsg_len += (uint32_t)NLMSG_ALIGN(ATTRIBUTE_HEAD_SIZE + size);
 }
 
-static bool send_message(const struct queue *queue, const struct message *message)
+static bool send_message(const struct queue *queue, const union message *message)
 {
     return send(queue->fd, message, message->head.nlmsg_len, 0) == (ssize_t)message->head.nlmsg_len;
 }
 
 /* Send a message and wait for the kernel's acknowledgement. */
-static enum qh_err ask(const struct queue *queue, const struct message *message)
+static enum qh_err ask(const struct queue *queue, const union message *message)
 {
-    struct message answer;
+    union message answer;
     const struct nlmsgerr *error = (const struct nlmsgerr *)(answer.bytes + NLMSG_HDRLEN);
     ssize_t size;
 
@@ -105,7 +103,7 @@ static QH_RESULT bind_queue(const struct queue *queue)
         .copy_range = htonl(1), .copy_mode = sized ? NFQNL_COPY_PACKET : NFQNL_COPY_META};
     const uint32_t length = htonl(QUEUE_PACKETS_MAX);
     const uint32_t flags = htonl(NFQA_CFG_F_FAIL_OPEN | (sized ? 0 : NFQA_CFG_F_GSO));
-    struct message message;
+    union message message;
     enum qh_err err;
 
     begin_message(&message, queue, NFQNL_MSG_CONFIG, true);
@@ -184,7 +182,7 @@ static uint64_t clock_us(void)
 static void send_verdict(const struct queue *queue, unsigned type, uint32_t id, uint32_t action)
 {
     const struct nfqnl_msg_verdict_hdr verdict = {.verdict = htonl(action), .id = htonl(id)};
-    struct message message;
+    union message message;
 
     begin_message(&message, queue, type, false);
     add(&message, NFQA_VERDICT_HDR, &verdict, sizeof(verdict));
