@@ -18,9 +18,7 @@ libqh_history_a_SOURCES = \
 	src/history/pins.c src/history/pins.h \
 	src/history/record.c src/history/record.h \
 	src/history/remote.c src/history/remote.h \
-	src/history/report.c src/history/report.h src/history/report_private.h \
-	src/history/report_style.c \
-	src/history/report_time.c \
+	src/history/report.c src/history/report.h \
 	src/history/run.c src/history/run.h \
 	src/history/signatures.c \
 	src/history/splitmix.h \
