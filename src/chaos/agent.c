@@ -311,10 +311,11 @@ struct undo_active {
 };
 
 /* Look at the active faults of the node of @task. */
-static struct undo_active undo_find(const char *folder, const struct task *task)
+static struct undo_active undo_find(const struct task *task)
 {
+    char folder[RECORD_PATH_ROOM];
+    DIR *records = record_folder(folder) == QH_OK ? opendir(folder) : NULL;
     struct undo_active active = {false, false};
-    DIR *records = opendir(folder);
     struct fault fault;
 
     while (next_record(records, task, &fault) != NULL) {
@@ -325,28 +326,6 @@ static struct undo_active undo_find(const char *folder, const struct task *task)
         (void)closedir(records);
     }
     return active;
-}
-
-/* If one fault cannot be undone, the other faults are still undone. */
-static QH_RESULT undo_run(const char *folder, const struct task *task, unsigned *count,
-                          char ret_error[UNDO_ERROR_ROOM])
-{
-    DIR *records = opendir(folder);
-    enum qh_err worst = QH_OK;
-    struct fault fault;
-
-    for (const char *name; (name = next_record(records, task, &fault)) != NULL;) {
-        if (task->every_kind || fault.kind == task->fault.kind) {
-            enum qh_err err = end_one(folder, name, ret_error);
-
-            *count += err == QH_OK ? 1 : 0;
-            worst = err != QH_OK ? err : worst;
-        }
-    }
-    if (records != NULL) {
-        (void)closedir(records);
-    }
-    return worst;
 }
 
 /* ---- tasks ---- */
@@ -404,9 +383,7 @@ static int hold_fault(struct site *site, int signals)
 
 static int do_fault(struct site *site, int signals)
 {
-    char folder[RECORD_PATH_ROOM];
-
-    if (record_folder(folder) == QH_OK && undo_find(folder, site->task).same_kind) {
+    if (undo_find(site->task).same_kind) {
         return answer_failed("such a fault lasts already: `quadhsm-chaos undo` ends it");
     }
     if (act_check(site, site->task->fault.kind) != QH_OK) {
@@ -425,10 +402,9 @@ static int do_fault(struct site *site, int signals)
 /* Report which faults this host cannot apply and why, and the node's peer addresses. */
 static int do_look(struct site *site)
 {
-    char network[SITE_NETWORK_ROOM], folder[RECORD_PATH_ROOM];
+    char network[SITE_NETWORK_ROOM];
     const struct node_config *config = site->config;
     json_t *cannot = json_object();
-    bool lasts;
     pid_t pid = site_pid(site);
 
     for (unsigned kind = 0; site->task->every_kind && kind < FAULT_KINDS; kind++) {
@@ -438,32 +414,43 @@ static int do_look(struct site *site)
         }
     }
     site_network(site, network);
-    lasts = record_folder(folder) == QH_OK && undo_find(folder, site->task).takes_node;
     answer(json_pack("{s:s, s:s, s:i, s:s, s:s, s:i, s:s, s:s, s:b, s:o, s:s, s:i}", "state",
                      "ended", "version", version_text(), "pid", (int)pid, "region", config->region,
                      "host", config->peer_advertise.host, "port", (int)config->peer_advertise.port,
-                     "source", config->peer_source, "network", network, "lasts", (int)lasts,
-                     "cannot", cannot, "client_host", config->client_advertise.host, "client_port",
+                     "source", config->peer_source, "network", network, "lasts",
+                     (int)undo_find(site->task).takes_node, "cannot", cannot, "client_host",
+                     config->client_advertise.host, "client_port",
                      (int)config->client_advertise.port));
     return EXIT_SUCCESS;
 }
 
+/* If one fault cannot be undone, the other faults are still undone. */
 static int do_undo(const struct task *task)
 {
-    char folder[RECORD_PATH_ROOM];
-    char error[UNDO_ERROR_ROOM];
-    unsigned count = 0;
+    char folder[RECORD_PATH_ROOM], error[UNDO_ERROR_ROOM];
     enum qh_err err = record_folder(folder);
+    DIR *records = err == QH_OK ? opendir(folder) : NULL;
+    struct fault fault;
+    int count = 0;
 
     if (err != QH_OK) {
         (void)snprintf(error, sizeof(error), "%s: %s", folder, err_message(err));
-    } else {
-        err = undo_run(folder, task, &count, error);
+    }
+    for (const char *name; (name = next_record(records, task, &fault)) != NULL;) {
+        if (task->every_kind || fault.kind == task->fault.kind) {
+            enum qh_err last = end_one(folder, name, error);
+
+            count += last == QH_OK ? 1 : 0;
+            err = last != QH_OK ? last : err;
+        }
+    }
+    if (records != NULL) {
+        (void)closedir(records);
     }
     if (err != QH_OK) {
         return answer_failed(error);
     }
-    answer(json_pack("{s:s, s:i}", "state", "ended", "undone", (int)count));
+    answer(json_pack("{s:s, s:i}", "state", "ended", "undone", count));
     return EXIT_SUCCESS;
 }
 
