@@ -38,7 +38,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/http/health.c src/gateway/http/health.h \
 	src/gateway/http/message.c src/gateway/http/message.h \
 	src/gateway/http/server.c src/gateway/http/server.h \
-	src/gateway/transit/auth.c src/gateway/transit/auth.h \
+	src/gateway/transit/auth.c \
 	src/gateway/transit/batch.c src/gateway/transit/batch.h \
 	src/gateway/transit/call.c src/gateway/transit/call.h \
 	src/gateway/transit/cipher.c \

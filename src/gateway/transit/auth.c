@@ -1,6 +1,4 @@
 /* The logins by a client certificate and by a JWT, and what a token can ask about itself. */
-#include "gateway/transit/auth.h"
-
 #include <pthread.h>
 #include <sodium.h>
 #include <string.h>

@@ -7,7 +7,6 @@
 #include "base/tags.h"
 #include "client/api/conditional.h"
 #include "client/api/latest.h"
-#include "gateway/transit/auth.h"
 #include "gateway/transit/kind.h"
 #include "gateway/transit/operations.h"
 

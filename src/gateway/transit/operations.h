@@ -32,6 +32,13 @@ struct quadhsm_attribute deletion_tags(struct call *call, const struct quadhsm_o
 void tools_random(struct call *call);
 void tools_hash(struct call *call);
 
+/* The token in X-Vault-Token, or else the bearer token. It is empty if there is none. */
+struct bytes auth_token(const struct message *message);
+/* The cluster stores nothing about a session token, so only the gateway at which it has revoked
+ * itself knows, and only until its restart. */
+bool auth_is_revoked(const struct gateway *gateway, struct bytes token);
+/* Fail the call unless a node confirms that its cached login still holds. Thread: a worker. */
+bool auth_confirm(struct call *call);
 void auth_login(struct call *call);
 void auth_login_jwt(struct call *call);
 void auth_lookup(struct call *call);

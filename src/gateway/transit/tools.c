@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/number.h"
-#include "gateway/transit/auth.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/operations.h"
 

@@ -8,9 +8,9 @@
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
 #include "gateway/http/health.h"
-#include "gateway/transit/auth.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/group.h"
+#include "gateway/transit/operations.h"
 #include "gateway/transit/router.h"
 
 #define STACK_WIPE_SIZE 32768u /* bytes of a worker's stack that an operation can have used */
