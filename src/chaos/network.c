@@ -2,7 +2,6 @@
  * other traffic on the host are not affected. */
 #include "chaos/kinds.h"
 
-#include <arpa/inet.h>
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>

@@ -18,7 +18,6 @@
 #include "gateway/core/identity.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/logins.h"
-#include "gateway/core/stats.h"
 #include "gateway/core/wipe.h"
 #include "gateway/core/work.h"
 #include "gateway/monitor.h"

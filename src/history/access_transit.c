@@ -13,7 +13,6 @@
 
 #include "base/base64.h"
 #include "base/os/file.h"
-#include "base/scoped.h"
 #include "history/remote.h"
 
 #define PERIOD_BASE_S (365u * 86400u)
@@ -150,7 +149,7 @@ static void write_value(struct access *access, struct line_call *call, const cha
                         const char *more)
 {
     char body[BODY_ROOM];
-    SCOPED(json_decrefp) json_t *data = NULL;
+    json_auto_t *data = NULL;
 
     (void)snprintf(body, sizeof body, "{%s\"auto_rotate_period\":%" PRIu64 "}", more,
                    period_of(call->value));
@@ -177,7 +176,7 @@ static void transit_change(struct access *access, union access_object object,
 static void transit_read(struct access *access, struct line_call *call,
                          union access_object *ret_object)
 {
-    SCOPED(json_decrefp) json_t *data = ask(access, call, "keys/", call->key, "", "");
+    json_auto_t *data = ask(access, call, "keys/", call->key, "", "");
 
     if (data != NULL) {
         call->count = 1;
@@ -198,8 +197,7 @@ static bool is_of_process(const struct access *access, const json_t *name, struc
 static void transit_list(struct access *access, struct line_call *call,
                          union access_object *ret_objects)
 {
-    SCOPED(json_decrefp)
-    json_t *list = ask(access, call, "keys", (struct tag){0}, "?list=true", "");
+    json_auto_t *list = ask(access, call, "keys", (struct tag){0}, "?list=true", "");
     const json_t *names = json_object_get(list, "keys");
 
     for (size_t i = 0; i < json_array_size(names) && call->found_count < LINE_FOUND_MAX &&
@@ -226,7 +224,7 @@ static void transit_sign(struct access *access, union access_object object, cons
     const size_t skip = sizeof SIGNATURE_PREFIX - 1;
     char body[BODY_ROOM], input[2 * LINE_DATA_ROOM];
     const char *text;
-    SCOPED(json_decrefp) json_t *answer = NULL;
+    json_auto_t *answer = NULL;
 
     (void)object;
     (void)snprintf(
@@ -278,7 +276,7 @@ static void transit_rotate(struct access *access, struct line_call *call,
 static void transit_verify(struct access *access, const struct access_proof *proof,
                            struct line_call *call)
 {
-    SCOPED(json_decrefp) json_t *answer = ask_about_value(access, call, proof->text);
+    json_auto_t *answer = ask_about_value(access, call, proof->text);
 
     if (answer != NULL && !json_is_true(json_object_get(answer, "valid"))) {
         call->outcome = LINE_INVALID;

@@ -2,8 +2,6 @@
 #include "history/finding.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <time.h>
 
 #include "base/text.h"
 

@@ -108,7 +108,7 @@ static void print_json(const struct check *check, const struct pauses *pauses)
     static const char *const names[] = {
         [CHECK_CORRECT] = "correct", [CHECK_WRONG] = "wrong", [CHECK_UNDECIDED] = "undecided"};
     json_t *list = json_array();
-    SCOPED(json_decrefp) json_t *object = NULL;
+    json_auto_t *object = NULL;
 
     for (unsigned i = 0; i < check->findings.count; i++) {
         (void)json_array_append_new(list, finding_json(check->trace, &check->findings.list[i]));

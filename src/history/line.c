@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/scoped.h"
 #include "client/quadhsm.h"
 
 static const char *const operations[LINE_OPERATIONS] = {
@@ -146,7 +145,7 @@ static void put_run(json_t *object, const struct line_run *run)
 
 QH_RESULT line_write(const struct line *line, char ret_text[LINE_SIZE_MAX], size_t *ret_size)
 {
-    SCOPED(json_decrefp) json_t *object = json_object();
+    json_auto_t *object = json_object();
     size_t size;
 
     if (object == NULL) {
@@ -364,7 +363,7 @@ static void get_run(struct reader *reader, struct line_run *run)
 QH_RESULT line_read(const char *text, size_t size, struct line *ret_line, const char **ret_why)
 {
     json_error_t error;
-    SCOPED(json_decrefp) json_t *object = json_loadb(text, size, JSON_REJECT_DUPLICATES, &error);
+    json_auto_t *object = json_loadb(text, size, JSON_REJECT_DUPLICATES, &error);
     struct reader reader = {.object = object};
 
     if (object == NULL) {

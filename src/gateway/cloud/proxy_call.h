@@ -8,7 +8,6 @@
 #include <jansson.h>
 
 #include "gateway/core/logins.h"
-#include "gateway/core/port.h"
 #include "gateway/core/wipe.h"
 
 #define PROXY_CALL_MESSAGE_ROOM 512u /* AWS takes no longer message */

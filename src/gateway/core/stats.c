@@ -2,7 +2,6 @@
 #include "gateway/core/stats.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "gateway/core/identity.h"
