@@ -267,9 +267,9 @@ static void on_timer(uv_timer_t *timer)
 static void authenticate(struct request *request)
 {
     struct proxy *proxy = request->proxy;
+    bool signs = proxy->cloud->verify != NULL;
     const struct logins_claim claim = {.link = server_link(request->exchange),
-                                       .scope =
-                                           proxy->cloud->verify != NULL ? &request->scope : NULL};
+                                       .scope = signs ? &request->scope : NULL};
     enum qh_err err;
 
     request->login = logins_find(proxy->gateway->logins, &claim);

@@ -7,8 +7,6 @@
 #ifndef QH_GATEWAY_CORE_LOGINS_H
 #define QH_GATEWAY_CORE_LOGINS_H
 
-#include <openssl/ssl.h>
-
 #include "client/api/credential.h"
 #include "gateway/core/port.h"
 

@@ -40,8 +40,8 @@ struct server_answer {
 };
 
 /* After port_stop(), each connection closes after its next answer.
- * Errors: those of port_open(). Owns: the server lives as long as the process, and so must @hooks.
- */
+ * Errors: those of port_open().
+ * Owns: the server lives as long as the process, and so must @hooks. */
 QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port *config,
                       struct server_hooks *hooks, void **ret_state);
 

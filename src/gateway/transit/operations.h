@@ -1,5 +1,5 @@
 /* The operations of the table in router.c. Each reads the call's input, and either fails the call
- * or gives it a result. Thread: as the route's access says. */
+ * or gives it a result. Thread: as the route's access says; the helpers run on any. */
 #ifndef QH_GATEWAY_TRANSIT_OPERATIONS_H
 #define QH_GATEWAY_TRANSIT_OPERATIONS_H
 
