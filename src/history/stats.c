@@ -49,8 +49,8 @@ static QH_RESULT count_call(struct stats *stats, const struct trace_call *call)
 {
     struct stats_series *series = &stats->series[group_of(call)];
     struct stats_client *client = &stats->clients[call->client];
-    uint64_t length_us = stats->end_us - stats->start_us + 1,
-             took_us = call->end_us - call->start_us;
+    uint64_t length_us = stats->end_us - stats->start_us + 1;
+    uint64_t took_us = call->end_us - call->start_us;
     size_t bin = (size_t)((call->end_us - stats->start_us) * STATS_BINS / length_us);
 
     if (!ARRAY_GROW(client->took_us, client->calls) ||
@@ -104,10 +104,9 @@ static void sum_up(struct stats_client *client)
 
 QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats)
 {
-    struct stats stats = {.clients =
-                              calloc((size_t)trace->clients.count + 1, sizeof *stats.clients),
-                          .client_count = trace->clients.count};
+    struct stats stats = {.client_count = trace->clients.count};
 
+    stats.clients = calloc((size_t)trace->clients.count + 1, sizeof *stats.clients);
     if (stats.clients == NULL) {
         return QH_ENOMEM;
     }
