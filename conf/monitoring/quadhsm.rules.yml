@@ -388,7 +388,7 @@ groups:
           min by (cluster) (quadhsm_audit_held_events / quadhsm_audit_officer_events_max) >= 0.8
         labels: {severity: warning}
         annotations:
-          summary: Older events of security officers fill {{ $value | humanizePercentage }} of their limit, at which their changes stop
+          summary: Older security officer events fill {{ $value | humanizePercentage }} of their limit, at which their changes stop
           action: See who caused them with "quadhsm audit list --role so". Then raise "quadhsm cluster limits --audit-officer-events N".
 
       - alert: QuadhsmRoleLocked

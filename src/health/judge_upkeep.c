@@ -282,13 +282,13 @@ static void judge_export(const struct judge *judge)
     if (trail->lost > 0) {
         finding = ADD(judge, FINDING_AUDIT, FINDING_WARNING,
                       "events that were never exported have left the audit trail: %" PRIu64
-                      "; only those of officers are kept",
+                      "; only officer events are kept",
                       trail->lost);
         findings_brief(finding, "unexported events were dropped");
     } else if (100u * trail->unexported >=
                judge->limits->full_percent.warning * trail->events_max) {
         finding = ADD(judge, FINDING_AUDIT, FINDING_WARNING,
-                      "%" PRIu64 " events of the audit trail were never exported, and it "
+                      "%" PRIu64 " audit events were never exported, and the trail "
                       "drops the oldest ones above %" PRIu64,
                       trail->unexported, trail->events_max);
         findings_brief(finding, "the audit trail needs an export");
@@ -312,7 +312,7 @@ static void judge_held(const struct judge *judge)
         findings_advise(
             ADD(judge, FINDING_AUDIT, level,
                 "the audit trail has %" PRIu64 " of %" PRIu64
-                " older events of security officers, %s their changes without an "
+                " older security officer events, %s their changes without an "
                 "approval are refused",
                 trail->so_events, trail->officer_events_max, full ? "so" : "and at the limit"),
             "see who caused them with `quadhsm audit list --role so`, then raise the limit with "

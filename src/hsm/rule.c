@@ -57,7 +57,7 @@ const struct rule rule_table[RULE_COUNT] = {
      .kind = RULE_NUMBER, .larger_is_stricter = true,
      .min = 224, .max = 521, .unit = " bits",
      .argument = "BITS", .help = "the minimum size of elliptic-curve keys, or none",
-     .refusal = "the least size of keys on curves is 224 to 521 bits"},
+     .refusal = "the minimum size for curve keys is 224 to 521 bits"},
 
     {.option = "login", .json = "login_s", FIELD(login_s),
      .kind = RULE_DURATION, .min = 60, .max = RULES_LOGIN_MAX_S,
@@ -68,7 +68,7 @@ const struct rule rule_table[RULE_COUNT] = {
     {.option = "audit", .json = "audit", FIELD(uses),
      .kind = RULE_CHOICE, .choices = audit_choices,
      .argument = "nothing|failures|counts|all",
-     .help = "which uses of keys are audited: nothing, failures, counts or all",
+     .help = "which key uses are audited: nothing, failures, counts or all",
      .syntax = "nothing, failures, counts or all",
      .refusal = "this node does not know the detail of the audit trail"},
 

@@ -108,7 +108,7 @@ run trail_export first
 check "after an export it is accepted" officer cluster limits --audit-events 100 --audit-officer-events 1000
 run data_make 80 1
 check "the status warns before unexported events are dropped" \
-    soon prints 'events of the audit trail were never exported' "$quadhsm" cluster status
+    soon prints 'audit events were never exported' "$quadhsm" cluster status
 run nodes_catch_up alpha beta
 check_refused "the check names the command" 1 "quadhsm audit export" "$quadhsm" cluster check
 run officer audit export "$work/filtered" --role so

@@ -128,7 +128,8 @@ static int read_add(struct cli *cli, Quadhsm__CredentialAdd *add)
         return status;
     }
     if (add->role != QUADHSM__ROLE__ROLE_CO && add->role != QUADHSM__ROLE__ROLE_CU) {
-        return output_misuse(&cli->output, "only users of co and cu have credentials");
+        return output_misuse(&cli->output,
+                             "only crypto officers and crypto users have credentials");
     }
     if (options_maybe_text(&cli->options, "overlap") != NULL &&
         options_maybe_text(&cli->options, "replace") == NULL) {

@@ -1,4 +1,4 @@
-/* `quadhsm role`: the PINs of a partition's roles. */
+/* `quadhsm role`: the PIN of each partition role. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -479,7 +479,7 @@ static int run_reset(struct cli *cli)
 static const struct option_spec init_options[] = {
     OPT_PARTITION,
     ROLE_OPTION("po|co|cu"),
-    PIN_OPTION("po's PIN, to set that of co or cu (-: standard input)"),
+    PIN_OPTION("po's PIN, to set the co or cu PIN (-: standard input)"),
     NEW_PIN_OPTION,
     OVERLAP_OPTION,
     SHARE_INPUT_OVERRIDE("recovery"),
@@ -513,7 +513,7 @@ static const struct option_spec reset_options[] = {
 
 const struct command role_commands[] = {
     {"role", "init", "", 0, 0, "Set a role's first PIN, or a new one.",
-     "The security officer sets the PIN of po (--password-file). po sets the PINs of co and cu\n"
+     "The security officer sets the po PIN (--password-file). po sets the co and cu PINs\n"
      "(--pin-file). The old PIN is not needed. All logins with it end at once, or\n"
      "after --overlap.",
      "quadhsm role init --partition payments --role co", init_options, cli_so_options, run_init},

@@ -200,7 +200,8 @@ static int set_program(struct cli *cli, bool change)
         return status;
     }
     if (set.role != QUADHSM__ROLE__ROLE_CO && set.role != QUADHSM__ROLE__ROLE_CU) {
-        return output_misuse(&cli->output, "a program is a user of co or cu");
+        return output_misuse(&cli->output,
+                             "a program is a crypto officer (co) or a crypto user (cu)");
     }
     for (unsigned i = 0; (gateway = options_many(&cli->options, "gateway", i)) != NULL; i++) {
         gateways[set.n_gateways++] = wire_borrow(gateway);
@@ -409,8 +410,7 @@ static int run_list(struct cli *cli)
 
 #define ROLE_OPTION OPT_REQUIRED("role", "so|auditor|monitor|po|co|cu", "the user's role")
 #define PARTITION_OPTION OPT_TEXT("partition", "P", "the partition of po, co or cu")
-#define PIN_OPTION \
-    OPT_TEXT("pin-file", "FILE", "po's PIN, for users of co and cu (-: standard input)")
+#define PIN_OPTION OPT_TEXT("pin-file", "FILE", "po's PIN, for co and cu users (-: standard input)")
 #define NEW_PASSWORD_OPTION               \
     OPT_TEXT("new-password-file", "FILE", \
              "the user's new password (-: the next line of standard input)")
@@ -464,8 +464,8 @@ static const struct option_spec list_options[] = {
 
 const struct command user_commands[] = {
     {"user", "add", "NAME", 1, 1, "Add a named user to a role.",
-     "The security officer adds users of so, auditor, monitor and po. A partition's officer adds\n"
-     "users of co and cu. A user has a password, a key, or both. With --key, the private key\n"
+     "The security officer adds so, auditor, monitor and po users. A partition officer adds\n"
+     "co and cu users. A user has a password, a key, or both. With --key, the private key\n"
      "stays with the user, who logs in with --user NAME --user-key KEY.\n"
      "--key names the user's certificate or public key.\n\n"
      "With --gateway or --program, the user is a program's and has neither. It logs in with\n"

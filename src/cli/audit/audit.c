@@ -56,14 +56,14 @@ static const struct option_spec receipt_options[] = {
 
 static const struct option_spec verify_options[] = {
     PUBLIC_KEY_OPTION,
-    OPT_MANY("without", "NODE", "accept that the uses of keys at this node are missing"),
+    OPT_MANY("without", "NODE", "accept that this node's key uses are missing"),
     OPT_END,
 };
 
 const struct command audit_commands[] = {
     {"audit", "list", "", 0, 0, "Show who changed what, who used which key, and what was refused.",
-     "Each event is checked before it is shown. Uses of keys come from all nodes that answer.\n\n"
-     "The exit status is 1 if events of a node are missing or were changed. The command\n"
+     "Each event is checked before it is shown. Key uses come from all nodes that answer.\n\n"
+     "The exit status is 1 if a node's events are missing or were changed. The command\n"
      "prints while it reads. If it fails after that has begun, its JSON has no closing\n"
      "bracket.",
      "quadhsm audit list --since 7d --refused", audit_filter_options, cli_so_options,

@@ -286,7 +286,7 @@ const struct command doctor_commands[] = {
          "Checks for good health, a recovery secret, a recent backup with all keys, the retention\n"
          "of deleted keys, a spare security officer, a third place, unlock keys that are off the\n"
          "data disks and outlast a reboot, and the same timing on all nodes.\n"
-         "Prints the commands that cure each lack, and changes nothing. The exit status is 1 if\n"
+         "Prints the commands that fix each problem, and changes nothing. The exit status is 1 if\n"
          "something is lacking or cannot be checked.\n"
          "\n"
          "Use an administrator's client. A login is needed only to count the officers of nodes\n"

@@ -218,7 +218,7 @@ static const struct option_spec limits_options[] = {
     OPT_NUMBER("audit-events", "N", AUDIT_RETENTION_MIN, AUDIT_RETENTION_MAX,
                "keep the newest N events in the audit trail (100 to 1000000; at first 200000)"),
     OPT_NUMBER("audit-officer-events", "N", AUDIT_RETENTION_MIN, AUDIT_RETENTION_MAX,
-               "keep N older events of officers (100 to 1000000; at first 100000)"),
+               "keep N older officer events (100 to 1000000; at first 100000)"),
     OPT_FLAG("drop-unexported", "let a lower limit drop events that were never exported"),
     OPT_END,
 };
@@ -335,7 +335,7 @@ const struct command cluster_commands[] = {
      "Partitions and objects are counted as far as this client may see them.\n\n"
      "A new cluster allows a store of 1536 MiB. Beyond its limit, objects are neither made\n"
      "nor changed, but deleting and all administration work at any size. The older events\n"
-     "that are kept are those of security officers and of partitions' officers. A lower\n"
+     "that are kept are security officer events and partition officer events. A lower\n"
      "limit of the audit trail is refused if no export has the events that it would drop.",
      "quadhsm cluster limits --partitions 20", limits_options, cli_so_options, cluster_run_limits},
     {.run = NULL},

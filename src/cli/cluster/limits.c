@@ -95,9 +95,9 @@ static void print_limits(const struct output *output, const struct facts *view)
          (uint64_t)STORE_SIZE_MAX_MIB << 20, true},
         {"audit_events", "events in the audit trail", trail->events, trail->events_max,
          AUDIT_RETENTION_MAX, false},
-        {"audit_so_events", "older events of security officers", trail->so_events,
+        {"audit_so_events", "older security officer events", trail->so_events,
          trail->officer_events_max, AUDIT_RETENTION_MAX, false},
-        {"audit_po_events", "older events of partitions' officers", trail->po_events,
+        {"audit_po_events", "older partition officer events", trail->po_events,
          trail->officer_events_max, AUDIT_RETENTION_MAX, false},
     };
     size_t count = sizeof(limits) / sizeof(limits[0]);

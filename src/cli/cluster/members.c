@@ -35,12 +35,12 @@ static void tell_uses(const struct cli *cli, const struct facts_node *node)
 {
     if (node_kind_serves(node->kind) && node->left_out) {
         output_aside(&cli->output, "",
-                     "  %-7s exports no longer read its record of the uses of keys: keep its data "
+                     "  %-7s exports no longer read its usage log: keep its data "
                      "directory if you need that record",
                      "audit");
     } else if (node_kind_serves(node->kind)) {
         output_aside(&cli->output, "",
-                     "  %-7s its record of the uses of keys goes with it, unless it was exported: "
+                     "  %-7s its usage log goes with it, unless it was exported: "
                      "%srun `quadhsm audit export FILE` first",
                      "audit", node->connected ? "" : "if it can still be started, start it and ");
     }

@@ -53,8 +53,7 @@ static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *l
         ATTRLIST(quadhsm_text(CKA_LABEL, label), quadhsm_bytes(CKA_ID, id.bytes, id.size),
                  quadhsm_flag(CKA_TOKEN, true));
     OBJECT_SCOPED struct quadhsm_object *made = NULL;
-    struct progress *progress =
-        progress_begin(&cli->output, false, "making a pair of keys to wrap with");
+    struct progress *progress = progress_begin(&cli->output, false, "making a wrapping key pair");
     int err = transfer_generate(token, bits, both, ret_public, &made);
 
     progress_end(progress);

@@ -456,7 +456,7 @@ int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_r
 {
     static const struct cli_advice as_cu[] = {
         {QH_EPERM, "the command has acted as cu; if it needs co, run `quadhsm login --role co`, or "
-                   "give the PIN or a user of co"},
+                   "log in as a crypto officer"},
         {QH_OK, NULL},
     };
     const Quadhsm__Role *both = LOGIN_ROLES(LOGIN_ROLE(CO), LOGIN_ROLE(CU));

@@ -73,7 +73,7 @@ int transfer_begin(struct cli *cli, struct quadhsm_token *token, struct transfer
         err = (int)open_public(transfer);
     }
     if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "making a pair of keys for the transfer%s",
+        return cli_fail(cli, err, "making a key pair for the transfer%s",
                         err == QUADHSM_EMECHANISM
                             ? ", which needs CKM_RSA_PKCS_KEY_PAIR_GEN and CKM_RSA_AES_KEY_WRAP"
                             : "");

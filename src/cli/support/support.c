@@ -187,7 +187,7 @@ const struct command support_commands[] = {
      "  metrics.txt    the node's metrics, if it has metrics.local\n"
      "  system.txt     kernel, memory, disks, clock, the daemon's limits,\n"
      "                 and the names and sizes of the node's files\n\n"
-     "It has no keys, PINs, passwords or labels of keys, and a log with a private key is\n"
+     "It has no keys, PINs, passwords or key labels, and a log with a private key is\n"
      "left out. It has addresses and the names of clients, users, partitions and machines.\n"
      "Read it before you send it.",
      "quadhsm support --out support.tar.gz", support_options, NULL, run_support},

@@ -86,7 +86,7 @@ void audit_output_free(struct audit_output *output)
 static void tell(struct loss *loss, const char *where, uint64_t now_ms)
 {
     if (loss->lines > 0) {
-        log_warning("events of the audit trail did not reach %s: %s; lost=%" PRIu64
+        log_warning("audit events did not reach %s: %s; lost=%" PRIu64
                     "; `quadhsm audit export` has them",
                     where, strerror(loss->errnum), loss->lines);
         loss->told_ms = now_ms;

@@ -13,7 +13,7 @@
 #include "wire/frame.h"
 
 const char approval_use_off[] =
-    "uses of this key need the approval of officers, and approvals are off: the security officer "
+    "using this key needs officer approval, but approvals are off: the security officer "
     "switches them on with quadhsm approval policy";
 
 /* ---- spending an approval ---- */

@@ -101,7 +101,7 @@ static QH_RESULT may_init(const struct request *request, enum hsm_role role,
         return request->ticket.role == HSM_ROLE_SO ? QH_OK : QH_EPERM;
     }
     if (role == HSM_ROLE_CO || role == HSM_ROLE_CU) {
-        *ret_detail = "the partition officer sets the PINs of co and cu: log in as po";
+        *ret_detail = "the partition officer sets the co and cu PINs: log in as po";
         return request->ticket.role == HSM_ROLE_PO ? QH_OK : QH_EPERM;
     }
     *ret_detail = "the security officer's password is changed with quadhsm role passwd";

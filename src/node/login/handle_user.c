@@ -49,7 +49,7 @@ static QH_RESULT may_manage(const struct request *request, enum hsm_role role,
         return QH_EINVAL;
     }
     if (role == HSM_ROLE_CO || role == HSM_ROLE_CU) {
-        *ret_detail = "the partition officer manages the users of co and cu: log in as po";
+        *ret_detail = "the partition officer manages the co and cu users: log in as po";
         return request->ticket.role == HSM_ROLE_PO ? QH_OK : QH_EPERM;
     }
     *ret_detail = "the security officer manages the users of this role: log in as so";

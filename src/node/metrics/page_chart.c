@@ -118,7 +118,7 @@ void page_chart_rates(FILE *out, const struct trend *trend)
 {
     double top = page_chart_top(highest(trend, rate));
 
-    begin(out, span_of(trend), "Uses of keys", "red: some failed", top, "a second");
+    begin(out, span_of(trend), "Key uses", "red: some failed", top, "a second");
     draw_line(out, trend, rate, top, "line");
     draw_failures(out, trend);
     end(out, span_of(trend));

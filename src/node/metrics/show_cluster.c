@@ -66,9 +66,9 @@ static void show_trail(const struct show *show)
         {"quadhsm_audit_unexported_events", "Events since the last export.", trail->unexported},
         {"quadhsm_audit_lost_events", "Those of them that have left the trail.", trail->lost},
         {"quadhsm_audit_held_events",
-         "Older events of security officers that are not dropped, because approvals are on.",
+         "Older security officer events that are not dropped, because approvals are on.",
          trail->held ? trail->so_events : 0},
-        {"quadhsm_audit_officer_events_max", "The limit of older events of officers.",
+        {"quadhsm_audit_officer_events_max", "The limit for older officer events.",
          trail->officer_events_max},
     };
 

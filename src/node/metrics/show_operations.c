@@ -65,7 +65,7 @@ static void show_queues(const struct show *show)
     const struct node_config *config = show->node->config;
 
     if (node_kind_serves(config->kind)) {
-        show_gauge(show, "quadhsm_connections", "Connections of clients to this node.",
+        show_gauge(show, "quadhsm_connections", "Client connections to this node.",
                    show->sample->connections);
         show_gauge(show, "quadhsm_connections_limit", "How many connections this node takes.",
                    config->connections_max);

@@ -130,7 +130,7 @@ static const char *explain(const struct part *part, enum qh_err err)
         return "an approval is for uses with at most 1 MiB of data each: sign a hash";
     }
     if (err == QH_EBUSY) {
-        return explain_text("too many long uses of keys are under way; a node allows %u for a "
+        return explain_text("too many multi-part operations are under way; a node allows %u for a "
                             "client, %u in total and %u MiB for their data: try again later",
                             STREAMS_CLIENT_MAX, STREAMS_MAX, STREAMS_KEPT_MAX >> 20);
     }

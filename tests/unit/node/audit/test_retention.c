@@ -611,9 +611,9 @@ START_TEST(the_owner_is_warned_before_and_after_unexported_events_are_dropped)
     add_blocks(HSM_ROLE_CO, 79, 1);
     ck_assert_str_eq(warning(), "");
     add(HSM_ROLE_CO, 1);
-    ck_assert_ptr_nonnull(strstr(warning(), "80 events of the audit trail were never exported"));
+    ck_assert_ptr_nonnull(strstr(warning(), "80 audit events were never exported"));
     add(HSM_ROLE_CO, 20);
-    ck_assert_ptr_nonnull(strstr(warning(), "100 events of the audit trail were never exported"));
+    ck_assert_ptr_nonnull(strstr(warning(), "100 audit events were never exported"));
     add(HSM_ROLE_CO, 1);
     ck_assert_ptr_nonnull(strstr(warning(), "never exported have left the audit trail: 1;"));
     ck_assert_int_eq(tell_exported(102), QH_EINVAL);
@@ -633,7 +633,7 @@ START_TEST(one_officer_cannot_push_out_events_while_approvals_are_on)
     add_blocks(HSM_ROLE_SO, LIMIT - 1, 1);
     add(HSM_ROLE_CO, LIMIT);
     export_and_tell();
-    ck_assert_ptr_nonnull(strstr(warning(), "99 of 100 older events of security officers"));
+    ck_assert_ptr_nonnull(strstr(warning(), "99 of 100 older security officer events"));
     ck_assert_int_eq(create("third"), QH_OK);
     ck_assert_int_eq(create("fourth"), QH_OK);
     add(HSM_ROLE_CO, 2 * LIMIT);
