@@ -203,7 +203,9 @@ run openssl req -x509 -key keyless.key -subj /CN=keyless -out keyless.crt
 run openssl req -new -key keyless.key -subj /CN=keyless -out keyless.csr
 check_refused "so is an authority for which anybody can sign" 1 "too weak" \
     in_team credential add rival --authority keyless.crt --common-name keyless.example
-check_refused "and such a client" 1 "sound key" officer client enroll keyless --csr keyless.csr --out keyless
+run openssl x509 -req -in keyless.csr -subj /CN=far.example -CA third.crt -CAkey third.key -outform DER -out keyless.der
+check_refused "nor does such a key log in below a sound authority" 1 "too weak" at gw chain keyless.der
+check_refused "no client gets it" 1 "sound key" officer client enroll keyless --csr keyless.csr --out keyless
 check "RSA of 112 bits of strength is not" in_team credential add rival --certificate strong.crt
 check_refused "a certificate without its issuers might overlap" 1 "all issuers" in_team credential add rival --certificate db.der
 run openssl req -x509 -key middle.key -subj /CN=Middle -config /dev/null -addext basicConstraints=critical,CA:TRUE -out cross.crt

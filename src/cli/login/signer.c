@@ -46,7 +46,7 @@ static int check_public(struct cli *cli, const char *name, struct bytes public_k
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&cli->output, err,
                                       "a user's key must be Ed25519, ECDSA on P-256, P-384 or "
-                                      "P-521, or RSA of 2048 to 8192 bits; `openssl genpkey "
+                                      "P-521, or sound RSA of 2048 to 8192 bits; `openssl genpkey "
                                       "-algorithm ed25519 -aes256 -out FILE` makes a key",
                                       "using the key %s", name);
 }

@@ -92,7 +92,8 @@ static const char *find_lack(X509 *cert, EVP_PKEY *key, uint64_t now_unix_s)
                "together";
     }
     if (!pki_key_accepted(key)) {
-        return "an authority's key is P-256, P-384, Ed25519, or RSA of 2,048 to 8,192 bits";
+        return "an authority needs a sound key: P-256, P-384, Ed25519, or RSA of 2,048 to 8,192 "
+               "bits";
     }
     if ((X509_get_extension_flags(cert) & EXFLAG_CA) == 0) {
         return "the certificate is no authority's: it needs the extension basicConstraints with "

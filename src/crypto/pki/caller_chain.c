@@ -121,6 +121,16 @@ bool caller_chain_is_authority(const struct caller_chain *chain)
     return is_authority;
 }
 
+static bool has_keyless(STACK_OF(X509) * path)
+{
+    bool found = false;
+
+    for (int i = 0; !found && i < sk_X509_num(path); i++) {
+        found = signer_is_keyless(X509_get0_pubkey(sk_X509_value(path, i)));
+    }
+    return found;
+}
+
 static bool find_end(STACK_OF(X509) * path, uint64_t now_unix_s, uint64_t *ret_until_unix_s)
 {
     ASN1_TIME *now = ASN1_TIME_set(NULL, (time_t)now_unix_s);
@@ -167,6 +177,8 @@ static int validate(const struct caller_chain *chain, X509 *anchor, uint64_t now
         if (X509_verify_cert(context) != 1) {
             code = X509_STORE_CTX_get_error(context);
             code = code != X509_V_OK ? code : X509_V_ERR_UNSPECIFIED;
+        } else if (strict && has_keyless(X509_STORE_CTX_get0_chain(context))) {
+            code = X509_V_ERR_CA_KEY_TOO_SMALL;
         } else {
             code = !strict || find_end(X509_STORE_CTX_get0_chain(context), now_unix_s,
                                        ret_until_unix_s)
@@ -185,6 +197,9 @@ const char *caller_chain_verify(const struct caller_chain *chain, struct bytes a
     PKI_CERT_SCOPED X509 *anchor = d2i_X509(NULL, &authority.base, (long)authority.size);
     int code = validate(chain, anchor, now_unix_s, ret_until_unix_s);
 
+    if (code == X509_V_ERR_CA_KEY_TOO_SMALL) {
+        return "a key in its chain is too weak";
+    }
     if (code == X509_V_ERR_INVALID_PURPOSE) {
         return "its key usage does not allow TLS clients (clientAuth)";
     }

@@ -131,6 +131,25 @@ START_TEST(a_key_for_which_anybody_can_sign_is_refused)
 }
 END_TEST
 
+/* y = 0, 1 and -1, with and without the sign of x */
+START_TEST(a_point_of_small_order_on_ed448_is_keyless)
+{
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "ED448");
+    uint8_t point[57] = {_i / 2 == 1};
+
+    ck_assert(!signer_is_keyless(key));
+    EVP_PKEY_free(key);
+    if (_i / 2 == 2) {
+        memset(point, 0xff, 56);
+        point[0] = point[28] = 0xfe;
+    }
+    point[56] = _i % 2 == 1 ? 0x80 : 0;
+    key = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED448, NULL, point, sizeof point);
+    ck_assert(signer_is_keyless(key));
+    EVP_PKEY_free(key);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("signer");
@@ -141,6 +160,7 @@ TEST_MAIN()
                         (int)(sizeof keys / sizeof keys[0]));
     tcase_add_test(signer, other_keys_are_refused);
     tcase_add_test(signer, a_key_for_which_anybody_can_sign_is_refused);
+    tcase_add_loop_test(signer, a_point_of_small_order_on_ed448_is_keyless, 0, 6);
     suite_add_tcase(suite, signer);
     return test_main(suite);
 }
