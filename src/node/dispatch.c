@@ -248,15 +248,20 @@ static struct verdict check_rate(const struct request *request,
 
 /* A drained node sends applications away. An administrator may reach no other node, and must be
  * able to end the drain. */
-static bool administers_drained(const struct request *request)
+static struct verdict check_node_for(const struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
-    const struct directory_node *self =
-        directory_node_by_name(directory, request->node->config->node);
-    const struct directory_client *client = directory_client(directory, request->fingerprint);
+    struct verdict verdict = check_node(request->node);
+    const struct directory_client *client;
+    const struct directory_node *self;
 
-    return request->origin == REQUEST_FROM_CLIENT && request->message->partition.len == 0 &&
-           self != NULL && self->drained && client != NULL && client->admin;
+    if (verdict.err != QH_ECANCELED || request->origin != REQUEST_FROM_CLIENT ||
+        request->message->partition.len > 0 || view_keyring(request->node->view) == NULL) {
+        return verdict;
+    }
+    self = directory_node_by_name(directory, request->node->config->node);
+    client = directory_client(directory, request->fingerprint);
+    return self != NULL && self->drained && client != NULL && client->admin ? allowed() : verdict;
 }
 
 static struct verdict authorize(struct request *request, const struct operation *operation)
@@ -264,7 +269,7 @@ static struct verdict authorize(struct request *request, const struct operation 
     const struct directory_partition *partition = NULL;
     const struct directory_client *client = NULL;
     const Quadhsm__Request__OpCase op = request->message->op_case;
-    struct verdict verdict = check_node(request->node);
+    struct verdict verdict = check_node_for(request);
 
     /* A drained node sends clients away, but a restarted member may need its key from there. */
     if (verdict.err == QH_ECANCELED && request->origin == REQUEST_FROM_JOINER &&
@@ -273,11 +278,10 @@ static struct verdict authorize(struct request *request, const struct operation 
     }
     /* No other node has its uses of keys, and they must be exported before it is removed. A client
      * that is sent away must learn where the others are. */
-    if (view_keyring(request->node->view) != NULL &&
-        ((op == QUADHSM__REQUEST__OP_USES_READ &&
+    if (((op == QUADHSM__REQUEST__OP_USES_READ &&
           (verdict.err == QH_ECANCELED || verdict.err == QH_EBUSY)) ||
-         (verdict.err == QH_ECANCELED &&
-          (op == QUADHSM__REQUEST__OP_ENDPOINTS || administers_drained(request))))) {
+         (op == QUADHSM__REQUEST__OP_ENDPOINTS && verdict.err == QH_ECANCELED)) &&
+        view_keyring(request->node->view) != NULL) {
         verdict = allowed();
     }
     if (verdict.err != QH_OK) {
@@ -409,7 +413,7 @@ static bool may_wait(struct request *request, const struct operation *operation)
     struct verdict verdict;
 
     view_enter();
-    verdict = local ? check_local_node(request->node) : check_node(request->node);
+    verdict = local ? check_local_node(request->node) : check_node_for(request);
     if (verdict.err == QH_OK && !local) {
         verdict = check_client(request, operation, &client);
     }

@@ -68,5 +68,6 @@ run soon prints "$net.99:7600" "$quadhsm" node list
 run soon node_is alpha drained
 rm -f "$work/admin/endpoints.cache"
 check "a drained node tells an administrator the status" prints drained "$quadhsm" cluster status
+check "and the approvals" "$quadhsm" approval list
 check "and ends its drain" officer node undrain alpha
 finish
