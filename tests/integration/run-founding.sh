@@ -110,7 +110,13 @@ check "a founder that has lost its data makes no second cluster" waits alpha "$n
 export QUADHSM_CONFIG=$owner/admin/beta.yaml
 sed "s/$net.1:/$net.2:/" "$owner/admin/client.yaml" >"$QUADHSM_CONFIG"
 run soon officer node replace alpha --yes --out "$work/token"
-check "an officer brings it back" node_control join alpha --token-file "$work/token"
+node_freeze beta
+process_start first "$quadhsm" node join --control "$(socket alpha)" --token-file "$work/token"
+run soon test -e "$work/alpha/identity"
+check_refused "a second join does not wait for the founder's questions" 1 "under way" \
+    node_control join alpha --token-file "$work/token"
+node_thaw beta
+check "an officer brings it back" process_wait first
 run lose_data omega
 check "a secret works once" waits omega "the token is unknown, used up"
 

@@ -322,8 +322,9 @@ bool founding_holds(struct request *request, void (*handler)(struct request *req
 {
     const struct control *control = request->node->control;
 
-    if (!control_is_booting(control) || !job_find(control, &founding_job)->busy ||
-        attempt.held != NULL) {
+    /* The first node never joins by itself, and is also busy while it only asks the others. */
+    if (prepared.index == 0 || !control_is_booting(control) ||
+        !job_find(control, &founding_job)->busy || attempt.held != NULL) {
         return false;
     }
     request_progress(request, "waiting for the node's own attempt to join");

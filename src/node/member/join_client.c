@@ -147,6 +147,10 @@ static void explain_handshake(const struct attempt *attempt)
     long verified = SSL_get_verify_result(attempt->ssl);
     char text[32];
 
+    if (SSL_want_read(attempt->ssl)) {
+        (void)snprintf(attempt->detail, attempt->detail_room, "the node gave no answer");
+        return;
+    }
     if (verified != X509_V_ERR_CERT_NOT_YET_VALID && verified != X509_V_ERR_CERT_HAS_EXPIRED) {
         (void)snprintf(attempt->detail, attempt->detail_room,
                        "TLS: %s; check that the token is from this cluster",
