@@ -46,7 +46,7 @@ QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port 
                       struct server_hooks *hooks, void **ret_state);
 
 const struct message *server_message(const struct exchange *exchange);
-/* The @data of the link is the server's hooks. */
+/* The link has the hooks of the server as its data. */
 const struct port_link *server_link(const struct exchange *exchange);
 
 /* Count the request as one of a stranger, before work is queued for it.
