@@ -84,6 +84,7 @@ include tests/history/Makefile.inc
 include tests/chaos/Makefile.inc
 include tests/wan/Makefile.inc
 include tests/package/Makefile.inc
+include tests/guides/Makefile.inc
 include tests/ports/Makefile.inc
 include tests/site/Makefile.inc
 endif

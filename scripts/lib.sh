@@ -51,6 +51,7 @@ host_packages=(openssh-client openssh-server systemd-container iptables e2fsprog
 tpm_packages=(swtpm tpm2-tools) # with the libraries that systemd-creds loads
 system_packages=(debootstrap xz-utils)
 deploy_packages=(prometheus python3-yaml)
+guides_packages=(sudo)
 portable_packages=(rpm debian-archive-keyring) # scripts/package --portable
 arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyring)
 windows_packages=(gcc-mingw-w64-x86-64-win32 debian-archive-keyring perl xz-utils zip) # scripts/package --windows

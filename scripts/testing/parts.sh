@@ -73,6 +73,8 @@ row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run
 row package long wait with_packages cluster,host,system,debian,deploy \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
 row package long wait with_packages cluster,containers,system,debian '' tests/containers/run-podman.sh
+row guides long wait with_packages cluster,guides,host,interop,gateway,kmip,clouds,grpc,monitoring,tpm,debian \
+    'the text of the guides, on the installed packages; needs root' 'tests/guides/*'
 row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
 row damage long alone in_gcc cluster \
@@ -175,6 +177,7 @@ piece_parts=(
     [10]='drill outages'
     [11]='outages'
     [12]='containers'
+    [13]='guides'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

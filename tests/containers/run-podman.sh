@@ -22,7 +22,7 @@ is_the_same() { describe localhost/quadhsm >loaded && describe localhost/built >
 
 run engine_start
 guide_place='Try it'
-line=$(guide_commands "$top_srcdir/README.md" | cut -f 4 | grep '^docker run')
+line=$(guide_records "$top_srcdir/README.md" | cut -f 5 | grep '^docker run')
 check "the image is loaded" guide quadhsm 'docker load'
 guide_done "$line"
 # shellcheck disable=SC2086 # the line is words

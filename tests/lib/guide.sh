@@ -1,17 +1,21 @@
-# Takes the commands out of a Markdown document and runs that very text. Sourced by bash, not run. Except for
-# guide_commands and guide_block, the functions need scenario.sh. A scenario reads like this:
+# Takes the commands and files out of a Markdown document and runs that very text. Sourced by bash, not run. Except for
+# guide_records and guide_block, the functions need scenario.sh. A scenario reads like this:
 #
-#   guide_open doc/guides/backup.md
-#   guide_value=([KEY]=$key)                                     words of the document, and their replacements
+#   guide_open doc/guides/backup.md                              or only some sections: guide_open FILE - 'Back up'
+#   guide_value=([KEY]=$key)                                     words of the commands, and their replacements
 #   check "a backup is made" guide "$quadhsm" 'create monday'    runs the one command that contains these words
 #   check "a node is replaced" guide officer 'node replace' NODE=beta --yes
-#   guide_exempt 'systemctl restart quadhsmd' "the scenario has no systemd"
-#   guide_close                                                  fails if a command has neither succeeded nor an exemption
+#   guide_text 'listen 443' 443=8443 >nginx.conf                 prints the one block that contains these words
+#   guide_close                                                  fails if a command has not succeeded, or a block is unused
 #
-# These are the commands of a document:
+# A document has:
 #
-#   * the lines of a fenced block without a language. If the block has prompts such as "ops$", its other lines are output.
-#   * the code spans that begin with "quadhsm" in a table whose last column is "commands".
+#   * commands: the lines of a fenced block without a language. If the block has prompts such as "ops$", its other lines are
+#     output. The code spans that begin with "quadhsm" in a table whose last column is "commands" also count.
+#   * blocks: the fenced blocks with a language, such as "ini", "conf", or "sh" for a whole script. "text" is for output and
+#     drawings, and does not count.
+#   * marks: the line "*Not tested: REASON.*". After a fenced block, it takes that block out of the test. After a heading, it
+#     takes out the section with its subsections.
 #
 # Other code spans only mention a command. guide_close checks that this command and its options exist.
 #
@@ -20,58 +24,74 @@
 # shellcheck shell=bash disable=SC2154
 
 declare -A guide_value=()
-guide_place= # if set, only the commands under this heading, or in the table row with this first cell, are chosen
+guide_place= # if set, only what is under this heading, or in the table row with this first cell, is chosen
+guide_awk=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)/guide.awk
 
-# Prints "LINE<tab>command|mention<tab>PLACE<tab>TEXT" for each.
-guide_commands() { # FILE
-    awk -v OFS='\t' '
-        function spans(text, kind, place,    count, part, i) {
-            count = split(text, part, "`")
-            for (i = 2; i < count; i += 2)
-                if (part[i] ~ /^quadhsm /) print NR, kind, place, part[i]
-        }
-        function block_end(    i, text) {
-            for (i = first; i < NR; i++) {
-                text = block[i]
-                if (prompts && !sub(prompt, "", text)) continue
-                while (sub(/ *\\$/, " ", text) && i + 1 < NR) text = text block[++i]
-                sub(/(^| +)# .*/, "", text)
-                if (text != "") print i, "command", heading, text
-            }
-        }
-        BEGIN { prompt = "^[a-z0-9]+[$#] +"; heading = "-" }
-        /^ *```/ {
-            if (fenced && shell) block_end()
-            fenced = !fenced; shell = /``` *(sh|bash|console)?$/; first = NR + 1; prompts = 0
-            next
-        }
-        fenced { sub(/^ +/, ""); block[NR] = $0; if ($0 ~ prompt) prompts = 1; next }
-        /^#+ / { heading = $0; sub(/^#+ /, "", heading) }
-        !/^[|]/ { table = 0 }
-        table { split($0, cell, / *[|] */); spans($0, "command", cell[2]); next }
-        /^[|].*[|] commands [|]$/ { table = 1 }
-        # A span may continue in the next line.
-        { prose = prose $0 " " }
-        gsub(/`/, "`", prose) % 2 == 0 { spans(prose, "mention", heading); prose = "" }
-    ' "$1"
+# Prints the records that guide.awk describes.
+guide_records() { # FILE
+    awk -f "$guide_awk" "$1"
 }
 
 # Prints the commands under a heading.
 guide_block() { # FILE HEADING
-    guide_commands "$1" | awk -F '\t' -v place="$2" '$2 == "command" && $3 == place { print $4 }'
+    guide_records "$1" | awk -F '\t' -v place="$2" '$2 == "command" && $3 == place { print $5 }'
 }
 
-guide_open() { # FILE, from the top of the tree
+# Prints the commands and blocks of these sections, or all of them. The section "-" is the text before the first "##".
+# Fails if the document lacks one of the headings.
+guide_duties() { # RECORDS [HEADING...]
+    awk -F '\t' '
+        BEGIN { for (i = 2; i < ARGC; i++) named[ARGV[i]]; all = ARGC == 2; ARGC = 2; seen["-"] }
+        $2 == "heading" { seen[$5] }
+        ($2 == "command" || $2 == "block") && (all || $3 in named || $4 in named)
+        END { for (name in named) if (!(name in seen)) { print "there is no heading \"" name "\"" >"/dev/stderr"; exit 1 } }
+    ' "$@"
+}
+
+# With headings, guide_close asks only for these sections, and they come first in the search for a command or a block.
+guide_open() { # FILE [HEADING...], with FILE from the top of the tree
     guide_file=$1
-    guide_commands "$top_srcdir/$1" >"$work/guide.all" || give_up "$1 cannot be read"
+    guide_records "$top_srcdir/$1" >"$work/guide.all" || give_up "$1 cannot be read"
+    guide_duties "$work/guide.all" "${@:2}" >"$work/guide.due" || give_up "$1 lacks a section"
     : >"$work/guide.done"
     : >"$work/guide.settings"
 }
 
-# Prints the records of the commands that contain WORDS.
-guide_find() { # WORDS
-    awk -F '\t' -v place="$guide_place" -v words="$1" \
-        '$2 == "command" && (place == "" || $3 == place) && (words == "" || index($4, words))' "$work/guide.all"
+# Prints the record of the one command or block that contains WORDS. A command that is just WORDS comes before longer ones.
+# Of several with the same text, the first unused one is chosen.
+guide_find() { # command|block WORDS
+    words=$2 awk -F '\t' -v kind="$1" -v place="$guide_place" -v file="$guide_file" '
+        FILENAME == ARGV[1] { done[$0]; next }
+        FILENAME == ARGV[2] { due[$0]; next }
+        $2 == kind && (place == "" || $3 == place) && (ENVIRON["words"] == "" || index($5, ENVIRON["words"])) {
+            rank = 1 + 2 * ($0 in due) + ($5 == ENVIRON["words"])
+            if (rank < best) next
+            if (rank > best) { best = rank; text = $5; chosen = $0; others = "" }
+            if ($5 != text) others = others "\n" $0
+            else if (chosen in done) chosen = $0
+        }
+        END {
+            if (best && others == "") { print chosen; exit }
+            printf "%s must have one %s with \"%s\", but has:\n%s\n", file, kind, ENVIRON["words"],
+                best ? chosen others : "none" >"/dev/stderr"
+            exit 1
+        }
+    ' "$work"/guide.{done,due,all}
+}
+
+# Prints the one block that contains WORDS, or that has this language. Each WORD must occur, also as a part of a longer one.
+# A failure fails the scenario, even in a pipe.
+guide_text() { # WORDS [WORD=VALUE...]
+    local record text pair
+
+    record=$(guide_find block "$1") || { fail_later "$guide_file has not exactly one block with \"$1\"" && return 127; }
+    text=${record#*$'\001'}
+    for pair in "${@:2}"; do
+        [[ $text == *"${pair%%=*}"* ]] || { fail_later "the block with \"$1\" lacks ${pair%%=*}" && return 127; }
+        text=${text//"${pair%%=*}"/"${pair#*=}"}
+    done
+    printf '%s' "${text//$'\001'/$'\n'}"
+    printf '%s\n' "$record" >>"$work/guide.done"
 }
 
 # Prints TEXT with the replacements of the arguments and of guide_value, and with the options at its end.
@@ -97,11 +117,7 @@ guide_fill() { # TEXT [WORD=VALUE...] [OPTION...]
 guide_in() { # SHELL WORDS [WORD=VALUE...] [OPTION...]
     local record script
 
-    record=$(guide_find "$2")
-    if [ -z "$record" ] || [[ $record == *$'\n'* ]]; then
-        printf '%s must have one command with "%s", but has:\n%s\n' "$guide_file" "$2" "${record:-none}" >&2
-        return 127
-    fi
+    record=$(guide_find command "$2") || return 127
     script=$(guide_fill "${record##*$'\t'}" "${@:3}")
     "$1" "$(cat "$work/guide.settings")"$'\n'"$script" || return
     [[ $script != export\ * && $script != set\ * ]] || printf '%s\n' "$script" >>"$work/guide.settings"
@@ -123,7 +139,7 @@ guide() { # RUNNER WORDS [WORD=VALUE...] [OPTION...]
 
 # Notes a command that the scenario has run in another way. TEXT is the whole command, so that a changed one is noticed.
 guide_done() { # TEXT
-    guide_find "$1" | awk -F '\t' -v text="$1" '$4 == text' | grep . >>"$work/guide.done" ||
+    guide_find command "$1" | text=$1 awk -F '\t' '$5 == ENVIRON["text"]' | grep . >>"$work/guide.done" ||
         give_up "$guide_file does not have the command: $1"
 }
 
@@ -133,7 +149,11 @@ guide_exempt() { # TEXT REASON
 }
 
 guide_is_done() {
-    guide_find '' | grep -q . && ! guide_find '' | grep -vxFf "$work/guide.done"
+    awk -F '\t' -v place="$guide_place" '
+        FILENAME == ARGV[1] { done[$0]; next }
+        place == "" || $3 == place { due++; if (!($0 in done)) { print "unused: " $0; left++ } }
+        END { exit !due || left }
+    ' "$work"/guide.{done,due}
 }
 
 guide_mentions_exist() { # PROGRAM...
@@ -146,12 +166,12 @@ guide_mentions_exist() { # PROGRAM...
         for option in $(grep -oE ' --[a-z][a-z-]*' <<<"${text%% -- *}"); do
             grep -qE -- "$option([^a-z-]|\$)" <<<"$help" || { echo "no option $option: $text" && status=1; }
         done
-    done < <(awk -F '\t' '$2 == "mention" && !seen[$4]++ { print $4 }' "$work/guide.all")
+    done < <(awk -F '\t' '$2 == "mention" && !seen[$5]++ { print $5 }' "$work/guide.all")
     return "$status"
 }
 
 guide_close() { # [PROGRAM...], if "quadhsm" is not the one of this build
     guide_place=
-    check "each command of $guide_file has run, or is exempt" guide_is_done
+    check "each command and block of $guide_file is used, or marked" guide_is_done
     check "each command that it mentions exists" guide_mentions_exist "${@:-$bin/quadhsm}"
 }

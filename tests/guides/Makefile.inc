@@ -1,0 +1,15 @@
+# Scenarios that run the text of doc/guides/ on the installed Debian packages.
+dist_check_SCRIPTS += $(GUIDES_BASICS) $(GUIDES_APPLICATIONS) $(GUIDES_OPERATIONS)
+TESTS += $(GUIDES_BASICS) $(GUIDES_APPLICATIONS) $(GUIDES_OPERATIONS)
+
+# The basics: clients, keys and backups.
+GUIDES_BASICS = tests/guides/run-applications.sh
+EXTRA_DIST += tests/guides/lib.sh
+
+# Other people's applications on the PKCS#11 module.
+GUIDES_APPLICATIONS =
+EXTRA_DIST +=
+
+# Operations, and the gateway.
+GUIDES_OPERATIONS =
+EXTRA_DIST +=
