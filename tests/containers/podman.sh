@@ -4,7 +4,6 @@
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=tests/lib/guide.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/guide.sh"
-guide_open doc/guides/containers.md
 need podman runc iptables curl
 
 # podman's default limits are above the hard limits of some machines. The only name server is that of the first network.

@@ -20,10 +20,6 @@ owner() { QUADHSM_CONFIG=$work/owner/admin/client.yaml "$bin/quadhsm" "$@"; }
 officer() { owner "$@" --password-file owner/officer.password; }
 as_po() { owner "$@" --pin-file po.pin; }
 
-guide_yaml() { # FIRST-WORD
-    sed -n "/^$1/,/^\`\`\`/{/^\`\`\`/d;s|registry.example/.*|localhost/quadhsm:latest|;p}" "$top_srcdir/$guide_file"
-}
-
 # ---- the nodes
 
 ready_count() { # SELECTOR
@@ -53,7 +49,7 @@ upgrade() { guide owner 'upgrade hsm packaging/chart -f values.yaml --wait'; }
 # Nothing makes the new pod wait, so only readiness and the clients' own ways protect the calls.
 release_install() { # PODS [WORD=VALUE...]
     pod_count=$1
-    { guide_yaml image: && echo 'minReadySeconds: 0'; } >>values.yaml
+    { guide_text example/quadhsm registry.example/quadhsm:1=localhost/quadhsm:latest && echo 'minReadySeconds: 0'; } >>values.yaml
     run guide owner 'cluster prepare' "${@:2}"
     run guide owner 'secret generic hsm-nodes'
     run guide owner 'helm install'
@@ -90,7 +86,8 @@ nodes_evict() {
 
 # Starts the guide's pod with another name and command, and with a folder of this machine.
 application_start() { # NAME FOLDER MOUNT-POINT COMMAND-AS-JSON
-    guide_yaml apiVersion: | kubectl patch --local --filename - --output yaml --patch "
+    guide_text apiVersion: registry.example/shop:1=localhost/quadhsm:latest |
+        kubectl patch --local --filename - --output yaml --patch "
 metadata: {name: $1}
 spec:
   terminationGracePeriodSeconds: 1
@@ -116,7 +113,7 @@ applications_start() {
     run guide owner '/openid/v1/jwks'
     run guide as_po 'credential add'
     run guide owner 'secret generic hsm --namespace'
-    { guide_yaml gateway: && echo '  headless: true'; } >>values.yaml
+    { guide_text gateway: && echo '  headless: true'; } >>values.yaml
     run upgrade
 
     module=/usr/lib/$(gcc -print-multiarch)/pkcs11/libquadhsm-pkcs11.so

@@ -26,8 +26,8 @@ process_start engine podman system service --time 0 "$DOCKER_HOST"
 run process_soon engine test -S /run/podman.sock
 run cp "$top_srcdir"/packaging/container/* .
 at_end compose_end
+guide_open doc/guides/containers.md Prepare Compose
 run guide "$bin/quadhsm" 'cluster prepare'
-guide_place=Compose
 run guide owner chmod
 check "the first start makes three containers" guide owner FOUND=true
 check "they become healthy" wait_for 60 all_are_healthy
@@ -36,7 +36,7 @@ run guide owner 'show-admin --ca'
 check "the owner makes a partition" owner partition create kept --password-file owner/officer.password
 check "a second start, without FOUND, succeeds" guide owner 'up --detach'
 check "the nodes are healthy" wait_for 60 all_are_healthy
-check "each command of the guide's section has run" guide_is_done
+guide_close
 sed 's/127.0.0.1/hsm-1/' owner/admin/client.yaml >owner/admin/inside.yaml
 check "a container on the network finds the cluster healthy" soon prints healthy podman run --rm --network quadhsm_default \
     --user 0 --volume "$work/owner/admin:/owner" localhost/quadhsm status --config /owner/inside.yaml

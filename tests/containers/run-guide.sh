@@ -31,6 +31,7 @@ has_first_authority() { # POD
     in_pod "$1" node show-admin --ca | cmp - owner/admin/ca.crt
 }
 
+guide_open doc/guides/containers.md Prepare 'Install on Kubernetes' 'Connect an application' 'Back up' 'Replace a lost volume' Restore
 kubernetes_start a b c
 release_install 3
 check "the witness sees no unlock key" fails_with 1 'No such file' in_pod hsm-2 backup verify /run/secrets/quadhsm/unlock
@@ -42,7 +43,7 @@ run guide owner 'secret generic hsm-backup'
 echo '{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"}, "spec": {"storageClassName": "shared",
     "volumeName": "shared-any-1", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}' >claim.json
 run kubectl apply --filename claim.json
-guide_yaml backup: >>values.yaml
+guide_text backup: >>values.yaml
 run upgrade
 run guide owner 'create job'
 check "the job makes a backup" guide owner 'wait job'
@@ -77,7 +78,7 @@ check "no call has failed" no_call_failed
 more_claims=(state-hsm-{0,1,2})
 run claims_delete hsm-{0,1,2}
 check "without any volume, all pods wait" keep_waiting hsm-{0,1,2}
-guide_yaml offline: | sed "s/FILE/$backup/" >restore.yaml
+guide_text offline: FILE="$backup" >restore.yaml
 run guide owner '-f restore.yaml'
 run guide owner 'wait pod/hsm-offline'
 check "the backup is restored" guide owner 'kubectl attach'
@@ -94,8 +95,5 @@ check "both applications continue with their keys" calls_work
 check "they had failed meanwhile" not no_call_failed
 check "no further call fails" no_call_failed
 
-while read -r command; do
-    guide_exempt "$command" "run-podman.sh or run-compose.sh runs it"
-done < <(guide_block "$top_srcdir/$guide_file" 'Try it' && guide_block "$top_srcdir/$guide_file" Compose)
 guide_close
 finish

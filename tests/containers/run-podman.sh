@@ -21,7 +21,7 @@ describe() { # IMAGE
 is_the_same() { describe localhost/quadhsm >loaded && describe localhost/built >built && diff loaded built; }
 
 run engine_start
-guide_place='Try it'
+guide_open doc/guides/containers.md 'Try it'
 line=$(guide_records "$top_srcdir/README.md" | cut -f 5 | grep '^docker run')
 check "the image is loaded" guide quadhsm 'docker load'
 guide_done "$line"
@@ -33,7 +33,7 @@ run guide quadhsm 'export'
 check "a client outside makes a key" guide "$bin/quadhsm" 'key generate'
 check "it finds the cluster healthy" prints healthy quadhsm status --config dev/client/client.yaml
 check "Transit encrypts with the key" soon encrypts
-check "each command of the guide's section has run" guide_is_done
+guide_close
 run docker stop hsm
 check "the container ends with status 0" process_wait container
 run docker start hsm

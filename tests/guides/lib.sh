@@ -101,23 +101,6 @@ END
 
 # ---- commands
 
-# guide_in passes the settings, and then the command in the last line. A variable that the command sets becomes a setting.
-guides_shell() { # SCRIPT
-    local command=${1##*$'\n'} name
-
-    [[ $command =~ ^([A-Za-z_][A-Za-z0-9_]*)= ]] || { bash -o pipefail -c "$1"; return; }
-    name=${BASH_REMATCH[1]}
-    bash -o pipefail -c "${1%$'\n'*}
-        before=\${$name-}
-        $command || exit
-        [ \"\${$name-}\" = \"\$before\" ] || declare -p $name >>${work@Q}/guide.settings"
-}
-
-# Runs the guide's one command that contains WORDS, in the current directory. Each command of a pipe must succeed.
-guide_sh() { # WORDS [WORD=VALUE...] [OPTION...]
-    guide_in guides_shell "$@"
-}
-
 # Runs a command on the administrator's machine, where the security officer's password needs no typing.
 as_admin() { # COMMAND...
     QUADHSM_CONFIG=$work/admin/client.yaml QUADHSM_PASSWORD_FILE=$so_password QUADHSM_PIN_FILE='' "$@"

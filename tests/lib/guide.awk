@@ -54,7 +54,7 @@ function mark(    i) {
     if (after == "" || $0 !~ /^ *\*Not tested: [^*]+\.\*$/) add(NR, "stray", heading, $0)
 }
 
-BEGIN { OFS = "\t"; prompt = "^[a-z0-9]+[$#] +"; heading = section = "-" }
+BEGIN { OFS = "\t"; prompt = "^([a-z0-9]+[$#]|[$]) +"; heading = section = "-" }
 /^ *```/ {
     if (fenced) {
         block_begin = count + 1

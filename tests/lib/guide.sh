@@ -113,14 +113,14 @@ guide_fill() { # TEXT [WORD=VALUE...] [OPTION...]
     printf '%s\n' "${*@Q}"
 }
 
-# Passes a command to SHELL, a function that runs a script. An "export" or a "set" stays in force for later commands.
+# Passes a command to SHELL, a function that runs a script. An "export", a "set" or a "." stays in force for later commands.
 guide_in() { # SHELL WORDS [WORD=VALUE...] [OPTION...]
     local record script
 
     record=$(guide_find command "$2") || return 127
     script=$(guide_fill "${record##*$'\t'}" "${@:3}")
     "$1" "$(cat "$work/guide.settings")"$'\n'"$script" || return
-    [[ $script != export\ * && $script != set\ * ]] || printf '%s\n' "$script" >>"$work/guide.settings"
+    [[ $script != export\ * && $script != set\ * && $script != .\ * ]] || printf '%s\n' "$script" >>"$work/guide.settings"
     printf '%s\n' "$record" >>"$work/guide.done"
 }
 
@@ -137,15 +137,27 @@ guide() { # RUNNER WORDS [WORD=VALUE...] [OPTION...]
     guide_in guide_eval "${@:2}"
 }
 
+# guide_in passes the settings, and then the command in the last line. A variable that the command sets becomes a setting.
+guide_bash() { # SCRIPT
+    local command=${1##*$'\n'} name
+
+    [[ $command =~ ^([A-Za-z_][A-Za-z0-9_]*)= ]] || { bash -o pipefail -c "$1"; return; }
+    name=${BASH_REMATCH[1]}
+    bash -o pipefail -c "${1%$'\n'*}
+        before=\${$name-}
+        $command || exit
+        [ \"\${$name-}\" = \"\$before\" ] || declare -p $name >>${work@Q}/guide.settings"
+}
+
+# Runs the guide's one command that contains WORDS, with bash in the current directory. Each command of a pipe must succeed.
+guide_sh() { # WORDS [WORD=VALUE...] [OPTION...]
+    guide_in guide_bash "$@"
+}
+
 # Notes a command that the scenario has run in another way. TEXT is the whole command, so that a changed one is noticed.
 guide_done() { # TEXT
     guide_find command "$1" | text=$1 awk -F '\t' '$5 == ENVIRON["text"]' | grep . >>"$work/guide.done" ||
         give_up "$guide_file does not have the command: $1"
-}
-
-guide_exempt() { # TEXT REASON
-    guide_done "$1"
-    printf 'not run: %s, because %s\n' "$1" "$2"
 }
 
 guide_is_done() {
@@ -160,6 +172,7 @@ guide_mentions_exist() { # PROGRAM...
     local text name help option status=0
 
     while read -r text; do
+        text=${text%% [&|]*} # another program follows
         name=$(grep -oE '^quadhsm( [a-z][a-z-]*){0,2}' <<<"$text")
         # shellcheck disable=SC2086 # the name is words
         help=$("$@" ${name#quadhsm} --help </dev/null) || { echo "no such command: $text" && status=1; }

@@ -40,6 +40,25 @@ sudo() { # -u USER COMMAND...
     "${@:3}"
 }
 
+# Starts the node, or does once what the timer's service does. tests/package/run-package.sh has the real systemd.
+systemctl() { # ARGUMENT...
+    case $* in
+    'restart quadhsmd') node_start alpha ;;
+    'enable --now quadhsm-backup.timer')
+        mkdir "$work/daily" && env -u QUADHSM_CONFIG QUADHSM_BACKUPS="$work/daily" QUADHSM_KEEP=14 sh -c "$(
+            sed -n "s|/run/quadhsm/control.sock|$(socket beta)|; s|^ExecStart=@bindir@|$bin|p" "$top_srcdir/conf/quadhsm-backup.service.in")"
+        ;;
+    *) return 1 ;;
+    esac
+}
+
+# A node that a subshell had started would end with it.
+in_this_shell() { # SCRIPT
+    local -
+
+    eval "$1"
+}
+
 change_byte() { # FROM TO OFFSET
     cp "$1" "$2" && byte_invert "$2" "$3"
 }
@@ -66,8 +85,6 @@ run client_make www web
 run app_start
 guide_open doc/guides/backup.md
 guide_value=([/var/backups/quadhsm]=$folder [/run/quadhsm/control.sock]=$(socket beta) [signing]=many-7 [payments]=web)
-guide_exempt 'systemctl enable --now quadhsm-backup.timer' "it needs systemd; tests/package/run-package.sh runs it"
-guide_exempt 'systemctl restart quadhsmd' "it needs systemd; this scenario starts the node"
 
 check_refused "without a recovery secret there is no backup" 1 "quadhsm backup secret" "$quadhsm" cluster backup "$file"
 check "nothing is left of it" test ! -e "$file"
@@ -84,6 +101,8 @@ check_refused "it is not overwritten" 1 "nothing is overwritten" "$quadhsm" clus
 run guide "$quadhsm" pipefail
 check "one goes through a pipe" guide "$quadhsm" '| ssh'
 check "and arrives whole" "$quadhsm" backup verify "$work/vault/monday.qhbackup"
+run guide_in in_this_shell 'systemctl enable'
+check "the timer's command makes one" "$quadhsm" backup verify "$work"/daily/*.qhbackup
 mkdir "$folder"
 check "a node makes one on its control socket" guide "$quadhsm" sudo
 check "and another one, in place of the first" prints "removed test-" on_node beta "$folder" --keep 1
@@ -136,7 +155,7 @@ rm -rf "${work:?}/alpha" "$work"/*.counters
 check_refused "a damaged file restores nothing" 1 "the backup is damaged" restore "$work/changed.qhbackup" "${recovery[@]}" --yes
 check "the cluster is restored on a new disk" prints "generation [0-9]{5,}000, revision [0-9]{10,}" \
     guide "$quadhsm" 'backup restore ' --yes --config alpha.yaml --daemon "$bin/quadhsmd"
-run node_start alpha
+run guide_in in_this_shell 'systemctl restart'
 check "it starts, and the shares of the lost cluster unlock it" node_unlock alpha
 check "and its log says that others should join" soon grep -q "the cluster was restored from a backup and has only this node" "$work/alpha.log"
 app_ask

@@ -117,7 +117,7 @@ first_signature() {
     printf '%s\n' "${readme[@]:1}" | "$quadhsm" dev -- sh -e
 }
 
-guide_open README.md
+guide_open README.md 'A first signature'
 mapfile -t readme < <(guide_block "$top_srcdir/README.md" 'A first signature')
 check "the README needs at most five commands for a signature" [ "${#readme[@]}" -le 5 ]
 check "the first one opens a shell with a cluster" [ "${readme[0]}" = 'scripts/quickstart --shell' ]
@@ -126,9 +126,6 @@ check "the others make a signature that OpenSSL accepts" prints '^Verified OK$' 
 for command in "${readme[@]}"; do
     guide_done "$command"
 done
-guide_exempt scripts/quickstart "it builds the tree; tests/package/run-quickstart.sh runs it"
-guide_exempt scripts/test "it runs this scenario"
-guide_exempt "$(guide_block "$top_srcdir/README.md" 'In a container')" "tests/containers/run-podman.sh runs it"
 guide_close
 
 # ---- without a folder: two at once, one with a command, as an ordinary user with little locked memory

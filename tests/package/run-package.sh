@@ -23,6 +23,7 @@ address=10.77.0.1
 packages=${QH_PACKAGES:-$top_srcdir/build/package}
 libraries=/usr/lib/$(dpkg-architecture -q DEB_HOST_MULTIARCH)
 module=$libraries/pkcs11/libquadhsm-pkcs11.so
+guide_open doc/guides/install.md
 
 # ---- the system
 
@@ -124,7 +125,8 @@ purge_packages() {
 }
 
 configure_node() {
-    typed 'cp /usr/share' && sed -i "s/127\.0\.0\.1/$address/" "$root/etc/quadhsm/node.yaml"
+    printf '#!/bin/sh\nsed -i s/127.0.0.1/%s/ "$1"\n' "$address" | install /dev/stdin "$root/usr/sbin/editor" &&
+        typed 'cp /usr/share' && typed editor
 }
 
 # Makes a cluster of the running node, a partition and the application's client.
@@ -334,12 +336,6 @@ run cp "$packages"/*.deb "$root/packages"
 version=$(dpkg-deb -f "$root"/packages/quadhsm-node_*.deb Version)
 printf 'the officer of these tests\n' >"$root/root/password"
 printf 12345678 >"$root/root/pin"
-guide_open doc/guides/install.md
-guide_exempt 'editor /etc/quadhsm/node.yaml' "the scenario edits with sed"
-for command in 'scripts/install-deps --client' 'autoreconf -fi && mkdir build && cd build' \
-    '../configure --disable-node && make && sudo make install && sudo ldconfig'; do
-    guide_exempt "$command" "this system has no compiler; scripts/test debian13 makes such a build"
-done
 run system_enter
 check_without_systemd
 process_stop chroot KILL

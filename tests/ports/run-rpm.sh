@@ -48,9 +48,6 @@ follow_guide() {
     run replicated as_officer client_make db1 interop
     printf 'region: east\n' >>"$work/db1/client.yaml"
     guide_open doc/guides/red-hat.md
-    guide_exempt 'dnf install ./quadhsm-client-*.x86_64.rpm' "the root has no dnf"
-    guide_exempt 'dnf upgrade ./quadhsm-client-*.x86_64.rpm' "the root has no dnf"
-    guide_exempt 'dnf remove quadhsm-client' "the root has no dnf"
     check "the client's folder is made" guide_in guide_shell 'install -d'
     check "its files are copied" guide_in guide_shell 'db1/*'
     check "the client's check passes with the default path" prints . guide_in guide_shell 'client check'
