@@ -3,7 +3,9 @@ dist_check_SCRIPTS += $(GUIDES_BASICS) $(GUIDES_APPLICATIONS) $(GUIDES_OPERATION
 TESTS += $(GUIDES_BASICS) $(GUIDES_APPLICATIONS) $(GUIDES_OPERATIONS)
 
 # The basics: clients, keys and backups.
-GUIDES_BASICS = tests/guides/run-applications.sh
+GUIDES_BASICS = tests/guides/run-applications.sh tests/guides/run-deploy-file.sh \
+	tests/guides/run-developing.sh tests/guides/run-import.sh tests/guides/run-keys.sh \
+	tests/guides/run-rules.sh
 EXTRA_DIST += tests/guides/lib.sh
 
 # Other people's applications on the PKCS#11 module.

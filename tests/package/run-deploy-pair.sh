@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/package/hosts.sh
 . "$(dirname "$0")/hosts.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
 address=([alpha]=10.77.0.1 [beta]=10.77.0.2)
 
 describe() {
@@ -43,7 +45,11 @@ export QUADHSM_CONFIG=$work/example/admin/client.yaml
 hosts_make
 describe
 run mv known_hosts.later known_hosts
-check "a pair is made" deploy_officer apply
+guide_open doc/guides/deploy.md 'Make it' 'Show the state of the hosts'
+check "the plan lists the steps" prints 'steps; nothing was changed' guide "$quadhsm" 'deploy plan'
+check "a pair is made" guide officer 'deploy apply'
+check "the status shows both nodes" soon prints '2 of 2 voters' guide "$quadhsm" 'deploy status'
+guide_close
 run packages_copy broken "${version/git20/git22}"
 check_refused "an upgrade to a broken build stops" 1 'stopped at (alpha|beta)' deploy_officer upgrade --packages broken
 check "the status tells that changes wait" soon fails_with 1 'no quorum: .*(alpha|beta) unreachable' deploy status
