@@ -45,7 +45,7 @@ row ports all compile in_gcc cluster,windows \
     'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
 row checks default,all compile in_gcc check,lint \
     'style, layers, names, documents, built files, and this table' \
-    tests/checks/{layers,gate,loops,names,production,style,docs,texts,manual,completion,built,parts}.sh
+    tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,manual,completion,built,parts}.sh
 row manual default,all compile in_gcc manual \
     'the manual as a web site: links, navigation, and nothing from other hosts' tests/checks/site.sh
 row runner long compile in_gcc check,lint,manual \
@@ -73,7 +73,7 @@ row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run
 row package long wait with_packages cluster,host,system,debian,deploy \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
 row package long wait with_packages cluster,containers,system,debian '' tests/containers/run-podman.sh
-row guides long wait with_packages cluster,guides,host,interop,gateway,kmip,clouds,grpc,monitoring,tpm,debian \
+row guides long wait with_packages cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,monitoring,tpm,debian \
     'the text of the guides, on the installed packages; needs root' 'tests/guides/*'
 row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}

@@ -8,6 +8,7 @@ TREE_CHECKS = \
 	tests/checks/production.sh \
 	tests/checks/style.sh \
 	tests/checks/docs.sh \
+	tests/checks/guides.sh \
 	tests/checks/texts.sh \
 	tests/checks/manual.sh \
 	tests/checks/site.sh \

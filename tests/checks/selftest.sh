@@ -251,6 +251,45 @@ check_docs() {
     must_fail docs 'a missing document' 'architecture.md: missing'
 }
 
+# A guide with two sections, and a scenario with these lines.
+plant_guide() { # TEXT-OF-THE-SECOND-SECTION SCENARIO
+    scenario_of "$2"
+    mkdir "$work/tree/doc/guides"
+    printf '# It\n\n## The first\n\n```\none\n```\n\n## Second\n\n%b\n' "$1" >"$work/tree/doc/guides/it.md"
+}
+
+check_guides() {
+    block='```\ntwo\n```\n' mark='\n*Not tested: needs a moon.*\n' first="guide_open doc/guides/it.md 'The first'\nguide_close"
+    plant_guide "$block" 'guide_open doc/guides/it.md\nguide_close'
+    must_pass guides 'a guide that a scenario runs'
+    plant_guide "$block" 'guide_open doc/guides/it.md\n# guide_close'
+    must_fail guides 'a guide that is never closed' 'it.md:6: no scenario runs'
+    plant_guide "$block" "$first"
+    must_fail guides 'a section that no scenario names' 'it.md:12: no scenario runs'
+    plant_guide "$block" "guide_open doc/guides/it.md Second\n$first"
+    must_fail guides 'a guide that is left for another' 'it.md:12: no scenario runs'
+    plant_guide "$block" "guide_open doc/guides/it.md Second\nguide_close\n$first"
+    must_pass guides 'a guide in two parts'
+    plant_guide '```ini\ntwo\n```' "$first"
+    must_fail guides 'a file that no scenario uses' 'it.md:11: no scenario runs'
+    plant_guide '```text\ntwo\n```' "$first"
+    must_pass guides 'output'
+    plant_guide "$block$mark" "$first"
+    must_pass guides 'a marked block'
+    plant_guide "$block\n$block$mark" "$first"
+    must_fail guides 'the block before a marked one' 'it.md:12: no scenario runs'
+    plant_guide "$mark\n$block\n### Below\n\n$block" "$first"
+    must_pass guides 'a marked section'
+    plant_guide "$mark\n## Third\n\n$block" "$first"
+    must_fail guides 'the section after a marked one' 'it.md:17: no scenario runs'
+    plant_guide "Words.\n$mark" "$first"
+    must_fail guides 'a mark that covers nothing' 'it.md:13: write'
+    plant_guide "$block\n*Not tested.*" "$first"
+    must_fail guides 'a mark without a reason' 'it.md:15: write'
+    plant_guide '' "guide_open doc/guides/it.md Third\nguide_close\n$first"
+    must_fail guides 'a heading that is gone' 'run-it.sh: .*no heading "Third"'
+}
+
 # This tree is the real one, with a copy of doc/. Building the site takes seconds, so it gets all breaches at once.
 check_site() {
     command -v mkdocs >/dev/null && command -v mandoc >/dev/null || {
@@ -412,6 +451,7 @@ check_style
 check_width
 check_parts
 check_docs
+check_guides
 check_site
 check_built
 check_lint
