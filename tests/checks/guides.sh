@@ -1,9 +1,9 @@
 #!/bin/bash
 # The check that a test runs each block of doc/guides/, unless the page marks it. tests/lib/guide.sh has the rules.
 #
-# A scenario answers for the sections that it names in a line with guide_open, if guide_close follows. client_prepare and
-# client_finish of tests/gateway/client.sh count likewise, and so does guides_cluster of tests/guides/lib.sh. Only the scenarios
-# show whether the commands work.
+# A scenario answers for the sections that it names in a line with guide_open, if guide_close follows. guides_cluster of
+# tests/guides/lib.sh also opens a guide, and client_finish of tests/gateway/client.sh closes one. Only the scenarios show
+# whether the commands work.
 #
 # Reads top_srcdir. Prints each breach as FILE:LINE: what, then "N passed, N failed".
 set -u
@@ -18,7 +18,6 @@ claims() {
     find tests -name 'run-*.sh' -exec awk '
         FNR == 1 { claim = "" }
         $1 == "guide_open" { claim = $0; sub(/^ *guide_open +/, "", claim); sub(/ +# .*/, "", claim) }
-        $1 == "client_prepare" { claim = $2 }
         $1 == "guides_cluster" { claim = "doc/guides/applications.md" }
         ($1 == "guide_close" || $1 == "client_finish") && claim ~ /^doc\/guides\// { print FILENAME, claim; claim = "" }
     ' {} +
