@@ -3,7 +3,8 @@
 #
 #   client_package=go-sops=3.13.1
 #   . "${top_srcdir:-$(dirname "$0")/../..}/tests/gateway/client.sh"
-#   client_prepare doc/guides/sops.md sops
+#   client_prepare sops
+#   guide_open doc/guides/sops.md
 #   check "a file is encrypted" client_does 'sops encrypt'
 #   check "sops goes on while the node in use is killed" client_outlives round
 #   client_finish
@@ -35,9 +36,9 @@ export HOME=$work PATH=$work/bin:$PATH
 cd "$work" || exit 1
 
 # Makes a pair, a gateway, and the users "keeper" of co and "app" of cu. VAULT_TOKEN is the token of "app".
-client_prepare() { # GUIDE PROGRAM
+client_prepare() { # PROGRAM
     mkdir "$work/bin"
-    ln -s "$conda/${client_package%%=*}/bin/$2" "$work/bin/"
+    ln -s "$conda/${client_package%%=*}/bin/$1" "$work/bin/"
     run cluster_pair
     run partition_make payments
     partition=payments
@@ -47,7 +48,6 @@ client_prepare() { # GUIDE PROGRAM
     run nodes_catch_up alpha beta
     VAULT_TOKEN=$(cat "$work/app.token")
     export VAULT_TOKEN
-    guide_open "$1"
 }
 
 # Runs the guide's one command that contains WORDS.
@@ -58,11 +58,6 @@ client_does() { # WORDS [WORD=VALUE...]
 # Runs a command that changes keys, as "keeper" or with the PIN of co, and waits until both nodes have the change.
 client_changes() { # COMMAND...
     VAULT_TOKEN=$(cat "$work/keeper.token") QUADHSM_PIN_FILE=$pins/co "$@" && nodes_catch_up alpha beta
-}
-
-# Prints the guide's first block in this language, with the gateway's address.
-client_block() { # LANGUAGE
-    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`\$/q;/^\`\`\`/d;s|https://gw1.example:8200|$VAULT_ADDR|;p}" "$top/$guide_file"
 }
 
 # Prints how many bytes the clients that are connected to a node have sent to it.

@@ -8,18 +8,14 @@
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/lib/production.sh"
 # shellcheck source=tests/gateway/kmip.sh
 . "$top_srcdir/tests/gateway/kmip.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$top_srcdir/tests/lib/guide.sh"
 need ss ceph ceph-mon ceph-osd monmaptool radosgw radosgw-admin rados
 python3 -c 'import boto3' 2>/dev/null || skip "python3-boto3 is not installed"
 
 unset "${!AWS_@}" "${!CEPH_@}"
 export CEPH_CONF=$work/ceph/ceph.conf HOME=$work AWS_EC2_METADATA_DISABLED=true
 fsid=$(cat /proc/sys/kernel/random/uuid)
-
-# Prints the guide's first block in this language, with the files and the address of this scenario.
-guide_block() { # LANGUAGE
-    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`\$/q;/^\`\`\`/d;p}" "$top_srcdir/doc/guides/storage.md" |
-        sed "s|/etc/ceph/kmip|$work|; s|gw1.example|$host|; s|^quadhsm |$quadhsm |"
-}
 
 ceph_configure() {
     mkdir -p "$work/ceph/"{mon,osd,run}
@@ -48,7 +44,7 @@ osd_pool_default_pg_autoscale_mode = off
 rgw_data = $work/ceph/run
 rgw_frontends = beast endpoint=127.0.0.1:7480
 rgw_crypt_require_ssl = false
-$(guide_block ini)
+$(guide_text rgw_crypt "/etc/ceph/kmip=$work" "gw1.example=$host")
 END
 }
 
@@ -77,13 +73,16 @@ run cluster_pair --witness
 partition=storage
 run partition_make storage
 run officer partition rules storage --hand-out on
-run kmip_gateway gateway 5696
-run kmip_user ceph cu gateway
+run kmip_gateway gw1 5696
+run kmip_certificate ceph
+guide_open doc/guides/storage.md
+check "Ceph gets a user" guide "$quadhsm" 'user add' --pin-file "$pins/po"
+check "with its certificate" guide "$quadhsm" 'credential add' --pin-file "$pins/po"
 run nodes_catch_up alpha beta
 run ceph_configure
 run ceph_start
 
-QUADHSM_PIN_FILE=$pins/co check "the guide's command makes a key" sh -c "$(guide_block sh)"
+check "the guide's command makes a key" guide "$quadhsm" 'key generate' --pin-file "$pins/co"
 check "Ceph stores an object with it" s3 put photos
 check "which is encrypted in the pool" is_stored_encrypted
 check "and reads it" s3 get
@@ -98,5 +97,6 @@ check "Ceph goes on while the node in use is killed, and then the other" kmip_ou
 for name in rgw osd mon; do
     process_stop "$name" KILL >/dev/null 2>&1
 done
-check "the gateway stops cleanly" process_stop gateway
+check "the gateway stops cleanly" process_stop gw1
+guide_close
 finish

@@ -17,7 +17,8 @@ round() {
     client_does sign-blob && verifies release.pub app.bundle
 }
 
-client_prepare doc/guides/cosign.md cosign
+client_prepare cosign
+guide_open doc/guides/cosign.md
 echo 'a release' >app.tar
 echo 'another release' >other.tar
 
@@ -42,10 +43,6 @@ check_refused "in the cluster, cosign asks for the first version" 1 'failed vaul
 check "unless it is told the version" prints 'Verified OK' client_does VAULT_KEY_PREFIX
 
 check "cosign goes on while the node in use is killed" client_outlives round
-guide_place='Through the PKCS#11 module'
-while IFS= read -r command; do
-    guide_exempt "$command" "this cosign was built without PKCS#11"
-done < <(guide_block "$top/$guide_file" "$guide_place")
 check "this cosign has no PKCS#11, so tests/interop/calls/cosign.go is still needed" \
     prints 'not built with pkcs11-tool support' cosign pkcs11-tool
 client_finish

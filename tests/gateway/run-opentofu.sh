@@ -26,8 +26,9 @@ for meta in json.load(open("terraform.tfstate"))["meta"].values():
     print(base64.b64decode(json.loads(base64.b64decode(meta))["ciphertext"]).decode())' | grep "^vault:v$1:"
 }
 
-client_prepare doc/guides/opentofu.md tofu
-client_block hcl >encryption.tf
+client_prepare tofu
+guide_open doc/guides/opentofu.md
+guide_text key_provider "https://gw1.example:8200=$VAULT_ADDR" >encryption.tf
 cat >main.tf <<'END'
 variable "secret" { default = "open-sesame" }
 resource "terraform_data" "kept" { input = var.secret }
@@ -56,7 +57,7 @@ check_refused "an old copy does" 1 'version 1 is too old' tofu output -no-color 
 check "OpenTofu goes on while the node in use is killed" client_outlives round
 
 mkdir keys
-client_block terraform >keys/main.tf
+guide_text skip_child_token "https://gw1.example:8200=$VAULT_ADDR" >keys/main.tf
 # OpenTofu would look for the provider under the name of its own registry.
 printf '%s\n' 'terraform {' 'required_providers {' 'vault = { source = "registry.terraform.io/hashicorp/vault" }' '}' '}' >keys/source.tf
 manages() { # COMMAND

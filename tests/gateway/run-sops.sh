@@ -9,7 +9,8 @@ round() {
         sops decrypt round.yaml | cmp - secrets.yaml
 }
 
-client_prepare doc/guides/sops.md sops
+client_prepare sops
+guide_open doc/guides/sops.md
 echo 'password: open-sesame' >secrets.yaml
 run client_changes client_does 'key generate'
 

@@ -32,8 +32,9 @@ start_fails() {
     env -u VAULT_ADDR -u VAULT_CACERT timeout 120 vault server -config server.hcl
 }
 
-client_prepare doc/guides/openbao.md vault
-client_block hcl | sed "s|/etc/vault/gateway-ca.crt|$VAULT_CACERT|" >server.hcl
+client_prepare vault
+guide_open doc/guides/openbao.md
+guide_text 'seal "transit"' "https://gw1.example:8200=$VAULT_ADDR" "/etc/vault/gateway-ca.crt=$VAULT_CACERT" >server.hcl
 cat >>server.hcl <<END
 storage "file" { path = "$work/storage" }
 listener "tcp" {
@@ -73,5 +74,4 @@ check "it starts again and again while the node in use is killed" client_outlive
 echo 'seal "pkcs11" {}' >>server.hcl
 sed -i '/^seal "transit"/,/^}/d' server.hcl
 check_refused "this Vault has no PKCS#11 seal, so tests/interop/calls/openbao.go is still needed" 1 Enterprise start_fails
-guide_exempt 'quadhsm key generate --partition bao --type aes:256 --label bao-root' "this Vault has no PKCS#11 seal"
 client_finish

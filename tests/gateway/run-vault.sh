@@ -10,7 +10,8 @@ round() {
         client_does transit/sign && [ "$(client_does transit/verify)" = true ]
 }
 
-client_prepare doc/guides/vault-command.md vault
+client_prepare vault
+guide_open doc/guides/vault-command.md
 export VAULT_MAX_RETRIES=0
 echo hello >note.txt
 
