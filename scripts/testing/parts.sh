@@ -147,8 +147,6 @@ row many long alone in_gcc cluster,released \
     'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
 row browser long alone in_gcc manual,browser \
     "the manual's search in Chromium" 'tests/site/*'
-row kube long alone in_gcc cluster \
-    "kube-apiserver and etcd on the gateway's socket" tests/kubernetes/run-apiserver.sh
 row containers long idle in_gcc cluster,containers \
     'the image in podman and Compose, and the chart with real kubelets; needs root' \
     tests/containers/run-{podman,compose,guide,pair,quad}.sh
@@ -168,7 +166,7 @@ piece_parts=(
     [1]='rounds sim replay'
     [2]='rounds search fuzz'
     [3]='torture year'
-    [4]='ceph hostile hostile-tsan many kube transit tools'
+    [4]='ceph hostile hostile-tsan many transit tools'
     [5]='debian13 distcheck'
     [6]='damage portable'
     [7]='interop windows'

@@ -13,5 +13,7 @@ GUIDES_APPLICATIONS =
 EXTRA_DIST +=
 
 # Operations, and the gateway.
-GUIDES_OPERATIONS =
-EXTRA_DIST +=
+GUIDES_OPERATIONS = tests/guides/run-approvals.sh tests/guides/run-chaos.sh tests/guides/run-clouds.sh \
+	tests/guides/run-gateway.sh tests/guides/run-kubernetes.sh tests/guides/run-layouts.sh tests/guides/run-monitoring.sh \
+	tests/guides/run-operating.sh tests/guides/run-people.sh tests/guides/run-unlock.sh
+EXTRA_DIST += tests/guides/machines.sh tests/guides/operator.sh tests/guides/typist.py

@@ -1,5 +1,5 @@
-# The gateway's socket for Kubernetes, with real clients.
-KUBERNETES_TESTS = tests/kubernetes/run-apiserver.sh tests/kubernetes/run-kms.sh
+# The gateway's socket for Kubernetes, with a gRPC client.
+KUBERNETES_TESTS = tests/kubernetes/run-kms.sh
 dist_check_SCRIPTS += $(KUBERNETES_TESTS)
 TESTS += $(KUBERNETES_TESTS)
 EXTRA_DIST += tests/kubernetes/kms.py tests/kubernetes/lib.sh

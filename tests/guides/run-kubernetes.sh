@@ -1,21 +1,30 @@
 #!/bin/bash
-# A real kube-apiserver with etcd keeps its secrets under a key of a pair of nodes, with the configuration of
-# doc/guides/kubernetes.md. The key is rotated, and each node is killed. Ends with "N passed, N failed".
-set -u
+# doc/guides/kubernetes.md on the installed packages: a real kube-apiserver with etcd keeps its secrets under a key of a pair of
+# nodes. The key is rotated, and each node is killed.
 # shellcheck source=scripts/packaging/conda.sh
 . "$(dirname "$0")/../../scripts/packaging/conda.sh"
 # The download comes first, because the scenario's own network has no way out.
-[ -n "${QH_OWN_NETWORK:-}" ] || conda_environment kubernetes linux-64 kubernetes-server=1.34 kubernetes-client=1.34 etcd
-# shellcheck source=tests/kubernetes/lib.sh
+[ -n "${QH_GUIDES_INSIDE:-}" ] || conda_environment kubernetes linux-64 kubernetes-server=1.34 kubernetes-client=1.34 etcd
+# shellcheck source=tests/guides/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/guides/operator.sh
+. "$(dirname "$0")/operator.sh"
 need openssl
 [ "$(uname -m)" = x86_64 ] || skip "the programs of Kubernetes are for x86-64"
 programs=$conda/kubernetes/bin
-cd "$work" || exit 1
+partition=k8s
 
-kubectl() {
-    HOME=$work "$programs/kubectl" --kubeconfig /dev/null --server https://127.0.0.1:6443 \
-        --certificate-authority certs/apiserver.crt --token admin-token "$@"
+stand_in kubectl <<END
+exec ${programs@Q}/kubectl --kubeconfig /dev/null --server https://127.0.0.1:6443 \
+    --certificate-authority certs/apiserver.crt --token admin-token "\$@"
+END
+
+# With the user and the folder that the package's unit gives it.
+gateway_start() {
+    install -d -o quadhsm-gateway -g quadhsm-gateway -m 750 /run/quadhsm-gateway || return
+    process_start gateway setpriv --reuid=quadhsm-gateway --regid=quadhsm-gateway --clear-groups --pdeathsig keep \
+        quadhsm-gateway --config /etc/quadhsm/gateway.yaml
+    process_soon gateway test -S /run/quadhsm-gateway/kms.sock
 }
 
 apiserver_start() {
@@ -47,18 +56,22 @@ in_etcd() { # NAME PATTERN
 }
 
 rewrite_reaches() { # VERSION
-    kubectl get secrets --all-namespaces --output json | kubectl replace --filename - && in_etcd first "secrets:$1:"
+    guide_sh 'kubectl replace' && in_etcd first "secrets:$1:"
 }
 
-kms_prepare
-run credential_add
-run key generate --type aes:256 --name secrets
-run nodes_catch_up alpha beta
-run gateway_start
+run cluster_pair
+run partition_make k8s
+guide_open doc/guides/kubernetes.md
+check "a key is made" ops 'key generate'
+check "a gateway is enrolled" ops 'client enroll'
+check "the API server gets a user" ops 'user add'
+check "whose credential is the gateway's client" ops 'credential add'
+run install -o quadhsm-gateway -m 600 cp1/* /var/lib/quadhsm-gateway
+guide_text 'key: secrets' >/etc/quadhsm/gateway.yaml
+check "the gateway starts with the guide's file" gateway_start
 run openssl genrsa -out account.key 2048
 echo 'admin-token,admin,1,system:masters' >tokens.csv
-sed -n "/^apiVersion: apiserver/,/^\`\`\`/{/\`\`\`/d;s|unix://.*|unix://$kms_socket|;p}" \
-    "$top_srcdir/doc/guides/kubernetes.md" >encryption.yaml
+guide_text EncryptionConfiguration >encryption.yaml
 process_start etcd "$programs/etcd" --data-dir etcd --listen-client-urls http://127.0.0.1:2379 \
     --advertise-client-urls http://127.0.0.1:2379
 run process_soon etcd listens 127.0.0.1 2379
@@ -70,8 +83,7 @@ check "etcd has it under the provider" in_etcd first '^k8s:enc:kms:v2:quadhsm:'
 check "with the first version of the key" in_etcd first 'secrets:1:'
 check "and not in the clear" not grep -aq text-of-first stored
 
-run key rotate secrets
-run nodes_catch_up alpha beta
+check "the key is rotated" ops 'key rotate'
 node_kill alpha
 check "without alpha, the API server notices a rotation, and rewrites the secret" wait_for 90 rewrite_reaches 2
 check "it makes another secret" secret_make second
@@ -94,4 +106,5 @@ check "and reports the provider" \
     wait_for 60 fails_with 1 'healthz check for KMS Provider quadhsm.*dial unix' kubectl get --raw /healthz/kms-providers
 run gateway_start
 check "it finds the new gateway" wait_for 60 kubectl get --raw /healthz/kms-providers
+guide_close
 finish
