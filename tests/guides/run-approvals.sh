@@ -40,7 +40,8 @@ for name in anna ben carl dora; do
 done
 check "the policy is set" ops 'quadhsm approval policy --need 2'
 
-check "a deletion waits for the officers" fails_with 1 'deleting the partition: officers must approve it first' ops 'partition delete'
+check "a deletion waits for the officers" fails_with 1 'deleting the partition: officers must approve it first' \
+    ops 'partition delete'
 id=$(approval_id)
 check "one reads the sentence" prints 'allows once: delete the partition "old" .* it can be undeleted for 7d' signs anna "$id"
 check "and signs" grep '1 of 2 signatures' printed

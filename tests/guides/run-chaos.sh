@@ -9,7 +9,8 @@ need curl iptables ssh ssh-keygen sshd
 machine_extras=(--capability=CAP_NET_ADMIN) # for iptables, in the machine's own network
 
 sshd_start() { # NAME ADDRESS
-    printf '%s\n' "HostKey $work/host.key" 'UsePAM yes' 'AuthenticationMethods publickey' >"$(machine_root "$1")/etc/ssh/sshd_config" &&
+    printf '%s\n' "HostKey $work/host.key" 'UsePAM yes' 'AuthenticationMethods publickey' \
+        >"$(machine_root "$1")/etc/ssh/sshd_config" &&
         on_machine "$1" systemctl start ssh && echo "$2 $(cat host.key.pub)" >>.ssh/known_hosts
 }
 

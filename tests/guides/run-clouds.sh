@@ -33,7 +33,8 @@ azure_certificates() {
 }
 
 azure_wraps() { # KEY
-    prints '"value"' curl -sS --cert azure.crt --key azure.key "https://ekm.example.com/payments/$1/wrapkey?api-version=0.1-preview" \
+    prints '"value"' curl -sS --cert azure.crt --key azure.key \
+        "https://ekm.example.com/payments/$1/wrapkey?api-version=0.1-preview" \
         -d '{"request_context": {"correlation_id": "1"}, "alg": "A256KWP", "value": "AAAA"}'
 }
 

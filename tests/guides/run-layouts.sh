@@ -2,6 +2,7 @@
 # doc/guides/layouts.md on machines with systemd. doc/guides/zeroize.md then destroys this cluster piece by piece.
 # shellcheck source=tests/guides/machines.sh
 . "$(dirname "$0")/machines.sh"
+need sudo
 
 votes() { # NODE true|false
     "$quadhsm" node list --json | python3 -c 'import json, sys

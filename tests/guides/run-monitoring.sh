@@ -59,7 +59,8 @@ run chown -R prometheus: /etc/prometheus/quadhsm
 run cp /usr/share/doc/quadhsm/examples/monitoring/quadhsm.rules.yml /etc/prometheus
 { echo 'global: {scrape_interval: 1s}' && guide_text scrape_configs && guide_text rule_files; } >/etc/prometheus/prometheus.yml
 process_start prometheus setpriv --reuid=prometheus --regid=prometheus --clear-groups prometheus
-check "Prometheus scrapes the node" process_soon prometheus prometheus_has 'quadhsm_can_lose{cluster="prod", service="quadhsm"} == 1'
+check "Prometheus scrapes the node" process_soon prometheus \
+    prometheus_has 'quadhsm_can_lose{cluster="prod", service="quadhsm"} == 1'
 check "and the gateway" soon prometheus_has 'quadhsm_gateway_healthy{service="quadhsm-gateway"} == 1'
 check "it has the rules" prints QuadhsmMemberDown curl -fsS http://127.0.0.1:9090/api/v1/rules
 
