@@ -70,8 +70,8 @@ go_packages=(golang-go golang-github-thalesignite-crypto11-dev)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl
     osslsigncode sbsigntool cryptsetup-bin
-    nginx-light apache2-bin stunnel4 haproxy
-    knot knot-dnsutils knot-dnssecutils bind9-utils pdns-server pdns-backend-sqlite3 sqlite3
+    nginx-light apache2 stunnel4 haproxy
+    knot knot-dnsutils knot-dnssecutils bind9 bind9-utils pdns-server pdns-backend-sqlite3 sqlite3
     charon-systemd strongswan-swanctl libstrongswan-standard-plugins libstrongswan-extra-plugins
     libcharon-extra-plugins openvpn wpasupplicant hostapd mariadb-server
 )

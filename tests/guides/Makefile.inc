@@ -9,8 +9,24 @@ GUIDES_BASICS = tests/guides/run-applications.sh tests/guides/run-deploy-file.sh
 EXTRA_DIST += tests/guides/lib.sh
 
 # Other people's applications on the PKCS#11 module.
-GUIDES_APPLICATIONS =
-EXTRA_DIST +=
+GUIDES_APPLICATIONS = \
+	tests/guides/run-apache.sh \
+	tests/guides/run-ca.sh \
+	tests/guides/run-codesign.sh \
+	tests/guides/run-databases.sh \
+	tests/guides/run-dnssec.sh \
+	tests/guides/run-gnutls.sh \
+	tests/guides/run-java.sh \
+	tests/guides/run-luks.sh \
+	tests/guides/run-nginx.sh \
+	tests/guides/run-nss.sh \
+	tests/guides/run-openssh.sh \
+	tests/guides/run-openvpn.sh \
+	tests/guides/run-powerdns.sh \
+	tests/guides/run-strongswan.sh \
+	tests/guides/run-stunnel.sh \
+	tests/guides/run-wpa.sh
+EXTRA_DIST += tests/guides/TokenServer.java tests/guides/interop.sh tests/guides/tls.sh tests/guides/units.py
 
 # Operations, and the gateway.
 GUIDES_OPERATIONS = tests/guides/run-approvals.sh tests/guides/run-chaos.sh tests/guides/run-clouds.sh \

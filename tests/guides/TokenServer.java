@@ -117,9 +117,9 @@ final class TokenServer {
         rsaPair = rsa.generateKeyPair();
         ec.initialize(256);
         ecPair = ec.generateKeyPair();
-        checkSignature("SHA256withRSA", null, "rsa", rsaPair, "SunRsaSign");
-        checkSignature("SHA512withRSA", null, "rsa", rsaPair, "SunRsaSign");
-        checkSignature("RSASSA-PSS", pss, "rsa", rsaPair, "SunRsaSign");
+        checkSignature("SHA256withRSA", null, "signer", rsaPair, "SunRsaSign");
+        checkSignature("SHA512withRSA", null, "signer", rsaPair, "SunRsaSign");
+        checkSignature("RSASSA-PSS", pss, "signer", rsaPair, "SunRsaSign");
         checkSignature("SHA256withECDSA", null, "ec", ecPair, "SunEC");
         checkSignature("SHA384withECDSA", null, "ec", ecPair, "SunEC");
     }
@@ -129,8 +129,8 @@ final class TokenServer {
         Cipher ours = Cipher.getInstance("RSA/ECB/PKCS1Padding", token);
         byte[] secret = Arrays.copyOf(DATA, 100);
 
-        jdk.init(Cipher.ENCRYPT_MODE, publicKey("rsa"));
-        ours.init(Cipher.DECRYPT_MODE, privateKey("rsa"));
+        jdk.init(Cipher.ENCRYPT_MODE, publicKey("signer"));
+        ours.init(Cipher.DECRYPT_MODE, privateKey("signer"));
         require(Arrays.equals(secret, ours.doFinal(jdk.doFinal(secret))), "RSA decryption");
     }
 

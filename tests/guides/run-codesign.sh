@@ -1,17 +1,11 @@
 #!/bin/bash
-# Code signing against a pair of nodes: osslsigncode, sbsign and openssl cms sign programs with keys
-# of the token through libp11's engine, while each node is killed once.
-#
-# Reads top_builddir. Ends with "N passed, N failed".
-# shellcheck source=tests/interop/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/interop/steady.sh
-. "$(dirname "$0")/steady.sh"
-# shellcheck source=tests/interop/engine.sh
-. "$(dirname "$0")/engine.sh"
-need openssl osslsigncode sbsign sbverify
-start_pair
-start_engine
+# The code signing of doc/guides/signing.md: osslsigncode, sbsign and openssl cms sign with its RSA key "code" and with a
+# P-256 key, while each node is killed once.
+# shellcheck source=tests/guides/interop.sh
+. "$(dirname "$0")/interop.sh"
+need osslsigncode sbsign sbverify
+guides_cluster signing root
+guide_open doc/guides/signing.md - 'Windows programs' 'Boot loaders and kernels' 'Other files and kernel modules'
 
 # COUNT bytes, little endian.
 number() { # COUNT VALUE
@@ -48,112 +42,74 @@ make_program() { # SUBSYSTEM
     zeros 144 && printf '\xc3' && zeros 511
 }
 
-make_keys() {
-    local extension=extendedKeyUsage=codeSigning
-
-    new_key authority ec:P-384 && new_key rsa rsa:3072 && new_key p256 ec:P-256 &&
-        make_authority authority &&
-        certify authority rsa "$extension" && certify authority p256 "$extension"
+makes_key() { # LABEL TYPE
+    settled guide_with 'key generate --type rsa' code "$1" rsa:3072 "$2" && guide_with 'key request' code "$1" &&
+        issue "$1" keyUsage=digitalSignature extendedKeyUsage=codeSigning && cp authority.crt ca.crt
 }
 
-sign_program() { # LABEL OUT OPTION...
-    local label=$1 out=$2
-
-    shift 2
-    rm -f "$out"
-    osslsigncode sign -pkcs11module "$MODULE" -readpass "$PIN_FILE" \
-        -key "pkcs11:token=interop;object=$label;type=private" -certs "$work/$label.crt" -h sha256 "$@" \
-        -in "$work/program.exe" -out "$out"
-}
-
-program_is_signed() { # FILE
-    osslsigncode verify -CAfile "$work/authority.crt" -in "$1"
-}
-
-signs_program() { # LABEL OPTION...
-    local label=$1
-
-    shift
-    sign_program "$label" "$work/signed.exe" "$@" && program_is_signed "$work/signed.exe"
+signs_program() { # LABEL [OLD NEW]...
+    rm -f signed.exe
+    guide_with 'osslsigncode sign' =code "=$1" code.crt "$1.crt" "${@:2}" && guide_sh 'osslsigncode verify'
 }
 
 # A byte of the code; the signature stands behind.
 refuses_changed_program() {
-    cp "$work/signed.exe" "$work/changed.exe" &&
-        printf '\x90' | dd of="$work/changed.exe" bs=1 seek=600 conv=notrunc &&
-        fails_with 1 MISMATCH program_is_signed "$work/changed.exe"
+    byte_invert signed.exe 600 && fails_with 1 MISMATCH guide_sh 'osslsigncode verify'
 }
 
-# The certificate is the token's, too.
 finds_certificate() {
-    openssl x509 -in "$work/rsa.crt" -outform DER -out "$work/rsa.der" &&
-        write_certificate "$work/rsa.der" --label rsa &&
-        rm -f "$work/signed.exe" &&
-        osslsigncode sign -pkcs11module "$MODULE" -readpass "$PIN_FILE" \
-            -pkcs11cert "pkcs11:token=interop;object=rsa;type=cert" \
-            -key "pkcs11:token=interop;object=rsa;type=private" -h sha256 \
-            -in "$work/program.exe" -out "$work/signed.exe" &&
-        program_is_signed "$work/signed.exe"
+    settled key import code.crt --label code &&
+        signs_program code '-certs code.crt' '-pkcs11cert "pkcs11:token=signing;object=code;type=cert"'
 }
 
-# As a boot loader or a kernel is signed for Secure Boot. sbsign wants RSA.
 signs_boot_loader() {
-    rm -f "$work/signed.efi"
-    OPENSSL_CONF=$work/openssl.cnf sbsign --engine pkcs11 --key "$(key_uri rsa)" \
-        --cert "$work/rsa.crt" --output "$work/signed.efi" "$work/loader.efi" &&
-        sbverify --cert "$work/rsa.crt" "$work/signed.efi"
+    rm -f signed.efi
+    guide_sh sbsign && guide_sh sbverify
 }
 
-sbverify_takes_osslsigncode() {
-    sign_program rsa "$work/signed.exe" && sbverify --cert "$work/rsa.crt" "$work/signed.exe"
+sign_file() { # LABEL [OLD NEW]...
+    rm -f update.p7s
+    guide_with CODE= =code "=$1" && guide_with 'cms -engine' code.crt "$1.crt" "${@:2}" && guide_sh CODE=
 }
 
 # As the kernel's sign-file makes what it appends to a module: no certificate, no attribute.
 signs_module() { # LABEL
-    engine cms -sign -binary -noattr -nocerts -md sha256 -signer "$work/$1.crt" -inkey "$(key_uri "$1")" \
-        -in "$work/data" -outform DER -out "$work/module.p7s" &&
-        openssl cms -verify -binary -inform DER -in "$work/module.p7s" -content "$work/data" -nointern \
-            -certfile "$work/$1.crt" -CAfile "$work/authority.crt" -purpose any -out "$work/content"
+    sign_file "$1" -cades '-noattr -nocerts' && guide_with 'cms -verify' -cades "-nointern -certfile $1.crt"
 }
 
-# With the certificate and the time, as an update or a package is signed.
-signs_update() { # LABEL OPTION...
-    local label=$1
-
-    shift
-    engine cms -sign -binary -cades -signer "$work/$label.crt" -inkey "$(key_uri "$label")" "$@" \
-        -in "$work/data" -outform DER -out "$work/update.p7s" &&
-        openssl cms -verify -binary -cades -inform DER -in "$work/update.p7s" -content "$work/data" \
-            -CAfile "$work/authority.crt" -purpose any -out "$work/content" &&
-        fails_with 4 'content verify error' openssl cms -verify -binary -inform DER -in "$work/update.p7s" \
-            -content "$work/other" -CAfile "$work/authority.crt" -purpose any -out "$work/content"
+signs_update() { # LABEL [OLD NEW]...
+    sign_file "$@" && guide_sh 'cms -verify' && fails_with 4 'content verify error' guide_with 'cms -verify' update.img other.img
 }
 
 # A release: a fresh process each, as a build server does it.
 signs_release() {
-    signs_program rsa && signs_boot_loader && signs_update p256 -md sha256
+    signs_program code && signs_boot_loader && signs_update p256
 }
 
-make_program 3 >"$work/program.exe"
-make_program 10 >"$work/loader.efi"
-head -c 100000 /dev/urandom >"$work/data"
-head -c 100000 /dev/urandom >"$work/other"
+make_program 3 >program.exe
+make_program 10 >loader.efi
+head -c 100000 /dev/urandom >update.img
+head -c 100000 /dev/urandom >other.img
 
-check "keys and their certificates are made" make_keys
-for label in rsa p256; do
+check "an RSA key gets its certificate" makes_key code rsa:3072
+check "a P-256 key gets its certificate" makes_key p256 ec:P-256
+run guide_sh export
+for label in code p256; do
     check "osslsigncode signs a program with $label" signs_program "$label"
     check "a changed program is refused" refuses_changed_program
     check "openssl cms signs a kernel's module with $label" signs_module "$label"
-    check "openssl cms signs an update with $label" signs_update "$label" -md sha384
+    check "openssl cms signs an update with $label" signs_update "$label"
+    check "also with SHA-384" signs_update "$label" sha256 sha384
 done
-check "page hashes and a description are signed" signs_program rsa -ph -n "A program"
+check "page hashes and a description are signed" signs_program code ' -in ' ' -ph -n "A program" -in '
 check "osslsigncode finds the certificate in the token" finds_certificate
 check "sbsign signs a boot loader" signs_boot_loader
-check "sbverify takes what osslsigncode signed" sbverify_takes_osslsigncode
-check "RSA PSS signs an update" signs_update rsa -md sha256 -keyopt rsa_padding_mode:pss
-check_refused "a key that is not there does not sign" 255 'private key was not found' sign_program nothing "$work/nothing.exe"
+check "sbverify takes what osslsigncode signed" guide_with sbverify signed.efi signed.exe
+check "RSA PSS signs an update" signs_update code ' -in ' ' -keyopt rsa_padding_mode:pss -in '
+check_refused "a key that is not there does not sign" 255 'private key was not found' signs_program code =code =nothing
 check "signing goes on while each node is killed once" steady_outlives signs_release
 steady_say "osslsigncode, sbsign and openssl cms, a signature each"
 check "signing waits while both nodes are gone, and goes on" steady_outlives_both signs_release
 steady_say "code signing, both nodes gone"
+guide_close
 finish

@@ -1,107 +1,51 @@
 #!/bin/bash
-# Knot DNS against a pair of nodes: a server that signs its zones by keys of the token, ECDSA and RSA,
-# through changes of a zone and of its keys, while each node is killed once. BIND's dnssec-verify says
-# whether the zones are signed well.
-#
-# Reads top_builddir. Ends with "N passed, N failed".
-# shellcheck source=tests/interop/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/interop/steady.sh
-. "$(dirname "$0")/steady.sh"
-PATH=$PATH:/usr/sbin:/sbin
-need knotd knotc keymgr kdig kzonecheck dnssec-verify dnssec-keygen
-start_pair
+# doc/guides/dnssec.md: Knot DNS signs its zones with ECDSA and RSA keys of the token, through changes of a zone and of its
+# keys, while each node is killed once. BIND serves a zone on a second machine, and its dnssec-verify judges the signatures.
+# shellcheck source=tests/guides/interop.sh
+. "$(dirname "$0")/interop.sh"
+# shellcheck source=tests/interop/network.sh
+. "$top_srcdir/tests/interop/network.sh"
+need knotd knotc keymgr kdig kzonecheck named dnssec-verify dnssec-keygen
+guides_cluster dns knot
+guide_open doc/guides/dnssec.md
+near=192.0.2.10 far=192.0.2.53
+start_far
 turn=0
 
-zone_config() { # DOMAIN POLICY
-    cat <<END
-  - domain: $1
-    storage: "$work"
-    file: $1.zone
-    dnssec-signing: on
-    dnssec-policy: $2
-    zonefile-load: difference-no-serial
-    journal-content: all
-END
+# Prints the guide's sections policy and zone for another zone.
+other_zone() { # DOMAIN POLICY [WORD=VALUE...]
+    guide_text keystore: "example.org=$1" "id: ecdsa=id: $2" "policy: ecdsa=policy: $2" "${@:3}" | sed -n '/^policy:/,$p'
 }
 
-zone_file() { # DOMAIN
-    cat >"$work/$1.zone" <<END
-\$ORIGIN $1.
-\$TTL 60
-@ SOA ns hostmaster 1 3600 600 86400 60
-@ NS ns
-ns A 127.0.0.1
-END
-}
-
-# The server is told the PIN in its own configuration, which only it reads.
 write_config() {
-    mkdir "$work/run" "$work/db"
-    cat >"$work/knot.conf" <<END
-server:
-    rundir: "$work/run"
-    listen: $host@5300
-    tcp-io-timeout: 40000
-control:
-    timeout: 40
-log:
-  - target: stderr
-    any: info
-database:
-    storage: "$work/db"
-keystore:
-  - id: cluster
-    backend: pkcs11
-    config: "pkcs11:token=interop;pin-value=$PIN $MODULE"
-policy:
-  - id: ecdsa
-    keystore: cluster
-    algorithm: ecdsap256sha256
-  - id: rsa
-    keystore: cluster
-    algorithm: rsasha256
-    ksk-size: 2048
-    zsk-size: 2048
-  - id: own
-    keystore: cluster
-    algorithm: ecdsap256sha256
-    manual: on
-zone:
-END
+    local zone manual=$'sha256=sha256\n    manual: on'
+
     {
-        zone_config ecdsa.test ecdsa
-        zone_config rsa.test rsa
-        zone_config own.test own
-        zone_config moved.test own
-    } >>"$work/knot.conf"
-    zone_file ecdsa.test
-    zone_file rsa.test
-    zone_file own.test
-    zone_file moved.test
+        printf '%s\n' server: "    listen: $near" '    tcp-io-timeout: 40000' control: '    timeout: 40' \
+            log: '  - target: stderr' '    any: info'
+        guide_text to_bind
+        guide_text keystore: "PIN=$PIN"
+        printf '    %s\n' 'notify: bind' 'acl: to_bind'
+        other_zone rsa.test rsa $'ecdsap256sha256=rsasha256\n    ksk-size: 2048\n    zsk-size: 2048'
+        other_zone own.test own "$manual"
+        other_zone moved.test moved "$manual"
+    } >>/etc/knot/knot.conf
+    for zone in example.org {rsa,own,moved}.test; do
+        printf '%s\n' '@ 60 SOA ns hostmaster 1 3600 600 86400 60' '@ 60 NS ns' "ns 60 A $far" >"/var/lib/knot/$zone.zone"
+    done
 }
 
-# Knot knows a key of the token by its CKA_ID, of 20 bytes.
 imports_keys() {
-    local id kind
-
-    for kind in yes:no:11 no:yes:22; do
-        id=$(printf "${kind##*:}%.0s" $(seq 20))
-        kind=${kind%:*}
-        replicated key generate --type ec:P-256 --label own.test --id "$id" &&
-            keymgr -c "$work/knot.conf" own.test import-pkcs11 "$id" algorithm=ecdsap256sha256 \
-                ksk="${kind%:*}" zsk="${kind#*:}" || return 1
-    done
+    guide_sh ID= && settled guide_sh 'key generate' && guide_sh keymgr example.org=own.test &&
+        guide_sh ID= && settled guide_with 'key generate' ksk zsk &&
+        guide_with keymgr example.org own.test 'ksk=yes zsk=no' 'ksk=no zsk=yes'
 }
 
 # A zone keeps the key that BIND has made, so its parent needs no new DS record.
 imports_key_of_bind() {
-    local id
-
-    id=$(printf '33%.0s' $(seq 20))
-    moved=$work/$(dnssec-keygen -q -K "$work" -a ECDSAP256SHA256 -f KSK moved.test) &&
-        replicated key import "$moved.private" --label moved.test --id "$id" &&
-        keymgr -c "$work/knot.conf" moved.test import-pkcs11 "$id" algorithm=ecdsap256sha256 ksk=yes zsk=yes
+    moved=$(dnssec-keygen -q -a ECDSAP256SHA256 -f KSK moved.test) && guide_sh ID= &&
+        settled guide_sh 'key import' "Kexample.org.+013+12345.private=$moved.private" example.org-ksk=moved.test &&
+        guide_with keymgr example.org moved.test zsk=no zsk=yes
 }
 
 keeps_its_key() {
@@ -109,17 +53,8 @@ keeps_its_key() {
         [ "$(ask moved.test DNSKEY +short | tr -d ' ')" = "$(sed -n 's/.* DNSKEY //p' "$moved.key" | tr -d ' ')" ]
 }
 
-start_server() {
-    process_start knot knotd -c "$work/knot.conf"
-    process_soon knot control status
-}
-
-control() {
-    knotc -c "$work/knot.conf" "$@"
-}
-
 ask() { # NAME TYPE [OPTION...]
-    kdig "@$host" -p 5300 +tcp +timeout=40 "$@"
+    kdig "@$near" +tcp +timeout=40 "$@"
 }
 
 key_count_is() { # DOMAIN COUNT
@@ -132,43 +67,61 @@ is_signed() { # DOMAIN
 }
 
 is_verified() { # DOMAIN
-    rm -f "$work/dump/$1.zone"
-    control -b zone-flush "$1" +outdir "$work/dump" &&
-        kzonecheck -d on -o "$1" "$work/dump/$1.zone" &&
-        dnssec-verify -z -o "$1" "$work/dump/$1.zone"
+    local dump=/var/lib/knot/dump
+
+    rm -f "$dump/$1.zone"
+    knotc -b zone-flush "$1" +outdir "$dump" && kzonecheck -d on -o "$1" "$dump/$1.zone" && dnssec-verify -z -o "$1" "$dump/$1.zone"
 }
 
 # One record more, and its signature is given out at once.
 changes() { # DOMAIN
     turn=$((turn + 1))
-    control zone-begin "$1" && control zone-set "$1" "new$turn" 60 A 127.0.0.9 &&
-        control zone-commit "$1" && prints "^A (8|13) " ask "new$turn.$1" A +dnssec +short
+    knotc zone-begin "$1" && knotc zone-set "$1" "new$turn" 60 A 127.0.0.9 &&
+        knotc zone-commit "$1" && prints "^A (8|13) " ask "new$turn.$1" A +dnssec +short
 }
 
 changes_both() {
-    changes ecdsa.test && changes rsa.test
+    changes example.org && changes rsa.test
 }
 
 # The server makes a key in the cluster by itself, and signs by it.
 rolls_its_key() {
-    control zone-key-rollover ecdsa.test zsk && soon key_count_is ecdsa.test 3 &&
-        is_verified ecdsa.test
+    knotc zone-key-rollover example.org zsk && soon key_count_is example.org 3 &&
+        is_verified example.org
+}
+
+start_bind() {
+    guide_text secondary >>/etc/bind/named.conf
+    far systemctl start named
+}
+
+bind_has_signature() { # NAME
+    soon prints '^A 13 ' kdig "@$far" +tcp +norecurse "$1.example.org" A +dnssec +short
+}
+
+bind_is_notified() {
+    turn=9999 # the loops have counted in subshells
+    changes example.org && bind_has_signature "new$turn"
 }
 
 write_config
 check "keys of the token are made known to Knot" imports_keys
 check "a key of dnssec-keygen is imported" imports_key_of_bind
-run start_server
-check "a zone is signed by keys that Knot made, ECDSA" is_signed ecdsa.test
+run systemctl restart knot
+check "a zone is signed by keys that Knot made, ECDSA" is_signed example.org
 check "a zone is signed by keys that Knot made, RSA" is_signed rsa.test
 check "a zone is signed by keys that were there" is_signed own.test
 check "a zone is signed by the key from BIND" keeps_its_key
 run nodes_catch_up alpha beta
 check "zones change while each node is killed once" steady_outlives changes_both
 steady_say "Knot, a change of an ECDSA and of an RSA zone each"
-check "the changed ECDSA zone is signed well" is_verified ecdsa.test
+check "the changed ECDSA zone is signed well" is_verified example.org
 check "the changed RSA zone is signed well" is_verified rsa.test
 check "changes wait while both nodes are gone, and go on" steady_outlives_both changes own.test
 steady_say "Knot, both nodes gone"
 check "the key of a zone is changed after that" rolls_its_key
+run start_bind
+check "BIND serves the signed zone" bind_has_signature ns
+check "and learns of a change" bind_is_notified
+guide_close
 finish

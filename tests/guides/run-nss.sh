@@ -1,24 +1,25 @@
 #!/bin/bash
-# NSS against a pair of nodes: its tools make keys and certificates in the token through an NSS
-# database, import a key, sign and open CMS, sign an archive, and serve TLS while each node is killed
-# once.
-#
-# Reads top_builddir. Ends with "N passed, N failed".
-# shellcheck source=tests/interop/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/interop/steady.sh
-. "$(dirname "$0")/steady.sh"
-need certutil modutil pk12util cmsutil signtool selfserv tstclnt vfyserv openssl
-start_pair
-# selfserv listens on all addresses.
-port=$(free_port)
-database=sql:$work/nss
-head -c 64 /dev/urandom >"$work/noise"
-printf 'GET / HTTP/1.0\r\n\r\n' >"$work/request"
-echo 'a letter' >"$work/letter"
+# doc/guides/nss.md: the tools of NSS make keys and certificates in the token, import keys, sign and open CMS, sign an archive,
+# and serve TLS while each node is killed once.
+# shellcheck source=tests/guides/interop.sh
+. "$(dirname "$0")/interop.sh"
+need certutil modutil pk12util cmsutil signtool selfserv tstclnt vfyserv
+guides_cluster web root
+guide_open doc/guides/nss.md
+database=sql:/etc/pki/web
+echo '127.0.0.1 www.example.org' >>/etc/hosts
+head -c 64 /dev/urandom >noise
+printf 'GET / HTTP/1.0\r\n\r\n' >request
+echo 'a letter' | tee original >letter
+
+# Types the PIN when the command asks for it.
+at_terminal() { # SCRIPT
+    SHELL=/bin/bash timeout 60 script --quiet --flush --return --command "$1" terminal.log \
+        < <(soon grep -qs 'Password or Pin' terminal.log && cat "$PIN_FILE")
+}
 
 certs() {
-    replicated certutil -d "$database" -f "$PIN_FILE" "$@"
+    settled certutil -d "$database" -f "$PIN_FILE" "$@"
 }
 
 # Succeeds if the command does, and the module has printed no failure, as it would at a terminal.
@@ -26,100 +27,86 @@ without_errors() { # COMMAND...
     QUADHSM_LOG=stderr "$@" 2>"$work/errors" && ! grep CKR_ "$work/errors"
 }
 
-# The database, and the module in it. "Friendly" is a token whose certificates need no login.
 add_module() {
-    mkdir "$work/nss" &&
-        certutil -N -d "$database" --empty-password &&
-        modutil -dbdir "$database" -force -add quadhsm -libfile "$MODULE" -mechanisms FRIENDLY &&
-        prints 'token: interop' modutil -dbdir "$database" -list
+    guide_sh mkdir && guide_sh 'certutil -N' && guide_sh modutil && guide_sh nss= &&
+        prints 'token: web' modutil -dbdir "$database" -list
 }
 
+is_certified() { # NAME
+    certs -L -n "web:$1" -a >"$1.crt" && openssl verify -CAfile ca.crt "$1.crt"
+}
+
+# certutil asks whether this is an authority, for the length of its paths, and whether the extension is critical.
 authority_is_made() {
-    printf 'y\n-1\nn\n' >"$work/answers"
-    certs -S -h interop -n ca -s CN=authority -x -t CT,C,C -k ec -q nistp256 -m 1 -v 12 \
-        -2 --keyUsage certSigning,crlSigning -z "$work/noise" <"$work/answers" &&
-        certs -L -n interop:ca -a >"$work/ca.crt" &&
-        openssl verify -CAfile "$work/ca.crt" "$work/ca.crt"
+    printf 'y\n-1\nn\n' | settled guide_sh '-n ca' -z noise && is_certified ca
 }
 
-# A key of the token, and a certificate that the authority's key signs.
-certifies() { # NAME SERIAL OPTION...
-    local name=$1 serial=$2
+server_is_certified() {
+    settled guide_sh '-n site-ec' -z noise && is_certified site-ec
+}
 
-    shift 2
-    certs -S -h interop -n "$name" -s "CN=localhost,OU=$name" -c interop:ca -t ,, -m "$serial" -v 12 \
-        -z "$work/noise" "$@" &&
-        certs -L -n "interop:$name" -a >"$work/$name.crt" &&
-        openssl verify -CAfile "$work/ca.crt" "$work/$name.crt"
+certifies() { # NAME SERIAL [OLD NEW]...
+    settled guide_with '-n site-ec' site-ec "$1" OU=ec "OU=$1" '-m 2' "-m $2 -z noise" "${@:3}" && is_certified "$1"
+}
+
+certificate_comes_in() {
+    settled guide_sh 'certutil -R' -z noise && issue site subjectAltName=DNS:www.example.org &&
+        without_errors settled guide_sh 'certutil -A' && certs -A -n outside -t C,, -i authority.crt
 }
 
 keys_are_listed() {
-    prints 'rsa +[0-9a-f]+ +interop:site$' certs -K -h interop &&
-        prints 'ec +[0-9a-f]+ +interop:site-ec$' certs -K -h interop &&
-        prints 'certificate is valid' certs -V -n interop:site -u V
+    prints 'rsa +[0-9a-f]+ +web:site$' guide_sh 'certutil -K' && grep -E 'ec +[0-9a-f]+ +web:site-ec$' printed &&
+        prints '^web:site +u,u,u' guide_sh 'certutil -L' && prints 'certificate is valid' certs -V -n web:site -u V
 }
 
-# A request of a key in the token, and a certificate from elsewhere that comes to it.
-certificate_comes_in() {
-    certs -R -h interop -s CN=visitor -k ec -q nistp384 -z "$work/noise" -a -o "$work/visitor.csr" &&
-        openssl req -in "$work/visitor.csr" -verify -noout &&
-        openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=elsewhere \
-            -keyout "$work/else.key" -out "$work/else.crt" &&
-        openssl x509 -req -in "$work/visitor.csr" -CA "$work/else.crt" -CAkey "$work/else.key" \
-            -out "$work/visitor.crt" &&
-        without_errors certs -A -h interop -n visitor -t ,, -i "$work/visitor.crt" &&
-        prints 'ec +[0-9a-f]+ +interop:visitor$' certs -K -h interop &&
-        certs -F -h interop -n interop:visitor &&
-        fails_with 255 'Could not find cert' certs -L -n interop:visitor &&
-        prints_no visitor certs -K -h interop
+key_goes_with_certificate() {
+    settled guide_with 'certutil -R' site visitor www visitor '-k rsa -g 2048' '-k ec -q nistp384 -z noise' && issue visitor &&
+        without_errors settled guide_with 'certutil -A' site visitor &&
+        prints 'ec +[0-9a-f]+ +web:visitor$' guide_sh 'certutil -K' && certs -F -h web -n web:visitor &&
+        fails_with 255 'Could not find cert' certs -L -n web:visitor && prints_no visitor guide_sh 'certutil -K'
 }
 
-# The key comes in wrapped, is sensitive from then on, and does not leave.
-imports_pkcs12() { # NAME OPTION...
-    local name=$1
+# The key is sensitive from then on, and does not leave.
+imports() { # NAME
+    settled guide_sh '-i old.p12' -W outside && certs -M -n "web:$1" -t P,P,P && signs "$1" "$1.crt" &&
+        fails_with 28 SEC_ERROR_PKCS12_UNABLE_TO_EXPORT_KEY \
+            pk12util -d "$database" -o back.p12 -n "web:$1" -k "$PIN_FILE" -W outside
+}
 
-    shift
-    openssl req -x509 -nodes -subj "/CN=$name" -days 2 -keyout "$work/$name.key" -out "$work/$name.crt" \
-        -addext keyUsage=digitalSignature,keyEncipherment "$@" &&
-        openssl pkcs12 -export -in "$work/$name.crt" -inkey "$work/$name.key" -name "$name" \
-            -passout pass:outside -out "$work/$name.p12" &&
-        replicated pk12util -d "$database" -i "$work/$name.p12" -h interop -k "$PIN_FILE" -W outside &&
-        certs -M -n "interop:$name" -t P,P,P &&
-        signs "$name" "$work/$name.crt" &&
-        fails_with 28 'SEC_ERROR_PKCS12_UNABLE_TO_EXPORT_KEY' \
-            pk12util -d "$database" -o "$work/back.p12" -n "interop:$name" -k "$PIN_FILE" -W outside
+imports_from_database() {
+    mkdir /etc/pki/old && certutil -N -d sql:/etc/pki/old --empty-password &&
+        certutil -S -d sql:/etc/pki/old -n old -s CN=old -x -t ,, -z noise -k rsa -g 2048 &&
+        certutil -L -d sql:/etc/pki/old -n old -a >old.crt && guide_sh '-o old.p12' -W outside && imports old
+}
+
+imports_from_openssl() { # NAME OPTION...
+    openssl req -x509 -nodes -subj "/CN=$1" -keyout "$1.key" -out "$1.crt" \
+        -addext keyUsage=digitalSignature,keyEncipherment "${@:2}" &&
+        openssl pkcs12 -export -in "$1.crt" -inkey "$1.key" -name "$1" -passout pass:outside -out old.p12 && imports "$1"
 }
 
 signs() { # NAME [AUTHORITY]
-    cmsutil -S -d "$database" -f "$PIN_FILE" -N "interop:$1" -H SHA256 -G \
-        -i "$work/letter" -o "$work/letter.p7" &&
-        openssl cms -verify -inform DER -in "$work/letter.p7" -CAfile "${2:-$work/ca.crt}" \
-            -purpose any -out "$work/content" &&
-        cmp "$work/letter" "$work/content"
+    guide_with 'cmsutil -S' mail "$1" &&
+        openssl cms -verify -inform DER -in letter.p7 -CAfile "${2:-ca.crt}" -purpose any -out content && cmp original content
 }
 
 opens() {
-    openssl cms -encrypt -binary -aes256 -in "$work/letter" -outform DER -out "$work/closed.p7" \
-        "$work/mail.crt" &&
-        cmsutil -D -d "$database" -f "$PIN_FILE" -i "$work/closed.p7" -o "$work/content" &&
-        cmp "$work/letter" "$work/content"
+    openssl cms -encrypt -binary -aes256 -in letter -outform DER -out closed.p7 mail.crt && rm letter &&
+        guide_sh 'cmsutil -D' && cmp original letter
 }
 
+# signtool takes no option after the folder, so the PIN is typed at a terminal.
 signs_archive() {
-    mkdir "$work/tree" && cp "$work/letter" "$work/tree" &&
-        signtool -d "$database" -k interop:mail -p "$PIN" -Z "$work/tree.jar" "$work/tree" &&
-        prints 'verified +letter' signtool -d "$database" -v "$work/tree.jar"
+    mkdir tree && cp letter tree && guide_in at_terminal signtool && prints 'verified +letter' signtool -d "$database" -v tree.jar
 }
 
-start_server() { # OPTION...
-    process_start server selfserv -d "$database" -f "$PIN_FILE" -n interop:site -e interop:site-ec \
-        -p "$port" -V tls1.2: -N "$@"
-    process_soon server listens 127.0.0.1 "$port"
+start_server() { # [OPTION...]
+    guide_start server selfserv "$@" && process_soon server listens 127.0.0.1 443
 }
 
 shakes_hands() { # OPTION...
-    prints 'Verif.*: (0|OK)' timeout 60 openssl s_client -connect "127.0.0.1:$port" \
-        -CAfile "$work/ca.crt" -verify_return_error "$@"
+    prints 'Verif.*: (0|OK)' timeout 60 openssl s_client -connect 127.0.0.1:443 \
+        -CAfile <(cat ca.crt authority.crt) -verify_return_error "$@"
 }
 
 serves_both() {
@@ -132,31 +119,30 @@ serves() {
         shakes_hands -tls1_2 -cipher ECDHE-RSA-AES128-GCM-SHA256 &&
         shakes_hands -tls1_2 -cipher ECDHE-ECDSA-AES128-GCM-SHA256 &&
         shakes_hands -tls1_2 -cipher AES128-GCM-SHA256 &&
-        prints 'CN=localhost' timeout 60 vfyserv -d "$database" -p "$port" localhost
+        prints CN=www.example.org timeout 60 vfyserv -d "$database" -p 443 www.example.org
 }
 
-visits() { # OPTION...
-    timeout 60 tstclnt -d "$database" -h localhost -p "$port" -A "$work/request" "$@"
+visits() { # [OLD NEW]...
+    guide_with tstclnt "$@" <request
 }
 
 client_is_known() {
-    visits -V tls1.3: -n interop:client -W "$PIN_FILE" &&
-        visits -V tls1.2:tls1.2 -n interop:client -W "$PIN_FILE" &&
-        fails_with 1 'CERTIFICATE_REQUIRED' visits -V tls1.3:
+    prints '^HTTP/1.0 200' visits && visits 443 '443 -V tls1.3:' && visits 443 '443 -V tls1.2:tls1.2' &&
+        fails_with 1 CERTIFICATE_REQUIRED visits '-W /etc/quadhsm.pin -n web:me' '-V tls1.3:'
 }
 
 check "the module is added to a database" add_module
+check "a server's RSA key gets a certificate from elsewhere" certificate_comes_in
 check "an authority's key and certificate are made" without_errors authority_is_made
-check "a server's RSA key is certified" without_errors certifies site 2 -k rsa -g 2048 -8 localhost
-check "a server's P-256 key is certified" certifies site-ec 3 -k ec -q nistp256 -8 localhost
-check "a client's P-256 key is certified" certifies client 4 -k ec -q nistp256
-check "a key for mail is certified" certifies mail 5 -k rsa -g 2048 \
-    --keyUsage digitalSignature,keyEncipherment --extKeyUsage emailProtection,codeSigning
+check "a server's P-256 key is certified" without_errors server_is_certified
+check "a client's P-256 key is certified" certifies me 3
+check "a key for mail is certified" without_errors certifies mail 4 '-k ec -q nistp256' \
+    '-k rsa -g 2048 --keyUsage digitalSignature,keyEncipherment --extKeyUsage emailProtection,codeSigning'
 check "the keys are found by their certificates" keys_are_listed
-check "a certificate from elsewhere comes in, and goes with its key" certificate_comes_in
-check "an RSA key comes in as PKCS #12 and signs" imports_pkcs12 rsa -newkey rsa:2048
-check "a P-256 key comes in as PKCS #12 and signs" imports_pkcs12 ec -newkey ec \
-    -pkeyopt ec_paramgen_curve:P-256
+check "a P-384 key is deleted together with its certificate" key_goes_with_certificate
+check "a key moves from a database to the token and signs" imports_from_database
+check "an RSA key comes in as PKCS #12 and signs" imports_from_openssl rsa -newkey rsa:2048
+check "a P-256 key comes in as PKCS #12 and signs" imports_from_openssl ec -newkey ec -pkeyopt ec_paramgen_curve:P-256
 check "a letter is signed" signs mail
 check "a letter is opened" opens
 check "an archive is signed" signs_archive
@@ -171,4 +157,5 @@ check "handshakes go on while each node is killed once" steady_outlives serves_b
 steady_say "selfserv, an RSA and a P-256 handshake each"
 check "handshakes wait while both nodes are gone, and go on" steady_outlives_both serves_both
 steady_say "selfserv, both nodes gone"
+guide_close
 finish

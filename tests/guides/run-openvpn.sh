@@ -1,79 +1,43 @@
 #!/bin/bash
-# OpenVPN on a pair of nodes: a server with a P-256 key of the token and a client with an RSA key of it, each
-# against one whose key is in a file, while each node is killed once. conf/openvpn-pin gives the PIN.
-#
-# Reads top_builddir. Ends with "N passed, N failed".
+# doc/guides/openvpn.md: a server with a P-256 key of the token and a client with an RSA key of it, each against one whose key
+# is in a file, while each node is killed once. conf/openvpn-pin gives the PIN.
+# shellcheck source=tests/guides/interop.sh
+. "$(dirname "$0")/interop.sh"
 # shellcheck source=tests/interop/network.sh
-. "$(dirname "$0")/network.sh"
-# shellcheck source=tests/interop/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/interop/steady.sh
-. "$(dirname "$0")/steady.sh"
-# shellcheck source=tests/interop/engine.sh
-. "$(dirname "$0")/engine.sh"
-PATH=$PATH:/usr/sbin:/sbin
-need openvpn openssl pkcs11-tool ip
-ip tuntap add dev probe mode tun 2>/dev/null || skip "the kernel gives no TUN device"
-ip tuntap del dev probe mode tun
+. "$top_srcdir/tests/interop/network.sh"
+need openvpn
+need_tun
 # Characters that OpenVPN's management port wants escaped.
 printf '%s' 'co "pin" \1234' >"$pins/co"
-start_pair
-start_engine
+guides_cluster vpn root
 start_far
+server_usage=(keyUsage=digitalSignature extendedKeyUsage=serverAuth)
+client_usage=(keyUsage=digitalSignature extendedKeyUsage=clientAuth)
 
-make_authority_file() {
-    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$work/ca.key" \
-        -out "$work/ca.crt" -subj /CN=authority -days 2
+make_file_keys() {
+    file_request visitor && issue visitor "${client_usage[@]}" && file_request host && issue host "${server_usage[@]}"
 }
 
-issue() { # NAME USAGE
-    printf '%s\n' keyUsage=digitalSignature "extendedKeyUsage=$2" >"$work/extensions"
-    openssl x509 -req -in "$work/$1.csr" -CA "$work/ca.crt" -CAkey "$work/ca.key" -days 2 \
-        -extfile "$work/extensions" -out "$work/$1.crt"
+# Prints the guide's lines for a key. Only the token's serial number differs from the guide's name for the key.
+token_key() { # ID PORT
+    local serial
+
+    serial=$(guide_sh --show-pkcs11-ids | sed -n "s|.*Serialized id: *Quadhsm/Quadhsm/\(.*\)/vpn/$1\$|\1|p")
+    guide_text pkcs11-id "7505=$2" "/6701=/$1" "423328589f7af8a0=$serial"
 }
 
-make_file_key() { # NAME USAGE
-    openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$work/$1.key" \
-        -subj "/CN=$1" -out "$work/$1.csr" && issue "$1" "$2"
+file_key() { # NAME
+    printf '%s\n' "cert $1.crt" "key $1.key"
 }
 
-# OpenVPN finds a key by the certificate in the token that has its id.
-make_token_key() { # NAME USAGE TYPE ID
-    replicated key generate --label "$1" --type "$3" --id "$4" &&
-        engine req -new -subj "/CN=$1" -key "$(key_uri "$1")" -out "$work/$1.csr" && issue "$1" "$2" &&
-        openssl x509 -in "$work/$1.crt" -outform DER -out "$work/$1.der" &&
-        write_certificate "$work/$1.der" --label "$1" --id "$4"
+server_lines() { # ADDRESS NETWORK
+    printf '%s\n' "local $1" "server $2 255.255.255.0" 'topology subnet' 'dev tun' 'dh none' "ca $work/authority.crt" 'verb 3' \
+        'keepalive 10 60'
 }
 
-# What --pkcs11-id wants for a certificate.
-serialized_id() { # NAME
-    openvpn --show-pkcs11-ids "$MODULE" | sed -n "/DN: *CN=$1\$/,/Serialized id:/s/.*Serialized id: *//p"
-}
-
-# The key of a configuration: "token", or that of a file.
-write_key() { # NAME token|file [PORT]
-    if [ "$2" = token ]; then
-        printf '%s\n' "pkcs11-providers $MODULE" "pkcs11-id '$(serialized_id "$1")'" \
-            "management 127.0.0.1 $3" management-query-passwords
-    else
-        printf '%s\n' "cert $work/$1.crt" "key $work/$1.key"
-    fi
-}
-
-write_server() { # NAME ADDRESS NETWORK KEY...
-    {
-        printf '%s\n' "local $2" "server $3 255.255.255.0" 'topology subnet' 'dev tun' 'dh none' \
-            "ca $work/ca.crt" 'verb 3' 'keepalive 10 60'
-        write_key "$1" "${@:4}"
-    } >"$work/$1.conf"
-}
-
-write_client() { # NAME SERVER KEY...
-    {
-        printf '%s\n' client 'dev tun' nobind "remote $2" 'remote-cert-tls server' \
-            "ca $work/ca.crt" 'verb 3' 'connect-retry 1 1' persist-tun
-        write_key "$1" "${@:3}"
-    } >"$work/$1.conf"
+client_lines() { # SERVER
+    printf '%s\n' client 'dev tun' nobind "remote $1" 'remote-cert-tls server' 'ca authority.crt' 'verb 3' 'connect-retry 1 1' \
+        persist-tun
 }
 
 completed() { # NAME COUNT
@@ -81,7 +45,7 @@ completed() { # NAME COUNT
 }
 
 answers_pin() { # NAME PORT [PIN-FILE]
-    process_start "$1-pin" "$top_srcdir/conf/openvpn-pin" "$2" interop "${3:-$PIN_FILE}"
+    process_start "$1-pin" openvpn-pin "$2" vpn "${3:-$PIN_FILE}"
 }
 
 # Many wrong ones would lock the role.
@@ -95,12 +59,13 @@ gives_wrong_pin_once() {
 }
 
 start_server() {
-    write_server server "$near" 10.99.1.0 token 7505
-    # Like many servers, it gives up root when it has started. It then cannot read the client's files.
-    printf '%s\n' 'user nobody' 'group nogroup' persist-key persist-tun >>"$work/server.conf"
-    process_start server openvpn --config "$work/server.conf"
-    answers_pin server 7505
-    process_soon server completed server 1
+    {
+        server_lines "$near" 10.99.1.0 && token_key 6701 7505
+        # Like many servers, it gives up root when it has started. It then cannot read the client's files.
+        printf '%s\n' 'user nobody' 'group nogroup' persist-key persist-tun
+    } >/etc/openvpn/server/office.conf
+    mkdir /run/openvpn-server && (cd "$top_srcdir" && guide_sh 'install -m') && guide_edit &&
+        systemctl start openvpn-server@office && soon completed openvpn-server@office 1
 }
 
 # A new client each time; the server is the same process.
@@ -115,11 +80,11 @@ serves() {
 }
 
 start_client() {
-    write_server host "$far" 10.99.2.0 file
-    far_start host openvpn --config "$work/host.conf"
+    { server_lines "$far" 10.99.2.0 && file_key host; } >host.conf
+    far_start host openvpn --config host.conf
     process_soon host completed host 1 || return 1
-    write_client client "$far" token 7506
-    process_start client openvpn --config "$work/client.conf"
+    { client_lines "$far" && token_key 6802 7506; } >client.conf
+    process_start client openvpn --config client.conf
     answers_pin client 7506
     process_soon client completed client 1 && listens 10.99.2.1 4433
 }
@@ -133,14 +98,13 @@ connects() {
         listens 10.99.2.1 4433
 }
 
-run make_authority_file
-run make_file_key visitor clientAuth
-run make_file_key host serverAuth
-write_client visitor "$near" file
-far_start web openssl s_server -www -accept 4433 -cert "$work/host.crt" -key "$work/host.key"
+run make_file_keys
+{ client_lines "$near" && file_key visitor; } >visitor.conf
+far_start web openssl s_server -www -accept 4433 -cert host.crt -key host.key
 run process_soon web listens "$far" 4433
-check "a P-256 key and its certificate are in the token" make_token_key server serverAuth ec:P-256 6801
-check "an RSA key and its certificate are in the token" make_token_key client clientAuth rsa:2048 6802
+check "a P-256 key and its certificate are in the token" key_gets_certificate server ec:P-256 6701 server "${server_usage[@]}"
+check "an RSA key and its certificate are in the token" key_gets_certificate client rsa:2048 6802 client "${client_usage[@]}"
+guide_open doc/guides/openvpn.md
 check "a server starts with the P-256 key" start_server
 check "a client reaches it, and packets pass" serves
 [ "$failed" -eq 0 ] || finish
@@ -148,7 +112,7 @@ check "clients reach it while each node is killed once" steady_outlives serves
 steady_say "OpenVPN server, one client each"
 check "clients wait while both nodes are gone, and reach it" steady_outlives_both serves
 steady_say "OpenVPN server, both nodes gone"
-process_stop server
+run systemctl stop openvpn-server@office
 check "a client connects with the RSA key, and packets pass" start_client
 [ "$failed" -eq 0 ] || finish
 check "it connects again and again while each node is killed once" steady_outlives connects
@@ -156,4 +120,5 @@ steady_say "OpenVPN client"
 check "it waits while both nodes are gone, and connects" steady_outlives_both connects
 steady_say "OpenVPN client, both nodes gone"
 check "a wrong PIN is given once" gives_wrong_pin_once
+guide_close
 finish

@@ -1,68 +1,33 @@
 #!/bin/bash
-# PowerDNS against a pair of nodes, with the commands of doc/guides/powerdns.md: it signs each answer when it
-# is asked, by ECDSA and RSA keys of the token, while each node is killed once. BIND's dnssec-verify says
-# whether the transferred zones are signed well.
-#
-# PowerDNS asks public name servers about its own version, so it runs only in a network that has nothing
-# but the loopback interface.
-#
-# Reads top_builddir. Ends with "N passed, N failed".
-# shellcheck source=tests/interop/network.sh
-. "$(dirname "$0")/network.sh"
-# shellcheck source=tests/interop/lib.sh
-. "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/interop/steady.sh
-. "$(dirname "$0")/steady.sh"
-PATH=$PATH:/usr/sbin:/sbin
+# doc/guides/powerdns.md: PowerDNS signs each answer when it is asked, with ECDSA and RSA keys of the token and the PIN of cu,
+# while each node is killed once. BIND's dnssec-verify judges the transferred zones.
+# shellcheck source=tests/guides/interop.sh
+. "$(dirname "$0")/interop.sh"
 need pdns_server pdnsutil sqlite3 kdig dnssec-verify
-schema=/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql
-[ -e "$schema" ] || skip "pdns-backend-sqlite3 is not installed"
-[ "$(ip -o link show up | wc -l)" -eq 1 ] || give_up "this network has more than the loopback interface"
-start_pair
+guides_cluster dns pdns
+guide_open doc/guides/powerdns.md
 turn=0
 
-# PowerDNS finds modules only through p11-kit, which ignores a home directory of root. So each program gets a
-# mount namespace in which p11-kit's folder has only our module.
-# shellcheck disable=SC2016 # the inner shell expands its arguments
-registered=(unshare --mount sh -c 'mount --bind "$0" /usr/share/p11-kit/modules && exec "$@"' "$work/modules")
-
-write_config() {
-    mkdir "$work/modules"
-    printf 'module: %s\n' "$MODULE" >"$work/modules/quadhsm.module"
-    cat >"$work/pdns.conf" <<END
-launch=gsqlite3
-gsqlite3-database=$work/pdns.sqlite3
-gsqlite3-dnssec=yes
-local-address=$host:5300
-socket-dir=$work
-security-poll-suffix=
-disable-syslog=yes
-END
-    sqlite3 "$work/pdns.sqlite3" <"$schema"
-    printf 'pkcs11:\n  user: cu\n' >>"$QUADHSM_CONFIG"
+sets_up() {
+    guide_sh apt-get && guide_sh schema && guide_sh chown && guide_sh chmod && guide_edit &&
+        guide_text launch >/etc/powerdns/pdns.d/sqlite.conf && systemctl restart pdns
 }
 
-pdnsutil() {
-    "${registered[@]}" pdnsutil --config-dir "$work" "$@"
-}
-
-make_zone() { # DOMAIN
-    pdnsutil create-zone "$1" "ns.$1" && pdnsutil add-record "$1" ns A 127.0.0.1
+limit_to_cu() {
+    settled as_admin "$quadhsm" role init --partition dns --role cu --pin-file "$pins/po" --new-pin-file "$pins/cu" &&
+        printf 'pkcs11:\n  user: cu\n' >>/etc/quadhsm/client.yaml && PIN=$(cat "$pins/cu") && export PIN
 }
 
 assigns_key() { # DOMAIN TYPE ALGORITHM
-    new_key "$1" "$2" && make_zone "$1" &&
-        pdnsutil hsm assign "$1" "$3" ksk quadhsm interop "$(cat "$pins/cu")" "$1" &&
-        pdnsutil rectify-zone "$1" && prints '^DS = ' pdnsutil show-zone "$1"
+    local zone=(example.org "$1")
+
+    settled guide_with 'key generate' "${zone[@]}" ec:P-256 "$2" && guide_with create-zone "${zone[@]}" &&
+        guide_with add-record "${zone[@]}" && guide_with 'hsm assign' "${zone[@]}" ecdsa256 "$3" &&
+        guide_with rectify-zone "${zone[@]}" && guide_sh rediscover && prints '^DS = ' guide_with show-zone "${zone[@]}"
 }
 
 ask() { # NAME TYPE [OPTION...]
-    kdig "@$host" -p 5300 +tcp +timeout=40 +retry=0 "$@"
-}
-
-start_server() {
-    process_start pdns "${registered[@]}" pdns_server --config-dir="$work"
-    process_soon pdns listens "$host" 5300
+    kdig @127.0.0.1 +tcp +timeout=40 +retry=0 "$@"
 }
 
 is_verified() { # DOMAIN
@@ -78,7 +43,7 @@ signs_new_record() { # DOMAIN
 }
 
 signs_both() {
-    signs_new_record ecdsa.test && signs_new_record rsa.test && sleep 0.1
+    signs_new_record example.org && signs_new_record rsa.test && sleep 0.1
 }
 
 rounds() {
@@ -100,11 +65,17 @@ goes_on_without() { # NODE
     goes_on && node_restart "$1"
 }
 
-write_config
-check "an ECDSA key of the token is assigned to a zone" assigns_key ecdsa.test ec:P-256 ecdsa256
+# The module writes a renewed certificate in the same way as this file.
+writes_its_folder() {
+    systemctl stop pdns && rm -f /etc/quadhsm/endpoints.cache && systemctl start pdns && is_verified example.org &&
+        soon test -s /etc/quadhsm/endpoints.cache
+}
+
+run limit_to_cu
+check "PowerDNS starts with SQLite" sets_up
+check "an ECDSA key of the token is assigned to a zone" assigns_key example.org ec:P-256 ecdsa256
 check "an RSA key of the token is assigned to a zone" assigns_key rsa.test rsa:2048 rsasha256
-run start_server
-check "the ECDSA zone is signed well" is_verified ecdsa.test
+check "the ECDSA zone is signed well" is_verified example.org
 check "the RSA zone is signed well" is_verified rsa.test
 run steady_start signs_both
 check "queries go on while alpha is dead" goes_on_without alpha
@@ -113,6 +84,8 @@ run pair_restart
 check "queries go on after both nodes were dead" goes_on
 check "every new record was answered with a signature" steady_stop
 steady_say "PowerDNS, a new record in an ECDSA and in an RSA zone each"
-check "the changed ECDSA zone is signed well" is_verified ecdsa.test
+check "the changed ECDSA zone is signed well" is_verified example.org
 check "the changed RSA zone is signed well" is_verified rsa.test
+check "the service can write the client's folder" writes_its_folder
+guide_close
 finish

@@ -1,40 +1,23 @@
 # Other people's PKCS#11 clients against nodes of ours.
 INTEROP_TESTS = \
-	tests/interop/run-apache.sh \
-	tests/interop/run-ca.sh \
 	tests/interop/run-calls.sh \
-	tests/interop/run-codesign.sh \
 	tests/interop/run-conform.sh \
 	tests/interop/run-database.sh \
-	tests/interop/run-datakey.sh \
-	tests/interop/run-dnssec.sh \
 	tests/interop/run-ejbca.sh \
-	tests/interop/run-gnutls.sh \
 	tests/interop/run-go.sh \
 	tests/interop/run-hostile.sh \
-	tests/interop/run-java.sh \
 	tests/interop/run-long.sh \
-	tests/interop/run-luks.sh \
-	tests/interop/run-mariadb.sh \
 	tests/interop/run-mechanisms.sh \
-	tests/interop/run-nginx.sh \
-	tests/interop/run-nss.sh \
-	tests/interop/run-openssh.sh \
 	tests/interop/run-openssl-engine.sh \
-	tests/interop/run-openvpn.sh \
 	tests/interop/run-p11tool.sh \
 	tests/interop/run-pkcs11-tool.sh \
 	tests/interop/run-postquantum.sh \
-	tests/interop/run-powerdns.sh \
-	tests/interop/run-strongswan.sh \
-	tests/interop/run-stunnel.sh \
-	tests/interop/run-tools.sh \
-	tests/interop/run-wpa.sh
+	tests/interop/run-tools.sh
 dist_check_SCRIPTS += $(INTEROP_TESTS)
 TESTS += $(INTEROP_TESTS)
-EXTRA_DIST += conf/openvpn-pin tests/interop/README.md tests/interop/Authority.java tests/interop/TokenServer.java \
-	tests/interop/always.go tests/interop/conform_faulty.c tests/interop/signer.go tests/interop/calls tests/interop/datakey.sh \
-	tests/interop/engine.sh tests/interop/go-build.sh tests/interop/lib.sh tests/interop/network.sh tests/interop/steady.sh tests/interop/tls.sh
+EXTRA_DIST += conf/openvpn-pin tests/interop/README.md tests/interop/Authority.java \
+	tests/interop/always.go tests/interop/conform_faulty.c tests/interop/signer.go tests/interop/calls \
+	tests/interop/go-build.sh tests/interop/lib.sh tests/interop/network.sh tests/interop/steady.sh
 
 clean-local:
 	rm -rf tests/interop/go

@@ -44,11 +44,6 @@ new_key() { # LABEL TYPE
     replicated key generate --label "$1" --type "$2"
 }
 
-# Puts a certificate into the token.
-write_certificate() { # DER-FILE OPTION...
-    replicated pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object "$1" --type cert "${@:2}"
-}
-
 # Puts a program of go-build.sh into $work.
 go_build() { # PROGRAM
     top_builddir=$bin "$top_srcdir/tests/interop/go-build.sh" && cp "$bin/tests/interop/go/$1" "$work"

@@ -5,11 +5,37 @@
 # Reads top_builddir, and what tests/interop/lib.sh names. Ends with "N passed, N failed".
 # shellcheck source=tests/interop/lib.sh
 . "$(dirname "$0")/lib.sh"
-# shellcheck source=tests/interop/engine.sh
-. "$(dirname "$0")/engine.sh"
 need openssl
+
+start_engine() {
+    OPENSSL_CONF=/dev/null openssl engine -t pkcs11 2>/dev/null | grep -q '\[ available \]' ||
+        skip "OpenSSL has no pkcs11 engine"
+    cat >"$work/openssl.cnf" <<END
+openssl_conf = init
+[init]
+engines = engines
+[engines]
+pkcs11 = pkcs11
+[pkcs11]
+engine_id = pkcs11
+MODULE_PATH = $MODULE
+PIN = $PIN
+init = 0
+[req]
+distinguished_name = name
+[name]
+END
+}
+
+engine() { # COMMAND OPTION...
+    local command=$1
+
+    shift
+    OPENSSL_CONF=$work/openssl.cnf openssl "$command" -engine pkcs11 -keyform engine "$@"
+}
+
 start_cluster
-start_engine "PIN = $PIN" "init = 0"
+start_engine
 port=7443
 
 private="pkcs11:token=interop;type=private;object"
