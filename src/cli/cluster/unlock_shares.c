@@ -133,10 +133,16 @@ static int send_shares(struct cli *cli, const struct secret *secret, Quadhsm__Un
 
     recovery_public(secret, public);
     if (options_flag(&cli->options, "again") && has_shares(cli, public, ret_state)) {
-        return EXIT_DONE;
+        if (policy.members != ((*ret_state)->members
+                                   ? QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_DENY
+                                   : QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW)) {
+            return EXIT_DONE;
+        }
+        policy = (Quadhsm__UnlockPolicy){.members = policy.members};
+    } else {
+        policy.share_key = (ProtobufCBinaryData){sizeof public, public};
+        policy.replace = options_flag(&cli->options, "replace");
     }
-    policy.share_key = (ProtobufCBinaryData){sizeof public, public};
-    policy.replace = options_flag(&cli->options, "replace");
     err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, ret_state);
     return err == QH_OK ? EXIT_DONE
                         : share_sheets_fail(cli, err, "giving the cluster's key to the shares");

@@ -352,6 +352,21 @@ void deploy_controls_check_secrets(const struct deploy *deploy, struct deploy_pl
     }
 }
 
+/* The first share is written last. Without it, the cluster has never learned of the others. */
+static void remove_unfinished(const struct deploy_secret *secret)
+{
+    char path[PATH_MAX];
+
+    for (unsigned i = 1; i <= secret->of; i++) {
+        (void)snprintf(path, sizeof path, "%s/share-%u.txt", secret->out, i);
+        if (i == 1 && access(path, F_OK) == 0) {
+            return;
+        }
+        (void)unlink(path);
+    }
+    (void)rmdir(secret->out);
+}
+
 static int make_secret(struct deploy *deploy, const char *group, const char *name,
                        const struct deploy_secret *secret)
 {
@@ -366,6 +381,9 @@ static int make_secret(struct deploy *deploy, const char *group, const char *nam
     }
     if (secret == &deploy->config->shares && deploy_wants_members(deploy->config)) {
         arguments_add_option(&arguments, "--members", "allow");
+    }
+    if (begun) {
+        remove_unfinished(secret);
     }
     if (access(secret->out, F_OK) != 0) {
         (void)staged_make_folders(deploy->folder);

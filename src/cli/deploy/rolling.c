@@ -318,9 +318,13 @@ static int drain_first(struct deploy *deploy, const char *name, const json_t *st
     unsigned ended = 0;
     int result;
 
-    if (*ret_drained || strcmp(cli_json_field_text(node, "state"), "ready") != 0 ||
+    if (strcmp(cli_json_field_text(node, "state"), "ready") != 0 ||
         json_is_true(json_object_get(node, "drained"))) {
         return EXIT_DONE;
+    }
+    if (*ret_drained) { /* That drain has never begun, or an operator has ended it. */
+        (void)unlink(deploy->mark);
+        *ret_drained = false;
     }
     /* The mark has one name, and an interrupted run may have left another node drained. */
     result = deploy_end_cycles(deploy, &ended);

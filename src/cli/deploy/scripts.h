@@ -119,7 +119,8 @@
     "[ \"$back\" = no ] || options=\"$options --allow-downgrades\"\n"                             \
     "install() { apt-get $options install $chosen </dev/null >>\"$folder/log\" 2>&1; }\n"         \
     "case $(dpkg-query -W -f '${db:Status-Status} ' 'quadhsm*' 2>/dev/null) in\n"                 \
-    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 || : ;;\n"        \
+    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 || :\n"           \
+    "    options=\"$options --reinstall\" ;;\n"                                                   \
     "esac\n"                                                                                      \
     "apt-get check </dev/null >/dev/null 2>&1 || options=\"$options --fix-broken --no-remove\"\n" \
     "install || { apt-get -q update </dev/null >>\"$folder/log\" 2>&1 && install; } || {\n"       \
@@ -200,7 +201,13 @@
     "    quadhsm node rekey --method $rekey ${key:+--file $key} >/dev/null || exit\n"          \
     "fi\n"                                                                                     \
     "[ -z \"$wanted\" ] || replace\n"                                                          \
-    "[ -z \"$rekey\" ] || old=\n"                                                              \
+    "if [ -n \"$rekey\" ]; then\n"                                                             \
+    "    runuser -u quadhsm -- quadhsmd --config $file --check >&2 || {\n"                     \
+    "        mv -fT $file.old $file\n"                                                         \
+    "        fail \"$file stays as it was: write its section unlock in the usual YAML\"\n"     \
+    "    }\n"                                                                                  \
+    "    old=\n"                                                                               \
+    "fi\n"                                                                                     \
     "finish quadhsmd\n"
 
 /* $words are the arguments. A backup's reason to fail is in its log. */

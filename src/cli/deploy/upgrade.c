@@ -21,10 +21,18 @@ struct upgrade {
 
 /* ---- which hosts, in which order ---- */
 
-/* A node that is down, or that an earlier run left drained, goes first, because the other upgrades
- * wait for it. Witnesses follow, because they serve no clients. A build that fails at a replica
- * costs no vote. The leader is last, so that leadership moves as seldom as possible. */
-enum rank { RANK_DOWN, RANK_ABSENT, RANK_WITNESS, RANK_REPLICA, RANK_FOLLOWER, RANK_LEADER };
+/* A node that is down goes first, because the other upgrades wait for it, and then one that an
+ * earlier run left drained. Witnesses follow, because they serve no clients. A build that fails at
+ * a replica costs no vote. The leader is last, so that leadership moves as seldom as possible. */
+enum rank {
+    RANK_DOWN,
+    RANK_DRAINED,
+    RANK_ABSENT,
+    RANK_WITNESS,
+    RANK_REPLICA,
+    RANK_FOLLOWER,
+    RANK_LEADER
+};
 
 static enum rank rank(const struct upgrade *upgrade, unsigned index)
 {
@@ -34,7 +42,7 @@ static enum rank rank(const struct upgrade *upgrade, unsigned index)
         return RANK_ABSENT;
     }
     if (seen->state[0] == '\0' || deploy_is_interrupted(upgrade->deploy, index)) {
-        return RANK_DOWN;
+        return seen->state[0] == '\0' ? RANK_DOWN : RANK_DRAINED;
     }
     if (!node_kind_may_lead(seen->kind)) {
         return node_kind_votes(seen->kind) ? RANK_WITNESS : RANK_REPLICA;
@@ -56,11 +64,17 @@ static void find_absent(struct upgrade *upgrade, const json_t *state)
     }
 }
 
+/* A package that is only half installed has no version. */
+static bool has_other_version(const struct deploy_seen *seen)
+{
+    return seen->compared != 0 || seen->version[0] == '\0';
+}
+
 static bool needs_packages(const struct upgrade *upgrade, unsigned index)
 {
     const struct deploy_seen *seen = &upgrade->seen[index];
 
-    return seen->compared != 0 || seen->version[0] == '\0' ||
+    return has_other_version(seen) ||
            (upgrade->deploy->config->chaos && !seen->has_chaos &&
             deploy_packages_has(&upgrade->deploy->packages, "quadhsm-chaos"));
 }
@@ -161,7 +175,7 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
                            "run `quadhsm node unlock` on this host, then this command again",
                            "%s is locked after its restart", name);
     }
-    if (upgrade->seen[index].compared != 0 || upgrade->seen[index].former_build) {
+    if (has_other_version(&upgrade->seen[index]) || upgrade->seen[index].former_build) {
         return deploy_fail(deploy, EXIT_FAILED, "look at `journalctl -u quadhsmd` on this host",
                            "%s does not run %s after its restart", name, deploy->packages.version);
     }
@@ -214,7 +228,7 @@ static int change_gateways(struct upgrade *upgrade)
         const char *name = deploy->config->gateways[i].host.name;
 
         if (!seen[i].has_data || seen[i].edits.config == SEEN_CONFIG_NONE ||
-            (seen[i].compared == 0 && strcmp(seen[i].service, "active") == 0)) {
+            (!has_other_version(&seen[i]) && strcmp(seen[i].service, "active") == 0)) {
             continue;
         }
         if (seen[i].compared > 0 && !deploy->back) {
