@@ -85,7 +85,8 @@
  * standard input. quadhsm and quadhsm-node are always installed, quadhsm-chaos if $chaos says so,
  * and each package where it already is. quadhsm-chaos is removed if the files lack it, because it
  * needs the quadhsm of its own build. With $gateway, quadhsm-gateway takes the place of
- * quadhsm-node, and is the only package if the host has a node. */
+ * quadhsm-node, and is the only package if the host has a node. A package that dpkg was replacing
+ * keeps its version, so apt would not install that version again. */
 #define DEPLOY_SCRIPT_INSTALL                                                                     \
     "set -eu\n"                                                                                   \
     "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive\n"         \
@@ -104,6 +105,9 @@
     "    head -c \"$2\" >\"$folder/$1\"\n"                                                        \
     "    [ \"$(stat -c %s \"$folder/$1\")\" = \"$2\" ] || { echo \"$1 did not arrive whole\" "    \
     ">&2; exit 1; }\n"                                                                            \
+    "    [ \"$(dpkg-query -W -f '${db:Status-Status} ${Version}' \"${1%%_*}\" 2>/dev/null)\" != " \
+    "\"half-installed $(dpkg-deb -f \"$folder/$1\" Version)\" ] ||\n"                             \
+    "        dpkg --unpack \"$folder/$1\" </dev/null >>\"$folder/log\" 2>&1 || :\n"               \
     "    case ${1%%_*}:$chaos:$role in\n"                                                         \
     "    quadhsm-gateway:*:gateway | quadhsm-gateway:*:guest) chosen=\"$chosen $folder/$1\" ;;\n" \
     "    *:guest | quadhsm-node:*:gateway) ;;\n"                                                  \
@@ -119,8 +123,7 @@
     "[ \"$back\" = no ] || options=\"$options --allow-downgrades\"\n"                             \
     "install() { apt-get $options install $chosen </dev/null >>\"$folder/log\" 2>&1; }\n"         \
     "case $(dpkg-query -W -f '${db:Status-Status} ' 'quadhsm*' 2>/dev/null) in\n"                 \
-    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 || :\n"           \
-    "    options=\"$options --reinstall\" ;;\n"                                                   \
+    "*half* | *unpacked*) dpkg --configure -a </dev/null >>\"$folder/log\" 2>&1 || : ;;\n"        \
     "esac\n"                                                                                      \
     "apt-get check </dev/null >/dev/null 2>&1 || options=\"$options --fix-broken --no-remove\"\n" \
     "install || { apt-get -q update </dev/null >>\"$folder/log\" 2>&1 && install; } || {\n"       \
