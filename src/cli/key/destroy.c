@@ -63,11 +63,34 @@ static int choose(struct destroying *destroying)
     return status;
 }
 
+/* keytool labels only the certificate, so its label is easily taken for that of the key. */
+static void warn_of_key(const struct destroying *destroying,
+                        const struct keyref_object *certificate)
+{
+    OBJECTS_SCOPED struct objects keys = {NULL, 0};
+    struct attrlist query = {.count = 0};
+    struct keyinfo info;
+
+    attrlist_add_number(&query, CKA_CLASS, CKO_PRIVATE_KEY);
+    attrlist_add_bytes(&query, CKA_ID, certificate->key_id);
+    if (certificate->key_id.size > 0 &&
+        quadhsm_find(destroying->key.token, query.list, query.count, 1, &keys.list, &keys.count) ==
+            QUADHSM_OK &&
+        keys.count > 0) {
+        keyinfo_of(keys.list[0], &info);
+        cli_notice(destroying->key.cli,
+                   "this is only a certificate, and its private key stays: `quadhsm key destroy "
+                   "%s` destroys that",
+                   info.id);
+    }
+}
+
 static int confirm(const struct destroying *destroying, uint32_t period_s)
 {
     struct cli *cli = destroying->key.cli;
     const struct keyref_set *set = &destroying->key.found.set;
     const char *ever = period_s > 0 ? "" : ", for ever";
+    const char *what = destroying->has_key ? "key" : "certificate";
 
     unreached_warn(cli);
     if (set->kind == KEYREF_NAME) {
@@ -77,13 +100,16 @@ static int confirm(const struct destroying *destroying, uint32_t period_s)
         return cli_confirm(cli, "destroy all versions of %s, up to version %" PRIu64 "%s",
                            destroying->name, destroying->newest, ever);
     }
-    for (size_t i = 0; !options_flag(&cli->options, "yes") && i < set->count; i++) {
-        if (is_doomed(destroying, &set->list[i])) {
+    for (size_t i = 0; i < set->count; i++) {
+        if (is_doomed(destroying, &set->list[i]) && !options_flag(&cli->options, "yes")) {
             keyinfo_print(set->list[i].source, &cli->output);
         }
+        if (is_doomed(destroying, &set->list[i]) && !destroying->has_key) {
+            warn_of_key(destroying, &set->list[i]);
+        }
     }
-    cli_notice(cli, "running applications lose their handles of this key");
-    return cli_confirm(cli, "destroy this key%s", ever);
+    cli_notice(cli, "running applications lose their handles of this %s", what);
+    return cli_confirm(cli, "destroy this %s%s", what, ever);
 }
 
 /* ---- destroying ---- */
@@ -100,7 +126,8 @@ static int destroy_one(struct destroying *destroying, const struct keyref_object
         return cli_fail(cli, *ret_err, "destroying %s key %s", info.type, info.label);
     }
     if (!keyref_is_head(object)) {
-        output_say(&cli->output, "%s key %s is destroyed", info.type, info.label);
+        output_say(&cli->output, "%s %s%s is destroyed", info.type,
+                   destroying->has_key ? "key " : "", info.label);
     }
     (void)json_array_append_new(destroying->destroyed, keyinfo_object_json(object->source));
     return EXIT_DONE;

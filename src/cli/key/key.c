@@ -379,7 +379,7 @@ const struct command key_commands[] = {
      "`quadhsm key public` writes the public key of a pair. With --wrapped, writes the key\n"
      "itself, if its CKA_EXTRACTABLE and the partition's rules allow it. An RSA wrapping key\n"
      "uses CKM_RSA_AES_KEY_WRAP, and an AES key uses CKM_AES_KEY_WRAP_KWP (RFC 5649).",
-     "quadhsm key export server --partition payments --wrapped --wrapping-key backup.pem \\\n"
+     "quadhsm key export server --partition payments --wrapped --wrapping-key backup.pub \\\n"
      "      --out server.wrapped",
      keyexport_options, cli_co_options, keyexport_run},
     {"key", "wrapping-key", "", 0, 0, "Make or find a key pair for importing wrapped keys.",
