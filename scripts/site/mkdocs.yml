@@ -20,6 +20,8 @@ extra:
   homepage: index.html
 extra_css:
   - site.css
+extra_javascript:
+  - search.js
 markdown_extensions:
   - attr_list
   - pymdownx.superfences

@@ -23,6 +23,8 @@ check "the search finds a guide" prints '^guides/java\.html' search index.html j
 check "it finds a command" prints '^commands/node\.html#quadhsm-node-drain$' search index.html 'node drain'
 check "it finds an error of PKCS#11" prints '^troubleshooting\.html' search guides/index.html CKR_PIN_LOCKED
 check "it finds a function from a page in a folder" prints '^man/quadhsm_sign\.3\.html' search man/quadhsm.1.html quadhsm_verify
+check "it finds an option" prints '\.html' search index.html --max-staleness
+check "and a pasted message" prints '\.html' search index.html 'quadhsm: no node can be reached'
 check "it finds nothing for an unknown word" prints '^No matching documents$' search index.html zyzzyva
 
 echo '<link rel="stylesheet" href="http://127.0.0.1:8001/fonts.css">' >>"$work/site/index.html"
