@@ -103,7 +103,7 @@ check "one goes through a pipe" guide "$quadhsm" '| ssh'
 check "and arrives whole" "$quadhsm" backup verify "$work/vault/monday.qhbackup"
 run guide_in in_this_shell 'systemctl enable'
 check "the timer's command makes one" "$quadhsm" backup verify "$work"/daily/*.qhbackup
-mkdir "$folder"
+run guide "$quadhsm" 'install -d' quadhsm="$(id -un)"
 check "a node makes one on its control socket" guide "$quadhsm" sudo
 check "and another one, in place of the first" prints "removed test-" on_node beta "$folder" --keep 1
 check "one is left" test "$(find "$folder" -name '*.qhbackup' | wc -l)" = 1
