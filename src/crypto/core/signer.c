@@ -96,7 +96,7 @@ bool signer_is_keyless(EVP_PKEY *key)
                BN_is_one(exponent) || !BN_is_odd(exponent) || !BN_is_odd(modulus);
     }
     context = EVP_PKEY_CTX_new(key, NULL);
-    return context == NULL || EVP_PKEY_public_check_quick(context) != 1;
+    return context == NULL || EVP_PKEY_public_check(context) != 1;
 }
 
 QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mechanism)

@@ -54,13 +54,10 @@ EVP_PKEY *pki_key_from_secret(const struct secret *secret)
     return info != NULL ? EVP_PKCS82PKEY(info) : NULL;
 }
 
-bool pki_key_accepted(EVP_PKEY *key)
+static bool has_accepted_kind(EVP_PKEY *key)
 {
     char group[32] = "";
 
-    if (signer_is_keyless(key)) {
-        return false;
-    }
     switch (EVP_PKEY_get_base_id(key)) {
     case EVP_PKEY_EC:
         return EVP_PKEY_get_group_name(key, group, sizeof group, NULL) == 1 &&
@@ -73,6 +70,11 @@ bool pki_key_accepted(EVP_PKEY *key)
     default:
         return false;
     }
+}
+
+bool pki_key_accepted(EVP_PKEY *key)
+{
+    return has_accepted_kind(key) && !signer_is_keyless(key);
 }
 
 const EVP_MD *pki_digest(EVP_PKEY *key)

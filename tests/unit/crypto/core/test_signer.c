@@ -150,6 +150,21 @@ START_TEST(a_point_of_small_order_on_ed448_is_keyless)
 }
 END_TEST
 
+/* The point (0, 1) of sect283k1 has the order 2. */
+START_TEST(a_point_outside_of_the_subgroup_is_keyless)
+{
+    static const uint8_t der[96] = {0x30, 0x5e, 0x30, 0x10, 0x06, 0x07, 0x2a,    0x86, 0x48,
+                                    0xce, 0x3d, 0x02, 0x01, 0x06, 0x05, 0x2b,    0x81, 0x04,
+                                    0x00, 0x10, 0x03, 0x4a, 0x00, 0x04, [95] = 1};
+    const unsigned char *at = der;
+    EVP_PKEY *key = d2i_PUBKEY(NULL, &at, sizeof der);
+
+    ck_assert_ptr_nonnull(key);
+    ck_assert(signer_is_keyless(key));
+    EVP_PKEY_free(key);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("signer");
@@ -161,6 +176,7 @@ TEST_MAIN()
     tcase_add_test(signer, other_keys_are_refused);
     tcase_add_test(signer, a_key_for_which_anybody_can_sign_is_refused);
     tcase_add_loop_test(signer, a_point_of_small_order_on_ed448_is_keyless, 0, 6);
+    tcase_add_test(signer, a_point_outside_of_the_subgroup_is_keyless);
     suite_add_tcase(suite, signer);
     return test_main(suite);
 }
