@@ -19,6 +19,7 @@ check "beta leads" soon is_leader beta
 check "its status says so" soon node_is alpha drained
 check "the application uses beta" soon app_at beta
 check_refused "the last node that serves is not drained" 1 "no other hsm node.* cut link" officer node drain beta
+check_refused "nor does a drained one get the leadership" 1 "node undrain" officer cluster transfer alpha
 check "an export has the uses of the drained node" officer audit export "$work/trail"
 check "and is whole" prints 'uses of keys at node alpha' \
     "$quadhsm" audit verify "$work/trail" --public-key "$(officer audit key)"

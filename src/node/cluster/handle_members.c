@@ -133,7 +133,7 @@ static void run_transfer(struct request *request)
     const struct directory_node *node;
     struct replica_status status;
     uint64_t heir;
-    bool is_replica;
+    bool is_replica, is_drained;
     enum qh_err err;
 
     replica_status(control_replica(control), &status);
@@ -144,14 +144,17 @@ static void run_transfer(struct request *request)
            : node != NULL && node_kind_may_lead(node->kind) ? node->raft_id
                                                             : 0;
     is_replica = node != NULL && node_kind_serves(node->kind) && !node_kind_votes(node->kind);
+    is_drained = node != NULL && node->drained;
     view_leave();
     if (!status.leading) {
         request_answer(request, QH_ENOTLEADER, "ask the leader: see quadhsm cluster status");
         return;
     }
-    if (heir == 0 || heir == status.id) {
+    if (heir == 0 || heir == status.id || is_drained) {
         request_answer(request, QH_EREFUSED,
-                       heir != 0    ? "it leads already"
+                       heir == status.id ? "it leads already"
+                       : is_drained
+                           ? "a drained node does not lead: first run `quadhsm node undrain`"
                        : is_replica ? "a replica cannot lead: first run `quadhsm node promote`"
                        : name[0] != '\0'
                            ? "the cluster has no hsm node of this name"
