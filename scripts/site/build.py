@@ -160,8 +160,7 @@ class Manual:
         here = pathlib.Path(__file__).parent
         files = {f"pages/{place}": text.encode() for place, text in self.pages.items()}
         files |= {f"pages/{place_of(path)}": (self.tree / path).read_bytes() for path in self.images}
-        # The search would take the punctuation of options, URIs and messages for operators.
-        files["pages/search.js"] = b'var __search = {transform: q => q.replace(/[:*+^~-]/g, " ").trim()};\n'
+        files["theme/main.html"] = (here / "main.html").read_bytes()
         files["pages/site.css"] = (here / "site.css").read_bytes()
         files["mkdocs.yml"] = (here / "mkdocs.yml").read_bytes() + f"nav: {json.dumps(self.navigation())}\n".encode()
         for name, content in files.items():

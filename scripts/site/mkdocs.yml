@@ -5,6 +5,7 @@ docs_dir: pages
 use_directory_urls: false # so that the pages can be read without a web server
 theme:
   name: material
+  custom_dir: theme
   font: false # the theme would load fonts from Google
   icon:
     logo: material/key-variant
@@ -20,8 +21,6 @@ extra:
   homepage: index.html
 extra_css:
   - site.css
-extra_javascript:
-  - search.js
 markdown_extensions:
   - attr_list
   - pymdownx.superfences
