@@ -15,7 +15,8 @@ sets_up() {
 
 limit_to_cu() {
     settled as_admin "$quadhsm" role init --partition dns --role cu --pin-file "$pins/po" --new-pin-file "$pins/cu" &&
-        printf 'pkcs11:\n  user: cu\n' >>/etc/quadhsm/client.yaml && PIN=$(cat "$pins/cu") && echo "$PIN" >"$PIN_FILE"
+        printf 'pkcs11:\n  user: cu\n' >>/etc/quadhsm/client.yaml && PIN=$(cat "$pins/cu") && echo "$PIN" >"$PIN_FILE" &&
+        QUADHSM_PIN_FILE=$pins/co
 }
 
 assigns_key() { # DOMAIN TYPE ALGORITHM
