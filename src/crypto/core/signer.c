@@ -95,6 +95,9 @@ bool signer_is_keyless(EVP_PKEY *key)
         return EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent) != 1 ||
                BN_is_one(exponent) || !BN_is_odd(exponent) || !BN_is_odd(modulus);
     }
+    if (!EVP_PKEY_is_a(key, "EC") && !EVP_PKEY_is_a(key, "SM2")) {
+        return false; /* The check of a large Diffie-Hellman key would take a minute. */
+    }
     context = EVP_PKEY_CTX_new(key, NULL);
     return context == NULL || EVP_PKEY_public_check(context) != 1;
 }

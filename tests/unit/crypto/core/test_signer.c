@@ -165,6 +165,21 @@ START_TEST(a_point_outside_of_the_subgroup_is_keyless)
 }
 END_TEST
 
+/* OpenSSL would refuse this key, which has no public value. Its check has no bound. */
+START_TEST(a_key_of_a_finite_field_is_not_checked)
+{
+    EVP_PKEY_CTX *context = EVP_PKEY_CTX_new_from_name(NULL, "DH", NULL);
+    EVP_PKEY *key = NULL;
+
+    ck_assert_int_eq(EVP_PKEY_paramgen_init(context), 1);
+    ck_assert_int_eq(EVP_PKEY_CTX_set_group_name(context, "ffdhe2048"), 1);
+    ck_assert_int_eq(EVP_PKEY_paramgen(context, &key), 1);
+    ck_assert(!signer_is_keyless(key));
+    EVP_PKEY_free(key);
+    EVP_PKEY_CTX_free(context);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("signer");
@@ -177,6 +192,7 @@ TEST_MAIN()
     tcase_add_test(signer, a_key_for_which_anybody_can_sign_is_refused);
     tcase_add_loop_test(signer, a_point_of_small_order_on_ed448_is_keyless, 0, 6);
     tcase_add_test(signer, a_point_outside_of_the_subgroup_is_keyless);
+    tcase_add_test(signer, a_key_of_a_finite_field_is_not_checked);
     suite_add_tcase(suite, signer);
     return test_main(suite);
 }
