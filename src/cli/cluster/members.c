@@ -240,8 +240,8 @@ static int await_leader(struct cli *cli, const char *name, struct facts *ret_vie
     progress_end(progress);
     if (status == EXIT_DONE && strcmp(find_leader(ret_view), name) == 0) {
         return output_fail(&cli->output, QH_EBUSY,
-                           "it is drained but still leads, because no other voter is unlocked and "
-                           "up to date: watch quadhsm cluster status",
+                           "it still leads, because no other voter that is unlocked and "
+                           "up to date has taken over: watch quadhsm cluster status",
                            "moving leadership away from %s", name);
     }
     return status;
