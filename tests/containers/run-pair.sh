@@ -116,6 +116,7 @@ run helm upgrade hsm "$top_srcdir/packaging/chart" --values values.yaml --set 'o
 check "without two machines, the last node is recovered" wait_for 60 prints Succeeded pod_field hsm-offline .status.phase
 run helm upgrade hsm "$top_srcdir/packaging/chart" --values values.yaml
 run wait_for 60 in_pod hsm-0 node status --ready
+run wait_for 60 prints Running pod_field hsm-0 .status.phase
 run forward_to hsm-0
 check "it makes a key by itself" owner key generate --type aes:256 --partition shop --pin-file co.pin --label later
 finish
