@@ -82,7 +82,8 @@ bool signer_is_keyless(EVP_PKEY *key)
 {
     SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *context = NULL;
     SCOPED_BY(BN_free) BIGNUM *modulus = NULL;
-    SCOPED_BY(BN_free) BIGNUM *exponent = NULL;
+    SCOPED_BY(BN_free) BIGNUM *number = NULL;
+    char curve[64];
     uint8_t point[ED448_Y_SIZE + 1];
     size_t size = sizeof point;
 
@@ -92,14 +93,19 @@ bool signer_is_keyless(EVP_PKEY *key)
                                      : crypto_core_ed25519_is_valid_point(point) != 1);
     }
     if (EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_N, &modulus) == 1) {
-        return EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent) != 1 ||
-               BN_is_one(exponent) || !BN_is_odd(exponent) || !BN_is_odd(modulus);
+        return EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &number) != 1 ||
+               BN_is_one(number) || !BN_is_odd(number) || !BN_is_odd(modulus);
     }
+    /* OpenSSL's check is only for named curves. With parameters of its own, a key could make it
+     * take a minute. */
     if (!EVP_PKEY_is_a(key, "EC") && !EVP_PKEY_is_a(key, "SM2")) {
-        return false; /* The check of a large Diffie-Hellman key would take a minute. */
+        return EVP_PKEY_is_a(key, "DSA") &&
+               (EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_PUB_KEY, &number) != 1 ||
+                BN_is_one(number));
     }
     context = EVP_PKEY_CTX_new(key, NULL);
-    return context == NULL || EVP_PKEY_public_check(context) != 1;
+    return context == NULL || EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) != 1 ||
+           EVP_PKEY_public_check(context) != 1;
 }
 
 QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mechanism)

@@ -180,6 +180,30 @@ START_TEST(a_key_of_a_finite_field_is_not_checked)
 }
 END_TEST
 
+/* This is P-256 with another generator. */
+START_TEST(a_curve_without_a_name_is_refused)
+{
+    EVP_PKEY *named = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256"), *key;
+    unsigned char *der = NULL, *generator;
+    const unsigned char *at;
+    int size;
+
+    ck_assert_int_eq(EVP_PKEY_set_utf8_string_param(named, "encoding", "explicit"), 1);
+    size = i2d_PUBKEY(named, &der);
+    generator = memmem(der, (size_t)size, "\x04\x6b\x17\xd1\xf2", 5);
+    ck_assert_ptr_nonnull(generator);
+    memcpy(generator, der + size - 65, 65);
+    at = der;
+    key = d2i_PUBKEY(NULL, &at, size);
+    ck_assert_ptr_nonnull(key);
+    ck_assert(!signer_is_keyless(named));
+    ck_assert(signer_is_keyless(key));
+    EVP_PKEY_free(key);
+    EVP_PKEY_free(named);
+    OPENSSL_free(der);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("signer");
@@ -193,6 +217,7 @@ TEST_MAIN()
     tcase_add_loop_test(signer, a_point_of_small_order_on_ed448_is_keyless, 0, 6);
     tcase_add_test(signer, a_point_outside_of_the_subgroup_is_keyless);
     tcase_add_test(signer, a_key_of_a_finite_field_is_not_checked);
+    tcase_add_test(signer, a_curve_without_a_name_is_refused);
     suite_add_tcase(suite, signer);
     return test_main(suite);
 }
