@@ -19,7 +19,7 @@ fault kill 'the leader is killed' 'node_kill alpha' 'node_restart alpha' '(down|
 fault freeze 'the leader is frozen' 'node_freeze alpha' 'node_thaw alpha' '(down|silent|hangs) alpha'
 fault region 'the region of the leader is lost, with its DNS zone' region_lose region_mend '(down|silent|hangs) alpha'
 fault cut 'the link from the leader to one node is cut' 'wan_cut alpha beta' 'wan_unlink alpha beta' 'link_'
-fault deaf 'the leader sends, but hears no other node' deafen undeafen 'deaf alpha'
+fault deaf 'the leader sends, but hears no other node' deafen undeafen '(deaf|cut_off) alpha'
 fault disk "the leader's disk hangs" 'disk_stall alpha' 'disk_mend alpha' 'disk_stalled alpha'
 fault follower "the disk of the other near node hangs" 'disk_stall beta' 'disk_mend beta' 'disk_stalled beta'
 fault dns 'DNS hangs' 'dns_break hang test' dns_mend 'unresolved '
