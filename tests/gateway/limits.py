@@ -114,12 +114,23 @@ def shrinks(gateway: str) -> None:
     print(kib("RssAnon"), "KiB after a peak of", kib("VmHWM"))
 
 
+def is_read(link: socket.socket) -> bool:
+    """Has the gateway read all that was sent on this connection?"""
+    ours, theirs = f"{link.getsockname()[1]:04X}", f"{link.getpeername()[1]:04X}"
+    with open("/proc/net/tcp", encoding="ascii") as file:
+        ends = [row for row in map(str.split, file) if {row[1][-4:], row[2][-4:]} == {ours, theirs} and row[3] == "01"]
+    return len(ends) >= 2 and not any(int(row[4].split(":")[row[1][-4:] != ours], 16) for row in ends)
+
+
 def hoard() -> None:
     """Bodies that never end take half of the memory at most, and another user still sends a large one."""
     body = json.dumps(TEXT).encode().ljust(BODY_MAX)
-    links = [connect() for _ in range(17)]
-    for link in links:
-        link.sendall(request("POST", PATH, TOKEN, body)[:-1])
+    links: list[socket.socket] = []
+    for _ in range(17):
+        # Bodies that grow side by side could reach the limit together, and then both be refused.
+        wait_for(lambda: not links or is_read(links[-1]))
+        links.append(connect())
+        links[-1].sendall(request("POST", PATH, TOKEN, body)[:-1])
     wait_for(lambda: metric('requests_total{protocol="transit",operation="encrypt",code="429"}') > 0)
     expect(ask(request("POST", PATH, token_of("other"), body)), 200)
     assert sorted(exchange(link, b" ").status for link in links) == [200] * 16 + [429]
