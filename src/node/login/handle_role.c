@@ -42,6 +42,7 @@ static QH_RESULT check_overlap(const struct request *request, uint32_t overlap_s
 struct role_init {
     struct secret *pin;
     char verifier[PASSWORD_VERIFIER_SIZE];
+    char present[PASSWORD_VERIFIER_SIZE]; /* what is_repeated() found */
 };
 
 static void role_init_free(void *data)
@@ -71,6 +72,10 @@ static enum qh_err build_init(struct request *request, const struct store *store
     if (err == QH_OK && role != HSM_ROLE_PO && is_being_wiped(&record)) {
         *ret_detail = "the partition is being initialized: wait, or do that again if it failed";
         err = QH_EREFUSED;
+    } else if (err == QH_OK && request->message->role_init->overlap_s > 0 &&
+               strcmp(record.verifier, init->present) != 0) {
+        *ret_detail = "the PIN was changed meanwhile: try again"; /* perhaps to this very one */
+        err = QH_EBUSY;
     } else if (err == QH_OK) {
         role_record_overlap(&record, node_unix_ms(request->node),
                             request->message->role_init->overlap_s);
@@ -99,7 +104,7 @@ static bool is_repeated(const struct request *request, const struct secret *pin,
     lasts = message->overlap_s > 0 && partition != NULL &&
             ticket_overlap_lasts(partition->roles[message->role].old_until_unix_ms,
                                  node_unix_ms(request->node));
-    if (lasts) {
+    if (partition != NULL) {
         memcpy(ret_verifier, partition->roles[message->role].verifier, PASSWORD_VERIFIER_SIZE);
     }
     view_leave();
@@ -109,12 +114,11 @@ static bool is_repeated(const struct request *request, const struct secret *pin,
 static void make_verifier(struct request *request)
 {
     struct role_init *init = request->state;
-    char present[PASSWORD_VERIFIER_SIZE];
-    bool repeated = is_repeated(request, init->pin, present);
+    bool repeated = is_repeated(request, init->pin, init->present);
 
     if (login_make_verifier(request, &init->pin, init->verifier)) {
         if (repeated) {
-            memcpy(init->verifier, present, sizeof present);
+            memcpy(init->verifier, init->present, sizeof init->present);
         }
         change_run(request, build_init);
     }

@@ -245,6 +245,22 @@ START_TEST(a_lost_pin_is_replaced_with_and_without_overlap)
 }
 END_TEST
 
+START_TEST(a_lagging_node_does_not_take_a_repetition_for_a_new_pin)
+{
+    struct kept before = log_in("co-pin");
+    struct directory_role lagging = *co(), current, *seen;
+
+    ck_assert_int_eq(init("new-pin", HOUR_S), QH_OK);
+    seen = (struct directory_role *)(uintptr_t)co();
+    current = *seen;
+    *seen = lagging;
+    ck_assert_int_eq(init("new-pin", HOUR_S), QH_EBUSY);
+    *seen = current;
+    ck_assert_int_eq(init("new-pin", HOUR_S), QH_OK);
+    ck_assert_int_eq(use(&before), QH_OK);
+}
+END_TEST
+
 START_TEST(an_overlap_has_a_limit_and_needs_new_nodes)
 {
     const uint32_t most_s = QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S;
@@ -323,6 +339,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_old_pin_is_for_logins_alone);
     tcase_add_test(tcase, a_wrong_pin_counts_once_for_both);
     tcase_add_test(tcase, a_lost_pin_is_replaced_with_and_without_overlap);
+    tcase_add_test(tcase, a_lagging_node_does_not_take_a_repetition_for_a_new_pin);
     tcase_add_test(tcase, an_overlap_has_a_limit_and_needs_new_nodes);
     tcase_add_test(tcase, the_recovery_secret_replaces_the_officers_password);
     suite_add_tcase(suite, tcase);
