@@ -221,7 +221,7 @@ bool replica_hears(const struct replica *replica, uint64_t id);
 /* The same, but false for a data node that reports that it is locked, and for a peer that reports
  * a stalled disk or another history. Such a node cannot take over clients or leadership. */
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
-/* The same, but also false for a peer that reports condition.unrecorded. */
+/* The same, but also false for a peer that is catching up or reports condition.unrecorded. */
 bool replica_hears_serving(const struct replica *replica, uint64_t id);
 
 /* The longest time that can have passed since the leader that this node knows heard from a
