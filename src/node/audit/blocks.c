@@ -278,10 +278,9 @@ static QH_RESULT build_transaction(struct draft *draft, const struct keyring *ke
                                    const struct oldest *oldest, struct change_list *list)
 {
     struct record_key block = record_key_block(draft->chain.block), end = record_key_audit();
-    Quadhsm__AuditHead head;
+    Quadhsm__AuditHead head = QUADHSM__AUDIT_HEAD__INIT;
     enum qh_err err;
 
-    quadhsm__audit_head__init(&head);
     head.block = draft->chain.block;
     head.event = draft->chain.event;
     head.link = wire_lend((struct bytes){draft->chain.link, sizeof draft->chain.link});

@@ -153,13 +153,12 @@ static void write_older(const struct trail_older *older, Quadhsm__AuditOlder *me
 static QH_RESULT put_retention(const struct step *step)
 {
     struct record_key key = record_key_retention(), settings = record_key_settings();
-    Quadhsm__AuditRetention retention;
+    Quadhsm__AuditRetention retention = QUADHSM__AUDIT_RETENTION__INIT;
     Quadhsm__AuditOlder so, po;
     enum qh_err err;
 
     write_older(&step->trail.so, &so);
     write_older(&step->trail.po, &po);
-    quadhsm__audit_retention__init(&retention);
     retention.left = step->trail.left;
     retention.so = &so;
     retention.po = &po;

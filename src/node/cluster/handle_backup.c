@@ -48,14 +48,13 @@ static enum qh_err build_done(struct request *request, const struct store *store
     /* The recovery secret may have been replaced while the file was written. */
     const uint8_t *sealed_to =
         backup_key_at(request->node->control, request->message->backup_done->revision);
-    Qhrec__LastBackup last;
+    Qhrec__LastBackup last = QHREC__LAST_BACKUP__INIT;
 
     (void)store;
     if (!directory->has_backup_key) {
         *ret_detail = "the cluster has no recovery secret, so it has made no backup";
         return QH_EREFUSED;
     }
-    qhrec__last_backup__init(&last);
     last.made_unix_s = node_unix_ms(request->node) / 1000;
     last.backup_key = wire_lend((struct bytes){
         sealed_to != NULL ? sealed_to : directory->backup_key, RECOVERY_PUBLIC_SIZE});

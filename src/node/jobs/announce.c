@@ -88,12 +88,10 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
 
 static void ask(struct job *job)
 {
-    Quadhsm__Request message;
-    Quadhsm__NodeAnnounce operation;
+    Quadhsm__Request message = QUADHSM__REQUEST__INIT;
+    Quadhsm__NodeAnnounce operation = QUADHSM__NODE_ANNOUNCE__INIT;
     uint8_t id[ONCE_ID_SIZE];
 
-    quadhsm__request__init(&message);
-    quadhsm__node_announce__init(&operation);
     randombytes_buf(id, sizeof id);
     message.request_id = (ProtobufCBinaryData){sizeof id, id};
     message.id = 1;

@@ -119,10 +119,9 @@ static QH_RESULT build_raise(const struct job *job, const struct directory *dire
                              struct change_list *list)
 {
     struct record_key key = record_key_format();
-    Qhrec__Format format;
+    Qhrec__Format format = QHREC__FORMAT__INIT;
     char details[32];
 
-    qhrec__format__init(&format);
     format.writable = formats_common(directory);
     (void)snprintf(details, sizeof details, "format=%u", format.writable);
     compare_members(control_store(job->control), directory, list);

@@ -78,13 +78,12 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
 /* Send this node a NodeUnlock request without a passphrase. Its handler asks the other nodes. */
 static void ask(struct job *job)
 {
-    Quadhsm__Request message;
+    Quadhsm__Request message = QUADHSM__REQUEST__INIT;
     Quadhsm__NodeUnlock unlock;
 
     if (!control_is_locked(job->control) || job->node->config->unlock != CONFIG_UNLOCK_MEMBER) {
         return;
     }
-    quadhsm__request__init(&message);
     quadhsm__node_unlock__init(&unlock);
     message.id = 1;
     message.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK;

@@ -38,7 +38,7 @@ static enum qh_err build_exported(struct request *request, const struct store *s
     const struct view *view = request->node->view;
     struct record_key key = record_key_exported();
     uint64_t last_event = request->message->audit_exported->last_event;
-    Quadhsm__AuditExportCount exported;
+    Quadhsm__AuditExportCount exported = QUADHSM__AUDIT_EXPORT_COUNT__INIT;
     struct trail trail;
     enum qh_err err = formats_require(view_directory(view), FEATURE_AUDIT_RETENTION, ret_detail);
 
@@ -52,7 +52,6 @@ static enum qh_err build_exported(struct request *request, const struct store *s
         *ret_detail = "the audit trail does not lead to this event: export it again";
         return QH_EINVAL;
     }
-    quadhsm__audit_export_count__init(&exported);
     exported.count = trail.count - (trail.last_event - last_event);
     if (exported.count <= trail.exported) {
         return QH_OK; /* an export that began later was faster */
