@@ -12,6 +12,7 @@
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
 #include "node/request/rates.h"
+#include "node/usage/usage.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -202,10 +203,7 @@ static struct verdict check_partition(struct request *request, const struct oper
     const struct directory *directory = view_directory(request->node->view);
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition;
-    /* Health checks ask in this way whether the partition is served (client/api/serving.h). */
-    const bool needs_keys =
-        operation->objects || (request->message->op_case == QUADHSM__REQUEST__OP_USER_LIST &&
-                               request->message->ticket.len == 0);
+    const bool needs_keys = operation->objects || usage_is_health_check(request->message);
     const char *why = NULL;
 
     if (operation->partition == OPERATION_PARTITION_IGNORED ||

@@ -250,16 +250,16 @@ QH_RESULT usage_judge(const struct usage *usage, const struct rules *rules)
                : QH_OK;
 }
 
-/* A health check asks for the users without a login (client/api/serving.h). It must learn that this
- * node would refuse each use or hand-out, or let it wait, so that it asks another one. */
+/* A health check must learn that this node would refuse each use or hand-out, or let it wait, so
+ * that it asks another one. */
 static void warn_health_check(struct request *request)
 {
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition;
     enum qh_err err;
 
-    if (request->message->op_case != QUADHSM__REQUEST__OP_USER_LIST ||
-        request->response->error != QH_ENOLOGIN || id->len != PARTITION_ID_SIZE) {
+    if (!usage_is_health_check(request->message) || request->response->error != QH_ENOLOGIN ||
+        id->len != PARTITION_ID_SIZE) {
         return;
     }
     view_enter();
