@@ -141,7 +141,7 @@ void client_seen_gateways(const struct node *node, struct facts_gateways *ret_li
     const struct directory *directory = view_directory(node->view);
 
     ret_list->count = 0;
-    for (unsigned i = 0; directory != NULL && i < directory->client_count; i++) {
+    for (unsigned i = 0; i < directory->client_count; i++) {
         struct facts_gateway gateway;
 
         if (!directory->clients[i].gateway) {

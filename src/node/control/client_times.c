@@ -123,8 +123,8 @@ uint64_t client_times_first_end(const struct node *node, const uint8_t *only, co
     MEMORY_SCOPED struct client_times *times = NULL;
 
     *ret_name = "";
-    if (directory == NULL || (times_matter(directory, now_unix_s) &&
-                              client_times_load(node->control, directory, &times) != QH_OK)) {
+    if (times_matter(directory, now_unix_s) &&
+        client_times_load(node->control, directory, &times) != QH_OK) {
         return 0;
     }
     for (unsigned i = 0; i < directory->client_count; i++) {

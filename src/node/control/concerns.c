@@ -191,7 +191,7 @@ void concerns_list(const struct node *node, struct facts_concerns *ret_concerns)
     char id[2 * OBJECT_ID_SIZE + 1];
 
     memset(ret_concerns, 0, sizeof *ret_concerns);
-    if (survey.directory == NULL || control_keyring(node->control) == NULL) {
+    if (control_keyring(node->control) == NULL) {
         return;
     }
     (void)directory_credential_find(survey.directory, 0, false, visit, &survey);

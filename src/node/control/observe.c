@@ -30,13 +30,11 @@ bool observe_disk_stalled(const struct node *node, const struct sample *sample)
 
 enum node_kind observe_own_kind(const struct node *node, uint64_t raft_id)
 {
-    const struct directory *directory;
     const struct directory_node *record;
     enum node_kind kind;
 
     view_enter();
-    directory = view_directory(node->view);
-    record = directory != NULL ? directory_node(directory, raft_id) : NULL;
+    record = directory_node(view_directory(node->view), raft_id);
     kind = record != NULL ? record->kind : node->config->kind;
     view_leave();
     return kind;
@@ -145,9 +143,7 @@ static void add_member(const struct node *node, const struct sample *sample,
     if (peer->condition_known) {
         add_condition(status, &peer->condition, member);
     }
-    if (directory != NULL) {
-        add_record(directory, peer->id, member);
-    }
+    add_record(directory, peer->id, member);
     if (self) {
         member->state = own_state(node);
         member->majority_age_ms =
@@ -230,10 +226,8 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     for (unsigned i = 0; i < status->peer_count; i++) {
         add_member(node, sample, directory, i, &facts->nodes[facts->node_count++]);
     }
-    if (directory != NULL) {
-        add_outsiders(sample, directory, facts);
-        add_directory(node->view, directory, facts);
-    }
+    add_outsiders(sample, directory, facts);
+    add_directory(node->view, directory, facts);
     view_leave();
 }
 

@@ -17,7 +17,7 @@ static void find_left_out(const struct node *node, struct sample *sample)
 {
     const struct directory *directory = view_directory(node->view);
 
-    for (unsigned i = 0; directory != NULL && i < directory->node_count && i < NODES_MAX; i++) {
+    for (unsigned i = 0; i < directory->node_count && i < NODES_MAX; i++) {
         uint64_t id = directory->nodes[i].raft_id;
 
         if (id == sample->status.id

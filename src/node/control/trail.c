@@ -108,8 +108,7 @@ struct facts_trail trail_use_of(const struct node *node)
     const struct directory *directory = view_directory(node->view);
     struct trail trail;
 
-    if (keyring == NULL || directory == NULL ||
-        !formats_allow(directory, FEATURE_AUDIT_RETENTION) ||
+    if (keyring == NULL || !formats_allow(directory, FEATURE_AUDIT_RETENTION) ||
         trail_load(keyring, control_store(node->control), &trail) != QH_OK) {
         return (struct facts_trail){0};
     }

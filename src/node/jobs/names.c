@@ -197,7 +197,7 @@ static void list_names(const struct job *job, const struct directory *directory,
     for (unsigned i = 0; i < LISTENERS; i++) {
         add(list, self, config->node, listeners[i].host);
     }
-    if (directory != NULL && directory->node_count > 0) {
+    if (directory->node_count > 0) {
         add_others(list, self, directory->nodes, directory->node_count);
     } else if (addresses_read(config->data, saved, &count) == QH_OK) {
         add_others(list, self, saved, count);
@@ -215,7 +215,7 @@ static bool refresh(struct job *job)
 
     view_enter();
     directory = view_directory(job->node->view);
-    revision = directory != NULL ? directory->nodes_revision : 0;
+    revision = directory->nodes_revision;
     due = job->now_ms >= names->refresh_ms || revision != names->nodes_revision;
     if (due) {
         list_names(job, directory, &list);

@@ -45,7 +45,7 @@ static bool others_serve(const struct job *job, uint64_t self)
 
     view_enter();
     directory = view_directory(job->node->view);
-    for (unsigned i = 0; directory != NULL && i < directory->node_count && !found; i++) {
+    for (unsigned i = 0; i < directory->node_count && !found; i++) {
         const struct directory_node *other = &directory->nodes[i];
 
         found = other->raft_id != self && node_kind_serves(other->kind) && !other->drained &&

@@ -485,7 +485,7 @@ static bool find_admin(const struct node *node, const Quadhsm__NodeInit *init,
 
     view_enter();
     directory = view_directory(node->view);
-    if (directory != NULL && strcmp(directory->cluster_name, init->cluster_name) == 0) {
+    if (strcmp(directory->cluster_name, init->cluster_name) == 0) {
         client = directory_client_by_name(directory, init->admin_name);
     }
     found = client != NULL && client->admin;

@@ -242,12 +242,10 @@ static void answer_joined(struct request *request, enum qh_err err, const char *
 /* Does this node have all records up to its own, which was written when it joined? */
 static bool has_records(const struct node *node, uint64_t raft_id)
 {
-    const struct directory *directory;
     bool found;
 
     view_enter();
-    directory = view_directory(node->view);
-    found = directory != NULL && directory_node(directory, raft_id) != NULL;
+    found = directory_node(view_directory(node->view), raft_id) != NULL;
     view_leave();
     return found;
 }

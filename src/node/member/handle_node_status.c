@@ -116,7 +116,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
 {
     struct replica_status status;
     const struct directory *directory;
-    const struct directory_node *leader;
+    const struct directory_node *self, *leader;
     const struct replica_peer_status *own;
     uint64_t age_ms = quorum_contact_age_ms(node);
 
@@ -144,15 +144,12 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     fill_links(&status, state);
     view_enter();
     directory = view_directory(node->view);
-    if (directory != NULL) {
-        const struct directory_node *self = directory_node(directory, status.id);
-
-        state->drained = self != NULL && self->drained;
-        leader = directory_node(directory, status.leading ? status.id : status.leader);
-        state->leader = wire_string(leader != NULL ? leader->name : "");
-        state->forged_by = node_state_name(directory, status.forged_by);
-        state->cluster_name = wire_string(directory->cluster_name);
-    }
+    self = directory_node(directory, status.id);
+    state->drained = self != NULL && self->drained;
+    leader = directory_node(directory, status.leading ? status.id : status.leader);
+    state->leader = wire_string(leader != NULL ? leader->name : "");
+    state->forged_by = node_state_name(directory, status.forged_by);
+    state->cluster_name = wire_string(directory->cluster_name);
     view_leave();
 }
 

@@ -37,7 +37,7 @@ static void add_group(struct member_query *query, const struct directory_node *n
 {
     const struct replica *replica = control_replica(query->node->control);
     const struct directory *directory = view_directory(query->node->view);
-    bool pinned = directory != NULL && !query->suspects && !member_query_is_cut_off(query->node);
+    bool pinned = !query->suspects && !member_query_is_cut_off(query->node);
     unsigned first = query->count;
 
     for (unsigned i = 0; i < count && query->count < NODES_MAX; i++) {
@@ -69,7 +69,7 @@ void member_query_init(struct member_query *query, const struct node *node, bool
         .node = node, .raft_id = status.id, .suspects = suspects && status.newer_generation};
     view_enter();
     directory = view_directory(node->view);
-    if (directory != NULL && directory->node_count > 0) {
+    if (directory->node_count > 0) {
         add_group(query, directory->nodes, directory->node_count, true);
         add_group(query, directory->nodes, directory->node_count, false);
     } else if (addresses_read(node->config->data, saved, &saved_count) == QH_OK) {

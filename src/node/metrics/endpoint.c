@@ -61,7 +61,7 @@ static struct admission judge(const struct endpoint *endpoint,
 
     view_enter();
     directory = view_directory(endpoint->node->view);
-    client = directory != NULL ? directory_client(directory, fingerprint) : NULL;
+    client = directory_client(directory, fingerprint);
     if (view_keyring(endpoint->node->view) == NULL) {
         admission =
             (struct admission){MHD_HTTP_SERVICE_UNAVAILABLE,

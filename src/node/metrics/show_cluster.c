@@ -103,8 +103,7 @@ static void show_reached(const struct show *show, const struct directory *direct
     promtext_family(show->text, "quadhsm_member_up", PROMTEXT_GAUGE,
                     "1 if the member answers this node.");
     for (unsigned i = 0; i < status->peer_count; i++) {
-        const struct directory_node *node =
-            directory != NULL ? directory_node(directory, status->peers[i].id) : NULL;
+        const struct directory_node *node = directory_node(directory, status->peers[i].id);
 
         if (status->peers[i].unlinked) {
             continue;
@@ -158,7 +157,7 @@ static void show_members(const struct show *show, const struct directory *direct
                "1 if the member's disk is almost full.");
     promtext_family(show->text, "quadhsm_member_drained", PROMTEXT_GAUGE,
                     "1 if an operator told clients to use the other nodes.");
-    for (unsigned i = 0; directory != NULL && i < directory->node_count; i++) {
+    for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
         const struct replica_peer_status *peer =
             replica_status_peer(&show->sample->status, node->raft_id);
@@ -192,11 +191,8 @@ void show_cluster(const struct show *show)
     show_trail(show);
     view_enter();
     directory = view_directory(show->node->view);
-    if (directory != NULL) {
-        show_gauge(show, "quadhsm_format_version",
-                   "The newest format version that the cluster writes.",
-                   formats_writable(directory));
-    }
+    show_gauge(show, "quadhsm_format_version", "The newest format version that the cluster writes.",
+               formats_writable(directory));
     show_reached(show, directory);
     show_members(show, directory);
     view_leave();

@@ -40,7 +40,7 @@ static void show_each(const struct show *show, struct opcount *count, count_show
     }
     view_enter();
     directory = view_directory(show->node->view);
-    for (unsigned i = 0; directory != NULL && i < directory->partition_count; i++) {
+    for (unsigned i = 0; i < directory->partition_count; i++) {
         if (opcount_read(directory->partitions[i].id, count)) {
             shower(show, count, directory->partitions[i].name);
         }
