@@ -89,7 +89,7 @@ QH_RESULT credential_return_partition(const struct request *request, const struc
          i++) {
         const struct directory_user *user = &directory->users[i];
         struct record_key key = record_key_user(user->id);
-        ProtobufCMessage *message = NULL;
+        MESSAGE_SCOPED ProtobufCMessage *message = NULL;
         struct store_record record;
 
         if (user->credential_count == 0 ||
@@ -102,7 +102,6 @@ QH_RESULT credential_return_partition(const struct request *request, const struc
             count++;
             size += record.value.size;
         }
-        wire_message_free(message);
     }
     return err;
 }

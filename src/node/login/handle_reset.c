@@ -41,7 +41,7 @@ static enum qh_err build_reset(struct request *request, const struct store *stor
     static const uint8_t cluster[PARTITION_ID_SIZE]; /* the officer has no partition */
     const struct keyring *keyring = view_keyring(request->node->view);
     const struct reset *reset = request->state;
-    struct role_record record = {.message = NULL};
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = role_record_load(keyring, store, cluster, HSM_ROLE_SO, &record);
 
     if (err == QH_OK) {
@@ -54,7 +54,6 @@ static enum qh_err build_reset(struct request *request, const struct store *stor
         err = role_record_put(keyring, &record, reset->verifier, list);
         logins_record_delete(store, cluster, HSM_ROLE_SO, list);
     }
-    role_record_close(&record);
     return err;
 }
 

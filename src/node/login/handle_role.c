@@ -65,7 +65,7 @@ static enum qh_err build_init(struct request *request, const struct store *store
     const struct role_init *init = request->state;
     enum hsm_role role = (enum hsm_role)request->message->role_init->role;
     const uint8_t *partition = request->message->partition.data;
-    struct role_record record = {.message = NULL};
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     const struct keyring *keyring = view_keyring(request->node->view);
     enum qh_err err = role_record_load(keyring, store, partition, role, &record);
 
@@ -85,7 +85,6 @@ static enum qh_err build_init(struct request *request, const struct store *store
     } else {
         *ret_detail = "the partition is gone, or its record is damaged";
     }
-    role_record_close(&record);
     return err;
 }
 

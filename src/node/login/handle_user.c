@@ -89,7 +89,7 @@ static QH_RESULT check_partition(const struct request *request, const struct key
                                  const struct store *store, enum hsm_role role,
                                  struct change_list *list, const char **ret_detail)
 {
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err;
 
     if (hsm_role_is_of_cluster(role)) {
@@ -106,11 +106,9 @@ static QH_RESULT check_partition(const struct request *request, const struct key
     }
     if (role == HSM_ROLE_PO && ((const Qhrec__Partition *)record.message)->claimable) {
         ((Qhrec__Partition *)record.message)->claimable = false;
-        err = role_record_write(keyring, &record, list);
-    } else {
-        role_record_compare(&record, list);
+        return role_record_write(keyring, &record, list);
     }
-    role_record_close(&record);
+    role_record_compare(&record, list);
     return err;
 }
 
@@ -215,7 +213,7 @@ static QH_RESULT change_user(const struct request *request, const struct keyring
     const Quadhsm__UserSet *message = request->message->user_set;
     const struct user_set *set = request->state;
     const struct logins_rule rule = {.role = user->role};
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = role_record_load_user(keyring, store, user->id, &rule, &record);
 
     if (err != QH_OK) {
@@ -233,7 +231,6 @@ static QH_RESULT change_user(const struct request *request, const struct keyring
             err = role_record_write(keyring, &record, list);
         }
     }
-    role_record_close(&record);
     return err;
 }
 
@@ -328,7 +325,7 @@ static QH_RESULT remove_shared(const struct request *request, const struct store
                                const char **ret_detail)
 {
     const struct keyring *keyring = view_keyring(request->node->view);
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = role_record_load(keyring, store, partition_of(request), role, &record);
 
     if (err != QH_OK) {
@@ -337,12 +334,10 @@ static QH_RESULT remove_shared(const struct request *request, const struct store
     }
     if (record.verifier[0] == '\0') {
         *ret_detail = "the role has no shared password";
-        err = QH_ENOTFOUND;
-    } else {
-        err = role_record_put(keyring, &record, "", list);
-        logins_record_delete(store, partition_of(request), role, list);
+        return QH_ENOTFOUND;
     }
-    role_record_close(&record);
+    err = role_record_put(keyring, &record, "", list);
+    logins_record_delete(store, partition_of(request), role, list);
     return err;
 }
 

@@ -595,14 +595,13 @@ QH_RESULT login_build(struct request *request, const struct keyring *keyring,
 QH_RESULT login_record(struct request *request, const struct store *store, struct change_list *list,
                        const char **ret_detail)
 {
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err =
         login_build(request, view_keyring(request->node->view), store, list, &record, ret_detail);
 
     if (err == QH_OK) {
         role_record_compare(&record, list);
     }
-    role_record_close(&record);
     return err;
 }
 
@@ -613,7 +612,7 @@ static enum qh_err build_change(struct request *request, const struct store *sto
 {
     const struct keyring *keyring = view_keyring(request->node->view);
     const struct login *login = request->state;
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = login_build(request, keyring, store, list, &record, ret_detail);
 
     if (err == QH_OK && !login->right) {
@@ -624,7 +623,6 @@ static enum qh_err build_change(struct request *request, const struct store *sto
         role_record_overlap(&record, node_unix_ms(request->node), login->overlap_s);
         err = role_record_put(keyring, &record, login->new_verifier, list);
     }
-    role_record_close(&record);
     return err;
 }
 

@@ -227,15 +227,11 @@ QH_RESULT role_record_touch_settings(const struct keyring *keyring, const struct
 {
     struct record_key key = record_key_settings();
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err =
         record_load(keyring, store, &key, &qhrec__settings__descriptor, &message, &record);
 
-    if (err == QH_OK) {
-        err = change_put_record(list, keyring, &key, &record, message);
-        wire_message_free(message);
-    }
-    return err;
+    return err == QH_OK ? change_put_record(list, keyring, &key, &record, message) : err;
 }
 
 /* ---- failed logins ---- */

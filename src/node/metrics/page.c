@@ -396,13 +396,13 @@ static void put_time(const struct page *page, uint64_t unix_ms)
 
 static void put_events(const struct page *page)
 {
-    struct recent_event *events = malloc(RECENT_MAX * sizeof *events);
+    MEMORY_SCOPED struct recent_event *events = malloc(RECENT_MAX * sizeof *events);
     unsigned count = events != NULL ? recent_read(events) : 0;
 
-    if (count > 0) {
-        put(page,
-            "<section><h2>Last events <small>UTC</small></h2><table class=\"events\"><tbody>");
+    if (count == 0) {
+        return;
     }
+    put(page, "<section><h2>Last events <small>UTC</small></h2><table class=\"events\"><tbody>");
     for (unsigned i = 0; i < count; i++) {
         put(page, "<tr><td>");
         put_time(page, events[i].unix_ms);
@@ -410,10 +410,7 @@ static void put_events(const struct page *page)
         html_text(page->out, events[i].text);
         put(page, "</td></tr>");
     }
-    if (count > 0) {
-        put(page, "</tbody></table></section>");
-    }
-    free(events);
+    put(page, "</tbody></table></section>");
 }
 
 /* ---- Header, footer and the whole page. */
@@ -478,7 +475,7 @@ QH_RESULT page_make(const struct node *node, const struct sample *sample, const 
                     char **ret_base, size_t *ret_size)
 {
     struct page page = {.node = node, .sample = sample};
-    struct observation *observation;
+    MEMORY_SCOPED struct observation *observation = NULL;
     char *base = NULL;
     size_t size = 0;
     bool failed;
@@ -495,13 +492,10 @@ QH_RESULT page_make(const struct node *node, const struct sample *sample, const 
     }
     view_leave();
     page.out = open_memstream(&base, &size);
-    if (page.out != NULL) {
-        put_all(&page, trend);
-    }
-    free(observation);
     if (page.out == NULL) {
         return QH_ENOMEM;
     }
+    put_all(&page, trend);
     failed = ferror(page.out) != 0;
     if (fclose(page.out) != 0 || failed) {
         free(base);

@@ -93,7 +93,7 @@ static void show_conditions(struct promtext *text, const struct facts *facts)
 
 void show_health(const struct show *show)
 {
-    struct observation *observation;
+    MEMORY_SCOPED struct observation *observation = NULL;
     enum qh_err err;
 
     if (!show->sample->member) {
@@ -108,5 +108,4 @@ void show_health(const struct show *show)
     show_verdict(show->text, &observation->verdict);
     show_findings(show->text, &observation->facts, &observation->verdict.findings);
     show_conditions(show->text, &observation->facts);
-    free(observation);
 }

@@ -155,7 +155,8 @@ QH_RESULT edits_remove(struct edits *edits, const uint8_t id[OBJECT_ID_SIZE])
 static QH_RESULT make_amended(const struct edits *edits, const struct amendment *amendment,
                               struct object **ret_object)
 {
-    struct object *opened = NULL, *changed = NULL;
+    HSM_OBJECT_SCOPED struct object *opened = NULL;
+    struct object *changed = NULL;
     enum qh_err err = edits_open(edits, amendment->object, &opened);
 
     if (err == QH_OK) {
@@ -164,7 +165,6 @@ static QH_RESULT make_amended(const struct edits *edits, const struct amendment 
     if (err == QH_OK) {
         err = lifecycle_stamp(&changed, false, node_unix_ms(edits->request->node) / 1000u);
     }
-    object_free(opened);
     if (err != QH_OK) {
         object_free(changed);
         return err;
