@@ -1,8 +1,6 @@
 /* Resets the security officer's password when it is lost. The owner of the recovery secret sets a
  * new one at a node's control socket. This gives the owner no new power, because the secret already
  * opens every backup, including the password's verifier. */
-#include <stdlib.h>
-
 #include "base/log.h"
 #include "crypto/recovery/recovery.h"
 #include "node/approval/phrase.h"
@@ -10,22 +8,7 @@
 #include "node/login/login.h"
 #include "node/login/user_list.h"
 
-struct reset {
-    struct secret *recovery;
-    struct secret *password;
-    char verifier[PASSWORD_VERIFIER_SIZE];
-};
-
-static void reset_free(void *data)
-{
-    struct reset *reset = data;
-
-    secret_free(reset->recovery);
-    secret_free(reset->password);
-    free(reset);
-}
-
-static QH_RESULT check_owner(const struct reset *reset, const struct directory *directory,
+static QH_RESULT check_owner(const struct login_new_pin *reset, const struct directory *directory,
                              const char **ret_detail)
 {
     if (!directory->has_backup_key) {
@@ -40,7 +23,7 @@ static enum qh_err build_reset(struct request *request, const struct store *stor
 {
     static const uint8_t cluster[PARTITION_ID_SIZE]; /* the officer has no partition */
     const struct keyring *keyring = view_keyring(request->node->view);
-    const struct reset *reset = request->state;
+    const struct login_new_pin *reset = request->state;
     SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = role_record_load(keyring, store, cluster, HSM_ROLE_SO, &record);
 
@@ -65,9 +48,9 @@ static void tell(struct request *request)
 
 static void make_verifier(struct request *request)
 {
-    struct reset *reset = request->state;
+    struct login_new_pin *reset = request->state;
 
-    if (login_make_verifier(request, &reset->password, reset->verifier)) {
+    if (login_make_verifier(request, &reset->pin, reset->verifier)) {
         change_run_then(request, build_reset, tell);
     }
 }
@@ -75,14 +58,14 @@ static void make_verifier(struct request *request)
 static enum qh_err admit_reset(struct request *request, const char **ret_detail)
 {
     Quadhsm__PasswordReset *message = request->message->password_reset;
-    struct reset *reset = request_state_new(request, sizeof *reset, reset_free);
+    struct login_new_pin *reset = login_new_pin_begin(request);
     enum qh_err err = reset != NULL ? change_begin_local(request) : QH_ENOMEM;
 
     (void)ret_detail;
     if (err == QH_OK) {
         err = login_take_pin(&message->recovery, &reset->recovery);
     }
-    return err == QH_OK ? login_take_pin(&message->new_password, &reset->password) : err;
+    return err == QH_OK ? login_take_pin(&message->new_password, &reset->pin) : err;
 }
 
 static void sentence_password_reset(struct draft *draft)

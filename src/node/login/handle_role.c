@@ -1,5 +1,4 @@
 /* Sets, changes and unlocks the PINs of roles. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
@@ -39,20 +38,6 @@ static QH_RESULT check_overlap(const struct request *request, uint32_t overlap_s
 
 /* ---- init ---- */
 
-struct role_init {
-    struct secret *pin;
-    char verifier[PASSWORD_VERIFIER_SIZE];
-    char present[PASSWORD_VERIFIER_SIZE]; /* what is_repeated() found */
-};
-
-static void role_init_free(void *data)
-{
-    struct role_init *init = data;
-
-    secret_free(init->pin);
-    free(init);
-}
-
 /* A user who logged in during a wipe would see objects that are about to be destroyed. */
 static bool is_being_wiped(const struct role_record *record)
 {
@@ -62,7 +47,7 @@ static bool is_being_wiped(const struct role_record *record)
 static enum qh_err build_init(struct request *request, const struct store *store,
                               struct change_list *list, const char **ret_detail)
 {
-    const struct role_init *init = request->state;
+    const struct login_new_pin *init = request->state;
     enum hsm_role role = (enum hsm_role)request->message->role_init->role;
     const uint8_t *partition = request->message->partition.data;
     SCOPED(role_record_close) struct role_record record = {.message = NULL};
@@ -112,7 +97,7 @@ static bool is_repeated(const struct request *request, const struct secret *pin,
 
 static void make_verifier(struct request *request)
 {
-    struct role_init *init = request->state;
+    struct login_new_pin *init = request->state;
     bool repeated = is_repeated(request, init->pin, init->present);
 
     if (login_make_verifier(request, &init->pin, init->verifier)) {
@@ -143,7 +128,7 @@ static QH_RESULT begin_init(struct request *request, const char **ret_detail)
 {
     Quadhsm__RoleInit *message = request->message->role_init;
     enum hsm_role role = (enum hsm_role)message->role;
-    struct role_init *init;
+    struct login_new_pin *init;
     enum qh_err err = may_init(request, role, ret_detail);
 
     if (err == QH_OK) {
@@ -156,7 +141,7 @@ static QH_RESULT begin_init(struct request *request, const char **ret_detail)
         return err;
     }
     *ret_detail = "the node is out of memory: ask another one";
-    init = request_state_new(request, sizeof *init, role_init_free);
+    init = login_new_pin_begin(request);
     if (init == NULL) {
         return QH_ENOMEM;
     }

@@ -3,7 +3,6 @@
 #include "node/login/handle_user.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 
 #include "base/explain.h"
 #include "base/role.h"
@@ -69,19 +68,6 @@ static QH_RESULT check_password(enum hsm_role role, size_t size, const char **re
 }
 
 /* ---- set ---- */
-
-struct user_set {
-    struct secret *password;
-    char verifier[PASSWORD_VERIFIER_SIZE]; /* "": no password was given */
-};
-
-static void user_set_free(void *data)
-{
-    struct user_set *set = data;
-
-    secret_free(set->password);
-    free(set);
-}
 
 /* The partition must not change while it gets a user or loses an officer. During a wipe, it can get
  * only officers. After it has had an officer, it cannot be claimed any more. */
@@ -184,7 +170,7 @@ static QH_RESULT add_user(const struct request *request, const struct store *sto
                           struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__UserSet *message = request->message->user_set;
-    const struct user_set *set = request->state;
+    const struct login_new_pin *set = request->state;
     Qhrec__User fields = QHREC__USER__INIT;
 
     fields.name = message->name;
@@ -211,7 +197,7 @@ static QH_RESULT change_user(const struct request *request, const struct keyring
                              struct change_list *list)
 {
     const Quadhsm__UserSet *message = request->message->user_set;
-    const struct user_set *set = request->state;
+    const struct login_new_pin *set = request->state;
     const struct logins_rule rule = {.role = user->role};
     SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = role_record_load_user(keyring, store, user->id, &rule, &record);
@@ -238,7 +224,7 @@ static enum qh_err build_set(struct request *request, const struct store *store,
                              struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__UserSet *message = request->message->user_set;
-    const struct user_set *set = request->state;
+    const struct login_new_pin *set = request->state;
     const struct view *view = request->node->view;
     const struct directory_user *user;
     enum qh_err err = handle_user_find(request, (enum hsm_role)message->role, message->name,
@@ -254,9 +240,9 @@ static enum qh_err build_set(struct request *request, const struct store *store,
 
 static void make_verifier(struct request *request)
 {
-    struct user_set *set = request->state;
+    struct login_new_pin *set = request->state;
 
-    if (login_make_verifier(request, &set->password, set->verifier)) {
+    if (login_make_verifier(request, &set->pin, set->verifier)) {
         change_run(request, build_set);
     }
 }
@@ -295,13 +281,13 @@ static void handle_user_set(struct request *request)
     Quadhsm__UserSet *message = request->message->user_set;
     const char *detail = NULL;
     enum qh_err err = check_set(request, &detail);
-    struct user_set *set;
+    struct login_new_pin *set;
 
     if (err != QH_OK) {
         request_answer(request, err, detail);
         return;
     }
-    set = request_state_new(request, sizeof *set, user_set_free);
+    set = login_new_pin_begin(request);
     if (set == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
@@ -310,7 +296,7 @@ static void handle_user_set(struct request *request)
         change_run(request, build_set);
         return;
     }
-    err = login_take_pin(&message->password, &set->password);
+    err = login_take_pin(&message->password, &set->pin);
     if (err != QH_OK) {
         request_answer(request, err, NULL);
     } else {

@@ -607,6 +607,20 @@ QH_RESULT login_record(struct request *request, const struct store *store, struc
 
 /* ---- changing the PIN ---- */
 
+static void new_pin_free(void *data)
+{
+    struct login_new_pin *state = data;
+
+    secret_free(state->pin);
+    secret_free(state->recovery);
+    free(state);
+}
+
+struct login_new_pin *login_new_pin_begin(struct request *request)
+{
+    return request_state_new(request, sizeof(struct login_new_pin), new_pin_free);
+}
+
 static enum qh_err build_change(struct request *request, const struct store *store,
                                 struct change_list *list, const char **ret_detail)
 {

@@ -47,6 +47,17 @@ struct login { /* request->state */
 /* Move a PIN out of a message. Errors: QH_EPINRANGE (empty), QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT login_take_pin(ProtobufCBinaryData *field, struct secret **ret_pin);
 
+/* request->state of a request that sets a PIN or a password without asking for the old one. */
+struct login_new_pin {
+    struct secret *pin;
+    struct secret *recovery;               /* only for the reset by the recovery secret */
+    char verifier[PASSWORD_VERIFIER_SIZE]; /* "": no PIN was given */
+    char present[PASSWORD_VERIFIER_SIZE];  /* only for a role: what this node knows as its PIN */
+};
+
+/* Make that state, empty. NULL without memory. */
+struct login_new_pin *login_new_pin_begin(struct request *request);
+
 /* Check client and role, and make request->state. Errors (with a detail): QH_EINVAL, QH_EPERM,
  * QH_ENOTFOUND, QH_ENOPIN, QH_EPIN (empty), QH_EPINLOCKED, QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT login_begin(struct request *request, enum hsm_role role, ProtobufCBinaryData *pin,
