@@ -14,7 +14,8 @@
 
 static void add_name(Quadhsm__Candidates *answer, const struct directory_node *node)
 {
-    Quadhsm__JoinNode *copy = wire_message_new(&quadhsm__join_node__descriptor);
+    Quadhsm__JoinNode *copy =
+        request_append_message(&answer->nodes, &answer->n_nodes, &quadhsm__join_node__descriptor);
 
     if (copy != NULL) {
         copy->raft_id = node->raft_id;
@@ -22,7 +23,6 @@ static void add_name(Quadhsm__Candidates *answer, const struct directory_node *n
         copy->peer_host = wire_string(node->peer_host);
         copy->peer_port = node->peer_port;
         copy->pin = wire_bytes((struct bytes){node->pin, node->has_pin ? sizeof node->pin : 0});
-        answer->nodes[answer->n_nodes++] = copy;
     }
 }
 
@@ -39,8 +39,7 @@ void candidates_name(struct request *request)
     }
     replica_status(replica, &status);
     answer->leads = status.leader != 0;
-    answer->nodes = wire_zalloc(NODES_MAX * sizeof(Quadhsm__JoinNode *));
-    for (unsigned i = 0; answer->nodes != NULL && i < status.peer_count; i++) {
+    for (unsigned i = 0; i < status.peer_count; i++) {
         const struct replica_peer_status *peer = &status.peers[i];
         const struct directory_node *node = directory_node(directory, peer->id);
 

@@ -161,10 +161,6 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
     const struct directory *directory = view_directory(request->node->view);
 
     done->cluster_name = wire_string(directory->cluster_name);
-    done->nodes = wire_zalloc((directory->node_count + 1) * sizeof(Quadhsm__JoinNode *));
-    if (done->nodes == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
         const uint8_t *pin = formats_pin(directory, node->raft_id);
@@ -173,7 +169,8 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         if (strcmp(node->name, join->node) == 0) {
             continue; /* the joiner repeats its request, or its attempt */
         }
-        copy = wire_message_new(&quadhsm__join_node__descriptor);
+        copy =
+            request_append_message(&done->nodes, &done->n_nodes, &quadhsm__join_node__descriptor);
         if (copy == NULL) {
             return QH_ENOMEM;
         }
@@ -186,7 +183,6 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         copy->client_host = wire_string(node->client_host);
         copy->client_port = node->client_port;
         copy->pin = wire_bytes((struct bytes){pin, pin != NULL ? FINGERPRINT_SIZE : 0});
-        done->nodes[done->n_nodes++] = copy;
     }
     return QH_OK;
 }

@@ -86,21 +86,20 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
 /* If memory runs out, the answer omits links. */
 static void fill_links(const struct replica_status *status, Quadhsm__NodeState *state)
 {
-    state->peer_links = wire_zalloc((status->peer_count + 1) * sizeof *state->peer_links);
-    for (unsigned i = 0; i < status->peer_count && state->peer_links != NULL; i++) {
+    for (unsigned i = 0; i < status->peer_count; i++) {
         Quadhsm__PeerLink *link;
 
         if (status->peers[i].group[0] == '\0') {
             continue;
         }
-        link = wire_message_new(&quadhsm__peer_link__descriptor);
+        link = request_append_message(&state->peer_links, &state->n_peer_links,
+                                      &quadhsm__peer_link__descriptor);
         if (link == NULL) {
             return;
         }
         link->node = wire_string(status->peers[i].name);
         link->group = wire_string(status->peers[i].group);
         link->disk_wait_ms = status->peers[i].condition.disk_wait_ms;
-        state->peer_links[state->n_peer_links++] = link;
     }
 }
 
