@@ -201,43 +201,33 @@ static void say_done(const struct deploy *deploy, const struct deploy_step *step
     (void)fflush(deploy->cli->output.out);
 }
 
-/* Mark the hosts that have a step of this kind. Returns false if there are none. */
-static bool choose(const struct deploy_plan *plan, enum deploy_step_kind kind,
-                   bool chosen[NODES_MAX])
+static uint64_t hosts_with(const struct deploy_plan *plan, enum deploy_step_kind kind)
 {
-    bool any = false;
+    uint64_t hosts = 0;
 
     for (unsigned i = 0; i < plan->count; i++) {
-        if (plan->steps[i].kind == kind) {
-            chosen[plan->steps[i].index] = true;
-            any = true;
-        }
+        hosts |= plan->steps[i].kind == kind ? DEPLOY_HOST(plan->steps[i].index) : 0;
     }
-    return any;
+    return hosts;
 }
 
 /* Installing and starting happen on many hosts at the same time. */
 static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
 {
-    bool installed[NODES_MAX] = {false};
-    const struct deploy_unlock *unlocks[NODES_MAX] = {NULL};
-    bool started[NODES_MAX] = {false};
-    bool chaos = choose(plan, STEP_CHAOS, installed);
-    struct progress *progress;
+    uint64_t installed = hosts_with(plan, STEP_INSTALL) | hosts_with(plan, STEP_CHAOS);
+    uint64_t written = hosts_with(plan, STEP_START);
     int status = EXIT_DONE;
 
-    if (choose(plan, STEP_INSTALL, installed) || chaos) {
-        progress = progress_begin(&deploy->cli->output, false, "installing the packages");
+    if (installed != 0) {
+        struct progress *progress =
+            progress_begin(&deploy->cli->output, false, "installing the packages");
+
         status = deploy_install(deploy, installed);
         progress_end(progress);
     }
-    (void)choose(plan, STEP_START, started);
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        unlocks[i] = started[i] ? &plan->edits[i].unlock : NULL;
-    }
-    (void)choose(plan, STEP_START_OLD, started);
     if (status == EXIT_DONE) {
-        status = deploy_start(deploy, started, unlocks);
+        status =
+            deploy_start(deploy, written | hosts_with(plan, STEP_START_OLD), written, plan->edits);
     }
     for (unsigned i = 0; status == EXIT_DONE && i < plan->count; i++) {
         if (plan->steps[i].kind <= STEP_START_OLD) {
@@ -248,20 +238,15 @@ static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
 }
 
 struct new_file {
-    struct deploy_unlock unlock; /* the section that the node has now */
-    bool started;                /* The node runs with the new file. */
+    const struct deploy_edits *edits; /* with the unlock sections that the nodes have now */
+    bool started;                     /* The node runs with the new file. */
 };
 
 static int reconfigure(struct deploy *deploy, unsigned index, void *data)
 {
-    const struct deploy_unlock *unlocks[NODES_MAX] = {NULL};
-    bool chosen[NODES_MAX] = {false};
     struct new_file *file = data;
-    int status;
+    int status = deploy_start(deploy, DEPLOY_HOST(index), DEPLOY_HOST(index), file->edits);
 
-    chosen[index] = true;
-    unlocks[index] = &file->unlock;
-    status = deploy_start(deploy, chosen, unlocks);
     file->started = status == EXIT_DONE;
     return status;
 }
@@ -281,15 +266,14 @@ static int restart(struct deploy *deploy, const struct deploy_plan *plan,
                    const struct deploy_step *step)
 {
     const struct deploy_host *host = &deploy->config->hosts[step->index];
-    struct new_file file = {.unlock = plan->edits[step->index].unlock};
+    struct new_file file = {.edits = plan->edits};
     int status = deploy_cycle(deploy, step->index,
                               step->kind == STEP_REKEY ? deploy_rekey : reconfigure, &file);
     struct deploy_seen seen;
     unsigned changed = 0;
 
     if (status != EXIT_DONE && file.started && is_cut_off(deploy, step->index) &&
-        deploy_script(deploy, host, DEPLOY_SCRIPT_BACK,
-                      (const struct deploy_variable[]){{NULL, NULL}}, "",
+        deploy_script(deploy, host, DEPLOY_SCRIPT_BACK, NULL, "",
                       "putting its former configuration back", NULL) == EXIT_DONE) {
         output_say(&deploy->cli->output,
                    "%s was not seen in the cluster with the new file, so its former configuration "

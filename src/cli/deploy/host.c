@@ -414,12 +414,12 @@ static void round_add_install(struct round *round, const struct deploy_host *hos
     }
 }
 
-int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX])
+int deploy_install(const struct deploy *deploy, uint64_t hosts)
 {
     SCOPED(round_close) struct round round = {.deploy = deploy};
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if (chosen[i]) {
+        if ((hosts & DEPLOY_HOST(i)) != 0) {
             round_add_install(&round, &deploy->config->hosts[i], false);
         }
     }
@@ -456,14 +456,15 @@ static void round_add_start(struct round *round, const struct deploy_host *host,
                                                {NULL, NULL}});
 }
 
-int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
-                 const struct deploy_unlock *const unlocks[NODES_MAX])
+int deploy_start(const struct deploy *deploy, uint64_t hosts, uint64_t written,
+                 const struct deploy_edits *edits)
 {
     SCOPED(round_close) struct round round = {.deploy = deploy};
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if (chosen[i]) {
-            round_add_start(&round, &deploy->config->hosts[i], unlocks[i], "");
+        if ((hosts & DEPLOY_HOST(i)) != 0) {
+            round_add_start(&round, &deploy->config->hosts[i],
+                            (written & DEPLOY_HOST(i)) != 0 ? &edits[i].unlock : NULL, "");
         }
     }
     return round_check(&round, "starting the node");

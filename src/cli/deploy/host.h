@@ -63,15 +63,19 @@ int deploy_look_at(const struct deploy *deploy, unsigned index, struct deploy_se
 /* Fails if a node is silent, or if a host that deploy->absent lacks was not reached. */
 int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen);
 
-/* Install the packages on each host with chosen[index]. */
-int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX]);
+/* A set of hosts has one bit for each. */
+#define DEPLOY_HOST(index) (UINT64_C(1) << (index))
+_Static_assert(NODES_MAX <= 64, "a set has a bit for each host");
+
+int deploy_install(const struct deploy *deploy, uint64_t hosts);
 /* Install quadhsm-gateway on the host of the gateway @index, and the command unless a node there
  * determines its version. */
 int deploy_install_gateway(const struct deploy *deploy, unsigned index);
-/* Restart the nodes of the @chosen hosts, and wait until they answer. Where @unlocks has an entry,
- * first write the configuration with it. If a node does not start, it gets its old file back. */
-int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
-                 const struct deploy_unlock *const unlocks[NODES_MAX]);
+/* Restart the nodes of @hosts, and wait until they answer. Those of @written first get their
+ * configuration, with the unlock section of edits[index]. If a node does not start, it gets its old
+ * file back. */
+int deploy_start(const struct deploy *deploy, uint64_t hosts, uint64_t written,
+                 const struct deploy_edits *edits);
 /* Seal the running node for the unlock section of its host, and restart it with that. */
 int deploy_rekey(struct deploy *deploy, unsigned index, void *unused);
 /* Run systemctl with @words, for the backups of the host @index. */

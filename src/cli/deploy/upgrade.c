@@ -147,17 +147,14 @@ static int check_gateways(struct deploy *deploy)
 static int change_host(struct deploy *deploy, unsigned index, void *data)
 {
     struct upgrade *upgrade = data;
-    bool chosen[NODES_MAX] = {false};
-    const struct deploy_unlock *const no_configs[NODES_MAX] = {NULL};
     const char *name = deploy->config->hosts[index].name;
     int status = EXIT_DONE;
 
-    chosen[index] = true;
     if (needs_packages(upgrade, index)) {
-        status = deploy_install(deploy, chosen);
+        status = deploy_install(deploy, DEPLOY_HOST(index));
     }
     if (status == EXIT_DONE) {
-        status = deploy_start(deploy, chosen, no_configs);
+        status = deploy_start(deploy, DEPLOY_HOST(index), 0, NULL);
     }
     /* A node that asks the others for its key is starting, until it finds that it stays locked. */
     for (unsigned i = 0; status == EXIT_DONE && i < STARTING_LOOKS; i++) {
