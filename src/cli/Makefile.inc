@@ -78,7 +78,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
 	src/cli/deploy/gateway.c src/cli/deploy/gateway.h \
 	src/cli/deploy/host.c src/cli/deploy/host.h \
-	src/cli/deploy/listen.c src/cli/deploy/listen.h \
 	src/cli/deploy/packages.c src/cli/deploy/packages.h \
 	src/cli/deploy/plan.c src/cli/deploy/plan.h \
 	src/cli/deploy/relay.c \

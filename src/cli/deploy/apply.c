@@ -67,10 +67,13 @@ static void note_missing(const char *path, struct deploy_plan *plan)
     }
 }
 
-static void note_missing_files(const struct deploy_config *config, struct deploy_plan *plan)
+/* No host is contacted, and all hosts are assumed to be empty. */
+static void plan_offline(const struct deploy_config *config, struct deploy_plan *plan)
 {
+    const struct deploy_seen seen[NODES_MAX] = {{.reached = false}};
     struct deploy_config_port port;
 
+    deploy_plan_make(config, seen, &(struct deploy_cluster){.status = NULL}, "", false, plan);
     for (unsigned i = 0; i < config->officer_count; i++) {
         note_missing(config->officers[i].key, plan);
     }
@@ -83,51 +86,41 @@ static void note_missing_files(const struct deploy_config *config, struct deploy
     }
 }
 
-/* With @offline, no host is contacted and all hosts are assumed to be empty. */
-static int try_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
+static int try_plan(struct deploy *deploy, struct deploy_plan *ret_plan)
 {
     struct deploy_seen seen[NODES_MAX] = {{.reached = false}};
     struct deploy_seen gateways[DEPLOY_GATEWAYS_MAX];
-    struct deploy_cluster cluster = {.gateways = offline ? NULL : gateways};
-    struct progress *progress;
-    int status = EXIT_DONE;
+    SCOPED(free_cluster) struct deploy_cluster cluster = {.gateways = gateways};
+    struct progress *progress = progress_begin(&deploy->cli->output, true, "looking at the hosts");
+    int status = deploy_look(deploy, seen);
 
-    if (!offline) {
-        progress = progress_begin(&deploy->cli->output, true, "looking at the hosts");
-        status = deploy_look(deploy, seen);
-        status = status == EXIT_DONE ? deploy_gateway_look(deploy, true, gateways) : status;
-        progress_end(progress);
-        if (status == EXIT_DONE) {
-            status = deploy_check_reached(deploy, seen);
-        }
-        if (status == EXIT_DONE) {
-            status = ask_cluster(deploy, seen, &cluster);
-        }
-        if (status == EXIT_DONE) {
-            status = deploy_controls_ask(deploy, seen, &cluster);
-        }
+    status = status == EXIT_DONE ? deploy_gateway_look(deploy, true, gateways) : status;
+    progress_end(progress);
+    if (status == EXIT_DONE) {
+        status = deploy_check_reached(deploy, seen);
+    }
+    if (status == EXIT_DONE) {
+        status = ask_cluster(deploy, seen, &cluster);
+    }
+    if (status == EXIT_DONE) {
+        status = deploy_controls_ask(deploy, seen, &cluster);
     }
     if (status == EXIT_DONE) {
         deploy_plan_make(deploy->config, seen, &cluster, deploy->packages.version,
-                         !offline && deploy_has_client(deploy), ret_plan);
+                         deploy_has_client(deploy), ret_plan);
     }
-    free_cluster(&cluster);
     return status;
 }
 
 /* The last step of a killed run can happen between the look at its host and that at the cluster, so
  * only a conflict that is seen twice counts. */
-static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
+static int make_plan(struct deploy *deploy, struct deploy_plan *ret_plan)
 {
-    int status = try_plan(deploy, offline, ret_plan);
+    int status = try_plan(deploy, ret_plan);
 
-    if (status == EXIT_DONE && offline) {
-        note_missing_files(deploy->config, ret_plan);
-        return EXIT_DONE;
-    }
     if (status == EXIT_DONE && ret_plan->conflict_count > 0) {
         thread_sleep_us(DEPLOY_SILENT_US);
-        status = try_plan(deploy, false, ret_plan);
+        status = try_plan(deploy, ret_plan);
     }
     if (status == EXIT_DONE) {
         deploy_controls_check_secrets(deploy, ret_plan);
@@ -167,8 +160,10 @@ static int show_plan(struct deploy *deploy)
     struct deploy_plan plan;
     int status = offline ? EXIT_DONE : deploy_open_packages(deploy);
 
-    if (status == EXIT_DONE) {
-        status = make_plan(deploy, offline, &plan);
+    if (offline) {
+        plan_offline(deploy->config, &plan);
+    } else if (status == EXIT_DONE) {
+        status = make_plan(deploy, &plan);
     }
     if (status == EXIT_DONE && output->json) {
         output_json(output, deploy_plan_json(deploy->config, &plan, deploy->packages.version));
@@ -519,7 +514,7 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, unsigne
 static int apply_once(struct deploy *deploy, struct deploy_plan *plan)
 {
     bool first = !plan->partial;
-    int status = make_plan(deploy, false, plan);
+    int status = make_plan(deploy, plan);
 
     if (status == EXIT_DONE && first) {
         say_cluster(deploy, plan);

@@ -29,6 +29,11 @@ struct deploy {
 /* Read the file that the first argument names, and call @run. */
 int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy));
 
+/* A host that is described only by a name listens on "::". Older builds accept no IPv4 clients
+ * there, and deploy may install them, so a name that has only IPv4 addresses gets 0.0.0.0. Waits
+ * for name servers for at most RESOLVER_LATE_MS. */
+void deploy_listen_choose(struct deploy_config *config);
+
 /* The folder of --back, of --packages or of the file, or NULL if none is named. */
 const char *deploy_packages_folder(const struct deploy *deploy);
 /* Open the packages of that folder, if there is one. */

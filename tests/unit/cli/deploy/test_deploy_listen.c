@@ -1,5 +1,5 @@
 /* Tests the addresses in the configuration that deploy writes for a host. */
-#include "cli/deploy/listen.h"
+#include "cli/deploy/session.h"
 
 #include <stdio.h>
 #include <stdlib.h>
