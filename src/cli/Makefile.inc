@@ -99,6 +99,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \
+	src/cli/foreign/softhsm.c \
 	src/cli/key/commands.h \
 	src/cli/key/destroy.c \
 	src/cli/key/export.c \

@@ -52,6 +52,10 @@ void source_close(struct source *source);
  * the object that was used. */
 bool source_answers(const struct source *source);
 
+/* Returns false, after a warning, if the token is one of SoftHSM and the list lacks some of its
+ * files (softhsm.c). */
+bool source_check_files(const struct cli *cli, const struct source *source);
+
 /* Read an attribute's value. Errors: QH_ENOTFOUND (the object has none, or does not reveal it),
  * QH_ELIMIT (larger than an attribute may be), QH_ESYSTEM, QH_ENOMEM. Owns: secret_free(); NULL if
  * it is empty. */

@@ -1,8 +1,6 @@
 /* `quadhsm migrate`: the objects of another PKCS#11 token, copied into a partition. */
-#include <glob.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "cli/core/cli.h"
@@ -86,53 +84,16 @@ static int prepare(struct migration *migration)
                : output_fail(&migration->cli->output, err, NULL, "asking the other token to wrap");
 }
 
-/* SoftHSM omits the objects whose files it cannot read, so the files are counted. The name of the
- * folder ends with the token's serial number, and one file in it is the token itself. */
 static bool saw_everything(const struct migration *migration)
 {
-    const struct source *source = &migration->source;
-    char path[2048], line[1024], top[1024] = "";
-    const char *const confs[] = {getenv("SOFTHSM2_CONF"), path, "/etc/softhsm/softhsm2.conf",
-                                 "/etc/softhsm2.conf"};
-    const char *home = getenv("HOME");
-    SCOPED(globfree) glob_t files = {.gl_pathc = 0};
-    FILE *file = NULL;
-    CK_TOKEN_INFO info = {.flags = 0};
-
-    if (source->doubtful) {
+    if (migration->source.doubtful) {
         (void)fputs(
             "quadhsm: objects may be missing: the source has no majority, or its module is older "
             "than this command; keep the source, mend that, and run this command again\n",
             migration->cli->output.err);
         return false;
     }
-    if (source->module->C_GetTokenInfo(source->slot, &info) == CKR_OK &&
-        memcmp(info.model, "SoftHSM v2", 10) != 0) {
-        return true;
-    }
-    (void)snprintf(path, sizeof(path), "%s/.config/softhsm2/softhsm2.conf", home ? home : "");
-    for (size_t i = 0; i < sizeof(confs) / sizeof(confs[0]) && file == NULL; i++) {
-        file = confs[i] != NULL ? fopen(confs[i], "re") : NULL;
-    }
-    while (file != NULL && fgets(line, sizeof(line), file) != NULL) {
-        (void)sscanf(line, " directories.tokendir = %1023[^#\r\n]", top);
-    }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    for (size_t end = strlen(top); end > 0 && strchr(" \t/", top[end - 1]) != NULL; end--) {
-        top[end - 1] = '\0';
-    }
-    (void)snprintf(path, sizeof(path), "%s/*%.4s-%.12s/{*.object,sqlite3.db}", top,
-                   (const char *)info.serialNumber, (const char *)info.serialNumber + 4);
-    if (glob(path, GLOB_BRACE, NULL, &files) == 0 && files.gl_pathc <= source->count + 1) {
-        return true;
-    }
-    (void)fprintf(migration->cli->output.err,
-                  "quadhsm: objects may be missing: SoftHSM shows %zu and the token, but %zu files "
-                  "match %s; keep the token, and look for unreadable or damaged files\n",
-                  source->count, files.gl_pathc, path);
-    return false;
+    return source_check_files(migration->cli, &migration->source);
 }
 
 static int copy_and_report(struct migration *migration)
