@@ -89,12 +89,10 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/steps.c \
 	src/cli/deploy/upgrade.c \
 	src/cli/dev/children.c \
-	src/cli/dev/clouds.c \
 	src/cli/dev/cluster.c \
 	src/cli/dev/dev.c src/cli/dev/dev.h \
 	src/cli/dev/folder.c \
 	src/cli/dev/gateway.c \
-	src/cli/dev/kmip.c \
 	src/cli/dev/layout.c \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \

@@ -31,7 +31,6 @@
 #define DEV_KMIP_PORT_FIXED 5696u
 #define DEV_NAME_ROOM 64u /* of a path below the home folder */
 #define DEV_WAIT_MS 120000u
-#define DEV_GATEWAY_CLIENT "dev-gateway"
 
 /* Paths below the home folder. */
 #define DEV_GATEWAY "gateway"
@@ -178,27 +177,6 @@ int dev_configure_client(const struct dev *dev, const char *name, const char *mo
 
 /* Make what the folder lacks for a gateway, start the gateway, and wait until it listens. */
 int dev_gateway_start(struct dev *dev);
-
-/* Like dev_run_step(), for a step that needs a new format version. The nodes of an older release's
- * folder need a moment to agree on it. The step may fail because its result exists already. */
-int dev_run_new_step(struct dev *dev, const char *doing, const char *const *words);
-/* Have @stem.crt and @stem.key time left, and does the file @last exist? */
-bool dev_has_certificate(const struct dev *dev, const char *stem, const char *last);
-/* Write these two files, and then their authority to @ca_name unless it is NULL. */
-int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name);
-/* Reserve the port that the file @name remembers, or else a free one. With --listen, reserve @fixed
- * unless it is 0. */
-int dev_choose_port(struct dev *dev, const char *name, unsigned fixed, unsigned *port);
-
-/* ---- kmip.c ---- */
-
-/* Make what the folder lacks for KMIP, and choose its port. @anew: the gateway's client is new. */
-int dev_kmip_prepare(struct dev *dev, bool anew);
-
-/* ---- clouds.c ---- */
-
-/* The same for the external key stores of AWS and Azure. */
-int dev_clouds_prepare(struct dev *dev, bool anew);
 
 /* Converts the layout of a cluster of `quadhsm dev` to and from the JSON of its file layout.json.
  * Pure. Thread: any. */

@@ -4,7 +4,11 @@
  *   token                       written last; without it, the client and its users are made anew
  *   tls.key, tls.crt, ca.crt    ca.crt is written last
  *   hosts                       the names in tls.crt
- *   gateway.yaml, port.json, kms.sock, token.chosen */
+ *   kmip.key, kmip.crt          the identity of KMIP's clients, which stands for the user "kmip"
+ *   pykmip.conf                 without it, that identity and its user are made anew
+ *   azure.key, azure.crt        the identity that stands for the user "azure"
+ *   xks.json                    the access key of the user "aws"; without it, both are made anew
+ *   gateway.yaml, {,kmip-,xks-,azure-}port.json, kms.sock, token.chosen */
 #include <errno.h>
 #include <sodium.h>
 #include <string.h>
@@ -20,9 +24,11 @@
 #include "config/address.h"
 #include "crypto/pki/pki.h"
 
-#define CLIENT DEV_GATEWAY_CLIENT
+#define CLIENT "dev-gateway"
 #define TRANSIT_USER "transit"
 #define KUBERNETES "kubernetes" /* the user and the key */
+#define KMIP_USER "kmip"
+#define KMIP_STEM DEV_GATEWAY "/kmip"
 #define CLIENT_FOLDER DEV_GATEWAY "/client"
 /* No cloud waits here, and a developer's machine may be busy. */
 #define CLOUD_KEYS "  certificate: tls.crt\n  key: tls.key\n  deadline_ms: 4000\n"
@@ -45,7 +51,9 @@ static bool step_failed_with(const struct dev *dev, enum qh_err err)
            memmem(log.base, log.size, name, strlen(name)) != NULL;
 }
 
-int dev_run_new_step(struct dev *dev, const char *doing, const char *const *words)
+/* Like dev_run_step(), for a step that needs a new format version. The nodes of an older release's
+ * folder need a moment to agree on it. The step may fail because its result exists already. */
+static int run_new_step(struct dev *dev, const char *doing, const char *const *words)
 {
     uint64_t end_ms = clock_monotonic_ms() + DEV_WAIT_MS;
     bool failed;
@@ -85,9 +93,9 @@ static int enroll(struct dev *dev)
               WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json"));
     bool again = folder_has(dev->home, DEV_GATEWAY);
     int status =
-        dev_run_new_step(dev, "making the key " KUBERNETES,
-                         WORDS("key", "generate", "--type", "aes:256", "--name", KUBERNETES,
-                               "--partition", DEV_PARTITION, "--pin-file", "co.pin", "--json"));
+        run_new_step(dev, "making the key " KUBERNETES,
+                     WORDS("key", "generate", "--type", "aes:256", "--name", KUBERNETES,
+                           "--partition", DEV_PARTITION, "--pin-file", "co.pin", "--json"));
 
     (void)unlinkat(dev->home_fd, DEV_GATEWAY_TOKEN, 0);
     status = status == EXIT_DONE && !again ? dev_folder_empty(dev, DEV_GATEWAY) : status;
@@ -106,7 +114,8 @@ static int enroll(struct dev *dev)
 
 /* ---- the certificate ---- */
 
-bool dev_has_certificate(const struct dev *dev, const char *stem, const char *last)
+/* Have @stem.crt and @stem.key time left, and does the file @last exist? */
+static bool has_certificate(const struct dev *dev, const char *stem, const char *last)
 {
     SCOPED(buffer_free) struct buffer pem = {NULL, 0};
     SCOPED(buffer_free) struct buffer cert = {NULL, 0};
@@ -133,7 +142,8 @@ static void list_hosts(const struct dev *dev, char ret_hosts[HOSTS_ROOM])
     }
 }
 
-int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name)
+/* Write these two files, and then their authority to @ca_name unless it is NULL. */
+static int make_certificate(const struct dev *dev, const char *stem, const char *ca_name)
 {
     SCOPED(pki_lone_free) struct pki_lone made = {.key = NULL};
     SCOPED(buffer_free) struct buffer cert = {NULL, 0};
@@ -181,17 +191,18 @@ static int prepare_tls(const struct dev *dev)
 
     list_hosts(dev, hosts);
     if (has_line(dev, HOSTS_FILE, hosts, LOCAL_HOSTS) &&
-        dev_has_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA)) {
+        has_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA)) {
         return EXIT_DONE;
     }
-    status = dev_make_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA);
+    status = make_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA);
     return status == EXIT_DONE ? dev_folder_write(dev, HOSTS_FILE, "%s\n", hosts) : status;
 }
 
-/* ---- the process ---- */
+/* ---- ports, KMIP and the clouds ---- */
 
-/* The port stays the same while it is free, because sops writes VAULT_ADDR into its files. */
-int dev_choose_port(struct dev *dev, const char *name, unsigned fixed, unsigned *port)
+/* The port stays the same while it is free, because sops writes VAULT_ADDR into its files.
+ * The file @name remembers it. With --listen, the port is @fixed unless that is 0. */
+static int choose_port(struct dev *dev, const char *name, unsigned fixed, unsigned *port)
 {
     JSON_SCOPED json_t *json = dev_folder_json(dev, name);
     json_int_t old = cli_json_field(json, "port");
@@ -207,6 +218,112 @@ int dev_choose_port(struct dev *dev, const char *name, unsigned fixed, unsigned 
     }
     return dev_folder_write(dev, name, "{\"port\": %u}\n", *port);
 }
+
+static int add_kmip_user(struct dev *dev)
+{
+    const char *const *const *steps = STEPS(
+        WORDS("user", "add", KMIP_USER, AS_PO("co"), "--gateway", CLIENT),
+        WORDS("credential", "add", KMIP_USER, AS_PO("co"), "--certificate", (KMIP_STEM ".crt")));
+    bool again = folder_has(dev->home, KMIP_STEM ".crt");
+    int status;
+
+    (void)unlinkat(dev->home_fd, DEV_KMIP_CONF, 0);
+    status = run_new_step(dev, "allowing the partition to hand out keys",
+                          WORDS("partition", "rules", DEV_PARTITION, "--hand-out", "on", AS_SO));
+    status = status == EXIT_DONE ? make_certificate(dev, KMIP_STEM, NULL) : status;
+    if (status == EXIT_DONE && again) {
+        status = dev_run_step(dev, NULL, WORDS("user", "remove", KMIP_USER, AS_PO("co"), "--yes"));
+    }
+    return status == EXIT_DONE ? dev_run_steps(dev, "making the user for KMIP", steps) : status;
+}
+
+/* Python's reader of such files takes "%" for the start of a variable. */
+static void escape(const char *text, char ret_escaped[2 * PATH_MAX])
+{
+    size_t length = 0;
+
+    for (; *text != '\0' && length < 2 * PATH_MAX - 2; text++) {
+        ret_escaped[length++] = *text;
+        if (*text == '%') {
+            ret_escaped[length++] = '%';
+        }
+    }
+    ret_escaped[length] = '\0';
+}
+
+/* Make what the folder lacks for KMIP, and choose its port. @anew: the gateway's client is new. */
+static int prepare_kmip(struct dev *dev, bool anew)
+{
+    int status =
+        anew || !has_certificate(dev, KMIP_STEM, DEV_KMIP_CONF) ? add_kmip_user(dev) : EXIT_DONE;
+    char home[2 * PATH_MAX];
+
+    if (status == EXIT_DONE) {
+        status = choose_port(dev, KMIP_STEM "-port.json", DEV_KMIP_PORT_FIXED, &dev->kmip_port);
+    }
+    escape(dev->home, home);
+    return status == EXIT_DONE
+               ? dev_folder_write(dev, DEV_KMIP_CONF,
+                                  "# `quadhsm dev` writes this file at each start.\n"
+                                  "[client]\nhost = %s\nport = %u\n"
+                                  "certfile = %s/" KMIP_STEM ".crt\nkeyfile = %s/" KMIP_STEM
+                                  ".key\n"
+                                  "ca_certs = %s/" DEV_GATEWAY_CA "\n"
+                                  "cert_reqs = CERT_REQUIRED\nssl_version = PROTOCOL_SSLv23\n",
+                                  dev->host, dev->kmip_port, home, home, home)
+               : status;
+}
+
+static int keep_access_key(const struct dev *dev)
+{
+    JSON_SCOPED json_t *answer = dev_folder_json(dev, DEV_STEP_OUT);
+    const char *id = json_string_value(json_object_get(answer, "access_key_id"));
+    const char *secret = json_string_value(json_object_get(answer, "secret_access_key"));
+
+    return id != NULL && secret != NULL
+               ? dev_folder_write(dev, DEV_XKS_KEY, "{\"id\": \"%s\", \"secret\": \"%s\"}\n", id,
+                                  secret)
+               : dev_fail_step(dev, "making the access key for XKS");
+}
+
+static int add_cloud_users(struct dev *dev)
+{
+    const char *const *const *leftovers =
+        STEPS(WORDS("user", "remove", "azure", AS_PO("cu"), "--yes"),
+              WORDS("user", "remove", "aws", AS_PO("cu"), "--yes"));
+    const char *const *const steps[] = {
+        WORDS("user", "add", "azure", AS_PO("cu"), "--gateway", CLIENT),
+        WORDS("credential", "add", "azure", AS_PO("cu"), "--certificate", (DEV_AZURE_STEM ".crt")),
+        WORDS("user", "add", "aws", AS_PO("cu"), "--gateway", CLIENT),
+        WORDS("credential", "add", "aws", AS_PO("cu"), "--access-key", "--json"),
+    };
+    bool again = folder_has(dev->home, DEV_AZURE_STEM ".crt");
+    int status;
+
+    (void)unlinkat(dev->home_fd, DEV_XKS_KEY, 0);
+    status = make_certificate(dev, DEV_AZURE_STEM, NULL);
+    if (status == EXIT_DONE && again) {
+        status = dev_run_steps(dev, NULL, leftovers);
+    }
+    for (size_t i = 0; i < sizeof steps / sizeof *steps && status == EXIT_DONE; i++) {
+        status = run_new_step(dev, "making the users for the clouds", steps[i]);
+    }
+    return status == EXIT_DONE ? keep_access_key(dev) : status;
+}
+
+static int prepare_clouds(struct dev *dev, bool anew)
+{
+    int status = anew || !has_certificate(dev, DEV_AZURE_STEM, DEV_XKS_KEY) ? add_cloud_users(dev)
+                                                                            : EXIT_DONE;
+
+    if (status == EXIT_DONE) {
+        status = choose_port(dev, DEV_GATEWAY "/xks-port.json", 0, &dev->xks_port);
+    }
+    return status == EXIT_DONE ? choose_port(dev, DEV_AZURE_STEM "-port.json", 0, &dev->azure_port)
+                               : status;
+}
+
+/* ---- the process ---- */
 
 /* The home folder is the gateway's working directory, so the path of the socket is always short. */
 static int configure(const struct dev *dev)
@@ -282,11 +399,11 @@ int dev_gateway_start(struct dev *dev)
 
     status = status == EXIT_DONE ? prepare_tls(dev) : status;
     if (status == EXIT_DONE) {
-        status = dev_choose_port(dev, DEV_GATEWAY "/port.json", DEV_TRANSIT_PORT_FIXED,
-                                 &dev->gateway.ports[DEV_CLIENT_PORT]);
+        status = choose_port(dev, DEV_GATEWAY "/port.json", DEV_TRANSIT_PORT_FIXED,
+                             &dev->gateway.ports[DEV_CLIENT_PORT]);
     }
-    status = status == EXIT_DONE ? dev_kmip_prepare(dev, anew) : status;
-    status = status == EXIT_DONE ? dev_clouds_prepare(dev, anew) : status;
+    status = status == EXIT_DONE ? prepare_kmip(dev, anew) : status;
+    status = status == EXIT_DONE ? prepare_clouds(dev, anew) : status;
     status = status == EXIT_DONE ? configure(dev) : status;
     /* The gateway may use any node, so each must know the new users. */
     status = status == EXIT_DONE ? dev_cluster_await(dev) : status;
