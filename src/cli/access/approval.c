@@ -242,11 +242,8 @@ static int run_show(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (cli->output.json) {
-        output_json(&cli->output, info_json(info));
-    } else {
-        print_info(cli, info);
-    }
+    print_info(cli, info);
+    output_json_only(&cli->output, info_json(info));
     return EXIT_DONE;
 }
 
@@ -384,11 +381,10 @@ static int run_policy(struct cli *cli)
         return status;
     }
     if (cli_given(cli, "need") || cli_given(cli, "for")) {
-        status = set_policy(cli, response->approvals->policy);
-    } else {
-        print_policy(cli, response->approvals->policy);
+        return set_policy(cli, response->approvals->policy);
     }
-    return status;
+    print_policy(cli, response->approvals->policy);
+    return EXIT_DONE;
 }
 
 /* ---- sign, refuse, cancel ---- */

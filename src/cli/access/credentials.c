@@ -16,6 +16,7 @@
 #include "cli/core/outfile.h"
 #include "cli/core/pemfile.h"
 #include "client/net/renewal_file.h"
+#include "wire/frame.h"
 
 #define KEY_FILE "client.key"
 #define MARK_FILE "unfinished"
@@ -23,14 +24,6 @@
 
 static const char *const names[] = {"ca.crt", "client.crt", "client.yaml", KEY_FILE};
 #define NAMES_WITHOUT_KEY 3u
-
-static int fail_errno(struct cli *cli, const char *doing, const char *dir, const char *name)
-{
-    int errnum = errno;
-
-    return output_fail(&cli->output, err_from_errno(errnum), strerror(errnum), "%s %s%s%s", doing,
-                       dir, name[0] != '\0' ? "/" : "", name);
-}
 
 static bool has_file(const char *dir, const char *name)
 {
@@ -98,7 +91,8 @@ static int make_dir(struct cli *cli, const char *dir, size_t free_count,
         return EXIT_DONE;
     }
     return errno == EEXIST ? credentials_check_free(cli, dir, names, free_count)
-                           : fail_errno(cli, "making the folder", dir, "");
+                           : output_fail(&cli->output, err_from_errno(errno), strerror(errno),
+                                         "making the folder %s", dir);
 }
 
 /* Make a folder that gets all of its files from this command, or continue with an unfinished one.
@@ -263,11 +257,10 @@ int credentials_begin_again(struct cli *cli, const char *dir, const char *client
     return status == EXIT_DONE ? use_or_make_key(cli, client_name, ret_credentials) : status;
 }
 
-static int write_certificate(struct cli *cli, const char *dir, const char *name,
-                             const ProtobufCBinaryData *der)
+static int write_certificate(struct cli *cli, const char *dir, const char *name, struct bytes der)
 {
     SCOPED(buffer_free) struct buffer pem = {0};
-    enum qh_err err = pki_cert_to_pem((struct bytes){.base = der->data, .size = der->len}, &pem);
+    enum qh_err err = pki_cert_to_pem(der, &pem);
 
     if (err != QH_OK) {
         return output_fail(&cli->output, err, NULL, "reading the certificate that the node gave");
@@ -320,9 +313,10 @@ int credentials_finish(struct cli *cli, struct credentials *credentials,
         credentials_remove(credentials->dir, "ca.crt");
         credentials_remove(credentials->dir, "client.crt");
     }
-    status = write_certificate(cli, credentials->dir, "ca.crt", &certificate->ca);
+    status = write_certificate(cli, credentials->dir, "ca.crt", wire_span(certificate->ca));
     if (status == EXIT_DONE) {
-        status = write_certificate(cli, credentials->dir, "client.crt", &certificate->certificate);
+        status = write_certificate(cli, credentials->dir, "client.crt",
+                                   wire_span(certificate->certificate));
     }
     if (status == EXIT_DONE) {
         status = credentials_put_yaml(cli, credentials->dir, endpoints, count);
@@ -337,30 +331,28 @@ int credentials_finish(struct cli *cli, struct credentials *credentials,
 }
 
 /* Write the certificate @der. If its file exists, call @replace to replace the file. */
-static int
-renew_one(struct cli *cli, const char *dir, const char *name, const ProtobufCBinaryData *der,
-          bool (*replace)(const char *path, struct bytes der, char ret_why[RENEWAL_FILE_TEXT_ROOM]))
+static int renew_one(struct cli *cli, const char *dir, const char *name, struct bytes der,
+                     bool (*replace)(const char *path, struct bytes der,
+                                     char ret_why[RENEWAL_FILE_TEXT_ROOM]))
 {
     char why[RENEWAL_FILE_TEXT_ROOM] = "";
     MEMORY_SCOPED char *path = cli_path(dir, name);
-    int status = EXIT_DONE;
 
     if (path == NULL || access(path, F_OK) != 0) {
-        status = write_certificate(cli, dir, name, der);
-    } else if (!replace(path, (struct bytes){.base = der->data, .size = der->len}, why)) {
-        status = output_fail(&cli->output, QH_EIO, why, "replacing %s", path);
+        return write_certificate(cli, dir, name, der);
     }
-    return status;
+    return replace(path, der, why) ? EXIT_DONE
+                                   : output_fail(&cli->output, QH_EIO, why, "replacing %s", path);
 }
 
 int credentials_renew(struct cli *cli, const struct credentials *credentials,
                       const Quadhsm__ClientCertificate *certificate)
 {
-    int status =
-        renew_one(cli, credentials->dir, "ca.crt", &certificate->ca, renewal_file_add_authority);
+    int status = renew_one(cli, credentials->dir, "ca.crt", wire_span(certificate->ca),
+                           renewal_file_add_authority);
 
     if (status == EXIT_DONE) {
-        status = renew_one(cli, credentials->dir, "client.crt", &certificate->certificate,
+        status = renew_one(cli, credentials->dir, "client.crt", wire_span(certificate->certificate),
                            renewal_file_replace);
     }
     if (status == EXIT_DONE && (credentials->marked || credentials->resumed)) {

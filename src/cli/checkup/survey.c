@@ -274,7 +274,7 @@ static const Quadhsm__EndpointList *newest_list(const struct survey *survey)
 /* Applications use the last known addresses of a name while it does not resolve. */
 static void import_addresses(const char *cache)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {NULL, 0};
     char *path;
 
     if (cache == NULL || asprintf(&path, "%s" LOOKUP_FILE_SUFFIX, cache) < 0) {
@@ -282,7 +282,6 @@ static void import_addresses(const char *cache)
     }
     if (file_read(path, RESOLVER_TEXT_SIZE_MAX, &text) == QH_OK) {
         resolver_import(buffer_bytes(text));
-        buffer_free(&text);
     }
     free(path);
 }
@@ -290,7 +289,7 @@ static void import_addresses(const char *cache)
 void survey_run(struct survey *survey, const struct quadhsm *handle, const char *cache)
 {
     const struct client_config *config = handle->config;
-    Quadhsm__EndpointList *cached;
+    MESSAGE_SCOPED Quadhsm__EndpointList *cached = NULL;
 
     import_addresses(cache);
     for (unsigned i = 0; i < config->endpoint_count; i++) {
@@ -300,7 +299,6 @@ void survey_run(struct survey *survey, const struct quadhsm *handle, const char 
     if (newest_list(survey) == NULL && cache != NULL &&
         endpoints_file_read(cache, &cached) == QH_OK) {
         visit_list(survey, handle, cached);
-        wire_message_free(&cached->base);
     }
     if (newest_list(survey) != NULL) {
         visit_list(survey, handle, newest_list(survey));

@@ -72,7 +72,7 @@ QH_RESULT kept_exchange(struct cli *cli, const struct ticket_file *file, uint32_
 {
     struct tickets_renewal renewal = {.role = (enum quadhsm_role)file->role};
     uint64_t now_unix_ms = clock_unix_ms(), revision = 0;
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__Request request;
     Quadhsm__Login login;
     enum qh_err err;
@@ -92,7 +92,6 @@ QH_RESULT kept_exchange(struct cli *cli, const struct ticket_file *file, uint32_
     if (err == QH_OK) {
         err = tickets_take_ticket(response, &renewal.ticket);
         revision = response->revision;
-        wire_message_free(&response->base);
     } else if (err == QH_EINVAL && file->role >= QUADHSM__ROLE__ROLE_AUDITOR) {
         /* An older node renews no ticket of an auditor or a monitor, so the kept one serves. */
         renewal.ticket.ends_ms = clock_monotonic_ms() + request.ticket_left_ms;
@@ -227,7 +226,7 @@ static bool find(struct cli *cli, const struct ticket_folder *folder, Quadhsm__R
 int kept_resume(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
                 bool *ret_found)
 {
-    struct ticket_folder folder;
+    SCOPED(ticket_folder_close) struct ticket_folder folder = {.fd = -1};
     struct ticket_file file;
     int status = EXIT_DONE;
     enum qh_err err = ticket_folder_open(false, &folder);
@@ -243,7 +242,6 @@ int kept_resume(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_toke
         status = resume(cli, &folder, &file, token);
     }
     sodium_memzero(&file, sizeof(file));
-    ticket_folder_close(&folder);
     return status;
 }
 
@@ -251,7 +249,7 @@ void kept_forget_revoked(struct cli *cli)
 {
     uint8_t owner[TICKET_FILE_OWNER_SIZE];
     struct ticket_file *files = NULL;
-    struct ticket_folder folder;
+    SCOPED(ticket_folder_close) struct ticket_folder folder = {.fd = -1};
     char title[KEPT_TITLE_ROOM];
     size_t count = 0;
 
@@ -267,5 +265,4 @@ void kept_forget_revoked(struct cli *cli)
         }
     }
     ticket_files_free(files);
-    ticket_folder_close(&folder);
 }

@@ -112,7 +112,7 @@ static int ask_shared(struct cli *cli, struct secret **ret_password)
 int cli_login_secret(struct cli *cli, struct secret **ret_secret)
 {
     const struct secret *secret;
-    struct person person;
+    SCOPED(person_close) struct person person = {.name = NULL};
     enum qh_err err = QH_OK;
     int status = person_open(cli, "password-file", &person);
 
@@ -127,7 +127,6 @@ int cli_login_secret(struct cli *cli, struct secret **ret_secret)
     if (secret != NULL) {
         err = secret_from(secret_view(secret), secret_size(secret), ret_secret);
     }
-    person_close(&person);
     return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "keeping the password");
 }
 
@@ -336,7 +335,7 @@ static int log_in_person(struct cli *cli, const struct person *person, const Qua
 int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
                const char *pin_option, Quadhsm__Role *ret_role)
 {
-    struct person person;
+    SCOPED(person_close) struct person person = {.name = NULL};
     int status = person_open(cli, pin_option, &person);
 
     *ret_role = roles[0];
@@ -350,7 +349,6 @@ int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token
     } else if (status == EXIT_DONE) {
         status = log_in_shared(cli);
     }
-    person_close(&person);
     return status;
 }
 

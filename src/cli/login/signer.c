@@ -124,16 +124,14 @@ static int open_file(struct cli *cli, const struct cli_signer_place *place,
         }
     }
     if (count != 1) {
-        status = output_fail(&cli->output, QH_EINVAL,
-                             count == 0 ? "it has no private key, which a signature needs"
-                                        : "it has more than one private key: split the file",
-                             "signing with %s", place->key);
-    } else {
-        status = copy_public(cli, found->public.spki, &signer->public_key);
-        signer->private_key = found->material;
-        found->material = NULL;
+        return output_fail(&cli->output, QH_EINVAL,
+                           count == 0 ? "it has no private key, which a signature needs"
+                                      : "it has more than one private key: split the file",
+                           "signing with %s", place->key);
     }
-    return status;
+    signer->private_key = found->material;
+    found->material = NULL;
+    return copy_public(cli, found->public.spki, &signer->public_key);
 }
 
 /* ---- signatures ---- */
@@ -245,10 +243,9 @@ int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place
     int status;
 
     if (strncmp(place->key, SIGNER_URI_PREFIX, sizeof(SIGNER_URI_PREFIX) - 1) == 0) {
-        struct signer_token token = {.pin = NULL};
+        SCOPED(signer_token_close) struct signer_token token = {.pin = NULL};
 
         status = signer_token_open(cli, place, false, &token, &public_key);
-        signer_token_close(&token);
     } else {
         status = read_file_public(cli, place, &public_key);
     }
