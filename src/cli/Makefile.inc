@@ -42,10 +42,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/bench/load.c src/cli/bench/load.h \
 	src/cli/checkup/checkup.c src/cli/checkup/checkup.h \
 	src/cli/checkup/doctor.c \
-	src/cli/checkup/folder.c src/cli/checkup/folder.h \
 	src/cli/checkup/needs.c src/cli/checkup/needs.h \
 	src/cli/checkup/nodes.c src/cli/checkup/nodes.h \
-	src/cli/checkup/partitions.c \
 	src/cli/checkup/report.c src/cli/checkup/report.h \
 	src/cli/checkup/survey.c src/cli/checkup/survey.h \
 	src/cli/cluster/cluster.c \

@@ -15,12 +15,4 @@ void checkup_nodes_judge(struct checkup_report *report, const struct survey *sur
 /* Returns true if no address has answered, not even with a refusal. */
 bool checkup_nodes_unreachable(const struct survey *survey);
 
-/* Returns true if a node would use the keys of @partition, by the rules that this node has. */
-bool checkup_nodes_serve(const struct survey *survey, const char *partition);
-
-/* Judge the partitions that a node shows to the client, without trying a PIN.
- * @answer is the node's answer to Slots, which may be a refusal. */
-void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Response *answer,
-                              const struct client_config *config, const struct survey *survey);
-
 #endif
