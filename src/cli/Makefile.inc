@@ -127,8 +127,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/login/login.c src/cli/login/login.h \
 	src/cli/login/manager.c src/cli/login/manager.h \
 	src/cli/login/signer.c src/cli/login/signer.h \
-	src/cli/login/signer_place.h \
-	src/cli/login/signer_token.c src/cli/login/signer_token.h \
 	src/cli/login/signer_uri.c src/cli/login/signer_uri.h \
 	src/cli/login/ticket_file.c src/cli/login/ticket_file.h \
 	src/cli/manual/complete.c src/cli/manual/complete.h \

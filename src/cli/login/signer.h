@@ -6,8 +6,16 @@
 
 #include "base/buffer.h"
 #include "cli/core/cli.h"
-#include "cli/login/signer_place.h"
 #include "crypto/core/signer.h"
+
+/* The user's options for the key. NULL: not given. */
+struct cli_signer_place {
+    const char *key;        /* a path, or pkcs11:token=T;object=O (signer_uri.h) */
+    const char *module;     /* the token's library, if the URI does not name it */
+    const char *pin_file;   /* the passphrase or the token's PIN; "-": standard input; NULL: ask */
+    const char *key_option; /* the names of these options, for messages */
+    const char *module_option, *pin_option;
+};
 
 /* The usual options for a command's table, and a function that returns their values. */
 #define CLI_SIGNER_OPTIONS                                                              \
