@@ -38,16 +38,13 @@ bool approval_use_needed(const struct request *request, const struct object *obj
 bool approval_use_needed_ref(const struct request *request, const Quadhsm__ObjectRef *ref)
 {
     const struct view_object *found;
-    bool needed;
 
     if (request->approved || ref->id.len != OBJECT_ID_SIZE) {
         return false; /* key_use_open() refuses a session copy of a marked key */
     }
-    view_enter();
+    VIEW_SCOPED;
     found = view_object(request->node->view, request->message->partition.data, ref->id.data);
-    needed = found != NULL && approval_use_needed(request, found->object);
-    view_leave();
-    return needed;
+    return found != NULL && approval_use_needed(request, found->object);
 }
 
 bool approval_export_needed(const struct request *request, const struct object *key)

@@ -332,15 +332,14 @@ static struct note *note_new(const struct request *request)
 {
     struct event event;
     struct note *note;
+    VIEW_SCOPED;
 
-    view_enter();
     fill(&event, request);
     note = malloc(sizeof *note + quadhsm__audit_event__get_packed_size(&event.message));
     if (note != NULL) {
         note->node = request->node;
         note->size = quadhsm__audit_event__pack(&event.message, note->packed);
     }
-    view_leave();
     return note;
 }
 

@@ -170,16 +170,14 @@ static void walk_on(const struct node *node)
 
 static void run(struct job *job)
 {
-    const struct directory *directory;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(job->node->view);
 
-    view_enter();
-    directory = view_directory(job->node->view);
     if (directory->partition_count > 0 && stuck_in(job->node) == NULL) {
         walk.index %= directory->partition_count;
         memcpy(walk.partition, directory->partitions[walk.index].id, sizeof walk.partition);
         walk_on(job->node);
     }
-    view_leave();
 }
 
 const struct job_type concerns_job = {.every_ms = 1000, .needs = JOB_UNLOCKED, .run = run};

@@ -30,14 +30,10 @@ bool observe_disk_stalled(const struct node *node, const struct sample *sample)
 
 enum node_kind observe_own_kind(const struct node *node, uint64_t raft_id)
 {
-    const struct directory_node *record;
-    enum node_kind kind;
+    VIEW_SCOPED;
+    const struct directory_node *record = directory_node(view_directory(node->view), raft_id);
 
-    view_enter();
-    record = directory_node(view_directory(node->view), raft_id);
-    kind = record != NULL ? record->kind : node->config->kind;
-    view_leave();
-    return kind;
+    return record != NULL ? record->kind : node->config->kind;
 }
 
 /* ---- The members. */
@@ -221,14 +217,13 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     facts->trail = sample->trail;
     facts->worn = sample->worn;
     name_forger(status, facts);
-    view_enter();
+    VIEW_SCOPED;
     directory = view_directory(node->view);
     for (unsigned i = 0; i < status->peer_count; i++) {
         add_member(node, sample, directory, i, &facts->nodes[facts->node_count++]);
     }
     add_outsiders(sample, directory, facts);
     add_directory(node->view, directory, facts);
-    view_leave();
 }
 
 QH_RESULT observe_cluster(const struct node *node, const struct sample *sample,

@@ -310,17 +310,14 @@ static void ask_others(struct job *job)
  * record lacks that time, this returns false and the witness asks again. */
 static bool is_noted(const struct node *node)
 {
-    const struct directory_node *self;
     struct pki_life life;
-    bool noted;
+    VIEW_SCOPED;
+    const struct directory_node *self =
+        directory_node(view_directory(node->view), control_raft_id(node->control));
 
-    view_enter();
-    self = directory_node(view_directory(node->view), control_raft_id(node->control));
-    noted = self == NULL || control_is_alone(node) ||
-            tls_cert_read(node->config, NULL, &life) != QH_OK ||
-            self->certificate_ends_unix_s == life.until_s;
-    view_leave();
-    return noted;
+    return self == NULL || control_is_alone(node) ||
+           tls_cert_read(node->config, NULL, &life) != QH_OK ||
+           self->certificate_ends_unix_s == life.until_s;
 }
 
 static void check_as_witness(struct job *job)

@@ -88,10 +88,9 @@ void membership_changed(struct control *control)
     const struct job *job = job_find(control, &membership_job);
     const char *dir = job->node->config->data;
     struct membership *membership = job->state;
-    const struct directory *directory;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(job->node->view);
 
-    view_enter();
-    directory = view_directory(job->node->view);
     /* A node that joins passes through old records, which lack its own. Their addresses may be
      * older than those that the node got when it joined. */
     if ((directory->nodes_revision != membership->nodes_revision ||
@@ -112,7 +111,6 @@ void membership_changed(struct control *control)
                       err_message(err), dir);
         }
     }
-    view_leave();
 }
 
 /* ---- the membership ---- */
@@ -415,7 +413,7 @@ static void run(struct job *job)
     struct replica_status status;
 
     replica_status(control_replica(job->control), &status);
-    view_enter();
+    VIEW_SCOPED;
     directory = view_directory(job->node->view);
     if (membership->changing && has_urgent_change(job, directory, &status)) {
         replica_interrupt_add(control_replica(job->control));
@@ -425,7 +423,6 @@ static void run(struct job *job)
         !leave_lead(job, directory, &status)) {
         step_next(job, directory, &status);
     }
-    view_leave();
 }
 
 const struct job_type membership_job = {

@@ -32,16 +32,14 @@ static void steer(const struct job *job, const struct directory *directory)
 static void run(struct job *job)
 {
     struct placement_preference *preference = job->state;
-    const struct directory *directory;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(job->node->view);
 
-    view_enter();
-    directory = view_directory(job->node->view);
     if (directory->preferred_count > 0) {
         steer(job, directory);
     } else if (preference->leader != 0) {
         *preference = (struct placement_preference){0};
     }
-    view_leave();
 }
 
 const struct job_type prefer_job = {.every_ms = 200,

@@ -37,16 +37,12 @@ static bool is_reading_log(struct control *control)
  * elsewhere. It keeps serving clients while no other node can. */
 static bool gives_way(const struct control *control)
 {
-    const struct directory *directory;
-    const struct directory_node *self;
-    bool drained;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(control->node->view);
+    const struct directory_node *self =
+        directory_node_by_name(directory, control->node->config->node);
 
-    view_enter();
-    directory = view_directory(control->node->view);
-    self = directory_node_by_name(directory, control->node->config->node);
-    drained = self != NULL && self->drained && membership_others_serve(control, directory, self);
-    view_leave();
-    return drained;
+    return self != NULL && self->drained && membership_others_serve(control, directory, self);
 }
 
 /* A node that catches up is not ready, so clients prefer every other node. It still serves them,

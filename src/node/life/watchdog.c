@@ -40,18 +40,16 @@ struct watchdog {
 
 static bool others_serve(const struct job *job, uint64_t self)
 {
-    const struct directory *directory;
     bool found = false;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(job->node->view);
 
-    view_enter();
-    directory = view_directory(job->node->view);
     for (unsigned i = 0; i < directory->node_count && !found; i++) {
         const struct directory_node *other = &directory->nodes[i];
 
         found = other->raft_id != self && node_kind_serves(other->kind) && !other->drained &&
                 replica_hears_unlocked(control_replica(job->control), other->raft_id);
     }
-    view_leave();
     return found;
 }
 

@@ -90,16 +90,13 @@ struct signer {
 
 static void find_signer(const struct request *request, const uint8_t *id, struct signer *ret_signer)
 {
-    const struct directory *directory;
-    const struct directory_client *client;
-    const struct directory_user *user;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(request->node->view);
+    const struct directory_client *client = request->origin == REQUEST_FROM_CLIENT
+                                                ? directory_client(directory, request->fingerprint)
+                                                : NULL;
+    const struct directory_user *user = directory_user(directory, id);
 
-    view_enter();
-    directory = view_directory(request->node->view);
-    client = request->origin == REQUEST_FROM_CLIENT
-                 ? directory_client(directory, request->fingerprint)
-                 : NULL;
-    user = directory_user(directory, id);
     ret_signer->key_size = user != NULL ? user->public_key_size : 0;
     if (ret_signer->key_size > 0) {
         memcpy(ret_signer->key, user->public_key, user->public_key_size);
@@ -109,7 +106,6 @@ static void find_signer(const struct request *request, const uint8_t *id, struct
         memcpy(ret_signer->fingerprints[0], client->fingerprint, FINGERPRINT_SIZE);
         memcpy(ret_signer->fingerprints[1], client->old_fingerprint, FINGERPRINT_SIZE);
     }
-    view_leave();
 }
 
 static QH_RESULT verify(const struct signer *signer, const struct login_text *what,

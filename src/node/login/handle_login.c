@@ -198,10 +198,9 @@ static QH_RESULT build_on_login(struct request *request, uint8_t ret_user[USER_I
                                 bool *ret_context, bool *ret_renewed, const char **ret_detail)
 {
     struct ticket ticket;
-    enum qh_err err;
+    VIEW_SCOPED;
+    enum qh_err err = open_given(request, &ticket, ret_detail);
 
-    view_enter();
-    err = open_given(request, &ticket, ret_detail);
     if (err == QH_OK && is_same_login(request->message, &ticket)) {
         *ret_renewed = request->message->login->pin.len == 0;
         *ret_context = !*ret_renewed;
@@ -210,7 +209,6 @@ static QH_RESULT build_on_login(struct request *request, uint8_t ret_user[USER_I
             err = renew(request, &ticket, ret_detail);
         }
     }
-    view_leave();
     return err;
 }
 

@@ -330,17 +330,15 @@ QH_RESULT login_find_user(struct request *request, enum hsm_role role, const cha
 {
     static const uint8_t cluster[PARTITION_ID_SIZE];
     const ProtobufCBinaryData *partition = &request->message->partition;
-    const struct directory_user *user;
+    VIEW_SCOPED;
+    const struct directory_user *user = directory_user_by_name(
+        view_directory(request->node->view), role,
+        partition->len == PARTITION_ID_SIZE ? partition->data : cluster, name);
 
-    view_enter();
-    user = directory_user_by_name(view_directory(request->node->view), role,
-                                  partition->len == PARTITION_ID_SIZE ? partition->data : cluster,
-                                  name);
     if (user != NULL) {
         memcpy(ret_user, user->id, USER_ID_SIZE);
         memcpy(request->user_name, user->name, sizeof request->user_name);
     }
-    view_leave();
     *ret_detail = user != NULL ? NULL : user_gone;
     return user != NULL ? QH_OK : QH_ENOTFOUND;
 }
@@ -359,14 +357,13 @@ static QH_RESULT begin_as(struct request *request, enum hsm_role role,
     }
     login->by_key = by_key;
     memcpy(login->who.user, user, USER_ID_SIZE);
-    view_enter();
+    VIEW_SCOPED;
     err = check_role(request, login, &credential, &tries, ret_detail);
     if (err == QH_OK) {
         login->epoch = credential.role->epoch;
         memcpy(login->verifier, credential.role->verifier, sizeof login->verifier);
         err = fill_who(request, login, pin, ret_detail);
     }
-    view_leave();
     return err;
 }
 
@@ -402,15 +399,14 @@ void login_accept_old(struct request *request)
     struct login *login = request->state;
     struct credential credential;
     const char *detail;
+    VIEW_SCOPED;
 
-    view_enter();
     if (find_role(request, login, &credential, &detail) == QH_OK &&
         credential.role->epoch == login->epoch &&
         ticket_overlap_lasts(credential.role->old_until_unix_ms, node_unix_ms(request->node))) {
         login->old_epoch = credential.role->old_epoch;
         memcpy(login->old_verifier, credential.role->old_verifier, sizeof login->old_verifier);
     }
-    view_leave();
 }
 
 QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
@@ -427,7 +423,7 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
         return QH_EPINRANGE;
     }
     login->claim = true;
-    view_enter();
+    VIEW_SCOPED;
     if (view_keyring(request->node->view) == NULL) {
         err = QH_ELOCKED;
     } else {
@@ -436,7 +432,6 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
     if (err == QH_OK) {
         err = fill_who(request, login, pin, ret_detail);
     }
-    view_leave();
     return err;
 }
 
@@ -446,15 +441,13 @@ QH_RESULT login_check_again(struct request *request, uint32_t *ret_tries, const 
 {
     const struct login *login = request->state;
     struct credential credential;
-    enum qh_err err;
+    VIEW_SCOPED;
+    enum qh_err err = check_role(request, login, &credential, ret_tries, ret_detail);
 
-    view_enter();
-    err = check_role(request, login, &credential, ret_tries, ret_detail);
     if (err == QH_OK && credential.role->epoch != login->epoch) {
         *ret_detail = changed_meanwhile;
         err = QH_ECONFLICT;
     }
-    view_leave();
     return err;
 }
 
@@ -484,14 +477,11 @@ bool login_clean(const struct request *request)
     const struct login *login = request->state;
     struct credential credential;
     const char *detail;
-    bool clean;
+    VIEW_SCOPED;
 
-    view_enter();
-    clean = find_role(request, login, &credential, &detail) == QH_OK &&
-            credential.role->epoch == login->epoch &&
-            logins_failed(&credential.role->logins, &credential.rule, request->client) == 0;
-    view_leave();
-    return clean;
+    return find_role(request, login, &credential, &detail) == QH_OK &&
+           credential.role->epoch == login->epoch &&
+           logins_failed(&credential.role->logins, &credential.rule, request->client) == 0;
 }
 
 /* ---- recording the result ---- */

@@ -479,12 +479,11 @@ static enum qh_err admit_init(struct request *request, const char **ret_detail)
 static bool find_admin(const struct node *node, const Quadhsm__NodeInit *init,
                        uint8_t ret_id[CLIENT_ID_SIZE])
 {
-    const struct directory *directory;
     const struct directory_client *client = NULL;
     bool found;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(node->view);
 
-    view_enter();
-    directory = view_directory(node->view);
     if (strcmp(directory->cluster_name, init->cluster_name) == 0) {
         client = directory_client_by_name(directory, init->admin_name);
     }
@@ -492,7 +491,6 @@ static bool find_admin(const struct node *node, const Quadhsm__NodeInit *init,
     if (found) {
         memcpy(ret_id, client->id, CLIENT_ID_SIZE);
     }
-    view_leave();
     return found;
 }
 

@@ -242,12 +242,9 @@ static void answer_joined(struct request *request, enum qh_err err, const char *
 /* Does this node have all records up to its own, which was written when it joined? */
 static bool has_records(const struct node *node, uint64_t raft_id)
 {
-    bool found;
+    VIEW_SCOPED;
 
-    view_enter();
-    found = directory_node(view_directory(node->view), raft_id) != NULL;
-    view_leave();
-    return found;
+    return directory_node(view_directory(node->view), raft_id) != NULL;
 }
 
 /* With unlock.method member, a restarted node depends on running nodes to give it the key. */

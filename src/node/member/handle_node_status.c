@@ -141,7 +141,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     }
     state->no_quorum = state->member && finds_no_quorum(node);
     fill_links(&status, state);
-    view_enter();
+    VIEW_SCOPED;
     directory = view_directory(node->view);
     self = directory_node(directory, status.id);
     state->drained = self != NULL && self->drained;
@@ -149,7 +149,6 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     state->leader = wire_string(leader != NULL ? leader->name : "");
     state->forged_by = node_state_name(directory, status.forged_by);
     state->cluster_name = wire_string(directory->cluster_name);
-    view_leave();
 }
 
 static Quadhsm__RsaBatches rsa_batches(const struct node_config *config)
@@ -231,16 +230,14 @@ static void free_announcer(void *data)
 static QH_RESULT add_mac(struct announcer *announcer, const uint8_t exporter[32],
                          const uint8_t hash[FINGERPRINT_SIZE])
 {
-    const struct keyring *keyring;
+    VIEW_SCOPED;
+    const struct keyring *keyring = view_keyring(announcer->query.node->view);
 
-    view_enter();
-    keyring = view_keyring(announcer->query.node->view);
     if (keyring != NULL) {
         seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, FINGERPRINT_SIZE},
                  announcer->mac);
         admin_member_proof(keyring, exporter, announcer->member_proof);
     }
-    view_leave();
     announcer->announce.proof = (ProtobufCBinaryData){sizeof announcer->mac, announcer->mac};
     return keyring != NULL ? QH_OK : QH_ELOCKED;
 }

@@ -67,7 +67,7 @@ void member_query_init(struct member_query *query, const struct node *node, bool
     replica_status(control_replica(node->control), &status);
     *query = (struct member_query){
         .node = node, .raft_id = status.id, .suspects = suspects && status.newer_generation};
-    view_enter();
+    VIEW_SCOPED;
     directory = view_directory(node->view);
     if (directory->node_count > 0) {
         add_group(query, directory->nodes, directory->node_count, true);
@@ -76,7 +76,6 @@ void member_query_init(struct member_query *query, const struct node *node, bool
         add_group(query, saved, saved_count, true);
         add_group(query, saved, saved_count, false);
     }
-    view_leave();
 }
 
 void member_query_shorten(struct member_query *query)

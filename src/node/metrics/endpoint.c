@@ -56,12 +56,10 @@ static struct admission judge(const struct endpoint *endpoint,
                               const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
     struct admission admission = {MHD_HTTP_OK, NULL};
-    const struct directory *directory;
-    const struct directory_client *client;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(endpoint->node->view);
+    const struct directory_client *client = directory_client(directory, fingerprint);
 
-    view_enter();
-    directory = view_directory(endpoint->node->view);
-    client = directory_client(directory, fingerprint);
     if (view_keyring(endpoint->node->view) == NULL) {
         admission =
             (struct admission){MHD_HTTP_SERVICE_UNAVAILABLE,
@@ -80,7 +78,6 @@ static struct admission judge(const struct endpoint *endpoint,
             MHD_HTTP_FORBIDDEN, "The security officer has switched the monitor role off: quadhsm "
                                 "cluster monitor on switches it on again.\n"};
     }
-    view_leave();
     return admission;
 }
 

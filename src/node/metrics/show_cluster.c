@@ -189,11 +189,10 @@ void show_cluster(const struct show *show)
     show_faults(show);
     show_backup(show);
     show_trail(show);
-    view_enter();
+    VIEW_SCOPED;
     directory = view_directory(show->node->view);
     show_gauge(show, "quadhsm_format_version", "The newest format version that the cluster writes.",
                formats_writable(directory));
     show_reached(show, directory);
     show_members(show, directory);
-    view_leave();
 }

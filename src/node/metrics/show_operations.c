@@ -38,14 +38,13 @@ static void show_each(const struct show *show, struct opcount *count, count_show
     if (opcount_read(NULL, count)) {
         shower(show, count, "");
     }
-    view_enter();
+    VIEW_SCOPED;
     directory = view_directory(show->node->view);
     for (unsigned i = 0; i < directory->partition_count; i++) {
         if (opcount_read(directory->partitions[i].id, count)) {
             shower(show, count, directory->partitions[i].name);
         }
     }
-    view_leave();
 }
 
 static void show_durations(const struct show *show, struct histogram_total *totals)

@@ -129,7 +129,8 @@ static void show_objects(const struct show *show, const struct directory *direct
 
 void show_partitions(const struct show *show)
 {
-    view_enter();
+    VIEW_SCOPED;
+
     if (view_keyring(show->node->view) != NULL) {
         const struct directory *directory = view_directory(show->node->view);
 
@@ -137,5 +138,4 @@ void show_partitions(const struct show *show)
         show_logins(show, directory);
         show_users(show, directory);
     }
-    view_leave();
 }

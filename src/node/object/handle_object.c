@@ -314,10 +314,9 @@ static QH_RESULT set_session(struct request *request)
     struct object_answer list;
     struct object_context context;
     const char *detail = NULL;
-    enum qh_err err;
+    VIEW_SCOPED;
+    enum qh_err err = object_context_open(request, &context);
 
-    view_enter();
-    err = object_context_open(request, &context);
     if (err == QH_OK) {
         err = object_context_session(request, &context, request->message->set_attributes->ref,
                                      &object);
@@ -334,7 +333,6 @@ static QH_RESULT set_session(struct request *request)
     if (err == QH_OK) {
         err = object_context_put_session(&context, changed, &list);
     }
-    view_leave();
     return err;
 }
 

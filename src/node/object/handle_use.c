@@ -257,7 +257,7 @@ static QH_RESULT use_name_resolve(struct request *request, const char **ret_deta
         *ret_detail = "only co and cu use keys by name: log in as one of them";
         return err;
     }
-    view_enter();
+    VIEW_SCOPED;
     err = object_context_open(request, &context);
     if (err == QH_OK) {
         err = find_key(request, &context, &key, ret_detail);
@@ -265,7 +265,6 @@ static QH_RESULT use_name_resolve(struct request *request, const char **ret_deta
     if (err == QH_OK) {
         set_ref(request, key->id);
     }
-    view_leave();
     return err;
 }
 
@@ -397,14 +396,13 @@ static QH_RESULT open_key(struct request *request, struct mech_params *params,
 
     /* The view is left before the key is used, because readers delay the release of old view
      * data. */
-    view_enter();
+    VIEW_SCOPED;
     key_use_choose_rejection(request, params);
     err = key_use_open(request, use->ref, mech_message_uses[use->kind].use, params,
                        &use->context_ticket, &opened->key, &object);
     if (err == QH_OK && use->name.len > 0) {
         err = use_name_describe(request, object, &opened->version);
     }
-    view_leave();
     return err;
 }
 

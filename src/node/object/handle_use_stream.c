@@ -71,13 +71,10 @@ static QH_RESULT open_key(struct part *part, bool first)
 {
     const Quadhsm__Use *use = part->message->use;
     const struct object *object;
-    enum qh_err err;
+    VIEW_SCOPED;
 
-    view_enter();
-    err = key_use_open(part->request, use->ref, mech_message_uses[use->kind].use, &part->params,
-                       first ? &use->context_ticket : NULL, &part->key, &object);
-    view_leave();
-    return err;
+    return key_use_open(part->request, use->ref, mech_message_uses[use->kind].use, &part->params,
+                        first ? &use->context_ticket : NULL, &part->key, &object);
 }
 
 static QH_RESULT begin(const struct part *part, struct stream **ret_use)

@@ -206,17 +206,14 @@ bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *re
                      const struct mech_info *info)
 {
     struct target target;
-    bool slow;
 
     /* Verifying a signature of SLH-DSA takes up to some milliseconds. */
     if (info->key_type != CKK_EC) {
         return info->key_type == CKK_SLH_DSA;
     }
-    view_enter();
-    slow = find_target(request, ref, &target) == QH_OK &&
+    VIEW_SCOPED;
+    return find_target(request, ref, &target) == QH_OK &&
            (target.stored == NULL || is_slow_curve(target.stored->object));
-    view_leave();
-    return slow;
 }
 
 /* ---- mechanisms from messages ---- */

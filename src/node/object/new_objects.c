@@ -391,10 +391,9 @@ static QH_RESULT answer_session(struct request *request, const struct new_object
 {
     struct object_answer list;
     struct object_context context;
-    enum qh_err err;
+    VIEW_SCOPED;
+    enum qh_err err = object_context_open(request, &context);
 
-    view_enter();
-    err = object_context_open(request, &context);
     if (err == QH_OK) {
         err = check_kinds(request, &context, new_objects, ret_detail);
     }
@@ -407,7 +406,6 @@ static QH_RESULT answer_session(struct request *request, const struct new_object
     if (err == QH_OK) {
         err = add_ciphertext(new_objects, request->response);
     }
-    view_leave();
     return err;
 }
 

@@ -28,13 +28,10 @@ static size_t frame_limit(const struct conn *conn)
 static bool is_enrolled(const struct conn *conn)
 {
     const struct view *view = conn->service->node->view;
-    bool enrolled;
+    VIEW_SCOPED;
 
-    view_enter();
-    enrolled = view_keyring(view) != NULL &&
-               directory_client(view_directory(view), conn->caller.principal.fingerprint) != NULL;
-    view_leave();
-    return enrolled;
+    return view_keyring(view) != NULL &&
+           directory_client(view_directory(view), conn->caller.principal.fingerprint) != NULL;
 }
 
 /* An enrolled client may begin with a large frame, so the client is looked up before its frame is

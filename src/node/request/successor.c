@@ -78,11 +78,10 @@ static void post(struct successor *successor)
 bool successor_offer(const struct view *view, struct successor **successor)
 {
     struct successor *one = *successor;
-    const struct keyring *keyring;
     bool newest = false, again = false;
+    VIEW_SCOPED;
+    const struct keyring *keyring = view_keyring(view);
 
-    view_enter();
-    keyring = view_keyring(view);
     if (keyring != NULL && one->lineage.count == 0) {
         one->lineage =
             lineage_read((struct bytes){one->certificate, one->size}, keyring_receipt_key(keyring));
@@ -95,7 +94,6 @@ bool successor_offer(const struct view *view, struct successor **successor)
         free(one);
         *successor = NULL;
     }
-    view_leave();
     return again;
 }
 

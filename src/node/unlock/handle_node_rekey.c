@@ -92,16 +92,14 @@ static void seal_anew(struct request *request)
 
 static QH_RESULT check_members(const struct request *request, const char **ret_detail)
 {
-    bool give;
+    VIEW_SCOPED;
 
-    view_enter();
-    give = view_directory(request->node->view)->unlock_by_member;
-    view_leave();
-    if (!give) {
+    if (!view_directory(request->node->view)->unlock_by_member) {
         *ret_detail = "running nodes do not give the key: first run quadhsm cluster unlock-policy "
                       "--members allow";
+        return QH_EREFUSED;
     }
-    return give ? QH_OK : QH_EREFUSED;
+    return QH_OK;
 }
 
 /* The policy may have changed until the cluster recorded that this node needs shares. From now on

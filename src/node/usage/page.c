@@ -198,13 +198,12 @@ static QH_RESULT add_key(struct page *page)
     Quadhsm__UsesPage *message = page->message;
     uint8_t public[AUDIT_PUBLIC_SIZE];
     enum qh_err err = QH_ELOCKED;
+    VIEW_SCOPED;
 
-    view_enter();
     if (view_keyring(node->view) != NULL) {
         err = audit_public(keyring_audit_key(view_keyring(node->view)), public);
         memcpy(page->cluster, keyring_cluster(view_keyring(node->view)), sizeof page->cluster);
     }
-    view_leave();
     if (err == QH_OK) {
         message->public_key = wire_bytes((struct bytes){public, sizeof public});
         err = message->public_key.data != NULL ? QH_OK : QH_ENOMEM;

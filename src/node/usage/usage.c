@@ -262,13 +262,12 @@ static void warn_health_check(struct request *request)
         id->len != PARTITION_ID_SIZE) {
         return;
     }
-    view_enter();
+    VIEW_SCOPED;
     partition = directory_partition(view_directory(request->node->view), id->data);
     err = partition != NULL ? usage_judge(request->node->usage, &partition->rules) : QH_OK;
     if (err != QH_OK) {
         request_withhold(request, err, err == QH_EBUSY ? NODE_DISK_STALLED : UNRECORDED);
     }
-    view_leave();
 }
 
 /* Clients find the role of a user by trying roles in turn. Such a miss checks no password. */

@@ -201,16 +201,14 @@ bool usage_writer_look(struct usage_writer *writer, struct usage_place *ret_plac
  * can sign can also read the usage log. */
 static QH_RESULT derive_key(struct usage_writer *writer)
 {
-    const struct keyring *keyring;
     enum qh_err err = QH_ELOCKED;
+    VIEW_SCOPED;
+    const struct keyring *keyring = view_keyring(writer->node->view);
 
-    view_enter();
-    keyring = view_keyring(writer->node->view);
     if (keyring != NULL) {
         memcpy(writer->cluster, keyring_cluster(keyring), sizeof writer->cluster);
         err = seal_derive(keyring_audit_key(keyring), "uses", 0, &writer->key);
     }
-    view_leave();
     return err;
 }
 
@@ -237,14 +235,12 @@ static QH_RESULT put_aside(const struct usage_writer *writer)
 static bool has_predecessor(const struct node *node)
 {
     bool found = atomic_load(&node->generation) > 1;
-    const struct directory *directory;
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(node->view);
 
-    view_enter();
-    directory = view_directory(node->view);
     for (unsigned i = 0; i < directory->removed_count; i++) {
         found = found || strcmp(directory->removed[i].name, node->config->node) == 0;
     }
-    view_leave();
     return found;
 }
 

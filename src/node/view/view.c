@@ -556,12 +556,9 @@ QH_RESULT view_loading_end(struct view_loading *loading, const struct store *sto
 
 QH_RESULT view_require(const struct view *view, enum feature feature, const char **ret_detail)
 {
-    enum qh_err err;
+    VIEW_SCOPED;
 
-    view_enter();
-    err = formats_require(view_directory(view), feature, ret_detail);
-    view_leave();
-    return err;
+    return formats_require(view_directory(view), feature, ret_detail);
 }
 
 bool view_allows(const struct view *view, enum feature feature)

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/scoped.h"
 #include "hsm/directory.h"
 #include "hsm/formats.h"
 #include "node/view/view_object.h"
@@ -59,6 +60,13 @@ void view_thread_begin(void);
 void view_thread_end(void);
 void view_enter(void);
 void view_leave(void);
+/* Declares that the rest of the enclosing block is inside view_enter(). */
+#define VIEW_SCOPED SCOPED(view_cleanup) __attribute__((unused)) int view_scope = (view_enter(), 0)
+static inline void view_cleanup(int *scope)
+{
+    (void)scope;
+    view_leave();
+}
 
 /* Readers see at least this revision. Any thread, also outside view_enter(). */
 uint64_t view_revision(const struct view *view);
