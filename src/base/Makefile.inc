@@ -33,6 +33,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/log_journal.h src/base/os/log_journal_linux.c \
 	src/base/os/memory.h src/base/os/memory_linux.c \
 	src/base/os/pipe.h src/base/os/pipe_linux.c \
+	src/base/os/scoped_linux.h \
 	src/base/os/socket.c src/base/os/socket.h src/base/os/socket_linux.c src/base/os/socket_private.h \
 	src/base/os/system.h src/base/os/system_linux.c \
 	src/base/os/tcp.h src/base/os/tcp_linux.c \

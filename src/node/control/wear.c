@@ -1,10 +1,10 @@
 /* Samples encryptions, and keeps their sums in the records j/ and z/ (hsm/record.h). */
 #include "node/control/wear.h"
 
-#include <pthread.h>
 #include <sodium.h>
 #include <string.h>
 
+#include "base/os/scoped_linux.h"
 #include "hsm/object_origin.h"
 #include "node/control/trash.h"
 #include "node/view/view_named.h"
@@ -48,8 +48,8 @@ static struct samples {
 static void add_waiting(struct record_key key, uint64_t count)
 {
     struct samples *entry = waiting;
+    LOCK_SCOPED(&lock);
 
-    (void)pthread_mutex_lock(&lock);
     for (struct samples *other = waiting; other < waiting + WEAR_WAITING_MAX; other++) {
         if (memcmp(other->key.base, key.base, key.size) == 0) {
             entry = other;
@@ -58,7 +58,6 @@ static void add_waiting(struct record_key key, uint64_t count)
         entry = other->count < entry->count ? other : entry;
     }
     *entry = (struct samples){key, entry->count + count};
-    (void)pthread_mutex_unlock(&lock);
 }
 
 /* The gaps between samples are random, so neither a restart nor a pattern of uses hides a key. */

@@ -2,8 +2,9 @@
  * almost no time compared with the check of a PIN. */
 #include "node/login/login_pending.h"
 
-#include <pthread.h>
 #include <string.h>
+
+#include "base/os/scoped_linux.h"
 
 struct pending {
     struct login_who who;
@@ -70,35 +71,28 @@ static bool add(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE], uin
 bool login_pending_begin(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
                          uint32_t tries, uint64_t now_ms)
 {
-    struct found found;
-    bool taken;
+    LOCK_SCOPED(&mutex);
+    struct found found = find(who, id, now_ms);
 
-    (void)pthread_mutex_lock(&mutex);
-    found = find(who, id, now_ms);
-    taken = found.known || (found.own < tries && add(who, id, now_ms));
-    (void)pthread_mutex_unlock(&mutex);
-    return taken;
+    return found.known || (found.own < tries && add(who, id, now_ms));
 }
 
 bool login_pending_begin_alone(const struct login_who *who, const uint8_t id[ONCE_ID_SIZE],
                                uint64_t now_ms)
 {
-    bool taken;
+    LOCK_SCOPED(&mutex);
 
-    (void)pthread_mutex_lock(&mutex);
-    taken = find(who, id, now_ms).all == 0 && add(who, id, now_ms);
-    (void)pthread_mutex_unlock(&mutex);
-    return taken;
+    return find(who, id, now_ms).all == 0 && add(who, id, now_ms);
 }
 
 void login_pending_end(const uint8_t id[ONCE_ID_SIZE])
 {
-    (void)pthread_mutex_lock(&mutex);
+    LOCK_SCOPED(&mutex);
+
     for (unsigned i = 0; i < count; i++) {
         if (memcmp(table[i].id, id, ONCE_ID_SIZE) == 0) {
             drop(i);
             break;
         }
     }
-    (void)pthread_mutex_unlock(&mutex);
 }

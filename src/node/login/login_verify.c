@@ -7,9 +7,9 @@
  *     failure is counted. The client cannot withdraw the request.
  *   - Only the slow worker looks while any client has a try pending for the same PIN or password.
  *     So each miss costs a run of Argon2id before the next guess gets an answer. */
-#include <pthread.h>
 
 #include "base/clock.h"
+#include "base/os/scoped_linux.h"
 #include "node/login/challenge.h"
 #include "node/login/login_private.h"
 #include "node/login/pincache.h"
@@ -52,14 +52,13 @@ static void look_in_cache(struct request *request)
 static void look_early(struct request *request)
 {
     struct login *login = request->state;
+    LOCK_SCOPED(&look_mutex);
 
-    (void)pthread_mutex_lock(&look_mutex);
     login->pending = login_pending_begin_alone(&login->who, request->message->request_id.data,
                                                clock_monotonic_ms());
     if (login->pending) {
         look_in_cache(request);
     }
-    (void)pthread_mutex_unlock(&look_mutex);
 }
 
 void login_submit(struct request *request, void (*run)(struct request *request))

@@ -2,12 +2,12 @@
  * the check of a PIN. */
 #include "node/login/pincache.h"
 
-#include <pthread.h>
 #include <sodium.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/os/scoped_linux.h"
 #include "crypto/core/password.h"
 #include "crypto/core/seal.h"
 
@@ -64,12 +64,9 @@ bool pincache_knows(const struct login_who *who, const char *verifier, const str
                     uint64_t now_ms)
 {
     uint8_t mac[SEAL_MAC_SIZE];
-    bool known;
+    LOCK_SCOPED(&mutex);
 
-    (void)pthread_mutex_lock(&mutex);
-    known = key != NULL && make_mac(who, verifier, pin, mac) == QH_OK && find(mac, now_ms) != NULL;
-    (void)pthread_mutex_unlock(&mutex);
-    return known;
+    return key != NULL && make_mac(who, verifier, pin, mac) == QH_OK && find(mac, now_ms) != NULL;
 }
 
 static struct entry *oldest(void)
@@ -98,33 +95,31 @@ void pincache_learn(const struct login_who *who, const char *verifier, const str
 {
     uint8_t mac[SEAL_MAC_SIZE];
     struct entry *entry;
+    LOCK_SCOPED(&mutex);
 
-    (void)pthread_mutex_lock(&mutex);
     if (have_key() && make_mac(who, verifier, pin, mac) == QH_OK) {
         entry = find(mac, now_ms);
         entry = entry != NULL ? entry : oldest();
         memcpy(entry->mac, mac, sizeof mac);
         entry->until_ms = now_ms + PINCACHE_MS;
     }
-    (void)pthread_mutex_unlock(&mutex);
 }
 
 unsigned pincache_count(uint64_t now_ms)
 {
     unsigned count = 0;
+    LOCK_SCOPED(&mutex);
 
-    (void)pthread_mutex_lock(&mutex);
     for (unsigned i = 0; i < PINCACHE_ENTRIES; i++) {
         count += now_ms < table[i].until_ms;
     }
-    (void)pthread_mutex_unlock(&mutex);
     return count;
 }
 
 void pincache_clear(void)
 {
-    (void)pthread_mutex_lock(&mutex);
+    LOCK_SCOPED(&mutex);
+
     sodium_memzero(table, sizeof table);
     secret_cleanup(&key);
-    (void)pthread_mutex_unlock(&mutex);
 }

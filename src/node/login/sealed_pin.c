@@ -1,10 +1,10 @@
 /* Seals waiting PINs under a key of the process. */
 #include "node/login/sealed_pin.h"
 
-#include <pthread.h>
 #include <sodium.h>
 
 #include "base/assert.h"
+#include "base/os/scoped_linux.h"
 
 static const uint8_t no_cluster[16];
 static const struct seal_place place = {.cluster = no_cluster,
@@ -16,8 +16,8 @@ static struct secret *key;                                /* made for the first 
 QH_RESULT sealed_pin_init(struct sealed_pin *sealed, const struct secret *pin)
 {
     enum qh_err err = QH_OK;
+    LOCK_SCOPED(&mutex);
 
-    (void)pthread_mutex_lock(&mutex);
     if (key == NULL) {
         err = secret_new(SEAL_KEY_SIZE, &key);
         if (err == QH_OK) {
@@ -28,19 +28,14 @@ QH_RESULT sealed_pin_init(struct sealed_pin *sealed, const struct secret *pin)
         err = seal_close(key, &place, (struct bytes){secret_view(pin), secret_size(pin)},
                          sealed->bytes, sizeof sealed->bytes, &sealed->size);
     }
-    (void)pthread_mutex_unlock(&mutex);
     return err;
 }
 
 QH_RESULT sealed_pin_open(const struct sealed_pin *sealed, struct secret **ret_pin)
 {
-    enum qh_err err;
-
     QH_ASSERT(sealed->size > 0);
-    (void)pthread_mutex_lock(&mutex);
-    err = seal_open_secret(key, &place, (struct bytes){sealed->bytes, sealed->size}, ret_pin);
-    (void)pthread_mutex_unlock(&mutex);
-    return err;
+    LOCK_SCOPED(&mutex);
+    return seal_open_secret(key, &place, (struct bytes){sealed->bytes, sealed->size}, ret_pin);
 }
 
 void sealed_pin_close(struct sealed_pin *sealed)

@@ -1,12 +1,12 @@
 /* Keeps the last events in a ring buffer, in words for people. */
 #include "node/metrics/recent.h"
 
-#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/os/scoped_linux.h"
 #include "base/text.h"
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* protects the following */
@@ -67,14 +67,12 @@ static void reword(const char *line, char ret_text[RECENT_TEXT_ROOM])
 
 static void on_event(enum log_level level, const char *line)
 {
-    struct recent_event *event;
+    LOCK_SCOPED(&mutex);
+    struct recent_event *event = &events[count++ % RECENT_MAX];
 
-    (void)pthread_mutex_lock(&mutex);
-    event = &events[count++ % RECENT_MAX];
     event->unix_ms = clock_unix_ms();
     event->level = level;
     reword(line, event->text);
-    (void)pthread_mutex_unlock(&mutex);
 }
 
 void recent_start(void)
@@ -84,13 +82,11 @@ void recent_start(void)
 
 unsigned recent_read(struct recent_event ret_events[RECENT_MAX])
 {
-    unsigned kept;
+    LOCK_SCOPED(&mutex);
+    unsigned kept = count < RECENT_MAX ? (unsigned)count : RECENT_MAX;
 
-    (void)pthread_mutex_lock(&mutex);
-    kept = count < RECENT_MAX ? (unsigned)count : RECENT_MAX;
     for (unsigned i = 0; i < kept; i++) {
         ret_events[i] = events[(count - 1 - i) % RECENT_MAX];
     }
-    (void)pthread_mutex_unlock(&mutex);
     return kept;
 }

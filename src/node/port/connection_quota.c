@@ -1,11 +1,11 @@
 /* Counts the connections of each certificate in a hash table. */
 #include "node/port/connection_quota.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/os/scoped_linux.h"
 
 #define CONNECTION_QUOTA_BUCKETS 1024u /* a power of two, above CLIENTS_MAX */
 
@@ -82,21 +82,17 @@ static enum qh_err take(struct connection_quota *quota, const uint8_t fingerprin
 QH_RESULT connection_quota_take(struct connection_quota *quota,
                                 const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
-    enum qh_err err;
+    LOCK_SCOPED(&quota->mutex);
 
-    (void)pthread_mutex_lock(&quota->mutex);
-    err = take(quota, fingerprint);
-    (void)pthread_mutex_unlock(&quota->mutex);
-    return err;
+    return take(quota, fingerprint);
 }
 
 void connection_quota_release(struct connection_quota *quota,
                               const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
-    struct tally **at;
+    LOCK_SCOPED(&quota->mutex);
+    struct tally **at = find(quota, fingerprint);
 
-    (void)pthread_mutex_lock(&quota->mutex);
-    at = find(quota, fingerprint);
     QH_ASSERT(*at != NULL);
     if (--(*at)->count == 0) {
         struct tally *tally = *at;
@@ -104,5 +100,4 @@ void connection_quota_release(struct connection_quota *quota,
         *at = tally->next;
         free(tally);
     }
-    (void)pthread_mutex_unlock(&quota->mutex);
 }

@@ -3,19 +3,18 @@
 
 #include <sched.h>
 
+#include "base/os/scoped_linux.h"
 #include "base/os/wakeup.h"
 
 static struct request *take(struct inbox *inbox, bool closing)
 {
-    struct request *list;
+    LOCK_SCOPED(&inbox->mutex);
+    struct request *list = inbox->first;
 
-    (void)pthread_mutex_lock(&inbox->mutex);
-    list = inbox->first;
     inbox->first = NULL;
     inbox->tail = &inbox->first;
     inbox->count = 0;
     inbox->closed = closing;
-    (void)pthread_mutex_unlock(&inbox->mutex);
     return list;
 }
 
@@ -88,8 +87,8 @@ bool inbox_post(struct inbox *inbox, struct request *list)
 struct request *inbox_take_back(struct inbox *inbox, bool (*wanted)(const struct request *request))
 {
     struct request *taken = NULL, **taken_tail = &taken;
+    LOCK_SCOPED(&inbox->mutex);
 
-    (void)pthread_mutex_lock(&inbox->mutex);
     inbox->tail = &inbox->first;
     while (*inbox->tail != NULL) {
         struct request *request = *inbox->tail;
@@ -104,7 +103,6 @@ struct request *inbox_take_back(struct inbox *inbox, bool (*wanted)(const struct
         }
     }
     *taken_tail = NULL;
-    (void)pthread_mutex_unlock(&inbox->mutex);
     return taken;
 }
 

@@ -2,12 +2,12 @@
  * once for each part, and a part has 1 MiB of data. */
 #include "node/request/streams.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/scoped_linux.h"
 
 struct streams {
     pthread_mutex_t mutex;
@@ -155,29 +155,26 @@ QH_RESULT streams_begin(struct streams *streams, const uint8_t client[CLIENT_ID_
 struct stream *streams_take(struct streams *streams, const uint8_t client[CLIENT_ID_SIZE],
                             const uint8_t id[STREAM_ID_SIZE])
 {
-    struct stream *use;
+    LOCK_SCOPED(&streams->mutex);
+    struct stream *use = *find(streams, client, id);
 
-    (void)pthread_mutex_lock(&streams->mutex);
-    use = *find(streams, client, id);
     if (use != NULL && use->taken) {
         use = NULL;
     }
     if (use != NULL) {
         use->taken = true;
     }
-    (void)pthread_mutex_unlock(&streams->mutex);
     return use;
 }
 
 void streams_put(struct streams *streams, struct stream *use)
 {
     uint64_t now_ms = clock_monotonic_ms();
+    LOCK_SCOPED(&streams->mutex);
 
-    (void)pthread_mutex_lock(&streams->mutex);
     QH_ASSERT(use->taken);
     use->taken = false;
     use->used_ms = now_ms;
-    (void)pthread_mutex_unlock(&streams->mutex);
 }
 
 void streams_end(struct streams *streams, struct stream *use)
@@ -191,13 +188,13 @@ void streams_end(struct streams *streams, struct stream *use)
 
 void streams_note_recorded(struct streams *streams, uint64_t serial)
 {
-    (void)pthread_mutex_lock(&streams->mutex);
+    LOCK_SCOPED(&streams->mutex);
+
     for (struct stream *use = streams->first; use != NULL; use = use->next) {
         if (use->serial == serial) {
             atomic_store(&use->recorded, true);
         }
     }
-    (void)pthread_mutex_unlock(&streams->mutex);
 }
 
 void streams_expire(struct streams *streams, uint64_t now_ms)
@@ -212,10 +209,7 @@ void streams_expire(struct streams *streams, uint64_t now_ms)
 
 unsigned streams_count(struct streams *streams)
 {
-    unsigned count;
+    LOCK_SCOPED(&streams->mutex);
 
-    (void)pthread_mutex_lock(&streams->mutex);
-    count = streams->count;
-    (void)pthread_mutex_unlock(&streams->mutex);
-    return count;
+    return streams->count;
 }

@@ -2,7 +2,6 @@
  * waiting requests. */
 #include "node/request/workers.h"
 
-#include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/scoped_linux.h"
 #include "node/request/streams.h"
 #include "node/view/view.h"
 #include "node/view/key_memory.h"
@@ -223,10 +223,10 @@ static void queue_init(struct queue *queue, enum workers_kind kind)
 
 static void queue_stop(struct queue *queue)
 {
-    (void)pthread_mutex_lock(&queue->mutex);
+    LOCK_SCOPED(&queue->mutex);
+
     queue->stopping = true;
     (void)pthread_cond_broadcast(&queue->filled);
-    (void)pthread_mutex_unlock(&queue->mutex);
 }
 
 /* ---- A thread. */
@@ -235,21 +235,18 @@ static void queue_stop(struct queue *queue)
  * stopping, which sets *ret_stopping. */
 static struct request *worker_wait(struct queue *queue, unsigned threads, bool *ret_stopping)
 {
-    struct request *list;
     struct timespec until;
 
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += WORKERS_IDLE_S;
-    (void)pthread_mutex_lock(&queue->mutex);
+    LOCK_SCOPED(&queue->mutex);
     while (queue->count == 0 && !queue->stopping) {
         if (pthread_cond_timedwait(&queue->filled, &queue->mutex, &until) != 0) {
             break;
         }
     }
     *ret_stopping = queue->stopping;
-    list = queue->stopping ? NULL : queue_take_list(queue, threads);
-    (void)pthread_mutex_unlock(&queue->mutex);
-    return list;
+    return queue->stopping ? NULL : queue_take_list(queue, threads);
 }
 
 static void worker_run(struct request *request)

@@ -1,10 +1,11 @@
 /* Counts uses in a hash table with open addressing. */
 #include "node/usage/counts.h"
 
-#include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "base/os/scoped_linux.h"
 
 #define SLOTS 4096u /* a power of two, and more than USAGE_COUNTS_MAX */
 
@@ -65,16 +66,13 @@ static unsigned hash_of(const struct usage_counts *counts, const struct usage_ki
 bool usage_counts_add(struct usage_counts *counts, const struct usage_kind *kind)
 {
     unsigned hash = hash_of(counts, kind);
-    struct usage_count *slot;
-    bool found;
+    LOCK_SCOPED(&counts->mutex);
+    struct usage_count *slot = find(counts, kind, hash);
+    bool found = slot->count > 0;
 
-    (void)pthread_mutex_lock(&counts->mutex);
-    slot = find(counts, kind, hash);
-    found = slot->count > 0;
     if (found) {
         slot->count++;
     }
-    (void)pthread_mutex_unlock(&counts->mutex);
     return found;
 }
 

@@ -1,12 +1,12 @@
 /* The queue between the threads that use keys and the writer thread, which records the uses. */
 #include "node/usage/queue.h"
 
-#include <pthread.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/os/scoped_linux.h"
 #include "node/request/node.h"
 #include "node/request/workers.h"
 
@@ -81,26 +81,24 @@ bool usage_queue_push(struct usage_queue *queue, struct usage_entry *entry)
 
 void usage_queue_wake(struct usage_queue *queue)
 {
-    (void)pthread_mutex_lock(&queue->mutex);
+    LOCK_SCOPED(&queue->mutex);
+
     queue->woken = true;
     (void)pthread_cond_signal(&queue->filled);
-    (void)pthread_mutex_unlock(&queue->mutex);
 }
 
 struct request *usage_queue_take_back(struct usage_queue *queue, bool *ret_has_result)
 {
     struct request *request = NULL;
-    struct usage_entry *entry;
+    LOCK_SCOPED(&queue->mutex);
+    struct usage_entry *entry = LIST_FIRST(&queue->held);
 
-    (void)pthread_mutex_lock(&queue->mutex);
-    entry = LIST_FIRST(&queue->held);
     if (entry != NULL) {
         LIST_REMOVE(entry, held);
         request = entry->request;
         *ret_has_result = entry->has_result;
         entry->request = NULL;
     }
-    (void)pthread_mutex_unlock(&queue->mutex);
     return request;
 }
 
@@ -108,11 +106,11 @@ struct request *usage_queue_take_back(struct usage_queue *queue, bool *ret_has_r
 
 void usage_queue_claim(struct usage_queue *queue, struct usage_entry *entry)
 {
-    (void)pthread_mutex_lock(&queue->mutex);
+    LOCK_SCOPED(&queue->mutex);
+
     if (entry->request != NULL) {
         LIST_REMOVE(entry, held);
     }
-    (void)pthread_mutex_unlock(&queue->mutex);
 }
 
 /* A thread that waits with SCHED_BATCH does not preempt others when it wakes up (sched(7)).

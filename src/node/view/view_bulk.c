@@ -1,9 +1,9 @@
 /* Opens the objects of a store, while another thread indexes them. */
 #include "node/view/view_bulk.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 
+#include "base/os/scoped_linux.h"
 #include "base/os/thread.h"
 #include "store/record.h"
 
@@ -54,15 +54,12 @@ static int compare_slots(const void *left, const void *right)
  * one will. */
 static size_t wait_opened(struct bulk *bulk, size_t done)
 {
-    size_t opened;
+    LOCK_SCOPED(&bulk->mutex);
 
-    (void)pthread_mutex_lock(&bulk->mutex);
     while (bulk->opened == done && !bulk->ended) {
         (void)pthread_cond_wait(&bulk->passed, &bulk->mutex);
     }
-    opened = bulk->opened;
-    (void)pthread_mutex_unlock(&bulk->mutex);
-    return opened;
+    return bulk->opened;
 }
 
 static void index_all(struct bulk *bulk)
@@ -94,11 +91,11 @@ static void *run_indexing(void *data)
 
 static void pass_on(struct bulk *bulk, size_t opened, bool ended)
 {
-    (void)pthread_mutex_lock(&bulk->mutex);
+    LOCK_SCOPED(&bulk->mutex);
+
     bulk->opened = opened;
     bulk->ended = ended;
     (void)pthread_cond_signal(&bulk->passed);
-    (void)pthread_mutex_unlock(&bulk->mutex);
 }
 
 static QH_RESULT open_all(struct bulk *bulk, view_bulk_open open, void *data)

@@ -2,9 +2,8 @@
  * ThreadSanitizer reports a race inside it. */
 #include "node/view/view_rcu.h"
 
-#include <pthread.h>
-
 #include "base/assert.h"
+#include "base/os/scoped_linux.h"
 
 char view_rcu_grace;
 
@@ -28,19 +27,19 @@ void view_rcu_begin_release(void)
 
 void view_rcu_end_release(void)
 {
-    (void)pthread_mutex_lock(&lock);
+    LOCK_SCOPED(&lock);
+
     QH_ASSERT(waiting > 0);
     if (--waiting == 0) {
         (void)pthread_cond_broadcast(&idle);
     }
-    (void)pthread_mutex_unlock(&lock);
 }
 
 void view_rcu_wait(void)
 {
-    (void)pthread_mutex_lock(&lock);
+    LOCK_SCOPED(&lock);
+
     while (waiting > 0) {
         (void)pthread_cond_wait(&idle, &lock);
     }
-    (void)pthread_mutex_unlock(&lock);
 }
