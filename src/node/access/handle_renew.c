@@ -342,9 +342,9 @@ static enum qh_err build_node_renew(struct request *request, const struct store 
     return change_update_record(list, control, &key, &witness->base);
 }
 
-/* Inside view_enter(). */
 static QH_RESULT judge_witness(struct request *request, const char **ret_detail)
 {
+    VIEW_SCOPED;
     const struct directory *directory = view_directory(request->node->view);
     const Quadhsm__NodeRenew *renewal = request->message->node_renew;
     const struct directory_node *node = directory_node(directory, renewal->raft_id);
@@ -386,9 +386,7 @@ static void run_node_renew(struct request *request)
     enum qh_err err = QH_ELOCKED;
 
     if (control_keyring(control) != NULL) {
-        view_enter();
         err = judge_witness(request, &detail);
-        view_leave();
     }
     if (err == QH_OK && !alone) {
         change_run(request, build_node_renew);

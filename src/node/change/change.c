@@ -421,10 +421,11 @@ static bool retry_after_barrier(struct change *change, enum qh_err err)
     return true;
 }
 
-/* Build the change, let the gates judge it, and add its audit event. Inside view_enter(). */
+/* Build the change, let the gates judge it, and add its audit event. */
 static QH_RESULT build_list(const struct change *change, struct change_list *list,
                             const char **ret_detail)
 {
+    VIEW_SCOPED;
     struct request *request = change->request;
     const struct control *control = request->node->control;
     const struct store *store = control_store(control);
@@ -467,9 +468,7 @@ static void attempt(struct change *change)
     }
     err = request_reset_response(request);
     if (err == QH_OK) {
-        view_enter();
         err = build_list(change, &list, &detail);
-        view_leave();
     }
     /* A refusal with a text of its own is in the response. One that proposes an approval counts
      * too, because the cluster may have that approval, already signed. */

@@ -479,9 +479,9 @@ static QH_RESULT find(struct request *request, struct search *search, const char
     return err;
 }
 
-/* Inside view_enter(). */
 static QH_RESULT log_in(struct request *request, const char **ret_detail)
 {
+    VIEW_SCOPED;
     struct jwt jwt;
     struct search search = {.request = request,
                             .jwt = request->message->credential_login->jwt.len > 0 ? &jwt : NULL,
@@ -549,11 +549,8 @@ static bool may_be_behind(const struct request *request)
 static void run(struct request *request)
 {
     const char *detail = NULL;
-    enum qh_err err;
+    enum qh_err err = log_in(request, &detail);
 
-    view_enter();
-    err = log_in(request, &detail);
-    view_leave();
     if ((err != QH_EPIN && err != QH_EPERM) || !may_be_behind(request)) {
         request_answer(request, err, detail);
     } else if (atomic_load(&request->node->has_leader)) {

@@ -163,10 +163,11 @@ static QH_RESULT add_page(struct request *request, const struct object_context *
     return QH_OK;
 }
 
-/* Call this inside view_enter(). Sets *ret_done if the page is complete. */
+/* Sets *ret_done if the page is complete. */
 static QH_RESULT find_slice(struct request *request, struct find *find, const struct slice *slice,
                             bool *ret_done)
 {
+    VIEW_SCOPED;
     const Quadhsm__Find *message = request->message->find;
     unsigned left = find->limit - find->count;
     struct attribute room[ATTRIBUTES_MAX];
@@ -215,11 +216,8 @@ static void find_on(struct request *request, const struct slice *slice)
     struct find *find = request->state;
     struct object_answer answer;
     bool done = false;
-    enum qh_err err;
+    enum qh_err err = find_slice(request, find, slice, &done);
 
-    view_enter();
-    err = find_slice(request, find, slice, &done);
-    view_leave();
     if (err == QH_OK && !done) {
         request_run_on(request, REQUEST_WORKER, find_on_worker);
         return;

@@ -246,6 +246,7 @@ static void handle_replace(struct request *request)
 
 static QH_RESULT copy(struct request *request)
 {
+    VIEW_SCOPED;
     const Quadhsm__CopyObject *message = request->message->copy;
     struct new_objects *new_objects = new_objects_new(request);
     struct attribute room[ATTRIBUTES_MAX];
@@ -280,9 +281,7 @@ static void handle_copy(struct request *request)
     enum qh_err err = object_context_check_ref(request->message->copy->ref);
 
     if (err == QH_OK) {
-        view_enter();
         err = copy(request);
-        view_leave();
     }
     new_objects_finish(request, err);
 }

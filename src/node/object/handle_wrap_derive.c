@@ -57,6 +57,7 @@ static QH_RESULT open_approved(struct request *request, const struct mech_params
                                struct key **ret_opened, struct key_value *ret_key,
                                struct approvals *ret_approvals)
 {
+    VIEW_SCOPED;
     const Quadhsm__Wrap *wrap = request->message->wrap;
     const struct object *wrapping = NULL;
     const bool approved = request->approved;
@@ -144,11 +145,8 @@ static void run_wrap(struct request *request)
     struct approvals approvals = {.use = false};
     struct key_value key = {.object = NULL};
     struct key *wrapping = NULL;
-    enum qh_err err;
+    enum qh_err err = open_approved(request, &params, &wrapping, &key, &approvals);
 
-    view_enter();
-    err = open_approved(request, &params, &wrapping, &key, &approvals);
-    view_leave();
     if (err == QH_OK) {
         err = wrap_material(request, wrapping, &params, key.bytes);
     }

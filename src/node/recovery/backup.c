@@ -168,9 +168,9 @@ static void fill_head(const struct node *node, const struct directory *directory
     head->record_count = backup->record_count;
 }
 
-/* Inside view_enter(). */
 static QH_RESULT write_first(struct backup *backup, const struct node *node)
 {
+    VIEW_SCOPED;
     const struct directory *directory = view_directory(node->view);
     struct backup_file_head head = {.revision = 0};
     const struct secret *signer = formats_allow(directory, FEATURE_SIGNED_BACKUPS)
@@ -212,9 +212,7 @@ static QH_RESULT begin(const struct node *node, const uint8_t *id, struct backup
     memcpy(backup->id, id, BACKUP_ID_SIZE);
     err = store_freeze(control_store(node->control), &backup->view);
     if (err == QH_OK) {
-        view_enter();
         err = write_first(backup, node);
-        view_leave();
     }
     if (err != QH_OK) {
         end(backup);

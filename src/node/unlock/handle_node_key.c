@@ -39,9 +39,9 @@ static QH_RESULT check_proof(struct request *request)
     return err == QH_OK ? witness_signature_check(request->node, &proof, hash) : err;
 }
 
-/* Inside view_enter(). */
 static QH_RESULT judge(struct request *request, const char **ret_detail)
 {
+    VIEW_SCOPED;
     const struct directory *directory = view_directory(request->node->view);
     const Quadhsm__NodeKey *ask = request->message->node_key;
     const struct directory_node *node = directory_node(directory, ask->raft_id);
@@ -79,9 +79,7 @@ static void run(struct request *request)
     enum qh_err err = QH_ELOCKED;
 
     if (control_keyring(control) != NULL && control_replica(control) != NULL) {
-        view_enter();
         err = judge(request, &detail);
-        view_leave();
     }
     if (err == QH_OK) {
         Quadhsm__JoinDone *done = request_result(request->response, QUADHSM__RESPONSE__RESULT_JOIN);
