@@ -133,12 +133,11 @@ static void run_transfer(struct request *request)
     struct control *control = request->node->control;
     const struct directory *directory;
     const struct directory_node *node;
-    struct replica_status status;
     uint64_t leader, heir;
     bool is_replica, is_drained, may_ask, has_moved;
     enum qh_err err;
+    struct replica_status status = control_status(control);
 
-    replica_status(control_replica(control), &status);
     view_enter();
     directory = view_directory(request->node->view);
     node = directory_node_by_name(directory, name);

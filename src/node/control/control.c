@@ -53,20 +53,22 @@ bool control_is_stopping(const struct control *control)
     return control->state == CONTROL_STOPPING;
 }
 
-bool control_is_leader(const struct control *control)
+struct replica_status control_status(const struct control *control)
 {
     struct replica_status status;
 
     replica_status(control->replica, &status);
-    return status.ready;
+    return status;
+}
+
+bool control_is_leader(const struct control *control)
+{
+    return control_status(control).ready;
 }
 
 uint64_t control_raft_id(const struct control *control)
 {
-    struct replica_status status;
-
-    replica_status(control->replica, &status);
-    return status.id;
+    return control_status(control).id;
 }
 
 QH_RESULT control_load_record(const struct control *control, const struct record_key *key,

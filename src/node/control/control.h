@@ -17,6 +17,7 @@
 struct replica *control_replica(const struct control *control);
 /* Call this only after init or join. */
 const struct store *control_store(const struct control *control);
+struct replica_status control_status(const struct control *control);
 const uint8_t *control_cluster(const struct control *control); /* 16 bytes */
 /* NULL on a witness and while the node is locked. */
 const struct keyring *control_keyring(const struct control *control);

@@ -57,9 +57,8 @@ QH_RESULT left_out_clear(const char *dir)
 static bool is_voter(const struct control *control, uint64_t raft_id)
 {
     const struct replica_peer_status *peer;
-    struct replica_status status;
+    struct replica_status status = control_status(control);
 
-    replica_status(control_replica(control), &status);
     peer = replica_status_peer(&status, raft_id);
     return raft_id == status.id || (peer != NULL && peer->voter);
 }

@@ -410,9 +410,8 @@ static void run(struct job *job)
 {
     const struct membership *membership = job->state;
     const struct directory *directory;
-    struct replica_status status;
+    struct replica_status status = control_status(job->control);
 
-    replica_status(control_replica(job->control), &status);
     VIEW_SCOPED;
     directory = view_directory(job->node->view);
     if (membership->changing && has_urgent_change(job, directory, &status)) {

@@ -400,9 +400,8 @@ static QH_RESULT use_address(struct request *request, const struct directory_nod
  * follows no leader, or is marked. */
 static bool is_in_step(const struct node *node)
 {
-    struct replica_status status;
+    struct replica_status status = control_status(node->control);
 
-    replica_status(control_replica(node->control), &status);
     return !status.differs && atomic_load(&node->has_leader);
 }
 

@@ -338,9 +338,8 @@ static bool look(struct request *request, uint64_t now_ms)
     const struct node *node = request->node;
     struct replica_lag lag = replica_lag(control_replica(node->control));
     const struct replica_peer_status *self;
-    struct replica_status status;
+    struct replica_status status = control_status(node->control);
 
-    replica_status(control_replica(node->control), &status);
     self = replica_status_peer(&status, status.id);
     if (self != NULL && (self->voter || self->standby) && !lag.behind &&
         has_records(node, status.id)) {

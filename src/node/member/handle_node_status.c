@@ -113,13 +113,12 @@ static bool finds_no_quorum(const struct node *node)
 
 static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
 {
-    struct replica_status status;
     const struct directory *directory;
     const struct directory_node *self, *leader;
     const struct replica_peer_status *own;
     uint64_t age_ms = quorum_contact_age_ms(node);
+    struct replica_status status = control_status(node->control);
 
-    replica_status(control_replica(node->control), &status);
     state->raft_id = status.id;
     wire_kind_set(&state->base, observe_own_kind(node, status.id));
     state->leading = status.leading;
