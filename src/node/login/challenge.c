@@ -54,24 +54,20 @@ QH_RESULT challenge_valid(const struct request *request, const char **ret_detail
     uint64_t now_unix_ms = node_unix_ms(request->node);
     uint8_t mac[SEAL_MAC_SIZE];
     struct bytes_reader reader;
-    bool unlocked, ours = false;
+    bool ours;
     uint64_t end_unix_ms;
 
     *ret_detail = not_ours;
     if (challenge->len != CHALLENGE_SIZE) {
         return QH_EINVAL;
     }
-    view_enter();
-    unlocked = view_keyring(request->node->view) != NULL;
-    if (unlocked) {
-        make_mac(request, challenge->data, mac);
-        ours = sodium_memcmp(mac, challenge->data + SIGNED_SIZE, sizeof mac) == 0;
-    }
-    view_leave();
-    if (!unlocked) {
+    VIEW_SCOPED;
+    if (view_keyring(request->node->view) == NULL) {
         *ret_detail = NULL;
         return QH_ELOCKED;
     }
+    make_mac(request, challenge->data, mac);
+    ours = sodium_memcmp(mac, challenge->data + SIGNED_SIZE, sizeof mac) == 0;
     bytes_reader_init(&reader, challenge->data, SIGNED_SIZE);
     end_unix_ms = bytes_read_u64(&reader);
     /* Nodes' clocks differ a little. */

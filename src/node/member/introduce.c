@@ -56,13 +56,12 @@ static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request
     if (err != QH_OK) {
         return err;
     }
-    view_enter();
+    VIEW_SCOPED;
     keyring = view_keyring(introduction->query.node->view);
     if (keyring != NULL) {
         seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, sizeof hash},
                  introduction->mac);
     }
-    view_leave();
     request->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
     request->announce = &introduction->announce;
     request->announce->proof = (ProtobufCBinaryData){sizeof introduction->mac, introduction->mac};

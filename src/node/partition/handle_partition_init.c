@@ -95,9 +95,9 @@ static QH_RESULT put_init(struct request *request, const struct store *store,
     return err == QH_OK ? role_record_write(view_keyring(request->node->view), record, list) : err;
 }
 
-/* Inside view_enter(). */
 static bool is_claimable(const struct request *request)
 {
+    VIEW_SCOPED;
     const struct directory_partition *partition =
         directory_partition(view_directory(request->node->view), request->message->partition.data);
 
@@ -229,7 +229,6 @@ static void handle_partition_init(struct request *request)
 {
     Quadhsm__PartitionInit *message = request->message->partition_init;
     const char *detail = NULL;
-    bool claimable;
     enum qh_err err;
 
     if (message->label[0] != '\0' && !admin_name_valid(message->label)) {
@@ -240,11 +239,8 @@ static void handle_partition_init(struct request *request)
         run_by_user(request);
         return;
     }
-    view_enter();
-    claimable = is_claimable(request);
-    view_leave();
-    err = claimable ? login_begin_claim(request, &message->pin, &detail)
-                    : login_begin(request, HSM_ROLE_PO, &message->pin, &detail);
+    err = is_claimable(request) ? login_begin_claim(request, &message->pin, &detail)
+                                : login_begin(request, HSM_ROLE_PO, &message->pin, &detail);
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else {

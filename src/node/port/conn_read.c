@@ -65,7 +65,7 @@ static bool refuse_stranger(struct conn *conn, struct bytes body)
 {
     static const ProtobufCMessageDescriptor opaque = {.magic = PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
                                                       .sizeof_message = sizeof(ProtobufCMessage)};
-    ProtobufCMessage *outer = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *outer = NULL;
     enum qh_err err = wire_unpack_whole(&opaque, body, &outer);
     bool foreign = false;
     uint64_t id = 0;
@@ -83,7 +83,6 @@ static bool refuse_stranger(struct conn *conn, struct bytes body)
             id = id << 7 | (field->data[at - 1] & 0x7fu); /* a varint */
         }
     }
-    wire_message_free(outer);
     if (foreign) {
         conn_put_error(conn, id, QH_EPERM,
                        "this operation is not available on this kind of connection");

@@ -37,12 +37,11 @@ static QH_RESULT sign(const struct page *page, Quadhsm__AuditBlock *block,
 
     audit_usage_name(block->cluster.data, block->node, block->chain.data, head.cluster);
     memcpy(head.link, link, sizeof head.link);
-    view_enter();
+    VIEW_SCOPED;
     keyring = view_keyring(page->node->view);
     if (keyring != NULL) {
         err = audit_sign(keyring_audit_key(keyring), &head, signature);
     }
-    view_leave();
     if (err == QH_OK) {
         block->signature = wire_bytes((struct bytes){signature, sizeof signature});
         err = block->signature.data != NULL ? QH_OK : QH_ENOMEM;
