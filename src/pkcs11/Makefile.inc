@@ -4,15 +4,12 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/access.c src/pkcs11/access.h \
 	src/pkcs11/allowed_info.c src/pkcs11/allowed_info.h \
 	src/pkcs11/call_log.c src/pkcs11/call_log.h \
-	src/pkcs11/cipher.c src/pkcs11/cipher.h \
+	src/pkcs11/cipher.c \
 	src/pkcs11/client/ckr.c src/pkcs11/client/ckr.h \
 	src/pkcs11/client/cluster.c src/pkcs11/client/cluster.h \
-	src/pkcs11/decrypt.c \
 	src/pkcs11/derive.c \
 	src/pkcs11/digest.c src/pkcs11/digest.h \
-	src/pkcs11/dual.c \
 	src/pkcs11/encapsulate.c \
-	src/pkcs11/encrypt.c \
 	src/pkcs11/entry.c \
 	src/pkcs11/find.c src/pkcs11/find.h \
 	src/pkcs11/functions.h \
@@ -24,8 +21,6 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/mechanism.c src/pkcs11/mechanism.h \
 	src/pkcs11/message.c src/pkcs11/message.h \
 	src/pkcs11/message_cipher.c \
-	src/pkcs11/message_sign.c \
-	src/pkcs11/message_verify.c \
 	src/pkcs11/module.c src/pkcs11/module.h \
 	src/pkcs11/object.c \
 	src/pkcs11/operation.c src/pkcs11/operation.h \
@@ -40,17 +35,15 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/repair.c \
 	src/pkcs11/repair.h \
 	src/pkcs11/session.c \
-	src/pkcs11/sign.c src/pkcs11/sign.h \
+	src/pkcs11/sign.c \
 	src/pkcs11/slot.c src/pkcs11/slot.h \
 	src/pkcs11/table/digest_state.c src/pkcs11/table/digest_state.h \
 	src/pkcs11/table/handle.c src/pkcs11/table/handle.h \
 	src/pkcs11/table/objects.c src/pkcs11/table/objects.h \
 	src/pkcs11/template.c src/pkcs11/template.h \
-	src/pkcs11/verify.c src/pkcs11/verify.h \
-	src/pkcs11/verify_signature.c \
+	src/pkcs11/verify.c \
 	src/pkcs11/version32.h \
-	src/pkcs11/wrap.c src/pkcs11/wrap.h \
-	src/pkcs11/wrap_authenticated.c
+	src/pkcs11/wrap.c
 
 pkcs11dir = $(libdir)/pkcs11
 pkcs11_LTLIBRARIES = libquadhsm-pkcs11.la

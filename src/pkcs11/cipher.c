@@ -1,10 +1,11 @@
-/* Implements the code that encryption and decryption share. */
-#include "pkcs11/cipher.h"
-
+/* C_Encrypt, C_Decrypt and their relatives. For mechanisms that work block by block, each part is
+ * sent to a node at once. For the others, the parts are collected and sent at the end. */
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "pkcs11/digest.h"
+#include "pkcs11/operation.h"
 #include "pkcs11/template.h"
 
 /* The application's output buffer. If @to is NULL, the application asks for the size. */
@@ -312,8 +313,10 @@ static CKR_RESULT one_piece(struct session *session, struct operation *operation
     return operation->kind == OPERATION_ENCRYPT ? CKR_DATA_LEN_RANGE : CKR_ENCRYPTED_DATA_LEN_RANGE;
 }
 
-CK_RV cipher_all(struct session *session, enum module_operation kind, struct bytes data,
-                 CK_BYTE *out, CK_ULONG *out_size)
+/* Encrypt or decrypt in one piece, a part, and the end. @kind is OPERATION_ENCRYPT or
+ * OPERATION_DECRYPT. */
+static CKR_RESULT cipher_all(struct session *session, enum module_operation kind, struct bytes data,
+                             CK_BYTE *out, CK_ULONG *out_size)
 {
     const struct output output = {out, out_size};
     struct operation *operation = operation_take(session, kind);
@@ -349,8 +352,8 @@ static CKR_RESULT gather_part(struct operation *operation, struct bytes data,
     return rv;
 }
 
-CK_RV cipher_update(struct session *session, enum module_operation kind, struct bytes data,
-                    CK_BYTE *out, CK_ULONG *out_size)
+static CKR_RESULT cipher_update(struct session *session, enum module_operation kind,
+                                struct bytes data, CK_BYTE *out, CK_ULONG *out_size)
 {
     struct operation *operation = operation_take(session, kind);
     const struct output output = {out, out_size};
@@ -368,8 +371,8 @@ CK_RV cipher_update(struct session *session, enum module_operation kind, struct 
     return rv;
 }
 
-CK_RV cipher_end(struct session *session, enum module_operation kind, CK_BYTE *out,
-                 CK_ULONG *out_size)
+static CKR_RESULT cipher_end(struct session *session, enum module_operation kind, CK_BYTE *out,
+                             CK_ULONG *out_size)
 {
     const struct output output = {out, out_size};
     struct operation *operation = operation_take(session, kind);
@@ -386,4 +389,133 @@ CK_RV cipher_end(struct session *session, enum module_operation kind, CK_BYTE *o
     }
     operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;
+}
+
+/* ---- encryption ---- */
+
+CK_RV impl_C_EncryptInit(struct session *session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
+{
+    return operation_begin(session, OPERATION_ENCRYPT, mechanism, key);
+}
+
+CK_RV impl_C_Encrypt(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR out,
+                     CK_ULONG_PTR out_size)
+{
+    return cipher_all(session, OPERATION_ENCRYPT, (struct bytes){data, size}, out, out_size);
+}
+
+CK_RV impl_C_EncryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
+                           CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return cipher_update(session, OPERATION_ENCRYPT, (struct bytes){data, size}, out, out_size);
+}
+
+CK_RV impl_C_EncryptFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return cipher_end(session, OPERATION_ENCRYPT, out, out_size);
+}
+
+/* ---- decryption ---- */
+
+CK_RV impl_C_DecryptInit(struct session *session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
+{
+    return operation_begin(session, OPERATION_DECRYPT, mechanism, key);
+}
+
+CK_RV impl_C_Decrypt(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR out,
+                     CK_ULONG_PTR out_size)
+{
+    return cipher_all(session, OPERATION_DECRYPT, (struct bytes){data, size}, out, out_size);
+}
+
+CK_RV impl_C_DecryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
+                           CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return cipher_update(session, OPERATION_DECRYPT, (struct bytes){data, size}, out, out_size);
+}
+
+CK_RV impl_C_DecryptFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return cipher_end(session, OPERATION_DECRYPT, out, out_size);
+}
+
+/* ---- two operations at once ---- */
+
+/* C_DigestEncryptUpdate, C_DecryptDigestUpdate, C_SignEncryptUpdate and C_DecryptVerifyUpdate feed
+ * a part to two operations at once. If the cipher gives no output because of an error, a size query
+ * or a short buffer, the other operation gets no input. */
+
+static CKR_RESULT feed(struct session *session, enum module_operation kind, struct bytes plain)
+{
+    return kind == OPERATION_DIGEST ? digest_update(session, plain)
+                                    : operation_update(session, kind, plain);
+}
+
+static bool are_active(struct session *session, enum module_operation one,
+                       enum module_operation other)
+{
+    return operation_is_active(session, one) && operation_is_active(session, other);
+}
+
+/* Copy the plaintext first, because in-place encryption overwrites it before it is fed on. */
+static CKR_RESULT encrypt_and(struct session *session, enum module_operation other,
+                              struct bytes plain, CK_BYTE *out, CK_ULONG *out_size)
+{
+    struct buffer copy = {NULL, plain.size};
+    CK_RV rv;
+
+    if (!are_active(session, OPERATION_ENCRYPT, other)) {
+        return CKR_OPERATION_NOT_INITIALIZED;
+    }
+    if (plain.base != NULL && plain.size > 0 && out != NULL && buffer_copy(plain, &copy) != QH_OK) {
+        return CKR_HOST_MEMORY;
+    }
+    rv = cipher_update(session, OPERATION_ENCRYPT, plain, out, out_size);
+    if (rv == CKR_OK && out != NULL) {
+        rv = feed(session, other, buffer_bytes(copy));
+    }
+    if (copy.base != NULL) {
+        sodium_memzero(copy.base, copy.size);
+    }
+    buffer_free(&copy);
+    return rv;
+}
+
+static CKR_RESULT decrypt_and(struct session *session, enum module_operation other,
+                              struct bytes data, CK_BYTE *out, CK_ULONG *out_size)
+{
+    CK_RV rv;
+
+    if (!are_active(session, OPERATION_DECRYPT, other)) {
+        return CKR_OPERATION_NOT_INITIALIZED;
+    }
+    rv = cipher_update(session, OPERATION_DECRYPT, data, out, out_size);
+    if (rv == CKR_OK && out != NULL) {
+        rv = feed(session, other, (struct bytes){out, template_get_ulong(out_size)});
+    }
+    return rv;
+}
+
+CK_RV impl_C_DigestEncryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
+                                 CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return encrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size);
+}
+
+CK_RV impl_C_DecryptDigestUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
+                                 CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return decrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size);
+}
+
+CK_RV impl_C_SignEncryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
+                               CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return encrypt_and(session, OPERATION_SIGN, (struct bytes){data, size}, out, out_size);
+}
+
+CK_RV impl_C_DecryptVerifyUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
+                                 CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return decrypt_and(session, OPERATION_VERIFY, (struct bytes){data, size}, out, out_size);
 }

@@ -1,26 +1,13 @@
-/* C_SignRecoverInit, C_SignRecover, C_VerifyRecoverInit and C_VerifyRecover handle RSA signatures
- * that contain their data. Signing is the same as without recovery. The data is recovered
- * locally. */
+/* C_VerifyRecoverInit and C_VerifyRecover handle RSA signatures that contain their data. The data
+ * is recovered locally. */
 #include <string.h>
 
 #include "pkcs11/access.h"
 #include "pkcs11/publickey.h"
-#include "pkcs11/sign.h"
+#include "pkcs11/operation.h"
 #include "pkcs11/template.h"
 
 #define PADDING_SIZE_MIN 11u /* of PKCS#1 v1.5: 00 01, at least eight ff, 00 */
-
-CK_RV impl_C_SignRecoverInit(struct session *session, CK_MECHANISM_PTR mechanism,
-                             CK_OBJECT_HANDLE key)
-{
-    return operation_begin(session, OPERATION_SIGN_RECOVER, mechanism, key);
-}
-
-CK_RV impl_C_SignRecover(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
-                         CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
-{
-    return sign_all(session, OPERATION_SIGN_RECOVER, data, size, signature, signature_size);
-}
 
 CK_RV impl_C_VerifyRecoverInit(struct session *session, CK_MECHANISM_PTR mechanism,
                                CK_OBJECT_HANDLE key)

@@ -1,10 +1,8 @@
-/* C_VerifyInit, C_Verify, C_VerifyUpdate, C_VerifyFinal. Public keys verify here, secret keys in
- * the cluster. */
-#include "pkcs11/verify.h"
-
+/* C_Verify and its relatives. Public keys verify here, secret keys in the cluster. */
 #include "client/api/parameter_set.h"
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
+#include "pkcs11/operation.h"
 #include "pkcs11/publickey.h"
 
 /* Returns false if this machine's OpenSSL does not have the mechanism. A node then verifies. */
@@ -35,8 +33,9 @@ static bool size_fits(const struct mech_info *info, size_t expected, size_t size
     return expected == 0 || size == expected || (info->plain == CKM_ECDSA && size < expected);
 }
 
-CK_RV verify_finish(struct session *session, struct operation *operation, const void *data,
-                    size_t size, struct bytes signature)
+/* Verify @data, or the parts if @data is NULL. */
+static CKR_RESULT verify_finish(struct session *session, struct operation *operation,
+                                const void *data, size_t size, struct bytes signature)
 {
     const struct quadhsm_object *key = operation->key->object;
     size_t signature_size = mechanism_signature_size(&operation->mechanism, key);
@@ -67,8 +66,10 @@ static struct bytes signature_of(const struct operation *operation, struct bytes
                                                          : given;
 }
 
-CK_RV verify_all(struct session *session, enum module_operation kind, struct bytes data,
-                 struct bytes signature)
+/* Verify in one piece, or after the last part. @kind is OPERATION_VERIFY, or
+ * OPERATION_VERIFY_SIGNATURE, whose signature came at the beginning; @signature is then unused. */
+static CKR_RESULT verify_all(struct session *session, enum module_operation kind, struct bytes data,
+                             struct bytes signature)
 {
     struct operation *operation = operation_take(session, kind);
     CK_RV rv = CKR_ARGUMENTS_BAD;
@@ -89,7 +90,8 @@ CK_RV verify_all(struct session *session, enum module_operation kind, struct byt
     return rv;
 }
 
-CK_RV verify_end(struct session *session, enum module_operation kind, struct bytes signature)
+static CKR_RESULT verify_end(struct session *session, enum module_operation kind,
+                             struct bytes signature)
 {
     struct operation *operation = operation_take(session, kind);
     CK_RV rv = CKR_ARGUMENTS_BAD;
@@ -125,4 +127,116 @@ CK_RV impl_C_VerifyUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG si
 CK_RV impl_C_VerifyFinal(struct session *session, CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
     return verify_end(session, OPERATION_VERIFY, (struct bytes){signature, signature_size});
+}
+
+/* ---- the signature comes before the data ---- */
+
+static const struct bytes none = {NULL, 0};
+
+CK_RV impl_C_VerifySignatureInit(struct session *session, CK_MECHANISM_PTR mechanism,
+                                 CK_OBJECT_HANDLE key, CK_BYTE_PTR signature,
+                                 CK_ULONG signature_size)
+{
+    return operation_begin_signature(session, mechanism, key,
+                                     (struct bytes){signature, signature_size});
+}
+
+CK_RV impl_C_VerifySignature(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
+{
+    return verify_all(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size}, none);
+}
+
+CK_RV impl_C_VerifySignatureUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
+{
+    return operation_update(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size});
+}
+
+CK_RV impl_C_VerifySignatureFinal(struct session *session)
+{
+    return verify_end(session, OPERATION_VERIFY_SIGNATURE, none);
+}
+
+/* ---- messages ---- */
+
+/* C_MessageVerifyInit, C_VerifyMessage, C_VerifyMessageBegin, C_VerifyMessageNext and
+ * C_MessageVerifyFinal verify a series of signatures with one key. A wrong signature ends only its
+ * own message. */
+
+static const CK_BYTE nothing[1];
+
+CK_RV impl_C_MessageVerifyInit(struct session *session, CK_MECHANISM_PTR mechanism,
+                               CK_OBJECT_HANDLE key)
+{
+    return operation_begin(session, OPERATION_MESSAGE_VERIFY, mechanism, key);
+}
+
+CK_RV impl_C_VerifyMessage(struct session *session, CK_VOID_PTR parameter, CK_ULONG parameter_size,
+                           CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
+                           CK_ULONG signature_size)
+{
+    struct operation *operation;
+    CK_RV rv = operation_take_message(session, OPERATION_MESSAGE_VERIFY, false, &operation);
+
+    (void)parameter;
+    if (rv != CKR_OK) {
+        return rv;
+    }
+    if (signature == NULL || (data == NULL && size > 0) || parameter_size > 0) {
+        rv = CKR_ARGUMENTS_BAD;
+    } else {
+        rv = verify_finish(session, operation, data != NULL ? data : nothing, size,
+                           (struct bytes){signature, signature_size});
+    }
+    operation_end_message(operation);
+    operation_put(session, operation);
+    return rv;
+}
+
+CK_RV impl_C_VerifyMessageBegin(struct session *session, CK_VOID_PTR parameter,
+                                CK_ULONG parameter_size)
+{
+    (void)parameter;
+    return operation_begin_message(session, OPERATION_MESSAGE_VERIFY, parameter_size);
+}
+
+/* The last part comes with the signature. */
+static CKR_RESULT use_next(struct session *session, struct operation *operation, struct bytes data,
+                           struct bytes signature)
+{
+    CK_RV rv;
+
+    if (data.base == NULL && data.size > 0) {
+        return CKR_ARGUMENTS_BAD;
+    }
+    rv = operation_feed(operation, data.base, data.size);
+    if (rv == CKR_OK && signature.base != NULL) {
+        rv = verify_finish(session, operation, NULL, 0, signature);
+    }
+    return rv;
+}
+
+CK_RV impl_C_VerifyMessageNext(struct session *session, CK_VOID_PTR parameter,
+                               CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
+                               CK_BYTE_PTR signature, CK_ULONG signature_size)
+{
+    struct operation *operation;
+    CK_RV rv = operation_take_message(session, OPERATION_MESSAGE_VERIFY, true, &operation);
+
+    (void)parameter;
+    if (rv != CKR_OK) {
+        return rv;
+    }
+    rv = parameter_size > 0 ? CKR_ARGUMENTS_BAD
+                            : use_next(session, operation, (struct bytes){data, size},
+                                       (struct bytes){signature, signature_size});
+    if (rv != CKR_OK || signature != NULL) {
+        operation_end_message(operation);
+    }
+    operation_put(session, operation);
+    return rv;
+}
+
+CK_RV impl_C_MessageVerifyFinal(struct session *session)
+{
+    return operation_end(session, OPERATION_MESSAGE_VERIFY);
 }

@@ -1,15 +1,32 @@
-/* C_WrapKey, C_UnwrapKey. Both run in the cluster, even with a public wrapping key, because the key
- * that is wrapped or unwrapped exists only there. */
-#include "pkcs11/wrap.h"
-
+/* C_WrapKey, C_UnwrapKey and their authenticated forms. All run in the cluster, even with a public
+ * wrapping key, because the key that is wrapped or unwrapped exists only there. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/scoped.h"
 #include "pkcs11/access.h"
 #include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
+#include "pkcs11/mechanism.h"
 #include "pkcs11/message.h"
+#include "pkcs11/module.h"
+#include "pkcs11/operation.h"
 #include "pkcs11/repair.h"
+#include "pkcs11/template.h"
+
+struct wrapping {
+    CK_OBJECT_HANDLE wrapping_handle, handle;
+    struct objects_value *wrapping, *key; /* NULL at first */
+    CK_BYTE *out;
+    CK_ULONG *out_size;
+};
+
+struct unwrapping {
+    CK_OBJECT_HANDLE handle;
+    struct bytes wrapped;
+    struct template template; /* empty at first */
+    CK_OBJECT_HANDLE *ret_handle;
+};
 
 /* ---- C_WrapKey ---- */
 
@@ -97,14 +114,18 @@ static CKR_RESULT make_iv(struct mechanism *mechanism)
     return message_make_iv(&message, &params) == CKR_OK ? CKR_OK : CKR_MECHANISM_PARAM_INVALID;
 }
 
-void wrap_give_iv(const struct mechanism *mechanism)
+/* Copy a generated IV to the application, once the application has the wrapped key. */
+static void wrap_give_iv(const struct mechanism *mechanism)
 {
     if (mechanism->aead.generator != CKG_NO_GENERATE) {
         memcpy(mechanism->aead.iv, mechanism->params.iv, mechanism->params.iv_size);
     }
 }
 
-CK_RV wrap_with(struct session *session, struct mechanism *mechanism, struct wrapping *what)
+/* Check both keys and wrap. If the parameter asks for a generated IV, @mechanism gets it.
+ * Errors: those of C_WrapKey. */
+static CKR_RESULT wrap_with(struct session *session, struct mechanism *mechanism,
+                            struct wrapping *what)
 {
     CK_RV rv = make_iv(mechanism);
 
@@ -160,8 +181,9 @@ static CKR_RESULT unwrap_in_cluster(struct session *session, const struct mechan
     return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
 }
 
-CK_RV unwrap_with(struct session *session, const struct mechanism *mechanism,
-                  const CK_ATTRIBUTE *list, CK_ULONG count, struct unwrapping *what)
+/* Unwrap, with the application's template. Errors: those of C_UnwrapKey. */
+static CKR_RESULT unwrap_with(struct session *session, const struct mechanism *mechanism,
+                              const CK_ATTRIBUTE *list, CK_ULONG count, struct unwrapping *what)
 {
     struct objects_value *key = NULL;
     CK_RV rv = template_open(list, count, &what->template);
@@ -196,4 +218,107 @@ CK_RV impl_C_UnwrapKey(struct session *session, CK_MECHANISM_PTR from,
     }
     rv = mechanism_open(from, CKF_UNWRAP, &mechanism);
     return rv == CKR_OK ? unwrap_with(session, &mechanism, list, count, &what) : rv;
+}
+
+/* C_WrapKeyAuthenticated, C_UnwrapKeyAuthenticated: AES-GCM and AES-CCM with associated data. The
+ * tag is separate from the wrapped key (PKCS#11 v3.2, "AES-GCM Authenticated Wrap / Unwrap"). */
+
+#define TAG_SIZE_MAX 16u
+#define ROOM (MECH_WRAP_SIZE_MAX + TAG_SIZE_MAX)
+
+static size_t tag_size(const struct mechanism *mechanism)
+{
+    return mechanism->params.tag_bits / 8;
+}
+
+/* ---- C_WrapKeyAuthenticated ---- */
+
+/* The node's answer is the wrapped key and then the tag. @both has it unless the caller's room was
+ * too small. */
+static CKR_RESULT give(const struct mechanism *mechanism, const uint8_t *both, size_t both_size,
+                       CK_BYTE *out, CK_ULONG *out_size)
+{
+    size_t size = both_size - tag_size(mechanism);
+    CK_RV rv;
+
+    if (operation_answer_size(out, out_size, size, size, &rv)) {
+        return rv;
+    }
+    memcpy(out, both, size);
+    memcpy(mechanism->aead.tag, both + size, tag_size(mechanism));
+    wrap_give_iv(mechanism);
+    template_set_ulong(out_size, (CK_ULONG)size);
+    return CKR_OK;
+}
+
+/* The node learns the caller's room, so that a size query spends no approval. */
+static CKR_RESULT wrap(struct session *session, struct mechanism *mechanism,
+                       CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key, CK_BYTE *out,
+                       CK_ULONG *out_size)
+{
+    CK_ULONG room = out != NULL ? template_get_ulong(out_size) : 0;
+    CK_ULONG made = room < MECH_WRAP_SIZE_MAX ? room + (CK_ULONG)tag_size(mechanism) : ROOM;
+    MEMORY_SCOPED CK_BYTE *both = malloc(ROOM);
+    struct wrapping what = {wrapping_key, key, NULL, NULL, both, &made};
+    CK_RV rv = CKR_HOST_MEMORY;
+
+    if (both != NULL) {
+        rv = wrap_with(session, mechanism, &what);
+    }
+    if (rv == CKR_OK || rv == CKR_BUFFER_TOO_SMALL) {
+        rv = made >= tag_size(mechanism) && made <= ROOM
+                 ? give(mechanism, both, made, out, out_size)
+                 : ckr_wrong_size();
+    }
+    return rv;
+}
+
+CK_RV impl_C_WrapKeyAuthenticated(struct session *session, CK_MECHANISM_PTR mechanism,
+                                  CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key,
+                                  CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR wrapped,
+                                  CK_ULONG_PTR wrapped_size)
+{
+    SCOPED(mechanism_close) struct mechanism opened = {0};
+    CK_RV rv =
+        wrapped_size == NULL
+            ? CKR_ARGUMENTS_BAD
+            : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
+
+    return rv == CKR_OK ? wrap(session, &opened, wrapping_key, key, wrapped, wrapped_size) : rv;
+}
+
+/* ---- C_UnwrapKeyAuthenticated ---- */
+
+static CKR_RESULT unwrap(struct session *session, const struct mechanism *mechanism,
+                         const CK_ATTRIBUTE *list, CK_ULONG count, struct unwrapping *what)
+{
+    struct bytes wrapped = what->wrapped;
+    MEMORY_SCOPED uint8_t *both = NULL;
+
+    if (wrapped.size > WRAPPED_SIZE_MAX) {
+        return CKR_WRAPPED_KEY_LEN_RANGE;
+    }
+    both = malloc(wrapped.size + tag_size(mechanism));
+    if (both == NULL) {
+        return CKR_HOST_MEMORY;
+    }
+    memcpy(both, wrapped.base, wrapped.size);
+    memcpy(both + wrapped.size, mechanism->aead.tag, tag_size(mechanism));
+    what->wrapped = (struct bytes){both, wrapped.size + tag_size(mechanism)};
+    return unwrap_with(session, mechanism, list, count, what);
+}
+
+CK_RV impl_C_UnwrapKeyAuthenticated(struct session *session, CK_MECHANISM_PTR mechanism,
+                                    CK_OBJECT_HANDLE unwrapping_key, CK_BYTE_PTR wrapped,
+                                    CK_ULONG wrapped_size, CK_ATTRIBUTE_PTR list, CK_ULONG count,
+                                    CK_BYTE_PTR aad, CK_ULONG aad_size, CK_OBJECT_HANDLE_PTR key)
+{
+    struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
+    SCOPED(mechanism_close) struct mechanism opened = {0};
+    CK_RV rv =
+        wrapped == NULL || key == NULL
+            ? CKR_ARGUMENTS_BAD
+            : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
+
+    return rv == CKR_OK ? unwrap(session, &opened, list, count, &what) : rv;
 }
