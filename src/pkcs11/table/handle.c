@@ -47,28 +47,33 @@ static QH_RESULT grow(struct handle_table *table)
     return QH_OK;
 }
 
-QH_RESULT handle_add(struct handle_table *table, struct handle_item *item)
+QH_RESULT handle_insert(struct handle_table *table, struct handle_item *item)
 {
     struct handle_item **bucket;
 
+    if (table->count >= table->bucket_count && grow(table) != QH_OK) {
+        return QH_ENOMEM;
+    }
+    bucket = bucket_of(table, item->handle);
+    item->next = *bucket;
+    *bucket = item;
+    table->count++;
+    return QH_OK;
+}
+
+QH_RESULT handle_add(struct handle_table *table, struct handle_item *item)
+{
     if (table->count >= table->count_max) {
         return explain_limit(NULL,
                              "the process has %zu handles of this kind, which is the limit: close "
                              "sessions that it no longer needs",
                              (size_t)table->count_max);
     }
-    if (table->count >= table->bucket_count && grow(table) != QH_OK) {
-        return QH_ENOMEM;
-    }
     do {
         table->last = table->last < HANDLE_LAST ? table->last + 1 : 1;
     } while (handle_find(table, table->last) != NULL);
     item->handle = table->last;
-    bucket = bucket_of(table, item->handle);
-    item->next = *bucket;
-    *bucket = item;
-    table->count++;
-    return QH_OK;
+    return handle_insert(table, item);
 }
 
 struct handle_item *handle_find(const struct handle_table *table, uint64_t handle)

@@ -34,6 +34,9 @@ void handle_table_close(struct handle_table *table);
 /* Give @item a handle, which is never 0.
  * Errors: QH_ELIMIT, QH_ENOMEM. */
 QH_RESULT handle_add(struct handle_table *table, struct handle_item *item);
+/* Add @item under the number that it has. Other items may have the same number, and then come after
+ * the result of handle_find() in their bucket. Errors: QH_ENOMEM. */
+QH_RESULT handle_insert(struct handle_table *table, struct handle_item *item);
 /* NULL if there is none. */
 struct handle_item *handle_find(const struct handle_table *table, uint64_t handle);
 void handle_remove(struct handle_table *table, struct handle_item *item);

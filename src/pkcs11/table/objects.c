@@ -6,8 +6,6 @@
 
 #include "base/os/fork.h"
 
-#define BUCKETS_FIRST 64u
-
 /* ---- what was last read of an object ---- */
 
 static struct objects_value *value_new(struct quadhsm_object *object, uint64_t now_ms)
@@ -96,76 +94,26 @@ static void list_remove(struct objects_list *list, struct objects_entry *entry)
 
 /* ---- token objects by id ---- */
 
-static struct objects_entry **bucket_of(const struct objects *objects, const uint8_t *id)
+/* Ids are random, so their first bytes serve as the hash. */
+static uint64_t hash_of(const uint8_t *id)
 {
     uint64_t hash;
 
-    /* Ids are random, so their first bytes serve as the hash. */
     memcpy(&hash, id, sizeof hash);
-    return &objects->buckets[hash & (objects->bucket_count - 1)];
+    return hash;
 }
 
 struct objects_entry *objects_find_id(struct objects *objects, uint64_t slot, const uint8_t *id)
 {
-    struct objects_entry *entry;
+    for (struct handle_item *at = handle_find(&objects->ids, hash_of(id)); at != NULL;
+         at = at->next) {
+        struct objects_entry *entry = (void *)((char *)at - offsetof(struct objects_entry, by_id));
 
-    if (objects->bucket_count == 0) {
-        return NULL;
-    }
-    entry = *bucket_of(objects, id);
-    while (entry != NULL && (entry->slot != slot || memcmp(entry->id, id, sizeof entry->id) != 0)) {
-        entry = entry->bucket_next;
-    }
-    return entry;
-}
-
-static QH_RESULT grow(struct objects *objects)
-{
-    struct objects larger = *objects;
-    struct objects_entry *entry;
-
-    larger.bucket_count = objects->bucket_count > 0 ? objects->bucket_count * 2 : BUCKETS_FIRST;
-    larger.buckets = calloc(larger.bucket_count, sizeof *larger.buckets);
-    if (larger.buckets == NULL) {
-        return QH_ENOMEM;
-    }
-    for (size_t i = 0; i < objects->bucket_count; i++) {
-        while ((entry = objects->buckets[i]) != NULL) {
-            struct objects_entry **bucket = bucket_of(&larger, entry->id);
-
-            objects->buckets[i] = entry->bucket_next;
-            entry->bucket_next = *bucket;
-            *bucket = entry;
+        if (entry->slot == slot && memcmp(entry->id, id, sizeof entry->id) == 0) {
+            return entry;
         }
     }
-    free(objects->buckets);
-    *objects = larger;
-    return QH_OK;
-}
-
-static QH_RESULT index_add(struct objects *objects, struct objects_entry *entry)
-{
-    struct objects_entry **bucket;
-
-    if (objects->token_count >= objects->bucket_count && grow(objects) != QH_OK) {
-        return QH_ENOMEM;
-    }
-    bucket = bucket_of(objects, entry->id);
-    entry->bucket_next = *bucket;
-    *bucket = entry;
-    objects->token_count++;
-    return QH_OK;
-}
-
-static void index_remove(struct objects *objects, struct objects_entry *entry)
-{
-    struct objects_entry **link = bucket_of(objects, entry->id);
-
-    while (*link != entry) {
-        link = &(*link)->bucket_next;
-    }
-    *link = entry->bucket_next;
-    objects->token_count--;
+    return NULL;
 }
 
 /* ---- the whole ---- */
@@ -187,7 +135,7 @@ void objects_close(struct objects *objects)
             objects_remove(objects, (struct objects_entry *)item);
         }
     }
-    free(objects->buckets);
+    handle_table_close(&objects->ids);
     handle_table_close(&objects->handles);
     objects_init(objects);
 }
@@ -252,6 +200,7 @@ static QH_RESULT entry_new(struct objects *objects, uint64_t slot, uint64_t sess
     entry->slot = slot;
     entry->session = session;
     memcpy(entry->id, id, sizeof entry->id);
+    entry->by_id.handle = hash_of(id);
     err = handle_add(&objects->handles, &entry->item);
     if (err != QH_OK) {
         free(entry);
@@ -259,7 +208,7 @@ static QH_RESULT entry_new(struct objects *objects, uint64_t slot, uint64_t sess
     }
     if (session != 0) {
         list_append(&objects->session, entry);
-    } else if (index_add(objects, entry) != QH_OK) {
+    } else if (handle_insert(&objects->ids, &entry->by_id) != QH_OK) {
         handle_remove(&objects->handles, &entry->item);
         free(entry);
         return QH_ENOMEM;
@@ -311,7 +260,7 @@ void objects_remove(struct objects *objects, struct objects_entry *entry)
     if (entry->session != 0) {
         list_remove(&objects->session, entry);
     } else {
-        index_remove(objects, entry);
+        handle_remove(&objects->ids, &entry->by_id);
         objects_forget(objects, entry);
     }
     handle_remove(&objects->handles, &entry->item);

@@ -36,8 +36,8 @@ struct objects_entry {
     uint64_t session; /* the session that a session object belongs to; 0 for a token object */
     uint8_t id[QUADHSM_OBJECT_ID_SIZE];
     bool is_private;
-    struct objects_value *value;       /* NULL: dropped */
-    struct objects_entry *bucket_next; /* by id */
+    struct objects_value *value; /* NULL: dropped */
+    struct handle_item by_id;    /* only of a token object */
     struct objects_entry *older, *newer;
 };
 
@@ -58,8 +58,7 @@ struct objects_reading {
 
 struct objects {
     struct handle_table handles;
-    struct objects_entry **buckets;
-    size_t bucket_count, token_count;
+    struct handle_table ids;     /* token objects, by a hash of their id */
     struct objects_list kept;    /* token objects with a value */
     struct objects_list session; /* session objects */
     struct objects_reading reading;
