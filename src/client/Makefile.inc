@@ -2,7 +2,7 @@
 noinst_LTLIBRARIES += libqh-client.la
 libqh_client_la_SOURCES = \
 	src/client/quadhsm.h src/client/quadhsm_constants.h \
-	src/client/api/attribute.c \
+	src/client/api/attribute.c src/client/api/attribute.h \
 	src/client/api/client.c src/client/api/client.h \
 	src/client/api/conditional.c src/client/api/conditional.h \
 	src/client/api/credential.c src/client/api/credential.h \

@@ -2,7 +2,6 @@
 noinst_LIBRARIES += libqh-gateway.a
 libqh_gateway_a_SOURCES = \
 	src/gateway/core/absence.h \
-	src/gateway/core/attribute.h \
 	src/gateway/core/chain.c src/gateway/core/chain.h \
 	src/gateway/core/gateway.h \
 	src/gateway/core/identity.c src/gateway/core/identity.h \

@@ -78,7 +78,7 @@ static CKR_RESULT find_keys(struct session *session, struct mechanism *mechanism
     rv = access_object(session, mechanism->other_key, ABOUT_KEY, false, &what->other_key);
     if (rv == CKR_OK) {
         mechanism->params.hkdf_salt_key = what->other_key->object;
-        rv = objects_number(what->other_key->object, CKA_CLASS, CKO_DATA) == CKO_SECRET_KEY
+        rv = attribute_number(what->other_key->object, CKA_CLASS, CKO_DATA) == CKO_SECRET_KEY
                  ? CKR_OK
                  : CKR_KEY_HANDLE_INVALID;
     }

@@ -105,7 +105,7 @@ CK_RV impl_C_DigestKey(struct session *session, CK_OBJECT_HANDLE key)
     if (rv != CKR_OK) {
         return rv;
     }
-    if (objects_number(value->object, CKA_CLASS, CKO_DATA) == CKO_SECRET_KEY) {
+    if (attribute_number(value->object, CKA_CLASS, CKO_DATA) == CKO_SECRET_KEY) {
         secret = quadhsm_object_attribute(value->object, CKA_VALUE);
     }
     rv = secret != NULL ? digest_update(session, (struct bytes){secret->value, secret->size})

@@ -123,8 +123,8 @@ static bool is_omitted(const struct quadhsm_object *object)
     if (!cluster_current()->rsa_and_ec_only) {
         return false;
     }
-    object_class = objects_number(object, CKA_CLASS, CKO_DATA);
-    type = objects_number(object, CKA_KEY_TYPE, CKK_RSA);
+    object_class = attribute_number(object, CKA_CLASS, CKO_DATA);
+    type = attribute_number(object, CKA_KEY_TYPE, CKK_RSA);
     return object_class != CKO_SECRET_KEY && type != CKK_RSA && type != CKK_EC;
 }
 

@@ -241,8 +241,8 @@ static bool salt_fits(const struct quadhsm_mechanism *params, const struct quadh
 CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
                           const struct quadhsm_object *key)
 {
-    uint64_t object_class = objects_number(key, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
-    uint64_t key_type = objects_number(key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+    uint64_t object_class = attribute_number(key, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
+    uint64_t key_type = attribute_number(key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     CK_RV rv;
 
     if (object_class != CKO_SECRET_KEY && object_class != CKO_PRIVATE_KEY &&

@@ -214,7 +214,7 @@ void operation_free_list(struct operation *list)
 static void prepare(struct operation *operation)
 {
     const struct quadhsm_object *key = operation->key->object;
-    bool is_public = objects_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY;
+    bool is_public = attribute_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY;
 
     operation->can_split =
         mechanism_split(&operation->mechanism, &operation->plain) &&
@@ -512,7 +512,7 @@ CKR_RESULT operation_use(struct session *session, struct operation *operation,
     if (size > operation_size_max(operation)) {
         return too_long(operation);
     }
-    if (objects_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY) {
+    if (attribute_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY) {
         return use_here(session, operation, params, (struct bytes){data, size}, out, room,
                         ret_size);
     }

@@ -5,14 +5,6 @@
 
 #include "base/os/fork.h"
 
-static struct bytes attribute_bytes(const struct quadhsm_object *object, CK_ATTRIBUTE_TYPE type)
-{
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-
-    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
-                             : (struct bytes){NULL, 0};
-}
-
 /* Build the key from its components, which every RSA and EC public key has. */
 static QH_RESULT import(const struct quadhsm_object *object, CK_KEY_TYPE type,
                         struct key_public *ret_public)
@@ -33,7 +25,7 @@ static QH_RESULT import(const struct quadhsm_object *object, CK_KEY_TYPE type,
 static QH_RESULT open_key(const struct quadhsm_object *object, struct key **ret_key)
 {
     CK_KEY_TYPE type =
-        (CK_KEY_TYPE)objects_number(object, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+        (CK_KEY_TYPE)attribute_number(object, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     struct key_public public = {.block = NULL};
     enum qh_err err;
 

@@ -51,7 +51,7 @@ static CKR_RESULT verify_finish(struct session *session, struct operation *opera
     if (rv != CKR_OK) {
         return rv;
     }
-    if (objects_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY &&
+    if (attribute_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY &&
         verify_here(session, operation, &input, signature, &rv)) {
         return rv;
     }

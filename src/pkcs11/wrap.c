@@ -78,7 +78,7 @@ static CKR_RESULT wrap_in_cluster(struct session *session, const struct mechanis
 static CKR_RESULT check_key(const struct objects_value *wrapping, const struct objects_value *key)
 {
     const struct quadhsm_object *object = key->object;
-    uint64_t object_class = objects_number(object, CKA_CLASS, CKO_DATA);
+    uint64_t object_class = attribute_number(object, CKA_CLASS, CKO_DATA);
 
     if (object_class == CKO_PUBLIC_KEY) {
         return CKR_KEY_NOT_WRAPPABLE;

@@ -282,7 +282,7 @@ static int check_not_back(const struct zeroizing *zeroizing)
             err = quadhsm_read(zeroizing->token, object->other_id, &live);
         }
         if (err == QUADHSM_OK) {
-            const char *detail = explain_back(attrlist_bytes_of(live, CKA_LABEL));
+            const char *detail = explain_back(attribute_bytes(live, CKA_LABEL));
 
             quadhsm_object_free(live);
             return output_fail(&zeroizing->cli->output, QH_EREFUSED, detail, "zeroizing key %s",

@@ -31,7 +31,7 @@ static int choose(struct destroying *destroying)
     int status = keyfind_check_label(cli, destroying->key.token, destroying->key.name, found);
 
     if (status == EXIT_DONE && found->head != NULL) {
-        struct bytes name = attrlist_bytes_of(found->head, CKA_QUADHSM_NAME);
+        struct bytes name = attribute_bytes(found->head, CKA_QUADHSM_NAME);
 
         (void)snprintf(destroying->name, sizeof destroying->name, "%.*s", (int)name.size,
                        (const char *)name.base);

@@ -106,7 +106,7 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
     struct quadhsm_mechanism mechanism = transfer_mechanism(hash);
     const char *path = options_text(&cli->options, "out");
     MEMORY_SCOPED uint8_t *wrapped = malloc(WRAPPED_SIZE_MAX);
-    uint64_t type = attrlist_number_of(wrapping, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+    uint64_t type = attribute_number(wrapping, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     size_t size = 0;
     int status;
     int err = QUADHSM_ENOMEM;
@@ -180,7 +180,7 @@ static int export_public(struct cli *cli, const struct keyfind *keys)
     if (key == NULL) {
         return EXIT_FAILED;
     }
-    spki = attrlist_bytes_of(key, CKA_PUBLIC_KEY_INFO);
+    spki = attribute_bytes(key, CKA_PUBLIC_KEY_INFO);
     status = spki.size > 0 ? outfile_write_public(cli, spki)
                            : output_fail(&cli->output, QH_ENOTFOUND,
                                          "it was made without its CKA_PUBLIC_KEY_INFO",

@@ -276,14 +276,14 @@ static int look_around(struct import *import, const struct keyfile_certificate *
     char other[2 * QUADHSM_OBJECT_ID_SIZE + 1];
 
     for (size_t i = 0; i < found.count && status == EXIT_DONE && !fits; i++) {
-        struct bytes its = attrlist_bytes_of(found.list[i], CKA_ID);
+        struct bytes its = attribute_bytes(found.list[i], CKA_ID);
         OBJECTS_SCOPED struct objects keys = {0};
 
         status = keyfind_query(importer->cli, importer->token,
                                ATTRLIST(quadhsm_bytes(CKA_ID, its.base, its.size)), import->label,
                                &keys);
         for (size_t k = 0; k < keys.count && !fits; k++) {
-            fits = key_id(attrlist_bytes_of(keys.list[k], CKA_PUBLIC_KEY_INFO), hash) == QH_OK &&
+            fits = key_id(attribute_bytes(keys.list[k], CKA_PUBLIC_KEY_INFO), hash) == QH_OK &&
                    memcmp(hash, certificate->id, sizeof(hash)) == 0;
         }
         if (fits && id->size == 0 && its.size > 0 && its.size <= sizeof(id->bytes)) {
@@ -300,7 +300,7 @@ static int look_around(struct import *import, const struct keyfile_certificate *
     }
     for (size_t i = 0; i < found.count && *own; i++) {
         if (attrlist_class_is(found.list[i], CKO_CERTIFICATE) &&
-            bytes_compare(attrlist_bytes_of(found.list[i], CKA_VALUE), certificate->value) != 0) {
+            bytes_compare(attribute_bytes(found.list[i], CKA_VALUE), certificate->value) != 0) {
             cli_hex(found.list[i]->id, QUADHSM_OBJECT_ID_SIZE, other, sizeof(other));
             (void)fprintf(importer->cli->output.err,
                           "quadhsm: warning: %s has another certificate, and applications may get "

@@ -40,9 +40,8 @@ void importer_describe(const struct importer *importer, uint64_t object_class, u
 /* A secret key without a check value cannot be compared, so it counts as another key. */
 static bool is_same(const struct quadhsm_object *object, const struct attrlist *identity)
 {
-    return keyfind_agrees(object, identity) &&
-           (!attrlist_class_is(object, CKO_SECRET_KEY) ||
-            attrlist_bytes_of(object, CKA_CHECK_VALUE).size > 0);
+    return keyfind_agrees(object, identity) && (!attrlist_class_is(object, CKO_SECRET_KEY) ||
+                                                attribute_bytes(object, CKA_CHECK_VALUE).size > 0);
 }
 
 int importer_look(const struct importer *importer, enum importer_place place,
@@ -101,7 +100,7 @@ int importer_warn_label(const struct importer *importer, const struct attrlist *
         keyfind_query(importer->cli, importer->token, &query, "keys with the same label", &found);
     for (size_t i = 0; i < found.count; i++) {
         if (name.size == 0 ||
-            bytes_compare(attrlist_bytes_of(found.list[i], CKA_QUADHSM_NAME), name) != 0) {
+            bytes_compare(attribute_bytes(found.list[i], CKA_QUADHSM_NAME), name) != 0) {
             (void)fprintf(importer->cli->output.err,
                           "quadhsm: warning: another key has the label %s, and an application that "
                           "asks for it may get either; name them by id, or destroy one\n",

@@ -27,12 +27,12 @@ const struct option_spec keynames_set_options[] = {
 
 static uint64_t number_of(const struct quadhsm_object *object, uint64_t type)
 {
-    return attrlist_number_of(object, type, 0);
+    return attribute_number(object, type, 0);
 }
 
 static void name_of(const struct quadhsm_object *object, char ret_name[NAME_ROOM])
 {
-    struct bytes name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
+    struct bytes name = attribute_bytes(object, CKA_QUADHSM_NAME);
 
     output_safe((const char *)name.base, name.size, ret_name, NAME_ROOM);
 }
@@ -277,7 +277,7 @@ int keynames_run_versions(struct cli *cli)
 /* An application may have given the public half another label than its key, or none. */
 static int name_pair(const struct usekey *key, const char *name, struct quadhsm_object **ret_head)
 {
-    struct bytes info = attrlist_bytes_of(key->hidden, CKA_PUBLIC_KEY_INFO);
+    struct bytes info = attribute_bytes(key->hidden, CKA_PUBLIC_KEY_INFO);
     const struct quadhsm_object *public = key->public;
     struct attrlist query = {.count = 0};
     OBJECTS_SCOPED struct objects found = {0};
@@ -286,14 +286,13 @@ static int name_pair(const struct usekey *key, const char *name, struct quadhsm_
     if (public == NULL && info.size > 0) {
         attrlist_add_number(&query, CKA_CLASS, CKO_PUBLIC_KEY);
         attrlist_add_flag(&query, CKA_MODIFIABLE, true);
-        attrlist_add_bytes(&query, CKA_ID, attrlist_bytes_of(key->hidden, CKA_ID));
+        attrlist_add_bytes(&query, CKA_ID, attribute_bytes(key->hidden, CKA_ID));
         attrlist_add_bytes(&query, CKA_PUBLIC_KEY_INFO, info);
         err = quadhsm_find(key->token, query.list, query.count, KEYREF_KEYS_MAX, &found.list,
                            &found.count);
     }
     for (size_t i = 0; public == NULL && i < found.count; i++) {
-        public =
-            attrlist_bytes_of(found.list[i], CKA_QUADHSM_NAME).size == 0 ? found.list[i] : NULL;
+        public = attribute_bytes(found.list[i], CKA_QUADHSM_NAME).size == 0 ? found.list[i] : NULL;
     }
     if (err == QUADHSM_OK) {
         err = quadhsm_name_key(key->token, key->hidden, public, name, ret_head);
@@ -337,8 +336,8 @@ int keynames_run_name(struct cli *cli)
 /* A small gap can also come from rotations by others, so only the margin counts as skipped. */
 static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t version)
 {
-    uint64_t highest = attrlist_number_of(before, CKA_QUADHSM_HIGHEST_VERSION,
-                                          number_of(before, CKA_QUADHSM_VERSION));
+    uint64_t highest = attribute_number(before, CKA_QUADHSM_HIGHEST_VERSION,
+                                        number_of(before, CKA_QUADHSM_VERSION));
 
     return version > highest + KEY_NAME_MARGIN ? version - highest - 1 : 0;
 }

@@ -48,7 +48,7 @@ static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_
                                         : cli_fail(key->cli, err, "changing key %s", key->name);
     }
     if (type == CKA_QUADHSM_DISABLED ? quadhsm_object_flag(object, type) != (value != 0)
-                                     : attrlist_number_of(object, CKA_QUADHSM_STATE, 0) < value) {
+                                     : attribute_number(object, CKA_QUADHSM_STATE, 0) < value) {
         status = change_object(key, object, type, value);
     }
     return status;
@@ -94,7 +94,7 @@ static bool is_label_of_name(const struct usekey *key)
 
 static void warn_if_still_disabled(const struct usekey *key)
 {
-    struct bytes name = attrlist_bytes_of(key->found.head, CKA_QUADHSM_NAME);
+    struct bytes name = attribute_bytes(key->found.head, CKA_QUADHSM_NAME);
     const struct quadhsm_attribute wanted[] = {
         quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size),
         quadhsm_flag(CKA_QUADHSM_DISABLED, true)};
@@ -170,7 +170,7 @@ int keystate_run_enable(struct cli *cli)
 
 static int change_state(struct usekey *key, uint64_t state)
 {
-    uint64_t now = attrlist_number_of(key->first, CKA_QUADHSM_STATE, QUADHSM_ACTIVE);
+    uint64_t now = attribute_number(key->first, CKA_QUADHSM_STATE, QUADHSM_ACTIVE);
     int status = EXIT_DONE;
 
     if (state < now) {

@@ -73,11 +73,10 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, co
                         bool made)
 {
     const char *path = options_text(&cli->options, "out");
-    unsigned bits = material_bits(attrlist_bytes_of(object, CKA_MODULUS));
+    unsigned bits = material_bits(attribute_bytes(object, CKA_MODULUS));
     struct key_public public = {.block = NULL};
-    enum qh_err err =
-        key_import_rsa_public(attrlist_bytes_of(object, CKA_MODULUS),
-                              attrlist_bytes_of(object, CKA_PUBLIC_EXPONENT), &public);
+    enum qh_err err = key_import_rsa_public(attribute_bytes(object, CKA_MODULUS),
+                                            attribute_bytes(object, CKA_PUBLIC_EXPONENT), &public);
     int status = err == QH_OK ? outfile_write_public(cli, public.spki)
                               : output_fail(&cli->output, err, NULL, "writing the public key");
 
@@ -117,7 +116,7 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
                            "several private keys are called %s", label);
     }
     if (!quadhsm_object_flag(found.list[0], CKA_UNWRAP) ||
-        attrlist_bytes_of(found.list[0], CKA_MODULUS).size == 0) {
+        attribute_bytes(found.list[0], CKA_MODULUS).size == 0) {
         return output_fail(&cli->output, QH_EKEYUSE,
                            "it is not an RSA key that may unwrap; name another with --label",
                            "key %s", label);
@@ -176,7 +175,7 @@ static const struct wrapped_type *read_type(struct cli *cli)
 static void add_public_value(const struct quadhsm_object *private, struct attrlist *template)
 {
     const struct pq_set *set = parameter_set_of(private);
-    struct bytes spki = attrlist_bytes_of(private, CKA_PUBLIC_KEY_INFO);
+    struct bytes spki = attribute_bytes(private, CKA_PUBLIC_KEY_INFO);
 
     if (set != NULL && spki.size > set->public_size) {
         attrlist_add_number(template, CKA_PARAMETER_SET, set->number);
@@ -193,12 +192,12 @@ static int create_public(struct importer *importer, const struct quadhsm_object 
     struct attrlist template = {.count = 0};
     struct attrlist identity = {.count = 0};
     struct quadhsm_object *object = NULL;
-    uint64_t key_type = attrlist_number_of(private, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+    uint64_t key_type = attribute_number(private, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     int status;
 
     attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
     for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
-        struct bytes value = attrlist_bytes_of(private, same[i]);
+        struct bytes value = attribute_bytes(private, same[i]);
 
         if (value.size > 0) {
             attrlist_add_bytes(&template, same[i], value);
@@ -209,9 +208,9 @@ static int create_public(struct importer *importer, const struct quadhsm_object 
     keyplan_add_protection(&template, CKO_PUBLIC_KEY, false);
     keyplan_add_uses(&template, CKO_PUBLIC_KEY, key_type,
                      options_flag(&importer->cli->options, "sign-only"));
-    attrlist_add_bytes(&identity, CKA_ID, attrlist_bytes_of(private, CKA_ID));
+    attrlist_add_bytes(&identity, CKA_ID, attribute_bytes(private, CKA_ID));
     attrlist_add_bytes(&identity, CKA_PUBLIC_KEY_INFO,
-                       attrlist_bytes_of(private, CKA_PUBLIC_KEY_INFO));
+                       attribute_bytes(private, CKA_PUBLIC_KEY_INFO));
     status = importer_look(importer, IMPORTER_BY_LABEL, &template, &identity, &object);
     if (object != NULL) {
         importer_add(importer, object, false);
@@ -289,7 +288,7 @@ static int unwrap(const struct incoming *incoming, const struct attrlist *templa
 /* Take the id that certificates of @key have. Returns false if it cannot be computed. */
 static bool take_id(struct importer *importer, const struct quadhsm_object *key)
 {
-    if (key_id(attrlist_bytes_of(key, CKA_PUBLIC_KEY_INFO), importer->id.bytes) != QH_OK) {
+    if (key_id(attribute_bytes(key, CKA_PUBLIC_KEY_INFO), importer->id.bytes) != QH_OK) {
         return false;
     }
     importer->id.size = KEY_ID_SIZE;
@@ -317,11 +316,11 @@ static int look_inside(struct incoming *incoming)
             return fail_unwrap(importer, err);
         }
     }
-    if (trial == NULL || attrlist_bytes_of(trial, mark).size == 0) {
+    if (trial == NULL || attribute_bytes(trial, mark).size == 0) {
         return check_free(importer, incoming->type->object_class);
     }
     attrlist_add_number(&identity, CKA_KEY_TYPE, incoming->type->key_type);
-    attrlist_add_bytes(&identity, mark, attrlist_bytes_of(trial, mark));
+    attrlist_add_bytes(&identity, mark, attribute_bytes(trial, mark));
     status =
         importer_look(importer, cli_given(importer->cli, "id") ? IMPORTER_BY_ID : IMPORTER_BY_LABEL,
                       &template, &identity, &incoming->key);

@@ -171,7 +171,7 @@ static enum migrate_verdict agree(struct pair *pair, struct key *mine, struct by
     struct bytes point = raw_point(my_point);
     struct mech_params params = {.type = CKM_ECDH1_DERIVE,
                                  .kdf = CKD_NULL,
-                                 .public_data = attrlist_bytes_of(pair->ours, CKA_EC_POINT)};
+                                 .public_data = attribute_bytes(pair->ours, CKA_EC_POINT)};
     CK_ECDH1_DERIVE_PARAMS parameter = {.kdf = CKD_NULL,
                                         .ulPublicDataLen = point.size,
                                         .pPublicData = (CK_BYTE *)(uintptr_t)point.base};
@@ -193,7 +193,7 @@ static enum migrate_verdict by_agreement(struct pair *pair, const struct way *wa
     KEY_SCOPED struct key *mine = NULL;
     enum migrate_verdict verdict = VERDICT_NONE;
 
-    if (key_generate_ec(way->key_type, attrlist_bytes_of(pair->ours, CKA_EC_PARAMS), &private,
+    if (key_generate_ec(way->key_type, attribute_bytes(pair->ours, CKA_EC_PARAMS), &private,
                         &public) == QH_OK &&
         key_open(CKO_PRIVATE_KEY, way->key_type, cli_span(private), &mine) == QH_OK) {
         verdict = agree(pair, mine, public.ec_point);
@@ -216,7 +216,7 @@ static bool is_unfit(int error)
  * form. */
 static bool same_size(const struct pair *pair)
 {
-    uint64_t ours = attrlist_number_of(pair->ours, CKA_VALUE_LEN, 0);
+    uint64_t ours = attribute_number(pair->ours, CKA_VALUE_LEN, 0);
     CK_ULONG theirs = source_number(pair->source, pair->theirs, CKA_VALUE_LEN, 0);
 
     return theirs == 0 || ours == theirs;
@@ -247,7 +247,7 @@ static enum migrate_verdict by_both(struct pair *pair, const struct way *way)
  * for AES, because tokens compute the value of generic secrets in several ways. */
 static enum migrate_verdict by_check_value(const struct pair *pair)
 {
-    struct bytes ours = attrlist_bytes_of(pair->ours, CKA_CHECK_VALUE);
+    struct bytes ours = attribute_bytes(pair->ours, CKA_CHECK_VALUE);
     SECRET_SCOPED struct secret *value = NULL;
     enum migrate_verdict verdict;
 
@@ -342,9 +342,9 @@ int migrate_compare(const struct source *source, CK_OBJECT_HANDLE theirs,
     struct migrate_comparison result = {.verdict = VERDICT_NONE};
 
     randombytes_buf(data, sizeof(data));
-    pair.key_type = attrlist_number_of(ours, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+    pair.key_type = attribute_number(ours, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     if (!attrlist_class_is(ours, CKO_PRIVATE_KEY) ||
-        key_open(CKO_PUBLIC_KEY, pair.key_type, attrlist_bytes_of(ours, CKA_PUBLIC_KEY_INFO),
+        key_open(CKO_PUBLIC_KEY, pair.key_type, attribute_bytes(ours, CKA_PUBLIC_KEY_INFO),
                  &pair.public) == QH_OK) {
         result = compare(&pair);
         result.looser = pair.looser;

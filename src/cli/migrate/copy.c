@@ -304,7 +304,7 @@ static bool same_public(const struct copy *copy, const struct quadhsm_object *ou
 {
     struct key_public public = {.block = NULL};
     bool same = source_public(copy->source, copy->object, &public) == QH_OK &&
-                bytes_compare(public.spki, attrlist_bytes_of(ours, CKA_PUBLIC_KEY_INFO)) == 0;
+                bytes_compare(public.spki, attribute_bytes(ours, CKA_PUBLIC_KEY_INFO)) == 0;
 
     free(public.block);
     return same;
@@ -314,7 +314,7 @@ static bool same_public(const struct copy *copy, const struct quadhsm_object *ou
 static bool same_curve(const struct copy *copy, const struct quadhsm_object *object)
 {
     SECRET_SCOPED struct secret *params = NULL;
-    const char *here = keyplan_curve_name(attrlist_bytes_of(object, CKA_EC_PARAMS));
+    const char *here = keyplan_curve_name(attribute_bytes(object, CKA_EC_PARAMS));
     const char *there;
 
     if (here == NULL || source_read(copy->source, copy->object, CKA_EC_PARAMS, &params) != QH_OK ||
@@ -343,8 +343,7 @@ static void note_differences(struct copy *copy, const struct quadhsm_object *our
         struct bytes wanted = attrlist_value(&copy->template, copied[i].type);
         bool allows = copied[i].kind == FLAG || copied[i].kind == RIGHT;
 
-        if (wanted.size > 0 &&
-            bytes_compare(wanted, attrlist_bytes_of(ours, copied[i].type)) != 0) {
+        if (wanted.size > 0 && bytes_compare(wanted, attribute_bytes(ours, copied[i].type)) != 0) {
             looser |= allows ? wanted.base[0] == 0 : copied[i].kind == LIMIT;
             fewer |= copied[i].kind == FLAG && wanted.base[0] != 0;
         }
@@ -412,7 +411,7 @@ static int look(struct copy *copy)
         SECRET_SCOPED struct secret *id = NULL;
         bool itself = source_read(copy->source, copy->object, CKA_UNIQUE_ID, &id) == QH_OK &&
                       id != NULL &&
-                      bytes_compare(cli_span(id), attrlist_bytes_of(*same, CKA_UNIQUE_ID)) == 0;
+                      bytes_compare(cli_span(id), attribute_bytes(*same, CKA_UNIQUE_ID)) == 0;
 
         copy->item->warning = keyinfo_explain_extractable(*same, copy->migration->extractable);
         /* Each match counts for only one source object, so that duplicates are all copied. */

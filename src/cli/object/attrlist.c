@@ -68,32 +68,16 @@ const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint6
     return NULL;
 }
 
-static struct bytes value_of(const struct quadhsm_attribute *attribute)
-{
-    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
-                             : (struct bytes){NULL, 0};
-}
-
 struct bytes attrlist_value(const struct attrlist *list, uint64_t type)
 {
-    return value_of(attrlist_find(list, type));
-}
+    const struct quadhsm_attribute *found = attrlist_find(list, type);
 
-struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t type)
-{
-    return value_of(quadhsm_object_attribute(object, type));
-}
-
-uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise)
-{
-    uint64_t number;
-
-    return quadhsm_object_number(object, type, &number) ? number : otherwise;
+    return found != NULL ? (struct bytes){found->value, found->size} : (struct bytes){NULL, 0};
 }
 
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class)
 {
-    return attrlist_number_of(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION) == object_class;
+    return attribute_number(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION) == object_class;
 }
 
 void attrlist_object_cleanup(struct quadhsm_object **object)

@@ -4,7 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "client/quadhsm.h"
+#include "client/api/attribute.h"
 
 /* The struct points to the values, except numbers, which it contains. It must therefore not be
  * moved after the first number. All zero at first. */
@@ -38,8 +38,6 @@ struct bytes attrlist_value(const struct attrlist *list, uint64_t type);
 
 /* Read attributes of an object. If one is missing or has another type, the result is empty,
  * @otherwise or false. */
-struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t type);
-uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise);
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class);
 
 /* Frees the object on every way out of the variable's scope. */

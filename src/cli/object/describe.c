@@ -69,7 +69,7 @@ static void size_of(const struct quadhsm_object *object, uint64_t key_type, char
     if (set != NULL) {
         (void)snprintf(ret_text, room, "%s", set->name + strlen(key_type_name(key_type)) + 1);
     } else if (key_type == CKK_EC || key_type == CKK_EC_EDWARDS || key_type == CKK_EC_MONTGOMERY) {
-        struct bytes params = attrlist_bytes_of(object, CKA_EC_PARAMS);
+        struct bytes params = attribute_bytes(object, CKA_EC_PARAMS);
         const char *curve = keyplan_curve_name(params);
 
         (void)snprintf(ret_text, room, "%s",
@@ -129,13 +129,13 @@ void keyinfo_name(struct bytes label, struct bytes id, char ret_label[KEYINFO_TE
 
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
 {
-    uint64_t object_class = attrlist_number_of(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
+    uint64_t object_class = attribute_number(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
     bool key;
 
     *ret_info = (struct keyinfo){0};
     cli_hex(object->id, sizeof(object->id), ret_info->handle, sizeof(ret_info->handle));
-    keyinfo_name(attrlist_bytes_of(object, CKA_LABEL), attrlist_bytes_of(object, CKA_ID),
+    keyinfo_name(attribute_bytes(object, CKA_LABEL), attribute_bytes(object, CKA_ID),
                  ret_info->label, ret_info->id);
     key = quadhsm_object_number(object, CKA_KEY_TYPE, &key_type);
     (void)snprintf(ret_info->type, sizeof(ret_info->type), "%s%s",
@@ -143,7 +143,7 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
     size_of(object, key_type, ret_info->size, sizeof(ret_info->size));
     usage_of(object, ret_info->usage, sizeof(ret_info->usage));
     if (object_class == CKO_SECRET_KEY) {
-        hex_of(attrlist_bytes_of(object, CKA_CHECK_VALUE), ret_info->check_value,
+        hex_of(attribute_bytes(object, CKA_CHECK_VALUE), ret_info->check_value,
                sizeof(ret_info->check_value));
     }
     ret_info->extractable = quadhsm_object_flag(object, CKA_EXTRACTABLE);
@@ -191,7 +191,7 @@ static void word_tag(const struct quadhsm_tag *tag, struct tag_words *words)
 
 json_t *keyinfo_object_json(const struct quadhsm_object *object)
 {
-    struct bytes name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
+    struct bytes name = attribute_bytes(object, CKA_QUADHSM_NAME);
     json_t *json, *tags = json_array();
     struct tag_words words;
     struct quadhsm_tag tag;
@@ -229,7 +229,7 @@ json_t *keyinfo_object_json(const struct quadhsm_object *object)
 
 static void add_lifecycle(const struct quadhsm_object *object, struct table *table)
 {
-    struct bytes name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
+    struct bytes name = attribute_bytes(object, CKA_QUADHSM_NAME);
     char time[OUTPUT_TIME_ROOM];
     struct tag_words words;
     struct quadhsm_tag tag;

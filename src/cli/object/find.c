@@ -86,11 +86,11 @@ static void read_object(struct search *search)
 
 void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object)
 {
-    struct bytes series = attrlist_bytes_of(object, CKA_QUADHSM_SERIES);
+    struct bytes series = attribute_bytes(object, CKA_QUADHSM_SERIES);
 
     *ret_object = (struct keyref_object){.object_class = CK_UNAVAILABLE_INFORMATION,
-                                         .label = attrlist_bytes_of(object, CKA_LABEL),
-                                         .key_id = attrlist_bytes_of(object, CKA_ID)};
+                                         .label = attribute_bytes(object, CKA_LABEL),
+                                         .key_id = attribute_bytes(object, CKA_ID)};
     memcpy(ret_object->id, object->id, sizeof ret_object->id);
     (void)quadhsm_object_number(object, CKA_CLASS, &ret_object->object_class);
     ret_object->needs_officers = quadhsm_object_flag(object, CKA_QUADHSM_APPROVAL);
@@ -98,9 +98,9 @@ void keyfind_describe(const struct quadhsm_object *object, struct keyref_object 
                                !quadhsm_object_flag(object, CKA_DESTROYABLE);
     if (series.size > KEY_NAME_SERIES_SIZE) {
         memcpy(ret_object->series, series.base, KEY_NAME_SERIES_SIZE);
-        ret_object->name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
+        ret_object->name = attribute_bytes(object, CKA_QUADHSM_NAME);
         (void)quadhsm_object_number(object, CKA_QUADHSM_CREATED_AT, &ret_object->created_unix_s);
-        ret_object->version = (uint32_t)attrlist_number_of(object, CKA_QUADHSM_VERSION, 0);
+        ret_object->version = (uint32_t)attribute_number(object, CKA_QUADHSM_VERSION, 0);
     }
     if (series.size == KEY_NAME_SERIES_SIZE + 1) {
         ret_object->part = (enum key_name_part)series.base[KEY_NAME_SERIES_SIZE];
@@ -111,7 +111,7 @@ static const struct quadhsm_object *head_of(const struct keyfind *found, struct 
 {
     for (size_t i = 0; name.size > 0 && i < found->pool_count; i++) {
         if (attrlist_class_is(found->pool[i], CKO_DATA) &&
-            bytes_compare(attrlist_bytes_of(found->pool[i], CKA_QUADHSM_NAME), name) == 0) {
+            bytes_compare(attribute_bytes(found->pool[i], CKA_QUADHSM_NAME), name) == 0) {
             return found->pool[i];
         }
     }
@@ -335,7 +335,7 @@ int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
 static void warn_of_private(const struct cli *cli, struct quadhsm_token *token,
                             const struct quadhsm_object *public)
 {
-    const struct bytes id = attrlist_bytes_of(public, CKA_ID);
+    const struct bytes id = attribute_bytes(public, CKA_ID);
     const struct quadhsm_attribute wanted[] = {quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY),
                                                quadhsm_bytes(CKA_ID, id.base, id.size)};
     OBJECTS_SCOPED struct objects keys = {0};
@@ -393,7 +393,7 @@ bool keyfind_agrees(const struct quadhsm_object *object, const struct attrlist *
 
 static bool is_of(const struct quadhsm_object *object, unsigned classes)
 {
-    uint64_t object_class = attrlist_number_of(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
+    uint64_t object_class = attribute_number(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
 
     return (object_class == CKO_PUBLIC_KEY && (classes & KEYFIND_PUBLIC) != 0) ||
            (object_class == CKO_PRIVATE_KEY && (classes & KEYFIND_PRIVATE) != 0) ||
@@ -413,7 +413,7 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
                            "key %s", name);
     }
     if (found->count > 0 && attrlist_class_is(found->objects[0], CKO_DATA) &&
-        attrlist_bytes_of(found->objects[0], CKA_QUADHSM_NAME).size > 0) {
+        attribute_bytes(found->objects[0], CKA_QUADHSM_NAME).size > 0) {
         detail =
             "the newest version of this name is destroyed: make the next one with `quadhsm key "
             "rotate`, restore it with `quadhsm key undelete`, or name an older one as NAME:vN";

@@ -51,8 +51,8 @@ struct listing_name {
 /* Only a key with a state obeys its dates, which have the form YYYYMMDD. */
 static bool is_outside_dates(const struct quadhsm_object *object)
 {
-    struct bytes start = attrlist_bytes_of(object, CKA_START_DATE);
-    struct bytes end = attrlist_bytes_of(object, CKA_END_DATE);
+    struct bytes start = attribute_bytes(object, CKA_START_DATE);
+    struct bytes end = attribute_bytes(object, CKA_END_DATE);
     char day[OUTPUT_TIME_ROOM];
     struct bytes today;
 
@@ -87,7 +87,7 @@ static void pack_state(const struct quadhsm_object *object, struct listing_row *
 static QH_RESULT add_name(struct listing *listing, const struct quadhsm_object *head,
                           const struct listing_row *row)
 {
-    struct bytes text = attrlist_bytes_of(head, CKA_QUADHSM_NAME);
+    struct bytes text = attribute_bytes(head, CKA_QUADHSM_NAME);
     struct listing_name *name;
 
     if (!ARRAY_GROW(listing->names, listing->name_count)) {

@@ -50,8 +50,8 @@ static QH_RESULT open_public(struct transfer *transfer)
     struct key_public public = {.block = NULL};
     enum qh_err err;
 
-    transfer->modulus = attrlist_bytes_of(transfer->public, CKA_MODULUS);
-    transfer->exponent = attrlist_bytes_of(transfer->public, CKA_PUBLIC_EXPONENT);
+    transfer->modulus = attribute_bytes(transfer->public, CKA_MODULUS);
+    transfer->exponent = attribute_bytes(transfer->public, CKA_PUBLIC_EXPONENT);
     err = key_import_rsa_public(transfer->modulus, transfer->exponent, &public);
     if (err == QH_OK) {
         err = key_open(CKO_PUBLIC_KEY, CKK_RSA, public.spki, &transfer->key);

@@ -44,7 +44,7 @@ static int crypt_rsa(struct usekey *key, struct data_in *in, struct data_out *ou
     SECRET_SCOPED struct secret *data = NULL;
     SECRET_SCOPED struct secret *result = NULL;
     char invalid[DETAIL_ROOM];
-    uint64_t version = attrlist_number_of(key->object, CKA_QUADHSM_VERSION, 0);
+    uint64_t version = attribute_number(key->object, CKA_QUADHSM_VERSION, 0);
     size_t size = 0;
     int status = new_secret(key, (size_t)key->scheme.size_max + 1, &data);
 
@@ -131,7 +131,7 @@ static int gcm_update(struct message *message, size_t size, bool write)
  */
 static struct bytes id_of(const struct quadhsm_object *object)
 {
-    struct bytes id = attrlist_bytes_of(object, CKA_ID);
+    struct bytes id = attribute_bytes(object, CKA_ID);
 
     return id.size > 0 && id.size <= ENVELOPE_ID_SIZE_MAX
                ? id
@@ -143,7 +143,7 @@ static int wrap_content_key(struct message *message)
     SECRET_SCOPED struct secret *wrapped = NULL;
     struct envelope *envelope = &message->envelope;
     struct bytes id = id_of(message->key->object);
-    uint64_t wrapping_size = attrlist_number_of(message->key->object, CKA_VALUE_LEN, 0);
+    uint64_t wrapping_size = attribute_number(message->key->object, CKA_VALUE_LEN, 0);
     size_t size = 0;
     int status = new_secret(message->key, sizeof(envelope->wrapped), &wrapped);
 
@@ -241,7 +241,7 @@ static int status_of_reading(const struct message *message, enum qh_err err)
 static int choose_version(struct message *message)
 {
     struct usekey *key = message->key;
-    struct bytes name = attrlist_bytes_of(key->object, CKA_QUADHSM_NAME);
+    struct bytes name = attribute_bytes(key->object, CKA_QUADHSM_NAME);
     struct bytes wanted = {message->envelope.id, message->envelope.id_size};
     OBJECTS_SCOPED struct objects versions = {0};
     char text[KEY_NAME_SIZE_MAX + 1];

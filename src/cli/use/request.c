@@ -86,7 +86,7 @@ static int read_options(struct cli *cli, struct draft *draft)
 
 static int take_label(struct draft *draft)
 {
-    struct bytes label = attrlist_bytes_of(draft->key.object, CKA_LABEL);
+    struct bytes label = attribute_bytes(draft->key.object, CKA_LABEL);
 
     draft->subject = X509_NAME_new();
     if (draft->subject == NULL || label.size == 0 ||

@@ -93,7 +93,7 @@ const struct scheme_hash *scheme_hash_named(const char *name)
 /* In both kinds of lists, an empty list allows all mechanisms. */
 static bool key_allows(const struct quadhsm_object *key, CK_MECHANISM_TYPE type)
 {
-    struct bytes list = attrlist_bytes_of(key, CKA_ALLOWED_MECHANISMS);
+    struct bytes list = attribute_bytes(key, CKA_ALLOWED_MECHANISMS);
     struct bytes_reader reader;
 
     bytes_reader_init(&reader, list.base, list.size);
@@ -162,10 +162,10 @@ static unsigned bits_of(const struct quadhsm_object *key, CK_KEY_TYPE key_type)
     const struct curve *curve;
 
     if (key_type == CKK_RSA) {
-        return material_bits(attrlist_bytes_of(key, CKA_MODULUS));
+        return material_bits(attribute_bytes(key, CKA_MODULUS));
     }
     return curve_is_type(key_type) &&
-                   curve_find(key_type, attrlist_bytes_of(key, CKA_EC_PARAMS), &curve) == QH_OK
+                   curve_find(key_type, attribute_bytes(key, CKA_EC_PARAMS), &curve) == QH_OK
                ? curve->bits
                : 0;
 }
@@ -252,7 +252,7 @@ QH_RESULT scheme_choose(const struct scheme_wish *wish, struct scheme *ret_schem
                         char ret_detail[SCHEME_TEXT_ROOM])
 {
     CK_KEY_TYPE key_type =
-        (CK_KEY_TYPE)attrlist_number_of(wish->key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
+        (CK_KEY_TYPE)attribute_number(wish->key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     const struct use *use = uses;
     struct scheme best = {.key_type = key_type, .bits = bits_of(wish->key, key_type)};
     enum hurdle hurdle = find_best(wish, &best);

@@ -84,10 +84,10 @@ static bool is_key(const struct quadhsm_object *object)
 static bool is_pair(const struct quadhsm_object *private, const struct quadhsm_object *public)
 {
     uint64_t type =
-        attrlist_bytes_of(private, CKA_PUBLIC_KEY_INFO).size > 0 ? CKA_PUBLIC_KEY_INFO : CKA_ID;
+        attribute_bytes(private, CKA_PUBLIC_KEY_INFO).size > 0 ? CKA_PUBLIC_KEY_INFO : CKA_ID;
 
     return attrlist_class_is(private, CKO_PRIVATE_KEY) &&
-           bytes_compare(attrlist_bytes_of(private, type), attrlist_bytes_of(public, type)) == 0;
+           bytes_compare(attribute_bytes(private, type), attribute_bytes(public, type)) == 0;
 }
 
 /* Return the name to list for @object, or NULL if its private half stands for it. This is the id
@@ -95,7 +95,7 @@ static bool is_pair(const struct quadhsm_object *private, const struct quadhsm_o
 static const char *name_among(const struct keyfind *found, const struct quadhsm_object *object,
                               const struct keyinfo *info)
 {
-    struct bytes id = attrlist_bytes_of(object, CKA_ID);
+    struct bytes id = attribute_bytes(object, CKA_ID);
     bool has_half = false;
 
     if (id.size == 0 || id.size > KEYPLAN_ID_SIZE_MAX) {
@@ -105,7 +105,7 @@ static const char *name_among(const struct keyfind *found, const struct quadhsm_
         const struct quadhsm_object *other = found->objects[i];
 
         if (other == object || !is_key(other) ||
-            bytes_compare(attrlist_bytes_of(other, CKA_ID), id) != 0) {
+            bytes_compare(attribute_bytes(other, CKA_ID), id) != 0) {
             continue;
         }
         if (has_half || is_hidden(object) == is_hidden(other) ||
@@ -192,7 +192,7 @@ int usekey_public_info(const struct usekey *key, struct bytes *ret_der)
     if (attrlist_class_is(object, CKO_SECRET_KEY)) {
         return usekey_fail(key, QH_EKEYTYPE, "a secret key has no public half; name a key pair");
     }
-    *ret_der = attrlist_bytes_of(object, CKA_PUBLIC_KEY_INFO);
+    *ret_der = attribute_bytes(object, CKA_PUBLIC_KEY_INFO);
     return ret_der->size > 0 ? EXIT_DONE
                              : usekey_fail(key, QH_ENOTFOUND,
                                            "it was made without its CKA_PUBLIC_KEY_INFO; "
@@ -303,8 +303,8 @@ static int replace_missing_newest(struct usekey *key)
     if (key->use != CKF_DECRYPT || found->count != 1 || found->objects[0] != found->head) {
         return EXIT_DONE;
     }
-    status = keyfind_add_versions(
-        key->cli, key->token, attrlist_bytes_of(found->head, CKA_QUADHSM_NAME), key->name, found);
+    status = keyfind_add_versions(key->cli, key->token,
+                                  attribute_bytes(found->head, CKA_QUADHSM_NAME), key->name, found);
     for (size_t i = 0; status == EXIT_DONE && i < found->set.count; i++) {
         const struct keyref_object *part = &found->set.list[i];
 
@@ -482,7 +482,7 @@ static int verify(struct usekey *key, const struct use_source *source, struct bu
 static int fail_signature(const struct usekey *key)
 {
     char detail[DETAIL_ROOM];
-    uint64_t version = attrlist_number_of(key->object, CKA_QUADHSM_VERSION, 0);
+    uint64_t version = attribute_number(key->object, CKA_QUADHSM_VERSION, 0);
 
     (void)snprintf(detail, sizeof(detail), "it is not this key's signature of this data (%s)%s%s",
                    key->algorithm,

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/key_name.h"
-#include "gateway/core/attribute.h"
+#include "client/api/attribute.h"
 #include "client/api/latest.h"
 
 bool proxy_key_name(struct proxy_call *call, struct bytes part)

@@ -9,7 +9,7 @@
 #ifndef QH_GATEWAY_KMIP_MANAGED_H
 #define QH_GATEWAY_KMIP_MANAGED_H
 
-#include "gateway/core/attribute.h"
+#include "client/api/attribute.h"
 #include "gateway/kmip/attrs.h"
 
 #define MANAGED_ATTRS_MAX 256u       /* stored attributes of an object */

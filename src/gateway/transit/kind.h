@@ -7,7 +7,7 @@
 #ifndef QH_GATEWAY_TRANSIT_KIND_H
 #define QH_GATEWAY_TRANSIT_KIND_H
 
-#include "gateway/core/attribute.h"
+#include "client/api/attribute.h"
 #include "gateway/transit/call.h"
 
 #define KIND_HINTS_MAX 4096u

@@ -53,13 +53,6 @@ bool objects_flag(const struct quadhsm_object *object, uint64_t type, bool other
     return *(const uint8_t *)attribute->value != 0;
 }
 
-uint64_t objects_number(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise)
-{
-    uint64_t number;
-
-    return quadhsm_object_number(object, type, &number) ? number : otherwise;
-}
-
 /* ---- lists ---- */
 
 static void list_append(struct objects_list *list, struct objects_entry *entry)

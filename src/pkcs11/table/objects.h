@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/api/attribute.h"
 #include "client/api/verdict.h"
-#include "client/quadhsm.h"
 #include "crypto/key/key.h"
 #include "pkcs11/table/handle.h"
 
@@ -101,6 +101,5 @@ void objects_value_unref(struct objects_value *value); /* NULL is allowed */
 
 /* The value of an attribute such as CKA_PRIVATE, or @otherwise if the object does not have it. */
 bool objects_flag(const struct quadhsm_object *object, uint64_t type, bool otherwise);
-uint64_t objects_number(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise);
 
 #endif

@@ -1,6 +1,6 @@
 /* Reads the attributes of the library's objects. Pure. Thread: any. */
-#ifndef QH_GATEWAY_CORE_ATTRIBUTE_H
-#define QH_GATEWAY_CORE_ATTRIBUTE_H
+#ifndef QH_CLIENT_API_ATTRIBUTE_H
+#define QH_CLIENT_API_ATTRIBUTE_H
 
 #include "base/bytes.h"
 #include "client/quadhsm.h"
