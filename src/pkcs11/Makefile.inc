@@ -8,7 +8,7 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/client/ckr.c src/pkcs11/client/ckr.h \
 	src/pkcs11/client/cluster.c src/pkcs11/client/cluster.h \
 	src/pkcs11/derive.c \
-	src/pkcs11/digest.c src/pkcs11/digest.h \
+	src/pkcs11/digest.c \
 	src/pkcs11/encapsulate.c \
 	src/pkcs11/entry.c \
 	src/pkcs11/find.c src/pkcs11/find.h \

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "pkcs11/digest.h"
 #include "pkcs11/operation.h"
 #include "pkcs11/template.h"
 
@@ -313,10 +312,19 @@ static CKR_RESULT one_piece(struct session *session, struct operation *operation
     return operation->kind == OPERATION_ENCRYPT ? CKR_DATA_LEN_RANGE : CKR_ENCRYPTED_DATA_LEN_RANGE;
 }
 
-/* Encrypt or decrypt in one piece, a part, and the end. @kind is OPERATION_ENCRYPT or
- * OPERATION_DECRYPT. */
-static CKR_RESULT cipher_all(struct session *session, enum module_operation kind, struct bytes data,
-                             CK_BYTE *out, CK_ULONG *out_size)
+static CKR_RESULT after_parts(struct session *session, struct operation *operation,
+                              const struct output *output)
+{
+    struct bytes kept = {operation->data, operation->size};
+
+    return operation->can_chain ? chain_end(session, operation, output)
+                                : use_whole(session, operation, kept, output);
+}
+
+/* Encrypt or decrypt in one piece if @all, or else end after the last part. @kind is
+ * OPERATION_ENCRYPT or OPERATION_DECRYPT. */
+static CKR_RESULT cipher_end(struct session *session, enum module_operation kind, bool all,
+                             struct bytes data, CK_BYTE *out, CK_ULONG *out_size)
 {
     const struct output output = {out, out_size};
     struct operation *operation = operation_take(session, kind);
@@ -325,12 +333,13 @@ static CKR_RESULT cipher_all(struct session *session, enum module_operation kind
     if (operation == NULL) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    if (operation->in_parts) {
+    if (all && operation->in_parts) {
         operation_free(operation);
         return CKR_OPERATION_ACTIVE;
     }
     if (out_size != NULL && (data.base != NULL || data.size == 0)) {
-        rv = one_piece(session, operation, data, &output);
+        rv = all ? one_piece(session, operation, data, &output)
+                 : after_parts(session, operation, &output);
     }
     operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;
@@ -371,26 +380,6 @@ static CKR_RESULT cipher_update(struct session *session, enum module_operation k
     return rv;
 }
 
-static CKR_RESULT cipher_end(struct session *session, enum module_operation kind, CK_BYTE *out,
-                             CK_ULONG *out_size)
-{
-    const struct output output = {out, out_size};
-    struct operation *operation = operation_take(session, kind);
-    CK_RV rv = CKR_ARGUMENTS_BAD;
-
-    if (operation == NULL) {
-        return CKR_OPERATION_NOT_INITIALIZED;
-    }
-    if (out_size != NULL) {
-        rv = operation->can_chain
-                 ? chain_end(session, operation, &output)
-                 : use_whole(session, operation, (struct bytes){operation->data, operation->size},
-                             &output);
-    }
-    operation_finish(session, operation, operation_goes_on(rv, out));
-    return rv;
-}
-
 /* ---- encryption ---- */
 
 CK_RV impl_C_EncryptInit(struct session *session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
@@ -401,7 +390,7 @@ CK_RV impl_C_EncryptInit(struct session *session, CK_MECHANISM_PTR mechanism, CK
 CK_RV impl_C_Encrypt(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR out,
                      CK_ULONG_PTR out_size)
 {
-    return cipher_all(session, OPERATION_ENCRYPT, (struct bytes){data, size}, out, out_size);
+    return cipher_end(session, OPERATION_ENCRYPT, true, (struct bytes){data, size}, out, out_size);
 }
 
 CK_RV impl_C_EncryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
@@ -412,7 +401,7 @@ CK_RV impl_C_EncryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG s
 
 CK_RV impl_C_EncryptFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    return cipher_end(session, OPERATION_ENCRYPT, out, out_size);
+    return cipher_end(session, OPERATION_ENCRYPT, false, (struct bytes){NULL, 0}, out, out_size);
 }
 
 /* ---- decryption ---- */
@@ -425,7 +414,7 @@ CK_RV impl_C_DecryptInit(struct session *session, CK_MECHANISM_PTR mechanism, CK
 CK_RV impl_C_Decrypt(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR out,
                      CK_ULONG_PTR out_size)
 {
-    return cipher_all(session, OPERATION_DECRYPT, (struct bytes){data, size}, out, out_size);
+    return cipher_end(session, OPERATION_DECRYPT, true, (struct bytes){data, size}, out, out_size);
 }
 
 CK_RV impl_C_DecryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
@@ -436,7 +425,7 @@ CK_RV impl_C_DecryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG s
 
 CK_RV impl_C_DecryptFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    return cipher_end(session, OPERATION_DECRYPT, out, out_size);
+    return cipher_end(session, OPERATION_DECRYPT, false, (struct bytes){NULL, 0}, out, out_size);
 }
 
 /* ---- two operations at once ---- */
@@ -444,12 +433,6 @@ CK_RV impl_C_DecryptFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR
 /* C_DigestEncryptUpdate, C_DecryptDigestUpdate, C_SignEncryptUpdate and C_DecryptVerifyUpdate feed
  * a part to two operations at once. If the cipher gives no output because of an error, a size query
  * or a short buffer, the other operation gets no input. */
-
-static CKR_RESULT feed(struct session *session, enum module_operation kind, struct bytes plain)
-{
-    return kind == OPERATION_DIGEST ? digest_update(session, plain)
-                                    : operation_update(session, kind, plain);
-}
 
 static bool are_active(struct session *session, enum module_operation one,
                        enum module_operation other)
@@ -472,7 +455,7 @@ static CKR_RESULT encrypt_and(struct session *session, enum module_operation oth
     }
     rv = cipher_update(session, OPERATION_ENCRYPT, plain, out, out_size);
     if (rv == CKR_OK && out != NULL) {
-        rv = feed(session, other, buffer_bytes(copy));
+        rv = operation_update(session, other, buffer_bytes(copy));
     }
     if (copy.base != NULL) {
         sodium_memzero(copy.base, copy.size);
@@ -491,7 +474,7 @@ static CKR_RESULT decrypt_and(struct session *session, enum module_operation oth
     }
     rv = cipher_update(session, OPERATION_DECRYPT, data, out, out_size);
     if (rv == CKR_OK && out != NULL) {
-        rv = feed(session, other, (struct bytes){out, template_get_ulong(out_size)});
+        rv = operation_update(session, other, (struct bytes){out, template_get_ulong(out_size)});
     }
     return rv;
 }

@@ -5,21 +5,9 @@
 #include <string.h>
 
 #include "pkcs11/access.h"
-#include "pkcs11/digest.h"
 #include "pkcs11/table/digest_state.h"
 #include "pkcs11/operation.h"
 #include "pkcs11/template.h"
-
-static CKR_RESULT update(struct operation *operation, struct bytes data)
-{
-    if (data.base == NULL && data.size > 0) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    if (data.size == 0) {
-        return CKR_OK;
-    }
-    return ckr_from_error((int)mech_digest_update(operation->digest, data), ABOUT_CALL);
-}
 
 static CKR_RESULT final(struct operation *operation, CK_BYTE *out, CK_ULONG *out_size)
 {
@@ -52,26 +40,12 @@ static CKR_RESULT digest_end(struct session *session, bool all, struct bytes dat
     size = mech_digest_size(operation->mechanism.info->type);
     if (out_size != NULL && (data.base != NULL || data.size == 0) &&
         !operation_answer_size(out, out_size, size, size, &rv)) {
-        rv = update(operation, data);
+        rv = operation_feed(operation, data.base, data.size);
         if (rv == CKR_OK) {
             rv = final(operation, out, out_size);
         }
     }
     operation_finish(session, operation, operation_goes_on(rv, out));
-    return rv;
-}
-
-CK_RV digest_update(struct session *session, struct bytes data)
-{
-    struct operation *operation = operation_take(session, OPERATION_DIGEST);
-    CK_RV rv;
-
-    if (operation == NULL) {
-        return CKR_OPERATION_NOT_INITIALIZED;
-    }
-    operation->in_parts = true;
-    rv = update(operation, data);
-    operation_finish(session, operation, rv == CKR_OK);
     return rv;
 }
 
@@ -88,7 +62,7 @@ CK_RV impl_C_Digest(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK
 
 CK_RV impl_C_DigestUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
-    return digest_update(session, (struct bytes){data, size});
+    return operation_update(session, OPERATION_DIGEST, (struct bytes){data, size});
 }
 
 /* Only a key with a readable value can be hashed, because other keys never leave the cluster. */
@@ -108,7 +82,8 @@ CK_RV impl_C_DigestKey(struct session *session, CK_OBJECT_HANDLE key)
     if (attribute_number(value->object, CKA_CLASS, CKO_DATA) == CKO_SECRET_KEY) {
         secret = quadhsm_object_attribute(value->object, CKA_VALUE);
     }
-    rv = secret != NULL ? digest_update(session, (struct bytes){secret->value, secret->size})
+    rv = secret != NULL ? operation_update(session, OPERATION_DIGEST,
+                                           (struct bytes){secret->value, secret->size})
                         : CKR_KEY_INDIGESTIBLE;
     objects_value_unref(value);
     return rv;

@@ -92,10 +92,10 @@ size_t operation_size_max(const struct operation *operation);
  * the next one needs all of it.
  * Errors: CKR_DATA_LEN_RANGE, CKR_HOST_MEMORY, CKR_FUNCTION_FAILED. */
 CKR_RESULT operation_append(struct operation *operation, const void *data, size_t size);
-/* Like operation_append(), for signatures. Long data is hashed at once if the mechanism can be
- * split. */
+/* Like operation_append(), for signatures and digests. Long data is hashed at once if the mechanism
+ * can be split. */
 CKR_RESULT operation_feed(struct operation *operation, const void *data, size_t size);
-/* Feed a part to the session's signature or verification of @kind. An error ends the operation. */
+/* Feed a part to the session's signature, verification or digest. An error ends the operation. */
 CKR_RESULT operation_update(struct session *session, enum module_operation kind, struct bytes data);
 
 /* The input of a signature: all data with the mechanism itself, or the hash with the plain

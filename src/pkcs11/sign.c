@@ -4,6 +4,8 @@
 #include "pkcs11/operation.h"
 #include "pkcs11/template.h"
 
+static const CK_BYTE nothing[1];
+
 /* Sign @data, or the parts if @data is NULL. A query for the size and a buffer that is too small
  * leave the operation active (operation_goes_on()). */
 static CKR_RESULT sign_finish(struct session *session, struct operation *operation,
@@ -39,9 +41,9 @@ static CKR_RESULT sign_finish(struct session *session, struct operation *operati
     return access_failed(session, login, operation->key_handle, error, ABOUT_KEY);
 }
 
-/* For C_Sign and C_SignRecover. */
-static CKR_RESULT sign_all(struct session *session, enum module_operation kind, const CK_BYTE *data,
-                           CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size)
+/* @all means a single-part signature, which no part may precede. */
+static CKR_RESULT sign_end(struct session *session, enum module_operation kind, bool all,
+                           const CK_BYTE *data, CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size)
 {
     struct operation *operation = operation_take(session, kind);
     CK_RV rv = CKR_ARGUMENTS_BAD;
@@ -49,28 +51,13 @@ static CKR_RESULT sign_all(struct session *session, enum module_operation kind, 
     if (operation == NULL) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    if (operation->in_parts) {
+    if (all && operation->in_parts) {
         operation_free(operation);
         return CKR_OPERATION_ACTIVE;
     }
     if (out_size != NULL && (data != NULL || size == 0)) {
-        rv = sign_finish(session, operation, data != NULL ? data : (const CK_BYTE *)"", size, out,
+        rv = sign_finish(session, operation, all && data == NULL ? nothing : data, size, out,
                          out_size);
-    }
-    operation_finish(session, operation, operation_goes_on(rv, out));
-    return rv;
-}
-
-CK_RV impl_C_SignFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
-{
-    struct operation *operation = operation_take(session, OPERATION_SIGN);
-    CK_RV rv = CKR_ARGUMENTS_BAD;
-
-    if (operation == NULL) {
-        return CKR_OPERATION_NOT_INITIALIZED;
-    }
-    if (out_size != NULL) {
-        rv = sign_finish(session, operation, NULL, 0, out, out_size);
     }
     operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;
@@ -84,12 +71,17 @@ CK_RV impl_C_SignInit(struct session *session, CK_MECHANISM_PTR mechanism, CK_OB
 CK_RV impl_C_Sign(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
                   CK_ULONG_PTR signature_size)
 {
-    return sign_all(session, OPERATION_SIGN, data, size, signature, signature_size);
+    return sign_end(session, OPERATION_SIGN, true, data, size, signature, signature_size);
 }
 
 CK_RV impl_C_SignUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
     return operation_update(session, OPERATION_SIGN, (struct bytes){data, size});
+}
+
+CK_RV impl_C_SignFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
+{
+    return sign_end(session, OPERATION_SIGN, false, NULL, 0, out, out_size);
 }
 
 /* Signing is the same with and without recovery. */
@@ -102,7 +94,7 @@ CK_RV impl_C_SignRecoverInit(struct session *session, CK_MECHANISM_PTR mechanism
 CK_RV impl_C_SignRecover(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
                          CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
-    return sign_all(session, OPERATION_SIGN_RECOVER, data, size, signature, signature_size);
+    return sign_end(session, OPERATION_SIGN_RECOVER, true, data, size, signature, signature_size);
 }
 
 /* ---- messages ---- */
@@ -110,8 +102,6 @@ CK_RV impl_C_SignRecover(struct session *session, CK_BYTE_PTR data, CK_ULONG siz
 /* C_MessageSignInit, C_SignMessage, C_SignMessageBegin, C_SignMessageNext and C_MessageSignFinal
  * make a series of signatures with one key. No mechanism here has per-message parameters, so those
  * of C_MessageSignInit apply to all messages. */
-
-static const CK_BYTE nothing[1];
 
 CK_RV impl_C_MessageSignInit(struct session *session, CK_MECHANISM_PTR mechanism,
                              CK_OBJECT_HANDLE key)

@@ -5,6 +5,9 @@
 #include "pkcs11/operation.h"
 #include "pkcs11/publickey.h"
 
+static const CK_BYTE nothing[1];
+static const struct bytes none = {NULL, 0};
+
 /* Returns false if this machine's OpenSSL does not have the mechanism. A node then verifies. */
 static bool verify_here(struct session *session, struct operation *operation,
                         const struct operation_input *input, struct bytes signature, CK_RV *ret_rv)
@@ -60,16 +63,10 @@ static CKR_RESULT verify_finish(struct session *session, struct operation *opera
     return access_failed(session, login, operation->key_handle, error, ABOUT_KEY);
 }
 
-static struct bytes signature_of(const struct operation *operation, struct bytes given)
-{
-    return operation->kind == OPERATION_VERIFY_SIGNATURE ? buffer_bytes(operation->signature)
-                                                         : given;
-}
-
-/* Verify in one piece, or after the last part. @kind is OPERATION_VERIFY, or
+/* Verify in one piece if @all, or else after the last part. @kind is OPERATION_VERIFY, or
  * OPERATION_VERIFY_SIGNATURE, whose signature came at the beginning; @signature is then unused. */
-static CKR_RESULT verify_all(struct session *session, enum module_operation kind, struct bytes data,
-                             struct bytes signature)
+static CKR_RESULT verify_end(struct session *session, enum module_operation kind, bool all,
+                             struct bytes data, struct bytes signature)
 {
     struct operation *operation = operation_take(session, kind);
     CK_RV rv = CKR_ARGUMENTS_BAD;
@@ -77,31 +74,16 @@ static CKR_RESULT verify_all(struct session *session, enum module_operation kind
     if (operation == NULL) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    if (operation->in_parts) {
+    if (all && operation->in_parts) {
         operation_free(operation);
         return CKR_OPERATION_ACTIVE;
     }
-    signature = signature_of(operation, signature);
+    if (kind == OPERATION_VERIFY_SIGNATURE) {
+        signature = buffer_bytes(operation->signature);
+    }
     if (signature.base != NULL && (data.base != NULL || data.size == 0)) {
-        rv = verify_finish(session, operation, data.base != NULL ? data.base : (const uint8_t *)"",
+        rv = verify_finish(session, operation, all && data.base == NULL ? nothing : data.base,
                            data.size, signature);
-    }
-    operation_free(operation);
-    return rv;
-}
-
-static CKR_RESULT verify_end(struct session *session, enum module_operation kind,
-                             struct bytes signature)
-{
-    struct operation *operation = operation_take(session, kind);
-    CK_RV rv = CKR_ARGUMENTS_BAD;
-
-    if (operation == NULL) {
-        return CKR_OPERATION_NOT_INITIALIZED;
-    }
-    signature = signature_of(operation, signature);
-    if (signature.base != NULL) {
-        rv = verify_finish(session, operation, NULL, 0, signature);
     }
     operation_free(operation);
     return rv;
@@ -115,7 +97,7 @@ CK_RV impl_C_VerifyInit(struct session *session, CK_MECHANISM_PTR mechanism, CK_
 CK_RV impl_C_Verify(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
                     CK_ULONG signature_size)
 {
-    return verify_all(session, OPERATION_VERIFY, (struct bytes){data, size},
+    return verify_end(session, OPERATION_VERIFY, true, (struct bytes){data, size},
                       (struct bytes){signature, signature_size});
 }
 
@@ -126,12 +108,11 @@ CK_RV impl_C_VerifyUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG si
 
 CK_RV impl_C_VerifyFinal(struct session *session, CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
-    return verify_end(session, OPERATION_VERIFY, (struct bytes){signature, signature_size});
+    return verify_end(session, OPERATION_VERIFY, false, none,
+                      (struct bytes){signature, signature_size});
 }
 
 /* ---- the signature comes before the data ---- */
-
-static const struct bytes none = {NULL, 0};
 
 CK_RV impl_C_VerifySignatureInit(struct session *session, CK_MECHANISM_PTR mechanism,
                                  CK_OBJECT_HANDLE key, CK_BYTE_PTR signature,
@@ -143,7 +124,7 @@ CK_RV impl_C_VerifySignatureInit(struct session *session, CK_MECHANISM_PTR mecha
 
 CK_RV impl_C_VerifySignature(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
-    return verify_all(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size}, none);
+    return verify_end(session, OPERATION_VERIFY_SIGNATURE, true, (struct bytes){data, size}, none);
 }
 
 CK_RV impl_C_VerifySignatureUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
@@ -153,7 +134,7 @@ CK_RV impl_C_VerifySignatureUpdate(struct session *session, CK_BYTE_PTR data, CK
 
 CK_RV impl_C_VerifySignatureFinal(struct session *session)
 {
-    return verify_end(session, OPERATION_VERIFY_SIGNATURE, none);
+    return verify_end(session, OPERATION_VERIFY_SIGNATURE, false, none, none);
 }
 
 /* ---- messages ---- */
@@ -161,8 +142,6 @@ CK_RV impl_C_VerifySignatureFinal(struct session *session)
 /* C_MessageVerifyInit, C_VerifyMessage, C_VerifyMessageBegin, C_VerifyMessageNext and
  * C_MessageVerifyFinal verify a series of signatures with one key. A wrong signature ends only its
  * own message. */
-
-static const CK_BYTE nothing[1];
 
 CK_RV impl_C_MessageVerifyInit(struct session *session, CK_MECHANISM_PTR mechanism,
                                CK_OBJECT_HANDLE key)
