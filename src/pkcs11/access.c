@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/clock.h"
 #include "pkcs11/login.h"
 #include "pkcs11/profile.h"
 #include "pkcs11/search_cache.h"
@@ -107,7 +108,7 @@ static int read_object(const struct session *session, const struct ahead *ahead,
 {
     struct quadhsm_object **list = NULL;
     struct quadhsm_object *wanted = NULL;
-    uint64_t asked_ms = module_now_ms();
+    uint64_t asked_ms = clock_monotonic_ms();
     size_t count = 0;
     bool more;
 
@@ -146,7 +147,7 @@ static CKR_RESULT renew(const struct session *session, CK_OBJECT_HANDLE handle,
         quadhsm_object_free(object);
         value = objects_value_ref(entry->value);
     } else if (entry != NULL) {
-        value = objects_renew(module_objects(), entry, object, module_now_ms());
+        value = objects_renew(module_objects(), entry, object, clock_monotonic_ms());
         if (value != NULL) {
             objects_value_ref(value);
         }
@@ -240,7 +241,7 @@ static bool show_again(struct session *session, struct objects_value *value,
 
     if (value->is_copy && objects_flag(value->object, CKA_EXTRACTABLE, false) &&
         !objects_flag(value->object, CKA_SENSITIVE, true) &&
-        module_now_ms() - value->read_at_ms >= ACCESS_FRESH_MS && verdict_is_due(verdict)) {
+        clock_monotonic_ms() - value->read_at_ms >= ACCESS_FRESH_MS && verdict_is_due(verdict)) {
         ask_node(session, verdict, request_showing, &showing);
         busy = showing.shown == NULL && verdict_refusal(verdict) == QUADHSM_EBUSY;
     }
@@ -271,7 +272,7 @@ CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum 
         return CKR_USER_NOT_LOGGED_IN;
     }
     if (good && known.is_token && fresh) {
-        good = module_now_ms() - known.value->read_at_ms < ACCESS_FRESH_MS;
+        good = clock_monotonic_ms() - known.value->read_at_ms < ACCESS_FRESH_MS;
     }
     if (good && !known.is_token && fresh) {
         uint64_t sequence = known.value->sequence;
@@ -359,7 +360,7 @@ static CKR_RESULT add(struct session *session, struct quadhsm_object *object, bo
     /* A closed session has lost its session objects, and must not get a new one. */
     closed = session->closed && owner != 0;
     if (!closed) {
-        err = objects_put(module_objects(), session->slot->id, owner, object, module_now_ms(),
+        err = objects_put(module_objects(), session->slot->id, owner, object, clock_monotonic_ms(),
                           &handle);
     }
     if (!closed && err == QH_OK && owner != 0) {

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/cryptoki_search.h"
 #include "pkcs11/access.h"
 #include "pkcs11/client/cluster.h"
@@ -112,7 +113,7 @@ static QH_RESULT add_object(const struct slot *slot, struct quadhsm_object **pla
         return QH_OK;
     }
     *place = NULL;
-    return objects_put(module_objects(), slot->id, 0, object, module_now_ms(), ret_handle);
+    return objects_put(module_objects(), slot->id, 0, object, clock_monotonic_ms(), ret_handle);
 }
 
 /* libp11 0.4.12 discards all keys that it has found when it meets one of an unknown type. */
@@ -207,7 +208,7 @@ static CKR_RESULT find_token_objects(struct session *session, struct search *sea
                                    .slot = session->slot->id,
                                    .login = search->login,
                                    .revision = quadhsm_revision(module_client())};
-    uint64_t now_ms = module_now_ms();
+    uint64_t now_ms = clock_monotonic_ms();
     uint64_t until_ms = now_ms + (search->everything ? 0 : cluster_current()->search_cache_ms);
     CK_RV rv;
 

@@ -303,9 +303,7 @@ static size_t curve_signature_size(const struct quadhsm_object *key, CK_KEY_TYPE
 
 size_t mechanism_modulus_size(const struct quadhsm_object *key)
 {
-    const struct quadhsm_attribute *modulus = quadhsm_object_attribute(key, CKA_MODULUS);
-
-    return modulus != NULL ? modulus->size : 0;
+    return attribute_bytes(key, CKA_MODULUS).size;
 }
 
 size_t mechanism_signature_size(const struct mechanism *mechanism, const struct quadhsm_object *key)

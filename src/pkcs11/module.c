@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/explain.h"
 #include "base/os/fork.h"
 #include "base/os/thread.h"
 #include "base/shield.h"
@@ -27,9 +26,7 @@ static struct {
     unsigned calls;
     unsigned faults; /* shield_faults() at the last start */
     bool torn;       /* a start or stop was cut off, so the following may be half freed */
-    struct slot *slots[MODULE_SLOTS_MAX];
-    size_t slot_count;
-    uint64_t slots_read_at_ms;
+    struct slot_table slots;
     bool inherited; /* the slots come from the parent process */
     struct handle_table sessions;
     struct objects objects;
@@ -229,11 +226,6 @@ struct quadhsm *module_client(void)
     return cluster_current()->client;
 }
 
-uint64_t module_now_ms(void)
-{
-    return clock_monotonic_ms();
-}
-
 /* ---- under the lock ---- */
 
 struct objects *module_objects(void)
@@ -246,49 +238,9 @@ struct handle_table *module_sessions(void)
     return &module.sessions;
 }
 
-struct slot *module_slot(size_t index)
+struct slot_table *module_slots(void)
 {
-    return index < module.slot_count ? module.slots[index] : NULL;
-}
-
-size_t module_slot_count(void)
-{
-    return module.slot_count;
-}
-
-QH_RESULT module_add_slot(struct slot *slot)
-{
-    if (module.slot_count >= MODULE_SLOTS_MAX) {
-        return explain_limit(
-            NULL, "the module has at most %u slots: call C_Finalize to forget deleted partitions",
-            MODULE_SLOTS_MAX);
-    }
-    slot->index = module.slot_count;
-    module.slots[module.slot_count++] = slot;
-    return QH_OK;
-}
-
-static int compare_slots(const void *left, const void *right)
-{
-    const struct slot *const *a = left;
-    const struct slot *const *b = right;
-
-    return (*a)->position < (*b)->position ? -1 : (*a)->position > (*b)->position;
-}
-
-void module_sort_slots(void)
-{
-    qsort(module.slots, module.slot_count, sizeof module.slots[0], compare_slots);
-}
-
-uint64_t module_slots_read_at_ms(void)
-{
-    return module.slots_read_at_ms;
-}
-
-void module_set_slots_read_at_ms(uint64_t now_ms)
-{
-    module.slots_read_at_ms = now_ms;
+    return &module.slots;
 }
 
 bool module_close_session(struct session *session)
@@ -316,8 +268,8 @@ bool module_close_session(struct session *session)
  * login is saved for the child's C_Login (login_user.c). */
 static void keep_slots(void)
 {
-    for (size_t i = 0; i < module.slot_count; i++) {
-        struct slot *slot = module.slots[i];
+    for (size_t i = 0; i < module.slots.count; i++) {
+        struct slot *slot = module.slots.list[i];
 
         if (slot->role != QUADHSM_ROLE_NONE) {
             token_take_login(slot->token, &slot->kept);
@@ -331,20 +283,20 @@ static void keep_slots(void)
 
 static void free_slots(void)
 {
-    for (size_t i = 0; i < module.slot_count; i++) {
-        quadhsm_token_close(module.slots[i]->token);
-        sodium_memzero(module.slots[i], sizeof *module.slots[i]);
-        free(module.slots[i]);
+    for (size_t i = 0; i < module.slots.count; i++) {
+        quadhsm_token_close(module.slots.list[i]->token);
+        sodium_memzero(module.slots.list[i], sizeof *module.slots.list[i]);
+        free(module.slots.list[i]);
     }
-    module.slot_count = 0;
+    module.slots.count = 0;
 }
 
 static CKR_RESULT open_kept_slots(void)
 {
     int error = QUADHSM_OK;
 
-    for (size_t i = 0; i < module.slot_count && error == QUADHSM_OK; i++) {
-        struct slot *slot = module.slots[i];
+    for (size_t i = 0; i < module.slots.count && error == QUADHSM_OK; i++) {
+        struct slot *slot = module.slots.list[i];
 
         error = quadhsm_token_open(module_client(), slot->partition.id, &slot->token);
     }
@@ -377,11 +329,11 @@ static void release_everything(void)
     if (is_whole()) {
         free_tables();
     } else {
-        module.slot_count = 0;
+        module.slots.count = 0;
     }
     handle_table_init(&module.sessions, MODULE_SESSIONS_MAX);
     objects_init(&module.objects);
-    module.slots_read_at_ms = 0;
+    module.slots.read_at_ms = 0;
     module_lock();
     search_cache_clear();
     digest_state_clear();

@@ -55,6 +55,13 @@ struct slot {
     struct token_login kept;        /* the login of the parent process */
 };
 
+/* Slots are in the cluster's order. Those of deleted partitions come last. */
+struct slot_table {
+    struct slot *list[MODULE_SLOTS_MAX];
+    size_t count;
+    uint64_t read_at_ms; /* 0: never */
+};
+
 enum module_operation {
     OPERATION_SIGN,
     OPERATION_VERIFY,
@@ -113,19 +120,12 @@ bool module_wait_stopping(unsigned timeout_ms);
 
 /* ---- only during calls, between module_enter() and module_leave() ---- */
 struct quadhsm *module_client(void);
-uint64_t module_now_ms(void);
 
 /* ---- under the lock ---- */
 
 struct objects *module_objects(void);
 struct handle_table *module_sessions(void);
-/* Slots are in the cluster's order. Those of deleted partitions come last. */
-struct slot *module_slot(size_t index);
-size_t module_slot_count(void);
-QH_RESULT module_add_slot(struct slot *slot);
-void module_sort_slots(void);
-uint64_t module_slots_read_at_ms(void); /* 0: never */
-void module_set_slots_read_at_ms(uint64_t now_ms);
+struct slot_table *module_slots(void);
 
 /* Remove a session from its table and its slot. Its operations are freed when the last call leaves
  * it. Returns true if it was the slot's last session. */

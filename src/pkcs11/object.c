@@ -1,5 +1,6 @@
 /* C_CreateObject, C_CopyObject, C_DestroyObject, C_GetObjectSize, C_GetAttributeValue,
  * C_SetAttributeValue. */
+#include "base/clock.h"
 #include "base/scoped.h"
 #include "client/core/reason.h"
 #include "pkcs11/access.h"
@@ -155,7 +156,7 @@ static void renew(struct session *session, CK_OBJECT_HANDLE handle, struct quadh
     module_lock();
     entry = objects_find(module_objects(), session->slot->id, handle);
     if (entry != NULL) {
-        (void)objects_renew(module_objects(), entry, object, module_now_ms());
+        (void)objects_renew(module_objects(), entry, object, clock_monotonic_ms());
         object = NULL;
     }
     module_unlock();

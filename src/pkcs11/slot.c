@@ -6,8 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/explain.h"
 #include "base/limits.h"
 #include "base/number.h"
+#include "base/scoped.h"
 #include "client/api/client.h"
 #include "client/core/reason.h"
 #include "pkcs11/allowed_info.h"
@@ -23,8 +26,8 @@
 
 static struct slot *find_partition(const uint8_t *partition_id)
 {
-    for (size_t i = 0; i < module_slot_count(); i++) {
-        struct slot *slot = module_slot(i);
+    for (size_t i = 0; i < module_slots()->count; i++) {
+        struct slot *slot = module_slots()->list[i];
 
         if (memcmp(slot->partition.id, partition_id, sizeof slot->partition.id) == 0) {
             return slot;
@@ -35,9 +38,9 @@ static struct slot *find_partition(const uint8_t *partition_id)
 
 static struct slot *find_id(CK_SLOT_ID id)
 {
-    for (size_t i = 0; i < module_slot_count(); i++) {
-        if (module_slot(i)->id == id) {
-            return module_slot(i);
+    for (size_t i = 0; i < module_slots()->count; i++) {
+        if (module_slots()->list[i]->id == id) {
+            return module_slots()->list[i];
         }
     }
     return NULL;
@@ -46,13 +49,22 @@ static struct slot *find_id(CK_SLOT_ID id)
 /* The caller holds the lock. */
 static QH_RESULT add_slot(struct slot *slot)
 {
+    struct slot_table *slots = module_slots();
+
+    if (slots->count >= MODULE_SLOTS_MAX) {
+        return explain_limit(
+            NULL, "the module has at most %u slots: call C_Finalize to forget deleted partitions",
+            MODULE_SLOTS_MAX);
+    }
     slot->id =
         (CK_SLOT_ID)number_get_big(slot->partition.id + QUADHSM_PARTITION_ID_SIZE - 4, 4) & ID_MASK;
     /* Slots are added in the order of the partitions' ids, so the lower id wins a collision. */
     while (find_id(slot->id) != NULL) {
         slot->id = (slot->id + 1) & ID_MASK;
     }
-    return module_add_slot(slot);
+    slot->index = slots->count;
+    slots->list[slots->count++] = slot;
+    return QH_OK;
 }
 
 static CKR_RESULT make_slot(const struct token_partition *listed)
@@ -91,21 +103,29 @@ static CKR_RESULT make_slot(const struct token_partition *listed)
 /* The slots in the first list that is read cause no events. The caller holds the lock. */
 static void note_events(void)
 {
-    for (size_t i = 0; i < module_slot_count(); i++) {
-        struct slot *slot = module_slot(i);
+    for (size_t i = 0; i < module_slots()->count; i++) {
+        struct slot *slot = module_slots()->list[i];
         bool present = slot->position != SIZE_MAX;
 
         slot->event =
-            (slot->event || present != slot->was_present) && module_slots_read_at_ms() != 0;
+            (slot->event || present != slot->was_present) && module_slots()->read_at_ms != 0;
     }
+}
+
+static int compare_slots(const void *left, const void *right)
+{
+    const struct slot *const *a = left;
+    const struct slot *const *b = right;
+
+    return (*a)->position < (*b)->position ? -1 : (*a)->position > (*b)->position;
 }
 
 static void place_slots(const struct token_partition *list, size_t count)
 {
     module_lock();
-    for (size_t i = 0; i < module_slot_count(); i++) {
-        module_slot(i)->was_present = module_slot(i)->position != SIZE_MAX;
-        module_slot(i)->position = SIZE_MAX;
+    for (size_t i = 0; i < module_slots()->count; i++) {
+        module_slots()->list[i]->was_present = module_slots()->list[i]->position != SIZE_MAX;
+        module_slots()->list[i]->position = SIZE_MAX;
     }
     for (size_t i = 0; i < count; i++) {
         struct slot *slot = find_partition(list[i].public.id);
@@ -118,14 +138,14 @@ static void place_slots(const struct token_partition *list, size_t count)
         }
     }
     note_events();
-    module_sort_slots();
-    module_set_slots_read_at_ms(module_now_ms());
+    qsort(module_slots()->list, module_slots()->count, sizeof(struct slot *), compare_slots);
+    module_slots()->read_at_ms = clock_monotonic_ms();
     module_unlock();
 }
 
 static CKR_RESULT read_list(void)
 {
-    struct token_partition *list = NULL;
+    MEMORY_SCOPED struct token_partition *list = NULL;
     size_t count = 0;
     CK_RV rv = CKR_OK;
     int error = token_partitions(module_client(), &list, &count);
@@ -146,7 +166,6 @@ static CKR_RESULT read_list(void)
     if (rv == CKR_OK) {
         place_slots(list, count);
     }
-    free(list);
     return rv;
 }
 
@@ -155,17 +174,17 @@ static bool list_is_fresh(void)
     uint64_t read_at_ms;
 
     module_lock();
-    read_at_ms = module_slots_read_at_ms();
+    read_at_ms = module_slots()->read_at_ms;
     module_unlock();
-    return read_at_ms != 0 && module_now_ms() - read_at_ms < LIST_FRESH_MS;
+    return read_at_ms != 0 && clock_monotonic_ms() - read_at_ms < LIST_FRESH_MS;
 }
 
 /* Mark the list as stale with 1, because 0 means that it was never read. */
 void slot_list_changed(void)
 {
     module_lock();
-    if (module_slots_read_at_ms() != 0) {
-        module_set_slots_read_at_ms(1);
+    if (module_slots()->read_at_ms != 0) {
+        module_slots()->read_at_ms = 1;
     }
     module_unlock();
 }
@@ -237,7 +256,7 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
     CK_ULONG room = template_get_ulong(count);
     CK_ULONG present = 0;
 
-    while (present < module_slot_count() && module_slot(present)->position != SIZE_MAX) {
+    while (present < module_slots()->count && module_slots()->list[present]->position != SIZE_MAX) {
         present++;
     }
     if (present == 0) {
@@ -250,7 +269,7 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
         return CKR_BUFFER_TOO_SMALL;
     }
     for (size_t i = 0; list != NULL && i < present; i++) {
-        template_set_ulong(list + i, module_slot(i)->id);
+        template_set_ulong(list + i, module_slots()->list[i]->id);
     }
     return CKR_OK;
 }
@@ -267,13 +286,13 @@ CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_P
         return CKR_ARGUMENTS_BAD;
     }
     module_lock();
-    known = module_slots_read_at_ms() != 0;
+    known = module_slots()->read_at_ms != 0;
     module_unlock();
     if (list == NULL || !known) {
         rv = read_list();
     }
     module_lock();
-    known = known || module_slot_count() > 0; /* a child has its parent's slots */
+    known = known || module_slots()->count > 0; /* a child has its parent's slots */
     if (rv == CKR_OK || known) {
         rv = copy_list(list, count);
     }
@@ -498,8 +517,8 @@ static bool take_event(CK_SLOT_ID *ret_id)
     bool found = false;
 
     module_lock();
-    for (size_t i = 0; i < module_slot_count() && !found; i++) {
-        struct slot *slot = module_slot(i);
+    for (size_t i = 0; i < module_slots()->count && !found; i++) {
+        struct slot *slot = module_slots()->list[i];
 
         found = slot->event;
         if (found) {
