@@ -36,8 +36,6 @@ const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint6
 /* The value is empty if there is no such attribute. */
 struct bytes attrlist_value(const struct attrlist *list, uint64_t type);
 
-/* Read attributes of an object. If one is missing or has another type, the result is empty,
- * @otherwise or false. */
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class);
 
 /* Frees the object on every way out of the variable's scope. */
