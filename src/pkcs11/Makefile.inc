@@ -7,7 +7,6 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/cipher.c \
 	src/pkcs11/client/ckr.c src/pkcs11/client/ckr.h \
 	src/pkcs11/client/cluster.c src/pkcs11/client/cluster.h \
-	src/pkcs11/derive.c \
 	src/pkcs11/digest.c \
 	src/pkcs11/encapsulate.c \
 	src/pkcs11/entry.c \
@@ -17,7 +16,7 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/interface.c \
 	src/pkcs11/keygen.c \
 	src/pkcs11/login.c src/pkcs11/login.h \
-	src/pkcs11/login_user.c src/pkcs11/login_user.h \
+	src/pkcs11/login_user.c \
 	src/pkcs11/mechanism.c src/pkcs11/mechanism.h \
 	src/pkcs11/message.c src/pkcs11/message.h \
 	src/pkcs11/message_cipher.c \
@@ -30,7 +29,6 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/context_login.c src/pkcs11/context_login.h \
 	src/pkcs11/publickey.c src/pkcs11/publickey.h \
 	src/pkcs11/random.c \
-	src/pkcs11/recover.c \
 	src/pkcs11/search_cache.c src/pkcs11/search_cache.h \
 	src/pkcs11/repair.c \
 	src/pkcs11/repair.h \

@@ -13,5 +13,7 @@ enum quadhsm_role login_role(struct slot *slot);
 void login_lost(struct slot *slot, uint64_t login);
 /* The PIN has changed. A forked child must now ask a node whether a PIN is right. */
 void login_forget_pin(struct slot *slot);
+/* Log out if @slot has no sessions left, as the standard demands. */
+void login_end(struct slot *slot);
 
 #endif

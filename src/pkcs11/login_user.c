@@ -1,7 +1,5 @@
 /* C_Login, C_LoginUser, C_Logout. PINs are passed through and never kept. Only a keyed hash of the
  * last correct PIN is kept, for forked children. */
-#include "pkcs11/login_user.h"
-
 #include <sodium.h>
 #include <string.h>
 

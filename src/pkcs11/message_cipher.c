@@ -195,19 +195,6 @@ static CKR_RESULT use_all(struct session *session, struct operation *operation,
     return rv;
 }
 
-static CKR_RESULT message_all(struct session *session, enum module_operation kind,
-                              const struct message_call *call)
-{
-    struct operation *operation;
-    CK_RV rv = operation_take_message(session, kind, false, &operation);
-
-    if (rv == CKR_OK) {
-        rv = use_all(session, operation, call);
-        operation_put(session, operation);
-    }
-    return rv;
-}
-
 /* ---- in parts ---- */
 
 static CKR_RESULT begin(struct operation *operation, const struct message_call *call)
@@ -226,19 +213,6 @@ static CKR_RESULT begin(struct operation *operation, const struct message_call *
         rv = buffer_copy(call->aad, &operation->message->aad) == QH_OK ? CKR_OK : CKR_HOST_MEMORY;
     }
     operation->in_parts = rv == CKR_OK;
-    return rv;
-}
-
-static CKR_RESULT message_begin(struct session *session, enum module_operation kind,
-                                const struct message_call *call)
-{
-    struct operation *operation;
-    CK_RV rv = operation_take_message(session, kind, false, &operation);
-
-    if (rv == CKR_OK) {
-        rv = begin(operation, call);
-        operation_put(session, operation);
-    }
     return rv;
 }
 
@@ -363,6 +337,20 @@ static CKR_RESULT next(struct session *session, struct operation *operation,
     return rv;
 }
 
+/* The first call for a message is also the last if it brings @all of the data. */
+static CKR_RESULT message_first(struct session *session, enum module_operation kind, bool all,
+                                const struct message_call *call)
+{
+    struct operation *operation;
+    CK_RV rv = operation_take_message(session, kind, false, &operation);
+
+    if (rv == CKR_OK) {
+        rv = all ? use_all(session, operation, call) : begin(operation, call);
+        operation_put(session, operation);
+    }
+    return rv;
+}
+
 static CKR_RESULT message_next(struct session *session, enum module_operation kind,
                                const struct message_call *call, CK_FLAGS flags)
 {
@@ -396,7 +384,7 @@ CK_RV impl_C_EncryptMessage(struct session *session, CK_VOID_PTR parameter, CK_U
     const struct message_call call = {
         {parameter, parameter_size}, {aad, aad_size}, {data, size}, out, out_size};
 
-    return message_all(session, OPERATION_MESSAGE_ENCRYPT, &call);
+    return message_first(session, OPERATION_MESSAGE_ENCRYPT, true, &call);
 }
 
 CK_RV impl_C_EncryptMessageBegin(struct session *session, CK_VOID_PTR parameter,
@@ -405,7 +393,7 @@ CK_RV impl_C_EncryptMessageBegin(struct session *session, CK_VOID_PTR parameter,
     const struct message_call call = {.parameter = {parameter, parameter_size},
                                       .aad = {aad, aad_size}};
 
-    return message_begin(session, OPERATION_MESSAGE_ENCRYPT, &call);
+    return message_first(session, OPERATION_MESSAGE_ENCRYPT, false, &call);
 }
 
 CK_RV impl_C_EncryptMessageNext(struct session *session, CK_VOID_PTR parameter,
@@ -438,7 +426,7 @@ CK_RV impl_C_DecryptMessage(struct session *session, CK_VOID_PTR parameter, CK_U
     const struct message_call call = {
         {parameter, parameter_size}, {aad, aad_size}, {data, size}, out, out_size};
 
-    return message_all(session, OPERATION_MESSAGE_DECRYPT, &call);
+    return message_first(session, OPERATION_MESSAGE_DECRYPT, true, &call);
 }
 
 CK_RV impl_C_DecryptMessageBegin(struct session *session, CK_VOID_PTR parameter,
@@ -447,7 +435,7 @@ CK_RV impl_C_DecryptMessageBegin(struct session *session, CK_VOID_PTR parameter,
     const struct message_call call = {.parameter = {parameter, parameter_size},
                                       .aad = {aad, aad_size}};
 
-    return message_begin(session, OPERATION_MESSAGE_DECRYPT, &call);
+    return message_first(session, OPERATION_MESSAGE_DECRYPT, false, &call);
 }
 
 CK_RV impl_C_DecryptMessageNext(struct session *session, CK_VOID_PTR parameter,

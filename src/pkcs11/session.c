@@ -6,7 +6,7 @@
 #include "base/explain.h"
 #include "client/core/reason.h"
 #include "pkcs11/find.h"
-#include "pkcs11/login_user.h"
+#include "pkcs11/login.h"
 #include "pkcs11/module.h"
 #include "pkcs11/operation.h"
 #include "pkcs11/slot.h"
