@@ -8,7 +8,6 @@ libqh_client_la_SOURCES = \
 	src/client/api/credential.c src/client/api/credential.h \
 	src/client/api/encapsulate.c \
 	src/client/api/entry.c src/client/api/functions.h \
-	src/client/api/hand_out.c \
 	src/client/api/latest.c src/client/api/latest.h \
 	src/client/api/lifecycle.c \
 	src/client/api/login_user.c src/client/api/login_user.h \

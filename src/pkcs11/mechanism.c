@@ -208,23 +208,6 @@ static CKR_RESULT may_use(const struct quadhsm_object *key, uint64_t object_clas
     return CKR_KEY_FUNCTION_NOT_PERMITTED;
 }
 
-bool mechanism_allowed(const struct quadhsm_object *key, CK_MECHANISM_TYPE type)
-{
-    const struct quadhsm_attribute *allowed = quadhsm_object_attribute(key, CKA_ALLOWED_MECHANISMS);
-    struct bytes_reader reader;
-
-    if (allowed == NULL || allowed->size == 0) {
-        return true;
-    }
-    bytes_reader_init(&reader, allowed->value, allowed->size);
-    while (reader.left > 0 && !reader.failed) {
-        if (bytes_read_u64(&reader) == type) {
-            return !reader.failed;
-        }
-    }
-    return false;
-}
-
 /* The PSS salt and the hash must fit into an encoding that is one bit shorter than the modulus. */
 static bool salt_fits(const struct quadhsm_mechanism *params, const struct quadhsm_object *key)
 {
@@ -254,7 +237,7 @@ CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
     if (rv != CKR_OK) {
         return rv;
     }
-    if (!mechanism_allowed(key, (CK_MECHANISM_TYPE)mechanism->params.type)) {
+    if (!attribute_allows(key, (CK_MECHANISM_TYPE)mechanism->params.type)) {
         reason_give("the key's CKA_ALLOWED_MECHANISMS lacks the mechanism 0x%lx",
                     (unsigned long)mechanism->params.type);
         return CKR_MECHANISM_INVALID;

@@ -43,7 +43,6 @@ struct mech_params mechanism_local(const struct quadhsm_mechanism *params);
  *   its CKA_ALLOWED_MECHANISMS), CKR_MECHANISM_PARAM_INVALID (no room for the salt). */
 CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
                           const struct quadhsm_object *key);
-bool mechanism_allowed(const struct quadhsm_object *key, CK_MECHANISM_TYPE type);
 
 /* Get the mechanism that gives the same result from a hash of the data. For CKM_RSA_PKCS the input
  * is the DigestInfo. Returns false if there is none, as for HMAC, EdDSA and mechanisms that do not

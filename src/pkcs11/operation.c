@@ -218,9 +218,9 @@ static void prepare(struct operation *operation)
 
     operation->can_split =
         mechanism_split(&operation->mechanism, &operation->plain) &&
-        (is_public || mechanism_allowed(key, (CK_MECHANISM_TYPE)operation->plain.type));
+        (is_public || attribute_allows(key, (CK_MECHANISM_TYPE)operation->plain.type));
     operation->can_chain = mechanism_chain(&operation->mechanism, &operation->blocks) &&
-                           mechanism_allowed(key, operation->blocks);
+                           attribute_allows(key, operation->blocks);
     if (operation->mechanism.params.iv_size == sizeof operation->chain) {
         memcpy(operation->chain, operation->mechanism.params.iv, sizeof operation->chain);
     }

@@ -90,21 +90,6 @@ const struct scheme_hash *scheme_hash_named(const char *name)
 
 /* ---- what is allowed ---- */
 
-/* In both kinds of lists, an empty list allows all mechanisms. */
-static bool key_allows(const struct quadhsm_object *key, CK_MECHANISM_TYPE type)
-{
-    struct bytes list = attribute_bytes(key, CKA_ALLOWED_MECHANISMS);
-    struct bytes_reader reader;
-
-    bytes_reader_init(&reader, list.base, list.size);
-    while (reader.left >= sizeof(uint64_t)) {
-        if (bytes_read_u64(&reader) == type) {
-            return true;
-        }
-    }
-    return list.size == 0;
-}
-
 /* The checks that a row must pass, in their order. */
 enum hurdle { HURDLE_TYPE, HURDLE_WISH, HURDLE_KEY, HURDLE_RULES, HURDLE_OTHER_HALF, HURDLE_NONE };
 
@@ -133,7 +118,7 @@ static enum hurdle try_row(const struct scheme_wish *wish, const struct row *row
     scheme->type = whole;
     scheme->hash = row->hashing != HASHING_NONE ? hash : NULL;
     scheme->pss = row->type == CKM_RSA_PKCS_PSS;
-    scheme->prehashed = plain != whole && key_allows(wish->key, plain);
+    scheme->prehashed = plain != whole && attribute_allows(wish->key, plain);
     scheme->mechanism = (struct quadhsm_mechanism){.type = scheme->prehashed ? plain : whole};
     if ((row->uses & wish->use) == 0 || !mech_takes(mech_find(whole), scheme->key_type)) {
         return HURDLE_TYPE;
@@ -141,7 +126,7 @@ static enum hurdle try_row(const struct scheme_wish *wish, const struct row *row
     if ((wish->pss && !scheme->pss) || (wish->hash != NULL && wish->hash != scheme->hash)) {
         return HURDLE_WISH;
     }
-    if (!key_allows(wish->key, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
+    if (!attribute_allows(wish->key, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_KEY;
     }
     /* A rule that lists the whole mechanism also allows its hashes (mech_equivalent()). */
@@ -149,8 +134,8 @@ static enum hurdle try_row(const struct scheme_wish *wish, const struct row *row
         !allowed_lists(wish->rules, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_RULES;
     }
-    return wish->other_half == NULL || key_allows(wish->other_half, whole) ||
-                   key_allows(wish->other_half, plain)
+    return wish->other_half == NULL || attribute_allows(wish->other_half, whole) ||
+                   attribute_allows(wish->other_half, plain)
                ? HURDLE_NONE
                : HURDLE_OTHER_HALF;
 }

@@ -20,4 +20,19 @@ static inline uint64_t attribute_number(const struct quadhsm_object *object, uin
     return otherwise;
 }
 
+/* A key without a list of mechanisms allows all. */
+static inline bool attribute_allows(const struct quadhsm_object *key, uint64_t mechanism)
+{
+    struct bytes list = attribute_bytes(key, QUADHSM_CKA_ALLOWED_MECHANISMS);
+    struct bytes_reader reader;
+
+    bytes_reader_init(&reader, list.base, list.size);
+    while (reader.left >= sizeof(uint64_t)) {
+        if (bytes_read_u64(&reader) == mechanism) {
+            return true;
+        }
+    }
+    return list.size == 0;
+}
+
 #endif

@@ -1,4 +1,5 @@
 /* Mechanisms: parameters, keys that fit, sizes known beforehand, and splitting. */
+#include "client/api/attribute.h"
 #include "pkcs11/mechanism.h"
 
 #include <string.h>
@@ -483,7 +484,7 @@ START_TEST(keys_fit_by_class_type_use_and_allowed_mechanisms)
     add_number(&fixture, CKA_ALLOWED_MECHANISMS, CKM_RSA_PKCS_PSS);
     key = fixture_object(&fixture);
     ck_assert_uint_eq(mechanism_fits(&mechanism, CKF_SIGN, key), CKR_MECHANISM_INVALID);
-    ck_assert(mechanism_allowed(key, CKM_RSA_PKCS_PSS));
+    ck_assert(attribute_allows(key, CKM_RSA_PKCS_PSS));
     mechanism_close(&mechanism);
 }
 END_TEST
