@@ -199,7 +199,7 @@ CKR_RESULT access_may_use(struct session *session, CK_OBJECT_HANDLE handle,
     use.key = value->object;
     if (use.key->session_size > 0 && !value->is_copy &&
         quadhsm_object_attribute(use.key, QUADHSM_CKA_STATE) == NULL &&
-        !objects_flag(use.key, QUADHSM_CKA_DISABLED, false)) {
+        !attribute_flag(use.key, QUADHSM_CKA_DISABLED, false)) {
         return CKR_OK;
     }
     if (verdict_is_due(verdict)) {
@@ -224,10 +224,10 @@ static int request_showing(struct quadhsm_token *token, void *data)
     struct showing *showing = data;
     const struct quadhsm_object *object = showing->object;
     const struct quadhsm_attribute same =
-        quadhsm_flag(QUADHSM_CKA_DISABLED, objects_flag(object, QUADHSM_CKA_DISABLED, false));
+        quadhsm_flag(QUADHSM_CKA_DISABLED, attribute_flag(object, QUADHSM_CKA_DISABLED, false));
 
-    return quadhsm_set_attributes(token, object, &same, !objects_flag(object, CKA_MODIFIABLE, true),
-                                  &showing->shown);
+    return quadhsm_set_attributes(token, object, &same,
+                                  !attribute_flag(object, CKA_MODIFIABLE, true), &showing->shown);
 }
 
 /* Let a node show a session copy again, with or without its bytes. *ret_shown is NULL if @value
@@ -239,8 +239,8 @@ static bool show_again(struct session *session, struct objects_value *value,
     struct verdict *verdict = &value->verdicts[0]; /* A key with hidden parts has no other use. */
     bool busy = false;
 
-    if (value->is_copy && objects_flag(value->object, CKA_EXTRACTABLE, false) &&
-        !objects_flag(value->object, CKA_SENSITIVE, true) &&
+    if (value->is_copy && attribute_flag(value->object, CKA_EXTRACTABLE, false) &&
+        !attribute_flag(value->object, CKA_SENSITIVE, true) &&
         clock_monotonic_ms() - value->read_at_ms >= ACCESS_FRESH_MS && verdict_is_due(verdict)) {
         ask_node(session, verdict, request_showing, &showing);
         busy = showing.shown == NULL && verdict_refusal(verdict) == QUADHSM_EBUSY;

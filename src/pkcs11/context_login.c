@@ -6,7 +6,7 @@
 static bool asks(const struct operation *operation)
 {
     return operation != NULL && operation->key != NULL &&
-           objects_flag(operation->key->object, CKA_ALWAYS_AUTHENTICATE, false);
+           attribute_flag(operation->key->object, CKA_ALWAYS_AUTHENTICATE, false);
 }
 
 uint64_t context_login_wanted(struct session *session)

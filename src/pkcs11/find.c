@@ -139,7 +139,7 @@ static CKR_RESULT add_batch(struct search *search, const struct slot *slot, uint
     for (size_t i = 0; i < count; i++) {
         uint64_t handle = CK_INVALID_HANDLE;
 
-        if ((!private_too && objects_flag(list[i], CKA_PRIVATE, true)) ||
+        if ((!private_too && attribute_flag(list[i], CKA_PRIVATE, true)) ||
             (!search->everything && is_omitted(list[i]))) {
             continue;
         }

@@ -202,8 +202,8 @@ static CKR_RESULT may_use(const struct quadhsm_object *key, uint64_t object_clas
         if (object_class != CKO_SECRET_KEY && object_class != uses[i].half) {
             return CKR_KEY_TYPE_INCONSISTENT;
         }
-        return objects_flag(key, uses[i].attribute, false) ? CKR_OK
-                                                           : CKR_KEY_FUNCTION_NOT_PERMITTED;
+        return attribute_flag(key, uses[i].attribute, false) ? CKR_OK
+                                                             : CKR_KEY_FUNCTION_NOT_PERMITTED;
     }
     return CKR_KEY_FUNCTION_NOT_PERMITTED;
 }

@@ -38,7 +38,8 @@ static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
                           const struct objects_value *value, const struct template *template,
                           CK_OBJECT_HANDLE *ret_handle)
 {
-    bool token = template_flag(template, CKA_TOKEN, objects_flag(value->object, CKA_TOKEN, false));
+    bool token =
+        template_flag(template, CKA_TOKEN, attribute_flag(value->object, CKA_TOKEN, false));
     uint64_t login = login_current(session->slot);
     struct quadhsm_object *object = NULL;
     int error;
@@ -47,7 +48,7 @@ static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
     if (token && !session->writable) {
         return CKR_SESSION_READ_ONLY;
     }
-    if (!objects_flag(value->object, CKA_COPYABLE, true)) {
+    if (!attribute_flag(value->object, CKA_COPYABLE, true)) {
         return CKR_ACTION_PROHIBITED;
     }
     error = quadhsm_copy(session->slot->token, value->object, template->attributes, template->count,
@@ -84,7 +85,7 @@ static CKR_RESULT destroy_value(struct session *session, CK_OBJECT_HANDLE handle
     if (object->session_size == 0 && !session->writable) {
         return CKR_SESSION_READ_ONLY;
     }
-    if (!objects_flag(object, CKA_DESTROYABLE, true)) {
+    if (!attribute_flag(object, CKA_DESTROYABLE, true)) {
         return CKR_ACTION_PROHIBITED;
     }
     if (object->session_size > 0) {
@@ -173,7 +174,7 @@ static CKR_RESULT change(struct session *session, CK_OBJECT_HANDLE handle,
     if (object->session_size == 0 && !session->writable) {
         return CKR_SESSION_READ_ONLY;
     }
-    if (!objects_flag(object, CKA_MODIFIABLE, true)) {
+    if (!attribute_flag(object, CKA_MODIFIABLE, true)) {
         return CKR_ACTION_PROHIBITED;
     }
     error = quadhsm_set_attributes(session->slot->token, object, template->attributes,

@@ -171,7 +171,7 @@ static struct operation *take_private(struct session *session, struct operation 
         struct operation *operation = session->operations[i];
 
         if (operation != NULL && operation->key != NULL &&
-            objects_flag(operation->key->object, CKA_PRIVATE, false)) {
+            attribute_flag(operation->key->object, CKA_PRIVATE, false)) {
             session->operations[i] = NULL;
             operation->next = list;
             list = operation;

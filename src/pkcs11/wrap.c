@@ -86,11 +86,11 @@ static CKR_RESULT check_key(const struct objects_value *wrapping, const struct o
     if (object_class != CKO_SECRET_KEY && object_class != CKO_PRIVATE_KEY) {
         return CKR_KEY_HANDLE_INVALID;
     }
-    if (!objects_flag(object, CKA_EXTRACTABLE, false)) {
+    if (!attribute_flag(object, CKA_EXTRACTABLE, false)) {
         return CKR_KEY_UNEXTRACTABLE;
     }
-    if (objects_flag(object, CKA_WRAP_WITH_TRUSTED, false) &&
-        !objects_flag(wrapping->object, CKA_TRUSTED, false)) {
+    if (attribute_flag(object, CKA_WRAP_WITH_TRUSTED, false) &&
+        !attribute_flag(wrapping->object, CKA_TRUSTED, false)) {
         return CKR_KEY_NOT_WRAPPABLE;
     }
     return CKR_OK;

@@ -20,6 +20,14 @@ static inline uint64_t attribute_number(const struct quadhsm_object *object, uin
     return otherwise;
 }
 
+static inline bool attribute_flag(const struct quadhsm_object *object, uint64_t type,
+                                  bool otherwise)
+{
+    struct bytes value = attribute_bytes(object, type);
+
+    return value.size == 1 ? value.base[0] != 0 : otherwise;
+}
+
 /* A key without a list of mechanisms allows all. */
 static inline bool attribute_allows(const struct quadhsm_object *key, uint64_t mechanism)
 {

@@ -43,16 +43,6 @@ void objects_value_unref(struct objects_value *value)
     free(value);
 }
 
-bool objects_flag(const struct quadhsm_object *object, uint64_t type, bool otherwise)
-{
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-
-    if (attribute == NULL || attribute->size != 1) {
-        return otherwise;
-    }
-    return *(const uint8_t *)attribute->value != 0;
-}
-
 /* ---- lists ---- */
 
 static void list_append(struct objects_list *list, struct objects_entry *entry)
@@ -168,7 +158,7 @@ struct objects_value *objects_renew(struct objects *objects, struct objects_entr
     objects_value_unref(entry->value);
     value->sequence = ++objects->sequence;
     entry->value = value;
-    entry->is_private = objects_flag(object, CKA_PRIVATE, false);
+    entry->is_private = attribute_flag(object, CKA_PRIVATE, false);
     if (objects->kept.count > OBJECTS_VALUES_MAX) {
         objects_forget(objects, objects->kept.oldest);
     }

@@ -99,7 +99,4 @@ void objects_remove_token(struct objects *objects, uint64_t slot);
 struct objects_value *objects_value_ref(struct objects_value *value);
 void objects_value_unref(struct objects_value *value); /* NULL is allowed */
 
-/* The value of an attribute such as CKA_PRIVATE, or @otherwise if the object does not have it. */
-bool objects_flag(const struct quadhsm_object *object, uint64_t type, bool otherwise);
-
 #endif
