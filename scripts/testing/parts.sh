@@ -108,6 +108,8 @@ row kmip all wait in_gcc cluster,kmip \
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
     tests/gateway/run-{restrictions,upgrade}.sh
+row detours all,long wait in_gcc cluster,clouds,kmip,grpc \
+    "ways around a key's restrictions through copies and derivations" tests/gateway/run-detours.sh
 row minority all wait in_gcc cluster,clouds,kmip,grpc \
     "the gateway's five protocols beside a node without a majority" tests/gateway/run-minority.sh
 row scarce long wait in_gcc cluster,clouds,kmip,grpc \
@@ -176,6 +178,7 @@ piece_parts=(
     [11]='outages'
     [12]='containers'
     [13]='guides'
+    [14]='detours'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
@@ -186,6 +189,7 @@ TORTURE_ROUNDS 20 300
 CHAOS_ROUNDS - 250
 OUTAGE_ROUNDS - 170
 YEAR_SEEDS - 25
+DETOUR_DEPTH - 2
 SEARCH_STATES 130 0
 SEARCH_WALKS 3 15
 FUZZ_RUNS 5000 999999999

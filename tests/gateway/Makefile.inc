@@ -2,6 +2,7 @@
 GATEWAY_SCENARIOS = \
 	tests/gateway/run-bulk.sh \
 	tests/gateway/run-clouds.sh \
+	tests/gateway/run-detours.sh \
 	tests/gateway/run-jwt.sh \
 	tests/gateway/run-compare.sh \
 	tests/gateway/run-cosign.sh \
@@ -25,6 +26,7 @@ EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
 EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native.py tests/gateway/restrictions.py \
 	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py tests/gateway/scarce.py \
 	tests/gateway/minority.py
+EXTRA_DIST += tests/gateway/restrictions_detours.py
 
 check_LTLIBRARIES += tests/gateway/scarce.la
 tests_gateway_scarce_la_SOURCES = tests/gateway/scarce.c

@@ -100,14 +100,14 @@ class Mech(NamedTuple):
 
 
 class Library:
-    def __init__(self, build: str) -> None:
+    def __init__(self, build: str, partition: str = "apps", role: str = "co") -> None:
         self.lib = ctypes.CDLL(f"{build}/.libs/libquadhsm.so")
         self.lib.quadhsm_error_detail.restype = self.lib.quadhsm_error_message.restype = c_char_p
         self.lib.quadhsm_object_attribute.restype = ctypes.POINTER(structure(type=c_uint64, value=c_void_p, size=c_size_t))
-        self.handle, self.token, pin = c_void_p(), c_void_p(), read("pins/co")
+        self.handle, self.token, pin = c_void_p(), c_void_p(), read(f"pins/{role}")
         assert self.lib.quadhsm_open(client_config("admin", 60000).encode(), byref(self.handle)) == 0
-        assert self.lib.quadhsm_token_open_name(self.handle, b"apps", byref(self.token)) == 0
-        self.call("login", NUMBERS["CO"], pin, c_size_t(len(pin)))
+        assert self.lib.quadhsm_token_open_name(self.handle, partition.encode(), byref(self.token)) == 0
+        self.call("login", NUMBERS[role.upper()], pin, c_size_t(len(pin)))
 
     def set_timeout(self, timeout_ms: int) -> None:
         assert self.lib.quadhsm_set_timeout(self.handle, timeout_ms) == 0
@@ -135,6 +135,8 @@ class Library:
         made = Mechanism(NUMBERS[f"CKM_{mech.name}"], hkdf_salt_key=mech.second.pointer if mech.second else None)
         if mech.name == "AES_GCM":
             made.iv, made.iv_size, made.tag_bits = IV, len(IV), 128
+        elif mech.name in ("AES_CBC", "AES_CBC_PAD"):
+            made.iv, made.iv_size = bytes(16), 16
         elif mech.name == "RSA_PKCS_OAEP":
             made.hash, made.mgf = NUMBERS["CKM_SHA256"], NUMBERS["CKG_MGF1_SHA256"]
         elif mech.name == "HKDF_DERIVE":
