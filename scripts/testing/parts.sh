@@ -125,6 +125,8 @@ row operate all wait in_gcc cluster,released,host,tpm \
 row integration all alone in_gcc cluster '' tests/integration/run-{failover,frozen}.sh
 row integration all wait in_gcc cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/!(run-debian.sh)'
+row migrate long wait in_gcc cluster \
+    'generated tokens move into partitions' tests/integration/run-migrate-drawn.sh
 row security all wait in_gcc cluster,released \
     'the claims of the threat model' 'tests/security/run-*'
 row module all wait in_gcc cluster \
@@ -178,7 +180,7 @@ piece_parts=(
     [11]='outages'
     [12]='containers'
     [13]='guides'
-    [14]='detours'
+    [14]='migrate detours'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
@@ -189,6 +191,7 @@ TORTURE_ROUNDS 20 300
 CHAOS_ROUNDS - 250
 OUTAGE_ROUNDS - 170
 YEAR_SEEDS - 25
+MIGRATE_SEEDS - 60
 DETOUR_DEPTH - 2
 SEARCH_STATES 130 0
 SEARCH_WALKS 3 15
