@@ -31,6 +31,8 @@ covers() { # [LINE]: of the list of commands, in addition to the program's own
 check "each command is drawn, or exempt with a reason" covers
 check_refused "a new command would be noticed" 1 '`node melt` is neither' covers "  quadhsm node melt Melts it."
 
+[ $# -gt 0 ] || check "the owner has all keys after each tangle" python3 "$year/year.py" --tangles $((base / 1000 + 1))
+
 for seed in "${seeds[@]}"; do
     python3 "$year/year.py" "$seed"
     status=$?

@@ -316,6 +316,67 @@ signs() { # PARTITION PIN-FILE LABEL ID MECHANISM
         --output-file signature && openssl dgst -sha256 -verify "$3.pub" -signature signature message
 }
 
+# ---- the objects of a partition, as files with one id a line
+
+# A schedule may rotate a name at any time, so versions are left out.
+note_objects() { # FILE LOGIN...
+    on_clock "$quadhsm" key list --json "${@:2}" >objects.json &&
+        python3 -c 'import json, sys
+sys.stdout.writelines(sorted(row["object"] + "\n" for row in json.load(sys.stdin) if "name" not in row))' <objects.json >"$1"
+}
+
+note_new_objects() { # FILE EARLIER-FILE LOGIN...
+    note_objects present "${@:3}" && comm -13 "$2" present >"$1" && [ -s "$1" ]
+}
+
+has_objects() { # FILE LOGIN...
+    note_objects present "${@:2}" && not grep -vxFf present "$1"
+}
+
+lacks_objects() { # FILE LOGIN...
+    note_objects present "${@:2}" && not grep -xFf present "$1"
+}
+
+has_only_objects() { # FILE LOGIN...
+    note_objects present "${@:2}" && diff "$1" present
+}
+
+# ---- what the checks say about a partition
+
+# Prints how many of the two checks fail and name the partition. They may also fail for other reasons.
+checks_naming() { # PARTITION
+    local check count=0
+
+    for check in doctor "cluster check"; do
+        # shellcheck disable=SC2086 # the words of a command
+        on_clock "$quadhsm" $check >verdict 2>&1 || ! grep -q "$1 is closed" verdict || count=$((count + 1))
+        cat verdict >&2
+    done
+    echo "$count"
+}
+
+checks_name_none() { # PARTITION
+    [ "$(checks_naming "$1")" -eq 0 ]
+}
+
+# Kills a restore after ever more writes, until a later run ends by itself. Each time the partition is missing, or both checks name
+# it, or it serves all objects of the file. The checks come first, because a closed partition lets a command wait.
+stop_restores() { # WRITES PARTITION FILE LOGIN ARGUMENT...
+    local -a login cutoff
+    local writes ended
+
+    read -ra login <<<"$4"
+    for ((writes = $1; writes < 500; writes += 1 + writes / 8)); do
+        cutoff=("QH_CUTOFF_AFTER=$writes")
+        qh "${@:5}"
+        ended=$? cutoff=()
+        [ "$ended" -eq 137 ] || { [ "$ended" -eq 0 ] && [ "$writes" -gt "$1" ]; return; }
+        settle || return 1
+        prints_no "^$2 " qh partition list || [ "$(checks_naming "$2")" -eq 2 ] || has_objects "$3" "${login[@]}" || return 1
+    done
+    return 1
+}
+
 # ---- the evidence of a version is FILE, with the data in FILE.data and the version's number in FILE.version
 
 # A schedule may rotate the key between the two commands.

@@ -7,10 +7,11 @@ import draw_versions
 import machines
 from model import Client
 from owner import NotNow, Owner
-from table import DRAWS, VERSION_DRAWS, Draw
+from table import DRAWS, TANGLE_DRAWS, VERSION_DRAWS, Draw
 
 DRAWS_A_YEAR = 24
 VERSIONS_EVERY = 4  # so many draws are followed by one about versions
+TANGLES_A_YEAR = 2
 INTERRUPTED = 0.3
 
 
@@ -124,5 +125,18 @@ def live(owner: Owner, seed: int) -> None:
             draw(owner, VERSION_DRAWS)
         if owner.model.is_dead_end():
             break  # a later draw might mend it by luck
+    for index in range(0 if owner.model.is_dead_end() else TANGLES_A_YEAR):
+        owner.random.seed(f"{seed} tangle {index}")
+        draw(owner, TANGLE_DRAWS)
     owner.random.seed(f"{seed} end")
+    end(owner)
+
+
+def live_tangles(owner: Owner, seed: int) -> None:
+    """A short year that has each tangle once."""
+    owner.random.seed(seed)
+    owner.shell.comment("the first day")
+    (begin_simply if seed % 2 else begin_as_advised)(owner)
+    for row in owner.random.sample(TANGLE_DRAWS, len(TANGLE_DRAWS)):
+        draw(owner, [row])
     end(owner)

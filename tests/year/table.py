@@ -8,6 +8,7 @@ import draw_keys as keys
 import draw_mishaps as mishaps
 import draw_nodes as nodes
 import draw_people as people
+import draw_tangles as tangles
 import draw_versions as versions
 import machines
 from owner import Owner
@@ -110,10 +111,19 @@ VERSION_DRAWS = [
          "key rotate"),
 ]
 
+# Some of these follow all other draws, so a change here leaves the earlier part of each year as it is.
+TANGLE_DRAWS = [
+    Draw("a change of a PIN with an overlap is repeated", 1, tangles.repeat_overlap, "role init"),
+    Draw("two keys share a label or an id", 3, tangles.twins, "key destroy"),
+    Draw("a partition is renamed, and another one takes its name", 2, tangles.rename, "partition undelete"),
+    Draw("the restore of a partition stops again and again", 1, tangles.stop_restore, "backup restore-partition"),
+]
+
 READS = "it changes nothing in a cluster"
 EXEMPT = {
     "credential add": "a credential is a further way to the keys, and no way of the owner depends on it",
     "credential remove": "the partition's officer can add another credential",
+    **dict.fromkeys(["gateway create", "gateway connect"], "it gives programs a further way to the keys, as `credential add` does"),
     "user gateways": "the partition's officer can name the gateways again",
     **dict.fromkeys(["key name", "key set", "key disable", "key enable", "key tag"],
                     "co can undo its effect on each use, and tests/operate/run-rotation.sh combines it with backups"),

@@ -15,11 +15,12 @@ def main() -> int:
     parser.add_argument("seed", type=int)
     parser.add_argument("--script", type=Path, help="write the script to this file, also if the year passes")
     parser.add_argument("--verbose", action="store_true", help="print each line and its time before it runs")
+    parser.add_argument("--tangles", action="store_true", help="draw each row of TANGLE_DRAWS once, and nothing else")
     arguments = parser.parse_args()
     shell, failure = Shell(), None
     shell.verbose = arguments.verbose
     try:
-        story.live(Owner(shell), arguments.seed)
+        (story.live_tangles if arguments.tangles else story.live)(Owner(shell), arguments.seed)
     except Failure as error:
         failure = str(error)
     finally:
