@@ -110,6 +110,10 @@ row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     tests/gateway/run-{restrictions,upgrade}.sh
 row detours all,long wait in_gcc cluster,clouds,kmip,grpc \
     "ways around a key's restrictions through copies and derivations" tests/gateway/run-detours.sh
+row lagging long wait in_gcc cluster,clouds,kmip,grpc \
+    'each changing command at a node with old data' tests/gateway/run-lagging{,-approvals}.sh
+row lagging-table all wait in_gcc cluster \
+    'no command is missing from the part lagging' tests/gateway/run-lagging-table.sh
 row minority all wait in_gcc cluster,clouds,kmip,grpc \
     "the gateway's five protocols beside a node without a majority" tests/gateway/run-minority.sh
 row scarce long wait in_gcc cluster,clouds,kmip,grpc \
@@ -180,7 +184,7 @@ piece_parts=(
     [11]='outages'
     [12]='containers'
     [13]='guides'
-    [14]='migrate detours'
+    [14]='lagging migrate detours'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

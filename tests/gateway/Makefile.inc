@@ -6,6 +6,9 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-jwt.sh \
 	tests/gateway/run-compare.sh \
 	tests/gateway/run-cosign.sh \
+	tests/gateway/run-lagging.sh \
+	tests/gateway/run-lagging-approvals.sh \
+	tests/gateway/run-lagging-table.sh \
 	tests/gateway/run-limits.sh \
 	tests/gateway/run-opentofu.sh \
 	tests/gateway/run-minority.sh \
@@ -27,6 +30,7 @@ EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native
 	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py tests/gateway/scarce.py \
 	tests/gateway/minority.py
 EXTRA_DIST += tests/gateway/restrictions_detours.py
+EXTRA_DIST += tests/gateway/lagging.py tests/gateway/lagging_table.py
 
 check_LTLIBRARIES += tests/gateway/scarce.la
 tests_gateway_scarce_la_SOURCES = tests/gateway/scarce.c

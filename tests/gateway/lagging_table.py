@@ -1,0 +1,214 @@
+"""The cases of run-lagging.sh: each command that changes something, after each history of what it acts on.
+
+A line is a command of `quadhsm`, unless lagging.py has a step with its first word. In a line, {x} is a name that only this case
+has, {p} is its partition, and {co}, {po} and {so} log in. No row says what must happen, because a current node shows that.
+
+As a program, this checks that no command in the output of `quadhsm help --all`, on standard input, is forgotten.
+"""
+import re
+import sys
+from typing import Iterator, NamedTuple
+
+
+class History(NamedTuple):
+    """The lagging node has seen BEFORE, and has missed MEANWHILE. Semicolons separate their lines."""
+    title: str
+    before: str
+    meanwhile: str
+    partition: str = "apps"
+
+
+class Case(NamedTuple):
+    """MARK is in each line of the cluster's state that the case may change."""
+    line: str
+    history: History
+    name: str
+    mark: str
+
+
+def made(partition: str) -> str:
+    return (f"partition create {partition} {{so}}; role init --partition {partition} --role po --new-pin-file pins/po {{so}};"
+            f"role init --partition {partition} --role co --new-pin-file pins/co --pin-file pins/po")
+
+
+def renamed(partition: str) -> str:
+    return f"partition delete {partition} --force --yes {{so}}; partition undelete {partition} --name {partition}-old {{so}}"
+
+
+# ---- keys
+
+DESTROY = "key destroy {x} --yes {co}"
+OF_KEYS = [
+    History("the key is new", "", "make LABEL"),
+    History("the label has gone to another key", "make LABEL", "relabel; make LABEL"),
+    History("a second key has got the label", "make LABEL", "make LABEL"),
+    History("the key has got a name and a version", "make LABEL", "key rotate {x} {co}"),
+    History("the name has got a version", "make NAME", "key rotate {x} {co}"),
+    History("the name has gone to another key", "make NAME", f"{DESTROY}; make NAME"),
+    History("the key was destroyed", "make LABEL", DESTROY),
+    History("the key was undeleted", f"make LABEL; {DESTROY}", "key undelete {x} {po}"),
+    History("the trash has got a second key with the label", f"make LABEL; {DESTROY}", f"make LABEL; {DESTROY}"),
+    History("the key was disabled and tagged", "make NAME", "key disable {x} {co}; key tag {x} --set other=1 {co}"),
+    History("the key was enabled", "make NAME; key disable {x} {co}", "key enable {x} {co}"),
+    History("the name has gone to another partition", "make NAME", "make NAME", "store")]
+KEY_LINES = [
+    DESTROY, "key disable {x} {co}", "key enable {x} {co}", "key state {x} compromised --yes {co}", "key rotate {x} {co}",
+    "key tag {x} --set owner=me {co}", "key name {x} {co}", "key set {x} --min-decrypt-version 2 {co}", "key undelete {x} {po}",
+    "key purge {x} --yes {po}", "zeroize key {x} --whole --yes {co}", "key generate --type aes:256 --name {x} {co}",
+    "backup restore-key before.qhbackup {x} --partition {p} --recovery recovery.txt {so}"]
+ALLOW = 'Transit POST keys/{x}/config {{"deletion_allowed":true}}'
+DELETABLE = f"make NAME; {ALLOW}"
+OF_TRANSIT = [
+    History("the name has got a version", DELETABLE, "key rotate {x} {co}"),
+    History("the name has gone to another key", DELETABLE, f"{DESTROY}; make NAME"),
+    History("deletion was forbidden", DELETABLE, ALLOW.replace("true", "false")),
+    History("the key was destroyed", DELETABLE, DESTROY),
+    History("the key is new", "", DELETABLE)]
+TRANSIT_LINES = ["Transit DELETE keys/{x}", "Transit POST keys/{x}", "Transit POST keys/{x}/rotate", ALLOW]
+IMPORT = "key import secret --secret aes --label {x} {co}"
+WRAPPING = "key wrapping-key --label {x} --bits 2048 --out {x}.{run} {co}"
+MIGRATE = "migrate pkcs11 --module {module} --source-pin-file pins/co --pin-file pins/co"
+OUTWARDS = f"{MIGRATE} --token {{x}} --config other/client.yaml --partition apps"
+INWARDS = f"other {MIGRATE} --token {{x}} --config admin/client.yaml --partition apps"
+EXTRACTABLE = "key generate --type aes:256 --label {x} --extractable --partition {x} --pin-file pins/co"
+
+# ---- partitions
+
+FILLED = made("{x}") + "; make LABEL"
+DELETE = "partition delete {x} --force --yes {so}"
+RENAMED = History("the name has gone to another partition", FILLED, f"{renamed('{x}')}; {FILLED}", "{x}")
+OF_DELETED = [History("a second partition of this name was deleted", f"{FILLED}; {DELETE}", f"{made('{x}')}; {DELETE}", "{x}"),
+              History("the partition was deleted", FILLED, DELETE, "{x}")]
+ZEROIZE = "zeroize partition {x} --confirm {x} {so}"
+RESTORE = "backup restore-partition before.qhbackup {x} --recovery recovery.txt --yes {so}"
+
+# ---- users and clients
+
+USER = "user add {x} --role co --new-password-file pins/cu {po}"
+PROGRAM = "user add {x} --role co --program {po}"
+OVERLAP = "role init --role co --new-pin-file pins/cu --overlap 1h --yes {po}"
+CREDENTIAL = "credential add {x} --role co --token {po}"
+CLIENT = "client enroll {x} --partition apps --out {x}.{run} {so}"
+GRANT, DENY = "client grant {x} --partition {p} --yes {so}", "client deny {x} --partition {p} --yes {so}"
+REMOVE, REVOKE = "user remove {x} --role co --yes {po}", "client revoke {x} --yes {so}"
+
+
+def of_users(add: str) -> list[History]:
+    return [History("the user is new", "", add), History("the user was removed", add, REMOVE),
+            History("the name has gone to another partition", add, add, "store")]
+
+
+def setting(mark: str, line: str, other: str) -> tuple[list[str], list[History], str]:
+    return [line], [History("the setting was changed", line, other)], mark
+
+
+# Each line runs after each history of its row. A row with a mark has a single case.
+PLAIN: list[tuple[list[str], list[History], str]] = [
+    (KEY_LINES, OF_KEYS, ""),
+    (TRANSIT_LINES, OF_TRANSIT, ""),
+    ([IMPORT], [History("the key was destroyed", IMPORT, DESTROY), History("the key is new", "", IMPORT)], ""),
+    ([WRAPPING], [History("the key was destroyed", WRAPPING, DESTROY), History("the key is new", "", WRAPPING)], ""),
+    ([OUTWARDS], [History("the source has got a key", made("{x}"), EXTRACTABLE)], ""),
+    ([INWARDS], [History("the copy was destroyed", ";".join(f"other {line}" for line in [*made("{x}").split(";"), EXTRACTABLE])
+                         + f"; {INWARDS}", DESTROY)], ""),
+    ([DELETE, ZEROIZE, RESTORE, "partition init {x} --yes --pin-file pins/po", "partition rules {x} --fips on {so}",
+      "role init --role cu --new-pin-file pins/cu {po}", "role passwd --role co --new-pin-file pins/cu {co}"], [RENAMED], ""),
+    ([RESTORE], [History("a key was purged", FILLED, "key destroy {x} --yes {co}; key purge {x} --yes {po}", "{x}")], ""),
+    (["partition purge {x} --yes {so}", "partition undelete {x} {so}", "partition create {x} {so}", RESTORE], OF_DELETED, ""),
+    (["partition rules {x} --fips on {so}"],
+     [History("other rules were set", "partition create {x} {so}", "partition rules {x} --export never --rsa-min 3072 {so}")], ""),
+    ([OVERLAP], [History("the same command has run", made("{x}"), OVERLAP, "{x}"),
+                 History("another overlap has begun", made("{x}"), OVERLAP.replace("pins/cu", "pins/po"), "{x}"),
+                 History("the same PIN was set and replaced", f"{made('{x}')}; {OVERLAP}",
+                         "role init --role co --new-pin-file pins/co --yes {po}", "{x}")], ""),
+    (["role unlock --role co {po}"], [History("the role was locked", made("{x}"), "guess {x}", "{x}")], ""),
+    ([USER, REMOVE, "user reset {x} --role co --key anna.pem {po}",
+      "user passwd {x} --role co --partition {p} --password-file pins/cu --new-password-file pins/co"], of_users(USER), ""),
+    (["user unlock {x} --role co {po}"], [History("the user was locked", USER, "guess apps --user {x}")], ""),
+    ([CREDENTIAL, "user gateways {x} --role co --gateway gateway {po}"], of_users(PROGRAM), ""),
+    (["credential remove {credential} --yes {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
+    ([CLIENT, REVOKE], [History("the client is new", "", CLIENT), History("the client was revoked", CLIENT, REVOKE)], ""),
+    ([GRANT, DENY], [History("access was granted", CLIENT, GRANT, "spare"),
+                     History("access was denied", f"{CLIENT}; {GRANT}", DENY, "spare"),
+                     History("the name has gone to another partition", f"{CLIENT}; {GRANT}", GRANT, "store")], ""),
+    setting("keep_s", "backup keep 7d {so}", "backup keep 30d {so}"),
+    setting("cluster limits", "cluster limits --store-mib 1000 {so}", "cluster limits --store-mib 900 --partitions 63 {so}"),
+    setting("cluster prefer", "cluster prefer --none {so}", "cluster prefer east {so}"),
+    setting("cluster repair", "cluster repair --off --yes {so}", "cluster repair --after 30d --yes {so}"),
+    setting("node list", "node undrain rho {so}", "node drain rho {so}"),
+    (["cluster unlock-shares --need 2 --of 3 --out {x}.{run} {so}"], [History("nothing has changed", "", "")], "unlock-policy")]
+
+# ---- approvals, in a round of their own, because a policy would stop other cases
+
+MARKED = "make LABEL APPROVAL"
+ASK = "approval ask {x} {co}"
+APPROVALS: list[tuple[list[str], list[History], str]] = [
+    ([ASK], [History("the label has gone to another key", "make LABEL", f"relabel; {MARKED}"),
+             History("a second key has got the label", MARKED, MARKED),
+             History("the key is new", "", MARKED)], ""),
+    (["approval sign {approval} --key anna.pem --yes", "approval refuse {approval} --key anna.pem --yes",
+      "approval cancel {approval} {so}"], [History("the request is new", MARKED, ASK)], ""),
+    (["approval policy --need 1 --for nodes {so}"],
+     [History("the policy has got a kind", "", "approval policy --need 1 --for nodes --for restore {so}")], "approval policy")]
+
+# For each round: its rows, and the lines that precede the two parts of the histories.
+ROUNDS = {
+    "plain": (PLAIN, f"{made('store')}; partition create spare {{so}}", f"{renamed('store')}; {made('store')}"),
+    "approvals": (APPROVALS, "user add anna --role so --key anna.pem {so}; user add ben --role so --key ben.pem {so};"
+                  "approval policy --need 1 --for nodes {so}", "")}
+
+# Faults of the product that are not mended yet. They are printed, and fail only with LAGGING_KNOWN=fail.
+KNOWN = {
+    # A command that logs in to a partition takes its name from the lagging node, and then changes the other partition.
+    *[(command, RENAMED.title) for command in [
+        "key destroy", "key disable", "key enable", "key state", "key rotate", "key tag", "zeroize key", "partition init",
+        "role init", "role passwd", "user remove", "user reset", "user passwd", "credential add", "backup restore-partition"]],
+    # These take the lagging node's word that there is nothing to do, or nothing in the way.
+    ("client deny", "access was granted"), ("client grant", "access was denied"), ("key generate", "the key is new"),
+    ("key wrapping-key", "the key was destroyed"), ("key wrapping-key", "the key is new"),
+    ("Transit POST keys/{x}", "the key was destroyed")}
+
+NO_CASE = {
+    "it changes nothing in a cluster": """
+        approval list, approval show, audit export, audit key, audit list, audit receipt, audit verify, backup contents,
+        backup show, backup verify, client check, client list, client request, cluster check, cluster status, completion,
+        credential list, deploy plan, deploy status, doctor, key decrypt, key deleted, key encrypt, key export, key list,
+        key public, key request, key show, key sign, key verify, key versions, login, logout, node check, node list,
+        node show-admin, node status, partition deleted, partition list, partition show, random, status, support, user list,
+        version""",
+    "it warns that it has only this node's data, which tests/integration/run-alone.sh checks": "backup create",
+    "it acts on one machine, or on a stopped node": """
+        backup restore, cluster prepare, cluster recover, dev, node init, node join, node rekey, node unlock, zeroize node""",
+    "it chooses nothing: it makes something new, or sends its argument as it is": """
+        backup secret, bench, cluster monitor, cluster token, role reset, zeroize cluster""",
+    "it would change the nodes, secrets or clients that the other cases depend on": """
+        client renew, cluster transfer, cluster unlock-policy, node demote, node drain, node promote, node remove, node replace""",
+    "it combines the requests of commands that have cases": """
+        deploy apply, deploy relay, deploy upgrade, gateway connect, gateway create, migrate softhsm"""}
+
+
+def cases(round_name: str) -> Iterator[Case]:
+    rows = [(line, history, mark) for lines, histories, mark in ROUNDS[round_name][0] for line in lines for history in histories]
+    for number, (line, history, mark) in enumerate(rows):
+        name = f"{round_name[0]}{number:03}x"
+        yield Case(line, history, name, mark or name)
+
+
+def command_of(case: Case) -> str:
+    words = case.line.removeprefix("other ").split()
+    return " ".join(words[:3 if words[0] == "Transit" else 2])
+
+
+def main() -> int:
+    found = re.findall(r"^  quadhsm ([a-z]+) +([a-z0-9-]+ )?", sys.stdin.read(), re.MULTILINE)
+    present = {f"{group} {name}".strip() for group, name in found}
+    known = {*[command_of(case) for name in ROUNDS for case in cases(name) if not case.line.startswith("Transit")],
+             *[name.strip() for names in NO_CASE.values() for name in names.split(",")]}
+    faults = [*[f"{name}: add a row to lagging_table.py, or a reason to its NO_CASE" for name in sorted(present - known)],
+              *[f"{name}: there is no such command, so remove it from lagging_table.py" for name in sorted(known - present)]]
+    print(*faults, sep="\n")
+    return 1 if faults else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
