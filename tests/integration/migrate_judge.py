@@ -30,9 +30,6 @@ CONTENT = """VALUE VALUE_LEN CHECK_VALUE PUBLIC_KEY_INFO MODULUS MODULUS_BITS PU
 SET_ANEW = "UNIQUE_ID SENSITIVE EXTRACTABLE LOCAL NEVER_EXTRACTABLE ALWAYS_SENSITIVE KEY_GEN_MECHANISM DIGEST".split()
 COMPARED = [name[4:] for name in NUMBERS if name.startswith("CKA_") and name[4:] not in CONTENT + SET_ANEW
             and not name.endswith("_AT")]
-# Two known faults are printed, and fail only with MIGRATE_KNOWN=fail. The command lists an object of an unknown class without its
-# label, and it drops these attributes of a certificate without a word:
-KNOWN = ["URL", "HASH_OF_SUBJECT_PUBLIC_KEY", "HASH_OF_ISSUER_PUBLIC_KEY", "JAVA_MIDP_SECURITY_DOMAIN"]
 DEFAULTS = {"STATE": encode(2), "NAME_HASH_ALGORITHM": encode("CKM_SHA_1")}
 
 
@@ -122,13 +119,6 @@ def faults_of(sent: list[Seen], arrived: list[Seen], status: int, report: Any) -
     return faults
 
 
-def without_known(side: list[Seen]) -> list[Seen]:
-    def known(seen: Seen) -> list[str]:
-        return KNOWN + ["LABEL"] * (("CLASS", encode("CKO_DOMAIN_PARAMETERS")) in seen.attributes)
-
-    return [Seen(seen.content, frozenset(pair for pair in seen.attributes if pair[0] not in known(seen))) for seen in side]
-
-
 class Migration:
     def __init__(self, random: Random) -> None:
         source, target = f"from-{SEED}", f"to-{SEED}"
@@ -166,10 +156,6 @@ class Migration:
         assert done.returncode in (0, 1, STAYED) and done.stdout, f"status {done.returncode}: {done.stderr}"
         report, arrived = json.loads(done.stdout), self.arrived()
         faults = faults_of(sent, arrived, done.returncode, report)
-        if faults and os.environ.get("MIGRATE_KNOWN") != "fail":
-            others = faults_of(without_known(sent), without_known(arrived), done.returncode, report)
-            print(*[f"summary: a known fault: {fault}\n" for fault in faults if fault not in others], sep="", end="")
-            faults = others
         faults += ["the source has changed"] * (self.sent() != sent)
         faults += ["an object of the partition has changed"] * bool(Counter(before) - Counter(arrived))
         if len(arrived) - len(before) != len(report["copied"]):

@@ -40,6 +40,11 @@ static const struct {
     {CKA_PRIVATE, LIMIT, DATA | CERTIFICATE | PUBLIC},
     {CKA_CERTIFICATE_TYPE, NUMBER, CERTIFICATE},
     {CKA_CERTIFICATE_CATEGORY, NUMBER, CERTIFICATE},
+    {CKA_JAVA_MIDP_SECURITY_DOMAIN, NUMBER, CERTIFICATE},
+    {CKA_NAME_HASH_ALGORITHM, NUMBER, CERTIFICATE},
+    {CKA_URL, BYTES, CERTIFICATE},
+    {CKA_HASH_OF_SUBJECT_PUBLIC_KEY, BYTES, CERTIFICATE},
+    {CKA_HASH_OF_ISSUER_PUBLIC_KEY, BYTES, CERTIFICATE},
     {CKA_ISSUER, BYTES, CERTIFICATE},
     {CKA_SERIAL_NUMBER, BYTES, CERTIFICATE},
     {CKA_APPLICATION, BYTES, DATA},
@@ -193,15 +198,18 @@ static enum qh_err read_template(struct copy *copy)
         CK_ATTRIBUTE_TYPE type = copied[i].type;
         enum kind kind = copied[i].kind;
 
-        if ((copied[i].classes & copy->set) == 0) {
-            continue;
+        if ((copied[i].classes & copy->set) == 0 && type != CKA_LABEL) {
+            continue; /* The report also names an object of an unknown class. */
         }
         if (kind == FLAG || kind == RIGHT) {
             attrlist_add_flag(&copy->template, type,
                               source_flag(copy->source, copy->object, type, kind == RIGHT));
         } else if (kind == NUMBER) {
-            attrlist_add_number(&copy->template, type,
-                                source_number(copy->source, copy->object, type, 0));
+            CK_ULONG number = source_number(copy->source, copy->object, type, 0);
+
+            if (number != 0 || type == CKA_CERTIFICATE_TYPE) { /* The others have defaults. */
+                attrlist_add_number(&copy->template, type, number);
+            }
         } else if (kind == LIMIT && source_flag(copy->source, copy->object, type, false)) {
             attrlist_add_flag(&copy->template, type, true);
         } else if (kind != LIMIT || source_has(copy->source, copy->object, type)) {
