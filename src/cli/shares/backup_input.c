@@ -47,13 +47,14 @@ static int fail(struct cli *cli, const struct backup_input *input, enum qh_err e
         problem = backup_reader_problem(input->reader);
     }
     if (problem != NULL) {
-        (void)snprintf(detail, sizeof detail, "the backup is damaged: %s: use another backup",
-                       problem);
+        (void)snprintf(detail, sizeof detail, "the backup is damaged: %s: %s", problem,
+                       strstr(problem, "follows") ? "remove any padding" : "use another backup");
         return output_fail(&cli->output, err, detail, "%s", name_of(input));
     }
     switch ((int)err) {
     case QH_EMALFORMED:
-        return output_fail(&cli->output, err, "it is no backup of Quadhsm", "%s", name_of(input));
+        return output_fail(&cli->output, err, "it is no backup, or is packed", "%s",
+                           name_of(input));
     case QH_EVERSION:
         return output_fail(&cli->output, err, "a newer version wrote it: use that version", "%s",
                            name_of(input));
