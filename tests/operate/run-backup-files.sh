@@ -87,13 +87,34 @@ fi
 # ---- a folder with wrong dates
 
 mkdir "$folder"
-touch "$folder"/{other-2001,test-2001,test-2002,test-2998,test-2999}0101T000000Z.qhbackup
+run backup "$work/own"
+for name in other-2001 test-2001 test-2002 test-2998 test-2999; do
+    cp "$work/own" "$folder/${name}0101T000000Z.qhbackup"
+done
 run backup "$folder" --keep 2
 check "files from the future go before older backups" folder_has 'other-[^ ]+ test-2002[^ ]+ test-20[^ ]+'
-touch "$folder/test-29990101T000000Z.qhbackup"
+cp "$work/own" "$folder/test-29990101T000000Z.qhbackup"
 run backup "$folder" --keep 1
 check "the new backup is the one that is kept" folder_has 'other-[^ ]+ test-20[^ ]+'
 check "it is whole" verify "$folder"/test-*
+
+# ---- a folder with backups that others made under this name
+
+cp "$work/own" "$folder/test-20010101T000000Z.qhbackup"
+cp "$work/own" "$folder/test-20020101T000000Z.qhbackup"
+run byte_invert "$folder"/test-2001* 16 # the cluster's id
+run byte_invert "$folder"/test-2002* 48 # its generation
+touch "$folder/test-20030101T000000Z.qhbackup"
+mkfifo "$folder/test-20040101T000000Z.qhbackup"
+check "--keep names the files that it leaves" prints "kept test-2001" backup "$folder" --keep 1
+check "and removes only its own backup" folder_has 'other-[^ ]+ (test-200[1-4][^ ]+ ){4}test-20[^ ]+'
+
+# ---- a padded or packed file
+
+cat "$work/own" <(head -c 512 /dev/zero) >"$work/padded"
+check_refused "padding is named" 1 "remove any padding" "$quadhsm" backup verify "$work/padded"
+gzip -k "$work/own"
+check_refused "and so is packing" 1 "is packed" "$quadhsm" backup verify "$work/own.gz"
 
 # ---- backups stop
 

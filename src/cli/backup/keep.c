@@ -5,11 +5,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "base/text.h"
 #include "cli/core/cli.h"
-#include "crypto/recovery/backup_file.h"
 
 #define SUFFIX ".qhbackup"
 
@@ -65,6 +66,29 @@ static int compare_names(const void *left, const void *right, void *newest)
     return later != 0 ? later : strcmp(other, one);
 }
 
+/* A reader calls this once for the head. */
+static enum qh_err read_start(void *path, uint8_t *base, size_t size, size_t *ret_size)
+{
+    return file_read_into(path, base, size, ret_size);
+}
+
+/* A new cluster can have the name of a lost one. A restore or recovery keeps the id, but may lose
+ * keys that only the backups of the earlier generation have. */
+static bool is_own(const char *folder, const char *name, const struct backup_file_head *own)
+{
+    MEMORY_SCOPED char *path = cli_path(folder, name);
+    struct backup_reader *reader = NULL;
+    struct stat status;
+    bool same =
+        path != NULL && stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
+        backup_reader_new(read_start, path, &reader) == QH_OK &&
+        memcmp(backup_reader_head(reader)->cluster, own->cluster, sizeof own->cluster) == 0 &&
+        backup_reader_head(reader)->generation == own->generation;
+
+    backup_reader_free(reader);
+    return same;
+}
+
 static bool remove_one(const struct output *output, const char *folder, const char *name)
 {
     MEMORY_SCOPED char *path = cli_path(folder, name);
@@ -77,8 +101,8 @@ static bool remove_one(const struct output *output, const char *folder, const ch
     return removed;
 }
 
-json_t *backup_keep_newest(const struct output *output, const char *folder, const char *cluster,
-                           const char *newest, unsigned keep)
+json_t *backup_keep_newest(const struct output *output, const char *folder,
+                           const struct backup_file_head *own, const char *newest, unsigned keep)
 {
     json_t *removed = json_array();
     MEMORY_SCOPED struct dirent **entries = NULL;
@@ -91,9 +115,11 @@ json_t *backup_keep_newest(const struct output *output, const char *folder, cons
     }
     for (int i = 0; i < count; i++) {
         const char *name = entries[i]->d_name;
+        bool named = backup_keep_is_name(name, own->cluster_name);
 
-        if (backup_keep_is_name(name, cluster) && ++found > keep &&
-            remove_one(output, folder, name)) {
+        if (named && strcmp(name, newest) != 0 && !is_own(folder, name, own)) {
+            output_say(output, "kept %s: unreadable, or of another cluster or generation", name);
+        } else if (named && ++found > keep && remove_one(output, folder, name)) {
             (void)json_array_append_new(removed, cli_json_text(name));
             output_say(output,
                        strcmp(name, newest) > 0

@@ -6,6 +6,7 @@
 #include <stdint.h>
 
 #include "cli/term/output.h"
+#include "crypto/recovery/backup_file.h"
 
 /* The file's name in a folder: CLUSTER-20261231T235959Z.qhbackup. Characters that are not suitable
  * for a file name become _. */
@@ -14,11 +15,11 @@ void backup_keep_name(const char *cluster, uint64_t unix_s, char ret_name[BACKUP
 /* Is it the name of a backup of @cluster? */
 bool backup_keep_is_name(const char *name, const char *cluster);
 
-/* Leave @keep backups of @cluster in @folder: the one named @newest, and those that were made last
- * before it. A file with a later date than @newest was named by a wrong clock, or @newest was. In
- * both cases that file is older, so it goes first.
+/* Leave @keep backups with the cluster and generation of @own in @folder: the one named @newest,
+ * and those that were made last before it. A file with a later date than @newest was named by a
+ * wrong clock, or @newest was. In both cases that file is older, so it goes first.
  * Owns: the returned JSON array, which has the names of the removed files. */
-json_t *backup_keep_newest(const struct output *output, const char *folder, const char *cluster,
-                           const char *newest, unsigned keep);
+json_t *backup_keep_newest(const struct output *output, const char *folder,
+                           const struct backup_file_head *own, const char *newest, unsigned keep);
 
 #endif

@@ -44,7 +44,7 @@ struct making {
     char cluster[BACKUP_FILE_NAME_ROOM];
     uint64_t revision, record_count, size;
     char backup[BACKUP_FILE_ID_ROOM]; /* the file's id */
-    bool is_signed;
+    struct backup_file_head head;
 };
 
 /* ---- pages ---- */
@@ -218,7 +218,7 @@ static enum qh_err read_back(void *data, uint8_t *base, size_t size, size_t *ret
 }
 
 /* Read the file back, to check that the disk has what the node sealed. */
-static int check_file(struct making *making, char ret_id[RECOVERY_ID_ROOM])
+static int check_file(struct making *making)
 {
     struct backup_reader *reader = NULL;
     enum qh_err err = lseek(making->file.fd, 0, SEEK_SET) == 0 ? QH_OK : QH_EIO;
@@ -227,9 +227,8 @@ static int check_file(struct making *making, char ret_id[RECOVERY_ID_ROOM])
         err = backup_reader_new(read_back, &making->file.fd, &reader);
     }
     if (err == QH_OK) {
-        recovery_id_text(backup_reader_head(reader)->key_id, ret_id);
         backup_reader_id(reader, making->backup);
-        making->is_signed = backup_reader_head(reader)->is_signed;
+        making->head = *backup_reader_head(reader);
         err = backup_reader_skim(reader);
     }
     backup_reader_free(reader);
@@ -305,25 +304,28 @@ static bool record(struct making *making)
     return err == QH_OK;
 }
 
-static void say_done(struct making *making, const char *key_id, bool recorded)
+static void say_done(struct making *making, bool recorded)
 {
     const struct output *output = &making->cli->output;
     unsigned keep = options_number(&making->cli->options, "keep", 0);
+    char key_id[RECOVERY_ID_ROOM];
     json_t *removed;
 
+    recovery_id_text(making->head.key_id, key_id);
     output_say(output, "%s has %" PRIu64 " records of revision %" PRIu64 " in %" PRIu64 " bytes",
                place_name(making->path), making->record_count, making->revision, making->size);
     output_say(output, "only the recovery secret %s opens it", key_id);
     output_say(output, "backup %s is %s", making->backup,
-               making->is_signed ? "signed with the cluster's audit key"
-                                 : "unsigned, because the cluster does not store format 8 yet");
+               making->head.is_signed
+                   ? "signed with the cluster's audit key"
+                   : "unsigned, because the cluster does not store format 8 yet");
     if (making->local) {
         (void)fprintf(output->err,
                       "quadhsm: warning: no majority of the voters answers, so changes "
                       "that this node does not have are missing\n");
     }
     removed = keep > 0
-                  ? backup_keep_newest(output, making->folder, making->cluster, making->name, keep)
+                  ? backup_keep_newest(output, making->folder, &making->head, making->name, keep)
                   : json_array();
     output_json_only(
         output,
@@ -332,19 +334,18 @@ static void say_done(struct making *making, const char *key_id, bool recorded)
                   "revision", (json_int_t)making->revision, "records",
                   (json_int_t)making->record_count, "size", (json_int_t)making->size,
                   "recovery_key", key_id, "confirmed", !making->local, "recorded", recorded,
-                  "removed", removed, "backup", making->backup, "signed", making->is_signed));
+                  "removed", removed, "backup", making->backup, "signed", making->head.is_signed));
 }
 
 static int make(struct making *making)
 {
-    char key_id[RECOVERY_ID_ROOM];
     int status = read_pages(making);
 
     if (status == EXIT_DONE) {
         status = outfile_new_sync(&making->file, &making->cli->output);
     }
     if (status == EXIT_DONE) {
-        status = check_file(making, key_id);
+        status = check_file(making);
     }
     if (status == EXIT_DONE) {
         status = commit_file(making);
@@ -352,7 +353,7 @@ static int make(struct making *making)
     progress_end(making->progress);
     making->progress = NULL;
     if (status == EXIT_DONE) {
-        say_done(making, key_id, record(making));
+        say_done(making, record(making));
     }
     return status;
 }
