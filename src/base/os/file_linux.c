@@ -73,12 +73,31 @@ char *file_folder(const char *path)
     return slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
 }
 
+/* If root makes @fd for the name @path, give it to the owner of the file that has this name, or
+ * else of the folder. Other users make no system call, which a service's filter might forbid. */
+static void keep_owner(int fd, const char *path)
+{
+    char *folder = geteuid() == 0 ? file_folder(path) : NULL;
+    struct stat old;
+
+    if (folder != NULL &&
+        ((lstat(path, &old) == 0 && old.st_uid != 0) || stat(folder, &old) == 0) &&
+        old.st_uid != 0) {
+        (void)!fchown(fd, old.st_uid, old.st_gid);
+    }
+    free(folder);
+}
+
 void file_make_folder(const char *path)
 {
     char *folder = file_folder(path);
+    int fd = folder != NULL && mkdir(folder, 0700) == 0
+                 ? open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+                 : -1;
 
-    if (folder != NULL) {
-        (void)mkdir(folder, 0700);
+    if (fd >= 0) {
+        keep_owner(fd, folder);
+        (void)close(fd);
     }
     free(folder);
 }
@@ -233,8 +252,8 @@ bool file_read_line(const char *path, char *ret_line, size_t room)
 
 /* ---- writing ---- */
 
-/* If @like is not NULL, the new file gets its owner and mode. */
-static QH_RESULT create(const char *path, unsigned mode, const struct stat *like,
+/* The file gets the owner and mode of @like, or the owner for its @later name, or neither. */
+static QH_RESULT create(const char *path, unsigned mode, const struct stat *like, const char *later,
                         struct bytes content)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, (mode_t)mode);
@@ -245,6 +264,8 @@ static QH_RESULT create(const char *path, unsigned mode, const struct stat *like
     if (like != NULL) {
         /* After a failure this user keeps the file, and could replace the old one anyway. */
         (void)!fchown(fd, like->st_uid, like->st_gid);
+    } else if (later != NULL) {
+        keep_owner(fd, later);
     }
     if (file_write_all(fd, content) != QH_OK || fsync(fd) != 0 ||
         (like != NULL && fchmod(fd, like->st_mode & 07777) != 0)) {
@@ -255,7 +276,7 @@ static QH_RESULT create(const char *path, unsigned mode, const struct stat *like
 
 QH_RESULT file_create(const char *path, unsigned mode, struct bytes content)
 {
-    return create(path, mode, NULL, content);
+    return create(path, mode, NULL, NULL, content);
 }
 
 static QH_RESULT replace(const char *path, const struct stat *like, struct bytes content)
@@ -273,7 +294,7 @@ static QH_RESULT replace(const char *path, const struct stat *like, struct bytes
         return fail(EFBIG);
     }
     (void)unlink(temporary); /* a dead process may have left it */
-    if (create(temporary, 0600, like, content) == QH_OK && rename(temporary, path) == 0) {
+    if (create(temporary, 0600, like, path, content) == QH_OK && rename(temporary, path) == 0) {
         return QH_OK;
     }
     errnum = errno;

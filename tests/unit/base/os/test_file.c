@@ -231,6 +231,37 @@ START_TEST(rewrite_keeps_the_mode_the_owner_and_a_link)
 }
 END_TEST
 
+static uid_t owner_of(const char *path)
+{
+    struct stat info;
+
+    ck_assert_int_eq(lstat(path, &info), 0);
+    return info.st_uid;
+}
+
+START_TEST(replace_by_root_keeps_the_owner_of_the_file_or_its_folder)
+{
+    ck_assert_int_eq(file_create("a", 0644, text("old")), QH_OK);
+    if (geteuid() != 0 || chown("a", 12345, 12345) != 0) {
+        (void)puts("skipped: root is needed");
+        return;
+    }
+    ck_assert_int_eq(file_replace("a", text("new")), QH_OK);
+    ck_assert_uint_eq(owner_of("a"), 12345);
+    ck_assert_uint_eq(mode_of("a"), 0600);
+    ck_assert_int_eq(symlink("a", "link"), 0);
+    ck_assert_int_eq(file_replace("link", text("new")), QH_OK);
+    ck_assert_uint_eq(owner_of("link"), 0);
+
+    ck_assert_int_eq(mkdir("app", 0700), 0);
+    ck_assert_int_eq(chown("app", 12346, 12346), 0);
+    file_make_folder("app/cache/b");
+    ck_assert_int_eq(file_replace("app/cache/b", text("new")), QH_OK);
+    ck_assert_uint_eq(owner_of("app/cache"), 12346);
+    ck_assert_uint_eq(owner_of("app/cache/b"), 12346);
+}
+END_TEST
+
 START_TEST(a_stamp_shows_each_change_once)
 {
     struct file_stamp stamp = {0};
@@ -281,6 +312,7 @@ TEST_MAIN()
     tcase_add_test(tcase, create_refuses_a_taken_name_and_a_link);
     tcase_add_test(tcase, replace_is_private_and_ignores_an_old_temporary_file);
     tcase_add_test(tcase, a_failed_replace_leaves_only_the_old_file);
+    tcase_add_test(tcase, replace_by_root_keeps_the_owner_of_the_file_or_its_folder);
     tcase_add_test(tcase, rewrite_keeps_the_mode_the_owner_and_a_link);
     tcase_add_test(tcase, a_stamp_shows_each_change_once);
     tcase_add_test(tcase, the_folder_of_a_file_is_named_and_made);
