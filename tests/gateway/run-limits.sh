@@ -10,6 +10,32 @@ serves() { # COMMON-NAME [OPTION...]
     prints "^subject=CN ?= ?$1\$" openssl s_client -connect "$host:8200" -CAfile "$VAULT_CACERT" -verify_return_error "${@:2}"
 }
 
+# Makes NAME.crt, which is valid between two offsets from now, for the key SUBJECT.key.
+issue() { # NAME SUBJECT ISSUER FROM UNTIL
+    local extension=basicConstraints=CA:TRUE
+
+    [ "$2" != leaf ] || extension=subjectAltName=IP:$host
+    (cd "$work" && : >index &&
+        printf '%s\n' '[ca]' default_ca=own '[own]' database=index new_certs_dir=. rand_serial=yes default_md=sha256 \
+            policy=any copy_extensions=copy '[any]' commonName=supplied >ca.cnf &&
+        { [ -e "$2.key" ] || openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 -out "$2.key"; } &&
+        openssl req -new -key "$2.key" -subj "/CN=$2" -addext "$extension" -out request &&
+        openssl ca -batch -notext -config ca.cnf -in request -cert "$3.crt" -keyfile "$3.key" -out "$1.crt" \
+            -startdate "$(date -ud "$4" +%y%m%d%H%M%SZ)" -enddate "$(date -ud "$5" +%y%m%d%H%M%SZ)")
+}
+
+offer() { # FILE...
+    (cd "$work" && cat "$@" >next.crt && cp leaf.key transit.key && mv next.crt transit.crt)
+}
+
+ends_with() { # FILE
+    local end
+
+    end=$(date -d "$(openssl x509 -in "$work/$1" -noout -enddate | cut -d= -f2)" +%s)
+    curl -fsS "$gateway_metrics/metrics" |
+        awk -v end="$end" '/^quadhsm_gateway_certificate_expiry/ { found = $2 == end } END { exit !found }'
+}
+
 metrics_are_documented() {
     local name
 
@@ -48,6 +74,24 @@ check_refused "--check finds the missing key" 1 'cannot use the key' "$bin/quadh
 mv "$work/away.key" "$work/transit.key"
 check "and accepts a correct configuration" prints correct "$bin/quadhsm-gateway" --config "$work/gateway.yaml" --check
 check_refused "a second gateway reports the taken port" 1 'cannot listen' "$bin/quadhsm-gateway" --config "$work/gateway.yaml"
+
+run issue upper upper web '-9 days' '4 days'
+run issue sub sub upper '-9 days' '5 days'
+run issue stale sub upper '-9 days' '-1 day'
+run issue cross upper web '-9 days' '-1 day'
+run issue leaf leaf sub '-1 day' '9 days'
+run offer leaf.crt sub.crt upper.crt
+check "the metric has the earliest end of a chain" soon ends_with upper.crt
+run offer leaf.crt stale.crt upper.crt
+check "an expired issuer is refused" soon gateway_metric 'certificate_reload_failed.* 1$'
+check "and the old chain serves on" serves leaf
+run offer leaf.crt stale.crt sub.crt cross.crt
+check "expired certificates that a client may not need are taken" soon ends_with sub.crt
+check "and the gateway stays ready" curl -fsS "$gateway_metrics/ready"
+run issue early leaf sub '10 seconds' '2 days'
+run offer early.crt sub.crt upper.crt
+check "a certificate is loaded once it is valid" wait_for 60 ends_with early.crt
+check "and not before" serves leaf
 
 # ---- callers who take too much
 

@@ -2,7 +2,9 @@
 #include "gateway/core/identity.h"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/log.h"
@@ -139,14 +141,53 @@ static SSL_CTX *load(struct identity *identity)
     return NULL;
 }
 
-static uint64_t end_of(SSL_CTX *context)
+static bool includes(struct identity_life life, uint64_t now_s)
 {
-    struct tm end;
+    return life.from_s <= now_s && now_s < life.until_s;
+}
 
-    if (ASN1_TIME_to_tm(X509_get0_notAfter(SSL_CTX_get0_certificate(context)), &end) != 1) {
-        return 0;
+static struct identity_life dates_of(const X509 *certificate)
+{
+    struct tm from = {0}, until = {0};
+
+    (void)ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &from);
+    (void)ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &until);
+    return (struct identity_life){(uint64_t)MAX(timegm(&from), 0), (uint64_t)MAX(timegm(&until), 0),
+                                  UINT64_MAX};
+}
+
+/* Every client needs the server's certificate and one of those of its issuer, unless the issuer is
+ * a root. Any other may be a cross-certificate that no client needs, so it only causes warnings. */
+static struct identity_life life_of(SSL_CTX *context, const char *file, uint64_t now_s)
+{
+    X509 *own = SSL_CTX_get0_certificate(context);
+    struct identity_life life = dates_of(own), issuer = {.from_s = UINT64_MAX};
+    bool valid = includes(life, now_s);
+    STACK_OF(X509) *chain = NULL;
+
+    (void)SSL_CTX_get0_chain_certs(context, &chain);
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        X509 *other = sk_X509_value(chain, i);
+        bool root = X509_self_signed(other, 0) == 1;
+        struct identity_life dates = dates_of(other);
+
+        valid = valid && includes(dates, now_s);
+        if (X509_check_issued(other, own) == X509_V_OK) {
+            issuer.from_s = root ? 0 : MIN(issuer.from_s, dates.from_s);
+            issuer.until_s = root ? UINT64_MAX : MAX(issuer.until_s, dates.until_s);
+        } else if (!root && now_s < dates.until_s) {
+            life.warn_s = MIN(life.warn_s, dates.until_s);
+        }
     }
-    return (uint64_t)timegm(&end);
+    if (issuer.from_s != UINT64_MAX) {
+        life.from_s = MAX(life.from_s, issuer.from_s);
+        life.until_s = MIN(life.until_s, issuer.until_s);
+    }
+    life.warn_s = MIN(life.warn_s, life.until_s);
+    if (!valid) {
+        log_warning("a certificate in %s is not valid now; check its dates and this clock", file);
+    }
+    return life;
 }
 
 static bool files_changed(struct identity *identity)
@@ -160,16 +201,13 @@ static bool files_changed(struct identity *identity)
 
 QH_RESULT identity_init(struct identity *identity, const struct gateway_config_port *config)
 {
-    *identity = (struct identity){.config = config};
+    *identity = (struct identity){.config = config, .retry_unix_s = UINT64_MAX};
     (void)files_changed(identity);
     identity->context = load(identity);
     if (identity->context == NULL) {
         return QH_ETLS;
     }
-    identity->ends_unix_s = end_of(identity->context);
-    if (identity->ends_unix_s < (uint64_t)time(NULL)) {
-        log_warning("the certificate %s has expired; replace it", config->certificate);
-    }
+    identity->life = life_of(identity->context, config->certificate, (uint64_t)time(NULL));
     return QH_OK;
 }
 
@@ -179,30 +217,11 @@ void identity_close(struct identity *identity)
     identity->context = NULL;
 }
 
-static bool is_valid_now(const X509 *certificate)
-{
-    return X509_cmp_timeframe(NULL, X509_get0_notBefore(certificate),
-                              X509_get0_notAfter(certificate)) == 0;
-}
-
 QH_RESULT identity_check(const struct gateway_config_port *config)
 {
     struct identity identity;
     enum qh_err err = identity_init(&identity, config);
-    STACK_OF(X509) *chain = NULL;
 
-    if (err == QH_OK) {
-        bool valid = is_valid_now(SSL_CTX_get0_certificate(identity.context));
-
-        (void)SSL_CTX_get0_chain_certs(identity.context, &chain);
-        for (int i = 0; i < sk_X509_num(chain); i++) {
-            valid = valid && is_valid_now(sk_X509_value(chain, i));
-        }
-        if (!valid) {
-            log_warning("a certificate in %s is not valid now; check their dates, and this clock",
-                        config->certificate);
-        }
-    }
     identity_close(&identity);
     return err;
 }
@@ -210,13 +229,19 @@ QH_RESULT identity_check(const struct gateway_config_port *config)
 void identity_reload(struct identity *identity)
 {
     uint64_t now_s = (uint64_t)time(NULL);
+    const char *file = identity->config->certificate;
+    struct identity_life life;
     SSL_CTX *context;
 
     (void)files_changed(identity);
     identity->changed = false;
+    identity->retry_unix_s = UINT64_MAX;
     context = load(identity);
-    if (context != NULL && end_of(context) < now_s && identity->ends_unix_s >= now_s) {
-        log_error("cannot use the certificate %s: it has expired", identity->config->certificate);
+    life = context != NULL ? life_of(context, file, now_s) : identity->life;
+    if (context != NULL && !includes(life, now_s) && includes(identity->life, now_s)) {
+        identity->retry_unix_s = now_s < life.until_s ? life.from_s : UINT64_MAX;
+        log_error("cannot use the certificate %s: it or its issuer %s", file,
+                  now_s < life.until_s ? "is not valid yet" : "has expired");
         SSL_CTX_free(context);
         context = NULL;
     }
@@ -227,15 +252,15 @@ void identity_reload(struct identity *identity)
     }
     SSL_CTX_free(identity->context); /* open connections have references of their own */
     identity->context = context;
-    identity->ends_unix_s = end_of(context);
-    log_info("certificate loaded: file=%s", identity->config->certificate);
+    identity->life = life;
+    log_info("certificate loaded: file=%s", file);
 }
 
 void identity_watch(struct identity *identity)
 {
     if (files_changed(identity)) {
         identity->changed = true;
-    } else if (identity->changed) {
+    } else if (identity->changed || identity->retry_unix_s <= (uint64_t)time(NULL)) {
         identity_reload(identity);
     }
 }

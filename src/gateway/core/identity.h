@@ -14,12 +14,18 @@
 
 #define IDENTITY_CHAIN_SIZE_MAX 32768 /* bytes of a client's certificates */
 
+/* In Unix time: when clients can accept a chain, and the earliest end that may concern them. */
+struct identity_life {
+    uint64_t from_s, until_s, warn_s;
+};
+
 struct identity {
     const struct gateway_config_port *config;
     SSL_CTX *context;
-    uint64_t ends_unix_s; /* of the certificate in use */
-    bool failed;          /* the files are not those in use, because they could not be loaded */
-    bool changed;         /* at the last look */
+    struct identity_life life; /* of the chain in use */
+    uint64_t retry_unix_s;     /* when the refused files become valid, or UINT64_MAX */
+    bool failed;  /* the files are not those in use, because they could not be loaded */
+    bool changed; /* at the last look */
     struct file_stamp certificate, key, authority;
 };
 

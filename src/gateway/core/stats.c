@@ -76,7 +76,7 @@ void stats_watch_identity(const char *protocol, const struct identity *identity)
 bool stats_certificate_has_ended(uint64_t now_unix_s)
 {
     for (unsigned i = 0; i < stats.identity_count; i++) {
-        if (now_unix_s >= (uint64_t)stats.identities[i].identity->ends_unix_s) {
+        if (now_unix_s >= stats.identities[i].identity->life.until_s) {
             return true;
         }
     }
@@ -86,9 +86,9 @@ bool stats_certificate_has_ended(uint64_t now_unix_s)
 static void show_identities(struct promtext *text)
 {
     promtext_family(text, "quadhsm_gateway_certificate_expiry_timestamp_seconds", PROMTEXT_GAUGE,
-                    "When the server certificate in use ends.");
+                    "When the server certificate in use, or its chain, ends.");
     for (unsigned i = 0; i < stats.identity_count; i++) {
-        promtext_value(text, (double)stats.identities[i].identity->ends_unix_s, "protocol",
+        promtext_value(text, (double)stats.identities[i].identity->life.warn_s, "protocol",
                        stats.identities[i].protocol, NULL);
     }
     promtext_family(text, "quadhsm_gateway_certificate_reload_failed", PROMTEXT_GAUGE,
