@@ -129,6 +129,7 @@ def certificate(name: str) -> None:
     caller = client(cert=(f"{WORK}/{name}.crt", f"{WORK}/{name}.key"))
     auth = caller.adapter.login("/v1/auth/cert/login")["auth"]
     assert auth["lease_duration"] > 0
+    assert auth["renewable"] and caller.lookup_token()["data"]["renewable"]  # or Spring Vault never logs in again
     assert 0 < caller.adapter.post("/v1/auth/token/renew-self")["auth"]["lease_duration"] <= auth["lease_duration"]
     with open(f"{WORK}/{name}.token", "w", encoding="ascii") as file:
         file.write(auth["client_token"])

@@ -76,6 +76,7 @@ static json_int_t seconds_until(uint64_t end_s)
     return end_s == 0 ? 0 : end_s > now_s ? (json_int_t)(end_s - now_s) : 1;
 }
 
+/* Spring Vault logs in again only after a renewal has shown it that a renewable token ends. */
 static json_t *describe_token(const struct credential_caller *who, struct bytes token,
                               uint64_t ends_unix_s)
 {
@@ -83,7 +84,7 @@ static json_t *describe_token(const struct credential_caller *who, struct bytes 
                      "client_token", (const char *)token.base, token.size, "accessor", who->id,
                      "policies", role_of(who), "token_policies", role_of(who), "metadata",
                      metadata_of(who), "lease_duration", seconds_until(ends_unix_s), "renewable",
-                     false, "entity_id", "", "token_type", "service", "orphan", true,
+                     is_session(token), "entity_id", "", "token_type", "service", "orphan", true,
                      "mfa_requirement", "num_uses", 0);
 }
 
@@ -206,7 +207,7 @@ void auth_lookup(struct call *call)
         (json_int_t)who.created_unix_s, "issue_time", call_date(who.created_unix_s, issued),
         "expire_time", who.ends_unix_s != 0 ? call_date(who.ends_unix_s, ends) : NULL, "ttl",
         seconds_until(who.ends_unix_s), "creation_ttl", life_s, "explicit_max_ttl", life_s,
-        "renewable", false, "orphan", true, "num_uses", 0, "entity_id", "", "path",
+        "renewable", is_session(token), "orphan", true, "num_uses", 0, "entity_id", "", "path",
         "auth/token/create", "type", "service");
 }
 
