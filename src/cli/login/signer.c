@@ -11,6 +11,7 @@
 #include "cli/keyfile/keyfile.h"
 #include "cli/login/signer_uri.h"
 #include "cli/term/password.h"
+#include "crypto/mech/mech.h"
 
 #define FOUND_MAX 2u /* enough to detect an ambiguous match */
 #define HASH_SIZE 32u
@@ -311,16 +312,30 @@ static QH_RESULT signer_token_sign(const struct signer_token *token, CK_MECHANIS
                                    uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX],
                                    size_t *ret_size)
 {
-    uint8_t hash[HASH_SIZE];
+    const struct source *source = &token->source;
+    uint8_t hashed[MECH_DIGEST_INFO_SIZE_MAX + HASH_SIZE];
+    CK_MECHANISM used = {.mechanism = mechanism};
+    CK_MECHANISM_INFO info;
+    size_t at = 0;
 
-    if (mechanism == CKM_ECDSA) {
-        if (EVP_Digest(text.base, text.size, hash, NULL, EVP_sha256(), NULL) != 1) {
-            return QH_ENOMEM;
+    if (mechanism != CKM_ECDSA) {
+        enum qh_err err = source_use(source, CKA_SIGN, token->key, used, text, ret_signature,
+                                     SIGNER_SIGNATURE_SIZE_MAX, ret_size);
+
+        /* Some RSA cards do not hash. A key with a PIN for each use must not lose a second try. */
+        if (err != QH_EMECHANISM || mechanism != CKM_SHA256_RSA_PKCS ||
+            (source_flag(source, token->key, CKA_ALWAYS_AUTHENTICATE, false) &&
+             source->module->C_GetMechanismInfo(source->slot, mechanism, &info) == CKR_OK)) {
+            return err;
         }
-        text = (struct bytes){hash, sizeof(hash)};
+        used.mechanism = CKM_RSA_PKCS;
+        at = mech_digest_info(CKM_SHA256, hashed);
     }
-    return source_use(&token->source, CKA_SIGN, token->key, (CK_MECHANISM){.mechanism = mechanism},
-                      text, ret_signature, SIGNER_SIGNATURE_SIZE_MAX, ret_size);
+    if (EVP_Digest(text.base, text.size, hashed + at, NULL, EVP_sha256(), NULL) != 1) {
+        return QH_ENOMEM;
+    }
+    return source_use(source, CKA_SIGN, token->key, used, (struct bytes){hashed, at + HASH_SIZE},
+                      ret_signature, SIGNER_SIGNATURE_SIZE_MAX, ret_size);
 }
 
 /* ---- signatures ---- */
@@ -385,7 +400,7 @@ int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct byt
         err = signer_mechanism(buffer_bytes(signer->public_key), &mechanism);
         if (err == QH_OK) {
             err = signer_token_sign(&signer->token, mechanism, text, ret_signature, &size);
-            detail = "the token refuses to sign with this key: check that its CKA_SIGN is true";
+            detail = "the token refuses to sign with this key: check its CKA_SIGN and mechanisms";
         }
     }
     if (err == QH_OK) {

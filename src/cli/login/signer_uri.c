@@ -67,7 +67,7 @@ static QH_RESULT take(struct signer_uri *uri, const char *text, size_t length, b
 {
     const char *equals = memchr(text, '=', length);
     struct bytes name = {(const uint8_t *)text, equals != NULL ? (size_t)(equals - text) : length};
-    char *to = place(uri, name, query);
+    char *to = place(uri, name, query || text_equals(name, "pin-source")); /* as in libp11 */
     size_t size = 0;
 
     if (text_equals(name, "type") && !query) {

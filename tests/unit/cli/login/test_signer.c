@@ -162,6 +162,7 @@ static void generate(CK_FUNCTION_LIST *module, CK_SESSION_HANDLE session, const 
                      CK_MECHANISM_TYPE type, struct bytes params)
 {
     CK_MECHANISM mechanism = {.mechanism = type};
+    CK_MECHANISM_TYPE unhashed = CKM_RSA_PKCS; /* all that the card of erik does */
     CK_ULONG bits = 2048;
     CK_ATTRIBUTE public[] = {{CKA_TOKEN, &yes, 1},
                              {CKA_LABEL, (void *)(uintptr_t)label, strlen(label)},
@@ -172,15 +173,17 @@ static void generate(CK_FUNCTION_LIST *module, CK_SESSION_HANDLE session, const 
                               {CKA_PRIVATE, &yes, 1},
                               {CKA_LABEL, (void *)(uintptr_t)label, strlen(label)},
                               {CKA_ID, (void *)(uintptr_t)label, strlen(label)},
-                              {CKA_SIGN, &yes, 1}};
+                              {CKA_SIGN, &yes, 1},
+                              {CKA_ALLOWED_MECHANISMS, &unhashed, sizeof unhashed}};
     CK_OBJECT_HANDLE pair[2];
 
     if (params.size == 0) {
         public[4] = (CK_ATTRIBUTE){CKA_MODULUS_BITS, &bits, sizeof bits};
     }
-    ck_assert_uint_eq(
-        module->C_GenerateKeyPair(session, &mechanism, public, 5, private, 5, &pair[0], &pair[1]),
-        CKR_OK);
+    ck_assert_uint_eq(module->C_GenerateKeyPair(session, &mechanism, public, 5, private,
+                                                strcmp(label, "erik") == 0 ? 6 : 5, &pair[0],
+                                                &pair[1]),
+                      CKR_OK);
 }
 
 static void make_token(void)
@@ -219,6 +222,7 @@ static void make_token(void)
     generate(module, session, "anna", CKM_EC_EDWARDS_KEY_PAIR_GEN,
              (struct bytes){ed25519, sizeof ed25519 - 1});
     generate(module, session, "ben", CKM_EC_KEY_PAIR_GEN, (struct bytes){p256, sizeof p256});
+    generate(module, session, "erik", CKM_RSA_PKCS_KEY_PAIR_GEN, (struct bytes){NULL, 0});
     generate(module, session, "carl", CKM_RSA_PKCS_KEY_PAIR_GEN, (struct bytes){NULL, 0});
     ck_assert_uint_eq(module->C_Finalize(NULL), CKR_OK);
 }
@@ -246,7 +250,7 @@ static bool have_token(void)
 START_TEST(keys_in_a_token_sign)
 {
     static const char *const keys[] = {"pkcs11:token=officers;object=anna", "pkcs11:id=ben",
-                                       "pkcs11:object=%63arl;type=private"};
+                                       "pkcs11:id=erik", "pkcs11:object=%63arl;type=private"};
     struct cli_signer_place where = place("pkcs11:");
     struct cli_signer *signer = NULL;
     struct buffer public_key;
@@ -298,6 +302,8 @@ START_TEST(a_uri_names_a_key)
     ck_assert_str_eq(uri.pin_file, "/run/pin");
     ck_assert_uint_eq(uri.id_size, 3);
     ck_assert_mem_eq(uri.id, "\x01\x00\xff", 3);
+    ck_assert_int_eq(signer_uri_parse("pkcs11:token=a;pin-source=/pin", &uri, detail), QH_OK);
+    ck_assert_str_eq(uri.pin_file, "/pin");
 }
 END_TEST
 
