@@ -54,6 +54,12 @@ check "also a second time" offline alpha cluster recover --yes
 check "its files keep their owner" all_is_the_users alpha
 check "and it starts" node_restart alpha
 run node_stop alpha
+for file in "$work/alpha/identity" "$work/alpha/nodes"; do
+    chown 0 "$file" # as after a start by root
+    check_refused "a start names root's ${file##*/} and the cure" 1 "$file belongs to user 0.*chown -R" \
+        timeout 30 "$home/as-user" --config "$work/alpha.yaml"
+    chown "$user" "$file"
+done
 
 configure second
 mkdir "$work/second"

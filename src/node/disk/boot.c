@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,11 +94,33 @@ static bool holds_node(const char *dir)
     return found;
 }
 
+/* One start as root leaves files whose later errors would only say "not permitted". */
+static void warn_of_owner(const struct node_config *config)
+{
+    MEMORY_SCOPED char *counters = NULL;
+    char *roots[] = {config->data, boot_counters_path(config, &counters) == QH_OK ? counters : NULL,
+                     config->unlock_file, NULL};
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+
+    for (const FTSENT *at; walk != NULL && (at = fts_read(walk)) != NULL;) {
+        if (at->fts_info != FTS_NS && at->fts_statp->st_uid != geteuid() &&
+            strcmp(at->fts_name, "lost+found") != 0 && access(at->fts_path, R_OK) != 0 &&
+            errno == EACCES) {
+            log_warning("%s belongs to user %u and cannot be read; start the node as its own user, "
+                        "and give it its files with chown -R",
+                        at->fts_path, (unsigned)at->fts_statp->st_uid);
+            break;
+        }
+    }
+    (void)(walk != NULL ? fts_close(walk) : 0);
+}
+
 QH_RESULT boot_inspect(const struct node_config *config, uint8_t ret_cluster[16])
 {
     struct identity identity;
     enum qh_err err;
 
+    warn_of_owner(config);
     if (folder_has(config->data, MARKER_FILE)) {
         log_error(
             "node cannot start: an init, join or restore of it is under way or was interrupted "
