@@ -10,7 +10,7 @@
 
 const struct option_spec audit_filter_options[] = {
     OPT_TEXT("since", "TIME", "start time: 2026-01-31, \"2026-01-31 12:00\" (UTC), or an age: 2h"),
-    OPT_TEXT("until", "TIME", "up to then"),
+    OPT_TEXT("until", "TIME", "up to then; a date means the start of that day"),
     OPT_TEXT("client", "NAME", "what this client did"),
     OPT_TEXT("by-user", "NAME", "what this user did"),
     OPT_TEXT("role", "so|auditor|monitor|po|co|cu", "what this role did"),
@@ -23,7 +23,7 @@ const struct option_spec audit_filter_options[] = {
 
 bool audit_filter_time(const char *text, uint64_t now_unix_ms, uint64_t *ret_unix_ms)
 {
-    static const char *const forms[] = {"%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
+    static const char *const forms[] = {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M",
                                         "%Y-%m-%d %H:%M", "%Y-%m-%d"};
     uint32_t ago_s;
 
@@ -34,10 +34,17 @@ bool audit_filter_time(const char *text, uint64_t now_unix_ms, uint64_t *ret_uni
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         struct tm parts = {0};
         const char *rest = strptime(text, forms[i], &parts);
-        time_t seconds = rest != NULL && *rest == '\0' ? timegm(&parts) : -1;
+        uint64_t ms = 0;
+        struct tm zone = {0};
 
-        if (seconds >= 0) {
-            *ret_unix_ms = (uint64_t)seconds * 1000u;
+        if (i == 0 && rest != NULL && *rest == '.') {
+            for (unsigned worth = 100; *++rest >= '0' && *rest <= '9'; worth /= 10) {
+                ms += (uint64_t)(*rest - '0') * worth;
+            }
+        }
+        rest = i == 0 && rest != NULL ? strptime(rest, "%z", &zone) : rest;
+        if (rest != NULL && *rest == '\0' && timegm(&parts) >= zone.tm_gmtoff) {
+            *ret_unix_ms = (uint64_t)(timegm(&parts) - zone.tm_gmtoff) * 1000u + ms;
             return true;
         }
     }

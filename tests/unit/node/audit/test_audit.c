@@ -545,6 +545,11 @@ START_TEST(times_are_read_as_people_write_them)
     ck_assert_uint_eq(time, 1769860800000u);
     ck_assert(audit_filter_time("2026-01-31T12:00:05Z", NOW_MS, &time));
     ck_assert_uint_eq(time, 1769860805000u);
+    ck_assert(audit_filter_time("2026-01-31T12:00:05.25Z", NOW_MS, &time));
+    ck_assert_uint_eq(time, 1769860805250u);
+    ck_assert(audit_filter_time("2026-01-31T13:30:05+01:30", NOW_MS, &time));
+    ck_assert_uint_eq(time, 1769860805000u);
+    ck_assert(!audit_filter_time("1969-12-31T23:00:00-00:30", NOW_MS, &time));
     ck_assert(audit_filter_time("2h", NOW_MS, &time));
     ck_assert_uint_eq(time, NOW_MS - 7200000u);
     ck_assert(!audit_filter_time("yesterday", NOW_MS, &time));
