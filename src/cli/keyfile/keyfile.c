@@ -204,6 +204,9 @@ static const char *way_from(struct bytes content)
          "-srcstoretype jceks -destkeystore FILE.p12 -deststoretype pkcs12"},
         {"PuTTY-User-Key-File-",
          "it is a key of PuTTY; convert it: puttygen FILE -O private-openssh -o NEW"},
+        {"ssh-ed25519 ",
+         "it is a public key of OpenSSH; convert it: (echo MCowBQYDK2VwAyEA | base64 -d; cut -d' ' "
+         "-f2 FILE | base64 -d | tail -c 32) | openssl pkey -pubin -inform DER"},
         {"ssh-", "it is a public key of OpenSSH; convert it: ssh-keygen -e -m PKCS8 -f FILE"},
         {"ecdsa-sha2-",
          "it is a public key of OpenSSH; convert it: ssh-keygen -e -m PKCS8 -f FILE"},

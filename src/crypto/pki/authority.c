@@ -89,7 +89,7 @@ static const char *find_lack(X509 *cert, EVP_PKEY *key, uint64_t now_unix_s)
 
     if (X509_check_private_key(cert, key) != 1) {
         return "the private key is not that of the certificate: give the two files that belong "
-               "together";
+               "together, and put the authority first in a chain";
     }
     if (!pki_key_accepted(key)) {
         return "an authority needs a sound key: P-256, P-384, Ed25519, or RSA of 2,048 to 8,192 "

@@ -336,6 +336,8 @@ START_TEST(files_of_other_programs_are_refused_with_the_way)
     write_bytes(putty, sizeof(putty) - 1);
     refuses(QH_EMALFORMED, "puttygen");
     write_bytes(ssh, sizeof(ssh) - 1);
+    refuses(QH_EMALFORMED, "openssl pkey -pubin -inform DER");
+    write_bytes("ssh-rsa AAAA", 12);
     refuses(QH_EMALFORMED, "ssh-keygen -e");
     write_bytes("\xfe\xed\xfe\xed\0\0\0\2", 8);
     refuses(QH_EMALFORMED, "keytool -importkeystore");

@@ -276,7 +276,7 @@ START_TEST(defects_of_an_owners_authority_are_named)
     }
     own = make_own(&good, pair);
     ck_assert_int_eq(pki_authority_adopt(span(own), other_key, NOW, &root, &detail), QH_EINVAL);
-    ck_assert_ptr_nonnull(strstr(detail, "belong together"));
+    ck_assert_ptr_nonnull(strstr(detail, "belong together, and put the authority first"));
     buffer_free(&own);
     secret_free(key);
     secret_free(other_key);
