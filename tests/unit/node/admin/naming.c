@@ -12,7 +12,7 @@
     begin_message(QUADHSM__REQUEST__OP_##name, &quadhsm__##descriptor##__descriptor, partition)
 
 enum hsm_role naming_role;
-bool naming_waits;
+bool naming_waits, naming_repeats;
 
 static struct naming_backup backups[6];
 static unsigned backup_count;
@@ -30,9 +30,13 @@ static Quadhsm__Request *begin_message(Quadhsm__Request__OpCase op_case,
                                        const ProtobufCMessageDescriptor *descriptor,
                                        uint8_t partition)
 {
+    static uint8_t id[ONCE_ID_SIZE];
     Quadhsm__Request *message = fixture_message(partition);
 
-    randombytes_buf(message->request_id.data, message->request_id.len);
+    if (!naming_repeats) {
+        randombytes_buf(id, sizeof id);
+    }
+    memcpy(message->request_id.data, id, sizeof id);
     message->op_case = op_case;
     message->wrap = wire_message_new(descriptor); /* all operations share this pointer */
     return message;
@@ -98,7 +102,16 @@ void naming_setup(void)
     naming_keep(86400);
     fixture_write_format(FORMAT_CURRENT);
     naming_role = HSM_ROLE_CO;
-    naming_waits = false;
+    naming_waits = naming_repeats = false;
+}
+
+void naming_export_clear(void)
+{
+    Quadhsm__Request *rules = OP(PARTITION_RULES, 3, partition_rules);
+
+    rules->partition_rules->leaving_case = QUADHSM__PARTITION_RULES__LEAVING_EXPORT;
+    rules->partition_rules->export = QUADHSM__LEAVING__LEAVING_CLEAR;
+    ck_assert_int_eq(fixture_ask(rules, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
 }
 
 void naming_fill_store(void)
@@ -154,6 +167,19 @@ void naming_generate(const char *name, bool is_pair)
     }
     generate->template_ = list_of(is_pair ? &public : &key, &generate->n_template_);
     ck_assert_int_eq(ask(message), QH_OK);
+}
+
+enum qh_err naming_generate_pair(CK_MECHANISM_TYPE type, const struct template *public,
+                                 const struct template *key)
+{
+    Quadhsm__Request *message = OP(GENERATE, 3, generate);
+    Quadhsm__Generate *generate = message->generate;
+
+    generate->mechanism = wire_message_new(&quadhsm__mechanism__descriptor);
+    generate->mechanism->type = type;
+    generate->template_ = list_of(public, &generate->n_template_);
+    generate->private_template = list_of(key, &generate->n_private_template);
+    return ask(message);
 }
 
 enum qh_err naming_create(const struct template *template)

@@ -24,17 +24,22 @@ struct naming_backup {
 
 extern enum hsm_role naming_role; /* of changes to objects; co at first */
 extern bool naming_waits;         /* requests only begin and give QH_OK, until fixture_apply() */
+extern bool naming_repeats;       /* requests have the id of the one before */
 
 void naming_setup(void);
 void naming_teardown(void);
 /* Keep destroyed objects for this long from now on. */
 void naming_keep(uint32_t keep_s);
+/* Let clients read keys that are extractable and not sensitive. */
+void naming_export_clear(void);
 /* Bring the store to its limit of size. */
 void naming_fill_store(void);
 
 /* Generate version 1 of @name, which has an HMAC key: an AES key, or a pair on P-256. Without a
  * @name it has the label "plain". */
 void naming_generate(const char *name, bool is_pair);
+enum qh_err naming_generate_pair(CK_MECHANISM_TYPE type, const struct template *public,
+                                 const struct template *key);
 /* Import an AES key whose value is 32 bytes of @fill. Without a @name it has the label "plain".
  * @more may be NULL. */
 enum qh_err naming_import(const char *name, uint64_t version, uint8_t fill,

@@ -299,6 +299,119 @@ START_TEST(zeroizing_a_marked_key_in_the_trash_needs_officers)
 }
 END_TEST
 
+/* ---- the answers that are stored for repeated requests ---- */
+
+struct leak {
+    struct bytes value;
+    bool found;
+};
+
+static bool find_leak(void *data, const struct store_record *record)
+{
+    struct leak *leak = data;
+    SECRET_SCOPED struct secret *plain = NULL;
+
+    if (keyring_open(fixture.keyring, record->key, record->value, &plain, NULL) == QH_OK &&
+        memmem(secret_view(plain), secret_size(plain), leak->value.base, leak->value.size) !=
+            NULL) {
+        leak->found = true;
+    }
+    return true;
+}
+
+static bool an_answer_has(struct bytes value)
+{
+    struct leak leak = {value, false};
+
+    record_scan(fixture.store, record_prefix("r"), find_leak, &leak);
+    return leak.found;
+}
+
+/* The attribute of the last object in the answer. The base is NULL if there is none. */
+static struct bytes answered(CK_ATTRIBUTE_TYPE type)
+{
+    const Quadhsm__ObjectList *list = fixture.answer->objects;
+    const Quadhsm__Object *object = list->objects[list->n_objects - 1];
+
+    for (size_t i = 0; i < object->n_attributes; i++) {
+        if (object->attributes[i]->type == type) {
+            return object->attributes[i]->value.len > 0 ? wire_span(object->attributes[i]->value)
+                                                        : text_span("");
+        }
+    }
+    return (struct bytes){NULL, 0};
+}
+
+enum { SECRET_KEY, CHANGED_KEY, DATA_OBJECT, RSA_KEY, SESSION_HALF, READABLE_KINDS };
+
+static void make_readable(int kind)
+{
+    struct template key = {.count = 0}, public = {.count = 0};
+
+    if (kind == DATA_OBJECT) {
+        begin_data(&key, "note");
+        with_flag(&key, CKA_TOKEN, true);
+        ck_assert_int_eq(naming_create(&key), QH_OK);
+        return;
+    }
+    with_flag(&key, CKA_EXTRACTABLE, true);
+    if (kind == SECRET_KEY) {
+        ck_assert_int_eq(naming_import("data", 1, 7, &key), QH_OK);
+    } else if (kind == CHANGED_KEY) {
+        ck_assert_int_eq(naming_set_flag(KEY(1), CKA_WRAP, true), QH_OK);
+    } else {
+        with_flag(&key, CKA_SENSITIVE, false);
+        with_flag(&key, CKA_TOKEN, kind == RSA_KEY);
+        with_flag(&public, CKA_TOKEN, true);
+        with_ulong(&public, CKA_MODULUS_BITS, 2048);
+        ck_assert_int_eq(naming_generate_pair(CKM_RSA_PKCS_KEY_PAIR_GEN, &public, &key), QH_OK);
+    }
+}
+
+START_TEST(a_stored_answer_has_no_value_but_a_repeated_one_has)
+{
+    CK_ATTRIBUTE_TYPE type = _i >= RSA_KEY ? CKA_COEFFICIENT : CKA_VALUE;
+    uint8_t room[256];
+    struct bytes value;
+
+    naming_export_clear();
+    if (_i == CHANGED_KEY) {
+        make_readable(SECRET_KEY);
+    }
+    make_readable(_i);
+    ck_assert_uint_gt(answered(type).size, 0);
+    value = span(memcpy(room, answered(type).base, answered(type).size), answered(type).size);
+    ck_assert(!an_answer_has(value));
+    naming_repeats = true;
+    make_readable(_i);
+    ck_assert_int_eq(bytes_compare(answered(type), value), 0);
+}
+END_TEST
+
+START_TEST(a_repeated_answer_lacks_the_value_of_a_zeroized_key)
+{
+    struct naming_id key;
+
+    naming_export_clear();
+    make_readable(SECRET_KEY);
+    key = KEY(1);
+    naming_repeats = true; /* each operation has its own answer for one id */
+    ck_assert_int_eq(naming_zeroize(key), QH_OK);
+    make_readable(SECRET_KEY);
+    ck_assert_ptr_null(naming_object(key));
+    ck_assert_ptr_null(answered(CKA_VALUE).base);
+    ck_assert_ptr_null(answered(CKA_CHECK_VALUE).base);
+}
+END_TEST
+
+START_TEST(a_stored_answer_stays_whole_for_an_older_node)
+{
+    fixture_write_format(formats_version(FEATURE_VERSION_IDS) - 1);
+    make_readable(DATA_OBJECT);
+    ck_assert(an_answer_has(text_span("contents")));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("parts");
@@ -324,6 +437,10 @@ TEST_MAIN()
     tcase_add_test(test, zeroizing_a_marked_key_in_the_trash_needs_officers);
     tcase_add_test(test, an_unmarked_version_does_not_take_over_from_a_marked_one);
     tcase_add_test(test, a_full_store_lets_a_version_be_stopped_and_removed);
+    tcase_add_loop_test(test, a_stored_answer_has_no_value_but_a_repeated_one_has, 0,
+                        READABLE_KINDS);
+    tcase_add_test(test, a_repeated_answer_lacks_the_value_of_a_zeroized_key);
+    tcase_add_test(test, a_stored_answer_stays_whole_for_an_older_node);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
