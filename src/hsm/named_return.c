@@ -6,14 +6,13 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "hsm/lifecycle.h"
 #include "hsm/object_private.h"
 
 #define SPARE_SUFFIX ".restored"
 #define SPARE_BASE_SIZE_MAX (KEY_NAME_SIZE_MAX - (sizeof SPARE_SUFFIX "-99" - 1))
 #define MAKING_S 60u /* between the times at which the parts of one version are made */
-
-_Static_assert(NAMED_SPARES_MAX <= 99, "the number has two digits");
 
 /* The id of the key of the version that @part of @head belongs to. */
 static void owner_of(const struct object *head, const struct object *part,
@@ -61,29 +60,64 @@ void named_return_forget_label(struct amendment *amendment, CK_ATTRIBUTE_TYPE ty
 struct bytes named_return_spare(struct bytes name, unsigned number,
                                 char room[KEY_NAME_SIZE_MAX + 1])
 {
-    int base = (int)(name.size < SPARE_BASE_SIZE_MAX ? name.size : SPARE_BASE_SIZE_MAX), size;
+    size_t most = SPARE_BASE_SIZE_MAX - (number > 99 ? 8 : 0); /* up to ten digits */
+    int size;
 
     if (number == 0) {
         return name;
     }
     /* With a precision of zero, printf() writes no digit for 0. */
-    size = snprintf(room, KEY_NAME_SIZE_MAX + 1, "%.*s" SPARE_SUFFIX "%s%.0u", base,
-                    (const char *)name.base, number > 1 ? "-" : "", number > 1 ? number % 100 : 0);
+    size = snprintf(room, KEY_NAME_SIZE_MAX + 1, "%.*s" SPARE_SUFFIX "%s%.0u",
+                    (int)(name.size < most ? name.size : most), (const char *)name.base,
+                    number > 1 ? "-" : "", number > 1 ? number : 0);
     return (struct bytes){(const uint8_t *)room, (size_t)size};
+}
+
+unsigned named_return_number(struct bytes spare, struct bytes name)
+{
+    char room[KEY_NAME_SIZE_MAX + 1];
+    unsigned number = 0, unit = 1;
+
+    for (size_t at = spare.size;
+         at-- > 0 && spare.base[at] >= '0' && spare.base[at] <= '9' && unit < 1000000000u;
+         unit *= 10) {
+        number += unit * (unsigned)(spare.base[at] - '0');
+    }
+    number = number > 0 ? number : 1;
+    /* A long spare name is shortened to itself. */
+    return bytes_compare(spare, name) != 0 &&
+                   bytes_compare(spare, named_return_spare(name, number, room)) == 0
+               ? number
+               : 0;
 }
 
 bool named_return_is_spare(struct bytes spare, struct bytes name)
 {
-    char room[KEY_NAME_SIZE_MAX + 1];
+    return named_return_number(spare, name) > 0;
+}
 
-    /* A long spare name is shortened to itself. */
-    for (unsigned number = 1; number <= NAMED_SPARES_MAX && bytes_compare(spare, name) != 0;
-         number++) {
-        if (bytes_compare(spare, named_return_spare(name, number, room)) == 0) {
-            return true;
-        }
+static size_t values_size(const struct object *key)
+{
+    size_t size = key->material != NULL ? secret_size(key->material) : 0;
+    const struct attribute *attribute;
+    struct object_walk walk = {0, 0};
+
+    while ((attribute = object_next(key, &walk)) != NULL) {
+        size += attribute->value.size > sizeof(uint64_t) ? attribute->value.size : 0;
     }
-    return false;
+    return size;
+}
+
+QH_RESULT named_return_check_room(const struct object *key, const struct object *before)
+{
+    if (!object_class_is_key(key->object_class) || !key->token ||
+        values_size(key) <= NAMED_RETURN_SIZE_MAX ||
+        (before != NULL && values_size(key) <= values_size(before))) {
+        return QH_OK;
+    }
+    return explain_limit(NULL,
+                         EXPLAIN_OBJECT "%u bytes of values if it is a key: shorten its attributes",
+                         NAMED_RETURN_SIZE_MAX);
 }
 
 void named_return_id(const struct secret *partition_key, const struct object *key,

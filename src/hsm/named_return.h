@@ -6,7 +6,8 @@
 
 #include "hsm/named.h"
 
-#define NAMED_SPARES_MAX 20u /* names for the keys whose places in one name are taken */
+#define NAMED_SPARES_SEARCHED 20u    /* spare names; a search for further ones ends at a free one */
+#define NAMED_RETURN_SIZE_MAX 63488u /* bytes of a key's values, which leaves a reserve */
 /* In a public half and an HMAC key: the id of their version's key. Older builds did not set it. */
 #define NAMED_RETURN_OWNER (CKA_VENDOR_DEFINED | 0x51480025UL)
 /* In a key without a name: it came from a backup, so it may have had a name and versions since. */
@@ -36,7 +37,12 @@ void named_return_forget_label(struct amendment *amendment, CK_ATTRIBUTE_TYPE ty
  * shortened. */
 struct bytes named_return_spare(struct bytes name, unsigned number,
                                 char room[KEY_NAME_SIZE_MAX + 1]);
+unsigned named_return_number(struct bytes spare, struct bytes name); /* 0: it is no spare name */
 bool named_return_is_spare(struct bytes spare, struct bytes name);
+
+/* A key keeps room for a spare name and for all flags, numbers and dates, so that it can always
+ * return and be stopped. @before is the key before a change, or NULL. Errors: QH_ELIMIT. */
+QH_RESULT named_return_check_room(const struct object *key, const struct object *before);
 
 /* The id that @key gets if another key has its own. It is the same for the same id and value, and
  * tells nothing about the value. @key has its key material. */

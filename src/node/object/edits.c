@@ -8,6 +8,7 @@
 #include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "hsm/lifecycle.h"
+#include "hsm/named_return.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 
@@ -161,6 +162,16 @@ static QH_RESULT make_amended(const struct edits *edits, const struct amendment 
 
     if (err == QH_OK) {
         err = amendment_apply(amendment, opened, &changed);
+    }
+    /* A full key keeps its own label instead of a long one from another record. */
+    if (err == QH_OK && object_bytes(changed, CKA_LABEL).size > KEY_NAME_LABEL_ROOM &&
+        named_return_check_room(changed, opened) != QH_OK) {
+        HSM_OBJECT_SCOPED struct object *full = changed;
+        struct amendment own = {.object = full};
+
+        changed = NULL;
+        amendment_put(&own, CKA_LABEL, object_bytes(opened, CKA_LABEL));
+        err = amendment_apply(&own, full, &changed);
     }
     if (err == QH_OK) {
         err = lifecycle_stamp(&changed, false, node_unix_ms(edits->request->node) / 1000u);

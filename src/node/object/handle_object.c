@@ -8,6 +8,7 @@
 #include "base/key_name.h"
 #include "crypto/core/seal.h"
 #include "hsm/lifecycle.h"
+#include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
@@ -135,6 +136,7 @@ static QH_RESULT change_object(struct request *request, struct object **object, 
     if (err == QH_OK) {
         err = object_change(*object, template, officer, ret_object);
     }
+    err = err == QH_OK ? named_return_check_room(*ret_object, *object) : err;
     return err == QH_OK ? finish_lifecycle(request, ret_object, ret_detail) : err;
 }
 

@@ -9,7 +9,7 @@
 #include "crypto/mech/check.h"
 #include "hsm/formats.h"
 #include "hsm/lifecycle.h"
-#include "hsm/named.h"
+#include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
@@ -86,6 +86,7 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
         const struct object *object = new_objects->objects[i];
         enum qh_err err = rules_judge_made(&context->partition->rules, object, ret_detail);
 
+        err = err == QH_OK ? named_return_check_room(object, NULL) : err;
         if (err == QH_OK && object_flag(object, CKA_QUADHSM_HAND_OUT)) {
             err = rules_judge_hand_out(&context->partition->rules, ret_detail);
         }
@@ -210,6 +211,7 @@ static QH_RESULT replaced_put(const struct versions *work, const struct object *
     err = err == QH_OK ? versions_load(work, id, &old) : err;
     err = err == QH_OK ? check_old(work, old) : err;
     err = err == QH_OK ? change_old(work, old, ret_old) : err;
+    err = err == QH_OK ? named_return_check_room(*ret_old, old) : err;
     err = err == QH_OK ? lifecycle_link(ret_old, CKA_QUADHSM_REPLACED_BY, successor_id) : err;
     if (err == QH_OK && !tag_names_are_among(*ret_old, old)) {
         err = refuse(work, QH_ETEMPLATE,

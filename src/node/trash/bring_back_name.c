@@ -1,7 +1,6 @@
 /* Brings objects back into their names. */
 #include "node/trash/bring_back_name.h"
 
-#include "base/explain.h"
 #include "base/number.h"
 #include "hsm/named_return.h"
 #include "node/object/labels.h"
@@ -12,14 +11,6 @@
 static bool is_same(struct bytes one, struct bytes other)
 {
     return bytes_compare(one, other) == 0;
-}
-
-static QH_RESULT refuse_full(const struct bring_back *back)
-{
-    return explain_limit(back->detail,
-                         "the name stands for another key, and so do its %u spare names: destroy "
-                         "one of the names that end in .restored, and try again",
-                         NAMED_SPARES_MAX);
 }
 
 /* ---- name objects ---- */
@@ -185,12 +176,21 @@ static const struct object *find_related(const struct bring_back *back, const st
     return head != NULL && named_same_series(head, member) ? head : NULL;
 }
 
+/* A crypto officer can take any spare name for good, so their numbers have no end. */
+static bool is_searched(const struct bring_back *back, const struct object *member, unsigned number)
+{
+    char room[KEY_NAME_SIZE_MAX + 1];
+
+    return number <= NAMED_SPARES_SEARCHED ||
+           edits_head(&back->edits, named_return_spare(named_name(member), number, room)) != NULL;
+}
+
 static const struct object *find_first_related(const struct bring_back *back,
                                                const struct object *member)
 {
     const struct object *head = NULL;
 
-    for (unsigned number = 0; head == NULL && number <= NAMED_SPARES_MAX; number++) {
+    for (unsigned number = 0; head == NULL && is_searched(back, member, number); number++) {
         head = find_related(back, member, number);
     }
     return head;
@@ -238,7 +238,7 @@ QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *hea
     if (*ret_was_there) {
         return note_record(back, ret_home, head);
     }
-    for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
+    for (unsigned number = 0;; number++) {
         char room[KEY_NAME_SIZE_MAX + 1];
         struct bytes name = named_return_spare(named_name(head), number, room);
         enum qh_err err = QH_OK;
@@ -252,7 +252,6 @@ QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *hea
             return err == QH_OK ? note_record(back, ret_home, head) : err;
         }
     }
-    return refuse_full(back);
 }
 
 bool bring_back_name_disables(const struct bring_back *back, const struct object *member,
@@ -297,7 +296,8 @@ static bool has_room(const struct bring_back *back, const struct object *key,
 static const struct object *find_owner(const struct bring_back *back, const struct object *part,
                                        const struct object *present, struct named_place place)
 {
-    for (unsigned number = 0; place.part != KEY_NAME_KEY && number <= NAMED_SPARES_MAX; number++) {
+    for (unsigned number = 0; place.part != KEY_NAME_KEY && is_searched(back, place.member, number);
+         number++) {
         const struct object *head = find_related(back, place.member, number);
 
         if (head != NULL &&
@@ -329,20 +329,18 @@ static QH_RESULT find_first_home(struct bring_back *back, const struct object *k
                                  struct named_place place, const struct object **ret_home)
 {
     const struct object *living = NULL;
-    bool skips = has_settled(former, place.member);
+    unsigned first = has_settled(former, place.member)
+                         ? named_return_number(named_name(former), named_name(place.member))
+                         : 0;
 
-    for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
+    for (unsigned number = first;; number++) {
         char room[KEY_NAME_SIZE_MAX + 1];
         struct bytes name = named_return_spare(named_name(place.member), number, room);
         struct named_place there = {edits_head(&back->edits, name), place.version, place.part};
         bool is_new = there.member == NULL;
-        enum qh_err err;
+        enum qh_err err =
+            is_new ? make_head(back, name, place, living, NULL, &there.member) : QH_OK;
 
-        skips = skips && !is_same(name, named_name(former));
-        if (skips) {
-            continue;
-        }
-        err = is_new ? make_head(back, name, place, living, NULL, &there.member) : QH_OK;
         if (err != QH_OK || there.member == NULL) {
             return err;
         }
@@ -355,7 +353,6 @@ static QH_RESULT find_first_home(struct bring_back *back, const struct object *k
         }
         living = living != NULL ? living : there.member;
     }
-    return refuse_full(back);
 }
 
 QH_RESULT bring_back_name_find(struct bring_back *back, const struct object *key,

@@ -4,7 +4,7 @@
  * then gets the first spare name (hsm/named_return.h) that has room. A public half and an HMAC key
  * follow their key. A name that is missing comes back as well, with the settings that it had.
  *
- * Errors: QH_ELIMIT (NAMED_SPARES_MAX), and those of edits_amend(). Thread: as bring_back.h. */
+ * Errors: those of edits_amend(). Thread: as bring_back.h. */
 #ifndef QH_NODE_ADMIN_BRING_BACK_NAME_H
 #define QH_NODE_ADMIN_BRING_BACK_NAME_H
 

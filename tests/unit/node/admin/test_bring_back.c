@@ -655,7 +655,7 @@ START_TEST(a_restore_that_alters_too_many_objects_alters_none)
 }
 END_TEST
 
-START_TEST(a_long_name_has_a_limited_number_of_spare_names)
+START_TEST(a_long_name_never_runs_out_of_spare_names)
 {
     char name[KEY_NAME_SIZE_MAX + 1] = "", room[KEY_NAME_SIZE_MAX + 1];
     struct bytes spare;
@@ -665,13 +665,41 @@ START_TEST(a_long_name_has_a_limited_number_of_spare_names)
     ck_assert(named_return_is_spare(spare, text_span(name)) &&
               !named_return_is_spare(spare, spare));
     ck_assert_int_eq(naming_import(name, 1, 0, NULL), QH_OK);
-    for (uint8_t fill = 1; fill <= NAMED_SPARES_MAX + 1; fill++) {
+    for (uint8_t fill = 1; fill <= 101; fill++) {
         struct naming_id key = naming_part(name, 1, KEY_NAME_KEY);
 
         ck_assert_int_eq(naming_destroy(key), QH_OK);
         ck_assert_int_eq(naming_import(name, 1, fill, NULL), QH_OK);
-        ck_assert_int_eq(naming_undelete(key), fill <= NAMED_SPARES_MAX ? QH_OK : QH_ELIMIT);
+        ck_assert_int_eq(naming_undelete(key), QH_OK);
+        spare = named_return_spare(text_span(name), fill, room);
+        ck_assert(key_name_valid(spare) && named_return_is_spare(spare, text_span(name)));
+        assert_value(naming_object(key), CKA_QUADHSM_NAME, spare);
     }
+}
+END_TEST
+
+START_TEST(all_parts_return_to_one_name_behind_the_taken_ones)
+{
+    const struct naming_backup *backup;
+    char room[KEY_NAME_SIZE_MAX + 1];
+
+    naming_generate("data", true);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    backup = naming_back_up();
+    naming_clear(true);
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    for (unsigned number = 1; number <= 25; number++) {
+        (void)named_return_spare(text_span("data"), number, room);
+        ck_assert_int_eq(naming_import(room, 1, 1, NULL), QH_OK);
+    }
+    for (unsigned i = 0; i < backup->count; i++) {
+        ck_assert_int_eq(naming_restore_some(backup, i, 1), QH_OK);
+    }
+    for (unsigned i = 0; i < 2 * KEY_NAME_PARTS; i++) {
+        ck_assert_ptr_nonnull(naming_object(
+            naming_part("data.restored-26", 1 + i / KEY_NAME_PARTS, i % KEY_NAME_PARTS)));
+    }
+    ck_assert_uint_eq(naming_restore(backup), 0);
 }
 END_TEST
 
@@ -695,7 +723,7 @@ TEST_MAIN()
     tcase_add_test(test, a_key_joins_the_name_that_it_got_between_two_backups);
     tcase_add_loop_test(test, a_restore_and_an_import_do_not_take_one_place, 0, 2);
     tcase_add_test(test, a_restore_that_alters_too_many_objects_alters_none);
-    tcase_add_test(test, a_long_name_has_a_limited_number_of_spare_names);
+    tcase_add_test(test, a_long_name_never_runs_out_of_spare_names);
     tcase_add_loop_test(test, a_part_gets_what_was_said_about_its_version_while_it_was_away, 0, 2);
     tcase_add_test(test, a_part_that_was_enabled_since_another_one_left_stays_enabled);
     tcase_add_loop_test(
@@ -717,6 +745,7 @@ TEST_MAIN()
     tcase_add_test(test, a_version_of_another_type_gets_a_spare_name_with_all_its_parts);
     tcase_add_loop_test(test, a_version_that_was_rotated_under_a_spare_name_stays_there, 0, 2);
     tcase_add_test(test, a_key_that_gets_its_name_again_after_a_restore_takes_its_lost_versions);
+    tcase_add_test(test, all_parts_return_to_one_name_behind_the_taken_ones);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }

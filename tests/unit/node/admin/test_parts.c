@@ -299,6 +299,74 @@ START_TEST(zeroizing_a_marked_key_in_the_trash_needs_officers)
 }
 END_TEST
 
+/* ---- the reserve in the record of a key ---- */
+
+static const uint8_t filler[ATTRIBUTE_SIZE_MAX];
+
+static enum qh_err set_filler(struct naming_id id, CK_ATTRIBUTE_TYPE type, size_t size)
+{
+    struct template changes = {.count = 0};
+
+    with(&changes, type, span(filler, size));
+    return naming_set(id, &changes);
+}
+
+/* Make a private key as large as the node allows. */
+static void fill_key(struct naming_id key)
+{
+    size_t size = 0;
+
+    ck_assert_int_eq(set_filler(key, CKA_ID, sizeof filler), QH_OK);
+    for (size_t step = sizeof filler / 2; step > 0; step /= 2) {
+        size += set_filler(key, CKA_SUBJECT, size + step) == QH_OK ? step : 0;
+    }
+    ck_assert_uint_gt(size, 30000);
+    ck_assert_int_eq(set_filler(key, CKA_SUBJECT, size + 1), QH_ELIMIT);
+}
+
+START_TEST(a_full_key_returns_under_a_spare_name_and_can_be_stopped)
+{
+    struct naming_id key;
+
+    naming_generate("data", true);
+    key = KEY(1);
+    fill_key(key);
+    naming_clear(false);
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ASSERT_SAME_ID(naming_part("data.restored", 1, KEY_NAME_KEY), key);
+    ck_assert_int_eq(naming_set_flag(key, CKA_QUADHSM_DISABLED, true), QH_OK);
+    ck_assert_int_eq(naming_set_number(key, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+}
+END_TEST
+
+START_TEST(a_full_key_returns_without_the_long_label_of_another_version)
+{
+    struct naming_id key;
+
+    naming_generate("data", true);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    key = KEY(2);
+    ck_assert_uint_eq(naming_rotate("data"), 3);
+    fill_key(key);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_destroy(KEY(3)), QH_OK);
+    ck_assert_int_eq(set_filler(KEY(1), CKA_LABEL, sizeof filler), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ASSERT_SAME_ID(KEY(2), key);
+}
+END_TEST
+
+START_TEST(a_new_key_leaves_the_reserve_free)
+{
+    struct template more = {.count = 0};
+
+    with(&more, CKA_ID, span(filler, sizeof filler));
+    with(&more, CKA_LABEL, span(filler, _i == 0 ? 30000 : 31000));
+    ck_assert_int_eq(naming_import("data", 1, 1, &more), _i == 0 ? QH_OK : QH_ELIMIT);
+}
+END_TEST
+
 /* ---- the answers that are stored for repeated requests ---- */
 
 struct leak {
@@ -441,6 +509,9 @@ TEST_MAIN()
                         READABLE_KINDS);
     tcase_add_test(test, a_repeated_answer_lacks_the_value_of_a_zeroized_key);
     tcase_add_test(test, a_stored_answer_stays_whole_for_an_older_node);
+    tcase_add_test(test, a_full_key_returns_under_a_spare_name_and_can_be_stopped);
+    tcase_add_test(test, a_full_key_returns_without_the_long_label_of_another_version);
+    tcase_add_loop_test(test, a_new_key_leaves_the_reserve_free, 0, 2);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
