@@ -121,6 +121,8 @@ static QH_RESULT judge_record(const struct judging *judging, const uint8_t *id,
     const struct directory_partition *before = directory_partition(judging->directory, id);
     bool protects =
         after->rules != NULL && after->rules->so_reset != QUADHSM__SO_RESET__RESET_ALLOW;
+    /* Repeating the present PIN raises no epoch, but another answer would confirm a guess. */
+    bool inits = judging->request->message->op_case == QUADHSM__REQUEST__OP_ROLE_INIT;
 
     if (protects &&
         formats_require(judging->directory, FEATURE_SO_RESET, judging->ret_detail) != QH_OK) {
@@ -135,8 +137,9 @@ static QH_RESULT judge_record(const struct judging *judging, const uint8_t *id,
     if (judging->restricted && !protects) {
         return refuse(judging, QH_EPERM, no_lifting);
     }
-    return judging->restricted && changes_a_pin(before, after) ? refuse(judging, QH_EPERM, no_reset)
-                                                               : QH_OK;
+    return judging->restricted && (inits || changes_a_pin(before, after))
+               ? refuse(judging, QH_EPERM, no_reset)
+               : QH_OK;
 }
 
 static QH_RESULT judge_partition(const struct judging *judging, const struct change_item *item)

@@ -298,6 +298,28 @@ START_TEST(no_way_overtakes_the_rule)
 }
 END_TEST
 
+static enum qh_err set_pin_with_overlap(const char *pin)
+{
+    Quadhsm__Request *message = fixture_role_init(HSM_ROLE_PO, pin);
+
+    message->role_init->overlap_s = 3600;
+    return ask(message, HSM_ROLE_SO, dispatch_handle);
+}
+
+START_TEST(a_refusal_does_not_tell_whether_the_new_pin_is_the_present_one)
+{
+    fixture_write_format(FORMAT_CURRENT);
+    sent = recovery;
+    ck_assert_int_eq(set_pin_with_overlap("second pin"), QH_OK);
+    sent = NULL;
+    ck_assert_int_eq(set_pin_with_overlap("a wrong guess"), QH_EPERM);
+    ck_assert_int_eq(set_pin_with_overlap("second pin"), QH_EPERM);
+    sent = recovery;
+    ck_assert_int_eq(set_pin_with_overlap("second pin"), QH_OK);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_PO, "first pin"), QH_OK);
+}
+END_TEST
+
 START_TEST(a_first_pin_needs_the_secret_too)
 {
     sent = recovery;
@@ -379,6 +401,7 @@ TEST_MAIN()
     tcase_add_loop_test(with, each_way_opens_when_po_lifts_the_rule, 0, WAYS);
     tcase_add_loop_test(with, each_way_stays_closed_after_delete_and_undelete, 0, WAYS);
     tcase_add_loop_test(with, no_way_overtakes_the_rule, 0, WAYS);
+    tcase_add_test(with, a_refusal_does_not_tell_whether_the_new_pin_is_the_present_one);
     tcase_add_test(with, a_first_pin_needs_the_secret_too);
     tcase_add_test(with, an_old_record_does_not_replace_a_purged_partition);
     tcase_add_test(with, a_purged_partition_does_not_hold_the_secret_back);
