@@ -99,6 +99,10 @@ with_key() { # KEY COMMAND...
 check "cleo becomes an officer with a key" as ann user add cleo --role so --key "$people/cleo.pub"
 check "who signs to log in" with_key cleo partition create cleo
 check_refused "another key is refused" 4 "signature" with_key wrong partition create other
+check "a new password says that the key stays" prints "key of cleo stays valid, also for approvals" \
+    as ann user reset cleo --role so --new-password-file "$people/other"
+check "and a new key that the password stays" prints "password of cleo stays valid.*--new-password-file" \
+    as ann user reset cleo --role so --key "$people/cleo.pub"
 app_tell "an officer logs in with a key"
 
 # --- the monitor

@@ -149,6 +149,22 @@ static int ask_new(struct cli *cli, Quadhsm__Role role, const char *name,
                         ret_password);
 }
 
+/* A reset replaces only what it is given, although the owner may have lost the other means. */
+static void warn_of_rest(const struct cli *cli, const Quadhsm__UserSet *set,
+                         const Quadhsm__UserInfo *info)
+{
+    bool key = info->public_key.len > 0 && set->public_key.len == 0;
+
+    if (key || (info->has_password && set->password.len == 0)) {
+        cli_notice(cli,
+                   "the %s of %s stays valid%s: if it is lost, replace it with %s, or remove the "
+                   "user and add it again",
+                   key ? "key" : "password", set->name,
+                   key && set->role == QUADHSM__ROLE__ROLE_SO ? ", also for approvals" : "",
+                   key ? "--key" : "--new-password-file");
+    }
+}
+
 static int set_user(struct cli *cli, bool change)
 {
     SECRET_SCOPED struct secret *password = NULL;
@@ -157,6 +173,7 @@ static int set_user(struct cli *cli, bool change)
     Quadhsm__UserSet set = {.name = wire_borrow(name), .change = change};
     struct cli_request request = CLI_OP(user_set, &set);
     SCOPED(buffer_free) struct buffer key = {NULL, 0};
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     int status = read_role(cli, &set.role);
 
     if (status == EXIT_DONE) {
@@ -180,7 +197,11 @@ static int set_user(struct cli *cli, bool change)
         set.password = cli_borrow(password);
         request.token = token;
         status = cli_ask(cli, request, CLI_ANY_RESULT,
-                         change ? "changing the user" : "adding the user", NULL);
+                         change ? "changing the user" : "adding the user", &answer);
+    }
+    if (status == EXIT_DONE && answer->result_case == CLI_RESULT(USERS) &&
+        answer->users->n_users == 1) {
+        warn_of_rest(cli, &set, answer->users->users[0]);
     }
     return status == EXIT_DONE ? say_done(cli, change ? "changed" : "added", set.role, name)
                                : status;
@@ -477,8 +498,8 @@ const struct command user_commands[] = {
      "quadhsm user gateways shop --role cu --partition payments --gateway gw1 --gateway gw2",
      gateways_options, cli_so_options, run_gateways},
     {"user", "reset", "NAME", 1, 1, "Give a user another password or key.",
-     "Use this if the password or key is lost. All logins of the user end. Its tokens and\n"
-     "certificates stay valid: see `quadhsm credential list`.",
+     "Replace a lost key with --key, and a lost password without it. The other one stays valid.\n"
+     "All logins of the user end. Its tokens and certificates stay: see `quadhsm credential list`.",
      "quadhsm user reset ann --role co --partition payments", set_options, cli_so_options,
      run_reset},
     {"user", "passwd", "NAME", 1, 1, "Change your own password.",
