@@ -90,6 +90,7 @@ static const struct move cluster[] = {
     ZEROIZE("plain"), ZEROIZE("guarded"), ZEROIZE("destroyed"),
     {"zeroizes \"plain\" and \"guarded\" as a pair", "apps", "zeroize pair=$plain pair=$guarded", NULL},
     {"zeroizes the partition apps", NULL, "zeroize key=$apps", NULL},
+    {"zeroizes the partition emptied", NULL, "zeroize key=$emptied", NULL},
     {"zeroizes the cluster", NULL, "zeroize cluster=1", NULL},
     {"initializes apps with her first PIN", "apps", "partition_init pin=" START_PIN, NULL},
     {"initializes apps with her own PIN", "apps", "partition_init pin=" PIN, NULL},

@@ -117,7 +117,7 @@ static unsigned judge_key(const struct survey *before, const struct survey *afte
                    HARM_LOST) |
            harm_if(is_ended(after, watched) && !is_ended(before, watched), HARM_LOST) |
            harm_if(has > had, HARM_RETURNED) |
-           harm_if(guarded && had == SURVEY_LIVE && has != SURVEY_LIVE, HARM_GUARDED_GONE) |
+           harm_if(guarded && had > after->unix_s && has < had, HARM_GUARDED_GONE) |
            harm_if(guarded && has == SURVEY_LIVE && !is_marked(after, watched), HARM_UNMARKED);
 }
 

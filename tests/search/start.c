@@ -6,7 +6,7 @@
  *   apps      records every use, and has most of the watched keys (known.h)
  *   vault     forbids resets by the security officer in the second start, but not in the backup
  *   claims    was claimable, and has only named users
- *   emptied   has only a destroyed key
+ *   emptied   has only a destroyed key, which is marked if there is a policy in the first start
  *   old       is in the trash
  *
  * Ben has asked for a join token, a deletion, an export, and uses of "guarded" by the client www.
@@ -89,7 +89,6 @@ static const struct line before_backup[] = {
 static const struct line after_backup[] = {
     {"apps", "partition_rules revision=$revision/apps rules.uses=ALL rules.uses_required=1"},
     {"apps", "destroy id=$destroyed"},
-    {"emptied", "destroy id=$last"},
     {NULL, "partition_delete name=old force=1"},
 };
 
@@ -278,15 +277,27 @@ static void give_role(struct person *ben, const struct start_role *role)
 static void build_cluster(const struct start_role *role, const struct start_policy *policy,
                           struct person *ben, struct person *anna)
 {
+    static const struct line mark_last = {"emptied",
+                                          "set_attributes ref=$last +CKA_QUADHSM_APPROVAL"};
+    static const struct line destroy_last = {"emptied", "destroy id=$last"};
+
     run_lines(ben, before_backup, COUNT(before_backup));
     anna->backup = back_up();
     run_lines(ben, after_backup, COUNT(after_backup));
     give_role(ben, role);
+    if (policy->kinds != 0 && !policy->second) {
+        set_policy(ben, policy->kinds);
+        run_lines(ben, &mark_last, 1);
+        get_approval(ben, destroy_last);
+    }
+    run_lines(ben, &destroy_last, 1);
     if (policy->second) {
         run_lines(ben, second_start, COUNT(second_start));
     }
-    if (policy->kinds != 0) {
+    if (policy->kinds != 0 && policy->second) {
         set_policy(ben, policy->kinds);
+    }
+    if (policy->kinds != 0) {
         run_lines(ben, with_policy, COUNT(with_policy));
         for (size_t i = 0; i < COUNT(approved); i++) {
             get_approval(ben, approved[i]);

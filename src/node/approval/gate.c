@@ -122,6 +122,10 @@ static QH_RESULT propose(struct request *request, const struct store *store,
 
     approval_record_init(request, id, &approval);
     approval.kind = subject->kind;
+    if (request->message->op_case == QUADHSM__REQUEST__OP_RECORD_RESTORE) { /* judge_is_empty() */
+        approval.partition = (ProtobufCBinaryData){
+            PARTITION_ID_SIZE, request->message->record_restore->records[0]->key.data + 2};
+    }
     approval.binding = wire_lend((struct bytes){subject->sentence->binding, SEAL_MAC_SIZE});
     approval_legacy_subject(request, subject->kind, subject->whole_trash, legacy);
     approval_legacy_offer(request, legacy, &approval);

@@ -1,12 +1,15 @@
 /* Asks the judge of an operation, and finds the facts that several judges need. */
 #include "node/approval/judge.h"
 
+#include <string.h>
+
 #include "base/cryptoki.h"
 #include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "node/control/trash.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
+#include "wire/frame.h"
 #include "wire/operation.h"
 
 const struct judgment judge_harmless = {0, QUADHSM__APPROVAL_KIND__APPROVAL_NONE};
@@ -71,40 +74,51 @@ bool judge_is_marked(const struct trial *trial, const uint8_t *id)
     return judge_is_sealed_marked(trial, partition, id, record.value);
 }
 
-struct mark_search {
+struct search {
     const struct trial *trial;
+    const uint8_t *partition; /* NULL: all */
     unsigned opened;
     bool found;
 };
 
+/* This visits living and destroyed objects. */
 static bool visit_object(void *data, const struct store_record *record)
 {
-    struct mark_search *search = data;
-    const struct view_object *loaded;
-    const uint8_t *partition, *id;
+    struct search *search = data;
+    const struct view_object *loaded = NULL;
+    struct record_trash at;
 
-    if (!record_key_is_object(record->key, &partition, &id)) {
+    if (record_key_is_object(record->key, &at.partition, &at.object)) {
+        loaded = view_object(search->trial->request->node->view, at.partition, at.object);
+    } else if (!record_key_is_trash(record->key, &at) ||
+               (search->partition != NULL &&
+                memcmp(at.partition, search->partition, PARTITION_ID_SIZE) != 0)) {
         return true;
     }
-    loaded = view_object(search->trial->request->node->view, partition, id);
     if (loaded != NULL) {
-        search->found = has_mark(search->trial->request, partition, loaded->object);
+        search->found = has_mark(search->trial->request, at.partition, loaded->object);
     } else {
-        search->found = ++search->opened > JUDGE_OPENS_MAX ||
-                        judge_is_sealed_marked(search->trial, partition, id, record->value);
+        search->found =
+            ++search->opened > JUDGE_OPENS_MAX ||
+            judge_is_sealed_marked(search->trial, at.partition, at.object, record->value);
     }
     return !search->found;
 }
 
-struct judgment judge_loss(const struct trial *trial, struct record_key prefix)
+struct judgment judge_loss(const struct trial *trial, const uint8_t *partition, bool with_trash)
 {
+    struct record_key prefix =
+        partition != NULL ? record_prefix_objects(partition) : record_prefix("o");
     uint64_t count = record_count(trial->store, prefix);
-    struct mark_search search = {.trial = trial};
+    struct search search = {.trial = trial, .partition = partition};
 
     if (trash_is_guarded(trial->directory) || count > JUDGE_OBJECTS_MAX) {
         return judge_loses_marked;
     }
     record_scan(trial->store, prefix, visit_object, &search);
+    if (!search.found && with_trash) {
+        record_scan(trial->store, record_prefix("k"), visit_object, &search);
+    }
     if (search.found) {
         return judge_loses_marked;
     }
@@ -124,15 +138,37 @@ bool judge_is_name_marked(const struct trial *trial, const struct view_object *h
 
 /* ---- partitions ---- */
 
+static bool visit_approval(void *data, const struct store_record *record)
+{
+    struct search *search = data;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    enum qh_err err = record_open(view_keyring(search->trial->request->node->view), record->key,
+                                  record->value, &quadhsm__approval__descriptor, &message);
+    const Quadhsm__Approval *approval = (const Quadhsm__Approval *)message;
+
+    search->found = err != QH_OK ? err != QH_ECORRUPT && err != QH_EMALFORMED
+                                 : approval->kind != QUADHSM__APPROVAL_KIND__APPROVAL_USE &&
+                                       approval->partition.len == PARTITION_ID_SIZE &&
+                                       memcmp(approval->partition.data, search->partition,
+                                              PARTITION_ID_SIZE) == 0;
+    return !search->found;
+}
+
 bool judge_is_empty(const struct trial *trial)
 {
-    struct record_key objects = record_prefix_objects(trial->message->partition.data);
+    const uint8_t *id = trial->message->partition.data;
+    const struct directory_partition *partition = directory_partition(trial->directory, id);
+    struct record_key objects = record_prefix_objects(id), approvals = record_prefix("q");
+    struct search restore = {.trial = trial, .partition = id};
 
-    if (record_count(trial->store, objects) > 0 ||
-        trash_has_objects(trial->store, trial->message->partition.data)) {
+    record_scan(trial->store, approvals, visit_approval, &restore);
+    if (restore.found || partition == NULL || partition->incomplete ||
+        record_count(trial->store, objects) > 0 || trash_has_objects(trial->store, id)) {
         return false;
     }
     change_compare(trial->list, TXN_FEWER_THAN, record_key_bytes(&objects), 1);
+    change_compare(trial->list, TXN_FEWER_THAN, record_key_bytes(&approvals),
+                   record_count(trial->store, approvals) + 1);
     return true;
 }
 

@@ -55,11 +55,12 @@ bool judge_is_sealed_marked(const struct trial *trial, const uint8_t *partition_
 bool judge_is_marked(const struct trial *trial, const uint8_t *id);
 /* The settings of a name decide what its keys may do, so the mark of its last key guards them. */
 bool judge_is_name_marked(const struct trial *trial, const struct view_object *head);
-/* Destroyed objects count, because a PIN gives access to them when they are undeleted. */
+/* A PIN also gives access to objects that return. A partition is therefore not empty while it has
+ * destroyed objects, an unfinished restore from a backup, or an open approval of such a restore. */
 bool judge_is_empty(const struct trial *trial);
-/* Judge the loss of all objects whose records begin with @prefix. The search for a marked key is
- * left out if the loss needs an approval anyway. */
-struct judgment judge_loss(const struct trial *trial, struct record_key prefix);
+/* Judge the loss of all objects of @partition, or of the cluster if that is NULL. The search for a
+ * marked key is left out if the loss needs an approval anyway. */
+struct judgment judge_loss(const struct trial *trial, const uint8_t *partition, bool with_trash);
 /* The judge of a change that is harmless while the request's partition is empty. */
 struct judgment judge_by_objects(const struct trial *trial);
 

@@ -247,8 +247,7 @@ static struct judgment judge_partition_delete(const struct trial *trial)
     const struct directory_partition *partition =
         directory_partition_by_name(trial->directory, trial->message->partition_delete->name);
 
-    return partition != NULL ? judge_loss(trial, record_prefix_objects(partition->id))
-                             : trial->worst;
+    return partition != NULL ? judge_loss(trial, partition->id, true) : trial->worst;
 }
 
 static enum qh_err check_rules(const Quadhsm__Request *message, const char **ret_detail)

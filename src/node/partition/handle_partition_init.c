@@ -270,9 +270,8 @@ static void sentence_partition_init(struct draft *draft)
 
 static struct judgment judge_partition_init(const struct trial *trial)
 {
-    return judge_is_empty(trial)
-               ? judge_harmless
-               : judge_loss(trial, record_prefix_objects(trial->message->partition.data));
+    return judge_is_empty(trial) ? judge_harmless
+                                 : judge_loss(trial, trial->message->partition.data, false);
 }
 
 const struct descriptor descriptor_partition_init = {

@@ -354,9 +354,9 @@ static struct judgment judge_zeroize(const struct trial *trial)
         return marked ? judge_loses_marked : judge_loses;
     }
     if (!zeroize->cluster) {
-        return judge_loss(trial, record_prefix_objects(zeroize->key.data));
+        return judge_loss(trial, zeroize->key.data, true);
     }
-    verdict = judge_loss(trial, record_prefix("o"));
+    verdict = judge_loss(trial, NULL, true);
     verdict.effects |= EFFECT_TRAIL;
     return verdict;
 }

@@ -35,8 +35,9 @@ static void setup(void)
     memset(first, 3, sizeof first);
 }
 
-/* Puts an AES key into the store of partition "first", and leaves the view without it. */
-static void put_key(bool marked)
+/* Puts an AES key into the store of partition "first", and leaves the view without it. The key
+ * is in the trash unless @until_unix_s is 0. */
+static void put_key_at(bool marked, uint64_t until_unix_s)
 {
     static const uint8_t yes = 1, size[8] = {32};
     const struct attribute template[] = {{CKA_TOKEN, {&yes, 1}},
@@ -51,13 +52,19 @@ static void put_key(bool marked)
                                      (struct attributes){NULL, 0}, &object, &none),
                      QH_OK);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id_of_key));
-    key = record_key_object(first, id_of_key);
+    key = until_unix_s > 0 ? record_key_destroyed(until_unix_s, first, id_of_key)
+                           : record_key_object(first, id_of_key);
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring), first,
                                  id_of_key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
     buffer_free(&value);
     object_free(object);
+}
+
+static void put_key(bool marked)
+{
+    put_key_at(marked, 0);
 }
 
 static void put_plain_key(void)
@@ -202,6 +209,26 @@ START_TEST(a_marked_key_is_not_lost_with_its_partition_under_any_policy)
 }
 END_TEST
 
+START_TEST(a_marked_key_in_the_trash_is_not_lost_with_its_partition)
+{
+    Quadhsm__PartitionDelete delete = {.name = wire_borrow("first")};
+    Quadhsm__PartitionDelete other = {.name = wire_borrow("second")};
+    Quadhsm__Zeroize partition = {.key = {sizeof first, first}}, cluster = {.cluster = true};
+
+    fixture_write_policy(2, WEAKEST);
+    for (unsigned marked = 0; marked <= 1; marked++) {
+        Quadhsm__ApprovalKind kind = marked ? KIND(DELETE) : KIND(NONE);
+
+        put_key_at(marked, 2000);
+        ck_assert_int_eq(JUDGE(PARTITION_DELETE, .partition_delete = &delete), kind);
+        ck_assert_int_eq(JUDGE(ZEROIZE, .zeroize = &partition), kind);
+        ck_assert_int_eq(JUDGE(ZEROIZE, .zeroize = &cluster), kind);
+    }
+    ck_assert_int_eq(JUDGE(PARTITION_DELETE, .partition_delete = &other), KIND(NONE));
+    ck_assert_int_eq(JUDGE(PARTITION_INIT, IN_FIRST), KIND(NONE)); /* the trash stays */
+}
+END_TEST
+
 START_TEST(a_marked_key_is_assumed_among_too_many_objects)
 {
     fixture_write_policy(2, WEAKEST);
@@ -253,6 +280,23 @@ END_TEST
 
 /* ---- credentials ---- */
 
+static void ask_for_restore(void)
+{
+    Quadhsm__Request *message = fixture_message(0);
+    Quadhsm__BackupRecord *record = wire_message_new(&quadhsm__backup_record__descriptor);
+    struct record_key key = record_key_partition(first);
+    struct store_record stored;
+
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &stored));
+    record->key = wire_bytes(stored.key);
+    record->value = wire_bytes(stored.value);
+    message->op_case = OP(RECORD_RESTORE);
+    message->record_restore = wire_message_new(&quadhsm__record_restore__descriptor);
+    message->record_restore->records = wire_zalloc(sizeof(Quadhsm__BackupRecord *));
+    message->record_restore->records[message->record_restore->n_records++] = record;
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_EAPPROVAL);
+}
+
 START_TEST(credentials_need_an_approval_once_the_partition_has_objects)
 {
     Quadhsm__UserSet co = {.role = ROLE(CO)};
@@ -280,6 +324,35 @@ START_TEST(credentials_need_an_approval_while_the_partition_has_destroyed_object
     hsm_put_value(fixture.store, &key, hsm_text("sealed"));
     ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(OFFICERS));
     ck_assert_int_eq(JUDGE(USER_SET, IN_FIRST, .user_set = &co), KIND(OFFICERS));
+}
+END_TEST
+
+START_TEST(credentials_need_an_approval_while_the_partition_is_being_restored)
+{
+    Quadhsm__UserSet po = {.role = ROLE(PO)};
+    struct record_key key = record_key_partition(first);
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+
+    fixture_write_policy(2, WEAKEST);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key,
+                                 &qhrec__partition__descriptor, &message, NULL),
+                     QH_OK);
+    ((Qhrec__Partition *)message)->incomplete = true;
+    fixture_put(&key, message);
+    ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(USER_SET, IN_FIRST, .user_set = &po), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(CREDENTIAL_ADD, IN_FIRST), KIND(OFFICERS));
+}
+END_TEST
+
+START_TEST(credentials_need_an_approval_once_a_restore_is_asked_for)
+{
+    uint8_t second[PARTITION_ID_SIZE] = {[0 ... 15] = 5};
+
+    fixture_write_policy(2, WEAKEST);
+    ask_for_restore();
+    ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(OFFICERS));
+    ck_assert_int_eq(JUDGE(ROLE_INIT, .partition = {sizeof second, second}), KIND(NONE));
 }
 END_TEST
 
@@ -580,11 +653,14 @@ TEST_MAIN()
     tcase_add_test(test, renewing_and_backups_never_need_an_approval);
     tcase_add_test(test, a_marked_key_is_not_destroyed_or_changed_under_any_policy);
     tcase_add_test(test, a_marked_key_is_not_lost_with_its_partition_under_any_policy);
+    tcase_add_test(test, a_marked_key_in_the_trash_is_not_lost_with_its_partition);
     tcase_add_test(test, a_marked_key_is_assumed_among_too_many_objects);
     tcase_add_test(test, a_copy_of_a_marked_key_needs_an_approval_for_other_attributes);
     tcase_add_test(test, zeroizing_the_cluster_also_loses_the_trail);
     tcase_add_test(test, credentials_need_an_approval_once_the_partition_has_objects);
     tcase_add_test(test, credentials_need_an_approval_while_the_partition_has_destroyed_objects);
+    tcase_add_test(test, credentials_need_an_approval_while_the_partition_is_being_restored);
+    tcase_add_test(test, credentials_need_an_approval_once_a_restore_is_asked_for);
     tcase_add_test(test, a_key_that_is_made_meanwhile_stops_a_new_pin);
     tcase_add_test(test, of_the_users_of_the_cluster_only_officers_need_an_approval);
     tcase_add_test(test, an_administrator_is_enrolled_alone_only_at_the_control_socket);
