@@ -193,6 +193,8 @@ export_key() { key export --wrapped --label moving --wrapping-key "$work/rsa.pub
 check "a key leaves when officers allow it" allowed export_key
 rm -f "$work/moved"
 check "and once" waits export_key
+check "the key's trail has the votes on that" soon prints 'approval_sign' officer_alone audit list --key moving
+check "and no votes on other keys" prints_no 'root' officer_alone audit list --key moving
 
 check "carl is gone, and dora takes the place" officer_key dora
 check "which one person cannot do" allowed officer_add dora "$officers/dora.pem"

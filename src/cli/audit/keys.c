@@ -194,6 +194,9 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
          i++) {
         note_id(keys, event->objects[i]->object);
     }
+    if (event->approval.len > 0 && audit_keys_have(keys, event)) {
+        note_id(keys, event->approval);
+    }
 }
 
 bool audit_keys_found_name(const struct audit_keys *keys)
@@ -230,6 +233,9 @@ bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *e
         if (hits_of(keys, &object) != 0 || find(keys, object.id, &index)) {
             return true;
         }
+    }
+    if (strcmp(event->operation, "approval_sign") == 0 && event->approval.len == OBJECT_ID_SIZE) {
+        return find(keys, event->approval.data, &index);
     }
     return asks_for_name(keys, event);
 }

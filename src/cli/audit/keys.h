@@ -9,7 +9,7 @@
 
 struct audit_keys { /* all zero at first, except @ref */
     struct keyref ref;
-    uint8_t (*ids)[OBJECT_ID_SIZE]; /* sorted */
+    uint8_t (*ids)[OBJECT_ID_SIZE]; /* of the objects and of their approvals; sorted */
     size_t count;
     /* The names whose newest version has had the text as its label. */
     char (*names)[KEY_NAME_SIZE_MAX + 1];

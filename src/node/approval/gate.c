@@ -11,6 +11,7 @@
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "node/request/shape.h"
+#include "node/request/used_keys.h"
 #include "wire/frame.h"
 
 /* ---- the subject of the approval ---- */
@@ -205,6 +206,10 @@ QH_RESULT approval_gate(struct request *request, const struct store *store,
         return approval_mark_check(request, ret_detail);
     }
     err = take_subject(request, store, &subject, ret_detail);
+    /* A refusal drops the answer, which names the objects of a restore or a purge. */
+    if (err == QH_OK && descriptor_of(request)->audit.objects == NULL) {
+        err = used_keys_add_kept(request);
+    }
     if (err == QH_OK) {
         err = pass(request, store, &subject, list, ret_detail);
     }

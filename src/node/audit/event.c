@@ -199,6 +199,7 @@ static void add_objects(struct event *event, const struct request *request)
         add_answered(event, &response->encapsulated->object, 1);
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_KEPT) {
         add_restored(event, view_directory(request->node->view), response->kept);
+        return; /* The used keys are among these objects. */
     }
     if (request->used_keys != NULL) {
         QH_ASSERT(event->message.n_objects + USED_KEYS_MAX <= AUDIT_OBJECTS_MAX);
@@ -290,6 +291,12 @@ const struct directory_partition *audit_event_partition(const struct request *re
         return directory_partition_by_name(directory, message->client_access->partition);
     case QUADHSM__REQUEST__OP_ZEROIZE:
         id = id.len > 0 ? id : message->zeroize->key;
+        break;
+    case QUADHSM__REQUEST__OP_RECORD_RESTORE: /* Its records are checked before it can wait. */
+        if (request->response->error == QH_EAPPROVAL) {
+            return directory_partition(directory,
+                                       message->record_restore->records[0]->key.data + 2);
+        }
         break;
     default:
         break;

@@ -6,6 +6,7 @@
 
 #include "base/cryptoki.h"
 #include "base/explain.h"
+#include "base/number.h"
 #include "node/request/node.h"
 
 static size_t copy_name(uint8_t *to, struct bytes from)
@@ -77,6 +78,27 @@ QH_RESULT used_keys_add(struct request *request, const Quadhsm__ObjectRef *ref,
         request->used_keys->count = before;
     } else if (request->used_keys != NULL && object_flag(object, CKA_QUADHSM_HAND_OUT)) {
         request->used_keys->has_hand_out = true;
+    }
+    return err;
+}
+
+QH_RESULT used_keys_add_kept(struct request *request)
+{
+    const Quadhsm__Response *response = request->response;
+    bool has_items = response->result_case == QUADHSM__RESPONSE__RESULT_KEPT;
+    enum qh_err err = QH_OK;
+
+    for (size_t i = 0; has_items && err == QH_OK && i < response->kept->n_kept; i++) {
+        const Quadhsm__KeptInfo *info = response->kept->kept[i];
+        struct origin key = {
+            .label = {(const uint8_t *)info->label, strnlen(info->label, ORIGIN_LABEL_SIZE_MAX)},
+            .key_id = {info->id.data, number_min(info->id.len, ORIGIN_ID_SIZE_MAX)}};
+
+        if (info->object.len == OBJECT_ID_SIZE && info->name != NULL && info->name[0] == '\0' &&
+            (request->used_keys == NULL || request->used_keys->count < USED_KEYS_MAX)) {
+            memcpy(key.id, info->object.data, OBJECT_ID_SIZE);
+            err = add(request, NULL, &key, info->object_class);
+        }
     }
     return err;
 }

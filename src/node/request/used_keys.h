@@ -31,6 +31,9 @@ struct used_keys {
 QH_RESULT used_keys_add(struct request *request, const Quadhsm__ObjectRef *ref,
                         const struct object *object);
 
+/* Note as many objects as fit, if the response is a KeptInfoList. Errors: QH_ENOMEM. */
+QH_RESULT used_keys_add_kept(struct request *request);
+
 /* The first key that was noted for @ref: the object itself or its nearest origin. NULL: none. */
 const struct used_key *used_keys_first(const struct request *request,
                                        const Quadhsm__ObjectRef *ref);

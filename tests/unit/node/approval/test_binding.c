@@ -380,6 +380,46 @@ START_TEST(the_event_of_a_signature_says_who_signed_what)
 }
 END_TEST
 
+START_TEST(the_event_of_a_waiting_purge_or_undelete_names_the_keys)
+{
+    asking_prepare("backup_settings keep_s=864000");
+    destroy_new_keys(3);
+    for (unsigned discard = 0; discard <= 1; discard++) {
+        Quadhsm__AuditEvent *event;
+
+        ck_assert_int_eq(asking_send(asking_trash(3, discard)), QH_EAPPROVAL);
+        event = last_event();
+        ck_assert_uint_eq(event->n_objects, 3);
+        ck_assert_int_eq(bytes_compare(wire_span(event->objects[2]->label), hsm_text("old")), 0);
+        wire_message_free(&event->base);
+    }
+}
+END_TEST
+
+START_TEST(the_event_of_a_waiting_restore_names_the_key_and_its_partition)
+{
+    Quadhsm__Request *restore = asking_message("record_restore records= label=root");
+    Quadhsm__AuditEvent *event;
+    struct store_record record;
+    struct record_key key;
+
+    asking_put_key(hsm_text("root"), false);
+    key = record_key_object(fixture_partition(3)->id, asking.key);
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    restore->record_restore->records[0]->key = wire_bytes(record.key);
+    restore->record_restore->records[0]->value = wire_bytes(record.value);
+    asking.role = HSM_ROLE_CO;
+    asking_prepare("destroy in=3 id=@key");
+    asking.role = HSM_ROLE_SO;
+    ck_assert_int_eq(asking_send(restore), QH_EAPPROVAL);
+    event = last_event();
+    ck_assert_str_eq(event->partition_name, "first");
+    ck_assert_uint_eq(event->n_objects, 1);
+    ck_assert_mem_eq(event->objects[0]->object.data, asking.key, OBJECT_ID_SIZE);
+    wire_message_free(&event->base);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("node/approval/binding");
@@ -404,6 +444,8 @@ TEST_MAIN()
     tcase_add_test(test, an_approval_of_an_older_node_allows_no_override);
     tcase_add_test(test, an_approval_has_a_subject_only_while_older_nodes_may_read_it);
     tcase_add_test(test, the_event_of_a_signature_says_who_signed_what);
+    tcase_add_test(test, the_event_of_a_waiting_purge_or_undelete_names_the_keys);
+    tcase_add_test(test, the_event_of_a_waiting_restore_names_the_key_and_its_partition);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
