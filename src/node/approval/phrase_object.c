@@ -81,8 +81,11 @@ void phrase_template(struct draft *draft, const struct object *object,
             return;
         }
         phrase_clause(draft);
-        SAY(draft, "%s from ", name->name);
-        say_attribute(draft, name->form, object_bytes(object, name->type));
+        SAY(draft, "%s", name->name);
+        if (name->type != CKA_CHECK_VALUE) { /* it would give a short secret away */
+            SAY(draft, " from ");
+            say_attribute(draft, name->form, object_bytes(object, name->type));
+        }
         SAY(draft, " to ");
         say_attribute(draft, name->form, wire_span(template[i] -> value));
         if (name->type == CKA_QUADHSM_TAGS) {

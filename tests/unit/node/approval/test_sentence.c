@@ -551,6 +551,9 @@ START_TEST(a_key_is_told_from_its_partition_and_a_purge_from_a_restore)
     asking_add_attribute(set->set_attributes, CKA_WRAP, (struct bytes){(uint8_t[]){0}, 1});
     says(set, "allows once: change " ROOT " in " FIRST
               ": CKA_LABEL from \"root\" to \"\"; CKA_WRAP from true to false");
+    set = asking_message("set_attributes in=3 ref.id=@key");
+    asking_add_attribute(set->set_attributes, CKA_CHECK_VALUE, hsm_text(""));
+    says(set, "allows once: change " ROOT " in " FIRST ": CKA_CHECK_VALUE to empty");
     says(asking_message("zeroize in=3 key=@key"),
          "allows once: zeroize " ROOT " in " FIRST ", for good");
     says(asking_message("destroy in=3 id=@key"),
