@@ -11,6 +11,7 @@
 #include "base/scoped.h"
 #include "crypto/key/material.h"
 #include "hsm/lifecycle.h"
+#include "hsm/object_origin.h"
 #include "hsm/object_private.h"
 
 #define HEAD_SERIES_SIZE (KEY_NAME_SERIES_SIZE + KEY_NAME_PARTS * OBJECT_ID_SIZE)
@@ -425,6 +426,10 @@ static void inherit(struct draft *template, const struct object *from)
             !is_personal(attribute->type)) {
             draft_put(template, attribute->type, attribute->value);
         }
+    }
+    if (object_was_trusted(from)) {
+        draft_put_flag(template, CKA_SENSITIVE, true);
+        draft_put_flag(template, CKA_WRAP_WITH_TRUSTED, true);
     }
 }
 

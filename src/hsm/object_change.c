@@ -2,7 +2,7 @@
 #include "base/scoped.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
-#include "hsm/object_origin.h"
+#include "hsm/object_inherit.h"
 #include "hsm/object_private.h"
 
 static bool is_same(const struct draft *draft, CK_ATTRIBUTE_TYPE type, struct bytes value)
@@ -46,52 +46,23 @@ static bool may_become(const struct draft *draft, const struct object *object,
 }
 
 /* Would this change misuse a trusted object? An officer trusts a secret key to wrap other keys
- * after checking that it cannot decrypt or unwrap. If a client could allow these uses, in the key
- * or in a copy, it could open the wrapped keys. It must not remove the trust either, because it
- * could then allow these uses in the next step. */
+ * after checking that it cannot decrypt or unwrap. If a client could allow these uses, even after
+ * the trust has ended, it could open the wrapped keys. */
 static bool betrays_trust(const struct object *object, const struct attribute_rule *rule,
                           const struct attribute *change)
 {
-    if (!object_flag(object, CKA_TRUSTED)) {
-        return false;
-    }
     /* 4.6.2: trusted certificates cannot be modified. */
     if (object->object_class == CKO_CERTIFICATE) {
-        return rule->changed != CHANGED_IN_COPY;
+        return object_flag(object, CKA_TRUSTED) && rule->changed != CHANGED_IN_COPY;
     }
-    if (object->object_class != CKO_SECRET_KEY) {
+    if (!object_was_trusted(object)) {
         return false;
     }
     if (change->type == CKA_TRUSTED) {
-        return change->value.base[0] == 0;
+        return change->value.base[0] == 0 && object_flag(object, CKA_TRUSTED);
     }
     return (change->type == CKA_DECRYPT || change->type == CKA_UNWRAP) &&
            change->value.base[0] == 1 && !object_flag(object, change->type);
-}
-
-/* A copy must not be a way around CKA_MODIFIABLE false. Therefore a copy of such an object stays
- * unmodifiable and gets no new uses (4.1.3 lets tokens decide this). Other changes only describe or
- * restrict the copy, and are allowed. */
-static bool loosens(const struct object *object, const struct attribute_rule *rule,
-                    const struct attribute *change)
-{
-    if (object_flag(object, CKA_MODIFIABLE) || rule->kind != ATTRIBUTE_BOOL ||
-        object_flag(object, change->type) || change->value.base[0] == 0) {
-        return false;
-    }
-    return rule->type == CKA_MODIFIABLE || rule->changed == CHANGED_FREELY;
-}
-
-/* A crypto user makes copies, and must not get a working key from one that an officer holds back.
- */
-static bool frees(const struct object *object, const struct attribute *change)
-{
-    if (change->type == CKA_QUADHSM_STATE) {
-        return lifecycle_state(object) == LIFECYCLE_PRE_ACTIVE &&
-               object_number_of(change->value) != LIFECYCLE_PRE_ACTIVE;
-    }
-    return change->type == CKA_QUADHSM_DISABLED && object_flag(object, change->type) &&
-           change->value.base[0] == 0;
 }
 
 /* @object: the object before all changes. */
@@ -112,9 +83,6 @@ static QH_RESULT change_one(struct draft *draft, const struct object *object,
         !(rule->type == CKA_TRUSTED && may_trust(draft, officer))) {
         return QH_EREADONLY;
     }
-    if (copy && (loosens(object, rule, change) || frees(object, change))) {
-        return QH_EREADONLY;
-    }
     if (!officer && betrays_trust(object, rule, change)) {
         return QH_EREADONLY;
     }
@@ -122,24 +90,25 @@ static QH_RESULT change_one(struct draft *draft, const struct object *object,
         draft_remove(draft, change->type);
         return QH_OK;
     }
-    /* Otherwise clients without a login would see an object that was private. */
-    if (change->type == CKA_PRIVATE && draft_flag(draft, CKA_PRIVATE) &&
-        change->value.base[0] == 0) {
-        return QH_ETEMPLATE;
-    }
     draft_put(draft, change->type, change->value);
     return QH_OK;
 }
 
 /* Make the draft a new object, which remembers the stored keys whose bytes it holds. */
 static QH_RESULT make_copy(struct draft *draft, const struct object *object,
-                           uint8_t room[ORIGINS_SIZE_MAX])
+                           struct attributes changes, struct object_inherited *inherited)
 {
     struct bytes origins = {NULL, 0};
-    enum qh_err err = object_class_is_key(object->object_class)
-                          ? object_origins_inherit(object, NULL, room, &origins)
-                          : QH_OK;
+    enum qh_err err = object_inherit_copy(object, changes, inherited);
 
+    for (unsigned i = changes.count; i < inherited->all.count; i++) {
+        if (draft_find(draft, inherited->list[i].type) != NULL) {
+            draft_put(draft, inherited->list[i].type, inherited->list[i].value);
+        }
+    }
+    if (err == QH_OK && object_class_is_key(object->object_class)) {
+        err = object_origins_inherit(object, NULL, inherited->origins, &origins);
+    }
     draft_put_unique_id(draft);
     /* A copy is no version. The name still binds it through its origin. */
     draft_remove(draft, CKA_QUADHSM_NAME);
@@ -159,7 +128,7 @@ static QH_RESULT make_copy(struct draft *draft, const struct object *object,
 static QH_RESULT change_all(const struct object *object, struct attributes changes, bool copy,
                             bool officer, struct object **ret_object)
 {
-    uint8_t origins[ORIGINS_SIZE_MAX];
+    struct object_inherited inherited;
     SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = template_check(changes);
 
@@ -171,7 +140,10 @@ static QH_RESULT change_all(const struct object *object, struct attributes chang
         err = change_one(&draft, object, &changes.list[i], copy, officer);
     }
     if (err == QH_OK && copy) {
-        err = make_copy(&draft, object, origins);
+        err = make_copy(&draft, object, changes, &inherited);
+    }
+    if (err == QH_OK && object_was_trusted(object) && !draft_flag(&draft, CKA_TRUSTED)) {
+        draft_put_flag(&draft, OBJECT_WAS_TRUSTED, true);
     }
     return err == QH_OK ? draft_finish(&draft, ret_object) : err;
 }

@@ -1,42 +1,102 @@
-/* Decides which attributes a derived key inherits from its base. */
+/* Decides which attributes a copy or a derived key inherits. */
 #include "hsm/object_inherit.h"
 
 #include <string.h>
 
 #include "base/explain.h"
+#include "hsm/lifecycle.h"
 #include "hsm/object_private.h"
 
-static const uint8_t flags[] = {0, 1};
-
-/* The attributes that protect a key, with the protecting value. */
-static const struct {
-    CK_ATTRIBUTE_TYPE type;
-    bool value;
-} hiding[] = {{CKA_SENSITIVE, true},
-              {CKA_EXTRACTABLE, false},
-              {CKA_WRAP_WITH_TRUSTED, true},
-              {CKA_QUADHSM_APPROVAL, true}};
-
-static enum qh_err add(struct object_inherited *inherited, CK_ATTRIBUTE_TYPE type, bool value)
+static struct bytes flag_if(bool is_demanded, bool value)
 {
-    if (inherited->all.count == ATTRIBUTES_MAX) {
+    return (struct bytes){(const uint8_t *)(value ? "\1" : ""), is_demanded ? 1 : 0};
+}
+
+/* The value that a twin of @key must have. It is empty if the twin may have any. */
+static struct bytes demanded(const struct object *key, const struct attribute_rule *rule,
+                             bool is_copy)
+{
+    bool is_set = object_flag(key, rule->type);
+
+    switch (rule->twin) {
+    case TWIN_TRUE:
+        return flag_if(is_set, true);
+    case TWIN_FALSE:
+        return flag_if(!is_set, false);
+    case TWIN_PRIVATE:
+        return flag_if(is_set && (is_copy || object_is_stored(key)), true);
+    case TWIN_USE:
+        return flag_if(!is_set && !object_flag(key, CKA_MODIFIABLE), false);
+    case TWIN_NEVER:
+        return flag_if(is_set, false);
+    case TWIN_PRE_ACTIVE:
+        return lifecycle_state(key) == LIFECYCLE_PRE_ACTIVE ? object_bytes(key, rule->type)
+                                                            : flag_if(false, false);
+    case TWIN_SAME:
+        return object_bytes(key, rule->type);
+    case TWIN_FREE:
+        break;
+    }
+    return flag_if(false, false);
+}
+
+/* Require a value, unless it is empty, in the new key. The template may have the same value. */
+static enum qh_err demand(struct object_inherited *inherited, CK_ATTRIBUTE_TYPE type,
+                          struct bytes value)
+{
+    const struct attribute *given = template_find(inherited->all, type);
+    uint8_t *kept = inherited->values + inherited->values_size;
+
+    if (value.size == 0 || given != NULL) {
+        return value.size == 0 || bytes_compare(given->value, value) == 0 ? QH_OK : QH_ETEMPLATE;
+    }
+    if (inherited->all.count == ATTRIBUTES_MAX ||
+        value.size > sizeof inherited->values - inherited->values_size) {
         return explain_limit(NULL, EXPLAIN_OBJECT "%u attributes, with those that the node adds",
                              ATTRIBUTES_MAX);
     }
-    inherited->list[inherited->all.count++] =
-        (struct attribute){.type = type, .value = {&flags[value], 1}};
+    memcpy(kept, value.base, value.size);
+    inherited->values_size += value.size;
+    inherited->list[inherited->all.count++] = (struct attribute){type, {kept, value.size}};
     return QH_OK;
 }
 
-/* Require a value in the new key. The template may have the same value. */
-static enum qh_err demand(struct object_inherited *inherited, CK_ATTRIBUTE_TYPE type, bool value)
+static void begin(struct object_inherited *inherited, struct attributes template)
 {
-    const struct attribute *given = template_find(inherited->all, type);
-
-    if (given == NULL) {
-        return add(inherited, type, value);
+    if (template.count > 0) {
+        memcpy(inherited->list, template.list, template.count * sizeof template.list[0]);
     }
-    return given->value.size == 1 && (given->value.base[0] != 0) == value ? QH_OK : QH_ETEMPLATE;
+    inherited->all = (struct attributes){inherited->list, template.count};
+    inherited->values_size = 0;
+    inherited->exposes = false;
+}
+
+/* The rule for every twin of @key. */
+static enum qh_err bind_twin(const struct object *key, bool is_copy,
+                             struct object_inherited *inherited)
+{
+    /* A twin is not trusted, so nothing would keep it from opening what @key has wrapped. */
+    enum qh_err err = object_was_trusted(key) ? QH_EKEYUSE : QH_OK;
+    unsigned count;
+    const struct attribute_rule *rules = object_table(&count);
+
+    for (unsigned i = 0; err == QH_OK && i < count; i++) {
+        if (rules[i].twin != TWIN_FREE &&
+            object_rule_concerns(&rules[i], key->object_class, key->key_type)) {
+            err = demand(inherited, rules[i].type, demanded(key, &rules[i], is_copy));
+        }
+        if (err == QH_ETEMPLATE && is_copy && rules[i].type != CKA_PRIVATE) {
+            err = QH_EREADONLY;
+        }
+    }
+    return err;
+}
+
+QH_RESULT object_inherit_copy(const struct object *object, struct attributes changes,
+                              struct object_inherited *ret_inherited)
+{
+    begin(ret_inherited, changes);
+    return bind_twin(object, true, ret_inherited);
 }
 
 /* Does CKA_ALLOWED_MECHANISMS of @key name @type? Unlike for object_allows(), an empty list names
@@ -68,21 +128,11 @@ static enum qh_err copy_from(const struct object *key, enum object_export export
                              struct object_inherited *inherited)
 {
     bool shown = object_shows(key, export);
-    /* Only the partition's policy hides the key. The new key stays hidden under any policy. */
-    bool by_policy =
-        !shown && object_flag(key, CKA_EXTRACTABLE) && !object_flag(key, CKA_SENSITIVE);
-    enum qh_err err = QH_OK;
+    enum qh_err err = bind_twin(key, false, inherited);
 
-    /* The new key is not trusted, so nothing would keep it from opening what @key has wrapped. */
-    if (object_flag(key, CKA_TRUSTED) &&
-        !(object_flag(key, CKA_DECRYPT) && object_flag(key, CKA_UNWRAP))) {
-        return QH_EKEYUSE;
-    }
-    for (unsigned i = 0; err == QH_OK && i < sizeof hiding / sizeof hiding[0]; i++) {
-        if (object_flag(key, hiding[i].type) == hiding[i].value ||
-            (hiding[i].type == CKA_SENSITIVE && by_policy)) {
-            err = demand(inherited, hiding[i].type, hiding[i].value);
-        }
+    /* If only the partition's policy hides the key, the new key stays hidden under any policy. */
+    if (err == QH_OK && !shown) {
+        err = demand(inherited, CKA_SENSITIVE, flag_if(object_flag(key, CKA_EXTRACTABLE), true));
     }
     if (err != QH_OK || shown) {
         return err;
@@ -97,11 +147,12 @@ static enum qh_err copy_from(const struct object *key, enum object_export export
 /* SP 800-108: take the defaults of CKA_SENSITIVE and CKA_EXTRACTABLE from the base key. */
 static enum qh_err default_from(const struct object *base, struct object_inherited *inherited)
 {
+    static const CK_ATTRIBUTE_TYPE types[] = {CKA_SENSITIVE, CKA_EXTRACTABLE};
     enum qh_err err = QH_OK;
 
     for (unsigned i = 0; err == QH_OK && i < 2; i++) {
-        if (template_find(inherited->all, hiding[i].type) == NULL) {
-            err = add(inherited, hiding[i].type, object_flag(base, hiding[i].type));
+        if (template_find(inherited->all, types[i]) == NULL) {
+            err = demand(inherited, types[i], flag_if(true, object_flag(base, types[i])));
         }
     }
     return err;
@@ -159,11 +210,7 @@ QH_RESULT object_inherit(const struct object *base, const struct object *other,
     if (err != QH_OK) {
         return err;
     }
-    if (template.count > 0) {
-        memcpy(ret_inherited->list, template.list, template.count * sizeof template.list[0]);
-    }
-    ret_inherited->all = (struct attributes){ret_inherited->list, template.count};
+    begin(ret_inherited, template);
     ret_inherited->history = object_history(base);
-    ret_inherited->exposes = false;
     return take_over(base, other, export, mechanism, ret_inherited);
 }

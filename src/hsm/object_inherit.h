@@ -1,11 +1,10 @@
-/* Decides which attributes a derived key inherits from its base keys, by the rules of PKCS#11 for
- * each mechanism. Pure. Thread: any.
+/* Decides which attributes a copy or a derived key inherits. Pure. Thread: any.
  *
  * Most mechanisms are one-way: the new key reveals nothing about its base, so its template decides
  * its attributes. Only SP 800-108 takes the defaults of CKA_SENSITIVE and CKA_EXTRACTABLE from the
- * base key. CKM_CONCATENATE_*, CKM_XOR_BASE_AND_DATA and CKM_EXTRACT_KEY_FROM_KEY copy bytes of the
- * base key. Therefore the new key inherits its restrictions: CKA_SENSITIVE, CKA_EXTRACTABLE false,
- * CKA_WRAP_WITH_TRUSTED and CKA_QUADHSM_APPROVAL. It also inherits its origins (object_origin.h).
+ * base key. C_CopyObject, CKM_CONCATENATE_*, CKM_XOR_BASE_AND_DATA and CKM_EXTRACT_KEY_FROM_KEY
+ * make a twin, which has bytes of the key. object_table.c gives every twin the key's restrictions.
+ * A twin also inherits the key's origins (object_origin.h).
  *
  * If a new key had only a few bytes of its base, somebody could guess them, then the next few, and
  * so on. Therefore a key whose value clients may not read is copied whole, unless its
@@ -24,6 +23,8 @@ struct object_inherited {
     bool exposes;
     struct attribute list[ATTRIBUTES_MAX];
     uint8_t origins[ORIGINS_SIZE_MAX];
+    size_t values_size;
+    uint8_t values[3 * NESTED_SIZE_MAX + ATTRIBUTES_MAX]; /* a key has at most three templates */
 };
 
 /* @other: the second key of CKM_CONCATENATE_BASE_AND_KEY, or NULL; its bytes are mechanism->salt.
@@ -34,5 +35,9 @@ struct object_inherited {
 QH_RESULT object_inherit(const struct object *base, const struct object *other,
                          enum object_export export, const struct mech_params *mechanism,
                          struct attributes template, struct object_inherited *ret_inherited);
+/* Add to @changes what a copy of @object must have, in ret_inherited->all.
+ * Errors: QH_EREADONLY, QH_ETEMPLATE (CKA_PRIVATE), QH_EKEYUSE (a trusted key), QH_ELIMIT. */
+QH_RESULT object_inherit_copy(const struct object *object, struct attributes changes,
+                              struct object_inherited *ret_inherited);
 
 #endif

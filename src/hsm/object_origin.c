@@ -135,9 +135,16 @@ QH_RESULT object_origins_inherit(const struct object *first, const struct object
 
 /* ---- marks ---- */
 
+bool object_was_trusted(const struct object *key)
+{
+    return key->object_class == CKO_SECRET_KEY &&
+           (object_flag(key, CKA_TRUSTED) || object_flag(key, OBJECT_WAS_TRUSTED));
+}
+
 unsigned object_marks(const struct object *object)
 {
-    unsigned marks = 0;
+    unsigned marks =
+        object_was_trusted(object) ? OBJECT_MARK_SENSITIVE | OBJECT_MARK_WRAP_WITH_TRUSTED : 0;
 
     if (object->object_class != CKO_PRIVATE_KEY && object->object_class != CKO_SECRET_KEY) {
         return 0;

@@ -44,6 +44,12 @@ bool object_as_origin(const struct object *object, struct origin *ret_origin);
 QH_RESULT object_origins_inherit(const struct object *first, const struct object *second,
                                  uint8_t room[ORIGINS_SIZE_MAX], struct bytes *ret_value);
 
+/* The flag of a secret key whose trust was withdrawn. No client can set or clear it. */
+#define OBJECT_WAS_TRUSTED (CKA_VENDOR_DEFINED | 0x5148002cUL)
+/* Is or was this a trusted secret key? Its bytes open all that it has wrapped, so it has no twins,
+ * and counts as sensitive and CKA_WRAP_WITH_TRUSTED for good. */
+bool object_was_trusted(const struct object *key);
+
 /* The restrictions that a key can get but never lose. An origin's marks also bind its copies. */
 enum object_mark {
     OBJECT_MARK_SENSITIVE = 1u << 0,

@@ -78,6 +78,18 @@ enum attribute_default {
     DEFAULT_EMPTY
 };
 
+/* What does a twin, which has bytes of the object, inherit (object_inherit.h)? */
+enum attribute_twin {
+    TWIN_FREE = 1, /* nothing; the gate still judges the dates and names of its origins */
+    TWIN_TRUE,     /* true stays true */
+    TWIN_FALSE,    /* false stays false */
+    TWIN_PRIVATE,  /* true stays true, except in keys derived from session secrets, as in TLS */
+    TWIN_USE,      /* false stays false if the object is unmodifiable (4.1.3 lets tokens decide) */
+    TWIN_NEVER,    /* true becomes false */
+    TWIN_PRE_ACTIVE, /* this state stays, because an officer holds the key back */
+    TWIN_SAME        /* a value that is not empty stays */
+};
+
 struct attribute_rule {
     CK_ATTRIBUTE_TYPE type;
     enum attribute_kind kind;
@@ -86,6 +98,7 @@ struct attribute_rule {
     enum attribute_changed changed;
     enum attribute_default otherwise;
     bool sensitive; /* part of the key material: never kept as an attribute */
+    enum attribute_twin twin;
 };
 
 const struct attribute_rule *object_table(unsigned *ret_count);

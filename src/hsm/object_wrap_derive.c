@@ -7,6 +7,7 @@
 #include "base/scoped.h"
 #include "crypto/core/der.h"
 #include "crypto/key/pq.h"
+#include "hsm/object_origin.h"
 
 /* ---- wrap ---- */
 
@@ -25,6 +26,12 @@ static bool shows_parts(const struct object *key, const struct mech_params *mech
            object_was_token(key) && !object_flag(key, CKA_LOCAL);
 }
 
+/* Older nodes let session copies inherit the trust, and no officer can withdraw it from them. */
+static bool is_trusted(const struct object *key)
+{
+    return object_flag(key, CKA_TRUSTED) && (key->token || !object_was_token(key));
+}
+
 QH_RESULT object_may_wrap(const struct object *wrapping, const struct object *key,
                           const struct mech_params *mechanism)
 {
@@ -34,8 +41,8 @@ QH_RESULT object_may_wrap(const struct object *wrapping, const struct object *ke
     if (!object_flag(key, CKA_EXTRACTABLE)) {
         return QH_EUNEXTRACTABLE;
     }
-    if (object_flag(key, CKA_WRAP_WITH_TRUSTED) &&
-        (!object_flag(wrapping, CKA_TRUSTED) || !may(mechanism, MECH_WRAPS_GUARDED) ||
+    if ((object_marks(key) & OBJECT_MARK_WRAP_WITH_TRUSTED) != 0 &&
+        (!is_trusted(wrapping) || !may(mechanism, MECH_WRAPS_GUARDED) ||
          shows_parts(key, mechanism))) {
         return QH_ENOTWRAPPABLE;
     }

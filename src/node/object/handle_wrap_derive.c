@@ -299,8 +299,8 @@ static QH_RESULT inherit(const struct request *request, const struct object_cont
                              &what->params, what->template, &what->inherited);
     }
     if (err == QH_EKEYUSE) {
-        what->detail = "the new key would hold only some bytes of a key that may not be read: "
-                       "CKA_ALLOWED_MECHANISMS of that key must name the mechanism";
+        what->detail = "the new key would hold a trusted key, or only some bytes of an unreadable "
+                       "key whose CKA_ALLOWED_MECHANISMS lacks the mechanism: use HKDF";
     }
     if (err == QH_OK && what->inherited.exposes) {
         err = check_exposure(request, context, base, what);

@@ -87,7 +87,7 @@ static QH_RESULT check_state(const struct question *question)
  * with the same bytes must not do so either. */
 static bool betrays_trust(const struct object *origin, enum object_use use)
 {
-    return origin->object_class == CKO_SECRET_KEY && object_flag(origin, CKA_TRUSTED) &&
+    return object_was_trusted(origin) &&
            ((use == OBJECT_DECRYPT && !object_flag(origin, CKA_DECRYPT)) ||
             (use == OBJECT_UNWRAP && !object_flag(origin, CKA_UNWRAP)));
 }
@@ -111,7 +111,10 @@ static QH_RESULT check_origins(const struct question *question)
         const struct view_object *found =
             view_object(question->request->node->view, partition->id, origins.list[i].id);
 
-        if (found != NULL && betrays_trust(found->object, use)) {
+        if (found != NULL && found->object->is_private &&
+            !is_user(question->request->ticket.role)) {
+            err = QH_ENOLOGIN; /* Older nodes derived public twins of private keys. */
+        } else if (found != NULL && betrays_trust(found->object, use)) {
             err =
                 refuse(question, QH_EKEYUSE,
                        "it holds the bytes of a trusted key that may not do this: use another key");

@@ -339,6 +339,11 @@ START_TEST(trust_is_given_by_the_officer_alone_and_to_what_is_not_private)
     assert_flag(result, CKA_TRUSTED, true);
     again = changed(change_as_user, result, &distrust);
     assert_flag(again, CKA_TRUSTED, false);
+    object_free(again);
+    assert_not_changed(object_copy, result, &trust, QH_EREADONLY);
+    trust.count = 0;
+    again = changed(object_copy, result, &trust);
+    assert_flag(again, CKA_TRUSTED, false);
     object_free(result);
     object_free(again);
     object_free(hidden);
@@ -369,11 +374,13 @@ START_TEST(a_trusted_secret_key_stays_what_the_officer_has_seen)
         object_free(changed(calls[i % 2], plain, &changes));
         assert_not_changed(calls[i % 2], trusted, &changes, QH_EREADONLY);
         ck_assert_int_eq(object_change(trusted, all_of(&changes), true, &result), QH_OK);
-        object_free(changed(calls[i % 2], result, &changes));
+        object_free(changed(change_as_user, result, &changes));
+        assert_not_changed(object_copy, result, &changes, QH_EKEYUSE);
         object_free(result);
         changes.count = 0;
         with_flag(&changes, opening[i / 2], false);
-        object_free(changed(calls[i % 2], trusted, &changes));
+        object_free(changed(change_as_user, trusted, &changes));
+        assert_not_changed(object_copy, trusted, &changes, QH_EKEYUSE);
         changes.count = 0;
         with_flag(&changes, CKA_TRUSTED, false);
         assert_not_changed(calls[i % 2], trusted, &changes, QH_EREADONLY);

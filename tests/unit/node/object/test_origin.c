@@ -539,6 +539,10 @@ START_TEST(an_earlier_copy_of_a_trusted_key_does_not_open_what_that_key_wraps)
     with_flag(&trust, CKA_TRUSTED, true);
     run_set(HSM_ROLE_PO, key, none, &trust, QH_OK);
     run_unwrap(HSM_ROLE_CU, session, wrapped, &kwp, &template, QH_EKEYUSE);
+    trust = empty;
+    with_flag(&trust, CKA_TRUSTED, false);
+    run_set(HSM_ROLE_PO, key, none, &trust, QH_OK);
+    run_unwrap(HSM_ROLE_CU, session, wrapped, &kwp, &template, QH_EKEYUSE);
 }
 END_TEST
 
@@ -552,6 +556,7 @@ static struct bytes make_trusted(struct kept *kept)
     with_flag(&template, CKA_WRAP, true);
     with_flag(&template, CKA_DERIVE, true);
     with_flag(&template, CKA_DECRYPT, false);
+    with_flag(&template, CKA_EXTRACTABLE, true);
     run_create(HSM_ROLE_CO, &template, QH_OK);
     with_flag(&trust, CKA_TRUSTED, true);
     run_set(HSM_ROLE_PO, keep_id(kept), none, &trust, QH_OK);
@@ -560,13 +565,85 @@ static struct bytes make_trusted(struct kept *kept)
 
 START_TEST(no_derived_key_contains_a_trusted_key)
 {
-    struct kept first, second, made;
+    struct kept first, second;
     struct bytes key = make_trusted(&first);
 
     try_derive(CKM_XOR_BASE_AND_DATA, key, none, false, QH_EKEYUSE);
-    try_derive(CKM_XOR_BASE_AND_DATA, copy(&made, key, false), none, false, QH_EKEYUSE);
+    try_copy(key, false, QH_EKEYUSE);
     try_derive(CKM_CONCATENATE_BASE_AND_KEY, make_secret(&second, true), key, false, QH_EKEYUSE);
     try_derive(CKM_AES_ECB_ENCRYPT_DATA, key, none, false, QH_OK);
+}
+END_TEST
+
+/* The second run withdraws the trust. The results of earlier wraps still exist then. */
+START_TEST(nobody_gets_the_bytes_or_the_decryption_of_a_key_that_was_trusted)
+{
+    Quadhsm__Mechanism kwp = of_type(CKM_AES_KEY_WRAP_KWP);
+    struct template distrust = empty, opens = empty;
+    struct kept first, second, third;
+    struct bytes key = make_trusted(&first), guarded = make_secret(&second, true);
+
+    set_flag(guarded, CKA_WRAP_WITH_TRUSTED, true);
+    with_flag(&distrust, CKA_TRUSTED, false);
+    if (_i == 1) {
+        run_set(HSM_ROLE_PO, key, none, &distrust, QH_OK);
+    }
+    run_wrap(HSM_ROLE_CU, key, guarded, &kwp, _i == 0 ? QH_OK : QH_ENOTWRAPPABLE);
+    try_wrap(key, QH_ENOTWRAPPABLE);
+    run_wrap(HSM_ROLE_CU, make_trusted(&third), key, &kwp, QH_OK);
+    try_copy(key, true, QH_EKEYUSE);
+    try_derive(CKM_XOR_BASE_AND_DATA, key, none, false, QH_EKEYUSE);
+    set_export(OBJECT_EXPORT_CLEAR);
+    set_flag(key, CKA_SIGN, false);
+    ck_assert_ptr_null(answer_attribute(0, CKA_VALUE));
+    with_flag(&opens, CKA_UNWRAP, true);
+    run_set(HSM_ROLE_CO, key, none, &opens, QH_EREADONLY);
+    run_set(HSM_ROLE_PO, key, none, &opens, QH_OK);
+}
+END_TEST
+
+/* Seal what an older node made of @key: a public session twin, which is trusted if @trusted. */
+static struct buffer old_twin(struct bytes key, bool trusted)
+{
+    struct origins origins = {.count = 1};
+    struct object *plain, *old = NULL;
+    struct template template;
+    struct buffer sealed;
+
+    memcpy(origins.list[0].id, key.base, OBJECT_ID_SIZE);
+    begin_aes(&template);
+    with_flag(&template, CKA_PRIVATE, false);
+    with_flag(&template, CKA_WRAP, true);
+    with_flag(&template, CKA_TRUSTED, trusted);
+    ck_assert_int_eq(object_create(all_of(&template), true, &plain), QH_OK);
+    ck_assert_int_eq(object_with_origins(plain, &origins, 0, &old), QH_OK);
+    view_enter();
+    ck_assert_int_eq(object_seal(directory_partition(view_directory(view), partition)->key,
+                                 keyring_cluster(keyring), partition, NULL, 0, old, OBJECT_WIDE,
+                                 &sealed),
+                     QH_OK);
+    view_leave();
+    object_free(plain);
+    object_free(old);
+    return sealed;
+}
+
+START_TEST(a_session_twin_by_an_older_build_has_no_trust_and_needs_a_login)
+{
+    Quadhsm__Mechanism kwp = of_type(CKM_AES_KEY_WRAP_KWP);
+    struct kept first, second;
+    struct bytes key = make_secret(&second, true);
+    struct buffer twin = old_twin(_i == 0 ? make_trusted(&first) : key, _i == 0);
+
+    if (_i == 0) {
+        set_flag(key, CKA_WRAP_WITH_TRUSTED, true);
+        run_wrap(HSM_ROLE_CU, buffer_bytes(twin), key, &kwp, QH_ENOTWRAPPABLE);
+    } else {
+        run_use(HSM_ROLE_CU, QUADHSM__USE_KIND__USE_ENCRYPT, buffer_bytes(twin), &kwp, key, QH_OK);
+        run_use(HSM_ROLE_NONE, QUADHSM__USE_KIND__USE_ENCRYPT, buffer_bytes(twin), &kwp, key,
+                QH_ENOLOGIN);
+    }
+    buffer_free(&twin);
 }
 END_TEST
 
@@ -672,6 +749,10 @@ TEST_MAIN()
     tcase_add_test(tests, a_key_that_may_not_leave_is_not_cut_into_parts_that_can_be_guessed);
     tcase_add_test(tests, an_earlier_copy_of_a_trusted_key_does_not_open_what_that_key_wraps);
     tcase_add_test(tests, no_derived_key_contains_a_trusted_key);
+    tcase_add_loop_test(tests, nobody_gets_the_bytes_or_the_decryption_of_a_key_that_was_trusted, 0,
+                        2);
+    tcase_add_loop_test(tests, a_session_twin_by_an_older_build_has_no_trust_and_needs_a_login, 0,
+                        2);
     tcase_add_loop_test(tests, cbc_wraps_a_guarded_key_but_not_behind_known_bytes, 0, 2);
     tcase_add_loop_test(tests, no_known_bytes_come_before_a_guarded_key, 0, 2);
     tcase_add_loop_test(tests, a_copy_of_a_signing_key_does_not_sign_by_decrypting, 0, 2);
