@@ -318,6 +318,7 @@ static QH_RESULT put_access(const struct control *control, const uint8_t *id,
     return change_update_record(list, control, &key, &client.base);
 }
 
+/* A preview is a change that writes nothing, so a node that lags catches up before it answers. */
 static enum qh_err build_access(struct request *request, const struct store *store,
                                 struct change_list *list, const char **ret_detail)
 {
@@ -325,44 +326,19 @@ static enum qh_err build_access(struct request *request, const struct store *sto
     struct plan plan;
     enum qh_err err =
         make_plan(view_directory(view), request->message->client_access, &plan, ret_detail);
+    bool writes = err == QH_OK && plan.changes && !request->message->client_access->look;
 
-    if (err == QH_OK && plan.changes) {
+    if (writes) {
         struct access stored = plan.after;
 
         access_keep_deleted(view_directory(view), store, plan.client, &stored);
         err = put_access(request->node->control, plan.client->id, &stored, list);
     }
     /* If two administrators deny each other a partition at once, only one of them succeeds. */
-    if (err == QH_OK && plan.changes) {
+    if (err == QH_OK && writes) {
         err = role_record_touch_settings(view_keyring(view), store, list);
     }
     return err == QH_OK ? answer(request, &plan) : err;
-}
-
-static void look(struct request *request)
-{
-    const char *detail = NULL;
-    struct plan plan;
-    enum qh_err err;
-
-    view_enter();
-    err = make_plan(view_directory(request->node->view), request->message->client_access, &plan,
-                    &detail);
-    if (err == QH_OK) {
-        err = answer(request, &plan);
-        detail = err == QH_OK ? NULL : "the node is out of memory: ask another one";
-    }
-    view_leave();
-    request_answer(request, err, detail);
-}
-
-static void handle_client_access(struct request *request)
-{
-    if (request->message->client_access->look) {
-        look(request);
-    } else {
-        change_run(request, build_access);
-    }
 }
 
 static void say_roles(struct draft *draft, unsigned roles)
@@ -442,7 +418,7 @@ const struct descriptor descriptor_client_access = {
                     AT_MOST(QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY, QH_EINVAL,
                             "this change is not known")),
               FIELD(ClientAccess, name, LIMIT_FRAME), FIELD(ClientAccess, partition, LIMIT_FRAME)),
-    .handle = handle_client_access,
+    .build = build_access,
     .judge = judge_client_access,
     .sentence = {sentence_client_access, .fields = "name partition roles change look"},
 };

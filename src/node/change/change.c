@@ -39,7 +39,7 @@ struct change {
 
 struct delayed {
     struct change *parked;        /* the same request is already in progress */
-    struct change *after_barrier; /* this node refuses them, but may be behind */
+    struct change *after_barrier; /* this node would answer them, but may be behind */
     struct turns turns;           /* of the changes of change_run_before() */
 };
 
@@ -489,10 +489,10 @@ static void propose_or_park(struct change *change, const struct change_list *lis
     }
 }
 
-/* Delay a refusal that may be wrong. This node may lag behind, and the client may refer to
- * something that it has just created at another node. The node therefore applies everything that is
- * committed by now, and then builds the change again. It also does so during an election. Returns
- * false if the refusal is final. */
+/* Delay an answer that no transaction confirms: a refusal with @err, or a success with nothing to
+ * write. This node may lag behind, so either can be wrong. The node therefore applies everything
+ * that is committed by now, and then builds the change again. It also does so during an election.
+ * Returns false if the answer is final. */
 static bool retry_after_barrier(struct change *change, enum qh_err err)
 {
     struct control *control = change->request->node->control;
@@ -500,7 +500,7 @@ static bool retry_after_barrier(struct change *change, enum qh_err err)
 
     if (change->barrier != 0 || err == QH_ENOMEM || err == QH_ESYSTEM ||
         !control_is_started(control) || control_is_leader(control) ||
-        control_is_alone(change->request->node)) {
+        (err != QH_OK && control_is_alone(change->request->node))) {
         return false;
     }
     delayed = job_state(control, &change_job);
@@ -564,11 +564,11 @@ static void attempt(struct change *change)
     refusal = err == QH_OK && (list.count == 0 || request->response->error == QH_EAPPROVAL)
                   ? (enum qh_err)request->response->error
                   : err;
-    if (refusal == QH_OK || !retry_after_barrier(change, refusal)) {
+    if ((refusal == QH_OK && list.count > 0) || !retry_after_barrier(change, refusal)) {
         if (err != QH_OK) {
             answer(change, err, detail);
         } else if (list.count == 0) {
-            answer_response(change); /* nothing to change, so the response is final */
+            answer_response(change);
         } else {
             propose_or_park(change, &list, detail);
         }
@@ -725,7 +725,7 @@ static void look_again(const struct job *job)
         } else if (is_withdrawn(change) || control_is_stopping(control)) {
             answer_failure(change, QH_EBUSY);
         } else if (control_is_alone(job->node) || job->now_ms >= change->request->deadline_ms) {
-            answer_no_majority(change); /* The refusal may be wrong. */
+            answer_no_majority(change); /* This node's own answer may be wrong. */
         } else {
             change->next = delayed->after_barrier;
             delayed->after_barrier = change;

@@ -254,6 +254,33 @@ START_TEST(a_refusal_waits_until_the_node_has_caught_up)
 }
 END_TEST
 
+static enum qh_err build_unlock(struct request *request, const struct store *now,
+                                struct change_list *list, const char **ret_detail)
+{
+    (void)build_removal(request, now, list, ret_detail);
+    return QH_OK;
+}
+
+/* The node may lack the record that the change has to remove. */
+START_TEST(a_success_without_writes_waits_until_the_node_has_caught_up)
+{
+    change_run(new_use(1), build_unlock);
+    tick();
+    ck_assert_uint_eq(successes, 0);
+    if (_i == 1) {
+        hsm_put_value(store, &victim, hsm_text("value"));
+    }
+    alone = _i == 2;
+    caught_up = !alone;
+    tick();
+    if (_i == 1) {
+        apply_proposal();
+    }
+    ck_assert_uint_eq(successes + refusals, 1);
+    ck_assert_int_eq(last_error, alone ? QH_ENOQUORUM : QH_OK);
+}
+END_TEST
+
 static enum qh_err build_proposal(struct request *request, const struct store *now,
                                   struct change_list *list, const char **ret_detail)
 {
@@ -486,6 +513,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_node_that_cannot_catch_up_does_not_give_its_refusal);
     tcase_add_test(tcase, a_refusal_waits_until_the_node_has_caught_up);
+    tcase_add_loop_test(tcase, a_success_without_writes_waits_until_the_node_has_caught_up, 0, 3);
     tcase_add_test(tcase, no_approval_is_proposed_until_the_node_has_caught_up);
     tcase_add_loop_test(tcase, a_node_that_is_alone_gives_up_the_changes_of_clients, 0, 2);
     tcase_add_test(tcase, two_copies_that_waited_for_the_node_are_both_answered);
