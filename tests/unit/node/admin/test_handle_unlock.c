@@ -192,6 +192,20 @@ START_TEST(members_give_the_key_only_as_long_as_there_are_shares)
 }
 END_TEST
 
+/* A command asks this way whether an interrupted run has stored its shares. */
+START_TEST(a_node_that_cannot_catch_up_refuses_a_linearizable_read_of_the_policy)
+{
+    Quadhsm__Request *message;
+
+    atomic_store(&fixture.node.control_blocked, true);
+    ck_assert_int_eq(ask_policy(begin_policy()), QH_OK);
+    message = begin_policy();
+    message->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    ck_assert_int_eq(ask_policy(message), QH_EBUSY);
+    atomic_store(&fixture.node.control_blocked, false);
+}
+END_TEST
+
 START_TEST(shares_are_replaced_only_on_purpose)
 {
     ck_assert_int_eq(give_shares(false), QH_OK);
@@ -413,6 +427,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, members_give_the_key_only_as_long_as_there_are_shares);
+    tcase_add_test(tcase, a_node_that_cannot_catch_up_refuses_a_linearizable_read_of_the_policy);
     tcase_add_test(tcase, shares_are_replaced_only_on_purpose);
     tcase_add_test(tcase, nothing_is_written_that_older_nodes_would_drop);
     tcase_add_test(tcase, shares_give_the_key_that_the_cluster_had);
