@@ -52,6 +52,7 @@ check "both keys sign" eval 'sign apps && sign free'
 
 # --- one node does not hear of changes
 run client_make other apps
+run client_make stayer apps
 run nodes_catch_up alpha beta omega
 check "a client is revoked" prints '^client .* revoked$' officer client revoke other --yes
 check "nothing is said while all nodes have the change" not grep heard "$work/printed"
@@ -78,6 +79,9 @@ check_refused "a final step names the node that answers" 2 'alpha may lack the l
     officer partition delete free --force
 check_refused "zeroizing chooses no target without a majority" 5 'looking for the partition: no majority' \
     officer zeroize partition free
+check_refused "one node does not say that a client has its access already" 5 'no majority' \
+    hastily officer client grant stayer --partition apps --yes
+check_refused "nor that a node has its vote already" 5 'no majority' hastily officer node promote alpha --yes
 node_kill alpha
 run node_restart alpha
 check "after a restart it still refuses" refuses apps
@@ -102,6 +106,11 @@ near_beta() {
     cp -r "$work/admin" "$work/near" && printf 'region: west\n' >>"$work/near/client.yaml"
     sed -i "s#$work/admin#$work/near#" "$work/near/client.yaml"
 }
+restore_half() { officer backup restore-partition "$work/backup" half --recovery "$work/recovery" --yes; }
+check_from_beta() { # The check asks its seed before the other nodes.
+    sed -E "/^  - /d; s/^endpoints:.*/&\n  - $net.${node_number[beta]}:7600/" "$work/near/client.yaml" >"$work/near/seed.yaml"
+    "$quadhsm" client check --config "$work/near/seed.yaml" | grep 'half: '
+}
 sign_near_beta() {
     for _ in 1 2 3 4 5; do
         QUADHSM_CONFIG=$work/near/client.yaml sign apps || return 1
@@ -109,6 +118,13 @@ sign_near_beta() {
 }
 run node_restart omega
 run client_make second apps
+run officer backup secret --out "$work/recovery"
+run partition_make half
+run new_key half ec
+run officer partition rules half --objects 1
+run "$quadhsm" backup create "$work/backup"
+run officer partition delete half --force --yes
+run fails_with 1 'cannot be used until' restore_half
 run nodes_catch_up alpha beta
 node_kill beta
 cp "$work/beta.yaml" "$work/beta.before"
@@ -120,6 +136,9 @@ check "an application that prefers it signs without an error" sign_near_beta
 check "a command that asks it learns that only beta has not heard of a change" \
     prints '^beta has not heard of it yet.* until' env QUADHSM_CONFIG="$work/near/client.yaml" \
     "$quadhsm" client revoke second --yes --password-file "$so_password"
+run officer partition rules half --objects 10
+run restore_half
+check "a client's check does not take beta's word that a restore goes on" prints 'half: applications log in' check_from_beta
 run policy free --max-staleness 10s
 check "the status does not say that beta obeys a limit that it lacks" spares_free
 node_kill beta

@@ -75,6 +75,21 @@ static void ask_next(struct survey_visit *visit)
     probe_channel_submit(visit->channel, frame, request.id);
 }
 
+/* A node that is behind may not know that a restore has begun or ended, so a newer node takes over.
+ * Its answers replace the earlier ones. */
+static void choose_asker(struct survey *survey, const struct survey_visit *visit)
+{
+    const Quadhsm__Response *answer = survey_answer(visit, SURVEY_SLOTS);
+
+    if (answer != NULL && (survey->asker == NULL ||
+                           answer->revision > survey->asker->answers[SURVEY_SLOTS]->revision)) {
+        survey->asker = visit;
+        for (size_t i = answer->slots->n_slots; i < PARTITIONS_MAX; i++) {
+            survey->closed[i] = NULL;
+        }
+    }
+}
+
 /* The first answer may wait while this thread makes the handshakes with the other nodes. */
 static void take_answer(struct survey *survey, struct survey_visit *visit)
 {
@@ -88,15 +103,15 @@ static void take_answer(struct survey *survey, struct survey_visit *visit)
     }
     if (visit->asked <= SURVEY_QUESTIONS) {
         visit->answers[visit->asked - 1] = probe_channel_take(visit->channel);
+        choose_asker(survey, visit);
     } else {
         MESSAGE_SCOPED Quadhsm__Response *answer = probe_channel_take(visit->channel);
+        bool closed = answer->error == QH_EBUSY && strstr(answer->detail, "being restored") != NULL;
 
-        if (answer->error == QH_EBUSY && strstr(answer->detail, "being restored") != NULL) {
-            survey->closed[visit->asked - 1 - SURVEY_QUESTIONS] = slot_at(visit, visit->asked - 1);
+        if (survey->asker == visit) {
+            survey->closed[visit->asked - 1 - SURVEY_QUESTIONS] =
+                closed ? slot_at(visit, visit->asked - 1) : NULL;
         }
-    }
-    if (survey->asker == NULL && survey_answer(visit, SURVEY_SLOTS) != NULL) {
-        survey->asker = visit;
     }
     if (visit->asked >= SURVEY_QUESTIONS &&
         (survey->asker != visit || slot_at(visit, visit->asked) == NULL)) {

@@ -44,7 +44,7 @@ struct survey {
     size_t endpoint_count;
     struct survey_visit visits[SURVEY_VISITS_MAX];
     size_t visit_count;
-    /* The first visit that gets the slots then asks about each, and notes those being restored. */
+    /* The visit with the newest slots then asks about each, and notes those being restored. */
     const struct survey_visit *asker;
     const Quadhsm__Slot *closed[PARTITIONS_MAX];
 };

@@ -135,6 +135,27 @@ static int change_vote(struct cli *cli, const char *name, bool votes)
                                "demoting the node");
 }
 
+/* Any node tells the cluster's state, however far it lags. Replace @view with a state that is as
+ * new as that of a majority. */
+static int catch_up(struct cli *cli, struct facts *view)
+{
+    ANSWER_SCOPED Quadhsm__Response *newest = NULL;
+    Quadhsm__Slots slots = {0};
+    struct cli_request request = CLI_OP(slots, &slots);
+    uint64_t until_ms;
+    int status;
+
+    request.message.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    status = cli_ask(cli, request, CLI_RESULT(SLOTS), "asking for the cluster's state", &newest);
+    until_ms = clock_monotonic_ms() + PREVIEW_CHANGE_MS;
+    while (status == EXIT_DONE && view->revision < newest->revision) {
+        status = clock_monotonic_ms() < until_ms
+                     ? preview_ask_later(cli, view)
+                     : output_fail(&cli->output, QH_ESTALE, NULL, "asking for the cluster's state");
+    }
+    return status;
+}
+
 /* A command that was interrupted finds the record changed, and only waits. */
 static int run_vote(struct cli *cli, bool votes)
 {
@@ -151,10 +172,14 @@ static int run_vote(struct cli *cli, bool votes)
     if (status == EXIT_DONE) {
         status = preview_await_disks(cli, &before);
     }
+    node = preview_find(&before, name);
+    if (status == EXIT_DONE && node != NULL && node_kind_votes(node->kind) == votes) {
+        status = catch_up(cli, &before); /* No change would reveal that the state is old. */
+        node = preview_find(&before, name);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    node = preview_find(&before, name);
     if (node == NULL || node->leaving) {
         return output_fail(&cli->output, QH_ENOTFOUND, PREVIEW_NO_NODE, "%s %s", doing, name);
     }
