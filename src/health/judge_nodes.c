@@ -182,8 +182,9 @@ static void judge_staleness(const struct judge *judge, int index)
     }
     (void)snprintf(what, sizeof(what), "refuses %s", names);
     warn(judge, index, FINDING_MAX_STALENESS, what, "too stale",
-         node->condition.catching_up ? "wait until it has caught up"
-                                     : "check its links to the voters");
+         has_stalled_disk(node)        ? "check its disk"
+         : node->condition.catching_up ? "wait until it has caught up"
+                                       : "check its links to the voters");
 }
 
 /* The leader changes the membership after a node's record has got another kind. */

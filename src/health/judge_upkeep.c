@@ -125,8 +125,8 @@ static void judge_gateway(const struct judge *judge, const struct facts_gateway 
             facts_gateway_seen(gateway, seen));
 
     findings_advise(finding,
-                    "start quadhsm-gateway there and see its log; if it was retired, run `quadhsm "
-                    "client revoke %s`",
+                    "start quadhsm-gateway there and see its log; if it runs, its node may lag; if "
+                    "it was retired, run `quadhsm client revoke %s`",
                     gateway->name);
     findings_brief(finding, "gateway %s missing", gateway->name);
 }

@@ -124,7 +124,7 @@ const char *ticket_judge_staleness(const struct node *node,
     }
     return explain_text(
         "this node has not heard from a majority of the voters %s%s, and partition %s "
-        "allows %s (max-staleness): connect it to the others, or ask another node",
+        "allows %s (max-staleness): check its links and its disk, or ask another node",
         age_ms == QUORUM_CONTACT_NEVER ? "since its machine started" : "for ",
         age_ms == QUORUM_CONTACT_NEVER ? "" : age, partition->name, limit);
 }

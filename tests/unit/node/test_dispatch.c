@@ -570,7 +570,7 @@ START_TEST(a_refusal_says_for_how_long_what_is_allowed_and_what_to_do)
                      QH_ESTALE);
     ck_assert_ptr_nonnull(strstr(last_detail, "for 25s"));
     ck_assert_ptr_nonnull(strstr(last_detail, "allows 20s"));
-    ck_assert_ptr_nonnull(strstr(last_detail, "connect it to the others"));
+    ck_assert_ptr_nonnull(strstr(last_detail, "check its links and its disk"));
     atomic_store(&fixture.node.has_leader, true);
     check_all_of_partition(QH_ESTALE);
     ck_assert_ptr_nonnull(strstr(last_detail, "is catching up"));
