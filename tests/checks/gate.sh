@@ -7,7 +7,7 @@ set -u
 cd "${top_srcdir:-.}" || exit 1
 
 # Answers take a struct key_shown, which only the gate makes. The cache opens keys only for key_use.c. named_return_id()
-# hashes a value, and object_seal() encrypts it, so both are free. change.c repeats only what the gate has shown once.
+# hashes a value, and object_seal() encrypts it, so both are free. stored_values.c repeats only what the gate has shown.
 breaches=$(while read -r expression keepers; do
     grep -rnE --include='*.[ch]' -- "$expression" src/node | while IFS=: read -r file line _; do
         case " $keepers " in
@@ -19,7 +19,7 @@ done <<'END'
 (->|\.)material\>                        object/key_gate.c object/key_use.c view/keycache.c
 \<keycache_get(_session)?\([^)]          object/key_use.c view/keycache.c view/keycache.h
 \<key_open\([^)]                         view/keycache.c
-\<object_(read|encode)\([^)]             object/object_answer.c object/object_pack.c change/change.c
+\<object_(read|encode)\([^)]             object/object_answer.c object/object_pack.c change/stored_values.c
 key_shown(\)[[:space:]]*\{|.[a-z_]+.=)   object/key_gate.c
 END
 )

@@ -18,6 +18,7 @@
 #include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
 #include "node/change/room.h"
+#include "node/change/stored_values.h"
 #include "node/change/turns.h"
 #include "node/control/change_list_private.h"
 #include "node/control/wait.h"
@@ -93,85 +94,6 @@ static void set_revision(Quadhsm__Response *response, uint64_t revision)
     }
 }
 
-/* A stored answer outlasts the zeroizing of its objects, so it has these attributes empty. */
-static bool is_value(CK_ATTRIBUTE_TYPE type)
-{
-    return type == CKA_VALUE || type == CKA_CHECK_VALUE || type == CKA_SEED ||
-           (type >= CKA_PRIVATE_EXPONENT && type <= CKA_COEFFICIENT);
-}
-
-static Quadhsm__Object *object_at(const Quadhsm__Response *response, size_t index)
-{
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS) {
-        return index < response->objects->n_objects ? response->objects->objects[index] : NULL;
-    }
-    return response->result_case == QUADHSM__RESPONSE__RESULT_ENCAPSULATED && index == 0
-               ? response->encapsulated->object
-               : NULL;
-}
-
-/* Most attributes of an answer are packed already, so only an unpacked copy shows them. */
-static QH_RESULT empty_values(struct buffer *frame)
-{
-    MESSAGE_SCOPED ProtobufCMessage *copy = NULL;
-    enum qh_err err =
-        wire_unpack_whole(&quadhsm__response__descriptor, wire_frame_body(*frame), &copy);
-    Quadhsm__Object *object;
-
-    for (size_t i = 0; err == QH_OK && (object = object_at((void *)copy, i)) != NULL; i++) {
-        for (size_t at = 0; at < object->n_attributes; at++) {
-            if (is_value(object->attributes[at]->type)) {
-                object->attributes[at]->value.len = 0;
-            }
-        }
-    }
-    wire_frame_free(frame);
-    return err == QH_OK ? wire_pack(copy, frame) : err;
-}
-
-static enum qh_err fill_value(void *data, CK_ATTRIBUTE_TYPE type, struct bytes value)
-{
-    const Quadhsm__Object *object = data;
-
-    for (size_t at = 0; is_value(type) && at < object->n_attributes; at++) {
-        if (object->attributes[at]->type == type && object->attributes[at]->value.len == 0) {
-            object->attributes[at]->value = wire_bytes(value);
-            return object->attributes[at]->value.len == value.size ? QH_OK : QH_ENOMEM;
-        }
-    }
-    return QH_OK;
-}
-
-/* Take the values that the first answer had from the living object, and drop those that it no
- * longer shows. Inside view_enter(). */
-static QH_RESULT fill_values(const struct request *request, Quadhsm__Object *object)
-{
-    const struct view *view = request->node->view;
-    const struct directory_partition *partition =
-        directory_partition(view_directory(view), request->message->partition.data);
-    const uint8_t *id = object->ref->id.len > 0 ? object->ref->id.data : NULL;
-    struct store_record record = {.value = wire_span(object->ref->session)};
-    HSM_OBJECT_SCOPED struct object *living = NULL;
-    struct record_key key = id != NULL ? record_key_object(request->message->partition.data, id)
-                                       : (struct record_key){.size = 0};
-    enum qh_err err = QH_OK;
-
-    if (partition != NULL && (id == NULL || store_get(control_store(request->node->control),
-                                                      record_key_bytes(&key), &record))) {
-        err = object_open(partition->key, keyring_cluster(view_keyring(view)), partition->id, id,
-                          record.value, true, &living);
-        err = err == QH_OK ? object_read(living, partition->rules.export, fill_value, object) : err;
-    }
-    for (size_t at = object->n_attributes; at-- > 0;) {
-        if (is_value(object->attributes[at]->type) && object->attributes[at]->value.len == 0 &&
-            (living == NULL || living->object_class != CKO_DATA)) {
-            wire_message_free(&object->attributes[at]->base);
-            object->attributes[at] = object->attributes[--object->n_attributes];
-        }
-    }
-    return err;
-}
-
 /* Load the stored answer of a request that was done before. */
 static QH_RESULT load_answer(struct change *change)
 {
@@ -198,12 +120,7 @@ static QH_RESULT load_answer(struct change *change)
         request->response = (Quadhsm__Response *)message;
         set_revision(request->response, record.create_revision);
     }
-    view_enter();
-    for (size_t i = 0; err == QH_OK && object_at(request->response, i) != NULL; i++) {
-        err = fill_values(request, object_at(request->response, i));
-    }
-    view_leave();
-    return err;
+    return err == QH_OK ? stored_values_fill(request) : err;
 }
 
 /* A fenced id cannot be used again. Every node derives the same next id, so that a later copy of
@@ -268,10 +185,8 @@ static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
         change->request->response->revision = 1; /* load_answer() overwrites this */
     }
     err = wire_pack(&change->request->response->base, &frame);
-    /* An older node would repeat the answer with the empty values. */
-    if (err == QH_OK && object_at(change->request->response, 0) != NULL &&
-        view_allows(change->request->node->view, FEATURE_VERSION_IDS)) {
-        err = empty_values(&frame);
+    if (err == QH_OK) {
+        err = stored_values_empty(change->request, &frame);
     }
     if (err != QH_OK) {
         return err;
