@@ -26,6 +26,7 @@ struct expired {
     struct change_list *list;
     uint64_t now_unix_ms;
     unsigned count;
+    unsigned waiting; /* tokens that are neither expired nor used */
 };
 
 bool handle_token_lasts(const Qhrec__JoinToken *token, uint64_t now_unix_ms)
@@ -34,23 +35,25 @@ bool handle_token_lasts(const Qhrec__JoinToken *token, uint64_t now_unix_ms)
                          TOKEN_LIFETIME_MAX_S * UINT64_C(1000));
 }
 
-/* Delete tokens that have expired or do not open. */
+/* Delete tokens that have expired or do not open. A used token stays for a repeat of its join. */
 static bool visit_token(void *data, const struct store_record *record)
 {
     struct expired *expired = data;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = record_open(expired->keyring, record->key, record->value,
                                   &qhrec__join_token__descriptor, &message);
-    bool keep =
-        err == QH_ENOMEM || err == QH_ESYSTEM ||
-        (err == QH_OK && handle_token_lasts((Qhrec__JoinToken *)message, expired->now_unix_ms));
+    const Qhrec__JoinToken *token = (Qhrec__JoinToken *)message;
 
-    if (!keep) {
+    if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+        expired->waiting++;
+    } else if (err == QH_OK && handle_token_lasts(token, expired->now_unix_ms)) {
+        expired->waiting += token->used_by.len == 0;
+    } else if (expired->count < TOKENS_EXPIRED_MAX) {
         change_compare(expired->list, TXN_AT_REVISION, record->key, record->mod_revision);
         change_delete(expired->list, record->key);
         expired->count++;
     }
-    return expired->count < TOKENS_EXPIRED_MAX;
+    return true;
 }
 
 QH_RESULT handle_token_put(const struct request *request, const uint8_t client[CLIENT_ID_SIZE],
@@ -164,21 +167,23 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
 {
     static const struct record_key prefix = {.base = "c/t/", .size = 4};
     const struct keyring *keyring = view_keyring(request->node->view);
-    struct expired expired = {keyring, list, node_unix_ms(request->node), 0};
+    struct expired expired = {keyring, list, node_unix_ms(request->node), 0, 0};
     SCOPED(join_token_close) struct join_token token = {.secret = NULL};
     uint64_t expires_unix_ms =
         expired.now_unix_ms + (lifetime_s > 0 ? lifetime_s : JOIN_TOKEN_LIFETIME_S) * 1000ull;
     enum qh_err err;
 
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_token, &expired);
-    if (store_count_prefix(store, record_key_bytes(&prefix)) - expired.count >= TOKENS_MAX) {
+    if (expired.waiting >= TOKENS_MAX) {
         return explain_limit(
             ret_detail,
             "%u tokens wait to be used, which is the limit: use one, or wait until one expires",
             TOKENS_MAX);
     }
     /* Compares see the state before the expired tokens are deleted. */
-    change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), TOKENS_MAX + expired.count);
+    change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix),
+                   store_count_prefix(store, record_key_bytes(&prefix)) + TOKENS_MAX -
+                       expired.waiting);
     err = fill_token(request, store, kind, &token, ret_detail);
     if (err == QH_OK) {
         err = handle_token_put(request, request->client, &request->ticket, &token, node,

@@ -609,7 +609,7 @@ START_TEST(a_token_names_the_cluster_and_its_nodes)
 {
     struct record_key key;
     struct join_token token;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     put_node(1, false, "10.0.0.1");
     put_node(2, true, "10.0.0.2");
@@ -628,7 +628,6 @@ START_TEST(a_token_names_the_cluster_and_its_nodes)
                      JOIN_TOKEN_SECRET_SIZE);
     ck_assert_uint_gt(((Qhrec__JoinToken *)message)->expires_unix_ms, clock_unix_ms() + 3500000);
     ck_assert_uint_le(((Qhrec__JoinToken *)message)->expires_unix_ms, clock_unix_ms() + 3600000);
-    wire_message_free(message);
     join_token_close(&token);
 }
 END_TEST
@@ -649,14 +648,14 @@ START_TEST(a_cluster_without_an_address_makes_no_token)
 }
 END_TEST
 
-static void put_tokens(unsigned number, uint64_t expires_unix_ms)
+static void put_tokens(unsigned number, uint64_t expires_unix_ms, bool used)
 {
     for (unsigned i = 0; i < number; i++) {
-        uint8_t id[16] = {(uint8_t)i, 1};
+        uint8_t id[16] = {(uint8_t)i, 1, used};
         struct record_key key = record_key_token(id);
-        Qhrec__JoinToken token;
+        Qhrec__JoinToken token = QHREC__JOIN_TOKEN__INIT;
 
-        qhrec__join_token__init(&token);
+        token.used_by = (ProtobufCBinaryData){used ? sizeof id : 0, id};
         token.expires_unix_ms = expires_unix_ms;
         fixture_put(&key, &token.base);
     }
@@ -665,7 +664,8 @@ static void put_tokens(unsigned number, uint64_t expires_unix_ms)
 START_TEST(sixty_four_tokens_may_wait)
 {
     put_node(1, false, "10.0.0.1");
-    put_tokens(63, UINT64_MAX);
+    put_tokens(100, UINT64_MAX, true);
+    put_tokens(63, UINT64_MAX, false);
     ck_assert_int_eq(make_token(false, 0), QH_OK);
     ck_assert_int_eq(make_token(false, 0), QH_ELIMIT);
 }
@@ -674,9 +674,9 @@ END_TEST
 START_TEST(expired_tokens_make_room)
 {
     put_node(1, false, "10.0.0.1");
-    put_tokens(64, 0);
+    put_tokens(100, 0, false);
     ck_assert_int_eq(make_token(false, 0), QH_OK);
-    ck_assert_uint_eq(count("c/t/"), 64 - 24 + 1); /* some at a time */
+    ck_assert_uint_eq(count("c/t/"), 100 - 24 + 1); /* some at a time */
 }
 END_TEST
 
