@@ -143,6 +143,8 @@ check_refused "it cannot be restored" 1 "web" officer partition undelete web
 check_refused "a node's name has to be confirmed" 1 "nothing was destroyed" zeroize_node beta --confirm alpha
 check "the node is still there" node_is_ready beta
 check "a node is zeroized" prints "node remove beta" zeroize_node beta --confirm beta
+cp "$work/check.out" "$work/said"
+check "it is not called the last one" not grep "last data node" "$work/said"
 check "its daemon ends" soon ended beta
 check "its disk is empty" only_mark beta
 check "so is the place of its key file" test ! -e "$work/beta.key"
@@ -199,5 +201,13 @@ check "every node was reached" not grep "not reached" "$work/said"
 for node in alpha beta omega; do
     check "$node ends" soon ended "$node"
     check "its disk is empty" only_mark "$node"
+done
+
+for witness in "" omega; do
+    rm -rf "${work:?}/admin" "$unlock_shares" "$recovery_secret"
+    run cluster_make alpha ${witness:+"$witness"}
+    check_refused "the last data node warns before it asks" 1 "all keys of the cluster go" zeroize_node alpha --confirm no
+    check "and does not claim that other nodes have the keys" prints "if any are left" zeroize_node alpha --confirm alpha
+    run soon ended alpha
 done
 finish

@@ -75,8 +75,8 @@ struct zeroizing {
     struct keyref_set set;                  /* the live objects and the trash */
     size_t count;                           /* of marked objects */
     bool head_stays;
-    char waiting[WAITING_ROOM]; /* the approvals that are missing */
-    Quadhsm__Response *newest;  /* the last answer */
+    struct text waiting;       /* the approvals that are missing */
+    Quadhsm__Response *newest; /* the last answer */
 };
 
 static int describe_all(struct zeroizing *zeroizing, const struct keyfind *found)
@@ -307,8 +307,7 @@ static QH_RESULT try_keys(struct zeroizing *zeroizing, ProtobufCBinaryData *ids,
     cli_answer_cleanup(&zeroizing->newest);
     err = cli_try(zeroizing->cli, request, CLI_RESULT(ZEROIZED), &zeroizing->newest);
     if (err == QH_EAPPROVAL) {
-        (void)text_join(zeroizing->waiting, sizeof zeroizing->waiting, "\n", "%.300s",
-                        quadhsm_error_detail());
+        text_add(&zeroizing->waiting, "%.300s\n", quadhsm_error_detail());
     }
     return err == QH_EAPPROVAL ? QH_OK : err;
 }
@@ -370,15 +369,15 @@ static int send_keys(struct zeroizing *zeroizing)
     enum qh_err err = QH_OK;
 
     for (enum turn turn = TURN_MARKED;
-         err == QH_OK && zeroizing->waiting[0] == '\0' && turn < TURNS; turn++) {
+         err == QH_OK && zeroizing->waiting.length == 0 && turn < TURNS; turn++) {
         err = send_turn(zeroizing, turn);
     }
     if (err != QH_OK) {
         return cli_fail(zeroizing->cli, (int)err, "zeroizing key %s", zeroizing->name);
     }
-    return zeroizing->waiting[0] == '\0'
+    return zeroizing->waiting.length == 0
                ? EXIT_DONE
-               : output_fail(&zeroizing->cli->output, QH_EAPPROVAL, zeroizing->waiting,
+               : output_fail(&zeroizing->cli->output, QH_EAPPROVAL, zeroizing->waiting.base,
                              "zeroizing key %s", zeroizing->name);
 }
 
@@ -396,7 +395,10 @@ static int confirm_keys(const struct zeroizing *zeroizing)
 
 static int run_key(struct cli *cli)
 {
-    struct zeroizing zeroizing = {.cli = cli, .name = options_argument(&cli->options, 0)};
+    char room[WAITING_ROOM];
+    struct zeroizing zeroizing = {.cli = cli,
+                                  .name = options_argument(&cli->options, 0),
+                                  .waiting = text_begin(room, sizeof room, "and more")};
     struct progress *progress = NULL;
     int status = cli_open_logged_in(cli, QUADHSM_CO, &zeroizing.token);
 
@@ -510,6 +512,27 @@ static int run_cluster(struct cli *cli)
 
 /* ---- a node ---- */
 
+/* The question needs no majority, and a node that cannot answer it is zeroized all the same. */
+static void warn_if_last(struct cli *cli)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__ClusterStatus plain = {0};
+    struct cli_request ask = CLI_OP(cluster_status, &plain);
+    bool last = node_socket_open(cli) == EXIT_DONE &&
+                control_ask(&cli->socket, &ask.message, &answer) == QH_OK &&
+                answer->result_case == CLI_RESULT(CLUSTER);
+
+    cli_close(cli);
+    for (size_t i = 0; last && i < answer->cluster->n_nodes; i++) {
+        const Quadhsm__ClusterNode *node = answer->cluster->nodes[i];
+
+        last = node->self || node->witness || node->left_out;
+    }
+    if (last && answer->cluster->n_nodes > 0) {
+        cli_notice(cli, "this is the last data node, so all keys of the cluster go with it");
+    }
+}
+
 static int run_node(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *state = NULL;
@@ -518,6 +541,7 @@ static int run_node(struct cli *cli)
     int status = cli_ask_node_state(cli, &state);
 
     if (status == EXIT_DONE) {
+        warn_if_last(cli);
         status = confirm(cli, "node", state->node->node);
     }
     if (status == EXIT_DONE) {
@@ -553,8 +577,8 @@ const struct command zeroize_commands[] = {
      "quadhsm zeroize partition payments", confirm_options, cli_so_options, run_partition},
     {"zeroize", "node", "", 0, 0, "Destroy the keys and data of this machine's node.",
      "Also works on a locked node. The daemon destroys the keys on its disk first, then\n"
-     "everything else, and exits. The next start finds an empty node. The other nodes keep\n"
-     "running. Type the node's name, or give it with --confirm.",
+     "everything else, and exits. The next start finds an empty node. The last data node takes\n"
+     "all keys of the cluster with it. Type the node's name, or give it with --confirm.",
      "quadhsm zeroize node", confirm_options, node_socket_options, run_node},
     {"zeroize", "cluster", "", 0, 0, "Destroy all nodes that can be reached, with all keys.",
      "Lists the nodes that it did not reach. Run `quadhsm zeroize node` on their machines, or on\n"

@@ -187,12 +187,12 @@ void zeroize_node(struct request *request)
     destroy_keys(zeroize, control);
     if (zeroize->report != NULL) {
         zeroize_report_add(zeroize->report,
-                           "the other nodes: they have the cluster's keys and go on without this "
-                           "one; `quadhsm node remove %s` ends its membership",
+                           "other data nodes, if any are left: they keep the keys; with a "
+                           "majority, `quadhsm node remove %s` ends this membership",
                            control->node->config->node);
         zeroize_report_backups(zeroize->report, control->keyring, replica_store(control->replica));
-        zeroize_report_add(zeroize->report, "copies of this machine's disk that others made, such "
-                                            "as snapshots of a virtual machine");
+        zeroize_report_add(zeroize->report, "this machine's audit.file and /var/backups/quadhsm, "
+                                            "and copies of its disk, such as snapshots");
     }
 }
 

@@ -8,7 +8,7 @@
 #include "hsm/record.h"
 #include "wire/frame.h"
 
-#define REMAINS_MAX (2u * NODES_MAX + 3u) /* members, other nodes, backups and copies */
+#define REMAINS_MAX (2u * NODES_MAX + 4u) /* members, other nodes, backups, copies, "and more" */
 #define TEXT_ROOM 640u
 #define BLOCKS_MAX 400u /* newest audit blocks that are searched; this limits the time */
 
@@ -21,7 +21,9 @@ void zeroize_report_add(Quadhsm__ZeroizeReport *report, const char *format, ...)
         report->remains = wire_zalloc(REMAINS_MAX * sizeof(char *));
     }
     TEXT_FORMAT(text, sizeof text, format);
-    copy = report->remains != NULL && report->n_remains < REMAINS_MAX ? wire_string(text) : NULL;
+    copy = report->remains != NULL && report->n_remains < REMAINS_MAX
+               ? wire_string(report->n_remains < REMAINS_MAX - 1 ? text : "and more; see the log")
+               : NULL;
     if (copy != NULL) {
         report->remains[report->n_remains++] = copy;
     }
