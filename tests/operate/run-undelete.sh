@@ -96,4 +96,14 @@ check "the audit trail says so" soon prints 'partition_expired .*name="(tmp|web|
 run soon prints_no '^many-5 ' as_po key deleted
 check_refused "keys, too" 1 "not found" as_po key undelete many-5
 check "without a period the command says where copies remain" prints "copies remain" officer backup keep none
+
+run partition_make twins
+partition=twins
+for count in $(seq 65); do
+    run key generate --type aes:256 --label twin
+    case $count in
+    9) check_refused "a list of keys that is cut says so" 1 "and more" key encrypt twin --in "$pins/co" --out "$work/twin" ;;
+    65) check_refused "too many keys name the limit" 1 "limit is 64" key encrypt twin --in "$pins/co" --out "$work/twin" ;;
+    esac
+done
 finish

@@ -684,28 +684,46 @@ static unsigned rank_of(const struct keyref_object *object)
                                                                       : 2;
 }
 
+/* Within a rank, live keys come first, and then the key that was destroyed last. */
+static bool is_shown_before(const struct keyref_object *object, const struct keyref_object *other)
+{
+    if (rank_of(object) != rank_of(other)) {
+        return rank_of(object) < rank_of(other);
+    }
+    if (object->until_unix_s == 0 || other->until_unix_s == 0) {
+        return other->until_unix_s > 0;
+    }
+    return object->destroyed_revision != other->destroyed_revision
+               ? object->destroyed_revision > other->destroyed_revision
+               : object->until_unix_s > other->until_unix_s;
+}
+
 const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM])
 {
-    const struct keyref_object *shown[SHOWN_MAX];
-    size_t count = 0;
+    const struct keyref_object *shown[SHOWN_MAX + 1] = {NULL};
 
     (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
                    "this name matches several keys; give one of these ids instead:");
-    for (unsigned rank = 0; rank < 3; rank++) {
-        for (size_t i = 0; i < set->count && count < SHOWN_MAX; i++) {
+    for (size_t count = 0; count <= SHOWN_MAX; count++) {
+        for (size_t i = 0; i < set->count; i++) {
             const struct keyref_object *object = &set->list[i];
-            bool is_new =
-                object->hits != 0 && object->mark != KEYREF_UNRELATED && rank_of(object) == rank;
+            bool is_next = object->hits != 0 && object->mark != KEYREF_UNRELATED &&
+                           (shown[count] == NULL || is_shown_before(object, shown[count]));
 
-            for (size_t k = 0; is_new && k < count; k++) {
-                is_new = !is_shown_with(object, shown[k]);
+            for (size_t k = 0; is_next && k < count; k++) {
+                is_next = !is_shown_with(object, shown[k]);
             }
-            if (is_new) {
-                shown[count++] = object;
-                show(set, object, ret_detail);
-            }
+            shown[count] = is_next ? object : shown[count];
+        }
+        if (shown[count] == NULL) {
+            return ret_detail;
+        }
+        if (count < SHOWN_MAX) {
+            show(set, shown[count], ret_detail);
         }
     }
+    (void)text_append(ret_detail, KEYREF_DETAIL_ROOM,
+                      "\nand more, which `quadhsm key list` and `quadhsm key deleted` show");
     return ret_detail;
 }
 

@@ -135,6 +135,14 @@ static void say_usable(const json_t *row, const struct output *output)
                    : "");
 }
 
+static void say_rest(const struct output *output, size_t count, const char *what)
+{
+    if (count > RETURNED_SAID_MAX) {
+        output_say(output, "%s: %zu more keys, which `quadhsm key list` shows", what,
+                   count - RETURNED_SAID_MAX);
+    }
+}
+
 static void say_headless(const struct returned *returned, const struct output *output)
 {
     size_t count = 0;
@@ -154,16 +162,14 @@ void returned_say(const struct returned *returned, const struct output *output)
     for (size_t i = 0; i < returned->usable_count && i < RETURNED_SAID_MAX; i++) {
         say_usable(json_array_get(returned->usable, i), output);
     }
-    if (returned->usable_count > RETURNED_SAID_MAX) {
-        output_say(output, "usable: %" PRIu64 " more keys, which `quadhsm key list` shows",
-                   returned->usable_count - RETURNED_SAID_MAX);
-    }
+    say_rest(output, returned->usable_count, "usable");
     if (returned->unusable_count > 0) {
         output_say(output,
                    "not usable: %" PRIu64 " of the keys; `quadhsm key list --versions` shows why",
                    returned->unusable_count);
     }
     say_headless(returned, output);
+    say_rest(output, json_object_size(returned->headless), "without the newest version");
     for (size_t i = 0; i < json_array_size(returned->shared) && i < RETURNED_SAID_MAX; i++) {
         output_say(output,
                    "the label or KMIP Name %s also belongs to another key, so applications find "
@@ -171,6 +177,7 @@ void returned_say(const struct returned *returned, const struct output *output)
                    "with `quadhsm key tag ID --remove Name`",
                    json_string_value(json_array_get(returned->shared, i)));
     }
+    say_rest(output, json_array_size(returned->shared), "with the label of another key");
     for (size_t i = 0; i < returned->renamed_count && i < RETURNED_SAID_MAX; i++) {
         const json_t *row = json_array_get(returned->renamed, i);
 

@@ -122,15 +122,16 @@ static int fail_several(const struct usekey *key)
     char detail[DETAIL_ROOM] = "this name matches several keys; name one of these instead:";
     struct keyinfo info;
 
-    for (size_t i = 0, shown = 0; i < key->found.count && shown < SEVERAL_SHOWN_MAX; i++) {
+    for (size_t i = 0, shown = 0; i < key->found.count && shown <= SEVERAL_SHOWN_MAX; i++) {
         const struct quadhsm_object *object = key->found.objects[i];
         const char *name;
 
         keyinfo_of(object, &info);
         name = is_key(object) ? name_among(&key->found, object, &info) : NULL;
-        if (name != NULL) {
+        if (name != NULL && shown++ == SEVERAL_SHOWN_MAX) {
+            (void)text_append(detail, sizeof(detail), "\nand more, which `quadhsm key list` shows");
+        } else if (name != NULL) {
             (void)text_append(detail, sizeof(detail), "\n%s  %s %s", name, info.type, info.size);
-            shown++;
         }
     }
     return usekey_fail(key, QH_EINVAL, detail);
@@ -162,7 +163,8 @@ int usekey_pick(struct usekey *key)
     }
     if (several ||
         (key->hidden != NULL && key->public != NULL && !is_pair(key->hidden, key->public))) {
-        return fail_several(key);
+        return key->found.more ? keyfind_fail_none(key->cli, &key->found, key->name)
+                               : fail_several(key);
     }
     key->first = key->hidden != NULL ? key->hidden : key->public;
     if (key->first == NULL) {

@@ -282,6 +282,27 @@ START_TEST(the_name_that_was_destroyed_last_comes_back_first_although_it_expires
 }
 END_TEST
 
+/* Eight keys fit. An older node gives no revisions. */
+START_TEST(a_list_that_is_cut_says_so_and_has_the_live_and_the_latest_key)
+{
+    const uint8_t count = _i == 0 ? 8 : 9;
+    char detail[KEYREF_DETAIL_ROOM];
+
+    for (uint8_t id = 1; id < count; id++) {
+        like.until_unix_s = _i == 2 ? 100 + id : 100 - id;
+        like.destroyed_revision = _i == 2 ? 0 : id;
+        add(id, CKO_SECRET_KEY, "monthly", "", 0, KEY);
+    }
+    like = (struct keyref_object){0};
+    add(0x77, CKO_SECRET_KEY, "monthly", "", 0, KEY);
+    keyref_resolve(&set, "monthly");
+    ck_assert(offers(OBJECT("77")));
+    ck_assert(offers(count == 8 ? OBJECT("07") : OBJECT("08")));
+    ck_assert(offers(OBJECT("01")) == (count == 8));
+    ck_assert((strstr(keyref_explain(&set, detail), "and more") != NULL) == (count > 8));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("keyref");
@@ -303,6 +324,8 @@ TEST_MAIN()
     tcase_add_test(tcase, two_destroyed_keys_with_the_same_ids_are_told_apart);
     tcase_add_test(tcase,
                    the_name_that_was_destroyed_last_comes_back_first_although_it_expires_earlier);
+    tcase_add_loop_test(tcase, a_list_that_is_cut_says_so_and_has_the_live_and_the_latest_key, 0,
+                        3);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
