@@ -128,6 +128,8 @@ void access_text(const Quadhsm__ClientInfo *info, bool every_role, char *ret_tex
     }
     if (ret_text[0] == '\0') {
         (void)text_append(ret_text, room, "none");
+    } else if (strlen(ret_text) == room - 1) {
+        memcpy(ret_text + room - sizeof "...", "...", sizeof "...");
     }
 }
 

@@ -40,10 +40,11 @@ static int ask_cluster(struct deploy *deploy, struct deploy_seen *seen,
 
 static int fail_conflicts(const struct deploy *deploy, const struct deploy_plan *plan)
 {
-    char detail[DEPLOY_DETAIL_ROOM] = "";
+    char detail[DEPLOY_DETAIL_ROOM];
+    struct text text = text_begin(detail, sizeof detail, "and more, once these are solved\n");
 
     for (unsigned i = 0; i < plan->conflict_count; i++) {
-        (void)text_append(detail, sizeof(detail), "%s\n", plan->conflicts[i]);
+        text_add(&text, "%s\n", plan->conflicts[i]);
     }
     return deploy_fail(deploy, EXIT_FAILED, detail, "the hosts do not fit the file");
 }

@@ -96,7 +96,8 @@ static bool read_token(struct source *source, CK_SLOT_ID slot)
 static int choose(struct cli *cli, const CK_SLOT_ID *slots, CK_ULONG count, const char *label,
                   struct source *source)
 {
-    char names[DETAIL_ROOM] = "";
+    char names[DETAIL_ROOM];
+    struct text list = text_begin(names, sizeof names, ", ...");
     char detail[DETAIL_ROOM + 64] = "it has no token that is initialized";
     struct source chosen = *source;
     unsigned matching = 0;
@@ -105,7 +106,7 @@ static int choose(struct cli *cli, const CK_SLOT_ID *slots, CK_ULONG count, cons
         if (!read_token(source, slots[i])) {
             continue;
         }
-        (void)text_join(names, DETAIL_ROOM, ", ", "\"%s\"", source->name);
+        text_add(&list, "%s\"%s\"", list.length > 0 ? ", " : "", source->name);
         if (label == NULL || strcmp(label, source->name) == 0) {
             chosen = *source;
             matching++;

@@ -114,6 +114,7 @@ static void print_folder(FILE *out, const char *path)
             count++;
         }
     }
+    (void)fputs(entry != NULL ? "...\n" : "", out);
     (void)closedir(dir);
 }
 

@@ -446,13 +446,18 @@ void table_init(struct table *table, const char *const *heads)
 static void append_cell(struct table *table, enum output_style style, bool line, const char *text)
 {
     bool grown = ARRAY_GROW(table->cells, table->count);
+    char whole[TEXT_ROOM], *cell;
 
     /* Without a few kilobytes of memory, the command cannot continue anyway. */
     QH_ASSERT(grown);
     table->cells[table->count].style = style;
     table->cells[table->count].line = line;
-    output_safe(text, strlen(text), table->cells[table->count].text, TABLE_CELL_ROOM);
-    table->count++;
+    output_safe(text, strlen(text), whole, sizeof whole);
+    cell = table->cells[table->count++].text;
+    if (snprintf(cell, TABLE_CELL_ROOM, "%s", whole) >= (int)TABLE_CELL_ROOM - 1) {
+        output_safe(text, strlen(text), cell, TABLE_CELL_ROOM - strlen("..."));
+        (void)text_append(cell, TABLE_CELL_ROOM, "...");
+    }
 }
 
 void table_cell(struct table *table, enum output_style style, const char *format, ...)

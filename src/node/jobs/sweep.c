@@ -118,7 +118,6 @@ static void describe(struct removal *removal, const struct record_trash *trash, 
     struct record_key key = record_key_partition(trash->partition);
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     char text[AUDIT_DETAILS_LENGTH_MAX + 1] = "";
-    size_t length = strlen(removal->details);
 
     if (trash->object != NULL) {
         (void)sodium_bin2hex(text, sizeof text, trash->object, OBJECT_ID_SIZE);
@@ -128,7 +127,7 @@ static void describe(struct removal *removal, const struct record_trash *trash, 
     }
     if (!text_join(removal->details, sizeof removal->details, ", ", "%s=%s",
                    trash->object == NULL ? "name" : "object", text)) {
-        removal->details[length] = '\0';
+        memcpy(removal->details + sizeof removal->details - sizeof "...", "...", sizeof "...");
     }
 }
 

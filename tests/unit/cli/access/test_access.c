@@ -83,7 +83,7 @@ START_TEST(text_is_cut_to_fit)
     char text[12];
 
     access_text(&info, true, text, sizeof text);
-    ck_assert_str_eq(text, "mail: po, c");
+    ck_assert_str_eq(text, "mail: po...");
 }
 END_TEST
 

@@ -128,6 +128,20 @@ START_TEST(table_aligns_its_columns)
 }
 END_TEST
 
+START_TEST(table_marks_a_cell_that_it_cuts)
+{
+    static const char *const heads[] = {"", NULL};
+    char wanted[TABLE_CELL_ROOM];
+    struct table table;
+
+    table_init(&table, heads);
+    table_cell(&table, STYLE_PLAIN, "%0200d", 0);
+    table_print(&table, &output, 0, false);
+    (void)snprintf(wanted, sizeof wanted, "%0153d...\n", 0);
+    printed(wanted);
+}
+END_TEST
+
 START_TEST(table_has_lines_between_its_rows)
 {
     static const char *const heads[] = {"", "", NULL};
@@ -371,6 +385,7 @@ TEST_MAIN()
     tcase_add_test(tcase, text_from_outside_cannot_move_the_cursor);
     tcase_add_test(tcase, safe_text_is_cut_between_characters);
     tcase_add_test(tcase, table_aligns_its_columns);
+    tcase_add_test(tcase, table_marks_a_cell_that_it_cuts);
     tcase_add_test(tcase, table_has_lines_between_its_rows);
     tcase_add_test(tcase, colour_is_printed_on_a_terminal_alone);
     tcase_add_test(tcase, time_is_written_in_utc);
