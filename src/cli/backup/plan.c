@@ -223,10 +223,10 @@ static QH_RESULT note_companions(struct backup_plan *plan, const struct keyref_s
             continue;
         }
         if (plan->companion_count == BACKUP_PLAN_COMPANIONS_MAX) {
-            return explain_limit(
-                NULL,
-                "more than %u objects have this key's id, which is the limit: name it by its id",
-                BACKUP_PLAN_COMPANIONS_MAX);
+            return explain_limit(NULL,
+                                 "more than %u objects have this key's id, which is the limit: "
+                                 "name it by the label or the CKA_ID that they share",
+                                 BACKUP_PLAN_COMPANIONS_MAX);
         }
         memcpy(plan->companions[plan->companion_count++], object->id, OBJECT_ID_SIZE);
     }

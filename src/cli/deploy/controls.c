@@ -360,8 +360,8 @@ void deploy_controls_check_secrets(const struct deploy *deploy, struct deploy_pl
         if ((kind == STEP_SHARES || kind == STEP_RECOVERY) && access(secret->out, F_OK) == 0 &&
             !find_mark(deploy, secret, mark)) {
             CONFLICT(plan,
-                     "%s exists, and was not made for this cluster by deploy: move it away, or "
-                     "write another out:",
+                     "%s exists, and was not made for the present nodes: move it away and keep "
+                     "it for a restore, or write another out:",
                      secret->out);
         }
     }
