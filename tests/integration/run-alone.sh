@@ -72,7 +72,13 @@ for round in 1 2 3; do
     check_refused "round $round: changes are refused with a reason" 5 majority \
         hastily key generate --type ec:P-256 --label lonely
     if [ "$round" -eq 1 ]; then
-        check_refused "a key to destroy is not chosen from old data" 5 "reading the partition" hastily key destroy last1
+        check_refused "a key to destroy is not chosen from old data" 5 "opening partition" hastily key destroy last1
+        check_refused "nor is a partition to initialize" 5 "asking for partition" \
+            hastily "$quadhsm" partition init apps --yes --pin-file "$pins/po"
+        check_refused "old data does not decide that there is nothing to do" 5 majority \
+            hastily officer client grant leaver2 --partition apps --yes
+        check "a command that can also set the rules shows them" officer partition rules apps
+        check "and so does that for the limits" officer cluster limits
     fi
     check "round $round: a backup is made" "$quadhsm" backup create "$work/alone$round.qhbackup"
     case $survivor in alpha) survivor=beta ;; *) survivor=alpha ;; esac

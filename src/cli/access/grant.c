@@ -278,11 +278,17 @@ static int run_change(struct cli *cli, Quadhsm__ClientAccessChange kind)
     };
     ANSWER_SCOPED Quadhsm__Response *plan = NULL;
     ANSWER_SCOPED Quadhsm__Response *done = NULL;
+    Quadhsm__ClientList list = {0};
     bool changes = false;
     int status = read_roles(cli, &access.roles);
 
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
+    }
+    /* The preview is no read, so it asks no majority. It sees what this read has seen. */
+    if (status == EXIT_DONE) {
+        status =
+            cli_ask(cli, CLI_OP(client_list, &list), CLI_ANY_RESULT, "listing the clients", NULL);
     }
     if (status == EXIT_DONE) {
         status = send(cli, &access, true, &plan);

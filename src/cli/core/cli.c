@@ -69,6 +69,44 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
                       cli->at_socket ? cli->socket.detail : quadhsm_error_detail(), what);
 }
 
+/* A node that lags may have given a name to another partition, key, user or client, or may say that
+ * there is nothing to do. Every command therefore reads through a majority, except these groups and
+ * commands. They change nothing that they have looked up, and must work without a majority. */
+static const char any_node[] =
+    ",audit,bench,deploy,dev,doctor,login,logout,random,status,support,approval list,approval show,"
+    "backup contents,backup create,backup restore,backup show,backup verify,client check,"
+    "client list,cluster backup,cluster check,cluster nodes,cluster status,cluster transfer,"
+    "credential list,key decrypt,key deleted,key encrypt,key export,key list,key public,"
+    "key request,key show,key sign,key verify,key versions,node list,node unlock,"
+    "partition deleted,partition list,partition show,user list,";
+/* These commands only show a setting, unless they get more than the options of a login. */
+static const char show_or_set[] = ",approval policy,cluster limits,cluster prefer,cluster repair,"
+                                  "cluster unlock-policy,partition policy,partition rules,";
+static const char login_options[] =
+    ",config,json,password-file,pin-file,role,user,user-key,user-module,";
+
+static bool is_listed(const char *list, const char *word, const char *second)
+{
+    char item[OPTIONS_ERROR_ROOM];
+
+    (void)snprintf(item, sizeof item, ",%s%s%s,", word, second[0] != '\0' ? " " : "", second);
+    return strstr(list, item) != NULL;
+}
+
+static bool needs_majority(const struct options *options)
+{
+    const struct command *command = options->command;
+    bool sets = options->argument_count > command->arguments_min;
+
+    for (unsigned i = 0; i < options->value_count; i++) {
+        sets = sets || !is_listed(login_options, options->values[i].spec->name, "");
+    }
+    return !is_listed(any_node, command->group, "") &&
+           !is_listed(any_node, command->group, command->name) &&
+           (sets || !is_listed(show_or_set, command->group, command->name)) &&
+           !options_maybe_given(options, "dry-run");
+}
+
 int cli_open(struct cli *cli)
 {
     int err;
@@ -81,6 +119,9 @@ int cli_open(struct cli *cli)
         return cli_fail(cli, err, "opening the client's configuration");
     }
     client_set_interactive(cli->handle);
+    if (needs_majority(&cli->options)) {
+        quadhsm_set_level(cli->handle, QUADHSM_LINEARIZABLE);
+    }
     variables_note_client(cli->handle);
     return EXIT_DONE;
 }

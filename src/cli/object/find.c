@@ -12,6 +12,7 @@
 #include "base/key_name.h"
 #include "cli/object/describe.h"
 #include "client/api/client.h"
+#include "client/cluster/handle.h"
 
 /* For the request and a barrier, which take three round trips. It is constant, because the command
  * does not know how far its node is from the leader. */
@@ -253,11 +254,12 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
 static int catch_up(struct cli *cli, struct quadhsm_token *token)
 {
     OBJECTS_SCOPED struct objects found = {0};
+    enum quadhsm_level level = atomic_load(&cli->handle->level);
     int err;
 
     quadhsm_set_level(cli->handle, QUADHSM_LINEARIZABLE);
     err = quadhsm_find(token, NULL, 0, 1, &found.list, &found.count);
-    quadhsm_set_level(cli->handle, QUADHSM_SESSION);
+    quadhsm_set_level(cli->handle, level);
     return err;
 }
 

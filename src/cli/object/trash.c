@@ -267,9 +267,7 @@ static int choose_partition(struct trash_asking *asking, Quadhsm__KeptInfo **ret
     int status = cli_login_so(asking->cli);
 
     if (status == EXIT_DONE) {
-        quadhsm_set_level(asking->cli->handle, QUADHSM_LINEARIZABLE);
         status = trash_ask_all(asking);
-        quadhsm_set_level(asking->cli->handle, QUADHSM_SESSION);
     }
     for (size_t i = 0; status == EXIT_DONE && i < asking->count; i++) {
         if (strcmp(asking->found[i]->name, name) == 0 ||

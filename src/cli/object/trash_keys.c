@@ -352,9 +352,7 @@ static int change_keys(struct cli *cli, bool discard)
     }
     status = cli_open_logged_in(cli, QUADHSM_PO, &asking.token);
     if (status == EXIT_DONE) {
-        quadhsm_set_level(cli->handle, QUADHSM_LINEARIZABLE);
         status = choose_keys(&asking, name, discard);
-        quadhsm_set_level(cli->handle, QUADHSM_SESSION);
     }
     if (status == EXIT_DONE && discard) {
         status = confirm_purge(&asking, name);
