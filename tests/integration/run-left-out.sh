@@ -11,6 +11,7 @@ is_left_out() { prints '"left_out": true' node_status "$1"; }
 
 run cluster_pair --witness
 run officer partition create old
+run officer backup secret --out "$work/recovery"
 run nodes_catch_up alpha beta
 run soon client_knows beta
 run node_stop alpha
@@ -20,6 +21,8 @@ for node in beta omega; do
     check "$node learns that it is left out" soon is_left_out "$node"
 done
 check "its status says what to do" prints "left out: .*node replace beta" node_control status beta
+check "its backup is not confirmed" prints '"confirmed": false' \
+    "$quadhsm" backup create "$work/old.qhbackup" --control "$(socket beta)" --json
 check "the cluster's status names it" soon prints "beta is left out.*recovered without it: stop that node" "$quadhsm" cluster status
 check "and not as joining" not grep -E "joining|not a voter" "$work/printed"
 check_refused "so does the check" 1 "beta is left out" "$quadhsm" cluster check

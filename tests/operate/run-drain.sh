@@ -47,6 +47,19 @@ app_tell "alpha is undrained, and leads"
 app_finish
 app_kill
 
+# The command runs while the drained node is frozen, so that node gets the request and the key at once.
+run officer node drain alpha
+run soon node_is alpha drained
+run node_freeze alpha
+run key generate --type aes:256 --label acknowledged
+process_start backup "$quadhsm" backup create "$work/drained.qhbackup" --control "$(socket alpha)"
+run soon has_socket "${process_pid[backup]}"
+run node_thaw alpha
+run process_wait backup
+check "a backup at a drained node has each acknowledged key" prints acknowledged \
+    "$quadhsm" backup contents "$work/drained.qhbackup" --recovery "$recovery_secret"
+run officer node undrain alpha
+
 # A locked node answers its peers, but can neither serve nor lead.
 run officer cluster unlock-policy --members deny
 run officer node drain alpha

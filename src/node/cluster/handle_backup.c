@@ -29,8 +29,12 @@ static void handle_backup_read(struct request *request)
                !(atomic_load(&request->node->serves_behind) && (read->page > 0 || read->local))) {
         request_answer(request, QH_EBUSY,
                        "the node is still reading its log: try again in a moment");
-    } else if (read->page > 0 || read->local || readiness != QUADHSM__READINESS__READINESS_READY) {
+    } else if (read->page > 0 || read->local ||
+               readiness == QUADHSM__READINESS__READINESS_UNINITIALIZED ||
+               readiness == QUADHSM__READINESS__READINESS_LOCKED) {
         read_page(request);
+    } else if (readiness == QUADHSM__READINESS__READINESS_STALE) {
+        request_answer(request, QH_ENOQUORUM, "the cluster was recovered without this node");
     } else if (control_is_alone(request->node)) {
         request_answer(request, QH_ENOQUORUM, "no majority of the voters answers");
     } else {
