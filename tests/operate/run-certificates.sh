@@ -69,6 +69,8 @@ run power_cut alpha beta omega
 check "locked nodes renew nothing for the witness" soon grep -q 'no node has renewed it.* unlocked' "$work/omega.log"
 run cluster_unlock alpha beta
 app_start
+sockets_of "$app_pid" >"$work/first-sockets"
+has_reconnected() { ! sockets_of "$app_pid" | grep -qFxf "$work/first-sockets"; }
 for node in alpha beta omega; do
     check "$node renews its certificate" soon renewed "$node"
 done
@@ -78,6 +80,7 @@ run nodes_catch_up alpha beta
 check "the cluster knows the new one" client_is certificate_ends_unix_s "$client_end"
 app_tell "certificates are renewed"
 clock +18246h # a few hours later: the application presents the new one
+check "the application keeps no connection with the old one" soon has_reconnected
 check "the cluster says when it has seen the client" soon was_seen
 node_kill alpha
 run node_restart alpha

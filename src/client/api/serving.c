@@ -7,6 +7,7 @@
 #include "client/api/latest.h"
 #include "client/call/call.h"
 #include "client/cluster/handle.h"
+#include "client/cluster/renewal.h"
 #include "client/core/error.h"
 #include "client/core/message.h"
 #include "wire/frame.h"
@@ -73,6 +74,7 @@ static bool certificate_has_ended(struct quadhsm *handle)
     uint64_t ends_unix_s;
 
     handle_lock(handle);
+    renewal_look(handle);
     ends_unix_s = renewal_state_ends_unix_s(&handle->renewal);
     handle_unlock(handle);
     return clock_unix_ms() / 1000 >= ends_unix_s;

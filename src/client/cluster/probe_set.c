@@ -24,6 +24,12 @@ static bool has_probe(const struct prober *prober, const struct endpoint *endpoi
     return false;
 }
 
+/* Nodes count each request with the previous certificate as a program that still depends on it. */
+static bool is_outdated(const struct quadhsm *handle, const struct channel *channel)
+{
+    return channel_certificate(channel) != handle->renewal.current;
+}
+
 void probe_set_synchronize(struct quadhsm *handle)
 {
     struct prober *prober = &handle->prober;
@@ -32,7 +38,9 @@ void probe_set_synchronize(struct quadhsm *handle)
     for (size_t i = 0; i < prober->count; i++) {
         struct probe *probe = &prober->probes[i];
 
-        if (probe->stage == PROBE_REST && probe->endpoint->attention == ENDPOINT_RESTING) {
+        if (probe->stage == PROBE_REST && probe->channel != NULL &&
+            (probe->endpoint->attention == ENDPOINT_RESTING ||
+             is_outdated(handle, probe_channel_channel(probe->channel)))) {
             probe_channel_close(probe->channel);
             probe->channel = NULL;
         }
@@ -116,6 +124,11 @@ struct shared_channel *probe_set_expire(struct quadhsm *handle, uint64_t now_ms)
                              endpoint->attention == ENDPOINT_RESTING ? 0 : keep);
         if (shared == NULL && replaces) {
             shared = pool_expire_stale(&endpoint->pool, now_ms);
+        }
+        for (size_t j = endpoint->pool.count; shared == NULL && j-- > 0;) {
+            if (is_outdated(handle, shared_channel_channel(endpoint->pool.list[j]))) {
+                shared = pool_drop(&endpoint->pool, endpoint->pool.list[j]);
+            }
         }
     }
     handle_unlock(handle);

@@ -70,6 +70,14 @@ void renewal_look(struct quadhsm *handle)
         look_at_file(renewal, handle->config->certificate);
     }
     look_at_board(renewal);
+    /* The change of certificates must not wait for a new connection, which may never come. */
+    if (renewal->next != NULL) {
+        X509 *present = renewal_state_present(renewal, clock_unix_ms() / 1000);
+
+        fork_gate_enter();
+        X509_free(present);
+        fork_gate_leave();
+    }
 }
 
 static void read_name(struct quadhsm *handle)

@@ -225,6 +225,8 @@ START_TEST(unwritable_certificate_is_held_until_the_old_ones_last_day)
     renewal_explain(&handle, text);
     ck_assert_msg(strstr(text, "cannot be written") != NULL, "%s", text);
     handle.renewal.next_unix_s -= 15 * DAY_S; /* the old certificate's last day */
+    renewal_look(&handle);                    /* The change needs no new connection. */
+    ck_assert_uint_gt(renewal_state_ends_unix_s(&handle.renewal), now_s + 1000 * DAY_S);
     ck_assert_uint_eq(presented_age(), 0);
     buffer_free(&cert);
 }
