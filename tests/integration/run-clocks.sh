@@ -110,8 +110,19 @@ run "$quadhsm" backup keep 7d --password-file "$so_password"
 run key generate --type aes:256 --name timed --rotate-every 15d
 run key generate --type aes:256 --label precious
 run key destroy precious --yes
+po() { "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
+run po user add shop --role co --program
+run po credential add shop --role co --token --lifetime 10d
+credential=$(po credential list | grep -oE '[0-9a-f]{16}')
+run officer cluster token --replica --out "$work/early.token"
 run "$quadhsm" cluster transfer beta --password-file "$so_password"
 beta_clock +30d
+export QUADHSM_CONFIG=$work/admin/west.yaml
+run soon prints "clocks differ" "$quadhsm" cluster status
+check_refused "one clock computes no end of a credential" 1 "clocks differ" po credential add shop --role co --token --lifetime 1d
+check "a credential without an end is added" po credential add shop --role co --token
+check "and one clock removes no other" prints "$credential" po credential list
+run officer cluster token --replica --out "$work/late.token"
 export QUADHSM_CONFIG=$work/admin/east.yaml
 
 # --- wrong passwords of the security officer are counted by the node whose clock is ahead
@@ -127,4 +138,9 @@ check "it has kept the destroyed key" prints precious "$quadhsm" key deleted --p
 check "and has rotated nothing" prints_no '"version": 2' key versions timed --json
 check "which its status tells" soon prints rotation_overdue \
     env QUADHSM_CONFIG="$work/admin/west.yaml" "$quadhsm" cluster status --json
+beta_clock +0
+node_config gamma east replica
+run node_start gamma
+run soon prints_no "clocks differ" "$quadhsm" cluster status
+check "one clock has removed no join token" node_control join gamma --token-file "$work/early.token"
 finish

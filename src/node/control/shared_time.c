@@ -1,6 +1,8 @@
 /* Compares this node's time with the clocks of the other members. */
 #include "node/control/shared_time.h"
 
+#include <stdlib.h>
+
 #include "base/clocks.h"
 #include "node/control/control.h"
 
@@ -23,6 +25,26 @@ bool shared_time_now(const struct node *node, uint64_t *ret_unix_ms)
     }
     *ret_unix_ms = unix_ms;
     return true;
+}
+
+QH_RESULT shared_time_check(const struct node *node, uint64_t period_s, const char **ret_detail)
+{
+    int64_t error_ms = atomic_load(&node->clock_error_ms);
+    struct replica_status status = control_status(node->control);
+    uint64_t unix_ms;
+    bool near = true;
+
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        int64_t off_ms = status.peers[i].clock_ms - error_ms;
+
+        near = near && (!status.peers[i].voter || clocks_agree(off_ms) ||
+                        (uint64_t)llabs(off_ms) <= period_s * 100u);
+    }
+    if (period_s == 0 || near || shared_time_now(node, &unix_ms)) {
+        return QH_OK;
+    }
+    *ret_detail = "the voters' clocks differ, so no end is computed: set them, as with NTP";
+    return QH_EREFUSED;
 }
 
 uint64_t shared_time_estimate_unix_ms(const struct node *node)

@@ -20,4 +20,8 @@ bool shared_time_now(const struct node *node, uint64_t *ret_unix_ms);
  * period. */
 uint64_t shared_time_estimate_unix_ms(const struct node *node);
 
+/* Check that this node may compute the end of @period_s (0: none) from its own time. Errors:
+ * QH_EREFUSED without a shared time, if a voter's clock differs by over a tenth of the period. */
+QH_RESULT shared_time_check(const struct node *node, uint64_t period_s, const char **ret_detail);
+
 #endif

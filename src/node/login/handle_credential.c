@@ -12,6 +12,7 @@
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/audit/details.h"
+#include "node/control/shared_time.h"
 #include "node/control/trash.h"
 #include "node/login/credential_list.h"
 #include "node/login/handle_user.h"
@@ -381,9 +382,9 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
     enum qh_err err = handle_user_find(request, (enum hsm_role)add->role, add->user, true,
                                        &addition->user, ret_detail);
 
-    if (err == QH_OK) {
-        err = read_new(request, addition, ret_detail);
-    }
+    err = err == QH_OK ? shared_time_check(request->node, add->lifetime_s, ret_detail) : err;
+    err = err == QH_OK ? shared_time_check(request->node, add->overlap_s, ret_detail) : err;
+    err = err == QH_OK ? read_new(request, addition, ret_detail) : err;
     if (err != QH_OK) {
         return err;
     }
@@ -411,14 +412,15 @@ static void keep_valid(const struct request *request, const struct addition *add
 {
     const struct directory *directory = view_directory(request->node->view);
     uint32_t overlap_s = request->message->credential_add->overlap_s;
-    uint64_t now_unix_ms = addition->fresh.created_unix_ms;
+    uint64_t now_unix_ms = addition->fresh.created_unix_ms, shared_unix_ms;
+    bool shared = shared_time_now(request->node, &shared_unix_ms);
 
     for (size_t i = 0; i < user->n_credentials && i < addition->user->credential_count; i++) {
         const struct directory_credential *old = &addition->user->credentials[i];
         bool revoked = old->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
                        directory_credential_client(directory, old->client) == NULL;
 
-        if (revoked || directory_credential_has_ended(old, now_unix_ms) ||
+        if (revoked || (shared && directory_credential_has_ended(old, shared_unix_ms)) ||
             (old == addition->replaced && overlap_s == 0)) {
             continue;
         }

@@ -11,6 +11,7 @@
 #include "hsm/ticket.h"
 #include "node/admin/admin.h"
 #include "node/approval/phrase.h"
+#include "node/control/shared_time.h"
 #include "node/control/votes.h"
 #include "node/control/witnesses.h"
 #include "raft-glue/disk/identity.h"
@@ -25,6 +26,7 @@ struct expired {
     const struct keyring *keyring;
     struct change_list *list;
     uint64_t now_unix_ms;
+    bool is_shared; /* is the time that of the voters? One wrong clock must delete nothing. */
     unsigned count;
     unsigned waiting; /* tokens that are neither expired nor used */
 };
@@ -48,7 +50,7 @@ static bool visit_token(void *data, const struct store_record *record)
         expired->waiting++;
     } else if (err == QH_OK && handle_token_lasts(token, expired->now_unix_ms)) {
         expired->waiting += token->used_by.len == 0;
-    } else if (expired->count < TOKENS_EXPIRED_MAX) {
+    } else if (expired->is_shared && expired->count < TOKENS_EXPIRED_MAX) {
         change_compare(expired->list, TXN_AT_REVISION, record->key, record->mod_revision);
         change_delete(expired->list, record->key);
         expired->count++;
@@ -167,12 +169,13 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
 {
     static const struct record_key prefix = {.base = "c/t/", .size = 4};
     const struct keyring *keyring = view_keyring(request->node->view);
-    struct expired expired = {keyring, list, node_unix_ms(request->node), 0, 0};
+    struct expired expired = {keyring, list, node_unix_ms(request->node), false, 0, 0};
     SCOPED(join_token_close) struct join_token token = {.secret = NULL};
     uint64_t expires_unix_ms =
         expired.now_unix_ms + (lifetime_s > 0 ? lifetime_s : JOIN_TOKEN_LIFETIME_S) * 1000ull;
     enum qh_err err;
 
+    expired.is_shared = shared_time_now(request->node, &expired.now_unix_ms);
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_token, &expired);
     if (expired.waiting >= TOKENS_MAX) {
         return explain_limit(

@@ -113,12 +113,11 @@ static enum qh_err make_token(bool witness, uint32_t lifetime_s)
 static void put_object(uint8_t fill)
 {
     uint8_t id[PARTITION_ID_SIZE];
-    Qhrec__Logins any;
+    Qhrec__Logins any = QHREC__LOGINS__INIT;
     struct record_key key;
 
     memset(id, fill, sizeof id);
     key = record_key_object(id, id);
-    qhrec__logins__init(&any);
     fixture_put(&key, &any.base);
 }
 
@@ -594,9 +593,8 @@ END_TEST
 static void put_node(uint64_t raft_id, bool witness, const char *host)
 {
     struct record_key key = record_key_node(raft_id);
-    Qhrec__Node node;
+    Qhrec__Node node = QHREC__NODE__INIT;
 
-    qhrec__node__init(&node);
     node.raft_id = raft_id;
     node.name = (char[]){"n"};
     node.witness = witness;
@@ -675,6 +673,8 @@ START_TEST(expired_tokens_make_room)
 {
     put_node(1, false, "10.0.0.1");
     put_tokens(100, 0, false);
+    fixture.status.peers[fixture.status.peer_count++] =
+        (struct replica_peer_status){.voter = true, .clock_known = true};
     ck_assert_int_eq(make_token(false, 0), QH_OK);
     ck_assert_uint_eq(count("c/t/"), 100 - 24 + 1); /* some at a time */
 }
