@@ -14,6 +14,7 @@
 #include "node/control/control_private.h"
 #include "node/disk/boot.h"
 #include "node/disk/box.h"
+#include "node/disk/path.h"
 #include "node/disk/shred.h"
 #include "node/disk/tls_cert.h"
 #include "node/life/zeroize_report.h"
@@ -78,6 +79,10 @@ static void destroy_keys(struct zeroize *zeroize, struct control *control)
     struct shred shred = {.remains = add_remains, .data = zeroize};
     char *path = NULL;
 
+    if (boot_has_next(config)) { /* The node does not record the path of that file. */
+        add_remains(zeroize, "the key file of an unfinished `quadhsm node rekey --file`, if there "
+                             "is one: destroy it, because it opens copies of the data directory");
+    }
     for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (asprintf(&path, "%s/%s", config->data, names[i]) >= 0) {
             shred_path(&shred, path);
@@ -86,7 +91,9 @@ static void destroy_keys(struct zeroize *zeroize, struct control *control)
     }
     if (config->unlock_file != NULL) {
         shred_with_target(&shred, config->unlock_file);
-    } else if (tls_key_path(config, &path) == QH_OK) {
+    }
+    /* A rekey to another method makes this file also for a node that has an unlock.file. */
+    if (path_in_state(config, ".tls-key", &path) == QH_OK) {
         shred_with_target(&shred, path);
         free(path);
     }
