@@ -325,7 +325,12 @@ run restart_nodes gamma delta
 check "SIGUSR1 starts the nodes again, and nothing is lacking" soon doctor_finds
 run mv "$home/beta/beta.tls-key" aside
 check_refused "the file that opens a node's TLS key is missed too" 1 '^lacking .*key file of beta is unreadable' "$quadhsm" doctor
-run mv aside "$home/beta/beta.tls-key"
+if [ "$(stat -c %d "$elsewhere")" != "$(stat -c %d "$home")" ]; then
+    run cp -p aside "$elsewhere/beta.tls-key"
+    run ln -s "$elsewhere/beta.tls-key" "$home/beta/beta.tls-key"
+    check_refused "and must outlast a reboot" 1 '^lacking .*reboot destroys the unlock key of beta' "$quadhsm" doctor
+fi
+run mv -f aside "$home/beta/beta.tls-key"
 kill -KILL "$(cat "$home/delta.pid")"
 check "the doctor cannot tell about a node that is down" soon doctor_finds health=lacking {unlock_key,same_timing}=unknown
 check "SIGHUP ends the command" process_stop dev HUP

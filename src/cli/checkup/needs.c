@@ -277,7 +277,8 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
          " is unreadable or was changed, so a restart would fail"},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
          "a reboot destroys the unlock key of",
-         ", because it is in memory or among temporary files"},
+         ", because its unlock.file, or else NODE.tls-key in the folder of state:, is in memory or "
+         "among temporary files"},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK, NEED_LACKING,
          "the unlock key is on the data disk of", ", so a copy of that disk opens all keys"},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO, NEED_LACKING, "a rekey is unfinished on",

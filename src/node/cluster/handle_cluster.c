@@ -332,18 +332,22 @@ static Quadhsm__UnlockPlace find_unlock_place(const struct node *node)
         [PLACE_APART] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_APART,
         [PLACE_VOLATILE] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE,
     };
-    enum place_relation place = config->unlock_file != NULL
-                                    ? place_compare(config->unlock_file, config->data)
-                                    : PLACE_APART;
+    MEMORY_SCOPED char *file = NULL;
+    enum place_relation place;
 
     if (!boot_file_opens(config, control_cluster(node->control))) {
         return QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST;
     }
+    place =
+        tls_key_path(config, &file) == QH_OK ? place_compare(file, config->data) : PLACE_UNKNOWN;
+    /* NODE.tls-key opens no other key, so it may be on the data disk. */
+    place = config->unlock_file != NULL || place == PLACE_VOLATILE ? place : PLACE_APART;
     if (place != PLACE_SHARED && place != PLACE_VOLATILE && boot_has_next(config)) {
         return QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO;
     }
-    return config->unlock_file != NULL ? places[place]
-                                       : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
+    return config->unlock_file != NULL || place == PLACE_VOLATILE
+               ? places[place]
+               : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
 }
 
 static void fill_unsaved(const struct node *node, const struct directory *directory,

@@ -11,6 +11,7 @@
 #include "crypto/pki/pki.h"
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
+#include "node/disk/place.h"
 #include "node/disk/sealed_key.h"
 #include "raft-glue/base/fd.h"
 
@@ -65,6 +66,8 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
             "the key file is in the data directory, so a copy of that directory has usable keys "
             "file=%s; stop the node and move %s elsewhere",
             path, is_unlock_file ? "the file" : "the file and the configuration");
+    } else if (!is_unlock_file && place_compare(path, config->data) == PLACE_VOLATILE) {
+        log_warning(PLACE_WARNING " file=%s", path);
     }
     return err;
 }
