@@ -295,6 +295,8 @@ check_refused "a missing key file is named" 1 '^lacking .*key file of beta is un
 check_refused "also by a rekey" 1 'present key file is missing' "$quadhsm" node rekey --control "$home/beta/control.sock" --file "$work/other.key"
 run install -m 400 "$home/gamma/unlock.key" "$home/beta/unlock.key"
 check_refused "so is one with another key" 1 '^lacking .*key file of beta is unreadable or was changed' "$quadhsm" doctor
+check_refused "which is no wrong password for a rekey" 1 'present key file is missing or was changed' \
+    "$quadhsm" node rekey --control "$home/beta/control.sock" --file "$work/other.key"
 run mv -f aside "$home/beta/unlock.key"
 run soon doctor_finds unlock_key=lacking
 

@@ -161,7 +161,9 @@ static QH_RESULT check(const struct node_config *config, const uint8_t cluster[1
     if (err != QH_OK) {
         *ret_detail = "the node's present key file is missing or was changed: put back the file "
                       "that its log names";
-    } else if (file_opens_next(config, cluster)) {
+        return err == QH_EPIN ? QH_EREFUSED : err; /* Nobody has given a wrong password. */
+    }
+    if (file_opens_next(config, cluster)) {
         *ret_detail = "the key file has the key of an unfinished rekey: restart the node first";
         return QH_EREFUSED;
     }
@@ -209,6 +211,8 @@ QH_RESULT rekey_run(const struct node_config *config, const uint8_t cluster[16],
     if (err == QH_OK) {
         *ret_configure = configure;
     }
-    *ret_detail = err == QH_OK ? NULL : old_stays;
+    *ret_detail = err == QH_OK         ? NULL
+                  : err == QH_ENOSPACE ? OLD_STAYS "free some space"
+                                       : old_stays;
     return err;
 }
