@@ -305,6 +305,8 @@ static void add_version(const struct listing *listing, const struct listing_row 
         table_cell(table, STYLE_PLAIN, "-");
     } else if (listing->unfolded || (name->version_count == 1 && name->has_newest)) {
         table_cell(table, STYLE_PLAIN, "%s:v%" PRIu32, name->text, row->version);
+    } else if (name->version_count == 0) {
+        table_cell(table, STYLE_PLAIN, "%s (no versions)", name->text);
     } else {
         if (name->compromised_count > 0) {
             (void)snprintf(older, sizeof older, ", %zu compromised", name->compromised_count);
