@@ -285,7 +285,7 @@ static int run_change(struct cli *cli, Quadhsm__ClientAccessChange kind)
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    /* The preview is no read, so it asks no majority. It sees what this read has seen. */
+    /* An older node asks no majority for the preview, but then has what this read has seen. */
     if (status == EXIT_DONE) {
         status =
             cli_ask(cli, CLI_OP(client_list, &list), CLI_ANY_RESULT, "listing the clients", NULL);

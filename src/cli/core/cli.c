@@ -72,25 +72,33 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
 /* A node that lags may have given a name to another partition, key, user or client, or may say that
  * there is nothing to do. Every command therefore reads through a majority, except these groups and
  * commands. They change nothing that they have looked up, and must work without a majority. */
-static const char any_node[] =
-    ",audit,bench,deploy,dev,doctor,login,logout,random,status,support,approval list,approval show,"
-    "backup contents,backup create,backup restore,backup show,backup verify,client check,"
-    "client list,cluster backup,cluster check,cluster nodes,cluster status,cluster transfer,"
-    "credential list,key decrypt,key deleted,key encrypt,key export,key list,key public,"
-    "key request,key show,key sign,key verify,key versions,node list,node unlock,"
-    "partition deleted,partition list,partition show,user list,";
+/* clang-format off */
+static const char *const any_node[] = {
+    "audit", "bench", "deploy", "dev", "doctor", "login", "logout", "random", "status", "support",
+    "approval list", "approval show", "backup contents", "backup create", "backup restore",
+    "backup show", "backup verify", "client check", "client list", "cluster backup",
+    "cluster check", "cluster nodes", "cluster status", "cluster transfer", "credential list",
+    "key decrypt", "key deleted", "key encrypt", "key export", "key list", "key public",
+    "key request", "key show", "key sign", "key verify", "key versions", "node list", "node unlock",
+    "partition deleted", "partition list", "partition show", "user list", NULL};
+/* clang-format on */
 /* These commands only show a setting, unless they get more than the options of a login. */
-static const char show_or_set[] = ",approval policy,cluster limits,cluster prefer,cluster repair,"
-                                  "cluster unlock-policy,partition policy,partition rules,";
-static const char login_options[] =
-    ",config,json,password-file,pin-file,role,user,user-key,user-module,";
+static const char *const show_or_set[] = {
+    "approval policy",       "cluster limits",   "cluster prefer",  "cluster repair",
+    "cluster unlock-policy", "partition policy", "partition rules", NULL};
+static const char *const login_options[] = {
+    "config", "json", "password-file", "pin-file", "role", "user", "user-key", "user-module", NULL};
 
-static bool is_listed(const char *list, const char *word, const char *second)
+/* Does @list have @word alone, or followed by @second? */
+static bool is_listed(const char *const *list, const char *word, const char *second)
 {
-    char item[OPTIONS_ERROR_ROOM];
+    char both[OPTIONS_ERROR_ROOM];
 
-    (void)snprintf(item, sizeof item, ",%s%s%s,", word, second[0] != '\0' ? " " : "", second);
-    return strstr(list, item) != NULL;
+    (void)snprintf(both, sizeof both, "%s %s", word, second);
+    while (*list != NULL && strcmp(*list, word) != 0 && strcmp(*list, both) != 0) {
+        list++;
+    }
+    return *list != NULL;
 }
 
 static bool needs_majority(const struct options *options)
@@ -101,8 +109,7 @@ static bool needs_majority(const struct options *options)
     for (unsigned i = 0; i < options->value_count; i++) {
         sets = sets || !is_listed(login_options, options->values[i].spec->name, "");
     }
-    return !is_listed(any_node, command->group, "") &&
-           !is_listed(any_node, command->group, command->name) &&
+    return !is_listed(any_node, command->group, command->name) &&
            (sets || !is_listed(show_or_set, command->group, command->name)) &&
            !options_maybe_given(options, "dry-run");
 }
