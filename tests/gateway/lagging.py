@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Iterator
 
 import wire
-from lagging_table import KNOWN, ROUNDS, Case, History, cases, command_of
+from lagging_table import DOCUMENTED, ROUNDS, Case, History, cases, command_of
 from native import Library, Value, read
 
 BUILD, ROUND = sys.argv[1:3]
@@ -238,9 +238,9 @@ def judge() -> None:
     for case in CASES:
         (works, _), (worked, words) = current[case.name], lagging[case.name]
         faults = faults_of(case.mark, worked, states) + ["a current node refuses it"] * (worked and not works)
-        known = (command_of(case), case.history.title) in KNOWN and os.environ.get("LAGGING_KNOWN") != "fail"
+        known = (command_of(case), case.history.title) in DOCUMENTED
         report(f"{command_of(case)}, when {case.history.title}: {'done' if worked else 'refused'}",
-               [*faults, f"it says: {words}"] if faults else [], "a known fault:" if known else "FAILED:")
+               [*faults, f"it says: {words}"] if faults else [], "a documented limit:" if known else "FAILED:")
         if works and any(case.mark in line for line in states[0] ^ states[1]):
             effective.add(command_of(case))
     report("each command changes something at a current node", sorted({command_of(case) for case in CASES} - effective))

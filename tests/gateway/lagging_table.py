@@ -157,16 +157,8 @@ ROUNDS = {
     "approvals": (APPROVALS, "user add anna --role so --key anna.pem {so}; user add ben --role so --key ben.pem {so};"
                   "approval policy --need 1 --for nodes {so}", "")}
 
-# Faults of the product that are not mended yet. They are printed, and fail only with LAGGING_KNOWN=fail.
-KNOWN = {
-    # A command that logs in to a partition takes its name from the lagging node, and then changes the other partition.
-    *[(command, RENAMED.title) for command in [
-        "key destroy", "key disable", "key enable", "key state", "key rotate", "key tag", "zeroize key", "partition init",
-        "role init", "role passwd", "user remove", "user reset", "user passwd", "credential add", "backup restore-partition"]],
-    # These take the lagging node's word that there is nothing to do, or nothing in the way.
-    ("client deny", "access was granted"), ("client grant", "access was denied"), ("key generate", "the key is new"),
-    ("key wrapping-key", "the key was destroyed"), ("key wrapping-key", "the key is new"),
-    ("Transit POST keys/{x}", "the key was destroyed")}
+# Limits that the manual states. They are printed, and do not fail the test.
+DOCUMENTED = {("Transit POST keys/{x}", "the key was destroyed")}  # doc/guides/transit.md
 
 NO_CASE = {
     "it changes nothing in a cluster": """

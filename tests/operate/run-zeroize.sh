@@ -144,8 +144,7 @@ check_refused "a node's name has to be confirmed" 1 "nothing was destroyed" zero
 check "the node is still there" node_is_ready beta
 run node_control rekey beta --file "$work/unfinished.key"
 check "a node is zeroized" prints "node remove beta" zeroize_node beta --confirm beta
-cp "$work/check.out" "$work/said"
-check "it is not called the last one" not grep "last data node" "$work/said"
+check "it is not called the last one" not grep "last data node" "$work/printed"
 check "it names the key file of an unfinished rekey" grep -q "unfinished .*node rekey" "$work/printed"
 check "its daemon ends" soon ended beta
 check "its disk is empty" only_mark beta
