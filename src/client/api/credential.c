@@ -69,11 +69,15 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
                   struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
     struct haste usual = haste_of_thread();
-    Quadhsm__Request request = MESSAGE_REQUEST(CREDENTIAL_LOGIN, credential_login, login);
-    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__Request request;
+    Quadhsm__Response *response;
     enum qh_err err;
+    int error;
 
+    quadhsm__request__init(&request);
     request.level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
+    request.op_case = QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN;
+    request.credential_login = login;
     haste_set((struct haste){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
     err = client_call(handle, &request, &response);
     haste_set(usual);
@@ -83,19 +87,22 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
     if (err != QH_OK) {
         return error_public(err == QH_ENOQUORUM ? latest_doubt(QH_EPIN) : err);
     }
-    return open_token(handle, response, login->access_key_id.len > 0, ret_token, ret_caller);
+    error = open_token(handle, response, login->access_key_id.len > 0, ret_token, ret_caller);
+    wire_message_free(&response->base);
+    return error;
 }
 
 int credential_login_token(struct quadhsm *handle, struct bytes secret,
                            struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
     error_clear();
     if (secret.size == 0 || secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
         error_set_detail("a token has 1 to %u characters", CREDENTIAL_TOKEN_LENGTH_MAX);
         return QUADHSM_EPIN;
     }
+    quadhsm__credential_login__init(&login);
     login.token = message_bytes(secret.base, secret.size);
     return log_in(handle, &login, ret_token, ret_caller);
 }
@@ -105,7 +112,7 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
                                  struct credential_caller *ret_caller)
 {
     ProtobufCBinaryData certificates[CREDENTIAL_CHAIN_MAX];
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
     error_clear();
     if (count == 0 || count > CREDENTIAL_CHAIN_MAX) {
@@ -115,6 +122,7 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
     for (size_t i = 0; i < count; i++) {
         certificates[i] = message_bytes(chain[i].base, chain[i].size);
     }
+    quadhsm__credential_login__init(&login);
     login.chain = certificates;
     login.n_chain = count;
     return log_in(handle, &login, ret_token, ret_caller);
@@ -123,9 +131,10 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
 int credential_login_jwt(struct quadhsm *handle, struct bytes jwt, struct quadhsm_token **ret_token,
                          struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
     error_clear();
+    quadhsm__credential_login__init(&login);
     login.jwt = message_bytes(jwt.base, jwt.size);
     return log_in(handle, &login, ret_token, ret_caller);
 }
@@ -134,9 +143,10 @@ int credential_login_access_key(struct quadhsm *handle, const struct credential_
                                 struct quadhsm_token **ret_token,
                                 struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
     error_clear();
+    quadhsm__credential_login__init(&login);
     login.access_key_id = message_bytes(scope->access_key_id, strlen(scope->access_key_id));
     login.region = message_bytes(scope->region, strlen(scope->region));
     login.day = scope->day;
@@ -146,13 +156,14 @@ int credential_login_access_key(struct quadhsm *handle, const struct credential_
 int credential_login_client(struct quadhsm *handle, const char *partition, const char *user,
                             struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
     error_clear();
     if (partition == NULL || partition[0] == '\0' || user == NULL || user[0] == '\0') {
         error_set_detail("this login needs the names of a partition and of a user");
         return QUADHSM_EINVAL;
     }
+    quadhsm__credential_login__init(&login);
     login.partition = wire_borrow(partition);
     login.user = wire_borrow(user);
     return log_in(handle, &login, ret_token, ret_caller);

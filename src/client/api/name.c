@@ -155,7 +155,7 @@ int impl_quadhsm_name_key(struct quadhsm_token *token, const struct quadhsm_obje
                           const struct quadhsm_object *public_key, const char *name,
                           struct quadhsm_object **ret_name)
 {
-    Quadhsm__KeyName message = QUADHSM__KEY_NAME__INIT;
+    Quadhsm__KeyName message;
     Quadhsm__Request request = MESSAGE_REQUEST(KEY_NAME, key_name, &message);
     enum qh_err err = check_name(name);
 
@@ -166,6 +166,7 @@ int impl_quadhsm_name_key(struct quadhsm_token *token, const struct quadhsm_obje
         error_set_detail("a session object cannot have a name: copy it into the token first");
         return QUADHSM_EINVAL;
     }
+    quadhsm__key_name__init(&message);
     message.name = wire_borrow(name);
     message.key = message_bytes(key->id, sizeof key->id);
     if (public_key != NULL) {
@@ -177,13 +178,14 @@ int impl_quadhsm_name_key(struct quadhsm_token *token, const struct quadhsm_obje
 int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
                         struct quadhsm_object **ret_name)
 {
-    Quadhsm__KeyRotate message = QUADHSM__KEY_ROTATE__INIT;
+    Quadhsm__KeyRotate message;
     Quadhsm__Request request = MESSAGE_REQUEST(KEY_ROTATE, key_rotate, &message);
     enum qh_err err = check_name(name);
 
     if (err != QH_OK) {
         return error_public(err);
     }
+    quadhsm__key_rotate__init(&message);
     message.name = wire_borrow(name);
     message.if_revision = revision;
     return object_call_first(token, &request, ret_name);

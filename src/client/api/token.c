@@ -599,9 +599,10 @@ static void find_user(struct quadhsm_token *token, enum quadhsm_role role,
 static QH_RESULT set_password(struct quadhsm_token *token, enum quadhsm_role role, char *user,
                               ProtobufCBinaryData old_password, ProtobufCBinaryData new_password)
 {
-    Quadhsm__UserPasswd passwd = QUADHSM__USER_PASSWD__INIT;
+    Quadhsm__UserPasswd passwd;
     Quadhsm__Request request = MESSAGE_REQUEST(USER_PASSWD, user_passwd, &passwd);
 
+    quadhsm__user_passwd__init(&passwd);
     passwd.name = user;
     passwd.role = (Quadhsm__Role)role;
     passwd.old_password = old_password;
@@ -659,7 +660,7 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
 int impl_quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_size,
                             const char *label)
 {
-    Quadhsm__PartitionInit init = QUADHSM__PARTITION_INIT__INIT;
+    Quadhsm__PartitionInit init;
     Quadhsm__Request request = MESSAGE_REQUEST(PARTITION_INIT, partition_init, &init);
     char name[PARTITION_NAME_LENGTH_MAX + 1] = "";
     enum qh_err err;
@@ -676,6 +677,7 @@ int impl_quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t
         }
         memcpy(name, label, length);
     }
+    quadhsm__partition_init__init(&init);
     init.pin = message_bytes(pin, pin_size);
     init.label = name;
     err = token_call(token, &request, NULL);

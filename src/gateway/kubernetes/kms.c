@@ -219,7 +219,7 @@ static void serve_status(struct kms *kms, const ProtobufCMessage *request, struc
     struct work work = {.kind = QUADHSM_ENCRYPT, .input = {(const uint8_t *)"status", 6}};
     int error = use_key(kms, &work, call);
     char id[KEY_ID_ROOM] = "";
-    Kms__StatusResponse answer = KMS__STATUS_RESPONSE__INIT;
+    Kms__StatusResponse answer;
 
     (void)request;
     note_health(kms, error, call->text);
@@ -228,6 +228,7 @@ static void serve_status(struct kms *kms, const ProtobufCMessage *request, struc
     }
     /* Go refuses a string that is not UTF-8, and the text may have been cut inside a character. */
     text_make_printable(call->text);
+    kms__status_response__init(&answer);
     answer.version = wire_borrow("v2");
     answer.healthz = wire_borrow(error == QUADHSM_OK ? "ok" : call->text);
     answer.key_id = id;
@@ -239,7 +240,7 @@ static void serve_encrypt(struct kms *kms, const ProtobufCMessage *message, stru
     const Kms__EncryptRequest *request = (const Kms__EncryptRequest *)message;
     struct work work = {
         .kind = QUADHSM_ENCRYPT, .input = wire_span(request->plaintext), .uid = request->uid};
-    Kms__EncryptResponse answer = KMS__ENCRYPT_RESPONSE__INIT;
+    Kms__EncryptResponse answer;
     char id[KEY_ID_ROOM];
 
     if (work.input.size == 0 || work.input.size > KMS_PLAINTEXT_SIZE_MAX) {
@@ -247,6 +248,7 @@ static void serve_encrypt(struct kms *kms, const ProtobufCMessage *message, stru
                     work.input.size, KMS_PLAINTEXT_SIZE_MAX);
     } else if (use_key(kms, &work, call) == QUADHSM_OK) {
         key_id_format(kms->key, &work.used, id);
+        kms__encrypt_response__init(&answer);
         answer.ciphertext = (ProtobufCBinaryData){work.used.size, work.output};
         answer.key_id = id;
         reply(call, &answer.base);
@@ -260,7 +262,7 @@ static void serve_decrypt(struct kms *kms, const ProtobufCMessage *message, stru
     const Kms__DecryptRequest *request = (const Kms__DecryptRequest *)message;
     struct work work = {
         .kind = QUADHSM_DECRYPT, .input = wire_span(request->ciphertext), .uid = request->uid};
-    Kms__DecryptResponse answer = KMS__DECRYPT_RESPONSE__INIT;
+    Kms__DecryptResponse answer;
 
     if (!key_id_version(request->key_id, kms->key, &work.version)) {
         grpc_refuse(call, GRPC_INVALID_ARGUMENT,
@@ -272,6 +274,7 @@ static void serve_decrypt(struct kms *kms, const ProtobufCMessage *message, stru
                     "the ciphertext has %zu bytes, so Encrypt has not made it; send it unchanged",
                     work.input.size);
     } else if (use_key(kms, &work, call) == QUADHSM_OK) {
+        kms__decrypt_response__init(&answer);
         answer.plaintext = (ProtobufCBinaryData){work.used.size, work.output};
         reply(call, &answer.base);
     }

@@ -298,12 +298,10 @@ END_TEST
 START_TEST(failed_logins_go_with_their_partition)
 {
     uint8_t id[PARTITION_ID_SIZE];
-    Qhrec__Logins logins;
+    Qhrec__Logins logins = QHREC__LOGINS__INIT;
     struct record_key key;
 
-    memset(id, 3, sizeof id);
-    key = record_key_logins(id, HSM_ROLE_CO);
-    qhrec__logins__init(&logins);
+    key = record_key_logins(memset(id, 3, sizeof id), HSM_ROLE_CO);
     logins.failed = 1;
     fixture_put(&key, &logins.base);
     ck_assert_uint_eq(count("l/"), 1);
@@ -593,8 +591,9 @@ END_TEST
 static void put_node(uint64_t raft_id, bool witness, const char *host)
 {
     struct record_key key = record_key_node(raft_id);
-    Qhrec__Node node = QHREC__NODE__INIT;
+    Qhrec__Node node;
 
+    qhrec__node__init(&node);
     node.raft_id = raft_id;
     node.name = (char[]){"n"};
     node.witness = witness;
@@ -651,8 +650,9 @@ static void put_tokens(unsigned number, uint64_t expires_unix_ms, bool used)
     for (unsigned i = 0; i < number; i++) {
         uint8_t id[16] = {(uint8_t)i, 1, used};
         struct record_key key = record_key_token(id);
-        Qhrec__JoinToken token = QHREC__JOIN_TOKEN__INIT;
+        Qhrec__JoinToken token;
 
+        qhrec__join_token__init(&token);
         token.used_by = (ProtobufCBinaryData){used ? sizeof id : 0, id};
         token.expires_unix_ms = expires_unix_ms;
         fixture_put(&key, &token.base);
