@@ -211,16 +211,15 @@ static QH_RESULT read_new(const struct request *request, struct addition *additi
 {
     struct directory_credential *credential = &addition->fresh;
     const Quadhsm__CredentialAdd *add = request->message->credential_add;
-    uint64_t now_unix_ms = node_unix_ms(request->node);
     const struct view *view = request->node->view;
     const struct directory_client *client;
     enum qh_err err;
 
     randombytes_buf(credential->id, sizeof credential->id);
     credential->kind = add->kind;
-    credential->created_unix_ms = now_unix_ms;
+    credential->created_unix_ms = node_unix_ms(request->node);
     credential->ends_unix_ms =
-        add->lifetime_s > 0 ? now_unix_ms + add->lifetime_s * UINT64_C(1000) : 0;
+        add->lifetime_s > 0 ? credential->created_unix_ms + add->lifetime_s * UINT64_C(1000) : 0;
     if (add->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN)) {
         bearer_token_hash(view_keyring(view), wire_span(add->token), credential->hash);
         return QH_OK;
