@@ -52,6 +52,7 @@ static void setup(void)
     (void)snprintf(socket_path, sizeof socket_path, "%s/control", dir);
     config.data = data;
     config.control = socket_path;
+    config.state = dir;
     config.request_timeout_ms = 60000;
     (void)snprintf(config.node, sizeof config.node, "eu-1");
     node.config = &config;
