@@ -45,7 +45,7 @@ run partition_make apps
 run client_make app apps
 run wan_client app west
 run key generate --type ec:P-256 --label first
-run store 170
+run store 340
 run soon has_snapshot alpha
 run node_join beta
 # The leader is not in the configuration of the snapshot that it sends.
@@ -81,7 +81,7 @@ run soon as_client app key show first
 run nodes_catch_up alpha beta gamma
 run node_stop gamma
 size=$(store_size)
-run store 40
+run store 80
 run nodes_catch_up alpha beta
 size=$(($(store_size) - size))
 run wan_link east gamma 40 0 1000
