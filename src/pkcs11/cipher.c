@@ -275,13 +275,26 @@ static CKR_RESULT chain_whole(struct session *session, struct operation *operati
     CK_ULONG end_size;
     struct output part = {output->to, &part_size};
     struct output end = {output->to, &end_size};
-    uint8_t chain[PARAMETER_BLOCK_SIZE];
     CK_RV rv;
 
     if (answer_size(operation, data.size, output, &rv)) {
         return rv;
     }
-    memcpy(chain, operation->chain, sizeof chain);
+    /* The padding decides whether it fits. Ask before the output overwrites the input. */
+    if (room < data.size && data.size % PARAMETER_BLOCK_SIZE == 0) {
+        struct quadhsm_mechanism params = operation->mechanism.params;
+        uint8_t last[PARAMETER_BLOCK_SIZE];
+        size_t head = data.size - sizeof last, made = 0;
+
+        params.iv = data.base + head - sizeof last;
+        rv = operation_use(session, operation, &params, data.base + head, sizeof last, last,
+                           sizeof last, &made);
+        sodium_memzero(last, sizeof last);
+        made += head;
+        if (rv != CKR_OK || operation_answer_size(output->to, output->size, made, made, &rv)) {
+            return rv;
+        }
+    }
     rv = chain_part(session, operation, data, &part);
     if (rv != CKR_OK) {
         return rv;
@@ -289,11 +302,6 @@ static CKR_RESULT chain_whole(struct session *session, struct operation *operati
     end.to += part_size;
     end_size = room - part_size;
     rv = chain_end(session, operation, &end);
-    if (rv == CKR_BUFFER_TOO_SMALL) {
-        /* Roll back, so that the application can repeat the call. */
-        memcpy(operation->chain, chain, sizeof operation->chain);
-        operation->size = 0;
-    }
     template_set_ulong(output->size, part_size + end_size);
     return rv;
 }

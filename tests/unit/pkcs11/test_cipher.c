@@ -121,6 +121,24 @@ START_TEST(cbc_of_more_than_one_use_may_have_works)
 }
 END_TEST
 
+START_TEST(a_large_decryption_in_place_can_be_repeated_with_more_room)
+{
+    CK_BYTE iv[16] = "initial vector .";
+    CK_MECHANISM mechanism = {CKM_AES_CBC_PAD, iv, sizeof iv};
+    CK_OBJECT_HANDLE key = make_secret(CKM_AES_KEY_GEN, 32);
+    CK_ULONG size = sizeof one;
+
+    OK(crypt_all(true, &mechanism, key, large, MIB + 31, one, &size));
+    ck_assert_uint_eq(size, MIB + 32);
+    size = MIB + 16;
+    GIVES(CKR_BUFFER_TOO_SMALL, crypt_all(false, &mechanism, key, one, MIB + 32, one, &size));
+    ck_assert_uint_eq(size, MIB + 31);
+    OK(C_Decrypt(session, one, MIB + 32, one, &size));
+    ck_assert_uint_eq(size, MIB + 31);
+    ck_assert(memcmp(large, one, size) == 0);
+}
+END_TEST
+
 START_TEST(cbc_without_padding_wants_whole_blocks)
 {
     CK_BYTE iv[16] = {0};
@@ -313,6 +331,7 @@ static TCase *crypt_cases(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, padded_cbc_is_the_same_in_parts_of_any_size);
     tcase_add_test(tcase, cbc_of_more_than_one_use_may_have_works);
+    tcase_add_test(tcase, a_large_decryption_in_place_can_be_repeated_with_more_room);
     tcase_add_test(tcase, cbc_without_padding_wants_whole_blocks);
     tcase_add_test(tcase, a_part_that_does_not_fit_is_not_lost);
     tcase_add_test(tcase, ctr_goes_out_byte_by_byte);
