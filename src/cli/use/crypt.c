@@ -127,8 +127,7 @@ static int gcm_update(struct message *message, size_t size, bool write)
     return write ? data_out_write(message->out, (struct bytes){message->chunk, size}) : EXIT_DONE;
 }
 
-/* The identifier in a message is the key's CKA_ID, or its object id if that is empty or too long.
- */
+/* A message names the key by its CKA_ID, or by its object id if that is empty or too long. */
 static struct bytes id_of(const struct quadhsm_object *object)
 {
     struct bytes id = attribute_bytes(object, CKA_ID);
@@ -273,7 +272,9 @@ static int unwrap_content_key(struct message *message)
 
     cli_hex(envelope->id, envelope->id_size, id, sizeof(id));
     (void)snprintf(invalid, sizeof(invalid),
-                   "the message is damaged or is for another key; it names the key with id %s", id);
+                   "the message is damaged, or is for another key or version (NAME:vN); it names "
+                   "the key with id %s",
+                   id);
     status = usekey_crypt(
         message->key, (struct bytes){envelope->wrapped, envelope->key_size + ENVELOPE_WRAP_SIZE},
         invalid, message->content_key, &size);
