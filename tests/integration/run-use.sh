@@ -192,11 +192,21 @@ head -c -1 binary.cms >short
 check "a changed message gives no plaintext" gives_nothing changed 'was changed after its encryption'
 check "nor does one that is cut off" gives_nothing short 'cut off'
 check_refused "another key is told the right one" 1 'names the key with id 73' q key decrypt other --in binary.cms
+check_refused "and how to name a version" 1 'NAME:vN' q key decrypt other --in binary.cms
 check_refused "other data is told the format" 1 'not a CMS AuthEnvelopedData' q key decrypt aes --in text
 check "AES-192 works in a pipe" cmp <(q key encrypt other <binary | q key decrypt other) binary
 
 # ---- outputs
 
+owner_after() { # MODE-OF-THE-FOLDER
+    chmod "$1" service && chown 65534:65534 service/plain &&
+        q key decrypt aes --in binary.cms --out service/plain >/dev/null && stat -c %u:%g service/plain
+}
+mkdir service && touch service/plain
+if [ "$(id -u)" = 0 ] && chown 65534:65534 service/plain 2>/dev/null; then
+    check "--out keeps a file's owner and group" prints '^65534:65534$' owner_after 755
+    check "except in a folder where anybody could have made it" prints '^0:' owner_after 1777
+fi
 ln -s text link
 check_refused "--out is not the input" 2 'file that this command reads' q key encrypt aes --in text --out link
 check_refused "nor the PIN" 2 'file that this command reads' q key sign site --in text --out "$pins/co"

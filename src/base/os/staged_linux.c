@@ -179,11 +179,26 @@ static int name_over(struct staged *file)
     return rename(file->part, path) == 0 ? 0 : errno;
 }
 
+/* In a folder such as /tmp, anybody could have made the old file in order to get the content. */
+static void keep_owner(const struct staged *file)
+{
+    MEMORY_SCOPED char *folder = file_folder(file->path);
+    struct stat old;
+
+    if (folder != NULL && stat(folder, &old) == 0 && (old.st_mode & (S_IWOTH | S_ISVTX)) == 0 &&
+        lstat(file->path, &old) == 0 && (old.st_uid != geteuid() || old.st_gid != getegid())) {
+        (void)!fchown(file->fd, old.st_uid, old.st_gid); /* not every user may */
+    }
+}
+
 int staged_commit(struct staged *file, bool replace)
 {
     int errnum;
 
     (void)fchmod(file->fd, (mode_t)file->mode); /* some file systems have no modes */
+    if (replace) {
+        keep_owner(file);
+    }
     errnum = fsync(file->fd) != 0 ? errno : replace ? name_over(file) : name_new(file);
     if (errnum == 0) {
         free(file->part);
