@@ -31,6 +31,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/fork.h src/base/os/fork_linux.c \
 	src/base/os/guest_log.h src/base/os/guest_log_linux.c \
 	src/base/os/log_journal.h src/base/os/log_journal_linux.c \
+	src/base/os/log_relay.h src/base/os/log_relay_linux.c \
 	src/base/os/memory.h src/base/os/memory_linux.c \
 	src/base/os/pipe.h src/base/os/pipe_linux.c \
 	src/base/os/scoped_linux.h \

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/os/daemon.h"
+#include "base/os/log_relay.h"
 #include "base/secret.h"
 #include "base/version.h"
 #include "client/api/latest.h"
@@ -47,6 +48,7 @@ static void on_tick(uv_timer_t *timer)
     /* By itself, glibc returns only the end of a heap to the system. */
     if (++ticks % TRIM_TICKS == 0) {
         (void)malloc_trim(0);
+        log_relay_tell();
     }
     monitor_tick(now_ms);
     logins_tick(gateway.logins, now_ms);
@@ -204,6 +206,7 @@ static QH_RESULT serve(void)
     }
     watch_time_and_signals();
     log_info("started: version=%s", version_text());
+    log_relay_begin(); /* Each caller can cause a line, and none may wait for the log's reader. */
     daemon_notify("READY=1");
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     return QH_OK;

@@ -70,7 +70,6 @@ libqh_node_a_SOURCES = \
 	src/node/disk/box.c src/node/disk/box.h \
 	src/node/disk/datacheck.c src/node/disk/datacheck.h \
 	src/node/disk/key_file.c src/node/disk/key_file.h \
-	src/node/disk/log_relay.c src/node/disk/log_relay.h \
 	src/node/disk/owner.c src/node/disk/owner.h \
 	src/node/disk/path.c src/node/disk/path.h \
 	src/node/disk/place.c src/node/disk/place.h \

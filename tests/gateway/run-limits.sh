@@ -121,4 +121,19 @@ run process_soon gateway gateway_is_healthy
 check "two full ports leave descriptors for a new caller" python3 "$steps" two_ports
 check "the log names the limit that both need" grep -q 'kmip takes only 64 connections.* 8704' "$work/gateway.log"
 run process_stop gateway
+
+is_refused() {
+    curl -s -m 30 --noproxy '*' --cacert "$work/web.crt" -H 'X-Vault-Token: wrong' -o /dev/null -w '%{http_code}' \
+        "https://$host:8200/v1/transit/keys/data" | grep -x 403
+}
+mkfifo "$work/pipe"
+exec {unread}<>"$work/pipe"
+# shellcheck disable=SC2016 # the inner shell expands them
+process_start gateway sh -c 'exec "$@" 2>"$0"' "$work/pipe" "$bin/quadhsm-gateway" --config "$work/gateway.yaml"
+run process_soon gateway gateway_is_healthy
+run not dd if=/dev/zero of="$work/pipe" bs=1 oflag=nonblock
+check "a caller is refused although nobody reads the log" soon is_refused
+check "and the gateway goes on" gateway_is_healthy
+run process_stop gateway
+exec {unread}<&-
 finish

@@ -85,6 +85,7 @@ tests_unit_base_os_unit_SOURCES = \
 	tests/unit/base/os/test_fork.c \
 	tests/unit/base/os/test_ip_socket.c \
 	tests/unit/base/os/test_log_journal.c \
+	tests/unit/base/os/test_log_relay.c \
 	tests/unit/base/os/test_pipe.c \
 	tests/unit/base/os/test_process.c \
 	tests/unit/base/os/test_process_run.c \
@@ -691,7 +692,6 @@ UNIT_TESTS += tests/unit/node/disk/unit
 tests_unit_node_disk_unit_SOURCES = \
 	tests/unit/node/disk/test_boot.c \
 	tests/unit/node/disk/test_key_file.c \
-	tests/unit/node/disk/test_log_relay.c \
 	tests/unit/node/disk/test_place.c \
 	tests/unit/node/disk/test_pulse.c \
 	tests/unit/node/disk/test_quorum_contact.c \

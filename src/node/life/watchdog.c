@@ -8,7 +8,7 @@
 #include "base/number.h"
 #include "base/os/thread.h"
 #include "node/control/control_private.h"
-#include "node/disk/log_relay.h"
+#include "base/os/log_relay.h"
 #include "node/disk/pulse.h"
 #include "node/usage/usage.h"
 

@@ -1,5 +1,5 @@
 /* Tests that threads can log while stderr blocks. Here stderr is a full pipe. */
-#include "node/disk/log_relay.h"
+#include "base/os/log_relay.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -57,7 +57,7 @@ START_TEST(lines_wait_in_order_and_those_above_the_limit_are_counted)
     }
     log_relay_end();
     log_info("still through the relay");
-    read_until("were dropped while the disk was stalled: count=3\n");
+    read_until("were dropped while it could not be written: count=3\n");
     ck_assert_int_eq(dup2(saved, STDERR_FILENO), STDERR_FILENO);
     for (unsigned i = 0; i < LOG_RELAY_LINES_MAX; i++) {
         (void)snprintf(line, sizeof line, " line %u\n", i);

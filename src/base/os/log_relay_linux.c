@@ -1,5 +1,5 @@
 /* Queues the lines of the daemon's log, and writes them in their order. */
-#include "node/disk/log_relay.h"
+#include "base/os/log_relay.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -92,7 +92,7 @@ void log_relay_begin(void)
     log_set_writer(queue_line);
 }
 
-void log_relay_end(void)
+static void settle(bool ends)
 {
     uint64_t dropped = 0;
 
@@ -101,14 +101,24 @@ void log_relay_end(void)
     }
     mutex_lock(&relay.mutex);
     if (relay.written == relay.queued) {
-        relay.on = false;
-        log_set_writer(NULL);
+        relay.on = !ends;
+        log_set_writer(ends ? NULL : queue_line);
         dropped = relay.dropped;
         relay.dropped = 0;
     }
     mutex_unlock(&relay.mutex);
     if (dropped > 0) {
-        log_warning("lines of this log were dropped while the disk was stalled: count=%" PRIu64,
+        log_warning("lines of this log were dropped while it could not be written: count=%" PRIu64,
                     dropped);
     }
+}
+
+void log_relay_tell(void)
+{
+    settle(false);
+}
+
+void log_relay_end(void)
+{
+    settle(true);
 }
