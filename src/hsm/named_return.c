@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/explain.h"
 #include "hsm/lifecycle.h"
+#include "hsm/object_origin.h"
 #include "hsm/object_private.h"
 
 #define SPARE_SUFFIX ".restored"
@@ -178,6 +179,11 @@ void named_return_restrict(struct amendment *amendment, const struct object *rec
             object_flag(record, attribute->type) == (rule->changed == CHANGED_TO_TRUE)) {
             amendment_put_flag(amendment, attribute->type, rule->changed == CHANGED_TO_TRUE);
         }
+    }
+    /* The key stays trusted only if both records are, but the trust in either binds it for good. */
+    if ((object_was_trusted(record) || object_was_trusted(amendment->object)) &&
+        !(object_flag(record, CKA_TRUSTED) && object_flag(amendment->object, CKA_TRUSTED))) {
+        amendment_put_flag(amendment, OBJECT_WAS_TRUSTED, true);
     }
 }
 

@@ -2,6 +2,7 @@
 #include "hsm/object_inherit.h"
 
 #include "hsm/named.h"
+#include "hsm/named_return.h"
 #include "hsm/object_private.h"
 #include "tests/unit/fixture/object_fixture.h"
 
@@ -407,6 +408,37 @@ START_TEST(a_secret_key_that_is_or_was_trusted_has_no_twin)
 }
 END_TEST
 
+/* Each of the two records is from before the trust, from its time, or from after it. */
+START_TEST(a_returning_key_has_the_marks_of_both_its_records)
+{
+    struct template template, trust = {.count = 0}, distrust = {.count = 0};
+    struct object *records[3] = {NULL, NULL, NULL}, *merged = NULL;
+    struct amendment amendment = {.count = 0};
+    const struct object *key, *other;
+
+    begin_aes(&template);
+    with_flag(&template, CKA_PRIVATE, false);
+    with_flag(&trust, CKA_TRUSTED, true);
+    with_flag(&distrust, CKA_TRUSTED, false);
+    ck_assert_int_eq(object_create(all_of(&template), true, &records[0]), QH_OK);
+    ck_assert_int_eq(object_change(records[0], all_of(&trust), true, &records[1]), QH_OK);
+    ck_assert_int_eq(object_change(records[1], all_of(&distrust), true, &records[2]), QH_OK);
+    key = records[_i / 3];
+    other = records[_i % 3];
+    amendment.object = key;
+    named_return_restrict(&amendment, other);
+    ck_assert(key != other || amendment.count == 0);
+    ck_assert_int_eq(amendment_apply(&amendment, key, &merged), QH_OK);
+    ck_assert_uint_eq(object_marks(merged), object_marks(key) | object_marks(other));
+    ck_assert(object_was_trusted(merged) == (key != records[0] || other != records[0]));
+    assert_flag(merged, CKA_TRUSTED, key == records[1] && other == records[1]);
+    object_free(merged);
+    for (unsigned i = 0; i < 3; i++) {
+        object_free(records[i]);
+    }
+}
+END_TEST
+
 /* Otherwise a rotation would be refused, because the new version lacks marks of the last one. */
 START_TEST(the_next_version_of_a_trusted_key_has_its_marks_but_no_trust)
 {
@@ -460,6 +492,7 @@ TEST_MAIN()
     tcase_add_loop_test(tests, a_key_derived_from_a_session_secret_need_not_be_private, 1,
                         COUNT(ways));
     tcase_add_test(tests, the_next_version_of_a_trusted_key_has_its_marks_but_no_trust);
+    tcase_add_loop_test(tests, a_returning_key_has_the_marks_of_both_its_records, 0, 3 * 3);
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }
