@@ -245,7 +245,6 @@ struct bytes jwt_take_key(struct bytes *keys)
 QH_RESULT jwt_trust_check(const struct jwt_trust *trust, const char **ret_detail)
 {
     struct bytes keys = buffer_bytes(trust->keys);
-    CK_MECHANISM_TYPE ignored;
 
     if (!is_claim(trust->issuer) || !is_claim(trust->audience) || !is_claim(trust->subject)) {
         *ret_detail = "the issuer, the audience or the subject is empty or is not printable ASCII: "
@@ -253,10 +252,11 @@ QH_RESULT jwt_trust_check(const struct jwt_trust *trust, const char **ret_detail
         return QH_EINVAL;
     }
     do {
-        if (signer_mechanism(jwt_take_key(&keys), &ignored) != QH_OK) {
+        /* jwt_overlaps() compares bytes, so a key must have only one encoding. */
+        if (!signer_is_canonical(jwt_take_key(&keys))) {
             *ret_detail =
                 "a key cannot verify JWTs: give only sound RSA keys of 2,048 to 8,192 bits, "
-                "and keys on P-256, P-384, P-521 or Ed25519";
+                "and keys on P-256, P-384, P-521 or Ed25519, in DER with uncompressed points";
             return QH_EINVAL;
         }
     } while (keys.size > 0);

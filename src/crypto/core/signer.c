@@ -1,6 +1,7 @@
 /* Makes and verifies the signatures of people. */
 #include "crypto/core/signer.h"
 
+#include <openssl/core_names.h>
 #include <openssl/x509.h>
 #include <string.h>
 
@@ -76,6 +77,22 @@ QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mecha
     }
     *ret_mechanism = kind.mechanism;
     return keyless_detect(key) ? QH_EMALFORMED : QH_OK;
+}
+
+bool signer_is_canonical(struct bytes public_key)
+{
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = NULL;
+    SCOPED_BY(OPENSSL_free) unsigned char *der = NULL;
+    struct kind kind;
+    bool is_ready =
+        open_public(public_key, &key, &kind) == QH_OK && !keyless_detect(key) &&
+        (kind.half == 0 ||
+         (EVP_PKEY_set_utf8_string_param(key, OSSL_PKEY_PARAM_EC_ENCODING, "named_curve") == 1 &&
+          EVP_PKEY_set_utf8_string_param(key, OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT,
+                                         "uncompressed") == 1));
+    int size = is_ready ? i2d_PUBKEY(key, &der) : 0;
+
+    return size > 0 && bytes_compare((struct bytes){der, (size_t)size}, public_key) == 0;
 }
 
 /* ---- signatures ---- */

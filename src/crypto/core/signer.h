@@ -24,6 +24,8 @@
  * CKM_EDDSA, CKM_ECDSA (which gets the hash) or CKM_SHA256_RSA_PKCS.
  * Errors: QH_EMALFORMED, QH_EKEYTYPE, QH_EKEYSIZE, QH_ECURVE. */
 QH_RESULT signer_mechanism(struct bytes public_key, CK_MECHANISM_TYPE *ret_mechanism);
+/* Is @public_key such a key, in strict DER, with any curve named and any point uncompressed? */
+bool signer_is_canonical(struct bytes public_key);
 
 /* Errors: QH_ESIGNATURE, and those above; QH_ENOMEM. */
 QH_RESULT signer_verify(struct bytes public_key, struct bytes text, struct bytes signature);

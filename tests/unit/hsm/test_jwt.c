@@ -1,6 +1,7 @@
 /* Tests how tokens are read and verified. OpenSSL signs them. */
 #include "hsm/jwt.h"
 
+#include <openssl/core_names.h>
 #include <openssl/rsa.h>
 
 #include "base/text.h"
@@ -152,6 +153,42 @@ START_TEST(check_refuses_unusable_keys_and_texts)
 }
 END_TEST
 
+/* Another encoding would hide a common key from jwt_overlaps(). */
+static const char *const encodings[][2] = {
+    {OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT, "compressed"},
+    {OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT, "hybrid"},
+    {OSSL_PKEY_PARAM_EC_ENCODING, "explicit"},
+};
+
+START_TEST(check_refuses_another_encoding_of_an_ec_key)
+{
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = new_key("EC", "P-256");
+    const char *detail;
+
+    trust_key(key);
+    ck_assert_int_eq(jwt_trust_check(&trust, &detail), QH_OK);
+    ck_assert_int_eq(EVP_PKEY_set_utf8_string_param(key, encodings[_i][0], encodings[_i][1]), 1);
+    trust_key(key);
+    ck_assert_int_eq(jwt_trust_check(&trust, &detail), QH_EINVAL);
+}
+END_TEST
+
+START_TEST(check_refuses_an_rsa_key_without_its_null_parameters)
+{
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = new_key("RSA", NULL);
+    const size_t null_at = 17; /* after two headers and the OID */
+    const char *detail;
+
+    trust_key(key);
+    ck_assert_mem_eq(keys + null_at, "\x05\x00", 2);
+    trust.keys.size -= 2;
+    memmove(keys + null_at, keys + null_at + 2, trust.keys.size - null_at);
+    keys[3] -= 2;
+    keys[5] -= 2;
+    ck_assert_int_eq(jwt_trust_check(&trust, &detail), QH_EINVAL);
+}
+END_TEST
+
 /* The time is 100. */
 static const struct {
     const char *claims, *flaw;
@@ -229,6 +266,8 @@ TEST_MAIN()
     tcase_add_test(tcase, issuer_and_subject_must_be_equal);
     tcase_add_test(tcase, a_common_key_overlaps_whatever_the_audience);
     tcase_add_test(tcase, check_refuses_unusable_keys_and_texts);
+    tcase_add_loop_test(tcase, check_refuses_another_encoding_of_an_ec_key, 0, COUNT(encodings));
+    tcase_add_test(tcase, check_refuses_an_rsa_key_without_its_null_parameters);
     tcase_add_loop_test(tcase, find_flaw_obeys_audience_and_times, 0, COUNT(judged));
     tcase_add_test(tcase, read_refuses_what_is_malformed);
     tcase_add_test(tcase, a_token_has_a_longest_length);
