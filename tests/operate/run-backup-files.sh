@@ -109,6 +109,15 @@ mkfifo "$folder/test-20040101T000000Z.qhbackup"
 check "--keep names the files that it leaves" prints "kept test-2001" backup "$folder" --keep 1
 check "and removes only its own backup" folder_has 'other-[^ ]+ (test-200[1-4][^ ]+ ){4}test-20[^ ]+'
 
+# ---- a folder with a file from a node that was behind
+
+run rm "$folder"/*
+run backup "$folder/test-20010101T000000Z.qhbackup"
+cp "$work/own" "$folder/test-20020101T000000Z.qhbackup"
+check "a newer file with an older revision displaces no backup" prints "kept test-2001" backup "$folder" --keep 2
+run backup "$folder" --keep 2
+check "both go after enough better ones" folder_has 'test-20[1-9][^ ]+ test-20[1-9][^ ]+'
+
 # ---- a padded or packed file
 
 cat "$work/own" <(head -c 512 /dev/zero) >"$work/padded"

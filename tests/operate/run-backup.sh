@@ -148,6 +148,8 @@ run nodes_catch_up alpha beta
 run node_kill alpha
 check "a node that is left alone still makes a backup, and says so" prints "no majority" on_node beta "$work/alone.qhbackup"
 check "it has everything" prints "^web +130" "$quadhsm" backup verify "$work/alone.qhbackup" "${recovery[@]}"
+run on_node beta "$folder" --keep 1
+check "such a backup displaces no other" test "$(find "$folder" -name '*.qhbackup' | wc -l)" = 2
 run node_kill beta
 mv "$work/beta" "$work/beta.old"
 check_refused "a cluster is restored only where there is no node" 1 "there is a node" restore "$file" "${recovery[@]}" --yes

@@ -195,6 +195,11 @@ check_refused "and a client's check" 1 "web: no key can be used" "$quadhsm" clie
 run "$quadhsm" cluster backup "$work/half.qhbackup"
 check "and so does the check of a backup" prints "web was still being restored" \
     "$quadhsm" backup verify "$work/half.qhbackup" "${recovery[@]}"
+mkdir "$work/kept"
+cp "$work/full.qhbackup" "$work/kept/test-20010101T000000Z.qhbackup"
+check "making a backup warns" prints "keep the earlier backups" "$quadhsm" backup create "$work/kept" --keep 1
+run "$quadhsm" backup create "$work/kept" --keep 1 --control "$(socket alpha)"
+check "and removes none, also on the control socket" test "$(find "$work/kept" -name '*.qhbackup' | wc -l)" = 3
 run officer partition rules web --objects 1000
 check "the restore is repeated" "${full[@]}"
 check "then the partition is open" prints site-certificate as_user cora key list

@@ -270,16 +270,14 @@ static const struct option_spec key_options[] = {
 
 const struct command backup_commands[] = {
     {"backup", "create", "FILE|DIR|-", 1, 1, "Back up the whole cluster while it runs.",
-     "Writes one new file, which only the recovery secret of `quadhsm backup secret` opens. Needs "
-     "no\n"
-     "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
-     "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
-     "backup goes to standard output. The cluster records when its last backup was made.\n\n"
+     "Writes one new file, which only the recovery secret of `quadhsm backup secret` opens.\n"
+     "Needs no secret, so that a timer can run it: as an administrator's client, or on a\n"
+     "node with --control. With -, the backup goes to standard output.\n\n"
      "The file has mode 0600. In a folder its name is CLUSTER-TIME.qhbackup. With --keep\n"
      "the new backup always stays, and files with a later date go first. Backups of\n"
-     "another cluster, or from before a restore or recovery, also stay. The cluster\n"
-     "records the time only of a backup that is safely written, and only if a majority of\n"
-     "the nodes answers.\n\n"
+     "another cluster, or from before a restore or recovery, also stay, as do those with a\n"
+     "higher revision. Without a majority, or while a partition is closed, all stay. The\n"
+     "cluster records the time only of a safely written backup that a majority confirmed.\n\n"
      "For -, a FIFO or a name such as /dev/stdout, the backup is collected in memory and\n"
      "then written. If it goes to standard output, all messages go to standard error. A\n"
      "terminal is refused, and a reader that ends early is a failure.",

@@ -74,7 +74,8 @@ static enum qh_err read_start(void *path, uint8_t *base, size_t size, size_t *re
 
 /* A new cluster can have the name of a lost one. A restore or recovery keeps the id, but may lose
  * keys that only the backups of the earlier generation have. */
-static bool is_own(const char *folder, const char *name, const struct backup_file_head *own)
+static bool is_own(const char *folder, const char *name, const struct backup_file_head *own,
+                   uint64_t *ret_revision)
 {
     MEMORY_SCOPED char *path = cli_path(folder, name);
     struct backup_reader *reader = NULL;
@@ -85,6 +86,7 @@ static bool is_own(const char *folder, const char *name, const struct backup_fil
         memcmp(backup_reader_head(reader)->cluster, own->cluster, sizeof own->cluster) == 0 &&
         backup_reader_head(reader)->generation == own->generation;
 
+    *ret_revision = same ? backup_reader_head(reader)->revision : *ret_revision;
     backup_reader_free(reader);
     return same;
 }
@@ -107,6 +109,7 @@ json_t *backup_keep_newest(const struct output *output, const char *folder,
     json_t *removed = json_array();
     MEMORY_SCOPED struct dirent **entries = NULL;
     int count = scandir(folder, &entries, NULL, NULL);
+    uint64_t lowest = own->revision; /* among the @keep newest files */
     unsigned found = 0;
 
     if (count > 0) {
@@ -116,10 +119,15 @@ json_t *backup_keep_newest(const struct output *output, const char *folder,
     for (int i = 0; i < count; i++) {
         const char *name = entries[i]->d_name;
         bool named = backup_keep_is_name(name, own->cluster_name);
+        uint64_t revision = own->revision;
 
-        if (named && strcmp(name, newest) != 0 && !is_own(folder, name, own)) {
+        if (named && strcmp(name, newest) != 0 && !is_own(folder, name, own, &revision)) {
             output_say(output, "kept %s: unreadable, or of another cluster or generation", name);
-        } else if (named && ++found > keep && remove_one(output, folder, name)) {
+        } else if (named && ++found <= keep) {
+            lowest = revision < lowest ? revision : lowest;
+        } else if (named && revision > lowest) {
+            output_say(output, "kept %s: a newer file has an older revision", name);
+        } else if (named && remove_one(output, folder, name)) {
             (void)json_array_append_new(removed, cli_json_text(name));
             output_say(output,
                        strcmp(name, newest) > 0

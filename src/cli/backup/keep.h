@@ -17,7 +17,8 @@ bool backup_keep_is_name(const char *name, const char *cluster);
 
 /* Leave @keep backups with the cluster and generation of @own in @folder: the one named @newest,
  * and those that were made last before it. A file with a later date than @newest was named by a
- * wrong clock, or @newest was. In both cases that file is older, so it goes first.
+ * wrong clock, or @newest was, so it goes first. A file also stays if one of those that are left
+ * has a lower revision, because a node that was behind may have made that one.
  * Owns: the returned JSON array, which has the names of the removed files. */
 json_t *backup_keep_newest(const struct output *output, const char *folder,
                            const struct backup_file_head *own, const char *newest, unsigned keep);

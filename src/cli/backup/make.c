@@ -34,7 +34,8 @@ struct making {
     char nodes[NODES_MAX][64]; /* nodes to ask without @control, best first */
     unsigned node_count, node; /* @node is the index of the node being asked */
     uint8_t id[16];
-    bool local; /* no majority answers: the backup has what the node has */
+    bool local;  /* no majority answers: the backup has what the node has */
+    bool closed; /* a partition is still being restored, so the backup may lack its keys */
     struct progress *progress;
     struct staged file;
     int stream; /* the pipe that gets the backup, while @file is in memory; -1: none */
@@ -324,7 +325,10 @@ static void say_done(struct making *making, bool recorded)
                       "quadhsm: warning: no majority of the voters answers, so changes "
                       "that this node does not have are missing\n");
     }
-    removed = keep > 0
+    if (making->closed) {
+        cli_notice(making->cli, "a partition is still being restored: keep the earlier backups");
+    }
+    removed = keep > 0 && !making->local && !making->closed
                   ? backup_keep_newest(output, making->folder, &making->head, making->name, keep)
                   : json_array();
     output_json_only(
@@ -341,15 +345,9 @@ static int make(struct making *making)
 {
     int status = read_pages(making);
 
-    if (status == EXIT_DONE) {
-        status = outfile_new_sync(&making->file, &making->cli->output);
-    }
-    if (status == EXIT_DONE) {
-        status = check_file(making);
-    }
-    if (status == EXIT_DONE) {
-        status = commit_file(making);
-    }
+    status = status == EXIT_DONE ? outfile_new_sync(&making->file, &making->cli->output) : status;
+    status = status == EXIT_DONE ? check_file(making) : status;
+    status = status == EXIT_DONE ? commit_file(making) : status;
     progress_end(making->progress);
     making->progress = NULL;
     if (status == EXIT_DONE) {
@@ -359,18 +357,30 @@ static int make(struct making *making)
 }
 
 /* List the nodes to ask, starting with the node that answered. That node is the leader, if there is
- * one, and so has the newest records. */
-static int choose_nodes(struct making *making)
+ * one, and so has the newest records. Closed partitions are noted before the backup begins, because
+ * a restore may end meanwhile. With --control, reading the backup reports a node's failure. */
+static int survey_cluster(struct making *making)
 {
+    char detail[CONTROL_DETAIL_ROOM] = "";
+    Quadhsm__ClusterStatus empty = {0};
     const Quadhsm__ClusterState *state;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = cluster_state_get(making->cli, "the cluster's state", &response);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (making->control == NULL) {
+        int status = cluster_state_get(making->cli, "the cluster's state", &response);
+
+        if (status != EXIT_DONE) {
+            return status;
+        }
+    } else if (ask(making, 0, CLI_OP(cluster_status, &empty), &response, detail) != QH_OK ||
+               response->result_case != CLI_RESULT(CLUSTER)) {
+        return EXIT_DONE;
     }
     state = response->cluster;
-    for (size_t i = 0; i < 2 * state->n_nodes; i++) {
+    for (size_t i = 0; i < state->n_partitions; i++) {
+        making->closed = making->closed || state->partitions[i]->incomplete;
+    }
+    for (size_t i = 0; making->control == NULL && i < 2 * state->n_nodes; i++) {
         const Quadhsm__ClusterNode *node = state->nodes[i % state->n_nodes];
 
         if (node->self == (i < state->n_nodes) &&
@@ -443,9 +453,7 @@ int backup_make_run(struct cli *cli)
 
     cli->output.local = making.control != NULL;
     randombytes_buf(making.id, sizeof making.id);
-    if (status == EXIT_DONE && making.control == NULL) {
-        status = choose_nodes(&making);
-    }
+    status = status == EXIT_DONE ? survey_cluster(&making) : status;
     if (status == EXIT_DONE) {
         making.progress = progress_begin(&cli->output, true, "reading the backup");
         status = make(&making);
