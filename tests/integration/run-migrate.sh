@@ -174,5 +174,14 @@ if [ "${QH_SANITIZE:-no}" = no ]; then
     check "so is a copy that obeyed the state of its original" python3 -c 'import json, sys
 sys.exit(not any(item["label"] == "twin" and "restrictions" in item.get("why", "")
                  for item in json.load(open(sys.argv[1]))["copied"]))' "$work/migrated"
+    run from generate --type aes:256 --label guarded --extractable
+    for name in anna ben carl; do
+        run openssl genpkey -algorithm ed25519 -out "$work/$name.pem"
+        run openssl pkey -in "$work/$name.pem" -pubout -out "$work/$name.pub"
+        run officer user add "$name" --role so --key "$work/$name.pub"
+    done
+    run officer approval policy --need 2
+    moved
+    check "approvals are named as the reason that a key stays" grep -q "exports need approvals" "$work/migrated"
 fi
 finish

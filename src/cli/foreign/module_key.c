@@ -40,6 +40,10 @@ static enum qh_err refused(CK_RV rv, char *ret_why)
         (void)snprintf(ret_why, SOURCE_WHY_ROOM,
                        "the other token wraps no keys of this type, or only by a trusted key");
         return QH_ENOTWRAPPABLE;
+    case CKR_FUNCTION_REJECTED:
+        (void)snprintf(ret_why, SOURCE_WHY_ROOM,
+                       "rejected there: if exports need approvals, use `quadhsm key export`");
+        return QH_EMECHANISM;
     case CKR_HOST_MEMORY:
         return QH_ENOMEM;
     default:
