@@ -44,6 +44,9 @@ groups:
                 unless on (cluster, instance, member) quadhsm_finding{finding=~"down|silent|leaving|left_out"})
               or quadhsm_member_up
             ) and on (cluster, instance) quadhsm:judge)
+      # Nobody should start a node that a recovery has left out.
+      - record: quadhsm:member_wanted_up
+        expr: quadhsm:member_up unless on (cluster, member) quadhsm:finding{finding="left_out"}
       # How many links to the nodes of a region take three times as long as before.
       - record: quadhsm:slow_links
         expr: |
@@ -96,8 +99,8 @@ groups:
 
       - alert: QuadhsmRegionDown
         expr: |
-          max by (cluster, region) (quadhsm:member_up) == 0
-            and count by (cluster, region) (quadhsm:member_up) > 1
+          max by (cluster, region) (quadhsm:member_wanted_up) == 0
+            and count by (cluster, region) (quadhsm:member_wanted_up) > 1
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -106,9 +109,10 @@ groups:
 
       - alert: QuadhsmMemberDown
         expr: |
-          quadhsm:member_up == 0
+          quadhsm:member_wanted_up == 0
             unless on (cluster, region)
-              (max by (cluster, region) (quadhsm:member_up) == 0 and count by (cluster, region) (quadhsm:member_up) > 1)
+              (max by (cluster, region) (quadhsm:member_wanted_up) == 0
+                and count by (cluster, region) (quadhsm:member_wanted_up) > 1)
             unless on (cluster, member) quadhsm:finding{finding="disk_stalled"}
         for: 10s
         labels: {severity: warning}
@@ -166,7 +170,7 @@ groups:
       - alert: QuadhsmMemberNotReady
         expr: |
           quadhsm:finding{finding=~"stale|starting|stopping|joining|demoting|leaving|left_out"}
-            unless on (cluster, member) quadhsm:member_up == 0
+            unless on (cluster, member) quadhsm:member_wanted_up == 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -271,8 +275,9 @@ groups:
       # The other nodes report a locked node that Prometheus cannot read.
       - alert: QuadhsmNodeLocked
         expr: |
-          quadhsm_node_state{state="locked"} * on (cluster, instance) group_left (member) quadhsm:node == 1
-            or on (cluster, member) max by (cluster, member) (quadhsm:finding{finding="locked"})
+          (quadhsm_node_state{state="locked"} * on (cluster, instance) group_left (member) quadhsm:node == 1
+            or on (cluster, member) max by (cluster, member) (quadhsm:finding{finding="locked"}))
+            unless on (cluster, member) quadhsm:finding{finding="left_out"}
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -316,8 +321,15 @@ groups:
           summary: Writes to the disk of node {{ $labels.member }} take {{ $value | humanizeDuration }}
           action: Look for other programs that use the disk, and at the disk's health.
 
+      # The other nodes report a witness that Prometheus does not read. They must all agree, after allowing for their own error.
       - alert: QuadhsmClockWrong
-        expr: quadhsm_clock_error_seconds * on (cluster, instance) group_left (member) quadhsm:node != 0
+        expr: |
+          quadhsm_clock_error_seconds * on (cluster, instance) group_left (member) quadhsm:node != 0
+            or (
+              min by (cluster, member) (
+                abs(quadhsm_member_clock_difference_seconds - on (cluster, instance) group_left () quadhsm_clock_error_seconds)) > 5
+                and on (cluster, member) quadhsm:member_up{role="witness"} == 1
+                unless on (cluster, member) quadhsm:node)
         for: 30s
         labels: {severity: warning}
         annotations:

@@ -80,6 +80,15 @@ def slow(*instances):
             for one in NODES for other in NODES if one != other}
 
 
+def witness_clock(**seen):
+    """Each node has a difference to the witness, which is no target, and an error of its own."""
+    series = unread("o")
+    for instance, (difference, error) in seen.items():
+        series['quadhsm_member_clock_difference_seconds{instance="%s",member="omega"}' % instance] = str(difference)
+        series['quadhsm_clock_error_seconds{instance="%s"}' % instance] = str(error)
+    return series
+
+
 # What happened, the alert, and the series that differ. "10m" is when the alert must be there, unless said otherwise.
 FAULTS = [
     ("nothing", None, {}),
@@ -137,6 +146,9 @@ FAULTS = [
       'quadhsm_log_write_duration_seconds_bucket{instance="b",le="0.5"}': "0+10",
       'quadhsm_log_write_duration_seconds_bucket{instance="b",le="+Inf"}': "0+10"}, "12m"),
     ("a wrong clock", "ClockWrong", {'quadhsm_clock_error_seconds{instance="b"}': "-90"}),
+    ("a wrong clock at a witness", "ClockWrong", witness_clock(a=(-3599, 0), b=(-3599, 0))),
+    ("a wrong clock, to which the witness seems wrong", "ClockWrong", witness_clock(b=(-90, -90))),
+    ("a witness whose clock is near enough", None, witness_clock(a=(4, 0), b=(6, 0))),
     ("operations that fail", "OperationsFail",
      {'quadhsm_operations_total{instance="b",operation="sign",partition="apps",outcome="failed"}': "0+5"}, "12m"),
     ("too many requests", "Overloaded", {'quadhsm_workers_waiting_requests{instance="b"}': "5000"}),
@@ -258,6 +270,11 @@ PLACED = [
     ("a dead region with all replicas, while repair is on", "RegionDown",
      {**replicas(), **health("a", "degraded"), **finding("a", "down", "rho"), **finding("a", "down", "sigma"),
       **finding("a", "repair")}),
+    ("a replica that is left out, and runs locked", "MemberNotReady",
+     {**replicas("r", "s"), up("a", "s"): "0", **finding("a", "left_out", "sigma"), 'quadhsm_has_leader{instance="s"}': "0",
+      'quadhsm_node_state{instance="s",state="locked"}': "1"}),
+    ("a region that is left out", "MemberNotReady",
+     {**replicas(), **finding("a", "left_out", "rho"), **finding("a", "left_out", "sigma")}, "10m", False, 2),
     ("repair without a replica", "RepairImpossible", finding("a", "repair")),
     ("a leader that waits before it moves", None, finding("a", "preferred", "alpha"), "12m"),
     ("a leader that does not move", "LeaderNotPreferred", finding("a", "preferred", "alpha"), "17m"),
@@ -272,18 +289,18 @@ def in_cluster(name, all_series):
     return {series.replace("{", '{cluster="%s",' % name): values for series, values in all_series.items()}
 
 
-def case(what, all_series, time, alert, cluster):
+def case(what, all_series, time, alert, cluster, count=1):
     labels = '{alertname="Quadhsm%s"%s}' % (alert, ',cluster="%s"' % cluster if cluster else "")
     return {"name": what, "interval": STEP[time[-1]],
             "input_series": [{"series": series, "values": values + ("" if "x" in values else "x26")}
                              for series, values in all_series.items() if values is not GONE],
             "promql_expr_test": [{"expr": 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', "eval_time": time,
-                                  "exp_samples": [{"labels": labels, "value": 1}] if alert else []}]}
+                                  "exp_samples": [{"labels": labels, "value": count}] if alert else []}]}
 
 
-def beside_another(what, alert, changes, time="10m", released=False):
+def beside_another(what, alert, changes, time="10m", released=False, count=1):
     own = {series: values for series, values in {**HEALTHY, **changes}.items() if not (released and VERDICT.match(series))}
-    return case(what, {**in_cluster("one", own), **in_cluster("two", HEALTHY)}, time, alert, "one")
+    return case(what, {**in_cluster("one", own), **in_cluster("two", HEALTHY)}, time, alert, "one", count)
 
 
 def with_summary(test, rule, summary):
