@@ -9,6 +9,7 @@
 #include "node/member/witness_signature.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
+#include "node/control/left_out.h"
 #include "node/request/descriptor.h"
 #include "node/unlock/unlock.h"
 #include "wire/frame.h"
@@ -59,6 +60,11 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
         strcmp(node->name, ask->node) != 0) {
         *ret_detail = "the cluster has no such node";
         return QH_EPERM;
+    }
+    if (left_out_seems(request->node->control, ask->raft_id,
+                       atomic_load(&request->node->generation))) {
+        *ret_detail = "the cluster was recovered without this node";
+        return QH_EREFUSED;
     }
     if (!directory->unlock_by_member) {
         *ret_detail = "the owner does not allow it: quadhsm cluster unlock-policy --members allow";

@@ -128,8 +128,7 @@ static const char *what_to_do(const struct asking *asking, enum qh_err err)
     case QH_EREFUSED:
     case QH_EPERM:
         return "see `quadhsm cluster unlock-policy` and the logs of the other nodes, or unlock "
-               "this "
-               "node with shares: quadhsm node unlock --share FILE";
+               "this node with shares: quadhsm node unlock --share FILE";
     default:
         return "see the node's log";
     }

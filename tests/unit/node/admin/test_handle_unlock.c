@@ -403,6 +403,19 @@ START_TEST(a_removed_node_gets_nothing)
 }
 END_TEST
 
+START_TEST(a_node_that_a_recovery_has_left_out_gets_nothing)
+{
+    allow();
+    put_node(RAFT_ID, "beta", false);
+    note_node(RAFT_ID);
+    atomic_store(&fixture.node.generation, 2);
+    fixture.answering[RAFT_ID] = false;
+    ck_assert_int_eq(ask_key(RAFT_ID, node_key), QH_EREFUSED);
+    fixture.answering[RAFT_ID] = true; /* only a member of this generation is heard */
+    ck_assert_int_eq(ask_key(RAFT_ID, node_key), QH_OK);
+}
+END_TEST
+
 START_TEST(a_witness_gets_nothing)
 {
     allow();
@@ -439,6 +452,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_without_the_key_of_its_certificate_gets_nothing);
     tcase_add_test(tcase, an_earlier_node_of_the_same_name_gets_nothing);
     tcase_add_test(tcase, a_removed_node_gets_nothing);
+    tcase_add_test(tcase, a_node_that_a_recovery_has_left_out_gets_nothing);
     tcase_add_test(tcase, a_witness_gets_nothing);
     tcase_add_test(tcase, a_locked_member_has_nothing_to_give);
     suite_add_tcase(suite, tcase);
