@@ -148,6 +148,10 @@ run nodes_catch_up alpha beta
 run node_kill beta
 check "new shares name a node that has missed them" prints 'beta does not know the new shares' \
     eval "rm -r '$work/fresh' && make_shares '$work/fresh' --replace"
+check "also for programs" prints '"node": "beta"' \
+    eval "rm -r '$work/fresh' && make_shares '$work/fresh' --replace --json"
+check "and so does a denial" prints '"node": "beta"' officer cluster unlock-policy --members deny --json
+run officer cluster unlock-policy --members allow
 check "beta is removed from the cluster" officer node remove beta --yes
 log_forget beta
 run node_start beta

@@ -211,6 +211,7 @@ int cluster_run_unlock_shares(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
+    unreached_want_json(cli);
     result = state_json(state);
     (void)json_object_set_new(result, "folder", cli_json_text(folder));
     (void)output_result(&cli->output, result, "%s has %u shares, and any %u of them unlock a node",

@@ -154,13 +154,9 @@ void unreached_say(const struct cli *cli, const struct unreached *unreached)
 
 json_t *unreached_json(const struct unreached *unreached)
 {
-    json_t *list;
+    json_t *list = unreached->known ? json_array() : json_null();
 
-    if (!unreached->known) {
-        return json_null();
-    }
-    list = json_array();
-    for (unsigned i = 0; i < unreached->count; i++) {
+    for (unsigned i = 0; unreached->known && i < unreached->count; i++) {
         (void)json_array_append_new(
             list, json_pack("{s:o, s:o}", "node", cli_json_text(unreached->nodes[i]),
                             "until_unix_s", cli_json_nonzero(unreached->until_unix_s)));
@@ -170,12 +166,19 @@ json_t *unreached_json(const struct unreached *unreached)
 
 /* ---- for all commands ---- */
 
+static bool is_wanted; /* in the result, although the change may be no restriction */
+
+void unreached_want_json(const struct cli *cli)
+{
+    is_wanted = cli->output.json;
+}
+
 /* Returns false if the command has restricted nothing, or has named the nodes itself. */
 static bool ask_for_command(struct cli *cli, struct unreached *ret_unreached)
 {
     const char *const partitions[] = {options_maybe_text(&cli->options, "partition"), NULL};
 
-    if (cli->knows_unreached || cli->handle == NULL || !confirm_has_restricted()) {
+    if (cli->knows_unreached || cli->handle == NULL || !(is_wanted || confirm_has_restricted())) {
         return false;
     }
     unreached_ask(cli, partitions, ret_unreached);
@@ -248,6 +251,7 @@ static void warn(const struct cli *cli, struct quadhsm *handle, const char *dang
 
 void unreached_warn_of_unlock(const struct cli *cli)
 {
+    unreached_want_json(cli);
     warn(cli, cli->handle,
          "may unlock members as before: if a machine was stolen, stop such nodes");
 }

@@ -29,6 +29,7 @@ void unreached_fill(const Quadhsm__ClusterState *state, struct confirm_place pla
  * field "unreached" of its result, or after its last line. */
 void unreached_add_json(void *cli, json_t *result);
 void unreached_finish(struct cli *cli);
+void unreached_want_json(const struct cli *cli); /* add the field after another change, too */
 /* Name the nodes that are cut off or behind, before a question about a step that is final. */
 void unreached_warn(const struct cli *cli);
 /* Name the nodes that may still give the cluster's key, after a change that forbids it. */
