@@ -209,8 +209,8 @@ finds "a node that is down is a warning" 0 "WARNING +node +beta at ${beta%:*}"
 yaml=$work/old/client.yaml
 seeds "$alpha"
 finds "a revoked client" 1 'CRITICAL +node .*not enrolled'
-advises "the client was revoked"
-check_refused "every command says so" 1 'the client was revoked' "$quadhsm" cluster status --config "$yaml"
+advises "the client was revoked, or the node is behind or cut off"
+check_refused "every command says so" 1 'the client was revoked, or the nodes are behind' "$quadhsm" cluster status --config "$yaml"
 advises "this is client old, from $yaml"
 if $hosted; then
     mkdir "$work/jail"

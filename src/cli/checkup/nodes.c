@@ -123,8 +123,8 @@ static const char *advise(const struct survey_visit *visit, enum qh_err err)
     case QH_EPEER:
         return "make this address lead to the node that the cluster lists for it";
     case QH_ENOTENROLLED:
-        return "the client was revoked, or the node no longer knows this certificate; an "
-               "administrator can run `quadhsm client enroll`";
+        return "the client was revoked, or the node is behind or cut off; if `quadhsm cluster "
+               "status` shows it in step, an administrator can run `quadhsm client enroll`";
     case QH_ELOCKED:
         return "run `quadhsm node unlock` on that node";
     case QH_ESYSTEM:

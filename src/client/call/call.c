@@ -404,9 +404,9 @@ static void explain(const struct call *call)
         error_set_detail("%s", call->report.notes); /* from the nodes that refused the ticket */
         return;
     case QH_ENOTENROLLED: /* the authority has signed it, so it was enrolled once */
-        error_set_detail(
-            "the client was revoked, or the nodes no longer know this certificate (%s)",
-            call->report.text);
+        error_set_detail("the client was revoked, or the nodes are behind or no longer know this "
+                         "certificate (%s)",
+                         call->report.text);
         return;
     default:
         break;
