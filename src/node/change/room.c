@@ -38,7 +38,9 @@ static bool is_always_allowed(const Quadhsm__Request *message)
         bool is_stop = type == CKA_QUADHSM_STATE || type == CKA_QUADHSM_DISABLED;
 
         stops = stops || is_stop;
-        is_set = is_stop || type == CKA_QUADHSM_TAGS; /* KMIP's Revoke keeps its reason there */
+        /* KMIP's Revoke is conditional, keeps its reason in a tag, and may drop a date. */
+        is_set = is_stop || type == CKA_QUADHSM_IF_REVISION || type == CKA_QUADHSM_TAGS ||
+                 type == CKA_END_DATE;
     }
     return (is_set && stops) || message->op_case == QUADHSM__REQUEST__OP_DESTROY ||
            message->op_case == QUADHSM__REQUEST__OP_ZEROIZE ||

@@ -256,11 +256,17 @@ END_TEST
 START_TEST(a_full_store_lets_a_version_be_stopped_and_removed)
 {
     struct template revoke = {0};
+    struct store_record record;
+    struct record_key key;
 
     naming_generate("data", false);
     ck_assert_uint_eq(naming_rotate("data"), 2);
+    key = record_key_object(fixture_partition(3)->id, KEY(1).base);
     naming_fill_store();
     with_text(&revoke, CKA_QUADHSM_TAGS, "");
+    with_text(&revoke, CKA_END_DATE, "20990101");
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    with_ulong(&revoke, CKA_QUADHSM_IF_REVISION, record.mod_revision);
     ck_assert_int_eq(naming_set(KEY(1), &revoke), QH_ELIMIT);
     with_ulong(&revoke, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED);
     ck_assert_int_eq(naming_set(KEY(1), &revoke), QH_OK);
