@@ -18,8 +18,10 @@
 #include "wire/kept.h"
 
 #define LIST_MAX 200u            /* in one answer */
+#define LIST_SIZE_MAX 262144u    /* bytes of items per answer; the last item may exceed it */
 #define VISITS_MAX 2000u         /* records examined for one answer */
 #define RESTORE_SIZE_MAX 110000u /* bytes of values per change; the last value may exceed it */
+#define DESCRIBED_MAX 58000u /* bytes of labels and ids per change, whose answer is one record */
 
 /* ---- list; control thread, inside view_enter() ---- */
 
@@ -29,6 +31,7 @@ struct listing {
     const struct directory_partition *partition; /* NULL: deleted partitions are listed */
     Quadhsm__KeptInfoList *list;
     unsigned visits;
+    size_t size;            /* of the listed objects, as they are sent */
     struct record_key last; /* the last record examined */
     bool more;
     enum qh_err err;
@@ -98,6 +101,7 @@ static void add_object(struct listing *listing, const struct record_trash *trash
     if (listing->err == QH_OK && named_part(object) != KEY_NAME_PARTS) {
         listing->err = add_other_id(&context, trash->object, record->value, info);
     }
+    listing->size += listing->err == QH_OK ? protobuf_c_message_get_packed_size(&info->base) : 0;
 }
 
 static bool visit_trash(void *data, const struct store_record *record)
@@ -105,7 +109,8 @@ static bool visit_trash(void *data, const struct store_record *record)
     struct listing *listing = data;
     struct record_trash trash;
 
-    if (listing->visits == VISITS_MAX || listing->list->n_kept == LIST_MAX) {
+    if (listing->visits == VISITS_MAX || listing->list->n_kept == LIST_MAX ||
+        listing->size >= LIST_SIZE_MAX) {
         listing->more = true;
         return false;
     }
@@ -176,6 +181,7 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     struct store_record record;
     Quadhsm__KeptInfoList *answer;
     struct bring_back *back; /* NULL unless objects are restored */
+    size_t described;        /* bytes that the labels and ids so far take in the answer */
     bool stops;              /* The next item is left to a request of its own. */
 };
 
@@ -221,6 +227,8 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
         *restoring->ret_detail = "its record is damaged: purge it, and restore it from a backup";
         return err;
     }
+    restoring->described +=
+        object_bytes(object, CKA_LABEL).size + object_bytes(object, CKA_ID).size;
     err = bring_back_object(restoring->back, object, restoring->record.value, &result);
     /* The caller learns which key it is, because only the first item of a request is refused. */
     if (err == QH_OK && result.was_there && !may_drop(restoring, object, result.id)) {
@@ -302,7 +310,7 @@ static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *i
 
 /* The answer describes the item as the list does, and the audit event takes its names from there.
  */
-static QH_RESULT answer_item(const struct restoring *restoring, const Quadhsm__KeptItem *item)
+static QH_RESULT answer_item(struct restoring *restoring, const Quadhsm__KeptItem *item)
 {
     const struct request *request = restoring->request;
     Quadhsm__KeptInfoList *answer = restoring->answer;
@@ -318,6 +326,7 @@ static QH_RESULT answer_item(const struct restoring *restoring, const Quadhsm__K
             return QH_ENOTFOUND;
         }
         add_object(&listing, &trash, &restoring->record);
+        restoring->described += listing.size;
         return listing.err;
     }
     add_partition(&listing, &trash, &restoring->record);
@@ -343,8 +352,10 @@ static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptIt
             "it cannot be restored: the period for which it was kept may be over";
         return QH_ENOTFOUND;
     }
-    if (restoring->back != NULL) {
-        return restore_object(restoring, item);
+    restoring->stops = restoring->answer->n_kept > 0 &&
+                       restoring->described + restoring->record.value.size > DESCRIBED_MAX;
+    if (restoring->stops || restoring->back != NULL) {
+        return restoring->stops ? QH_OK : restore_object(restoring, item);
     }
     if (message->kept_restore->discard) {
         forget(restoring);

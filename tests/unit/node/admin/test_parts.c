@@ -277,6 +277,68 @@ START_TEST(a_full_store_lets_a_version_be_stopped_and_removed)
 }
 END_TEST
 
+static void destroy_keys_with_long_ids(uint8_t count)
+{
+    static const uint8_t long_id[30000];
+    struct template more = {0};
+
+    with(&more, CKA_ID, span(long_id, sizeof long_id));
+    for (uint8_t i = 0; i < count; i++) {
+        ck_assert_int_eq(naming_import(NULL, 0, i, &more), QH_OK);
+        ck_assert_int_eq(naming_destroy(naming_labelled("plain")), QH_OK);
+    }
+}
+
+static const Quadhsm__KeptInfoList *list_trash(struct bytes after)
+{
+    Quadhsm__Request *message = fixture_message(3);
+
+    message->op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
+    message->kept_list = wire_message_new(&quadhsm__kept_list__descriptor);
+    message->kept_list->after = wire_bytes(after);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_PO, dispatch_handle), QH_OK);
+    return fixture.answer->kept;
+}
+
+START_TEST(a_page_of_the_trash_ends_by_size)
+{
+    const Quadhsm__KeptInfoList *page;
+
+    destroy_keys_with_long_ids(12);
+    page = list_trash((struct bytes){NULL, 0});
+    ck_assert_uint_eq(page->n_kept, 9);
+    page = list_trash(wire_span(page->next));
+    ck_assert_uint_eq(page->n_kept, 3);
+    ck_assert_uint_eq(page->next.len, 0);
+}
+END_TEST
+
+START_TEST(a_restore_or_purge_takes_only_the_items_that_its_answer_holds)
+{
+    const Quadhsm__KeptInfoList *page;
+    Quadhsm__KeptRestore *restore = wire_message_new(&quadhsm__kept_restore__descriptor);
+    Quadhsm__Request *message;
+
+    destroy_keys_with_long_ids(3);
+    page = list_trash((struct bytes){NULL, 0});
+    restore->discard = _i == 1;
+    restore->items = wire_zalloc(page->n_kept * sizeof(Quadhsm__KeptItem *));
+    for (size_t i = 0; i < page->n_kept; i++) {
+        Quadhsm__KeptItem *item = wire_message_new(&quadhsm__kept_item__descriptor);
+
+        item->id = wire_bytes(wire_span(page->kept[i]->object));
+        item->until_unix_s = page->kept[i]->until_unix_s;
+        restore->items[restore->n_items++] = item;
+    }
+    message = fixture_message(3);
+    message->op_case = QUADHSM__REQUEST__OP_KEPT_RESTORE;
+    message->kept_restore = restore;
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_PO, dispatch_handle), QH_OK);
+    ck_assert_uint_eq(fixture.answer->kept->n_kept, 1);
+    ck_assert_uint_eq(naming_trash_count(), 2);
+}
+END_TEST
+
 START_TEST(a_name_object_is_removed_only_after_all_parts)
 {
     enum qh_err (*end)(struct naming_id id) = _i == 0 ? naming_destroy : naming_zeroize;
@@ -511,6 +573,8 @@ TEST_MAIN()
     tcase_add_test(test, zeroizing_a_marked_key_in_the_trash_needs_officers);
     tcase_add_test(test, an_unmarked_version_does_not_take_over_from_a_marked_one);
     tcase_add_test(test, a_full_store_lets_a_version_be_stopped_and_removed);
+    tcase_add_test(test, a_page_of_the_trash_ends_by_size);
+    tcase_add_loop_test(test, a_restore_or_purge_takes_only_the_items_that_its_answer_holds, 0, 2);
     tcase_add_loop_test(test, a_stored_answer_has_no_value_but_a_repeated_one_has, 0,
                         READABLE_KINDS);
     tcase_add_test(test, a_repeated_answer_lacks_the_value_of_a_zeroized_key);
