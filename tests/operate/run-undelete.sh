@@ -86,6 +86,13 @@ run key destroy many-8 --yes
 check "so a destroyed key is still kept" prints "^many-8 " as_po key deleted
 check_refused "and one person does not purge it" 1 "must approve" \
     "$quadhsm" key purge many-8 --partition old --pin-file "$pins/po" --yes
+run key generate --type aes:256 --name turned --hmac on
+for _ in $(seq 9); do
+    run key rotate turned
+done
+run key destroy turned --yes
+check_refused "the purge of a name with 21 objects says what it asks for" 1 "covers the whole trash" \
+    "$quadhsm" key purge turned --partition old --pin-file "$pins/po" --yes
 
 run officer approval policy --for restore
 check "without the kind delete the period can be short" officer backup keep 1s

@@ -129,6 +129,11 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
         *ret_done = 0;
         return EXIT_DONE;
     }
+    if (err == QH_EAPPROVAL && restore.n_items == BATCH_MAX &&
+        !options_flag(&asking->cli->options, "all")) {
+        cli_notice(asking->cli, "this approval covers the whole trash of the partition: to avoid "
+                                "that, give single objects from `quadhsm key deleted`");
+    }
     /* An older node advises to purge one item, but the argument may stand for more. */
     if (err == QH_EEXIST && strstr(quadhsm_error_detail(), "`quadhsm key purge`") != NULL) {
         return output_fail(&asking->cli->output, err,
