@@ -24,19 +24,12 @@ static void check_endpoint(const struct config_value *value)
     }
 }
 
-static void keep_path(const struct config_value *root)
+static void note_origin(const struct config_value *root)
 {
     struct client_config *config = root->field;
 
     config->path = config_format(root, "%s", root->file->problems.path);
-}
-
-static void note_timeout(const struct config_value *value)
-{
-    struct client_config *config =
-        (void *)((char *)value->field - offsetof(struct client_config, timeout_ms));
-
-    config->timeout_given = true;
+    config->timeout_given = config_has(root, "timeout_ms");
 }
 
 /* The field stays 0 for no deadline. */
@@ -67,8 +60,7 @@ static const struct config_key client_keys[] = {
     {"region", value_name, FIELD(region), .example = "east"},
     {"cache", value_path, FIELD(cache), .example = "/var/cache/quadhsm/endpoints"},
     {"source", value_ip, FIELD(source), .example = "10.0.0.9"},
-    {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000",
-     .check = note_timeout},
+    {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000"},
     {"deadline_ms", value_deadline, FIELD(deadline_ms), .min = 50, .max = 600000, .example = "200"},
     {"spread", value_bool, FIELD(spread), .preset = "false"},
     {"user", value_name, FIELD(user_name), .example = "shop"},
@@ -76,7 +68,7 @@ static const struct config_key client_keys[] = {
     {0},
 };
 
-const struct config_key client_config_root = {.keys = client_keys, .check = keep_path};
+const struct config_key client_config_root = {.keys = client_keys, .check = note_origin};
 
 QH_RESULT client_config_parse(const char *path, struct bytes text,
                               struct client_config **ret_config, char **ret_error)
@@ -145,13 +137,11 @@ QH_RESULT client_config_load(const char *path, struct client_config **ret_config
 {
     const char *from_environment = system_variable("QUADHSM_CONFIG");
 
-    if (path != NULL) {
-        return load_file(path, ret_config, ret_error);
+    if (path == NULL && from_environment != NULL && from_environment[0] != '\0') {
+        path = from_environment;
     }
-    if (from_environment != NULL && from_environment[0] != '\0') {
-        return load_file(from_environment, ret_config, ret_error);
-    }
-    return load_place(ret_config, ret_error);
+    return path != NULL ? load_file(path, ret_config, ret_error)
+                        : load_place(ret_config, ret_error);
 }
 
 void client_config_free(struct client_config *config)

@@ -435,16 +435,8 @@ QH_RESULT node_config_load(const char *path, struct node_config **ret_config, ch
 
 void node_config_free(struct node_config *config)
 {
-    if (config == NULL) {
-        return;
+    if (config != NULL) {
+        free(config->path);
     }
-    free(config->path);
-    free(config->data);
-    free(config->state);
-    free(config->control);
-    free(config->unlock_file);
-    free(config->audit_file);
-    free(config->join_founding);
-    free(config->join_secret);
-    free(config);
+    value_free(&node_config_root, config);
 }

@@ -202,10 +202,9 @@ void value_home_path(const struct config_value *value)
     int length = folder_length(value->file);
 
     if (strncmp(value->text, "~/", 2) == 0 && home != NULL) {
-        char *path = config_format(value, "%s/%s", home, value->text + 2);
+        MEMORY_SCOPED char *path = config_format(value, "%s/%s", home, value->text + 2);
 
         store_string(value, path != NULL ? value_resolve(value, path) : NULL);
-        free(path);
     } else if (strcmp(value->text, ".") == 0 && length > 1) {
         store_string(value, config_format(value, "%.*s", length - 1, value->file->problems.path));
     } else {
@@ -216,8 +215,10 @@ void value_home_path(const struct config_value *value)
 /* The unused entries of a list are zero. */
 static void free_strings(const struct config_key *key, char *field)
 {
-    if (key->read == value_text || key->read == value_absolute_path || key->read == value_path ||
-        key->read == value_home_path) {
+    void (*type)(const struct config_value *) = key->inner != NULL ? key->inner : key->read;
+
+    if (type == value_text || type == value_absolute_path || type == value_path ||
+        type == value_home_path) {
         free(*(char **)(void *)field);
     }
     for (const struct config_key *inner = key->keys; inner != NULL && inner->name != NULL;
