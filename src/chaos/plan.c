@@ -25,7 +25,7 @@ static void read_user_key(const struct config_value *value)
     } else if (strncmp(value->text, "pkcs11:", 7) == 0) {
         value_text(value);
     } else {
-        value_home_path(value);
+        value->key->inner(value);
     }
 }
 
@@ -35,7 +35,7 @@ static void read_user_module(const struct config_value *value)
     if (strchr(value->text, '/') == NULL) {
         value_text(value);
     } else {
-        value_home_path(value);
+        value->key->inner(value);
     }
 }
 
@@ -51,7 +51,7 @@ static void read_program(const struct config_value *value)
         config_refuse(value, "cannot be run by ssh; write a path without blanks and quotes");
         return;
     }
-    value_text(value);
+    value->key->inner(value);
 }
 
 /* Read "user@host" or "host". It must not begin with '-', because ssh would take it for an option.
@@ -72,13 +72,13 @@ static void read_login(const struct config_value *value)
 
 /* ---- hosts ---- */
 
-/* The file is on the node's host, so its path must be absolute for a remote node. */
-static void read_node_path(const struct config_value *value)
+/* The file is on the host of a node or client, so its path must be absolute for a remote one. */
+static void read_host_path(const struct config_value *value)
 {
     if (config_has(value->section, "ssh")) {
         value_absolute_path(value);
     } else {
-        value_path(value);
+        value->key->inner(value);
     }
 }
 
@@ -88,7 +88,7 @@ static void read_unit(const struct config_value *value)
         config_refuse(value, "is not a unit of systemd");
         return;
     }
-    value_text(value);
+    value->key->inner(value);
 }
 
 static void check_start(const struct config_value *section)
@@ -259,16 +259,6 @@ static void check_random(const struct config_value *section)
 
 /* ---- the workload ---- */
 
-/* The files are on the client's host, so their paths must be absolute for a remote client. */
-static void read_client_path(const struct config_value *value)
-{
-    if (config_has(value->section, "ssh")) {
-        value_absolute_path(value);
-    } else {
-        value_home_path(value);
-    }
-}
-
 static void check_gateway(const struct config_value *section)
 {
     bool kmip = config_has(section, "kmip"), transit = config_has(section, "transit");
@@ -339,6 +329,7 @@ static void check_plan(const struct config_value *root)
 #define FAULT(member) CONFIG_FIELD(struct fault, member)
 #define RANDOM(member) CONFIG_FIELD(struct plan_random, member)
 #define CLIENT(member) CONFIG_FIELD(struct plan_client, member)
+#define CLIENT_PATH(member) read_host_path, CLIENT(member), .inner = value_home_path
 #define WORKLOAD(member) CONFIG_FIELD(struct plan_workload, member)
 #define PLAN(member) CONFIG_FIELD(struct plan, member)
 
@@ -347,7 +338,7 @@ static const struct config_key ssh_keys[] = {
     {"identity", value_home_path, SSH(identity), .example = "~/.ssh/id_ed25519"},
     {"config", value_home_path, SSH(config), .example = "ssh_config"},
     {"sudo", value_bool, SSH(sudo), .preset = "false"},
-    {"program", read_program, SSH(program), .preset = "quadhsm-chaos"},
+    {"program", read_program, SSH(program), .inner = value_text, .preset = "quadhsm-chaos"},
     {0},
 };
 
@@ -355,8 +346,9 @@ static const struct config_key host_keys[] = {
     {"node", value_name, HOST(node), .required = true, .example = "alpha"},
     {"region", value_name, HOST(region), .required = true, .example = "east"},
     {"ssh", read_login, HOST(ssh), .example = "root@10.0.0.1"},
-    {"config", read_node_path, HOST(config), .preset = "/etc/quadhsm/node.yaml"},
-    {"unit", read_unit, HOST(unit), .example = NODE_UNIT},
+    {"config", read_host_path, HOST(config), .inner = value_path,
+     .preset = "/etc/quadhsm/node.yaml"},
+    {"unit", read_unit, HOST(unit), .inner = value_text, .example = NODE_UNIT},
     /* The array has one more element than the list, for the final NULL. */
     {"start", value_text, HOST(start[0]), .entries_max = TASK_WORDS_MAX,
      .count_offset = offsetof(struct plan_host, start_count),
@@ -399,19 +391,17 @@ static const struct config_key random_keys[] = {
 static const struct config_key client_keys[] = {
     {"name", value_client_name, CLIENT(name), .required = true, .example = "www1"},
     {"ssh", read_login, CLIENT(ssh), .example = "root@10.0.1.1"},
-    {"config", read_client_path, CLIENT(config), .required = true,
-     .example = "/etc/load/client.yaml"},
-    {"module", read_client_path, CLIENT(module), .example = "/usr/lib/libquadhsm-pkcs11.so"},
-    {"pin_file", read_client_path, CLIENT(pin_file), .required = true,
-     .example = "/etc/load/co.pin"},
-    {"po_pin_file", read_client_path, CLIENT(po_pin_file), .example = "/etc/load/po.pin"},
-    {"cu_pin_file", read_client_path, CLIENT(cu_pin_file), .example = "/etc/load/cu.pin"},
+    {"config", CLIENT_PATH(config), .required = true, .example = "/etc/load/client.yaml"},
+    {"module", CLIENT_PATH(module), .example = "/usr/lib/libquadhsm-pkcs11.so"},
+    {"pin_file", CLIENT_PATH(pin_file), .required = true, .example = "/etc/load/co.pin"},
+    {"po_pin_file", CLIENT_PATH(po_pin_file), .example = "/etc/load/po.pin"},
+    {"cu_pin_file", CLIENT_PATH(cu_pin_file), .example = "/etc/load/cu.pin"},
     {"kmip", value_text, CLIENT(kmip), .example = "gw1.example:5696,gw2.example:5696"},
     {"transit", value_text, CLIENT(transit), .example = "gw1.example:8200,gw2.example:8200"},
-    {"tls_ca", read_client_path, CLIENT(tls_ca), .example = "/etc/load/web.crt"},
-    {"tls_certificate", read_client_path, CLIENT(tls_certificate), .example = "/etc/load/kmip.crt"},
-    {"tls_key", read_client_path, CLIENT(tls_key), .example = "/etc/load/kmip.key"},
-    {"token_file", read_client_path, CLIENT(token_file), .example = "/etc/load/load.token"},
+    {"tls_ca", CLIENT_PATH(tls_ca), .example = "/etc/load/web.crt"},
+    {"tls_certificate", CLIENT_PATH(tls_certificate), .example = "/etc/load/kmip.crt"},
+    {"tls_key", CLIENT_PATH(tls_key), .example = "/etc/load/kmip.key"},
+    {"token_file", CLIENT_PATH(token_file), .example = "/etc/load/load.token"},
     {"processes", value_number, CLIENT(processes), .min = 1, .max = RUN_PROCESSES_MAX,
      .preset = "2"},
     {"threads", value_number, CLIENT(threads), .min = 1, .max = RUN_THREADS_MAX, .preset = "4"},
@@ -435,8 +425,8 @@ static const struct config_key plan_keys[] = {
     {"client", value_home_path, PLAN(client), .example = "admin/client.yaml"},
     {"password_file", value_home_path, PLAN(password_file), .example = "so.password"},
     {"user", value_text, PLAN(user), .example = "anna"},
-    {"user_key", read_user_key, PLAN(user_key), .example = "anna.pem"},
-    {"user_module", read_user_module, PLAN(user_module),
+    {"user_key", read_user_key, PLAN(user_key), .inner = value_home_path, .example = "anna.pem"},
+    {"user_module", read_user_module, PLAN(user_module), .inner = value_home_path,
      .example = "/usr/lib/softhsm/libsofthsm2.so"},
     {"recovery_file", value_absolute_path, PLAN(recovery_file), .example = "/root/recovery.txt"},
     {"log", value_home_path, PLAN(log), .example = "faults.jsonl"},
@@ -479,48 +469,9 @@ QH_RESULT plan_load(const char *path, struct plan **ret_plan, char **ret_error)
                : err;
 }
 
-void plan_workload_close(struct plan_workload *workload)
-{
-    for (unsigned i = 0; i < workload->client_count; i++) {
-        free(workload->clients[i].config);
-        free(workload->clients[i].module);
-        free(workload->clients[i].pin_file);
-        free(workload->clients[i].po_pin_file);
-        free(workload->clients[i].cu_pin_file);
-        free(workload->clients[i].kmip);
-        free(workload->clients[i].transit);
-        free(workload->clients[i].tls_ca);
-        free(workload->clients[i].tls_certificate);
-        free(workload->clients[i].tls_key);
-        free(workload->clients[i].token_file);
-    }
-    free(workload->partition);
-}
-
 void plan_free(struct plan *plan)
 {
-    if (plan == NULL) {
-        return;
-    }
-    for (unsigned i = 0; i < plan->host_count; i++) {
-        free(plan->hosts[i].config);
-        free(plan->hosts[i].unit);
-        for (unsigned k = 0; k < TASK_WORDS_MAX; k++) {
-            free(plan->hosts[i].start[k]);
-        }
-    }
-    plan_workload_close(&plan->workload);
-    free(plan->ssh.identity);
-    free(plan->ssh.config);
-    free(plan->ssh.program);
-    free(plan->client);
-    free(plan->password_file);
-    free(plan->user);
-    free(plan->user_key);
-    free(plan->user_module);
-    free(plan->recovery_file);
-    free(plan->log);
-    free(plan);
+    value_free(&plan_root, plan);
 }
 
 /* ---- random rounds ---- */

@@ -92,8 +92,6 @@ extern const struct config_key plan_root;
  * on success. Owns: plan_free(). */
 QH_RESULT plan_load(const char *path, struct plan **ret_plan, char **ret_error);
 void plan_free(struct plan *plan); /* NULL is allowed */
-/* Free the strings of a workload. plan_free() does this for the workload of a plan. */
-void plan_workload_close(struct plan_workload *workload);
 
 /* Like plan_load(), but parse @text. @path appears in messages, and relative paths are resolved
  * from its folder. */

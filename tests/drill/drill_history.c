@@ -59,6 +59,11 @@ void drill_history_fault_end(struct drill *drill)
 void drill_history_close(struct drill *drill)
 {
     workload_free(drill->history.workload);
-    plan_workload_close(&drill->history.plan);
+    for (unsigned i = 0; i < drill->history.plan.client_count; i++) {
+        free(drill->history.plan.clients[i].config);
+        free(drill->history.plan.clients[i].pin_file);
+        free(drill->history.plan.clients[i].module);
+    }
+    free(drill->history.plan.partition);
     free(drill->history.folder);
 }
