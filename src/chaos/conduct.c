@@ -22,14 +22,14 @@
 
 /* ---- hosts ---- */
 
-/* Open a contact to each host that @hit marks. Owns: close_all(). */
-static unsigned open_all(const struct plan *plan, const bool hit[NODES_MAX],
-                         const struct task *task, struct contact *contacts)
+/* Open a contact to each host that @hit marks, or to all if it is NULL. Owns: close_all(). */
+static unsigned open_all(const struct plan *plan, const bool *hit, const struct task *task,
+                         struct contact *contacts)
 {
     unsigned count = 0;
 
     for (unsigned i = 0; i < plan->host_count; i++) {
-        if (hit[i]) {
+        if (hit == NULL || hit[i]) {
             contact_open(plan, &plan->hosts[i], task, &contacts[count++]);
         }
     }
@@ -184,11 +184,9 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
     const struct task look = {.action = TASK_LOOK};
     const char *to = task->fault.to;
     struct contact contacts[NODES_MAX];
-    bool all[NODES_MAX];
     bool good;
 
-    find_hosts(plan, "all", all);
-    (void)open_all(plan, all, &look, contacts);
+    (void)open_all(plan, NULL, &look, contacts);
     good = contact_wait(contacts, plan->host_count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
     good = !print_failures(contacts, plan->host_count) && good &&
            networks_differ(contacts, plan->host_count);
@@ -527,11 +525,9 @@ bool conduct_check(const struct plan *plan)
     struct contact contacts[NODES_MAX];
     char why[JUDGE_WHY_ROOM];
     struct judge_state state;
-    bool hit[NODES_MAX];
-    bool good;
+    bool good = judge_ask(plan, &state, why) == QH_OK;
     unsigned count;
 
-    good = judge_ask(plan, &state, why) == QH_OK;
     (void)printf("%s, %s: %s\n", plan->cluster,
                  plan->test ? "marked as a test cluster" : "not marked as a test cluster",
                  good ? state.verdict : why);
@@ -540,8 +536,7 @@ bool conduct_check(const struct plan *plan)
                      state.cluster);
         good = false;
     }
-    find_hosts(plan, "all", hit);
-    count = open_all(plan, hit, &task, contacts);
+    count = open_all(plan, NULL, &task, contacts);
     (void)contact_wait(contacts, count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
     for (unsigned i = 0; i < count; i++) {
         print_look(&contacts[i]);

@@ -76,10 +76,7 @@ QH_RESULT disk_fill(struct site *site)
     int fd = open(name_filler(site, path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     enum qh_err err = fd >= 0 && fill(fd) ? QH_OK : site_fail_errno(site, path);
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return err;
+    return fd >= 0 ? file_close_after(fd, err) : err;
 }
 
 /* This also restarts a node that exited because of the full disk. */
@@ -131,10 +128,7 @@ static QH_RESULT write_setting(struct site *site, const char *group, const char 
     (void)snprintf(path, sizeof(path), "%s/%s", group, name);
     fd = open(path, O_WRONLY | O_CLOEXEC);
     err = fd >= 0 && dprintf(fd, "%s", text) >= 0 ? QH_OK : site_fail_errno(site, path);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return err;
+    return fd >= 0 ? file_close_after(fd, err) : err;
 }
 
 /* Find the whole disk, because I/O limits do not apply to partitions. */

@@ -6,16 +6,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "base/os/ssh.h"
 
 #define ALIVE_S 5u
 
 void program_beside(const char *other, const char *name, char ret_path[PATH_MAX])
 {
-    const char *slash = strrchr(other, '/');
-
-    (void)snprintf(ret_path, PATH_MAX, "%.*s%s", slash != NULL ? (int)(slash + 1 - other) : 0,
-                   other, name);
+    (void)snprintf(ret_path, PATH_MAX, "%.*s%s", (int)file_name_offset(other), other, name);
 }
 
 const char *program_find(const char *name, char room[PATH_MAX])

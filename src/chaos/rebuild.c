@@ -191,14 +191,13 @@ static bool start_again(const struct plan *plan, const struct fault *fault,
 {
     const unsigned count = plan->host_count;
     struct judge_state state;
-    bool good = true;
+    bool good;
 
     contact_tell(contacts + 1, count - 1, AGENT_GO);
-    for (unsigned i = 1; good && i < count; i++) {
-        good = await(contacts, count, &contacts[i], CONTACT_BEGUN);
-    }
-    if (!good) {
-        return false;
+    for (unsigned i = 1; i < count; i++) {
+        if (!await(contacts, count, &contacts[i], CONTACT_BEGUN)) {
+            return false;
+        }
     }
     send_line(contacts, fault->kind == FAULT_RESTORE ? plan->recovery_file : "-");
     good = await(contacts, count, contacts, CONTACT_ENDED) &&

@@ -116,10 +116,7 @@ QH_RESULT site_enter_network(struct site *site)
     site->own_network = site->in_network && here.st_ino != there.st_ino;
     err = site->in_network ? QH_OK
                            : site_fail(site, "%s: %s: run this as root", path, strerror(errno));
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return err;
+    return fd >= 0 ? file_close_after(fd, err) : err;
 }
 
 void site_network(struct site *site, char ret_network[SITE_NETWORK_ROOM])
