@@ -89,27 +89,26 @@ static json_t *ask(struct access *access, struct line_call *call, const char *be
     struct transit *transit = transit_of(access);
     char request[REQUEST_ROOM], name[ACCESS_TEXT_ROOM];
     struct reply reply = {0};
-    json_t *answer = NULL, *data = NULL;
-    int length;
+    json_auto_t *answer = NULL;
+    int length = snprintf(request, sizeof request,
+                          "%s /v1/transit/%s%s%s HTTP/1.1\r\nHost: gateway\r\nX-Vault-Token: %s\r\n"
+                          "Content-Length: %zu\r\n\r\n%s",
+                          body[0] != '\0' ? "POST" : "GET", before,
+                          tag_is_none(key) ? "" : access_write(ACCESS_NAME, key, name), after,
+                          (const char *)secret_view(transit->token), strlen(body), body);
 
-    length = snprintf(request, sizeof request,
-                      "%s /v1/transit/%s%s%s HTTP/1.1\r\nHost: gateway\r\nX-Vault-Token: %s\r\n"
-                      "Content-Length: %zu\r\n\r\n%s",
-                      body[0] != '\0' ? "POST" : "GET", before,
-                      tag_is_none(key) ? "" : access_write(ACCESS_NAME, key, name), after,
-                      (const char *)secret_view(transit->token), strlen(body), body);
     if (remote_send(&transit->remote, call, request, (size_t)length)) {
         answer = receive(transit, &reply);
     }
     sodium_memzero(request, sizeof request);
     if (answer != NULL && reply.status == 200 && json_is_object(json_object_get(answer, "data"))) {
         call->outcome = LINE_OK;
-        data = json_incref(json_object_get(answer, "data"));
-    } else if (answer != NULL) {
+        return json_incref(json_object_get(answer, "data"));
+    }
+    if (answer != NULL) {
         note_error(transit, call, reply.status, json_object_get(answer, "errors"));
     }
-    json_decref(answer);
-    return data;
+    return NULL;
 }
 
 /* ---- keys ---- */
@@ -204,15 +203,14 @@ static void transit_list(struct access *access, struct line_call *call,
                        call->outcome != LINE_REFUSED;
          i++) {
         struct tag key;
-        json_t *data = is_of_process(access, json_array_get(names, i), &key)
-                           ? ask(access, call, "keys/", key, "", "")
-                           : NULL;
+        json_auto_t *data = is_of_process(access, json_array_get(names, i), &key)
+                                ? ask(access, call, "keys/", key, "", "")
+                                : NULL;
 
         if (data != NULL) {
             ret_objects[call->found_count].id = NULL;
             call->found[call->found_count++] = (struct line_pair){key, value_of(key, data)};
         }
-        json_decref(data);
     }
     access_end_list(access, call, ret_objects);
     remote_return(&transit_of(access)->remote);
@@ -257,7 +255,7 @@ static json_t *ask_about_value(struct access *access, struct line_call *call, co
 static void transit_rotate(struct access *access, struct line_call *call,
                            struct access_proof *ret_proof)
 {
-    json_t *answer = ask(access, call, "keys/", call->key, "/rotate", "{}");
+    json_auto_t *answer = ask(access, call, "keys/", call->key, "/rotate", "{}");
     const char *text;
 
     if (answer != NULL) {
@@ -270,7 +268,6 @@ static void transit_rotate(struct access *access, struct line_call *call,
     } else if (call->outcome != LINE_ABSENT) {
         call->outcome = LINE_UNKNOWN;
     }
-    json_decref(answer);
 }
 
 static void transit_verify(struct access *access, const struct access_proof *proof,

@@ -1,12 +1,12 @@
 /* Reads the fault log of a history. */
 #include "history/faults.h"
 
-#include <ctype.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "history/trace.h"
 
 #define US_PER_S 1e6
@@ -44,7 +44,7 @@ static bool read_time(const json_t *value, uint64_t *ret_us)
 
 QH_RESULT faults_parse(const char *text, size_t size, struct fault *ret_fault, const char **ret_why)
 {
-    json_t *object = json_loadb(text, size, 0, NULL);
+    json_auto_t *object = json_loadb(text, size, 0, NULL);
     const json_t *end = json_object_get(object, "end");
     const json_t *target = json_object_get(object, "target");
     struct fault fault;
@@ -58,19 +58,15 @@ QH_RESULT faults_parse(const char *text, size_t size, struct fault *ret_fault, c
         *ret_why = "\"fault\" is no text";
     } else if (target != NULL && !json_is_string(target)) {
         *ret_why = "\"target\" is no text";
+    } else if (end != NULL && (!read_time(end, &fault.end_us) || fault.end_us < fault.start_us)) {
+        *ret_why = "\"end\" is no time after \"time\"";
     } else {
-        fault.end_us = fault.start_us;
-        if (end != NULL && (!read_time(end, &fault.end_us) || fault.end_us < fault.start_us)) {
-            *ret_why = "\"end\" is no time after \"time\"";
-        }
-    }
-    if (*ret_why == NULL) {
+        fault.end_us = end != NULL ? fault.end_us : fault.start_us;
         copy_text(json_object_get(object, "fault"), fault.fault);
         copy_text(target, fault.target);
         copy_text(json_object_get(object, "to"), fault.to);
         *ret_fault = fault;
     }
-    json_decref(object);
     return *ret_why == NULL ? QH_OK : QH_EMALFORMED;
 }
 
@@ -98,19 +94,14 @@ QH_RESULT faults_read(struct faults *faults, const char *path)
     return trace_read_lines(path, take_line, faults);
 }
 
-static bool is_in_name(char letter)
-{
-    return isalnum((unsigned char)letter) || letter == '-' || letter == '.';
-}
-
 /* A target may list several nodes. The target n10 does not name the node n1. */
 static bool names_node(const char *target, const char *node)
 {
     size_t length = strlen(node);
 
     for (const char *at = target; *at != '\0'; at++) {
-        if ((at == target || !is_in_name(at[-1])) && strncmp(at, node, length) == 0 &&
-            !is_in_name(at[length])) {
+        if ((at == target || !text_is_alnum(at[-1], "-.")) && strncmp(at, node, length) == 0 &&
+            !text_is_alnum(at[length], "-.")) {
             return true;
         }
     }

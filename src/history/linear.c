@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
+
 #define STATE_NOTHING (UINT32_MAX - 1)
 #define STATE_GONE (UINT32_MAX - 2)
 
@@ -282,23 +284,20 @@ static enum linear_verdict go_through(struct search *search, const struct ending
 
 enum linear_verdict linear_check(const struct linear_call *calls, size_t count, size_t *ret_call)
 {
-    struct ending *endings = malloc((count + 1) * sizeof *endings);
-    struct search *search = malloc(sizeof *search);
-    enum linear_verdict verdict = LINEAR_UNDECIDED;
+    MEMORY_SCOPED struct ending *endings = malloc((count + 1) * sizeof *endings);
+    MEMORY_SCOPED struct search *search = malloc(sizeof *search);
 
-    if (endings != NULL && search != NULL) {
-        search->calls = calls;
-        search->open = search->optional = search->repeatable = search->reads = search->steps = 0;
-        search->exhausted = false;
-        search->now.count = 1;
-        search->now.list[0] = (struct possible){0, STATE_NOTHING};
-        for (size_t i = 0; i < count; i++) {
-            endings[i] = (struct ending){calls[i].end, i};
-        }
-        qsort(endings, count, sizeof *endings, compare_endings);
-        verdict = go_through(search, endings, count, ret_call);
+    if (endings == NULL || search == NULL) {
+        return LINEAR_UNDECIDED;
     }
-    free(endings);
-    free(search);
-    return verdict;
+    search->calls = calls;
+    search->open = search->optional = search->repeatable = search->reads = search->steps = 0;
+    search->exhausted = false;
+    search->now.count = 1;
+    search->now.list[0] = (struct possible){0, STATE_NOTHING};
+    for (size_t i = 0; i < count; i++) {
+        endings[i] = (struct ending){calls[i].end, i};
+    }
+    qsort(endings, count, sizeof *endings, compare_endings);
+    return go_through(search, endings, count, ret_call);
 }

@@ -208,11 +208,9 @@ QH_RESULT pins_run(const struct access_options *access, const struct pins_given 
     struct pins pins = {.given = given, .record = record, .random = seed};
     enum qh_err err = client_open(access, given->po, &pins.setter);
 
-    if (err != QH_OK) {
-        client_close(&pins.setter);
-        return err;
+    if (err == QH_OK) {
+        err = client_open(access, NULL, &pins.other);
     }
-    err = client_open(access, NULL, &pins.other);
     pins.setter.client = record_new_tag(record);
     pins.other.client = record_new_tag(record);
     while (err == QH_OK && !pins.needs_approval && !atomic_load(stopping) &&

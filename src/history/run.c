@@ -305,15 +305,12 @@ static void wait_for_end(const struct recorder *recorder, const sigset_t *signal
 
 static int run_process(struct recorder *recorder, unsigned number, const sigset_t *signals)
 {
-    enum qh_err err = QH_OK;
+    enum qh_err err = QH_ESYSTEM;
 
     record_enter_process(recorder->record, number);
     recorder->news = (struct work_news){.lock = PTHREAD_MUTEX_INITIALIZER};
-    if (relock(&recorder->pins.co) != QH_OK || relock(&recorder->pins.po) != QH_OK ||
-        relock(&recorder->pins.cu) != QH_OK) {
-        err = QH_ESYSTEM;
-    }
-    if (err == QH_OK) {
+    if (relock(&recorder->pins.co) == QH_OK && relock(&recorder->pins.po) == QH_OK &&
+        relock(&recorder->pins.cu) == QH_OK) {
         err = open_accesses(recorder, number);
     }
     if (err == QH_OK) {

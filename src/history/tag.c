@@ -89,7 +89,6 @@ static QH_RESULT grow(struct tags *tags)
     free(tags->buckets);
     tags->buckets = buckets;
     tags->bucket_count = count;
-    tags->room = count / 2;
     for (uint32_t i = 0; i < tags->count; i++) {
         *find_bucket(tags, tags->list[i]) = i + 1;
     }
@@ -107,7 +106,7 @@ QH_RESULT tags_put(struct tags *tags, struct tag tag, uint32_t *ret_index)
 {
     uint32_t *bucket;
 
-    if (tags->count == tags->room) {
+    if (tags->count == tags->bucket_count / 2) {
         enum qh_err err = tags->count >= TAGS_MAX / 2 ? QH_ELIMIT : grow(tags);
 
         if (err != QH_OK) {

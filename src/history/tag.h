@@ -40,7 +40,7 @@ static inline bool tag_equal(struct tag left, struct tag right)
 
 struct tags {
     struct tag *list; /* by index */
-    uint32_t count, room;
+    uint32_t count;
     uint32_t *buckets; /* index + 1; 0: free */
     uint32_t bucket_count;
 };
