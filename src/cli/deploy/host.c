@@ -496,7 +496,7 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
 {
     const struct deploy_config *config = deploy->config;
     const struct deploy_host *host = &config->hosts[index];
-    struct deploy_remote remote = {.script = NULL};
+    SCOPED(deploy_remote_free) struct deploy_remote remote = {.script = NULL};
     const char *const words[] = {"quadhsm", "deploy", "relay", NULL};
     struct arguments relay;
     const struct process_listener listener = {.fd = fd, .arguments = relay.list};
@@ -511,7 +511,6 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
     if (err == QH_OK) {
         err = process_run_all(&job, 1, &listener);
     }
-    deploy_remote_free(&remote);
     return deploy_job_status(deploy, err, &job, host->name, "making the cluster");
 }
 

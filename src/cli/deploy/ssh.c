@@ -53,7 +53,6 @@ QH_RESULT deploy_remote_prepare(const struct deploy_host *host, const char *scri
 {
     char reader[128];
     const char *const words[] = {"/bin/sh", "-c", reader, NULL};
-    enum qh_err err;
     size_t size;
 
     *remote = (struct deploy_remote){.script = write_script(script, variables)};
@@ -68,11 +67,7 @@ QH_RESULT deploy_remote_prepare(const struct deploy_host *host, const char *scri
                    "(eval \"$(head -c %zu)\"); s=$?; printf " END_MARK "; exit $s", size);
     *ret_job =
         (struct process_run){.inputs = {{.base = remote->script, .size = size}}, .input_count = 1};
-    err = deploy_remote_command(host, words, remote, &ret_job->arguments);
-    if (err != QH_OK) {
-        deploy_remote_free(remote);
-    }
-    return err;
+    return deploy_remote_command(host, words, remote, &ret_job->arguments);
 }
 
 bool deploy_remote_trim(struct process_run *job)

@@ -22,7 +22,7 @@ struct deploy_variable {
 };
 
 /* Prepare a job for process_run_all(). The caller may add more inputs to it.
- * Errors: QH_ENOMEM. Owns: deploy_remote_free(), after the job has ended. */
+ * Errors: QH_ENOMEM. Owns: deploy_remote_free(), after an error or the end of the job. */
 QH_RESULT deploy_remote_prepare(const struct deploy_host *host, const char *script,
                                 const struct deploy_variable *variables,
                                 struct deploy_remote *remote, struct process_run *ret_job);

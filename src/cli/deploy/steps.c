@@ -223,7 +223,7 @@ json_t *deploy_plan_json(const struct deploy_config *config, const struct deploy
                          const char *version)
 {
     json_t *steps = json_array();
-    json_t *notes = json_array();
+    json_t *notes = CLI_JSON_LIST(plan->notes, plan->note_count, cli_json_text);
     char text[DEPLOY_NOTE_ROOM];
 
     for (unsigned i = 0; i < plan->count; i++) {
@@ -233,9 +233,6 @@ json_t *deploy_plan_json(const struct deploy_config *config, const struct deploy
                              cli_json_text(deploy_step_place(config, &plan->steps[i])), "step",
                              cli_json_text(text), "changes",
                              cli_json_text(changes_of(plan, &plan->steps[i]))));
-    }
-    for (unsigned i = 0; i < plan->note_count; i++) {
-        (void)json_array_append_new(notes, cli_json_text(plan->notes[i]));
     }
     return json_pack("{s:o, s:s, s:o, s:o}", "cluster", cli_json_text(config->cluster), "survives",
                      plan->survives, "steps", steps, "notes", notes);

@@ -106,12 +106,9 @@ struct asking {
 static void ask_replica(void *data, unsigned index)
 {
     struct asking *asking = data;
-    Quadhsm__Response *answer;
 
-    if (cluster_state_ask_node(asking->handle, asking->ticket, asking->state->nodes[index]->node,
-                               &answer) == QH_OK) {
-        asking->answers[index] = answer;
-    }
+    (void)!cluster_state_ask_node(asking->handle, asking->ticket, asking->state->nodes[index]->node,
+                                  &asking->answers[index]);
 }
 
 static void ask_replicas(struct quadhsm *handle, ProtobufCBinaryData ticket,

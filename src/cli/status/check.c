@@ -130,10 +130,8 @@ static size_t late_length;
 /* The alarm gives the monitoring system an answer even if the check hangs. */
 static void on_alarm(int number)
 {
-    ssize_t written = write(STDOUT_FILENO, late_text, late_length);
-
     (void)number;
-    (void)written; /* a failure cannot be reported anywhere */
+    (void)!write(STDOUT_FILENO, late_text, late_length); /* a failure cannot be reported anywhere */
     _exit(CHECK_UNKNOWN);
 }
 

@@ -66,10 +66,8 @@ void support_strip_comments(char *text)
             text += strcspn(text, "\n");
             continue;
         }
-        if (c == '\n') {
+        if (c == '\n' || c == quote) {
             quote = '\0'; /* at worst, quoted text is dropped as a comment */
-        } else if (c == quote) {
-            quote = '\0';
         } else if (quote == '\0' && (c == '"' || c == '\'') && strchr(" \t\n[,:", before) != NULL) {
             quote = c;
         }

@@ -95,7 +95,7 @@ static void tell(const struct output *output, const char *path, const struct sup
         {.head = NULL},
     };
     json_t *parts = json_array();
-    json_t *missing = json_array();
+    json_auto_t *missing = json_array();
 
     for (unsigned i = 0; i < bundle->count; i++) {
         const struct support_part *part = &bundle->parts[i];
@@ -111,11 +111,10 @@ static void tell(const struct output *output, const char *path, const struct sup
         }
     }
     if (output->json) {
-        output_json(output, json_pack("{s:o, s:o, s:o}", "file", cli_json_text(path), "parts",
+        output_json(output, json_pack("{s:o, s:o, s:O}", "file", cli_json_text(path), "parts",
                                       parts, "missing", missing));
         return;
     }
-    json_decref(missing);
     output_rows(output, columns, parts);
     for (unsigned i = 0; i < bundle->count; i++) {
         const struct support_part *part = &bundle->parts[i];
