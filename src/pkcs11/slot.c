@@ -207,9 +207,7 @@ enum quadhsm_role slot_user_role(struct slot *slot)
 
 enum quadhsm_role slot_user_role_now(struct slot *slot)
 {
-    CK_RV rv = read_list(); /* on failure, the old list stays */
-
-    (void)rv;
+    (void)!read_list(); /* on failure, the old list stays */
     return slot_user_role(slot);
 }
 

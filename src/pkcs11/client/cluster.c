@@ -26,9 +26,7 @@ static void cluster_free(struct cluster *cluster)
     if (cluster == NULL) {
         return;
     }
-    if (cluster->client != NULL) {
-        quadhsm_close(cluster->client);
-    }
+    quadhsm_close(cluster->client);
     free(cluster->path);
     free(cluster->variable);
     free(cluster);
