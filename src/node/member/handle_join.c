@@ -194,7 +194,7 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
     struct record_key key = record_key_node(join->raft_id);
     uint8_t pin[FINGERPRINT_SIZE];
     struct pki_life life;
-    Qhrec__Node node;
+    Qhrec__Node node = QHREC__NODE__INIT;
     enum qh_err err = pki_cert_life(wire_span(done->certificate), &life);
 
     if (err == QH_OK) {
@@ -204,7 +204,6 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
         return err;
     }
 
-    qhrec__node__init(&node);
     node.raft_id = join->raft_id;
     node.name = join->node;
     node.region = join->region;
@@ -278,11 +277,8 @@ static QH_RESULT change_records(struct request *request, const struct store *sto
     }
     if (err == QH_OK) { /* the format must stay one that the new node can read */
         struct record_key key = record_key_format();
-        struct store_record format;
-        bool there = store_get(store, record_key_bytes(&key), &format);
 
-        change_compare(list, there ? TXN_AT_REVISION : TXN_ABSENT, record_key_bytes(&key),
-                       there ? format.mod_revision : 0);
+        change_compare_unchanged(list, store, &key);
     }
     /* If two concurrent joins compete for a name or for the last place, one is computed again. */
     return err == QH_OK ? role_record_touch_settings(control_keyring(control), store, list) : err;
@@ -401,9 +397,7 @@ static QH_RESULT use_address(struct request *request, const struct directory_nod
  * follows no leader, or is marked. */
 static bool is_in_step(const struct node *node)
 {
-    struct replica_status status = control_status(node->control);
-
-    return !status.differs && atomic_load(&node->has_leader);
+    return !control_status(node->control).differs && atomic_load(&node->has_leader);
 }
 
 /* *ret_known is true if no record needs to change.

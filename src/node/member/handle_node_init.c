@@ -250,14 +250,11 @@ static QH_RESULT put_message(const struct request *request, struct change_list *
 static QH_RESULT put_settings(struct request *request, struct change_list *list)
 {
     struct init_state *state = request->state;
-    Qhrec__RoleAuth so;
-    Qhrec__Settings settings;
-    Qhrec__Authority authority;
+    Qhrec__RoleAuth so = QHREC__ROLE_AUTH__INIT;
+    Qhrec__Settings settings = QHREC__SETTINGS__INIT;
+    Qhrec__Authority authority = QHREC__AUTHORITY__INIT;
     enum qh_err err;
 
-    qhrec__authority__init(&authority);
-    qhrec__settings__init(&settings);
-    qhrec__role_auth__init(&so);
     so.role = HSM_ROLE_SO;
     so.verifier = state->verifier;
     so.epoch = 1;
@@ -279,9 +276,8 @@ static QH_RESULT put_settings(struct request *request, struct change_list *list)
  * relies on this, since an older build cannot use the sealed TLS key. */
 static QH_RESULT put_format(struct request *request, struct change_list *list)
 {
-    Qhrec__Format format;
+    Qhrec__Format format = QHREC__FORMAT__INIT;
 
-    qhrec__format__init(&format);
     format.writable = formats_current();
     return put_message(request, list, record_key_format(), &format.base);
 }
@@ -294,12 +290,10 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     const struct bytes node_cert = buffer_bytes(state->node_cert);
     struct pki_life admin_life, node_life;
     uint8_t fingerprint[FINGERPRINT_SIZE], pin[FINGERPRINT_SIZE];
-    Qhrec__Node node;
-    Qhrec__Client admin;
+    Qhrec__Node node = QHREC__NODE__INIT;
+    Qhrec__Client admin = QHREC__CLIENT__INIT;
     enum qh_err err = pki_fingerprint(admin_cert, fingerprint);
 
-    qhrec__client__init(&admin);
-    qhrec__node__init(&node);
     if (err == QH_OK) {
         err = pki_cert_life(admin_cert, &admin_life);
     }
@@ -486,18 +480,17 @@ static bool find_admin(const struct node *node, const Quadhsm__NodeInit *init,
                        uint8_t ret_id[CLIENT_ID_SIZE])
 {
     const struct directory_client *client = NULL;
-    bool found;
     VIEW_SCOPED;
     const struct directory *directory = view_directory(node->view);
 
     if (strcmp(directory->cluster_name, init->cluster_name) == 0) {
         client = directory_client_by_name(directory, init->admin_name);
     }
-    found = client != NULL && client->admin;
-    if (found) {
-        memcpy(ret_id, client->id, CLIENT_ID_SIZE);
+    if (client == NULL || !client->admin) {
+        return false;
     }
-    return found;
+    memcpy(ret_id, client->id, CLIENT_ID_SIZE);
+    return true;
 }
 
 /* Answer with the administrator's certificate if it is for the request's key. This needs no

@@ -337,10 +337,9 @@ static bool look(struct request *request, uint64_t now_ms)
 {
     const struct node *node = request->node;
     struct replica_lag lag = replica_lag(control_replica(node->control));
-    const struct replica_peer_status *self;
     struct replica_status status = control_status(node->control);
+    const struct replica_peer_status *self = replica_status_peer(&status, status.id);
 
-    self = replica_status_peer(&status, status.id);
     if (self != NULL && (self->voter || self->standby) && !lag.behind &&
         has_records(node, status.id)) {
         if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
@@ -414,8 +413,6 @@ static void start_joined(struct request *request)
 static QH_RESULT check_again(const struct node *node, const struct join_token *token,
                              const char **ret_detail)
 {
-    struct replica_status status;
-
     if (memcmp(control_cluster(node->control), token->cluster, sizeof token->cluster) != 0) {
         *ret_detail = "this node is in another cluster already";
         return QH_EEXIST;
@@ -424,8 +421,7 @@ static QH_RESULT check_again(const struct node *node, const struct join_token *t
         *ret_detail = "the cluster was recovered without this node: " LEFT_OUT_ADVICE;
         return QH_EEXIST;
     }
-    replica_status(control_replica(node->control), &status);
-    if (status.revision > 0 && !atomic_load(&node->has_leader) &&
+    if (control_status(node->control).revision > 0 && !atomic_load(&node->has_leader) &&
         !replica_lag(control_replica(node->control)).joining) {
         *ret_detail =
             "this node is in the cluster already, and reaches no leader: see quadhsm node status; "

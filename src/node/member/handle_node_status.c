@@ -1,7 +1,6 @@
 /* Reports the state of this node, and announces its address to the others. */
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -209,7 +208,7 @@ static void run_node_status(struct request *request)
 /* ---- telling the others ---- */
 
 struct announcer {
-    struct member_query query;
+    struct member_query query;  /* first */
     Quadhsm__Announce announce; /* borrows from the configuration */
     uint8_t mac[SEAL_MAC_SIZE];
     bool needs_proof;                    /* Members must show that they have the cluster's key. */
@@ -217,14 +216,6 @@ struct announcer {
     struct candidates candidates;
     enum qh_err err;
 };
-
-static void free_announcer(void *data)
-{
-    struct announcer *announcer = data;
-
-    member_query_close(&announcer->query);
-    free(announcer);
-}
 
 static QH_RESULT add_mac(struct announcer *announcer, const uint8_t exporter[32],
                          const uint8_t hash[FINGERPRINT_SIZE])
@@ -342,12 +333,10 @@ static enum qh_err build_own_address(struct request *request, const struct store
                                      struct change_list *list, const char **ret_detail)
 {
     const struct control *control = request->node->control;
-    struct replica_status status;
     Quadhsm__Announce announce;
 
     (void)ret_detail;
-    replica_status(control_replica(control), &status);
-    describe_self(request->node, status.id, &announce);
+    describe_self(request->node, control_status(control).id, &announce);
     return admin_put_address(control_keyring(control), store, &announce, list);
 }
 
@@ -383,7 +372,7 @@ static void run_node_announce(struct request *request)
         change_run(request, build_own_address);
         return;
     }
-    announcer = request_state_new(request, sizeof *announcer, free_announcer);
+    announcer = request_state_new(request, sizeof *announcer, member_query_free);
     if (announcer == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;

@@ -8,6 +8,7 @@
 #include "base/clocks.h"
 #include "base/explain.h"
 #include "crypto/pki/pki.h"
+#include "hsm/directory_credential.h"
 #include "hsm/ticket.h"
 #include "node/admin/admin.h"
 #include "node/approval/phrase.h"
@@ -63,9 +64,8 @@ QH_RESULT handle_token_put(const struct request *request, const uint8_t client[C
                            const char *node, uint64_t expires_unix_ms, struct change_list *list)
 {
     struct record_key key = record_key_token(token->id);
-    Qhrec__JoinToken message;
+    Qhrec__JoinToken message = QHREC__JOIN_TOKEN__INIT;
 
-    qhrec__join_token__init(&message);
     message.secret = wire_lend((struct bytes){secret_view(token->secret), JOIN_TOKEN_SECRET_SIZE});
     wire_kind_set(&message.base, token->kind);
     message.expires_unix_ms = expires_unix_ms;
@@ -76,19 +76,10 @@ QH_RESULT handle_token_put(const struct request *request, const uint8_t client[C
     return change_put_record(list, view_keyring(request->node->view), &key, NULL, &message.base);
 }
 
-static bool has_client(const struct directory *directory, const uint8_t *id)
-{
-    for (unsigned i = 0; i < directory->client_count; i++) {
-        if (memcmp(directory->clients[i].id, id, CLIENT_ID_SIZE) == 0) {
-            return directory->clients[i].admin;
-        }
-    }
-    return false;
-}
-
 bool handle_token_holds(const struct directory *directory, const Qhrec__JoinToken *token)
 {
     struct ticket ticket = {.role = HSM_ROLE_SO};
+    const struct directory_client *client;
     const struct directory_role *login;
 
     if (token->client.len != CLIENT_ID_SIZE || token->user.len != USER_ID_SIZE) {
@@ -96,8 +87,8 @@ bool handle_token_holds(const struct directory *directory, const Qhrec__JoinToke
     }
     memcpy(ticket.user, token->user.data, USER_ID_SIZE);
     login = ticket_credential(directory, &ticket);
-    return login != NULL && login->epoch == token->epoch &&
-           has_client(directory, token->client.data);
+    client = directory_credential_client(directory, token->client.data);
+    return login != NULL && login->epoch == token->epoch && client != NULL && client->admin;
 }
 
 static void add_addresses(const struct directory *directory, bool voters, struct join_token *token)
@@ -177,7 +168,7 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     enum qh_err err;
 
     expired.is_shared = shared_time_now(request->node, &expired.now_unix_ms);
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_token, &expired);
+    record_scan(store, prefix, visit_token, &expired);
     if (expired.waiting >= TOKENS_MAX) {
         return explain_limit(
             ret_detail,

@@ -2,7 +2,6 @@
 #include "node/member/introduce.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "crypto/core/seal.h"
@@ -26,18 +25,10 @@ static QH_RESULT hash_introduction(const Quadhsm__Announce *announce, const uint
 /* ---- the leader ---- */
 
 struct introduction {
-    struct member_query query; /* with one member */
+    struct member_query query; /* first; with one member */
     Quadhsm__Announce announce;
     uint8_t mac[SEAL_MAC_SIZE];
 };
-
-static void free_introduction(void *data)
-{
-    struct introduction *introduction = data;
-
-    member_query_close(&introduction->query);
-    free(introduction);
-}
 
 static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
 {
@@ -86,7 +77,7 @@ static void run_send(struct request *request)
 void introduce_send(struct request *request, uint64_t raft_id, const Quadhsm__Announce *self)
 {
     struct introduction *introduction =
-        request_state_new(request, sizeof *introduction, free_introduction);
+        request_state_new(request, sizeof *introduction, member_query_free);
     const struct directory_node *member;
 
     if (introduction == NULL) {

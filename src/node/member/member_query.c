@@ -89,6 +89,12 @@ void member_query_close(struct member_query *query)
     free(query->signature.data);
 }
 
+void member_query_free(void *state)
+{
+    member_query_close(state);
+    free(state);
+}
+
 QH_RESULT member_query_load(struct member_query *query)
 {
     const struct node_config *config = query->node->config;

@@ -33,6 +33,8 @@ bool member_query_is_cut_off(const struct node *node);
  * it joined. Thread: control, once the replica runs. */
 void member_query_init(struct member_query *query, const struct node *node, bool suspects);
 void member_query_close(struct member_query *query);
+/* For request_state_new(): free a state that begins with a query, and owns nothing else. */
+void member_query_free(void *state);
 
 /* Keep only the first members, for a question that is repeated often until any member answers. The
  * traffic then grows linearly with the nodes, and dead nodes cannot make one round last minutes. */
