@@ -180,13 +180,16 @@ static struct admission judge_connection(const struct endpoint *endpoint,
 
 /* libmicrohttpd calls this for the header of a request, and again when the request is complete.
  * Only an answer in the second call keeps the connection open for the next request. */
-static enum MHD_Result answer(struct endpoint *endpoint, struct MHD_Connection *connection,
-                              const char *url, const char *method, size_t upload_size, void **state)
+static enum MHD_Result answer(void *endpoint, struct MHD_Connection *connection, const char *url,
+                              const char *method, const char *version, const char *upload,
+                              size_t *upload_size, void **state)
 {
+    (void)version;
+    (void)upload;
     if (strcmp(method, MHD_HTTP_METHOD_GET) != 0 && strcmp(method, MHD_HTTP_METHOD_HEAD) != 0) {
         return refuse(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "There is nothing but GET here.\n");
     }
-    if (upload_size != 0) {
+    if (*upload_size != 0) {
         return MHD_NO;
     }
     if (*state == NULL) {
@@ -200,27 +203,16 @@ static enum MHD_Result answer(struct endpoint *endpoint, struct MHD_Connection *
     return answer_with(endpoint, connection, strcmp(url, "/") == 0);
 }
 
-static enum MHD_Result on_local(void *data, struct MHD_Connection *connection, const char *url,
-                                const char *method, const char *version, const char *upload,
-                                size_t *upload_size, void **state)
-{
-    (void)version;
-    (void)upload;
-    return answer(data, connection, url, method, *upload_size, state);
-}
-
 static enum MHD_Result on_remote(void *data, struct MHD_Connection *connection, const char *url,
                                  const char *method, const char *version, const char *upload,
                                  size_t *upload_size, void **state)
 {
     struct admission admission = judge_connection(data, connection);
 
-    (void)version;
-    (void)upload;
     if (admission.status != MHD_HTTP_OK) {
         return refuse(connection, admission.status, admission.why);
     }
-    return answer(data, connection, url, method, *upload_size, state);
+    return answer(data, connection, url, method, version, upload, upload_size, state);
 }
 
 /* ---- The thread. */
@@ -320,7 +312,7 @@ static QH_RESULT start_daemons(struct endpoint *endpoint, int local)
                          MHD_OPTION_CONNECTION_TIMEOUT, ENDPOINT_IDLE_S, MHD_OPTION_END);
     if (local >= 0) {
         endpoint->local = MHD_start_daemon(
-            MHD_USE_EPOLL, 0, NULL, NULL, on_local, endpoint, MHD_OPTION_LISTEN_SOCKET, local,
+            MHD_USE_EPOLL, 0, NULL, NULL, answer, endpoint, MHD_OPTION_LISTEN_SOCKET, local,
             MHD_OPTION_CONNECTION_LIMIT, ENDPOINT_LOCAL_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
             ENDPOINT_IDLE_S, MHD_OPTION_END);
     }

@@ -30,7 +30,7 @@ static double count_files(void)
     return count > 3 ? count - 3 : 0; /* without ".", ".." and the descriptor of dir */
 }
 
-static void show_memory(struct promtext *text)
+static void show_memory(const struct show *show)
 {
     unsigned long size = 0;
     unsigned long resident = 0;
@@ -39,10 +39,10 @@ static void show_memory(struct promtext *text)
 
     if (file_read_line("/proc/self/statm", line, sizeof line) &&
         sscanf(line, "%lu %lu", &size, &resident) == 2) {
-        promtext_single(text, "process_virtual_memory_bytes", PROMTEXT_GAUGE,
-                        "Virtual memory size in bytes.", (double)size * page_size);
-        promtext_single(text, "process_resident_memory_bytes", PROMTEXT_GAUGE,
-                        "Resident memory size in bytes.", (double)resident * page_size);
+        show_gauge(show, "process_virtual_memory_bytes", "Virtual memory size in bytes.",
+                   (double)size * page_size);
+        show_gauge(show, "process_resident_memory_bytes", "Resident memory size in bytes.",
+                   (double)resident * page_size);
     }
 }
 
@@ -53,23 +53,21 @@ static double seconds(struct timeval time)
 
 void show_process(const struct show *show)
 {
-    struct promtext *text = show->text;
     struct rusage usage;
     struct rlimit limit;
 
     if (getrusage(RUSAGE_SELF, &usage) == 0) {
-        promtext_single(text, "process_cpu_seconds_total", PROMTEXT_COUNTER,
+        promtext_single(show->text, "process_cpu_seconds_total", PROMTEXT_COUNTER,
                         "Total user and system CPU time spent in seconds.",
                         seconds(usage.ru_utime) + seconds(usage.ru_stime));
     }
-    promtext_single(text, "process_open_fds", PROMTEXT_GAUGE, "Number of open file descriptors.",
-                    count_files());
+    show_gauge(show, "process_open_fds", "Number of open file descriptors.", count_files());
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-        promtext_single(text, "process_max_fds", PROMTEXT_GAUGE,
-                        "Maximum number of open file descriptors.", (double)limit.rlim_cur);
+        show_gauge(show, "process_max_fds", "Maximum number of open file descriptors.",
+                   (double)limit.rlim_cur);
     }
-    promtext_single(text, "process_start_time_seconds", PROMTEXT_GAUGE,
-                    "Start time of the process since unix epoch in seconds.",
-                    (double)show->started_unix_s);
-    show_memory(text);
+    show_gauge(show, "process_start_time_seconds",
+               "Start time of the process since unix epoch in seconds.",
+               (double)show->started_unix_s);
+    show_memory(show);
 }
