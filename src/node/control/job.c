@@ -60,7 +60,7 @@ static void on_result(void *data, const struct propose_result *result)
 
 static void build_and_propose(struct job *job)
 {
-    struct change_list list = {.err = QH_OK};
+    SCOPED(change_list_clear) struct change_list list = {.err = QH_OK};
     enum qh_err err;
 
     view_enter();
@@ -70,7 +70,6 @@ static void build_and_propose(struct job *job)
         job->busy = change_list_propose(&list, job->control->replica, CHANGE_LIST_TIMEOUT_MS,
                                         on_result, job) == QH_OK;
     }
-    change_list_clear(&list);
 }
 
 static void run(struct job *job, uint64_t now_ms)

@@ -56,10 +56,9 @@ QH_RESULT left_out_clear(const char *dir)
 
 static bool is_voter(const struct control *control, uint64_t raft_id)
 {
-    const struct replica_peer_status *peer;
     struct replica_status status = control_status(control);
+    const struct replica_peer_status *peer = replica_status_peer(&status, raft_id);
 
-    peer = replica_status_peer(&status, raft_id);
     return raft_id == status.id || (peer != NULL && peer->voter);
 }
 
@@ -94,9 +93,8 @@ static bool has_notice(const struct control *control, uint64_t generation)
 
 static enum qh_err build(struct job *job, struct change_list *list)
 {
-    Qhrec__Node notice;
+    Qhrec__Node notice = QHREC__NODE__INIT;
 
-    qhrec__node__init(&notice);
     notice.generation = atomic_load(&job->node->generation);
     if (has_notice(job->control, notice.generation)) {
         left_out_note(job->control);

@@ -18,14 +18,9 @@ bool observe_hangs(const struct sample *sample)
 
 bool observe_disk_stalled(const struct node *node, const struct sample *sample)
 {
-    const struct replica_status *status = &sample->status;
+    const struct replica_peer_status *own = replica_status_peer(&sample->status, sample->status.id);
 
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == status->id && status->peers[i].condition.disk_wait_ms > 0) {
-            return true;
-        }
-    }
-    return node_is_stalled(node);
+    return (own != NULL && own->condition.disk_wait_ms > 0) || node_is_stalled(node);
 }
 
 enum node_kind observe_own_kind(const struct node *node, uint64_t raft_id)

@@ -24,7 +24,7 @@ QH_RESULT recovered_write(const char *dir, const struct recovered_note *note)
 static QH_RESULT read_note(const char *dir, struct recovered_note *note)
 {
     struct bytes_reader reader;
-    struct buffer content;
+    SCOPED(buffer_free) struct buffer content = {0};
     enum qh_err err = folder_read(dir, NOTE_FILE, NOTE_SIZE, &content);
 
     if (err != QH_OK) {
@@ -35,15 +35,13 @@ static QH_RESULT read_note(const char *dir, struct recovered_note *note)
     note->generation = bytes_read_u64(&reader);
     note->last_term = bytes_read_u64(&reader);
     note->last_index = bytes_read_u64(&reader);
-    buffer_free(&content);
     return reader.failed ? QH_ECORRUPT : QH_OK;
 }
 
 static bool is_only_voter(const struct control *control)
 {
-    struct replica_status status;
+    struct replica_status status = control_status(control);
 
-    replica_status(control->replica, &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         if (status.peers[i].voter && status.peers[i].id != status.id) {
             return false;

@@ -296,11 +296,9 @@ static void on_renewed(struct job *job, enum qh_err err, const char *detail)
 /* Send this node a NodeJoin request. Its handler asks the other nodes, which needs a worker. */
 static void ask_others(struct job *job)
 {
-    Quadhsm__Request message;
-    Quadhsm__NodeJoin join;
+    Quadhsm__Request message = QUADHSM__REQUEST__INIT;
+    Quadhsm__NodeJoin join = QUADHSM__NODE_JOIN__INIT;
 
-    quadhsm__request__init(&message);
-    quadhsm__node_join__init(&join);
     join.renew = true;
     message.id = 1;
     message.op_case = QUADHSM__REQUEST__OP_NODE_JOIN;

@@ -93,13 +93,10 @@ static void look_at_member(const struct job *job, const struct replica_status *s
 
 /* ---- a stalled disk ---- */
 
-static void look_at_disk(const struct job *job, const struct replica_status *status,
+static void look_at_disk(const struct job *job, const struct replica_peer_status *peer,
                          struct member *member)
 {
-    const struct replica_peer_status *peer = replica_status_peer(status, member->id);
-
-    if (peer != NULL && peer->condition_known &&
-        replica_hears(control_replica(job->control), peer->id) &&
+    if (peer->condition_known && replica_hears(control_replica(job->control), peer->id) &&
         (peer->condition.disk_wait_ms > 0) != member->stalled &&
         tell_member(job, member, member->stalled ? &works : &stalled)) {
         member->stalled = !member->stalled;
@@ -229,13 +226,10 @@ static void tell_generation(const struct replica_status *status)
 
 static void run(struct job *job)
 {
-    const struct replica *replica = control_replica(job->control);
     struct events *events = job->state;
-    const struct replica_peer_status *self;
-    struct replica_status status;
+    struct replica_status status = control_status(job->control);
+    const struct replica_peer_status *self = replica_status_peer(&status, status.id);
 
-    replica_status(replica, &status);
-    self = replica_status_peer(&status, status.id);
     if (self == NULL || !has_joined(self)) { /* a joining node is still learning the membership */
         events->known = false;
         events->count = 0;
@@ -255,7 +249,7 @@ static void run(struct job *job)
         /* A replica that loses the voters would report all other replicas as lost. */
         if (peer != NULL && !peer->unlinked) {
             look_at_member(job, &status, &events->members[i]);
-            look_at_disk(job, &status, &events->members[i]);
+            look_at_disk(job, peer, &events->members[i]);
         }
     }
 }

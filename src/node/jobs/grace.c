@@ -46,9 +46,7 @@ static void watch_clock(struct grace *grace, uint64_t unix_ms, uint64_t now_ms, 
         /* A jump to just before the end of a period also takes the owner's time away. */
         overdue_s = now_s + number_min((uint64_t)step_ms / 1000, grace_s);
     }
-    if (overdue_s > grace->overdue_unix_s) {
-        grace->overdue_unix_s = overdue_s;
-    }
+    grace->overdue_unix_s = number_max(grace->overdue_unix_s, overdue_s);
     grace->now_unix_s = now_s;
 }
 

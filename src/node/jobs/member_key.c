@@ -79,12 +79,11 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
 static void ask(struct job *job)
 {
     Quadhsm__Request message = QUADHSM__REQUEST__INIT;
-    Quadhsm__NodeUnlock unlock;
+    Quadhsm__NodeUnlock unlock = QUADHSM__NODE_UNLOCK__INIT;
 
     if (!control_is_locked(job->control) || job->node->config->unlock != CONFIG_UNLOCK_MEMBER) {
         return;
     }
-    quadhsm__node_unlock__init(&unlock);
     message.id = 1;
     message.op_case = QUADHSM__REQUEST__OP_NODE_UNLOCK;
     message.node_unlock = &unlock;

@@ -409,11 +409,10 @@ static bool has_urgent_change(const struct job *job, const struct directory *dir
 static void run(struct job *job)
 {
     const struct membership *membership = job->state;
-    const struct directory *directory;
     struct replica_status status = control_status(job->control);
-
     VIEW_SCOPED;
-    directory = view_directory(job->node->view);
+    const struct directory *directory = view_directory(job->node->view);
+
     if (membership->changing && has_urgent_change(job, directory, &status)) {
         replica_interrupt_add(control_replica(job->control));
     }

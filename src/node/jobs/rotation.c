@@ -94,13 +94,11 @@ static uint64_t find_due(struct job *job, const struct directory_partition *part
 static void ask(struct job *job, uint64_t revision)
 {
     struct walk *walk = job->state;
-    Quadhsm__KeyRotate rotate;
-    Quadhsm__Request message;
+    Quadhsm__KeyRotate rotate = QUADHSM__KEY_ROTATE__INIT;
+    Quadhsm__Request message = QUADHSM__REQUEST__INIT;
 
-    quadhsm__key_rotate__init(&rotate);
     rotate.name = walk->name;
     rotate.if_revision = revision;
-    quadhsm__request__init(&message);
     message.id = 1;
     message.partition = wire_lend((struct bytes){walk->partition, sizeof walk->partition});
     message.work_ms = WORK_MS;

@@ -25,15 +25,6 @@ static bool visit_first(void *data, const struct store_record *record)
     return false;
 }
 
-/* Return the first key under "@letter/". Its size is 0 if there is none. */
-static struct record_key first_of(const struct store *store, const char *letter)
-{
-    struct record_key found = {.size = 0};
-
-    record_scan(store, record_prefix(letter), visit_first, &found);
-    return found;
-}
-
 /* ---- objects of restored partitions ---- */
 
 struct returning {
@@ -74,11 +65,12 @@ static void put_again(struct change_list *list, const struct returning *returnin
 /* The mark is deleted after the last object, or when the partition was deleted again. */
 static QH_RESULT build_returning(const struct store *store, struct change_list *list)
 {
-    struct record_key mark = first_of(store, "u");
+    struct record_key mark = {.size = 0};
     struct returning returning = {.count = 0};
     struct record_key partition, prefix, after;
     struct store_record record;
 
+    record_scan(store, record_prefix("u"), visit_first, &mark);
     if (mark.size != 2 + PARTITION_ID_SIZE || !store_get(store, record_key_bytes(&mark), &record)) {
         return QH_ENOTFOUND;
     }

@@ -264,7 +264,7 @@ static void join(struct job *job)
     SCOPED(join_token_close) struct join_token token = {.secret = NULL};
     SECRET_SCOPED struct secret *text = NULL;
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__NodeJoin message;
+    Quadhsm__NodeJoin message = QUADHSM__NODE_JOIN__INIT;
     enum qh_err err = founding_token(prepared.index, &token);
 
     for (unsigned i = 0; i < config->join_endpoint_count; i++) {
@@ -279,7 +279,6 @@ static void join(struct job *job)
         wait_for("no token can be made for join.endpoints: %s", err_message(err));
         return;
     }
-    quadhsm__node_join__init(&message);
     message.token = (char *)secret_bytes(text);
     request.id = 1;
     request.op_case = QUADHSM__REQUEST__OP_NODE_JOIN;

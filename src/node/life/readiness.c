@@ -87,10 +87,9 @@ void readiness_publish(struct control *control)
  * for it. A later loss of the majority changes nothing, because keys still work. */
 static const char *membership_word(struct control *control)
 {
-    const struct replica_peer_status *self;
-    struct replica_status status;
+    struct replica_status status = control_status(control);
+    const struct replica_peer_status *self = replica_status_peer(&status, status.id);
 
-    replica_status(control->replica, &status);
     if (control->first_commit == 0) {
         control->first_commit = replica_lag(control->replica).leader_commit;
     }
@@ -98,7 +97,6 @@ static const char *membership_word(struct control *control)
         (control->first_commit != 0 && status.applied_index >= control->first_commit)) {
         control->caught_up = true;
     }
-    self = replica_status_peer(&status, status.id);
     if (self == NULL || !(self->voter || self->standby)) {
         return "nonmember";
     }
@@ -219,9 +217,8 @@ void readiness_tick(struct control *control, uint64_t now_ms)
 
 void readiness_started(struct control *control, uint64_t now_ms)
 {
-    struct replica_status status;
+    struct replica_status status = control_status(control);
 
-    replica_status(control->replica, &status);
     control->log_end = status.last_index;
     atomic_store(&control->node->generation, status.generation); /* for revision proofs */
     /* The time without a leader counts from now, because the first election is still to come. */

@@ -17,6 +17,7 @@
 #include "base/os/socket.h"
 #include "hsm/ticket.h"
 #include "node/control/control_private.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/net/listener.h"
 #include "wire/frame.h"
 
@@ -101,9 +102,8 @@ static void client_send(struct socket_client *client, const Quadhsm__Response *r
 
 static void send_error(struct socket_client *client, enum qh_err err, const char *detail)
 {
-    Quadhsm__Response response;
+    Quadhsm__Response response = QUADHSM__RESPONSE__INIT;
 
-    quadhsm__response__init(&response);
     response.error = (uint32_t)err;
     response.detail = wire_borrow(detail);
     client_send(client, &response);
@@ -138,9 +138,8 @@ static void deliver(struct request *request)
 static void progress(struct request *request, const char *what)
 {
     struct socket_client *client = (struct socket_client *)request->caller;
-    Quadhsm__Response response;
+    Quadhsm__Response response = QUADHSM__RESPONSE__INIT;
 
-    quadhsm__response__init(&response);
     if (!client->closing) {
         response.id = request->message->id;
         response.progress = true;
@@ -270,13 +269,9 @@ static bool is_other_file(const char *path)
 /* Return true if a daemon listens on the socket at @path. */
 static bool is_answered(const char *path)
 {
-    int fd;
+    FD_SCOPED int fd = -1;
 
-    if (socket_connect_local(path, false, &fd) != QH_OK) {
-        return false;
-    }
-    socket_close(fd);
-    return true;
+    return socket_connect_local(path, false, &fd) == QH_OK;
 }
 
 static QH_RESULT listen_at(struct control_socket *control_socket, uv_loop_t *loop)

@@ -10,6 +10,7 @@
 #include "base/distance.h"
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "base/text.h"
 #include "crypto/pki/pki.h"
 #include "node/control/control_private.h"
 #include "node/disk/boot.h"
@@ -207,21 +208,17 @@ void zeroize_node(struct request *request)
 
 struct bytes zeroize_order_key(void)
 {
-    static const uint8_t key[] = {'s', '/', 'z', 'e', 'r', 'o', 'i', 'z', 'e'};
-
-    return (struct bytes){key, sizeof key};
+    return text_bytes("s/zeroize");
 }
 
 static struct bytes order_text(const struct control *control, uint8_t room[ORDER_TEXT_ROOM])
 {
-    struct replica_status status;
     struct bytes_writer writer;
 
-    replica_status(control->replica, &status);
     bytes_writer_init(&writer, room, ORDER_TEXT_ROOM);
     bytes_write_span(&writer, ORDER_PURPOSE, strlen(ORDER_PURPOSE));
     bytes_write_span(&writer, control->cluster, sizeof control->cluster);
-    bytes_write_u64(&writer, status.generation);
+    bytes_write_u64(&writer, control_status(control).generation);
     return (struct bytes){room, writer.size};
 }
 

@@ -121,10 +121,9 @@ static uint64_t last_block(const struct keyring *keyring, const struct store *st
 
 static void find_newest(struct newest *newest, const struct store *store)
 {
-    struct record_key prefix = record_prefix("e");
     uint64_t number = last_block(newest->keyring, store);
 
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_event, newest);
+    record_scan(store, record_prefix("e"), visit_event, newest);
     for (unsigned i = 0; i < BLOCKS_MAX && number > 0 && newest->unix_ms == 0; i++, number--) {
         struct record_key key = record_key_block(number);
         MESSAGE_SCOPED ProtobufCMessage *message = NULL;
