@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/host.h"
+#include "base/number.h"
 #include "base/os/thread.h"
 #include "base/scoped.h"
 
@@ -123,9 +124,7 @@ static void look_up(struct entry *entry)
     entry->running = false;
     if (problem == NULL) {
         take_addresses(entry, found, count);
-        if (entry->ended_ms - entry->begun_ms > entry->slowest_ms) {
-            entry->slowest_ms = entry->ended_ms - entry->begun_ms;
-        }
+        entry->slowest_ms = number_max(entry->slowest_ms, entry->ended_ms - entry->begun_ms);
     }
     mutex_unlock(&lock);
 }

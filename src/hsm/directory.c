@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "crypto/pki/pki.h"
 #include "hsm/directory_private.h"
 #include "wire/effect.h"
@@ -206,9 +207,7 @@ static enum qh_err add_client(struct build *build, const struct store_record *re
 
 static void count_revision(struct directory *directory, const struct store_record *record)
 {
-    if (record->mod_revision > directory->nodes_revision) {
-        directory->nodes_revision = record->mod_revision;
-    }
+    directory->nodes_revision = number_max(directory->nodes_revision, record->mod_revision);
 }
 
 static enum qh_err add_node(struct build *build, const struct store_record *record,

@@ -274,9 +274,8 @@ static QH_RESULT remove_node(struct restored *restored, const struct directory_n
     struct record_key old = record_key_node(node->raft_id);
     struct record_key key = record_key_removed(node->raft_id);
     struct txn_builder builder;
-    Qhrec__RemovedNode removed;
+    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
 
-    qhrec__removed_node__init(&removed);
     removed.raft_id = node->raft_id;
     removed.name = wire_borrow(node->name);
     begin_change(&builder);
@@ -289,10 +288,9 @@ static QH_RESULT put_self(const struct restored *restored, struct txn_builder *b
 {
     struct record_key key = record_key_node(self->raft_id);
     uint8_t pin[FINGERPRINT_SIZE];
-    Qhrec__Node node;
+    Qhrec__Node node = QHREC__NODE__INIT;
     enum qh_err err = pki_cert_pin(buffer_bytes(restored->node_cert), pin);
 
-    qhrec__node__init(&node);
     node.pin = wire_lend((struct bytes){pin, sizeof pin});
     node.raft_id = self->raft_id;
     node.name = wire_borrow(self->name);
@@ -309,9 +307,8 @@ static QH_RESULT put_self(const struct restored *restored, struct txn_builder *b
 static QH_RESULT put_last_backup(const struct restored *restored, struct txn_builder *builder)
 {
     struct record_key key = record_key_backup();
-    Qhrec__LastBackup last;
+    Qhrec__LastBackup last = QHREC__LAST_BACKUP__INIT;
 
-    qhrec__last_backup__init(&last);
     last.made_unix_s = restored->head.made_unix_s;
     last.revision = restored->head.revision;
     last.backup_key =
@@ -370,7 +367,7 @@ static QH_RESULT put_event(const struct restored *restored, struct txn_builder *
     const struct backup_file_head *head = &restored->head;
     struct record_key key = record_key_event(store_revision(restored->store), first);
     char made[TIME_ROOM], details[400];
-    Quadhsm__AuditEvent event;
+    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
 
     write_time(head->made_unix_s, made);
     (void)snprintf(details, sizeof details,
@@ -378,7 +375,6 @@ static QH_RESULT put_event(const struct restored *restored, struct txn_builder *
                    " generation=%" PRIu64 " made_by=%s",
                    restored->id, backup_origin_is_proved(restored->origin) ? "proved" : "unproved",
                    made, head->revision, head->generation, restored->rank.generation, head->node);
-    quadhsm__audit_event__init(&event);
     event.unix_ms = restored->now_unix_ms;
     event.node = wire_borrow(self->name);
     event.operation = wire_borrow(AUDIT_JUMP_RESTORE);

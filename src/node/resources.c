@@ -78,11 +78,6 @@ static uint64_t count_descriptors(const struct node_config *config)
            (node_kind_serves(config->kind) ? config->connections_max : 0);
 }
 
-static uint64_t page_size(void)
-{
-    return (uint64_t)sysconf(_SC_PAGESIZE);
-}
-
 /* Count the secrets outside of the key caches. */
 static uint64_t count_secrets(const struct node_config *config)
 {
@@ -125,7 +120,7 @@ static uint64_t locked_size(const struct node_config *config, enum resources_loc
 
     return heap_size(config, lock) + use_batch_locked_size(config, (unsigned)cached) +
            stack_size * count_caches(config) +
-           page_size() * (count_secrets(config) + cached * count_caches(config));
+           memory_page_size() * (count_secrets(config) + cached * count_caches(config));
 }
 
 /* A witness opens no keys. */
@@ -399,7 +394,7 @@ bool resources_lock_all(bool keeps_privileges)
 {
     uint64_t limit = raise_limit(RLIMIT_MEMLOCK, RLIM_INFINITY);
 
-    return (limit == RLIM_INFINITY || (keeps_privileges && may_lock(limit + page_size()))) &&
+    return (limit == RLIM_INFINITY || (keeps_privileges && may_lock(limit + memory_page_size()))) &&
            mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0;
 }
 

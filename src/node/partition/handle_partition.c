@@ -29,7 +29,7 @@ static QH_RESULT put_partition(const struct keyring *keyring,
                                struct change_list *list)
 {
     struct record_key key = record_key_partition(partition->id);
-    Qhrec__Partition message;
+    Qhrec__Partition message = QHREC__PARTITION__INIT;
     SECRET_SCOPED struct secret *secret = NULL; /* Users of the key open it from the record. */
     SCOPED(buffer_free) struct buffer wrapped = {0};
     enum qh_err err = keyring_partition_new(keyring, partition->id, &secret, &wrapped);
@@ -37,7 +37,6 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     if (err != QH_OK) {
         return err;
     }
-    qhrec__partition__init(&message);
     message.id = (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)partition->id};
     message.name = (char *)(uintptr_t)partition->name;
     message.serial = (char *)(uintptr_t)partition->serial;

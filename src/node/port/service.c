@@ -24,6 +24,7 @@
 #include "node/request/workers.h"
 #include "node/view/key_memory.h"
 #include "node/view/keycache.h"
+#include "raft-glue/base/fd.h"
 
 #define SERVICE_BACKLOG 1024
 #define SERVICE_ACCEPT_MAX 16u /* connections accepted before open ones get a turn */
@@ -73,9 +74,7 @@ static QH_RESULT open_listeners(struct services *services, const struct config_a
         return QH_ESYSTEM;
     }
     fd = ip_socket_listen(address.opaque, address.size, 0, IP_SOCKET_BOTH_FAMILIES);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    fd_close(&fd);
     for (unsigned i = 0; i < services->count && fd >= 0; i++) {
         fd = ip_socket_listen(address.opaque, address.size, SERVICE_BACKLOG,
                               IP_SOCKET_BOTH_FAMILIES | IP_SOCKET_SHARED);
@@ -309,9 +308,7 @@ static QH_RESULT service_init(struct service *service, struct services *services
 static void services_free(struct services *services)
 {
     for (unsigned i = 0; i < services->count; i++) {
-        if (services->threads[i].listener >= 0) {
-            (void)close(services->threads[i].listener);
-        }
+        fd_close(&services->threads[i].listener);
     }
     SSL_CTX_free(services->tls);
     connection_quota_free(services->quota);

@@ -175,9 +175,7 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
     if (request->response != NULL) {
         request->response->id = request->message->id;
         request->response->error = (uint32_t)err;
-        if (request->response->revision < revision) {
-            request->response->revision = revision;
-        }
+        request->response->revision = number_max(request->response->revision, revision);
     }
     if (detail != NULL) {
         request_explain(request, detail);

@@ -286,12 +286,11 @@ static void fill_asked(const struct request *request, Quadhsm__AuditEvent *event
 {
     const struct descriptor_audit *audit = &descriptor_of(request)->audit;
     ProtobufCBinaryData ids[DESCRIPTOR_OBJECTS_MAX] = {{0}};
-    Quadhsm__ObjectRef ref;
+    Quadhsm__ObjectRef ref = QUADHSM__OBJECT_REF__INIT;
 
     if (audit->objects != NULL) {
         audit->objects(request->message, ids);
     }
-    quadhsm__object_ref__init(&ref);
     for (unsigned i = 0; i < DESCRIPTOR_OBJECTS_MAX && ids[i].len == OBJECT_ID_SIZE; i++) {
         ref.id = ids[i];
         fill_object(request, &ref, &room[i]);
@@ -368,12 +367,11 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
                            size_t room, size_t *ret_size)
 {
     Quadhsm__AuditObject objects[EVENT_OBJECTS_MAX], *list[EVENT_OBJECTS_MAX];
-    Quadhsm__AuditEvent event;
+    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
     uint8_t digest[32];
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
     size_t size;
 
-    quadhsm__audit_event__init(&event);
     event.operation = wire_borrow(use->operation);
     audit_event_set_asker(&event, request, !counted);
     event.error = use->error != 0 ? use->error : event.error;

@@ -16,6 +16,7 @@
 #include "node/disk/path.h"
 
 #include "base/scoped.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/datadir.h"
 
 #define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
@@ -44,14 +45,11 @@ const struct usage_head *usage_file_head(const struct usage_file *file)
 
 void usage_file_rest(struct usage_file *file)
 {
-    int failed;
-
     if (file->fd < 0) {
         return;
     }
     /* A failure is harmless, because readers ignore everything after the last group. */
-    failed = ftruncate(file->fd, (off_t)file->size);
-    (void)failed;
+    (void)!ftruncate(file->fd, (off_t)file->size);
     (void)close(file->fd);
     file->fd = -1;
     file->older_size += file->size;
@@ -64,9 +62,7 @@ void usage_file_close(struct usage_file *file)
         return;
     }
     usage_file_rest(file);
-    if (file->dir_fd >= 0) {
-        (void)close(file->dir_fd);
-    }
+    fd_close(&file->dir_fd);
     free(file);
 }
 
@@ -311,7 +307,6 @@ static size_t seal_frame(struct usage_file *file, struct bytes group)
 static void write_ahead(struct usage_file *file, size_t size)
 {
     static const uint8_t zeroes[AHEAD_SIZE];
-    int failed;
 
     if (file->size + size <= file->ahead) {
         return;
@@ -321,8 +316,7 @@ static void write_ahead(struct usage_file *file, size_t size)
         file->ahead = file->size + size + sizeof zeroes;
         return;
     }
-    failed = ftruncate(file->fd, (off_t)file->size);
-    (void)failed; /* the write of the group reports any error */
+    (void)!ftruncate(file->fd, (off_t)file->size); /* the group's write reports any error */
     file->ahead = file->size;
 }
 
@@ -482,9 +476,7 @@ QH_RESULT usage_file_read(const struct usage_place *place, const struct usage_ra
         err = read_file(&reading, list.numbers[i],
                         i + 1 < list.count ? list.numbers[i + 1] : UINT64_MAX, &more);
     }
-    if (reading.dir_fd >= 0) {
-        (void)close(reading.dir_fd);
-    }
+    fd_close(&reading.dir_fd);
     free(list.numbers);
     free(reading.room);
     return err == QH_ENOTFOUND ? QH_OK : err;

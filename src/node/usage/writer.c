@@ -96,10 +96,9 @@ static QH_RESULT pack_body(const struct usage_entry *entry, const struct usage_h
                            const struct keyring *keyring, struct bytes event,
                            ProtobufCBinaryData *ret_body)
 {
-    Quadhsm__UseReceiptBody body;
+    Quadhsm__UseReceiptBody body = QUADHSM__USE_RECEIPT_BODY__INIT;
     uint8_t *base;
 
-    quadhsm__use_receipt_body__init(&body);
     body.cluster = wire_lend((struct bytes){keyring_cluster(keyring), 16});
     body.node = wire_borrow(entry->request->node->config->node);
     body.chain = wire_lend((struct bytes){head->chain, sizeof head->chain});
@@ -352,7 +351,7 @@ static bool add(struct draft *draft, struct bytes event)
 /* Add a gap event if uses are missing from the usage log, or if writing has failed. */
 static void add_gap(const struct usage_writer *writer, struct draft *draft)
 {
-    Quadhsm__AuditEvent event;
+    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
     uint8_t packed[512];
     char details[120];
 
@@ -362,7 +361,6 @@ static void add_gap(const struct usage_writer *writer, struct draft *draft)
     if (draft->lost + draft->refused + draft->cut == 0 && !writer->failing) {
         return;
     }
-    quadhsm__audit_event__init(&event);
     event.unix_ms = node_unix_ms(writer->node);
     event.since_unix_ms = writer->failing_since_unix_ms;
     event.operation = wire_borrow("uses_gap");
