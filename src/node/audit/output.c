@@ -16,7 +16,6 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/os/file.h"
 #include "raft-glue/disk/datadir.h"
 #include "wire/frame.h"
 
@@ -32,8 +31,8 @@ struct loss {
 struct audit_output {
     const char *node, *syslog, *file;
     int socket, fd; /* -1: not open */
-    char collected[COLLECTED_MAX + AUDIT_JSON_ROOM];
-    size_t size, lines;
+    char collected[COLLECTED_MAX];
+    size_t size;
     struct loss syslog_loss, file_loss;
     bool begun;  /* audit_output_tick() was called */
     bool spares; /* @data_device is set */
@@ -120,8 +119,22 @@ void audit_output_miss(struct audit_output *output, unsigned count)
     }
 }
 
+static void lose_collected(struct audit_output *output)
+{
+    size_t lines = 0;
+
+    while (output->size > 0) {
+        lines += output->collected[--output->size] == '\n';
+    }
+    lose(&output->file_loss, output->file, lines);
+}
+
 void audit_output_tell(struct audit_output *output)
 {
+    audit_output_flush(output);
+    if (output->size > 0) {
+        lose_collected(output);
+    }
     tell(&output->syslog_loss, "syslog", clock_monotonic_ms());
     tell(&output->file_loss, output->file, clock_monotonic_ms());
 }
@@ -195,7 +208,8 @@ static void open_file(struct audit_output *output)
     struct stat status;
 
     close_fd(&output->fd);
-    output->fd = open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, FILE_MODE);
+    output->fd =
+        open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, FILE_MODE);
     if (output->fd >= 0 && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode) &&
         (status.st_mode & FILE_MODE) != FILE_MODE &&
         fchmod(output->fd, (status.st_mode & ACCESSPERMS) | FILE_MODE) != 0) {
@@ -227,12 +241,21 @@ void audit_output_flush(struct audit_output *output)
     if (!is_still_there(output)) {
         open_file(output);
     }
-    if (output->fd < 0 || !has_room(output) ||
-        file_write_all(output->fd,
-                       (struct bytes){(const uint8_t *)output->collected, output->size}) != QH_OK) {
-        lose(&output->file_loss, output->file, output->lines);
+    while (output->size > 0) {
+        ssize_t written = output->fd >= 0 && has_room(output)
+                              ? write(output->fd, output->collected, output->size)
+                              : -1;
+
+        if (written > 0) {
+            output->size -= (size_t)written;
+            memmove(output->collected, output->collected + written, output->size);
+        } else if (errno == EAGAIN || errno == EINTR) {
+            return; /* The rest waits for a pipe's reader, so that no line is torn. */
+        } else {
+            lose_collected(output);
+            close_fd(&output->fd);
+        }
     }
-    output->size = output->lines = 0;
 }
 
 void audit_output_tick(struct audit_output *output, uint64_t now_ms)
@@ -244,13 +267,14 @@ void audit_output_tick(struct audit_output *output, uint64_t now_ms)
         open_file(output);
     }
     output->begun = true;
+    audit_output_flush(output);
     tell_if_due(&output->syslog_loss, "syslog", now_ms);
     tell_if_due(&output->file_loss, output->file, now_ms);
 }
 
 void audit_output_event(struct audit_output *output, struct bytes event)
 {
-    char *line = output->collected + output->size;
+    char line[AUDIT_JSON_ROOM];
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     size_t length;
 
@@ -261,11 +285,13 @@ void audit_output_event(struct audit_output *output, struct bytes event)
     if (output->syslog != NULL) {
         send_line(output, line, length);
     }
-    if (output->file != NULL) {
+    if (output->size + length > COLLECTED_MAX) {
+        audit_output_flush(output);
+    }
+    if (output->size + length > COLLECTED_MAX) {
+        lose(&output->file_loss, output->file, 1);
+    } else if (output->file != NULL) {
+        memcpy(output->collected + output->size, line, length);
         output->size += length;
-        output->lines++;
-        if (output->size >= COLLECTED_MAX) {
-            audit_output_flush(output);
-        }
     }
 }

@@ -1,4 +1,5 @@
 /* Tests the output of events as JSON lines, to a file and to a syslog-like socket. */
+#include <fcntl.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -111,6 +112,43 @@ START_TEST(a_file_that_was_moved_away_begins_anew)
     check_file(path, 3, 3);
     audit_output_free(output);
     ck_assert_uint_eq(warnings, 0);
+}
+END_TEST
+
+START_TEST(an_unread_pipe_loses_whole_lines_and_stops_nothing)
+{
+    enum { EVENTS = 10000 };
+    struct audit_output *output;
+    char copy[310], chunk[1000];
+    ssize_t size;
+    FILE *file;
+    int reader;
+
+    (void)snprintf(copy, sizeof copy, "%s.copy", path);
+    file = fopen(copy, "w");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_int_eq(mkfifo(path, 0600), 0);
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    audit_output_event(output, pack(1, ""));
+    audit_output_flush(output);
+    ck_assert_uint_eq(lost, 1);
+
+    reader = open(path, O_RDONLY | O_NONBLOCK);
+    ck_assert_int_ge(reader, 0);
+    for (unsigned i = 2; i <= EVENTS; i++) {
+        audit_output_event(output, pack(i, ""));
+    }
+    while ((size = read(reader, chunk, sizeof chunk)) > 0) {
+        ck_assert_uint_eq(fwrite(chunk, (size_t)size, 1, file), 1);
+        audit_output_tick(output, clock_monotonic_ms());
+    }
+    ck_assert_int_eq(fclose(file), 0);
+    audit_output_tell(output);
+    ck_assert_uint_gt(lost, 1);
+    ck_assert_uint_lt(lost, EVENTS);
+    check_file(copy, 2, EVENTS - lost + 1);
+    audit_output_free(output);
+    (void)close(reader);
 }
 END_TEST
 
@@ -289,6 +327,7 @@ static Suite *make_suite(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_file_that_was_moved_away_begins_anew);
     tcase_add_test(tcase, a_file_that_cannot_be_written_stops_nothing);
+    tcase_add_test(tcase, an_unread_pipe_loses_whole_lines_and_stops_nothing);
     tcase_add_test(tcase, the_group_can_read_each_file_despite_the_umask);
     tcase_add_loop_test(tcase, an_existing_file_gains_the_permission_and_loses_none, 0, 2);
     tcase_add_test(tcase, syslog_may_start_again);
