@@ -50,6 +50,11 @@ issue() { # NAME COMMON-NAME ISSUER|- EXTENSION
         -out "$1.crt" -config /dev/null -addext "$4" "${by[@]}" && openssl x509 -in "$1.crt" -outform DER -out "$1.der"
 }
 
+cross_sign() { # NAME ISSUER [OPTION...]: another certificate for the key of "middle"
+    openssl req -x509 -key middle.key -subj /CN=Middle -CA "$2.crt" -CAkey "$2.key" -config /dev/null \
+        -addext basicConstraints=critical,CA:TRUE -outform DER -out "$1.der" "${@:3}"
+}
+
 in_team() { # ARGUMENT...: as the officer of another partition
     "$quadhsm" "$@" --role cu --partition team --pin-file "$pins/po"
 }
@@ -158,6 +163,16 @@ check_refused "the name must fit" 1 ^EPIN at gw chain other.der middle.der
 check_refused "the certificate must be for clients" 1 '^EPIN.*clientAuth' at gw chain server.der middle.der
 check_refused "an unknown critical extension is named" 1 '^EPIN.*critical extension' at gw chain odd.der middle.der
 check_refused "only the first certificate counts" 1 ^EPIN at gw chain self.der db.der middle.der
+run issue foreign Foreign - basicConstraints=critical,CA:TRUE
+run cross_sign stray foreign
+run cross_sign fenced root -addext 'nameConstraints=critical,permitted;DNS:other.example'
+check_refused "a violated name constraint is named" 1 '^EPIN.*subtree violation' at gw chain db.der fenced.der
+check_refused "an issuer below another authority is not enough" 1 ^EPIN at gw chain db.der stray.der foreign.der
+for order in "middle stray fenced" "stray foreign middle" "fenced stray middle" "stray fenced middle"; do
+    read -ra issuers <<<"$order"
+    check "cross-signed issuers log in as $order" prints "^db cu apps" at gw chain db.der "${issuers[@]/%/.der}"
+done
+check_refused "and hide no flaw of the certificate" 1 '^EPIN.*clientAuth' at gw chain server.der stray.der middle.der
 run add single db --certificate self.crt
 check "a single certificate logs in" prints "^db cu apps $(cat single.id)" at gw chain self.der
 check_refused "it stands for one user" 1 "already" po_alone credential add shop --role cu --certificate self.crt

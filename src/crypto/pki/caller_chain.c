@@ -162,40 +162,67 @@ static bool find_end(STACK_OF(X509) * path, uint64_t now_unix_s, uint64_t *ret_u
     return true;
 }
 
+static int ignore_constraints(int ok, X509_STORE_CTX *context)
+{
+    int code = X509_STORE_CTX_get_error(context);
+
+    return ok || code == X509_V_ERR_PERMITTED_VIOLATION || code == X509_V_ERR_EXCLUDED_VIOLATION ||
+           code == X509_V_ERR_SUBTREE_MINMAX || code == X509_V_ERR_UNSUPPORTED_CONSTRAINT_TYPE ||
+           code == X509_V_ERR_UNSUPPORTED_NAME_SYNTAX || code == X509_V_ERR_PATH_LENGTH_EXCEEDED;
+}
+
 /* Returns a code of X509_verify_cert(). Without @ret_until_unix_s, only the issuers count. */
+static int validate_path(X509_STORE_CTX *context, uint64_t now_unix_s, uint64_t *ret_until_unix_s)
+{
+    X509_STORE_CTX_set_flags(context, X509_V_FLAG_PARTIAL_CHAIN);
+    if (ret_until_unix_s == NULL) {
+        X509_STORE_CTX_set_flags(context, X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_IGNORE_CRITICAL);
+        X509_STORE_CTX_set_verify_cb(context, ignore_constraints);
+        return X509_verify_cert(context) == 1 ? X509_V_OK : X509_V_ERR_UNSPECIFIED;
+    }
+    X509_STORE_CTX_set_time(context, 0, (time_t)now_unix_s);
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context), SECURITY_LEVEL);
+    if (X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_CLIENT) != 1 ||
+        X509_verify_cert(context) != 1) {
+        int code = X509_STORE_CTX_get_error(context);
+
+        return code != X509_V_OK ? code : X509_V_ERR_UNSPECIFIED;
+    }
+    if (has_keyless(X509_STORE_CTX_get0_chain(context))) {
+        return X509_V_ERR_CA_KEY_TOO_SMALL;
+    }
+    return find_end(X509_STORE_CTX_get0_chain(context), now_unix_s, ret_until_unix_s)
+               ? X509_V_OK
+               : X509_V_ERR_CERT_HAS_EXPIRED;
+}
+
+/* OpenSSL follows only the first of several cross-signed issuers. Each further attempt therefore
+ * lacks the issuer at which the last one has failed. The first path that reaches @anchor tells the
+ * reason of a failure. */
 static int validate(const struct caller_chain *chain, X509 *anchor, uint64_t now_unix_s,
                     uint64_t *ret_until_unix_s)
 {
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *context = X509_STORE_CTX_new();
-    bool strict = ret_until_unix_s != NULL;
+    STACK_OF(X509) *issuers = sk_X509_dup(chain->certificates);
+    bool again = anchor != NULL && store != NULL && context != NULL && issuers != NULL &&
+                 X509_STORE_add_cert(store, anchor) == 1;
+    bool reached = false;
     int code = X509_V_ERR_OUT_OF_MEM;
 
-    if (anchor != NULL && store != NULL && context != NULL &&
-        X509_STORE_add_cert(store, anchor) == 1 &&
-        X509_STORE_CTX_init(context, store, sk_X509_value(chain->certificates, 0),
-                            chain->certificates) == 1 &&
-        (!strict || X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_CLIENT) == 1)) {
-        X509_STORE_CTX_set_flags(context, X509_V_FLAG_PARTIAL_CHAIN);
-        if (strict) {
-            X509_STORE_CTX_set_time(context, 0, (time_t)now_unix_s);
-            X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context), SECURITY_LEVEL);
-        } else {
-            X509_STORE_CTX_set_flags(context,
-                                     X509_V_FLAG_NO_CHECK_TIME | X509_V_FLAG_IGNORE_CRITICAL);
-        }
-        if (X509_verify_cert(context) != 1) {
-            code = X509_STORE_CTX_get_error(context);
-            code = code != X509_V_OK ? code : X509_V_ERR_UNSPECIFIED;
-        } else if (strict && has_keyless(X509_STORE_CTX_get0_chain(context))) {
-            code = X509_V_ERR_CA_KEY_TOO_SMALL;
-        } else {
-            code = !strict || find_end(X509_STORE_CTX_get0_chain(context), now_unix_s,
-                                       ret_until_unix_s)
-                       ? X509_V_OK
-                       : X509_V_ERR_CERT_HAS_EXPIRED;
-        }
+    while (again && X509_STORE_CTX_init(context, store, sk_X509_value(chain->certificates, 0),
+                                        issuers) == 1) {
+        int result = validate_path(context, now_unix_s, ret_until_unix_s);
+        int depth = X509_STORE_CTX_get_error_depth(context);
+        STACK_OF(X509) *path = X509_STORE_CTX_get0_chain(context);
+
+        code = result == X509_V_OK || !reached ? result : code;
+        reached = reached || sk_X509_value(path, sk_X509_num(path) - 1) == anchor;
+        again = result != X509_V_OK &&
+                sk_X509_delete_ptr(issuers, sk_X509_value(path, depth > 0 ? depth : 1)) != NULL;
+        X509_STORE_CTX_cleanup(context);
     }
+    sk_X509_free(issuers);
     X509_STORE_CTX_free(context);
     X509_STORE_free(store);
     return code;
