@@ -124,6 +124,15 @@ check "an older one follows" key import "$work/v2.key" --secret aes --name moved
 check "the same import again changes nothing" prints "was there" key import "$work/v2.key" --secret aes --name moved --version 2
 check_refused "another key does not replace it" 1 "version 2 already" key import "$work/v5.key" --secret aes --name moved --version 2
 check "the rotation goes on from the highest" prints "version 6" key rotate moved
+run key import "$work/v2.key" --secret aes --label elsewhere --id 77
+run key encrypt elsewhere --in "$work/data" --out "$work/elsewhere.cms"
+check "an older version opens a message that names another id" opens moved elsewhere.cms
+run key disable moved:v5
+check "also behind a disabled version" opens moved elsewhere.cms
+run key disable moved:v2
+check_refused "but not if it is disabled itself" 1 "restricted version" key decrypt moved --in "$work/elsewhere.cms"
+run key enable moved:v2
+run key enable moved:v5
 run key generate --type aes:256 --label pins
 check "a version that takes another key's label gets a warning" prints "another key has the label pins" \
     key import "$work/v2.key" --secret aes --name moved --version 7 --label pins

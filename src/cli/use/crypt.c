@@ -236,51 +236,85 @@ static int status_of_reading(const struct message *message, enum qh_err err)
                                  : message->read_status;
 }
 
-/* An older version of the key's name may have encrypted the message. The key then owns it. */
-static int choose_version(struct message *message)
+static int unwrap_with(struct message *message, const struct quadhsm_object *version)
+{
+    const struct envelope *envelope = &message->envelope;
+    size_t size = 0;
+    int err = quadhsm_decrypt(message->key->token, version, &message->key->scheme.mechanism,
+                              envelope->wrapped, envelope->key_size + ENVELOPE_WRAP_SIZE,
+                              secret_bytes(message->content_key), secret_size(message->content_key),
+                              &size);
+
+    if (err == QUADHSM_ECIPHERTEXTSIZE) {
+        return QUADHSM_ECIPHERTEXT;
+    }
+    return err == QUADHSM_OK && size != envelope->key_size ? QH_EMALFORMED : err;
+}
+
+/* Go on with another version of the key's name. The key then owns it. */
+static void take_version(struct usekey *key, struct quadhsm_object **version)
+{
+    quadhsm_object_free(key->made);
+    key->object = key->made = *version;
+    *version = NULL;
+    keyinfo_of(key->object, &key->info);
+}
+
+/* The id in a message only tells which version to try first, because a key can get another id when
+ * it is imported again. No approved use is spent on a guess. */
+static int unwrap_with_versions(struct message *message)
 {
     struct usekey *key = message->key;
     struct bytes name = attribute_bytes(key->object, CKA_QUADHSM_NAME);
     struct bytes wanted = {message->envelope.id, message->envelope.id_size};
+    bool tried = name.size == 0 || bytes_compare(id_of(key->object), wanted) == 0;
+    int err = tried ? unwrap_with(message, key->object) : QUADHSM_ECIPHERTEXT;
     OBJECTS_SCOPED struct objects versions = {0};
     char text[KEY_NAME_SIZE_MAX + 1];
-    int err;
 
-    if (name.size == 0 || bytes_compare(id_of(key->object), wanted) == 0) {
-        return EXIT_DONE;
+    if (name.size == 0 || err != QUADHSM_ECIPHERTEXT) {
+        return err;
     }
     (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
     err = quadhsm_find_versions(key->token, text, &versions.list, &versions.count);
-    for (size_t i = 0; i < versions.count && key->made == NULL; i++) {
+    if (err != QUADHSM_OK && err != QUADHSM_ENOTFOUND) {
+        return err;
+    }
+    for (size_t i = 0; i < versions.count && bytes_compare(id_of(key->object), wanted) != 0; i++) {
         if (bytes_compare(id_of(versions.list[i]), wanted) == 0) {
-            key->object = key->made = versions.list[i];
-            versions.list[i] = NULL;
-            keyinfo_of(key->object, &key->info);
+            take_version(key, &versions.list[i]);
         }
     }
-    return err == QUADHSM_OK || err == QUADHSM_ENOTFOUND ? EXIT_DONE : usekey_fail(key, err, NULL);
+    err = tried ? QUADHSM_ECIPHERTEXT : unwrap_with(message, key->object);
+    for (size_t i = versions.count; err == QUADHSM_ECIPHERTEXT && i-- > 0;) {
+        const struct quadhsm_object *other = versions.list[i];
+
+        if (other != NULL && memcmp(other->id, key->object->id, sizeof other->id) != 0 &&
+            !quadhsm_object_flag(other, CKA_QUADHSM_APPROVAL)) {
+            err = unwrap_with(message, other);
+            err = err == QUADHSM_EKEYUSE || err == QUADHSM_EPOLICY ? QUADHSM_ECIPHERTEXT : err;
+        }
+        if (err == QUADHSM_OK) {
+            take_version(key, &versions.list[i]);
+        }
+    }
+    return err;
 }
 
-/* The identifier is only a hint, because a key can get another id when it is imported again. */
 static int unwrap_content_key(struct message *message)
 {
-    const struct envelope *envelope = &message->envelope;
     char id[2 * ENVELOPE_ID_SIZE_MAX + 1];
     char invalid[DETAIL_ROOM];
-    size_t size = 0;
-    int status;
+    int err = unwrap_with_versions(message);
 
-    cli_hex(envelope->id, envelope->id_size, id, sizeof(id));
+    cli_hex(message->envelope.id, message->envelope.id_size, id, sizeof(id));
     (void)snprintf(invalid, sizeof(invalid),
-                   "the message is damaged, or is for another key or version (NAME:vN); it names "
-                   "the key with id %s",
+                   "the message is damaged, or is for another key or a restricted version "
+                   "(NAME:vN); it names the key with id %s",
                    id);
-    status = usekey_crypt(
-        message->key, (struct bytes){envelope->wrapped, envelope->key_size + ENVELOPE_WRAP_SIZE},
-        invalid, message->content_key, &size);
-    return status == EXIT_DONE && size != envelope->key_size
-               ? usekey_fail(message->key, QH_EMALFORMED, "")
-               : status;
+    return err == QUADHSM_OK
+               ? EXIT_DONE
+               : usekey_fail(message->key, err, err == QUADHSM_ECIPHERTEXT ? invalid : NULL);
 }
 
 static int check_tag(struct message *message)
@@ -351,9 +385,6 @@ static int decrypt_aes(struct message *message)
     status =
         status_of_reading(message, envelope_read_head(&message->reader, id_of(message->key->object),
                                                       &message->envelope));
-    if (status == EXIT_DONE) {
-        status = choose_version(message);
-    }
     if (status == EXIT_DONE) {
         status = unwrap_content_key(message);
     }
