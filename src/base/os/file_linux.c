@@ -74,13 +74,14 @@ char *file_folder(const char *path)
 }
 
 /* If root makes @fd for the name @path, give it to the owner of the file that has this name, or
- * else of the folder. Other users make no system call, which a service's filter might forbid. */
+ * else of the folder. Other users make no system call, which a service's filter might forbid.
+ * In a folder such as /tmp, anybody could have made the old file in order to own the new one. */
 static void keep_owner(int fd, const char *path)
 {
     char *folder = geteuid() == 0 ? file_folder(path) : NULL;
     struct stat old;
 
-    if (folder != NULL &&
+    if (folder != NULL && stat(folder, &old) == 0 && (old.st_mode & (S_IWOTH | S_ISVTX)) == 0 &&
         ((lstat(path, &old) == 0 && old.st_uid != 0) || stat(folder, &old) == 0) &&
         old.st_uid != 0) {
         (void)!fchown(fd, old.st_uid, old.st_gid);

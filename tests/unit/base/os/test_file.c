@@ -259,6 +259,10 @@ START_TEST(replace_by_root_keeps_the_owner_of_the_file_or_its_folder)
     ck_assert_int_eq(file_replace("app/cache/b", text("new")), QH_OK);
     ck_assert_uint_eq(owner_of("app/cache"), 12346);
     ck_assert_uint_eq(owner_of("app/cache/b"), 12346);
+
+    ck_assert_int_eq(chmod("app/cache", 01777), 0);
+    ck_assert_int_eq(file_replace("app/cache/b", text("newer")), QH_OK);
+    ck_assert_uint_eq(owner_of("app/cache/b"), 0);
 }
 END_TEST
 
