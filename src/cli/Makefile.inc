@@ -11,6 +11,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/access/renewal.c \
 	src/cli/access/role.c \
 	src/cli/access/user.c \
+	src/cli/access/user_pages.c src/cli/access/user_pages.h \
 	src/cli/audit/audit.c src/cli/audit/commands.h \
 	src/cli/audit/export.c \
 	src/cli/audit/file.c src/cli/audit/file.h \

@@ -22,6 +22,7 @@ INTEGRATION = \
 	tests/integration/run-kinds.sh \
 	tests/integration/run-left-out.sh \
 	tests/integration/run-library.sh \
+	tests/integration/run-long-lists.sh \
 	tests/integration/run-limits.sh \
 	tests/integration/run-locked.sh \
 	tests/integration/run-memory.sh \

@@ -8,7 +8,7 @@
 #include "base/duration.h"
 #include "base/os/file.h"
 #include "cli/access/certfile.h"
-#include "cli/core/ask.h"
+#include "cli/access/user_pages.h"
 #include "cli/core/variables.h"
 #include "cli/reach/unreached.h"
 #include "cli/login/login.h"
@@ -454,7 +454,7 @@ static void print_credentials(const struct cli *cli, Quadhsm__CredentialInfoList
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    SCOPED(user_pages_close) struct user_pages pages = {0};
     Quadhsm__CredentialList ask = {.user = wire_borrow(options_argument(&cli->options, 0))};
     struct cli_request request = CLI_OP(credential_list, &ask);
     int status = cli_open_token(cli, &token);
@@ -470,11 +470,10 @@ static int run_list(struct cli *cli)
     }
     if (status == EXIT_DONE) {
         request.token = token;
-        status =
-            cli_ask(cli, request, CLI_RESULT(CREDENTIALS), "listing the credentials", &response);
+        status = user_pages_ask(cli, request, &pages);
     }
     if (status == EXIT_DONE) {
-        print_credentials(cli, response->credentials);
+        print_credentials(cli, &pages.credentials);
     }
     return status;
 }

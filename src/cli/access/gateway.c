@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "cli/access/credential.h"
 #include "cli/access/credentials.h"
-#include "cli/core/ask.h"
+#include "cli/access/user_pages.h"
 #include "cli/core/node_socket.h"
 #include "config/gateway_config.h"
 
@@ -180,7 +180,7 @@ static bool has_gateway(const Quadhsm__UserInfo *user, const char *name)
 /* The user can exist from a run that has waited for an approval. Its gateways are never changed. */
 static int add_user(struct cli *cli, struct quadhsm_token *token)
 {
-    ANSWER_SCOPED Quadhsm__Response *known = NULL;
+    SCOPED(user_pages_close) struct user_pages pages = {0};
     char *gateways[OPTIONS_VALUES_MAX];
     Quadhsm__ProgramSet set = {.name = wire_borrow(options_argument(&cli->options, 0)),
                                .role = cli_role_of(options_text(&cli->options, "role")),
@@ -192,9 +192,9 @@ static int add_user(struct cli *cli, struct quadhsm_token *token)
     int status;
 
     listing.token = adding.token = token;
-    status = cli_ask(cli, listing, CLI_RESULT(USERS), "listing the users", &known);
-    for (size_t i = 0; status == EXIT_DONE && i < known->users->n_users; i++) {
-        const Quadhsm__UserInfo *one = known->users->users[i];
+    status = user_pages_ask(cli, listing, &pages);
+    for (size_t i = 0; status == EXIT_DONE && i < pages.users.n_users; i++) {
+        const Quadhsm__UserInfo *one = pages.users.users[i];
 
         user = one->role == set.role && strcmp(one->name, set.name) == 0 ? one : user;
     }

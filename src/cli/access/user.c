@@ -3,7 +3,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "cli/core/ask.h"
+#include "cli/access/user_pages.h"
 #include "cli/core/early.h"
 #include "cli/login/manager.h"
 #include "cli/login/signer.h"
@@ -405,25 +405,23 @@ static int compare_users(const void *left, const void *right)
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    SCOPED(user_pages_close) struct user_pages pages = {0};
     Quadhsm__UserList ask = {0};
     struct cli_request request = CLI_OP(user_list, &ask);
     int status = log_in_to_list(cli, &token);
 
     if (status == EXIT_DONE) {
         request.token = token;
-        status = cli_ask(cli, request, CLI_RESULT(USERS), "listing the users", &response);
+        status = user_pages_ask(cli, request, &pages);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    cli_sort(response->users->users, response->users->n_users, sizeof(Quadhsm__UserInfo *),
-             compare_users);
+    cli_sort(pages.users.users, pages.users.n_users, sizeof(Quadhsm__UserInfo *), compare_users);
     if (cli->output.json) {
-        output_json(&cli->output,
-                    CLI_JSON_LIST(response->users->users, response->users->n_users, user_json));
+        output_json(&cli->output, CLI_JSON_LIST(pages.users.users, pages.users.n_users, user_json));
     } else {
-        print_users(cli, response->users);
+        print_users(cli, &pages.users);
     }
     return EXIT_DONE;
 }

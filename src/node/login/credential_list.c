@@ -1,10 +1,37 @@
 /* Lists credentials. */
 #include "node/login/credential_list.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
+
+#define PAGE_SIZE_MAX (WIRE_FRAME_SIZE_MAX / 2u) /* The rest is for the shared passwords. */
+#define ITEM_SIZE_MAX 1024u /* bytes of a user or a credential, without gateways and key */
+
+QH_RESULT credential_list_page(const struct directory *directory, ProtobufCBinaryData from,
+                               ProtobufCBinaryData *next, struct user_range *range)
+{
+    *range =
+        (struct user_range){.is_first_page = from.len == 0 || sodium_is_zero(from.data, from.len)};
+    for (size_t size = 0; range->end < directory->user_count; range->end++) {
+        const struct directory_user *user = &directory->users[range->end];
+        struct bytes id = {user->id, USER_ID_SIZE};
+
+        if (bytes_compare(id, wire_span(from)) < 0) {
+            range->first++;
+        } else if (from.len > 0 && size > PAGE_SIZE_MAX) {
+            *next = wire_bytes(id);
+            return next->data != NULL ? QH_OK : QH_ENOMEM;
+        } else {
+            size += user->public_key_size +
+                    (size_t)(1u + user->credential_count) *
+                        (ITEM_SIZE_MAX + user->gateway_count * (CLIENT_NAME_LENGTH_MAX + 3u));
+        }
+    }
+    return QH_OK;
+}
 
 QH_RESULT credential_list_gateways(const struct directory *directory,
                                    const struct directory_user *user, char ***names, size_t *count)
@@ -98,17 +125,20 @@ QH_RESULT credential_list_answer(struct request *request, struct directory_crede
 static QH_RESULT fill(struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
-    const char *name = request->message->credential_list->user;
+    const Quadhsm__CredentialList *asked = request->message->credential_list;
     Quadhsm__CredentialInfoList *list =
         request_result_list(request->response, QUADHSM__RESPONSE__RESULT_CREDENTIALS,
                             (size_t)directory->user_count * USER_CREDENTIALS_MAX);
-    enum qh_err err = list != NULL ? QH_OK : QH_ENOMEM;
+    struct user_range range = {0};
+    enum qh_err err = list != NULL
+                          ? credential_list_page(directory, asked->from, &list->next, &range)
+                          : QH_ENOMEM;
 
-    for (unsigned i = 0; err == QH_OK && i < directory->user_count; i++) {
+    for (unsigned i = range.first; err == QH_OK && i < range.end; i++) {
         const struct directory_user *user = &directory->users[i];
 
         if (memcmp(user->partition, request->message->partition.data, PARTITION_ID_SIZE) != 0 ||
-            (name[0] != '\0' && strcmp(user->name, name) != 0)) {
+            (asked->user[0] != '\0' && strcmp(user->name, asked->user) != 0)) {
             continue;
         }
         for (unsigned j = 0; err == QH_OK && j < user->credential_count; j++) {
@@ -120,6 +150,7 @@ static QH_RESULT fill(struct request *request)
 }
 
 const struct descriptor descriptor_credential_list = {
-    .shape = SHAPE(FIELD(CredentialList, user, LIMIT_NAME)),
+    .shape = SHAPE(FIELD(CredentialList, user, LIMIT_NAME),
+                   FIELD(CredentialList, from, LIMIT_USER_FROM)),
     .read = fill,
 };

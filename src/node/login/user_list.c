@@ -135,17 +135,18 @@ static int by_name(const void *one, const void *other)
 }
 
 /* List the shared password first, then the users by name. @partition is NULL for a cluster role. */
-static QH_RESULT add_role(const struct directory *directory, enum hsm_role role,
-                          const struct directory_partition *partition, Quadhsm__UserInfoList *list)
+static QH_RESULT add_role(const struct directory *directory, struct user_range range,
+                          enum hsm_role role, const struct directory_partition *partition,
+                          Quadhsm__UserInfoList *list)
 {
     static const struct directory_role nobody;
-    enum qh_err err = add_shared(list, role, partition,
-                                 partition != NULL     ? &partition->roles[role]
-                                 : role == HSM_ROLE_SO ? &directory->so
-                                                       : &nobody);
+    const struct directory_role *shared = partition != NULL     ? &partition->roles[role]
+                                          : role == HSM_ROLE_SO ? &directory->so
+                                                                : &nobody;
+    enum qh_err err = range.is_first_page ? add_shared(list, role, partition, shared) : QH_OK;
     size_t first = list->n_users;
 
-    for (unsigned i = 0; err == QH_OK && i < directory->user_count; i++) {
+    for (unsigned i = range.first; err == QH_OK && i < range.end; i++) {
         const struct directory_user *user = &directory->users[i];
 
         if (user->role == role &&
@@ -160,21 +161,22 @@ static QH_RESULT add_role(const struct directory *directory, enum hsm_role role,
 }
 
 /* List the roles of the cluster, and the officers of the partitions that the client may see. */
-static QH_RESULT add_cluster(const struct request *request, Quadhsm__UserInfoList *list)
+static QH_RESULT add_cluster(const struct request *request, struct user_range range,
+                             Quadhsm__UserInfoList *list)
 {
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_client *client = directory_client(directory, request->fingerprint);
-    enum qh_err err = add_role(directory, HSM_ROLE_SO, NULL, list);
+    enum qh_err err = add_role(directory, range, HSM_ROLE_SO, NULL, list);
 
     if (err == QH_OK) {
-        err = add_role(directory, HSM_ROLE_AUDITOR, NULL, list);
+        err = add_role(directory, range, HSM_ROLE_AUDITOR, NULL, list);
     }
     if (err == QH_OK) {
-        err = add_role(directory, HSM_ROLE_MONITOR, NULL, list);
+        err = add_role(directory, range, HSM_ROLE_MONITOR, NULL, list);
     }
     for (unsigned i = 0; err == QH_OK && client != NULL && i < directory->partition_count; i++) {
         if (directory_client_may(client, directory->partitions[i].id)) {
-            err = add_role(directory, HSM_ROLE_PO, &directory->partitions[i], list);
+            err = add_role(directory, range, HSM_ROLE_PO, &directory->partitions[i], list);
         }
     }
     return err;
@@ -189,20 +191,25 @@ static QH_RESULT fill(struct request *request)
     Quadhsm__UserInfoList *list =
         request_result_list(request->response, QUADHSM__RESPONSE__RESULT_USERS,
                             directory->user_count + HSM_ROLES * (directory->partition_count + 1u));
+    struct user_range range;
     enum qh_err err = QH_OK;
 
-    if (list == NULL) {
+    if (list == NULL || credential_list_page(directory, request->message->user_list->from,
+                                             &list->next, &range) != QH_OK) {
         return QH_ENOMEM;
     }
     list->monitor_off = directory->monitor_off;
     if (id->len == 0) {
-        return add_cluster(request, list);
+        return add_cluster(request, range, list);
     }
     for (enum hsm_role role = HSM_ROLE_PO; partition != NULL && err == QH_OK && role <= HSM_ROLE_CU;
          role++) {
-        err = add_role(directory, role, partition, list);
+        err = add_role(directory, range, role, partition, list);
     }
     return err;
 }
 
-const struct descriptor descriptor_user_list = {.read = fill};
+const struct descriptor descriptor_user_list = {
+    .shape = SHAPE(FIELD(UserList, from, LIMIT_USER_FROM)),
+    .read = fill,
+};
