@@ -3,6 +3,7 @@
 # tests/operate/run-dev.sh has the others. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
+[ "$(stat -f -c %T "${TMPDIR:-/tmp}")" != tmpfs ] || TMPDIR=/var/tmp # the doctor accepts no data in memory
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 # shellcheck source=tests/lib/doctor.sh
@@ -17,6 +18,12 @@ doctor_says() { # PATH PATTERN
     doctor_field "$1" | grep -E -- "$2"
 }
 
+data_move() { # FROM TO
+    node_stop alpha && mv "$1" "$2" && sed -i "s|^data: .*|data: $2|" alpha.yaml || return
+    process_start alpha "$bin/quadhsmd" --config alpha.yaml
+    soon "$quadhsm" node unlock --control "$2/control.sock" --passphrase-file "$so_password"
+}
+
 node_config alpha east hsm
 run node_init alpha
 check "a single node is offered a passphrase" soon doctor_says unlock_key.alternative.commands.0 passphrase
@@ -26,6 +33,14 @@ sed -i '/^  file: /d; s/^  method: .*/  method: passphrase/' alpha.yaml
 run node_start alpha
 check "which unlocks it" soon node_control unlock alpha --passphrase-file "$so_password"
 check "and contents the doctor" soon doctor_says unlock_key.status '^ok$'
+
+memory=$(mktemp -d /dev/shm/qh-test.XXXXXX) || give_up "/dev/shm cannot be written"
+remove_memory() { rm -rf "$memory"; }
+at_end remove_memory
+run data_move "$work/alpha" "$memory/alpha"
+check "a data directory in memory is named" soon doctor_says unlock_key.what 'data directory of alpha is in memory'
+run data_move "$memory/alpha" "$work/alpha"
+check "until it is on a disk" soon doctor_says unlock_key.status '^ok$'
 
 check "the keys need a second place" doctor_says third_place.commands.0 'cluster token --out'
 node_config beta west hsm

@@ -3,6 +3,7 @@
 # cure. Ends with "N passed, N failed".
 # Not on production.sh: the cluster is the one that `quadhsm dev` makes, which must lack what production needs.
 set -u
+[ "$(stat -f -c %T "${TMPDIR:-/tmp}")" != tmpfs ] || TMPDIR=/var/tmp # the doctor accepts no data in memory
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 # shellcheck source=tests/lib/doctor.sh

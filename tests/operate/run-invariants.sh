@@ -2,6 +2,7 @@
 # The cluster refuses each step that would lock its owner out, before any officer is asked to sign it. The check reports
 # a cluster in which a released build has accepted such a step. Ends with "N passed, N failed".
 set -u
+[ "$(stat -f -c %T "${TMPDIR:-/tmp}")" != tmpfs ] || TMPDIR=/var/tmp # the doctor accepts no data in memory
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh

@@ -27,6 +27,7 @@ static void take_setup(struct needs_facts *facts, unsigned index, const Quadhsm_
         facts->officers = setup->officers;
         facts->has_shares = setup->shares;
         facts->backup_superseded = setup->backup_superseded;
+        facts->backup_doubtful = setup->backup_doubtful;
         facts->unsaved_unknown = setup->withheld ? withheld
                                  : setup->unsaved_case == QUADHSM__SETUP__UNSAVED__NOT_SET ? older
                                                                                            : NULL;

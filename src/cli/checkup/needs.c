@@ -56,13 +56,17 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
             "the last backup opens only with a recovery secret that was replaced");
     } else if (age_s <= -DAY_S) {
         say(result, NEED_LACKING, "the last backup is dated in the future");
-    } else if (age_s < (int64_t)verdict_default_limits.backup_days * DAY_S) {
+    } else if (age_s >= (int64_t)verdict_default_limits.backup_days * DAY_S) {
+        say(result, NEED_LACKING, "the last backup is %lld days old", (long long)(age_s / DAY_S));
+    } else if (facts->backup_doubtful) {
+        say(result, NEED_UNKNOWN,
+            "cannot tell whether the present recovery secret opens the last backup: an older "
+            "version has recorded it");
+    } else {
         say(result, NEED_MET, "the last backup is %s old", age);
         result->cure.advice = "the doctor cannot see the file: keep a copy away from the nodes, "
                               "and try it with `quadhsm backup verify`";
         return;
-    } else {
-        say(result, NEED_LACKING, "the last backup is %lld days old", (long long)(age_s / DAY_S));
     }
     cure(result, "make one into a folder, and let quadhsm-backup.timer repeat that on a node",
          "quadhsm backup create .",
@@ -272,22 +276,31 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
         Quadhsm__UnlockPlace place;
         enum need_state state;
         const char *before, *after; /* the names of the nodes */
+        const char *advice;         /* NULL: that of cure_unlock() */
     } faults[] = {
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the key file of",
-         " is unreadable or was changed, so a restart would fail"},
+         " is unreadable or was changed, so a restart would fail",
+         "put back the file of unlock.file, or else NODE.tls-key; without a copy, make a backup "
+         "while the node runs, and replace the node"},
+        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK, NEED_LACKING, "the data directory of",
+         " is in memory, so a reboot destroys the keys there",
+         "on one node after the other: stop it, move the directory to a disk, and change data:"},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
          "a reboot destroys the unlock key of",
          ", because its unlock.file, or else NODE.tls-key in the folder of state:, is in memory or "
-         "among temporary files"},
+         "among temporary files",
+         NULL},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK, NEED_LACKING,
-         "the unlock key is on the data disk of", ", so a copy of that disk opens all keys"},
+         "the unlock key is on the data disk of", ", so a copy of that disk opens all keys", NULL},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO, NEED_LACKING, "a rekey is unfinished on",
-         ", so a second secret may open the keys there"},
+         ", so a second secret may open the keys there",
+         "restart the node with the unlock section that the rekey printed, or withdraw it with "
+         "`quadhsm node rekey` there"},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN, NEED_UNKNOWN,
          "cannot tell where the unlock key of",
-         " is: the node does not see which disks hold unlock.file and its data"},
+         " is: the node does not see which disks hold unlock.file and its data", NULL},
     };
-    uint64_t at[QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO + 1] = {0}, unknown = 0;
+    uint64_t at[QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK + 1] = {0}, unknown = 0;
     unsigned count = 0;
     const char *why = NULL;
     char names[FACTS_TEXT_ROOM];
@@ -315,14 +328,8 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
         facts_names(&facts->cluster, at[faults[i].place], names);
         say(result, faults[i].state, "%s %s%s%s", faults[i].before, names, faults[i].after,
             unknown != 0 ? "; cannot tell for some other nodes" : "");
-        if (faults[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST) {
-            result->cure.advice = "put back the file of unlock.file, or else NODE.tls-key; without "
-                                  "a copy, make a backup "
-                                  "while the node runs, and replace the node";
-        } else if (faults[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO) {
-            result->cure.advice = "restart the node with the unlock section that the rekey "
-                                  "printed, or withdraw it with `quadhsm node rekey` there";
-        } else {
+        result->cure.advice = faults[i].advice;
+        if (faults[i].advice == NULL) {
             cure_unlock(facts, count == 1, result);
         }
         return;

@@ -19,7 +19,7 @@ struct needs_facts {
     const char *keep_unknown;
     uint32_t keep_s;
     const char *backup_unknown; /* about cluster.backup_unix_s */
-    bool backup_superseded;
+    bool backup_superseded, backup_doubtful;
     const char *unsaved_unknown;
     uint64_t unsaved_keys;
     const char *officers_unknown;

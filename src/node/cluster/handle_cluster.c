@@ -338,6 +338,9 @@ static Quadhsm__UnlockPlace find_unlock_place(const struct node *node)
     if (!boot_file_opens(config, control_cluster(node->control))) {
         return QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST;
     }
+    if (place_is_memory(config->data)) {
+        return QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK;
+    }
     place =
         tls_key_path(config, &file) == QH_OK ? place_compare(file, config->data) : PLACE_UNKNOWN;
     /* NODE.tls-key opens no other key, so it may be on the data disk. */
@@ -353,7 +356,8 @@ static Quadhsm__UnlockPlace find_unlock_place(const struct node *node)
 static void fill_unsaved(const struct node *node, const struct directory *directory,
                          Quadhsm__Setup *setup)
 {
-    struct record_key key = record_key_backup();
+    struct record_key key = record_key_backup(), settings = record_key_settings();
+    struct store_record record;
     MESSAGE_SCOPED Qhrec__LastBackup *last = NULL;
     uint64_t revision = 0;
 
@@ -362,6 +366,10 @@ static void fill_unsaved(const struct node *node, const struct directory *direct
         setup->backup_superseded =
             last->backup_key.len == sizeof directory->backup_key &&
             memcmp(last->backup_key.data, directory->backup_key, last->backup_key.len) != 0;
+        setup->backup_doubtful =
+            last->backup_key.len == 0 &&
+            store_get(control_store(node->control), record_key_bytes(&settings), &record) &&
+            record.mod_revision > revision;
     }
     setup->unsaved_case = QUADHSM__SETUP__UNSAVED_UNSAVED_KEYS;
     for (unsigned i = 0; i < directory->partition_count; i++) {

@@ -100,6 +100,13 @@ static bool is_in_memory(const struct statfs *system)
     return (uint32_t)system->f_type == TMPFS_MAGIC || (uint32_t)system->f_type == RAMFS_MAGIC;
 }
 
+bool place_is_memory(const char *path)
+{
+    struct statfs system;
+
+    return statfs(path, &system) == 0 && is_in_memory(&system);
+}
+
 static bool is_on_server(const struct statfs *system)
 {
     return (uint32_t)system->f_type == NFS_SUPER_MAGIC;

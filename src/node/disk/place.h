@@ -5,6 +5,7 @@
 #ifndef QH_NODE_DISK_PLACE_H
 #define QH_NODE_DISK_PLACE_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 enum place_relation {
@@ -22,5 +23,7 @@ enum place_relation place_compare(const char *left, const char *right);
 
 /* The same for two block devices. @sysfs is "/sys". */
 enum place_relation place_compare_devices(const char *sysfs, dev_t left, dev_t right);
+
+bool place_is_memory(const char *path); /* Is @path on tmpfs or ramfs? */
 
 #endif
