@@ -128,9 +128,11 @@ row operate all wait in_gcc cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
 row integration all alone in_gcc cluster '' tests/integration/run-{failover,frozen}.sh
 row integration all wait in_gcc cluster,released \
-    'clusters of real daemons, also of the releases' 'tests/integration/!(run-debian.sh)'
+    'clusters of real daemons, also of the releases' 'tests/integration/!(run-debian.sh|run-long-lists.sh)'
 row migrate long wait in_gcc cluster \
     'generated tokens move into partitions' tests/integration/run-migrate-drawn.sh
+row lists long wait in_gcc cluster \
+    'lists of users and credentials that are larger than one answer' tests/integration/run-long-lists.sh
 row security all wait in_gcc cluster,released \
     'the claims of the threat model' 'tests/security/run-*'
 row module all wait in_gcc cluster \
@@ -184,7 +186,7 @@ piece_parts=(
     [11]='outages'
     [12]='containers'
     [13]='guides'
-    [14]='lagging migrate detours'
+    [14]='lagging migrate detours lists'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
