@@ -89,9 +89,8 @@ QH_RESULT store_insert(struct store *store, struct record *record)
 {
     struct record *old = NULL;
     struct record *none = NULL;
-    enum qh_err err;
+    enum qh_err err = tree_put(&store->now.records, record, &old);
 
-    err = tree_put(&store->now.records, record, &old);
     if (err != QH_OK) {
         record_unref(record);
         return err;

@@ -69,12 +69,11 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
                   struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
     struct haste usual = haste_of_thread();
-    Quadhsm__Request request;
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Response *response;
     enum qh_err err;
     int error;
 
-    quadhsm__request__init(&request);
     request.level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
     request.op_case = QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN;
     request.credential_login = login;
@@ -95,14 +94,13 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
 int credential_login_token(struct quadhsm *handle, struct bytes secret,
                            struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login;
+    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
 
     error_clear();
     if (secret.size == 0 || secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
         error_set_detail("a token has 1 to %u characters", CREDENTIAL_TOKEN_LENGTH_MAX);
         return QUADHSM_EPIN;
     }
-    quadhsm__credential_login__init(&login);
     login.token = message_bytes(secret.base, secret.size);
     return log_in(handle, &login, ret_token, ret_caller);
 }
@@ -112,7 +110,7 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
                                  struct credential_caller *ret_caller)
 {
     ProtobufCBinaryData certificates[CREDENTIAL_CHAIN_MAX];
-    Quadhsm__CredentialLogin login;
+    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
 
     error_clear();
     if (count == 0 || count > CREDENTIAL_CHAIN_MAX) {
@@ -122,7 +120,6 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
     for (size_t i = 0; i < count; i++) {
         certificates[i] = message_bytes(chain[i].base, chain[i].size);
     }
-    quadhsm__credential_login__init(&login);
     login.chain = certificates;
     login.n_chain = count;
     return log_in(handle, &login, ret_token, ret_caller);
@@ -131,10 +128,9 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
 int credential_login_jwt(struct quadhsm *handle, struct bytes jwt, struct quadhsm_token **ret_token,
                          struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login;
+    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
 
     error_clear();
-    quadhsm__credential_login__init(&login);
     login.jwt = message_bytes(jwt.base, jwt.size);
     return log_in(handle, &login, ret_token, ret_caller);
 }
@@ -143,10 +139,9 @@ int credential_login_access_key(struct quadhsm *handle, const struct credential_
                                 struct quadhsm_token **ret_token,
                                 struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login;
+    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
 
     error_clear();
-    quadhsm__credential_login__init(&login);
     login.access_key_id = message_bytes(scope->access_key_id, strlen(scope->access_key_id));
     login.region = message_bytes(scope->region, strlen(scope->region));
     login.day = scope->day;

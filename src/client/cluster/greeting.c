@@ -51,13 +51,12 @@ Quadhsm__Response *greeting_end(struct quadhsm *handle)
 void greeting_take(struct quadhsm *handle, struct endpoint *endpoint,
                    const Quadhsm__Response *response)
 {
-    Quadhsm__Response answer;
+    Quadhsm__Response answer = QUADHSM__RESPONSE__INIT;
     ProtobufCMessage *copy;
 
     if (!handle->prober.slots_wanted || response->pong->slots == NULL) {
         return;
     }
-    quadhsm__response__init(&answer);
     answer.revision = response->revision;
     answer.result_case = QUADHSM__RESPONSE__RESULT_SLOTS;
     answer.slots = response->pong->slots;

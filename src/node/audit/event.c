@@ -478,12 +478,11 @@ void audit_event_note(const struct request *request)
 QH_RESULT audit_own_put(struct change_list *list, const struct node *node, const char *operation,
                         const char *details)
 {
-    Quadhsm__AuditEvent event;
+    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
 
     if (!view_allows(node->view, FEATURE_AUDIT)) {
         return QH_OK;
     }
-    quadhsm__audit_event__init(&event);
     event.unix_ms = node_unix_ms(node);
     event.node = wire_borrow(node->config->node);
     event.operation = wire_borrow(operation);

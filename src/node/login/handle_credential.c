@@ -116,7 +116,7 @@ static enum qh_err build_program(struct request *request, const struct store *st
     enum hsm_role role = (enum hsm_role)set->role;
     const struct directory_user *user = NULL;
     struct lists lists = {.gateway_count = 0};
-    Qhrec__User fields;
+    Qhrec__User fields = QHREC__USER__INIT;
     enum qh_err err =
         formats_require(view_directory(request->node->view), FEATURE_CREDENTIALS, ret_detail);
 
@@ -132,7 +132,6 @@ static enum qh_err build_program(struct request *request, const struct store *st
     if (user != NULL) {
         return put_gateways(request, store, user, &lists, list);
     }
-    qhrec__user__init(&fields);
     fields.name = set->name;
     fields.gateways = lists.gateways;
     fields.n_gateways = lists.gateway_count;
