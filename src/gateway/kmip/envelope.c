@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "gateway/core/port.h"
 #include "gateway/kmip/verbs.h"
 
@@ -280,7 +281,8 @@ bool envelope_serve(struct envelope *envelope, struct bytes request, struct quad
                     bool may_pause)
 {
     struct fault fault = {.reason = FAULT_NONE};
-    struct item *item = malloc(sizeof *item);
+    /* It has only pointers to keys and plaintexts, so it needs no wiping. */
+    MEMORY_SCOPED struct item *item = malloc(sizeof *item);
     bool complete;
 
     if (item == NULL) {
@@ -288,7 +290,6 @@ bool envelope_serve(struct envelope *envelope, struct bytes request, struct quad
     }
     if (item == NULL || (!envelope->begun && !begin(envelope, request, &fault))) {
         envelope_refuse(envelope, request, &fault);
-        free(item);
         return true;
     }
     item->token = token;
@@ -299,8 +300,6 @@ bool envelope_serve(struct envelope *envelope, struct bytes request, struct quad
     quadhsm_set_reference(envelope->reference);
     complete = serve_batch(envelope, item, may_pause);
     quadhsm_set_reference(NULL);
-    /* It has only pointers to keys and plaintexts, so it needs no wiping. */
-    free(item);
     if (complete) {
         finish(envelope);
     }

@@ -219,7 +219,7 @@ static void serve_status(struct kms *kms, const ProtobufCMessage *request, struc
     struct work work = {.kind = QUADHSM_ENCRYPT, .input = {(const uint8_t *)"status", 6}};
     int error = use_key(kms, &work, call);
     char id[KEY_ID_ROOM] = "";
-    Kms__StatusResponse answer;
+    Kms__StatusResponse answer = KMS__STATUS_RESPONSE__INIT;
 
     (void)request;
     note_health(kms, error, call->text);
@@ -228,7 +228,6 @@ static void serve_status(struct kms *kms, const ProtobufCMessage *request, struc
     }
     /* Go refuses a string that is not UTF-8, and the text may have been cut inside a character. */
     text_make_printable(call->text);
-    kms__status_response__init(&answer);
     answer.version = wire_borrow("v2");
     answer.healthz = wire_borrow(error == QUADHSM_OK ? "ok" : call->text);
     answer.key_id = id;
@@ -240,7 +239,7 @@ static void serve_encrypt(struct kms *kms, const ProtobufCMessage *message, stru
     const Kms__EncryptRequest *request = (const Kms__EncryptRequest *)message;
     struct work work = {
         .kind = QUADHSM_ENCRYPT, .input = wire_span(request->plaintext), .uid = request->uid};
-    Kms__EncryptResponse answer;
+    Kms__EncryptResponse answer = KMS__ENCRYPT_RESPONSE__INIT;
     char id[KEY_ID_ROOM];
 
     if (work.input.size == 0 || work.input.size > KMS_PLAINTEXT_SIZE_MAX) {
@@ -248,7 +247,6 @@ static void serve_encrypt(struct kms *kms, const ProtobufCMessage *message, stru
                     work.input.size, KMS_PLAINTEXT_SIZE_MAX);
     } else if (use_key(kms, &work, call) == QUADHSM_OK) {
         key_id_format(kms->key, &work.used, id);
-        kms__encrypt_response__init(&answer);
         answer.ciphertext = (ProtobufCBinaryData){work.used.size, work.output};
         answer.key_id = id;
         reply(call, &answer.base);
@@ -262,7 +260,7 @@ static void serve_decrypt(struct kms *kms, const ProtobufCMessage *message, stru
     const Kms__DecryptRequest *request = (const Kms__DecryptRequest *)message;
     struct work work = {
         .kind = QUADHSM_DECRYPT, .input = wire_span(request->ciphertext), .uid = request->uid};
-    Kms__DecryptResponse answer;
+    Kms__DecryptResponse answer = KMS__DECRYPT_RESPONSE__INIT;
 
     if (!key_id_version(request->key_id, kms->key, &work.version)) {
         grpc_refuse(call, GRPC_INVALID_ARGUMENT,
@@ -274,7 +272,6 @@ static void serve_decrypt(struct kms *kms, const ProtobufCMessage *message, stru
                     "the ciphertext has %zu bytes, so Encrypt has not made it; send it unchanged",
                     work.input.size);
     } else if (use_key(kms, &work, call) == QUADHSM_OK) {
-        kms__decrypt_response__init(&answer);
         answer.plaintext = (ProtobufCBinaryData){work.used.size, work.output};
         reply(call, &answer.base);
     }
@@ -292,7 +289,7 @@ static const struct {
 
 void kms_serve(struct kms *kms, struct grpc_call *call)
 {
-    ProtobufCMessage *request = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *request = NULL;
     enum qh_err err;
 
     QH_ASSERT(call->method < KMS_METHODS);
@@ -305,5 +302,4 @@ void kms_serve(struct kms *kms, struct grpc_call *call)
         return;
     }
     methods[call->method].serve(kms, request, call);
-    wire_message_free(request);
 }

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/os/scoped_linux.h"
 #include "base/text.h"
 #include "client/api/latest.h"
 #include "gateway/core/chain.h"
@@ -27,12 +28,11 @@ static bool find_revoked(const struct gateway *gateway, struct bytes token)
 {
     uint64_t hash = work_caller(gateway->pool, token);
     bool found = false;
+    LOCK_SCOPED(&lock);
 
-    (void)pthread_mutex_lock(&lock);
     for (size_t i = revoked_count; i-- > 0;) {
         found = found || revoked[i].hash == hash;
     }
-    (void)pthread_mutex_unlock(&lock);
     return found;
 }
 
@@ -240,7 +240,7 @@ void auth_revoke(struct call *call)
                         "quadhsm credential remove");
         return;
     }
-    (void)pthread_mutex_lock(&lock);
+    LOCK_SCOPED(&lock);
     for (size_t i = revoked_count; i-- > 0;) {
         own += revoked[i].ends_ms > now_ms && revoked[i].caller == call->login->caller;
         revoked[i] = revoked[i].ends_ms <= now_ms ? revoked[--revoked_count] : revoked[i];
@@ -255,5 +255,4 @@ void auth_revoke(struct call *call)
                         "stays valid; log in less often",
                         AUTH_REVOKED_MAX);
     }
-    (void)pthread_mutex_unlock(&lock);
 }
