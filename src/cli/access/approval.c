@@ -456,10 +456,7 @@ static int answer(struct cli *cli, bool refuse)
     }
     print_text(cli, info->text);
     status = cli_confirm(cli, refuse ? "refuse this" : "allow exactly this");
-    if (status == EXIT_DONE) {
-        status = sign_text(cli, info, refuse);
-    }
-    return status;
+    return status == EXIT_DONE ? sign_text(cli, info, refuse) : status;
 }
 
 static int run_sign(struct cli *cli)

@@ -101,13 +101,12 @@ static int send_renewal(struct cli *cli, const struct credentials *credentials,
 static int take_renewed(struct cli *cli, const struct credentials *credentials,
                         const Quadhsm__ClientCertificate *answer)
 {
-    struct bytes certificate = {answer->certificate.data, answer->certificate.len};
     const char *name = options_argument(&cli->options, 0);
     char day[OUTPUT_TIME_ROOM];
     struct pki_life life;
     int status;
 
-    if (pki_cert_life(certificate, &life) != QH_OK) {
+    if (pki_cert_life(wire_span(answer->certificate), &life) != QH_OK) {
         return cli_malformed(cli, "renewing the certificate");
     }
     status = credentials_renew(cli, credentials, answer);

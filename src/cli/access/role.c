@@ -113,7 +113,7 @@ static bool is_typed(const struct cli *cli, int role, const char *first_option)
 {
     return (!cli_given(cli, first_option) &&
             options_maybe_text(&cli->options, "user-key") == NULL) ||
-           options_text(&cli->options, file_option(cli, role, true)) == NULL;
+           !cli_given(cli, file_option(cli, role, true));
 }
 
 /* Return false if the role certainly has no overlap now. Only an administrator's client learns
@@ -339,8 +339,7 @@ static int end_overlap(struct cli *cli, int role)
     SECRET_SCOPED struct secret *pin = NULL;
     int status;
 
-    if (cli_given(cli, "overlap") ||
-        options_text(&cli->options, file_option(cli, role, true)) != NULL) {
+    if (cli_given(cli, "overlap") || cli_given(cli, file_option(cli, role, true))) {
         return output_misuse(&cli->output,
                              "--end-overlap changes no PIN: leave --overlap and --%s out",
                              file_option(cli, role, true));

@@ -136,8 +136,7 @@ int cli_open(struct cli *cli)
 void cli_close(struct cli *cli)
 {
     sodium_memzero(cli->so_ticket, sizeof(cli->so_ticket));
-    secret_free(cli->recovery);
-    cli->recovery = NULL;
+    secret_cleanup(&cli->recovery);
     if (cli->handle != NULL) {
         quadhsm_close(cli->handle);
         cli->handle = NULL;

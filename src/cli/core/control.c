@@ -222,7 +222,7 @@ static QH_RESULT converse(struct call *call, const Quadhsm__Request *request,
                           Quadhsm__Response **ret_response)
 {
     Quadhsm__Request numbered = *request;
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     struct buffer frame = {0};
     enum qh_err err;
 
@@ -249,11 +249,10 @@ static QH_RESULT converse(struct call *call, const Quadhsm__Request *request,
         return err;
     }
     if (response->error != QH_OK) {
-        err = say(call, (enum qh_err)response->error, "%s", response->detail);
-        wire_message_free(&response->base);
-        return err;
+        return say(call, (enum qh_err)response->error, "%s", response->detail);
     }
     *ret_response = response;
+    response = NULL;
     return QH_OK;
 }
 

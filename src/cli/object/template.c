@@ -55,11 +55,9 @@ const char *keyplan_curve_name(struct bytes ec_params)
     for (size_t i = 0; i < CURVES; i++) {
         const struct curve *curve;
 
-        if (bytes_compare(curves[i].oid, ec_params) == 0) {
-            return curves[i].name;
-        }
-        if (curve_find(curves[i].key_type, ec_params, &curve) == QH_OK &&
-            bytes_compare(curve->names[0], curves[i].oid) == 0) {
+        if (bytes_compare(curves[i].oid, ec_params) == 0 ||
+            (curve_find(curves[i].key_type, ec_params, &curve) == QH_OK &&
+             bytes_compare(curve->names[0], curves[i].oid) == 0)) {
             return curves[i].name;
         }
     }
