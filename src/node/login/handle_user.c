@@ -202,22 +202,19 @@ static QH_RESULT change_user(const struct request *request, const struct keyring
     SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = role_record_load_user(keyring, store, user->id, &rule, &record);
 
+    if (err == QH_OK && message->public_key.len > 0) {
+        err = set_key((Qhrec__User *)record.message, &message->public_key);
+    }
     if (err != QH_OK) {
         return err;
     }
-    if (message->public_key.len > 0) {
-        err = set_key((Qhrec__User *)record.message, &message->public_key);
-    }
-    if (err == QH_OK && set->verifier[0] != '\0') {
+    if (set->verifier[0] != '\0') {
         err = role_record_put(keyring, &record, set->verifier, list);
         logins_record_delete(store, user->id, user->role, list);
-    } else if (err == QH_OK) {
-        err = role_record_reset(&record, user->role, NULL);
-        if (err == QH_OK) {
-            err = role_record_write(keyring, &record, list);
-        }
+        return err;
     }
-    return err;
+    err = role_record_reset(&record, user->role, NULL);
+    return err == QH_OK ? role_record_write(keyring, &record, list) : err;
 }
 
 static enum qh_err build_set(struct request *request, const struct store *store,

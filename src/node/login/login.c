@@ -425,14 +425,10 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
     login->claim = true;
     VIEW_SCOPED;
     if (view_keyring(request->node->view) == NULL) {
-        err = QH_ELOCKED;
-    } else {
-        err = may_be(request, HSM_ROLE_PO, ret_detail);
+        return QH_ELOCKED;
     }
-    if (err == QH_OK) {
-        err = fill_who(request, login, pin, ret_detail);
-    }
-    return err;
+    err = may_be(request, HSM_ROLE_PO, ret_detail);
+    return err == QH_OK ? fill_who(request, login, pin, ret_detail) : err;
 }
 
 /* ---- the check ---- */

@@ -9,6 +9,7 @@
  *     So each miss costs a run of Argon2id before the next guess gets an answer. */
 
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/os/scoped_linux.h"
 #include "node/login/challenge.h"
 #include "node/login/login_private.h"
@@ -106,9 +107,7 @@ static void take_time(struct request *request)
 {
     uint64_t needed_ms = clock_monotonic_ms() + request->node->config->request_timeout_ms;
 
-    if (request->deadline_ms < needed_ms) {
-        request->deadline_ms = needed_ms;
-    }
+    request->deadline_ms = number_max(request->deadline_ms, needed_ms);
 }
 
 static QH_RESULT check_password(struct login *login)

@@ -194,21 +194,17 @@ QH_RESULT role_record_reset(struct role_record *record, enum hsm_role role, cons
 {
     Qhrec__RoleAuth *auth = find_auth(record, role);
 
-    if (auth == NULL && verifier != NULL) {
-        auth = add_auth((Qhrec__Partition *)record->message, role);
+    if (verifier != NULL) {
         if (auth == NULL) {
-            return QH_ENOMEM;
+            auth = add_auth((Qhrec__Partition *)record->message, role);
         }
+        return auth != NULL ? set_verifier(auth, verifier, 0) : QH_ENOMEM;
     }
-    if (auth == NULL) {
-        return QH_OK; /* the role never had a PIN, so it has no tickets */
-    }
-    if (verifier == NULL) {
+    if (auth != NULL) { /* a role that never had a PIN has no tickets */
         end_old(auth);
         raise_epoch(auth);
-        return QH_OK;
     }
-    return set_verifier(auth, verifier, 0);
+    return QH_OK;
 }
 
 QH_RESULT role_record_write(const struct keyring *keyring, const struct role_record *record,
@@ -241,14 +237,13 @@ QH_RESULT logins_record_load(const struct keyring *keyring, const struct store *
                              struct logins_record *ret_record)
 {
     struct logins_record record = {.key = record_key_logins(partition, (uint32_t)role)};
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = record_load(keyring, store, &record.key, &qhrec__logins__descriptor, &message,
                                   &record.record);
 
     if (err == QH_OK) {
         record.exists = true;
         err = logins_read((const Qhrec__Logins *)message, &record.logins);
-        wire_message_free(message);
     } else if (err == QH_ENOTFOUND) {
         err = QH_OK;
     }
@@ -263,7 +258,7 @@ QH_RESULT logins_record_put(const struct keyring *keyring, const struct logins_r
 {
     struct bytes key = record_key_bytes(&record->key);
     struct bytes old = record->exists ? record->record.value : (struct bytes){NULL, 0};
-    struct buffer value;
+    SCOPED(buffer_free) struct buffer value = {0};
     enum qh_err err;
 
     change_compare(list, record->exists ? TXN_AT_REVISION : TXN_ABSENT, key,
@@ -277,7 +272,6 @@ QH_RESULT logins_record_put(const struct keyring *keyring, const struct logins_r
     err = logins_seal(keyring, &record->key, old, &record->logins, &value);
     if (err == QH_OK) {
         change_put(list, key, buffer_bytes(value));
-        buffer_free(&value);
     }
     return err;
 }

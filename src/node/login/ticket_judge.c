@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/explain.h"
+#include "base/number.h"
 #include "hsm/directory_credential.h"
 #include "node/control/wait.h"
 #include "node/disk/quorum_contact.h"
@@ -43,9 +44,7 @@ static void take_for_new(const struct directory *directory, struct ticket *ticke
 
     if (role->epoch > ticket->epoch) {
         ticket->epoch = role->epoch;
-        if (role->old_until_unix_ms < ticket->expires_unix_ms) {
-            ticket->expires_unix_ms = role->old_until_unix_ms;
-        }
+        ticket->expires_unix_ms = number_min(ticket->expires_unix_ms, role->old_until_unix_ms);
     }
 }
 
