@@ -111,7 +111,6 @@ QH_RESULT approval_record_load(const struct request *request, const struct store
     struct approval_record record = {.key = record_key_approval(id.base),
                                      .votes_key = record_key_votes(id.base)};
     ProtobufCMessage *message;
-    struct store_record stored;
     enum qh_err err = record_load(keyring, store, &record.key, type, &message, &record.stored);
 
     if (err != QH_OK) {
@@ -119,7 +118,7 @@ QH_RESULT approval_record_load(const struct request *request, const struct store
     }
     record.message = (Quadhsm__Approval *)message;
     record.in_use = record.message->uses_left > 0 && record.message->within_s == 0;
-    err = record_load(keyring, store, &record.votes_key, type, &message, &stored);
+    err = record_load(keyring, store, &record.votes_key, type, &message, NULL);
     if (err == QH_OK) {
         ((Quadhsm__Approval *)message)->uses_left = record.message->uses_left;
         approval_record_close(&record);

@@ -439,7 +439,7 @@ static struct bytes traits_of(const Quadhsm__Object *key, char room[AUDIT_TRAITS
 void audit_describe_key(const Quadhsm__Object *answer, char room[AUDIT_TRAITS_ROOM],
                         Quadhsm__AuditObject *object)
 {
-    ProtobufCMessage *copy;
+    MESSAGE_SCOPED ProtobufCMessage *copy = NULL;
 
     /* An answer has most attributes packed (object/object_answer.c), and a copy has them as fields.
      */
@@ -448,7 +448,6 @@ void audit_describe_key(const Quadhsm__Object *answer, char room[AUDIT_TRAITS_RO
 
         object->version = object_number_of(answered(key, CKA_QUADHSM_VERSION));
         object->traits = wire_lend(traits_of(key, room));
-        wire_message_free(copy);
     }
 }
 

@@ -425,12 +425,11 @@ static QH_RESULT fill_cluster(struct request *request)
         request_result(request->response, QUADHSM__RESPONSE__RESULT_CLUSTER);
     const struct control *control = request->node->control;
     const struct directory *directory = view_directory(request->node->view);
-    struct replica_status status;
+    struct replica_status status = control_status(control);
 
     if (state == NULL) {
         return QH_ENOMEM;
     }
-    replica_status(control_replica(control), &status);
     state->cluster = wire_bytes((struct bytes){control_cluster(control), 16});
     state->generation = status.generation;
     state->term = status.term;

@@ -18,14 +18,13 @@ static QH_RESULT remove_node(struct request *request, const struct store *store,
 {
     const struct control *control = request->node->control;
     const struct keyring *keyring = control_keyring(control);
-    struct replica_status status;
+    struct replica_status status = control_status(control);
     enum qh_err err;
 
     if (node == NULL) {
         *ret_detail = no_such_node;
         return QH_ENOTFOUND;
     }
-    replica_status(control_replica(control), &status);
     err = votes_check_loss(control, view_directory(request->node->view), &status, node, ret_detail);
     if (err == QH_OK) {
         err = admin_remove_node(keyring, store, node, list);

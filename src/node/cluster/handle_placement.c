@@ -54,7 +54,7 @@ static enum qh_err build_vote(struct request *request, const struct store *store
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_node *node = directory_node_by_name(directory, name);
     enum qh_err err = view_require(request->node->view, FEATURE_REPLICAS, ret_detail);
-    struct replica_status status;
+    struct replica_status status = control_status(control);
 
     if (err != QH_OK) {
         return err;
@@ -63,7 +63,6 @@ static enum qh_err build_vote(struct request *request, const struct store *store
         *ret_detail = "the cluster has no node of this name: see quadhsm node list";
         return QH_ENOTFOUND;
     }
-    replica_status(control_replica(control), &status);
     if (node_kind_votes(node->kind) != votes) {
         err = votes ? check_promotion(control, directory, &status, node, ret_detail)
                     : check_demotion(control, directory, &status, node, ret_detail);

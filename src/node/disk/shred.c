@@ -71,20 +71,19 @@ void shred_file(struct shred *shred, int dir_fd, const char *folder, const char 
 {
     struct stat status;
     int error = 0;
-    int fd;
 
     if (fstatat(dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) != 0 || S_ISSOCK(status.st_mode)) {
         return;
     }
     if (S_ISREG(status.st_mode)) {
-        fd = openat(dir_fd, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+        FD_SCOPED int fd = openat(dir_fd, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
+
         if (fd < 0 && errno == EACCES && fchmodat(dir_fd, name, 0600, 0) == 0) {
             fd = openat(dir_fd, name, O_WRONLY | O_NOFOLLOW | O_CLOEXEC); /* a key file is 0400 */
         }
         error = fd >= 0 && file_overwrite(fd, (uint64_t)status.st_size) == QH_OK ? 0 : errno;
         if (fd >= 0) {
             check_copies(shred, fd, folder);
-            (void)close(fd);
         }
     }
     if (unlinkat(dir_fd, name, 0) != 0 && errno != ENOENT) {

@@ -69,17 +69,15 @@ static QH_RESULT read_file(const struct node_config *config, const char *name,
 QH_RESULT tls_cert_read(const struct node_config *config, struct buffer *ret_cert,
                         struct pki_life *ret_life)
 {
-    struct buffer cert;
+    SCOPED(buffer_free) struct buffer cert = {0};
     enum qh_err err = read_file(config, CERT_FILE, &cert);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = pki_cert_life(buffer_bytes(cert), ret_life);
     }
-    err = pki_cert_life(buffer_bytes(cert), ret_life);
     if (err == QH_OK && ret_cert != NULL) {
         *ret_cert = cert;
-    } else {
-        buffer_free(&cert);
+        cert = (struct buffer){0};
     }
     return err;
 }

@@ -243,7 +243,6 @@ static QH_RESULT remove_plain(const char *dir)
 void tls_key_hide(const struct node_config *config, const uint8_t cluster[16])
 {
     SECRET_SCOPED struct secret *key = NULL;
-    bool sealed = false;
     FD_SCOPED int tls_fd = -1;
     enum qh_err err = folder_open(config->data, "tls", &tls_fd);
 
@@ -252,7 +251,6 @@ void tls_key_hide(const struct node_config *config, const uint8_t cluster[16])
         if (err == QH_OK) {
             err = tls_key_store(config, cluster, key);
             err = err == QH_OK ? remove_plain(config->data) : err;
-            sealed = err == QH_OK;
         } else if (err == QH_ENOTFOUND) {
             err = remove_plain(config->data); /* tls_key_show() may have left a temporary file */
         }
@@ -261,7 +259,7 @@ void tls_key_hide(const struct node_config *config, const uint8_t cluster[16])
         log_error("the node's TLS key is still in clear in the data directory: %s "
                   "file=%s/tls/" TLS_KEY_PLAIN "; fix the cause, then restart the node",
                   err_message(err), config->data);
-    } else if (sealed) {
+    } else if (key != NULL) {
         log_info(
             "the node's TLS key is sealed now; older copies of the data directory still have it "
             "in clear dir=%s",

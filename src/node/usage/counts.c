@@ -80,7 +80,7 @@ bool usage_counts_put(struct usage_counts *counts, const struct usage_kind *kind
                       struct bytes event, uint64_t now_unix_ms)
 {
     unsigned hash = hash_of(counts, kind);
-    uint8_t *copy = malloc(event.size);
+    MEMORY_SCOPED uint8_t *copy = malloc(event.size);
     struct usage_count *slot;
     bool counted;
 
@@ -88,7 +88,7 @@ bool usage_counts_put(struct usage_counts *counts, const struct usage_kind *kind
         return false;
     }
     memcpy(copy, event.base, event.size);
-    (void)pthread_mutex_lock(&counts->mutex);
+    LOCK_SCOPED(&counts->mutex);
     slot = find(counts, kind, hash);
     counted = slot->count > 0 || counts->used < USAGE_COUNTS_MAX;
     if (slot->count > 0) {
@@ -98,8 +98,6 @@ bool usage_counts_put(struct usage_counts *counts, const struct usage_kind *kind
         counts->used++;
         copy = NULL;
     }
-    (void)pthread_mutex_unlock(&counts->mutex);
-    free(copy);
     return counted;
 }
 
@@ -108,8 +106,8 @@ void usage_counts_take(struct usage_counts *counts, struct usage_count **ret_lis
 {
     struct usage_count *list = NULL;
     unsigned count = 0;
+    LOCK_SCOPED(&counts->mutex);
 
-    (void)pthread_mutex_lock(&counts->mutex);
     if (counts->used > 0) {
         list = calloc(counts->used, sizeof *list);
     }
@@ -120,7 +118,6 @@ void usage_counts_take(struct usage_counts *counts, struct usage_count **ret_lis
         }
     }
     counts->used -= count;
-    (void)pthread_mutex_unlock(&counts->mutex);
     *ret_list = list;
     *ret_count = count;
 }

@@ -32,13 +32,12 @@ static QH_RESULT sign(const struct page *page, Quadhsm__AuditBlock *block,
                               .unix_ms = block->unix_ms,
                               .end = block->end};
     uint8_t signature[AUDIT_SIGNATURE_SIZE];
-    const struct keyring *keyring;
+    VIEW_SCOPED;
+    const struct keyring *keyring = view_keyring(page->node->view);
     enum qh_err err = QH_ELOCKED;
 
     audit_usage_name(block->cluster.data, block->node, block->chain.data, head.cluster);
     memcpy(head.link, link, sizeof head.link);
-    VIEW_SCOPED;
-    keyring = view_keyring(page->node->view);
     if (keyring != NULL) {
         err = audit_sign(keyring_audit_key(keyring), &head, signature);
     }

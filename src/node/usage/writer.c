@@ -61,8 +61,7 @@ QH_RESULT usage_writer_new(struct node *node, struct usage_queue *queue, struct 
     if ((config->audit_syslog || config->audit_file != NULL) &&
         audit_output_new(config->node, config->audit_syslog ? AUDIT_SYSLOG_SOCKET : NULL,
                          config->audit_file, &writer->output) != QH_OK) {
-        free(writer->folder);
-        free(writer);
+        usage_writer_free(writer);
         return QH_ENOMEM;
     }
     if (writer->output != NULL) {

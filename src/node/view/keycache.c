@@ -102,15 +102,13 @@ static void entry_drop(struct keycache *cache, struct entry *entry)
 
 static struct entry *entry_find(struct keycache *cache, const struct entry *wanted)
 {
-    struct entry *entry = *bucket_of(cache, wanted->name);
-
-    while (entry != NULL) {
+    for (struct entry *entry = *bucket_of(cache, wanted->name); entry != NULL;
+         entry = entry->bucket_next) {
         if (entry->session == wanted->session &&
             memcmp(entry->name, wanted->name, sizeof entry->name) == 0 &&
             memcmp(entry->partition, wanted->partition, sizeof entry->partition) == 0) {
             return entry;
         }
-        entry = entry->bucket_next;
     }
     return NULL;
 }
