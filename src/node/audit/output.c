@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +31,8 @@ struct loss {
 
 struct audit_output {
     const char *node, *syslog, *file;
-    int socket, fd; /* -1: not open */
+    int socket, fd;  /* -1: not open */
+    bool is_regular; /* @fd is no pipe or device */
     char collected[COLLECTED_MAX];
     size_t size;
     struct loss syslog_loss, file_loss;
@@ -210,8 +212,9 @@ static void open_file(struct audit_output *output)
     close_fd(&output->fd);
     output->fd =
         open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, FILE_MODE);
-    if (output->fd >= 0 && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode) &&
-        (status.st_mode & FILE_MODE) != FILE_MODE &&
+    output->is_regular =
+        output->fd >= 0 && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode);
+    if (output->is_regular && (status.st_mode & FILE_MODE) != FILE_MODE &&
         fchmod(output->fd, (status.st_mode & ACCESSPERMS) | FILE_MODE) != 0) {
         log_warning(
             "the group of the audit file cannot read it: %s file=%s; if a log shipper needs "
@@ -225,7 +228,7 @@ static bool has_room(const struct audit_output *output)
 {
     struct stat status;
 
-    if (output->spares && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode) &&
+    if (output->spares && output->is_regular && fstat(output->fd, &status) == 0 &&
         status.st_dev == output->data_device && !datadir_can_spare(output->fd, output->size)) {
         errno = ENOSPC;
         return false;
@@ -242,18 +245,21 @@ void audit_output_flush(struct audit_output *output)
         open_file(output);
     }
     while (output->size > 0) {
-        ssize_t written = output->fd >= 0 && has_room(output)
-                              ? write(output->fd, output->collected, output->size)
-                              : -1;
+        /* A pipe takes up to PIPE_BUF bytes whole or not at all, so no restart tears such lines. */
+        const char *end = output->is_regular || output->size <= PIPE_BUF
+                              ? NULL
+                              : memrchr(output->collected, '\n', PIPE_BUF);
+        size_t size = end != NULL ? (size_t)(end + 1 - output->collected) : output->size;
+        ssize_t written =
+            output->fd >= 0 && has_room(output) ? write(output->fd, output->collected, size) : -1;
 
         if (written > 0) {
             output->size -= (size_t)written;
             memmove(output->collected, output->collected + written, output->size);
-        } else if (errno == EAGAIN || errno == EINTR) {
-            return; /* The rest waits for a pipe's reader, so that no line is torn. */
+        } else if (errno == EAGAIN || errno == EPIPE || errno == EINTR) {
+            return; /* The rest waits for this reader or the next, as the lines in the pipe do. */
         } else {
             lose_collected(output);
-            close_fd(&output->fd);
         }
     }
 }

@@ -1,6 +1,7 @@
 /* Tests the output of events as JSON lines, to a file and to a syslog-like socket. */
 #include <fcntl.h>
 #include <jansson.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -118,6 +119,7 @@ END_TEST
 START_TEST(an_unread_pipe_loses_whole_lines_and_stops_nothing)
 {
     enum { EVENTS = 10000 };
+    static char whole[1u << 20];
     struct audit_output *output;
     char copy[310], chunk[1000];
     ssize_t size;
@@ -138,6 +140,17 @@ START_TEST(an_unread_pipe_loses_whole_lines_and_stops_nothing)
     for (unsigned i = 2; i <= EVENTS; i++) {
         audit_output_event(output, pack(i, ""));
     }
+    size = read(reader, whole, sizeof whole);
+    ck_assert_int_gt(size, 0);
+    ck_assert_int_eq(whole[size - 1], '\n');
+    ck_assert_uint_eq(fwrite(whole, (size_t)size, 1, file), 1);
+
+    /* The next reader gets what this one has left in the pipe. */
+    (void)signal(SIGPIPE, SIG_IGN);
+    audit_output_flush(output);
+    (void)close(reader);
+    audit_output_flush(output);
+    reader = open(path, O_RDONLY | O_NONBLOCK);
     while ((size = read(reader, chunk, sizeof chunk)) > 0) {
         ck_assert_uint_eq(fwrite(chunk, (size_t)size, 1, file), 1);
         audit_output_tick(output, clock_monotonic_ms());
