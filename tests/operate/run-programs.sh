@@ -172,6 +172,9 @@ for order in "middle stray fenced" "stray foreign middle" "fenced stray middle" 
     read -ra issuers <<<"$order"
     check "cross-signed issuers log in as $order" prints "^db cu apps" at gw chain db.der "${issuers[@]/%/.der}"
 done
+run issue lower Lower middle basicConstraints=critical,CA:TRUE
+run issue deep db.example lower extendedKeyUsage=clientAuth
+check "also higher up in the chain" prints "^db cu apps" at gw chain deep.der lower.der fenced.der middle.der
 check_refused "and hide no flaw of the certificate" 1 '^EPIN.*clientAuth' at gw chain server.der stray.der middle.der
 run add single db --certificate self.crt
 check "a single certificate logs in" prints "^db cu apps $(cat single.id)" at gw chain self.der

@@ -50,7 +50,7 @@ QH_RESULT caller_chain_new(const struct bytes *certificates, size_t count,
     struct caller_chain *chain = calloc(1, sizeof *chain);
     enum qh_err err;
 
-    QH_ASSERT(count > 0);
+    QH_ASSERT(count > 0 && count <= CREDENTIAL_CERTIFICATES_MAX);
     if (chain == NULL) {
         return QH_ENOMEM;
     }
@@ -196,30 +196,47 @@ static int validate_path(X509_STORE_CTX *context, uint64_t now_unix_s, uint64_t 
                : X509_V_ERR_CERT_HAS_EXPIRED;
 }
 
-/* OpenSSL follows only the first of several cross-signed issuers. Each further attempt therefore
- * lacks the issuer at which the last one has failed. The first path that reaches @anchor tells the
- * reason of a failure. */
+/* Refill @copy, which has room for @all, without those that have a bit in @left_out. */
+static STACK_OF(X509) * choose(STACK_OF(X509) * all, unsigned left_out, STACK_OF(X509) * copy)
+{
+    sk_X509_zero(copy);
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        if ((left_out & 1u << i) == 0) {
+            (void)sk_X509_push(copy, sk_X509_value(all, i));
+        }
+    }
+    return copy;
+}
+
+/* OpenSSL follows only the first of several cross-signed issuers. So each further attempt leaves
+ * out one more certificate that may have spoilt a path: the one that has failed, or one above it.
+ * The first path that reaches @anchor tells the reason of a failure. */
 static int validate(const struct caller_chain *chain, X509 *anchor, uint64_t now_unix_s,
                     uint64_t *ret_until_unix_s)
 {
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *context = X509_STORE_CTX_new();
-    STACK_OF(X509) *issuers = sk_X509_dup(chain->certificates);
-    bool again = anchor != NULL && store != NULL && context != NULL && issuers != NULL &&
-                 X509_STORE_add_cert(store, anchor) == 1;
-    bool reached = false;
+    STACK_OF(X509) *all = chain->certificates, *issuers = sk_X509_dup(all);
+    bool due[1u << CREDENTIAL_CERTIFICATES_MAX] = {false}, reached = false;
     int code = X509_V_ERR_OUT_OF_MEM;
 
-    while (again && X509_STORE_CTX_init(context, store, sk_X509_value(chain->certificates, 0),
-                                        issuers) == 1) {
+    due[0] = anchor != NULL && store != NULL && context != NULL && issuers != NULL &&
+             X509_STORE_add_cert(store, anchor) == 1;
+    for (unsigned left_out = 0; code != X509_V_OK && left_out < sizeof due; left_out++) {
+        if (!due[left_out] || X509_STORE_CTX_init(context, store, sk_X509_value(all, 0),
+                                                  choose(all, left_out, issuers)) != 1) {
+            continue;
+        }
         int result = validate_path(context, now_unix_s, ret_until_unix_s);
-        int depth = X509_STORE_CTX_get_error_depth(context);
+        int depth =
+            result == X509_V_ERR_PATH_LENGTH_EXCEEDED ? 0 : X509_STORE_CTX_get_error_depth(context);
         STACK_OF(X509) *path = X509_STORE_CTX_get0_chain(context);
 
         code = result == X509_V_OK || !reached ? result : code;
         reached = reached || sk_X509_value(path, sk_X509_num(path) - 1) == anchor;
-        again = result != X509_V_OK &&
-                sk_X509_delete_ptr(issuers, sk_X509_value(path, depth > 0 ? depth : 1)) != NULL;
+        for (int i = 1; i < sk_X509_num(all); i++) {
+            due[left_out | 1u << i] |= sk_X509_find(path, sk_X509_value(all, i)) >= depth;
+        }
         X509_STORE_CTX_cleanup(context);
     }
     sk_X509_free(issuers);

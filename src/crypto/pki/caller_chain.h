@@ -7,7 +7,7 @@
 
 struct caller_chain;
 
-/* Parse @count certificates in DER, at least one. The caller's own is the first.
+/* Parse 1 to CREDENTIAL_CERTIFICATES_MAX certificates in DER. The caller's own is the first.
  * Errors: QH_EMALFORMED, QH_ENOMEM. Owns: caller_chain_free(). */
 QH_RESULT caller_chain_new(const struct bytes *certificates, size_t count,
                            struct caller_chain **ret_chain);
