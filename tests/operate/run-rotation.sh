@@ -129,6 +129,9 @@ run key encrypt elsewhere --in "$work/data" --out "$work/elsewhere.cms"
 check "an older version opens a message that names another id" opens moved elsewhere.cms
 run key disable moved:v5
 check "also behind a disabled version" opens moved elsewhere.cms
+run key disable moved:v6
+check "or if the newest is disabled" opens moved elsewhere.cms
+run key enable moved:v6
 run key disable moved:v2
 check_refused "but not if it is disabled itself" 1 "restricted version" key decrypt moved --in "$work/elsewhere.cms"
 run key enable moved:v2

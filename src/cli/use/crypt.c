@@ -251,24 +251,54 @@ static int unwrap_with(struct message *message, const struct quadhsm_object *ver
     return err == QUADHSM_OK && size != envelope->key_size ? QH_EMALFORMED : err;
 }
 
-/* Go on with another version of the key's name. The key then owns it. */
-static void take_version(struct usekey *key, struct quadhsm_object **version)
+static bool is_named(const struct message *message, const struct quadhsm_object *version)
 {
-    quadhsm_object_free(key->made);
-    key->object = key->made = *version;
-    *version = NULL;
-    keyinfo_of(key->object, &key->info);
+    return bytes_compare(id_of(version),
+                         (struct bytes){message->envelope.id, message->envelope.id_size}) == 0;
+}
+
+/* A guess spends no approved use, and a restriction counts as a wrong key. */
+static int guess(struct message *message, const struct quadhsm_object *version)
+{
+    int err = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL) ? QUADHSM_EAPPROVAL
+                                                                 : unwrap_with(message, version);
+
+    return err == QUADHSM_EAPPROVAL || err == QUADHSM_EKEYUSE || err == QUADHSM_EPOLICY
+               ? QUADHSM_ECIPHERTEXT
+               : err;
+}
+
+/* Try the other versions that the message names, or those that it does not name. The key owns the
+ * version that ends the search. */
+static int try_others(struct message *message, struct objects *versions, bool named)
+{
+    struct usekey *key = message->key;
+    int err = QUADHSM_ECIPHERTEXT;
+
+    for (size_t i = versions->count; err == QUADHSM_ECIPHERTEXT && i-- > 0;) {
+        struct quadhsm_object *other = versions->list[i];
+
+        if (is_named(message, other) == named &&
+            memcmp(other->id, key->object->id, sizeof other->id) != 0) {
+            err = named ? unwrap_with(message, other) : guess(message, other);
+        }
+        if (err != QUADHSM_ECIPHERTEXT) {
+            key->object = key->made = other;
+            versions->list[i] = NULL;
+            keyinfo_of(other, &key->info);
+        }
+    }
+    return err;
 }
 
 /* The id in a message only tells which version to try first, because a key can get another id when
- * it is imported again. No approved use is spent on a guess. */
+ * it is imported again. If all guesses fail, the user's key may still work with an approval. */
 static int unwrap_with_versions(struct message *message)
 {
-    struct usekey *key = message->key;
-    struct bytes name = attribute_bytes(key->object, CKA_QUADHSM_NAME);
-    struct bytes wanted = {message->envelope.id, message->envelope.id_size};
-    bool tried = name.size == 0 || bytes_compare(id_of(key->object), wanted) == 0;
-    int err = tried ? unwrap_with(message, key->object) : QUADHSM_ECIPHERTEXT;
+    const struct quadhsm_object *given = message->key->object;
+    struct bytes name = attribute_bytes(given, CKA_QUADHSM_NAME);
+    bool tried = name.size == 0 || is_named(message, given);
+    int err = tried ? unwrap_with(message, given) : QUADHSM_ECIPHERTEXT;
     OBJECTS_SCOPED struct objects versions = {0};
     char text[KEY_NAME_SIZE_MAX + 1];
 
@@ -276,29 +306,17 @@ static int unwrap_with_versions(struct message *message)
         return err;
     }
     (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
-    err = quadhsm_find_versions(key->token, text, &versions.list, &versions.count);
-    if (err != QUADHSM_OK && err != QUADHSM_ENOTFOUND) {
-        return err;
+    err = quadhsm_find_versions(message->key->token, text, &versions.list, &versions.count);
+    if (err == QUADHSM_OK || err == QUADHSM_ENOTFOUND) {
+        err = try_others(message, &versions, true);
     }
-    for (size_t i = 0; i < versions.count && bytes_compare(id_of(key->object), wanted) != 0; i++) {
-        if (bytes_compare(id_of(versions.list[i]), wanted) == 0) {
-            take_version(key, &versions.list[i]);
-        }
+    if (err == QUADHSM_ECIPHERTEXT && !tried) {
+        err = guess(message, given);
     }
-    err = tried ? QUADHSM_ECIPHERTEXT : unwrap_with(message, key->object);
-    for (size_t i = versions.count; err == QUADHSM_ECIPHERTEXT && i-- > 0;) {
-        const struct quadhsm_object *other = versions.list[i];
-
-        if (other != NULL && memcmp(other->id, key->object->id, sizeof other->id) != 0 &&
-            !quadhsm_object_flag(other, CKA_QUADHSM_APPROVAL)) {
-            err = unwrap_with(message, other);
-            err = err == QUADHSM_EKEYUSE || err == QUADHSM_EPOLICY ? QUADHSM_ECIPHERTEXT : err;
-        }
-        if (err == QUADHSM_OK) {
-            take_version(key, &versions.list[i]);
-        }
+    if (err == QUADHSM_ECIPHERTEXT) {
+        err = try_others(message, &versions, false);
     }
-    return err;
+    return err == QUADHSM_ECIPHERTEXT && !tried ? unwrap_with(message, given) : err;
 }
 
 static int unwrap_content_key(struct message *message)
