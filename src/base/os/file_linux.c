@@ -79,12 +79,16 @@ char *file_folder(const char *path)
 static void keep_owner(int fd, const char *path)
 {
     char *folder = geteuid() == 0 ? file_folder(path) : NULL;
-    struct stat old;
+    struct stat owner, old;
 
-    if (folder != NULL && stat(folder, &old) == 0 && (old.st_mode & (S_IWOTH | S_ISVTX)) == 0 &&
-        ((lstat(path, &old) == 0 && old.st_uid != 0) || stat(folder, &old) == 0) &&
-        old.st_uid != 0) {
-        (void)!fchown(fd, old.st_uid, old.st_gid);
+    if (folder != NULL && stat(folder, &owner) == 0) {
+        if ((owner.st_mode & (S_IWOTH | S_ISVTX)) == 0 && lstat(path, &old) == 0 &&
+            old.st_uid != 0) {
+            owner = old;
+        }
+        if (owner.st_uid != 0) {
+            (void)!fchown(fd, owner.st_uid, owner.st_gid);
+        }
     }
     free(folder);
 }
