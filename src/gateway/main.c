@@ -206,7 +206,6 @@ static QH_RESULT serve(void)
     }
     watch_time_and_signals();
     log_info("started: version=%s", version_text());
-    log_relay_begin(); /* Each caller can cause a line, and none may wait for the log's reader. */
     daemon_notify("READY=1");
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     return QH_OK;
@@ -259,13 +258,15 @@ int main(int argc, char **argv)
     gateway.config = config;
     log_set_level(config->log_level);
     log_set_format(config->log_format);
-    if (prepare_process() != QH_OK || check(path) != QH_OK) {
+    if (prepare_process() != QH_OK || (only_check && check(path) != QH_OK)) {
         return 1;
     }
     if (only_check) {
         (void)printf("%s: correct\n", path);
         return 0;
     }
-    /* Workers may still be in the library, so no memory is released. */
-    _exit(serve() == QH_OK ? 0 : 1);
+    log_relay_begin(); /* Each caller can cause a line, and none may wait for the log's reader. */
+    status = check(path) == QH_OK && serve() == QH_OK ? 0 : 1;
+    log_relay_drain();
+    _exit(status); /* Workers may still be in the library, so no memory is released. */
 }

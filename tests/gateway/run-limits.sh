@@ -128,10 +128,10 @@ is_refused() {
 }
 mkfifo "$work/pipe"
 exec {unread}<>"$work/pipe"
+run not dd if=/dev/zero of="$work/pipe" bs=1 oflag=nonblock
 # shellcheck disable=SC2016 # the inner shell expands them
 process_start gateway sh -c 'exec "$@" 2>"$0"' "$work/pipe" "$bin/quadhsm-gateway" --config "$work/gateway.yaml"
 run process_soon gateway gateway_is_healthy
-run not dd if=/dev/zero of="$work/pipe" bs=1 oflag=nonblock
 check "a caller is refused although nobody reads the log" soon is_refused
 check "and the gateway goes on" gateway_is_healthy
 run process_stop gateway

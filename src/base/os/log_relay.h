@@ -12,6 +12,7 @@
 
 /* If no thread can be started, lines are still written directly. */
 void log_relay_begin(void);
+void log_relay_drain(void); /* Wait up to two seconds for the unwritten lines. */
 
 /* Log how many lines were dropped. This does nothing while a line is unwritten, so call it
  * repeatedly. log_relay_end() also lets all threads write their lines directly again. */

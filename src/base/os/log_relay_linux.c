@@ -11,6 +11,7 @@
 #include "base/os/thread.h"
 
 #define STACK_SIZE (256u << 10)
+#define DRAIN_MS 2000u
 
 struct line {
     int priority;
@@ -90,6 +91,17 @@ void log_relay_begin(void)
     }
     relay.on = true;
     log_set_writer(queue_line);
+}
+
+void log_relay_drain(void)
+{
+    uint64_t until_ms = clock_monotonic_ms() + DRAIN_MS;
+
+    mutex_lock(&relay.mutex);
+    while (relay.written < relay.queued &&
+           condition_wait_until(&relay.changed, &relay.mutex, until_ms)) {
+    }
+    mutex_unlock(&relay.mutex);
 }
 
 static void settle(bool ends)
