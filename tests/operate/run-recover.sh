@@ -46,6 +46,7 @@ cp "$work/beta.yaml" "$work/returned.yaml"
 sed -i "s|^data: .*|data: $work/beta.old|" "$work/returned.yaml"
 process_start returned "$bin/quadhsmd" --config "$work/returned.yaml"
 check "the lost node comes back and is refused" soon grep -q "generation" "$work/returned.log"
+check "its log says what to do" soon grep -q "left out by a recovery" "$work/returned.log"
 process_stop returned
 check "a new one takes its place" officer node replace beta --yes --out "$work/beta.token"
 run node_start beta

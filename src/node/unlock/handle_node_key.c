@@ -63,7 +63,7 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
     }
     if (left_out_seems(request->node->control, ask->raft_id,
                        atomic_load(&request->node->generation))) {
-        *ret_detail = "the cluster was recovered without this node";
+        *ret_detail = HANDLE_NODE_KEY_LEFT_OUT;
         return QH_EREFUSED;
     }
     if (!directory->unlock_by_member) {

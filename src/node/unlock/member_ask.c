@@ -17,7 +17,7 @@ struct asking { /* request->state */
     struct secret *box_secret, *cmk;
     struct member_query query;
     enum qh_err err;
-    bool removed; /* a member has said that this node was removed */
+    bool removed; /* a member has said that this node was removed or left out */
 };
 
 static void free_asking(void *data)
@@ -60,7 +60,8 @@ static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request
 static QH_RESULT open_answer(struct asking *asking, const Quadhsm__Response *response)
 {
     if (response->error != QH_OK) {
-        asking->removed |= strcmp(response->detail, HANDLE_NODE_KEY_REMOVED) == 0;
+        asking->removed |= strcmp(response->detail, HANDLE_NODE_KEY_REMOVED) == 0 ||
+                           strcmp(response->detail, HANDLE_NODE_KEY_LEFT_OUT) == 0;
         return (enum qh_err)response->error;
     }
     if (response->result_case != QUADHSM__RESPONSE__RESULT_JOIN) {
@@ -115,8 +116,9 @@ static void run(struct request *request)
 static const char *what_to_do(const struct asking *asking, enum qh_err err)
 {
     if (asking->removed) {
-        return "this node was removed from the cluster and cannot come back: stop it, delete its "
-               "data directory, then join it again with a token of `quadhsm cluster token`";
+        return "this node was removed from the cluster, or left out by a recovery, and cannot come "
+               "back: stop it, move its data directory away, then join it again with a token of "
+               "`quadhsm cluster token`";
     }
     switch ((int)err) {
     case QH_ECONN:
