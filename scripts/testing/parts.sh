@@ -131,7 +131,7 @@ row integration all wait in_gcc cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/!(run-debian.sh|run-long-lists.sh)'
 row migrate long wait in_gcc cluster \
     'generated tokens move into partitions' tests/integration/run-migrate-drawn.sh
-row lists long wait in_gcc cluster \
+row lists long wait in_gcc cluster,released \
     'lists of users and credentials that are larger than one answer' tests/integration/run-long-lists.sh
 row security all wait in_gcc cluster,released \
     'the claims of the threat model' 'tests/security/run-*'

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
+#include "proto/quadhsm.pb-c.h"
 
 /* A chunk of the arena for a message that is released as a whole. Its memory follows this
  * header. */
@@ -181,10 +182,18 @@ void wire_free(void *block, size_t size)
     }
 }
 
+/* An answer comes from a node, and gets four times the factor, because it may list short names. */
+static size_t budget(const ProtobufCMessageDescriptor *type, struct bytes body)
+{
+    size_t times = type == &quadhsm__response__descriptor ? 4 : 1;
+
+    return WIRE_MEMORY_MIN + times * WIRE_MEMORY_FACTOR * body.size;
+}
+
 QH_RESULT wire_unpack(const ProtobufCMessageDescriptor *type, struct bytes body,
                       ProtobufCMessage **ret_message)
 {
-    size_t left = WIRE_MEMORY_MIN + WIRE_MEMORY_FACTOR * body.size;
+    size_t left = budget(type, body);
     ProtobufCAllocator allocator = wire_allocator;
     ProtobufCMessage *message;
 
@@ -203,7 +212,7 @@ QH_RESULT wire_unpack(const ProtobufCMessageDescriptor *type, struct bytes body,
 QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes body,
                             ProtobufCMessage **ret_message)
 {
-    struct arena arena = {.left = WIRE_MEMORY_MIN + WIRE_MEMORY_FACTOR * body.size};
+    struct arena arena = {.left = budget(type, body)};
     ProtobufCAllocator allocator = {arena_alloc, arena_keep, &arena};
     struct block *block;
     ProtobufCMessage *message;
