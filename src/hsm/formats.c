@@ -2,6 +2,7 @@
 #include "hsm/formats.h"
 
 #include "base/assert.h"
+#include "base/number.h"
 
 #define UPGRADE_BEFORE(what)                          \
     "all nodes must run the new version before " what \
@@ -130,9 +131,7 @@ unsigned formats_common(const struct directory *directory)
     unsigned common = directory->node_count > 0 ? directory->nodes[0].format : 1;
 
     for (unsigned i = 1; i < directory->node_count; i++) {
-        if (directory->nodes[i].format < common) {
-            common = directory->nodes[i].format;
-        }
+        common = (unsigned)number_min(common, directory->nodes[i].format);
     }
     return common;
 }

@@ -300,8 +300,7 @@ QH_RESULT join_token_find(struct bytes text, struct secret **ret_text)
 
 void join_token_close(struct join_token *token)
 {
-    secret_free(token->secret);
-    token->secret = NULL;
+    secret_cleanup(&token->secret);
 }
 
 void join_token_proof(const struct secret *secret, const uint8_t exporter[32], const char *side,

@@ -28,8 +28,7 @@ void object_free(struct object *object)
 
 void object_drop_material(struct object *object)
 {
-    secret_free(object->material);
-    object->material = NULL;
+    secret_cleanup(&object->material);
 }
 
 static const struct attribute *find_own(const struct object *object, CK_ATTRIBUTE_TYPE type)

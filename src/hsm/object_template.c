@@ -93,8 +93,7 @@ QH_RESULT draft_init_from(struct draft *draft, const struct object *object)
 
 void draft_close(struct draft *draft)
 {
-    secret_free(draft->material);
-    draft->material = NULL;
+    secret_cleanup(&draft->material);
 }
 
 /* The index of @type in the draft, or the one where it would be inserted. */

@@ -90,8 +90,7 @@ QH_RESULT keytext_open(const struct secret *content, struct keytext *ret_text)
 
 void keytext_close(struct keytext *text)
 {
-    secret_free(text->text);
-    text->text = NULL;
+    secret_cleanup(&text->text);
 }
 
 static bool read_label(const uint8_t *from, const uint8_t *end, char *ret_label)

@@ -302,8 +302,7 @@ static int signer_token_open(struct cli *cli, const struct cli_signer_place *pla
 static void signer_token_close(struct signer_token *token)
 {
     source_close(&token->source);
-    secret_free(token->pin);
-    token->pin = NULL;
+    secret_cleanup(&token->pin);
 }
 
 /* Errors: QH_EMECHANISM (the token does not support this signature), QH_EKEYUSE, QH_ENOMEM. */

@@ -532,9 +532,7 @@ static void enter(struct call *call, uint8_t *id)
     call->deadline_ms += call->refund_ms;
     call->response = greets ? greeting_end(handle) : NULL;
     handle->calls++;
-    if (handle->calls > handle->calls_peak) {
-        handle->calls_peak = handle->calls;
-    }
+    handle->calls_peak = (unsigned)number_max(handle->calls_peak, handle->calls);
     handle_unlock(handle);
 }
 

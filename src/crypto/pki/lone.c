@@ -51,6 +51,5 @@ void pki_lone_free(struct pki_lone *lone)
 {
     buffer_free(&lone->ca_cert);
     buffer_free(&lone->cert);
-    secret_free(lone->key);
-    lone->key = NULL;
+    secret_cleanup(&lone->key);
 }

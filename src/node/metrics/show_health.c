@@ -1,6 +1,5 @@
 /* Writes the verdict on the cluster and the conditions of the members as metrics. */
 #include <sodium.h>
-#include <stdlib.h>
 
 #include "node/control/observe.h"
 #include "node/metrics/show.h"
