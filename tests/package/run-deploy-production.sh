@@ -179,7 +179,8 @@ run cp gateway.crt former.crt
 run certificate_make gateway
 check_refused "a gateway that does not start gets its file back" 1 'former configuration is back, and it runs again' \
     deploy_officer apply
-check "and no hint about ssh" not grep -q 'without a prompt' "$work/check.out"
+run cp "$work/check.out" "$work/said"
+check "and no hint about ssh" not grep -q 'without a prompt' "$work/said"
 check "it has its old certificate" serves former.crt
 check "it has got its new partition" prints '^gateway1 .*(apps.*web|web.*apps)' "$quadhsm" client list
 run write "gateways: [{name: gateway1, partitions: [web], $transit}]"

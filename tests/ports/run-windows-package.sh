@@ -140,7 +140,8 @@ check_refused "and says where that one is" 2 'Run the others on Linux' exe clien
 check "its help says where the manual pages are" prints 'on Linux, which also has the manual pages' exe key list --help
 check_refused "it does not write to a folder" 1 'Is a directory' \
     exe_key sign "Ключ 1" --in "$there\\data" --out "$there"
-check "this error has no note on Linux" not grep 'on Linux' "$work/check.out"
+run cp "$work/check.out" "$work/said"
+check "this error has no note on Linux" not grep 'on Linux' "$work/said"
 check_refused "advice with a command of Linux says so" 4 'Run the others on Linux' exe_key list --user nobody
 
 # ---- the console
