@@ -27,6 +27,11 @@ keep_waiting() { # POD...
     are_ready $((pod_count - $#)) "$nodes"
 }
 
+is_in_dns() { # POD
+    kubectl exec --namespace shop encrypter -- getent hosts "$1.hsm.default.svc.cluster.local" |
+        grep -wF "$(pod_field "$1" .status.podIP)"
+}
+
 has_first_authority() { # POD
     in_pod "$1" node show-admin --ca | cmp - owner/admin/ca.crt
 }
@@ -85,6 +90,7 @@ check "the backup is restored" guide owner 'kubectl attach'
 check "the command has succeeded" soon prints Succeeded pod_field hsm-offline .status.phase
 run guide owner '--values values.yaml'
 check "the restored node is ready" wait_for 60 are_ready 1 "$nodes"
+run wait_for 60 is_in_dns hsm-0
 run forward_to hsm-0
 run wait_for 60 waits hsm-1
 run wait_for 60 waits hsm-2
