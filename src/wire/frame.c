@@ -96,10 +96,8 @@ static void *arena_alloc(void *data, size_t size)
     size_t aligned = (size + CHUNK_ALIGNMENT - 1) & ~(size_t)(CHUNK_ALIGNMENT - 1);
     void *memory;
 
-    if (size > WIRE_FRAME_SIZE_MAX * 2u || sizeof(struct block) + size > arena->left) {
-        return NULL;
-    }
-    if (arena->last->room - arena->last->used < aligned && !arena_grow(arena, aligned)) {
+    if (size > WIRE_FRAME_SIZE_MAX * 2u || sizeof(struct block) + size > arena->left ||
+        (arena->last->room - arena->last->used < aligned && !arena_grow(arena, aligned))) {
         return NULL;
     }
     arena->left -= sizeof(struct block) + size;

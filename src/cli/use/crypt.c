@@ -245,9 +245,7 @@ static int unwrap_with(struct message *message, const struct quadhsm_object *ver
                               secret_bytes(message->content_key), secret_size(message->content_key),
                               &size);
 
-    if (err == QUADHSM_ECIPHERTEXTSIZE) {
-        return QUADHSM_ECIPHERTEXT;
-    }
+    err = err == QUADHSM_ECIPHERTEXTSIZE ? QUADHSM_ECIPHERTEXT : err;
     return err == QUADHSM_OK && size != envelope->key_size ? QH_EMALFORMED : err;
 }
 
