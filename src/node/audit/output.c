@@ -33,6 +33,7 @@ struct audit_output {
     const char *node, *syslog, *file;
     int socket, fd;  /* -1: not open */
     bool is_regular; /* @fd is no pipe or device */
+    bool torn;       /* the file ends inside a line that was lost */
     char collected[COLLECTED_MAX];
     size_t size;
     struct loss syslog_loss, file_loss;
@@ -210,6 +211,7 @@ static void open_file(struct audit_output *output)
     struct stat status;
 
     close_fd(&output->fd);
+    output->torn = false;
     output->fd =
         open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, FILE_MODE);
     output->is_regular =
@@ -244,7 +246,8 @@ void audit_output_flush(struct audit_output *output)
     if (!is_still_there(output)) {
         open_file(output);
     }
-    while (output->size > 0) {
+    output->torn = output->torn && write(output->fd, "\n", 1) != 1;
+    for (bool inside_line = false; output->size > 0;) {
         /* A pipe takes up to PIPE_BUF bytes whole or not at all, so no restart tears such lines. */
         const char *end = output->is_regular || output->size <= PIPE_BUF
                               ? NULL
@@ -254,11 +257,13 @@ void audit_output_flush(struct audit_output *output)
             output->fd >= 0 && has_room(output) ? write(output->fd, output->collected, size) : -1;
 
         if (written > 0) {
+            inside_line = output->collected[written - 1] != '\n';
             output->size -= (size_t)written;
             memmove(output->collected, output->collected + written, output->size);
         } else if (errno == EAGAIN || errno == EPIPE || errno == EINTR) {
             return; /* The rest waits for this reader or the next, as the lines in the pipe do. */
         } else {
+            output->torn |= inside_line;
             lose_collected(output);
         }
     }

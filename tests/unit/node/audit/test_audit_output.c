@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -162,6 +163,34 @@ START_TEST(an_unread_pipe_loses_whole_lines_and_stops_nothing)
     check_file(copy, 2, EVENTS - lost + 1);
     audit_output_free(output);
     (void)close(reader);
+}
+END_TEST
+
+START_TEST(a_line_that_a_full_disk_has_cut_does_not_spoil_the_next)
+{
+    struct audit_output *output;
+    struct rlimit usual, small;
+    char line[4096];
+    FILE *file;
+
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    small = (struct rlimit){10, usual.rlim_max};
+    audit_output_event(output, pack(1, ""));
+    (void)signal(SIGXFSZ, SIG_IGN);
+    (void)setrlimit(RLIMIT_FSIZE, &small); /* An assertion would write to a file of Check. */
+    audit_output_flush(output);
+    (void)setrlimit(RLIMIT_FSIZE, &usual);
+    ck_assert_uint_eq(lost, 1);
+    audit_output_event(output, pack(2, ""));
+    audit_output_flush(output);
+    file = fopen(path, "r");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_ptr_nonnull(fgets(line, sizeof line, file));
+    ck_assert_ptr_nonnull(fgets(line, sizeof line, file));
+    check_line(line, 2);
+    (void)fclose(file);
+    audit_output_free(output);
 }
 END_TEST
 
@@ -341,6 +370,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, a_file_that_was_moved_away_begins_anew);
     tcase_add_test(tcase, a_file_that_cannot_be_written_stops_nothing);
     tcase_add_test(tcase, an_unread_pipe_loses_whole_lines_and_stops_nothing);
+    tcase_add_test(tcase, a_line_that_a_full_disk_has_cut_does_not_spoil_the_next);
     tcase_add_test(tcase, the_group_can_read_each_file_despite_the_umask);
     tcase_add_loop_test(tcase, an_existing_file_gains_the_permission_and_loses_none, 0, 2);
     tcase_add_test(tcase, syslog_may_start_again);
