@@ -46,11 +46,22 @@ cp "$work/beta.yaml" "$work/returned.yaml"
 sed -i "s|^data: .*|data: $work/beta.old|" "$work/returned.yaml"
 process_start returned "$bin/quadhsmd" --config "$work/returned.yaml"
 check "the lost node comes back and is refused" soon grep -q "generation" "$work/returned.log"
-check "its log says what to do" soon grep -q "left out by a recovery" "$work/returned.log"
+check "its log says what to do" soon grep -q "left out by a recovery.*node replace" "$work/returned.log"
 process_stop returned
 check "a new one takes its place" officer node replace beta --yes --out "$work/beta.token"
 run node_start beta
 check "and joins" node_control join beta --token-file "$work/beta.token"
 check "both vote" soon voters 2
 check "keys are made with both" soon key generate --type ec:P-256 --label last
+
+node_config rho west replica
+run node_join rho
+run soon node_is_ready rho
+run officer cluster unlock-policy --members deny
+run nodes_catch_up alpha beta
+run node_stop rho
+run node_start rho
+run soon grep -q 'refuse to give' "$work/rho.log"
+run officer node remove rho --yes
+check "a node that the policy has refused logs its later removal" soon grep -q 'was removed' "$work/rho.log"
 finish

@@ -2,6 +2,8 @@
 #include "node/jobs/member_key.h"
 
 #include <sodium.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -47,6 +49,11 @@ bool member_key_is_noted(const struct control *control, uint64_t raft_id, struct
 
 /* ---- a locked node asks ---- */
 
+struct logged { /* the reason for the missing key that was last logged */
+    enum qh_err err;
+    char detail[256];
+};
+
 static void log_failure(enum qh_err err, const char *detail)
 {
     if (err == QH_EREFUSED || err == QH_EPERM) {
@@ -66,10 +73,11 @@ static void log_failure(enum qh_err err, const char *detail)
 
 static void answered(struct job *job, enum qh_err err, const char *detail)
 {
-    enum qh_err *logged = job->state; /* the reason for the missing key that was last logged */
+    struct logged *logged = job->state, now = {.err = err};
 
-    if (control_is_locked(job->control) && err != *logged) {
-        *logged = err;
+    (void)snprintf(now.detail, sizeof now.detail, "%s", detail != NULL ? detail : "");
+    if (control_is_locked(job->control) && memcmp(&now, logged, sizeof now) != 0) {
+        *logged = now;
         log_failure(err, detail);
     }
     job->next_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
@@ -90,15 +98,17 @@ static void ask(struct job *job)
     job_ask(job, &message);
 }
 
-const struct job_type member_key_ask_job = {
-    .every_ms = ASK_AGAIN_MS, .state_size = sizeof(enum qh_err), .run = ask, .answered = answered};
+const struct job_type member_key_ask_job = {.every_ms = ASK_AGAIN_MS,
+                                            .state_size = sizeof(struct logged),
+                                            .run = ask,
+                                            .answered = answered};
 
 bool member_key_is_near(const struct node *node)
 {
-    const enum qh_err *logged = job_state(node->control, &member_key_ask_job);
+    const struct logged *logged = job_state(node->control, &member_key_ask_job);
 
     return node->config->unlock == CONFIG_UNLOCK_MEMBER &&
-           (*logged == QH_OK || *logged == QH_ECONN) &&
+           (logged->err == QH_OK || logged->err == QH_ECONN) &&
            clock_monotonic_ms() - node->started_ms < MEMBER_KEY_NEAR_MS;
 }
 

@@ -116,9 +116,9 @@ static void run(struct request *request)
 static const char *what_to_do(const struct asking *asking, enum qh_err err)
 {
     if (asking->removed) {
-        return "this node was removed from the cluster, or left out by a recovery, and cannot come "
-               "back: stop it, move its data directory away, then join it again with a token of "
-               "`quadhsm cluster token`";
+        return "this node was removed from the cluster, or left out by a recovery: stop it, move "
+               "its data directory away, then join it with a token of `quadhsm node replace`, or "
+               "after a removal of `quadhsm cluster token`";
     }
     switch ((int)err) {
     case QH_ECONN:
