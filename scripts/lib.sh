@@ -55,7 +55,8 @@ guides_packages=(sudo)
 portable_packages=(rpm debian-archive-keyring) # scripts/package --portable
 arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyring)
 windows_packages=(gcc-mingw-w64-x86-64-win32 debian-archive-keyring perl xz-utils zip) # scripts/package --windows
-wine_packages=(wine64 unzip opensc)
+# Without the preloader, a randomly placed heap can cover an address that Wine needs, and Wine then exits silently with 1.
+wine_packages=(wine64 wine64-preloader unzip opensc)
 emulator_packages=(qemu-user)
 grpc_packages=(python3-grpcio)
 gateway_packages=(curl python3-hvac)
