@@ -82,8 +82,7 @@ static void keep_owner(int fd, const char *path)
     struct stat owner, old;
 
     if (folder != NULL && stat(folder, &owner) == 0) {
-        if ((owner.st_mode & (S_IWOTH | S_ISVTX)) == 0 && lstat(path, &old) == 0 &&
-            old.st_uid != 0) {
+        if ((owner.st_mode & S_IWOTH) == 0 && lstat(path, &old) == 0 && old.st_uid != 0) {
             owner = old;
         }
         if (owner.st_uid != 0) {

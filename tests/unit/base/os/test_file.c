@@ -260,8 +260,11 @@ START_TEST(replace_by_root_keeps_the_owner_of_the_file_or_its_folder)
     ck_assert_uint_eq(owner_of("app/cache"), 12346);
     ck_assert_uint_eq(owner_of("app/cache/b"), 12346);
 
-    ck_assert_int_eq(chmod("app/cache", 01777), 0);
+    ck_assert_int_eq(chmod("app/cache", 01770), 0);
     ck_assert_int_eq(chown("app/cache/b", 12347, 12347), 0);
+    ck_assert_int_eq(file_replace("app/cache/b", text("newer")), QH_OK);
+    ck_assert_uint_eq(owner_of("app/cache/b"), 12347);
+    ck_assert_int_eq(chmod("app/cache", 01777), 0);
     ck_assert_int_eq(file_replace("app/cache/b", text("newer")), QH_OK);
     ck_assert_uint_eq(owner_of("app/cache/b"), 12346);
 }
