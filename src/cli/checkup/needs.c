@@ -269,37 +269,38 @@ static void cure_unlock(const struct needs_facts *facts, bool alone, struct need
     }
 }
 
+/* The worst comes first. */
+static const struct {
+    Quadhsm__UnlockPlace place;
+    enum need_state state;
+    const char *before, *after; /* the names of the nodes */
+    const char *advice;         /* NULL: that of cure_unlock() */
+} faults[] = {
+    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the key file of",
+     " is unreadable or was changed, so a restart would fail",
+     "put back the file of unlock.file, or else NODE.tls-key; without a copy, make a backup "
+     "while the node runs, and replace the node"},
+    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK, NEED_LACKING, "the data directory of",
+     " is in memory, so a reboot destroys the keys there",
+     "on one node after the other: stop it, move the directory to a disk, and change data:"},
+    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
+     "a reboot destroys the unlock key of",
+     ", because its unlock.file, or else NODE.tls-key in the folder of state:, is in memory or "
+     "among temporary files",
+     NULL},
+    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK, NEED_LACKING,
+     "the unlock key is on the data disk of", ", so a copy of that disk opens all keys", NULL},
+    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO, NEED_LACKING, "a rekey is unfinished on",
+     ", so a second secret may open the keys there",
+     "restart the node with the unlock section that the rekey printed, or withdraw it with "
+     "`quadhsm node rekey` there"},
+    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN, NEED_UNKNOWN,
+     "cannot tell where the unlock key of",
+     " is: the node does not see which disks hold unlock.file and its data", NULL},
+};
+
 static void judge_unlock(const struct needs_facts *facts, struct need_result *result)
 {
-    /* The worst comes first. */
-    static const struct {
-        Quadhsm__UnlockPlace place;
-        enum need_state state;
-        const char *before, *after; /* the names of the nodes */
-        const char *advice;         /* NULL: that of cure_unlock() */
-    } faults[] = {
-        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the key file of",
-         " is unreadable or was changed, so a restart would fail",
-         "put back the file of unlock.file, or else NODE.tls-key; without a copy, make a backup "
-         "while the node runs, and replace the node"},
-        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK, NEED_LACKING, "the data directory of",
-         " is in memory, so a reboot destroys the keys there",
-         "on one node after the other: stop it, move the directory to a disk, and change data:"},
-        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
-         "a reboot destroys the unlock key of",
-         ", because its unlock.file, or else NODE.tls-key in the folder of state:, is in memory or "
-         "among temporary files",
-         NULL},
-        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK, NEED_LACKING,
-         "the unlock key is on the data disk of", ", so a copy of that disk opens all keys", NULL},
-        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO, NEED_LACKING, "a rekey is unfinished on",
-         ", so a second secret may open the keys there",
-         "restart the node with the unlock section that the rekey printed, or withdraw it with "
-         "`quadhsm node rekey` there"},
-        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN, NEED_UNKNOWN,
-         "cannot tell where the unlock key of",
-         " is: the node does not see which disks hold unlock.file and its data", NULL},
-    };
     uint64_t at[QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK + 1] = {0}, unknown = 0;
     unsigned count = 0;
     const char *why = NULL;
