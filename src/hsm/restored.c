@@ -274,8 +274,9 @@ static QH_RESULT remove_node(struct restored *restored, const struct directory_n
     struct record_key old = record_key_node(node->raft_id);
     struct record_key key = record_key_removed(node->raft_id);
     struct txn_builder builder;
-    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
+    Qhrec__RemovedNode removed;
 
+    qhrec__removed_node__init(&removed);
     removed.raft_id = node->raft_id;
     removed.name = wire_borrow(node->name);
     begin_change(&builder);
@@ -288,9 +289,10 @@ static QH_RESULT put_self(const struct restored *restored, struct txn_builder *b
 {
     struct record_key key = record_key_node(self->raft_id);
     uint8_t pin[FINGERPRINT_SIZE];
-    Qhrec__Node node = QHREC__NODE__INIT;
+    Qhrec__Node node;
     enum qh_err err = pki_cert_pin(buffer_bytes(restored->node_cert), pin);
 
+    qhrec__node__init(&node);
     node.pin = wire_lend((struct bytes){pin, sizeof pin});
     node.raft_id = self->raft_id;
     node.name = wire_borrow(self->name);
@@ -367,8 +369,9 @@ static QH_RESULT put_event(const struct restored *restored, struct txn_builder *
     const struct backup_file_head *head = &restored->head;
     struct record_key key = record_key_event(store_revision(restored->store), first);
     char made[TIME_ROOM], details[400];
-    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
+    Quadhsm__AuditEvent event;
 
+    quadhsm__audit_event__init(&event);
     write_time(head->made_unix_s, made);
     (void)snprintf(details, sizeof details,
                    "backup=%s origin=%s made=%s revision=%" PRIu64 " old_generation=%" PRIu64

@@ -94,8 +94,9 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
 int credential_login_token(struct quadhsm *handle, struct bytes secret,
                            struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
+    quadhsm__credential_login__init(&login);
     error_clear();
     if (secret.size == 0 || secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
         error_set_detail("a token has 1 to %u characters", CREDENTIAL_TOKEN_LENGTH_MAX);
@@ -110,8 +111,9 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
                                  struct credential_caller *ret_caller)
 {
     ProtobufCBinaryData certificates[CREDENTIAL_CHAIN_MAX];
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
+    quadhsm__credential_login__init(&login);
     error_clear();
     if (count == 0 || count > CREDENTIAL_CHAIN_MAX) {
         error_set_detail("a chain has 1 to %u certificates", CREDENTIAL_CHAIN_MAX);
@@ -128,8 +130,9 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
 int credential_login_jwt(struct quadhsm *handle, struct bytes jwt, struct quadhsm_token **ret_token,
                          struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
+    quadhsm__credential_login__init(&login);
     error_clear();
     login.jwt = message_bytes(jwt.base, jwt.size);
     return log_in(handle, &login, ret_token, ret_caller);
@@ -139,8 +142,9 @@ int credential_login_access_key(struct quadhsm *handle, const struct credential_
                                 struct quadhsm_token **ret_token,
                                 struct credential_caller *ret_caller)
 {
-    Quadhsm__CredentialLogin login = QUADHSM__CREDENTIAL_LOGIN__INIT;
+    Quadhsm__CredentialLogin login;
 
+    quadhsm__credential_login__init(&login);
     error_clear();
     login.access_key_id = message_bytes(scope->access_key_id, strlen(scope->access_key_id));
     login.region = message_bytes(scope->region, strlen(scope->region));

@@ -51,9 +51,10 @@ Quadhsm__Response *greeting_end(struct quadhsm *handle)
 void greeting_take(struct quadhsm *handle, struct endpoint *endpoint,
                    const Quadhsm__Response *response)
 {
-    Quadhsm__Response answer = QUADHSM__RESPONSE__INIT;
+    Quadhsm__Response answer;
     ProtobufCMessage *copy;
 
+    quadhsm__response__init(&answer);
     if (!handle->prober.slots_wanted || response->pong->slots == NULL) {
         return;
     }

@@ -219,8 +219,9 @@ static void serve_status(struct kms *kms, const ProtobufCMessage *request, struc
     struct work work = {.kind = QUADHSM_ENCRYPT, .input = {(const uint8_t *)"status", 6}};
     int error = use_key(kms, &work, call);
     char id[KEY_ID_ROOM] = "";
-    Kms__StatusResponse answer = KMS__STATUS_RESPONSE__INIT;
+    Kms__StatusResponse answer;
 
+    kms__status_response__init(&answer);
     (void)request;
     note_health(kms, error, call->text);
     if (error == QUADHSM_OK) {
@@ -239,9 +240,10 @@ static void serve_encrypt(struct kms *kms, const ProtobufCMessage *message, stru
     const Kms__EncryptRequest *request = (const Kms__EncryptRequest *)message;
     struct work work = {
         .kind = QUADHSM_ENCRYPT, .input = wire_span(request->plaintext), .uid = request->uid};
-    Kms__EncryptResponse answer = KMS__ENCRYPT_RESPONSE__INIT;
+    Kms__EncryptResponse answer;
     char id[KEY_ID_ROOM];
 
+    kms__encrypt_response__init(&answer);
     if (work.input.size == 0 || work.input.size > KMS_PLAINTEXT_SIZE_MAX) {
         grpc_refuse(call, GRPC_INVALID_ARGUMENT, "the plaintext has %zu bytes; send 1 to %u",
                     work.input.size, KMS_PLAINTEXT_SIZE_MAX);

@@ -80,8 +80,9 @@ static QH_RESULT put_client(const struct request *request, ProtobufCBinaryData *
                             const Quadhsm__ClientCertificate *answer, struct change_list *list)
 {
     const Quadhsm__ClientEnroll *enroll = enroll_of(request);
-    Qhrec__Client client = QHREC__CLIENT__INIT;
+    Qhrec__Client client;
 
+    qhrec__client__init(&client);
     client.id = answer->client;
     client.name = enroll->name;
     client.n_partitions = enroll->n_partitions;

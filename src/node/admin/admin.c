@@ -238,9 +238,10 @@ QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *s
     struct record_key key = record_key_node(node->raft_id);
     struct record_key seen_key = record_key_seen(node->raft_id);
     struct record_key removed_key = record_key_removed(node->raft_id);
-    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
+    Qhrec__RemovedNode removed;
     struct store_record record;
 
+    qhrec__removed_node__init(&removed);
     if (!store_get(store, record_key_bytes(&key), &record)) {
         return QH_ENOTFOUND;
     }

@@ -478,8 +478,9 @@ void audit_event_note(const struct request *request)
 QH_RESULT audit_own_put(struct change_list *list, const struct node *node, const char *operation,
                         const char *details)
 {
-    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
+    Quadhsm__AuditEvent event;
 
+    quadhsm__audit_event__init(&event);
     if (!view_allows(node->view, FEATURE_AUDIT)) {
         return QH_OK;
     }

@@ -82,9 +82,10 @@ static QH_RESULT put_recovery(struct change_list *list, const struct node *node,
     const struct store *store = control_store(node->control);
     struct record_key waiting = record_key_event(store_revision(store), first);
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
-    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
+    Quadhsm__AuditEvent event;
     enum qh_err err = put_jump(list, node);
 
+    quadhsm__audit_event__init(&event);
     describe(node, note, details);
     event.unix_ms = note->unix_ms;
     event.node = wire_borrow(node->config->node);

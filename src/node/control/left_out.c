@@ -93,8 +93,9 @@ static bool has_notice(const struct control *control, uint64_t generation)
 
 static enum qh_err build(struct job *job, struct change_list *list)
 {
-    Qhrec__Node notice = QHREC__NODE__INIT;
+    Qhrec__Node notice;
 
+    qhrec__node__init(&notice);
     notice.generation = atomic_load(&job->node->generation);
     if (has_notice(job->control, notice.generation)) {
         left_out_note(job->control);

@@ -297,8 +297,9 @@ static void on_renewed(struct job *job, enum qh_err err, const char *detail)
 static void ask_others(struct job *job)
 {
     Quadhsm__Request message = QUADHSM__REQUEST__INIT;
-    Quadhsm__NodeJoin join = QUADHSM__NODE_JOIN__INIT;
+    Quadhsm__NodeJoin join;
 
+    quadhsm__node_join__init(&join);
     join.renew = true;
     message.id = 1;
     message.op_case = QUADHSM__REQUEST__OP_NODE_JOIN;

@@ -94,9 +94,10 @@ static uint64_t find_due(struct job *job, const struct directory_partition *part
 static void ask(struct job *job, uint64_t revision)
 {
     struct walk *walk = job->state;
-    Quadhsm__KeyRotate rotate = QUADHSM__KEY_ROTATE__INIT;
+    Quadhsm__KeyRotate rotate;
     Quadhsm__Request message = QUADHSM__REQUEST__INIT;
 
+    quadhsm__key_rotate__init(&rotate);
     rotate.name = walk->name;
     rotate.if_revision = revision;
     message.id = 1;

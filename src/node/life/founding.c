@@ -264,9 +264,10 @@ static void join(struct job *job)
     SCOPED(join_token_close) struct join_token token = {.secret = NULL};
     SECRET_SCOPED struct secret *text = NULL;
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__NodeJoin message = QUADHSM__NODE_JOIN__INIT;
+    Quadhsm__NodeJoin message;
     enum qh_err err = founding_token(prepared.index, &token);
 
+    quadhsm__node_join__init(&message);
     for (unsigned i = 0; i < config->join_endpoint_count; i++) {
         memcpy(token.addresses[i].host, config->join_endpoints[i].host,
                sizeof config->join_endpoints[i].host);

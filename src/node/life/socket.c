@@ -102,8 +102,9 @@ static void client_send(struct socket_client *client, const Quadhsm__Response *r
 
 static void send_error(struct socket_client *client, enum qh_err err, const char *detail)
 {
-    Quadhsm__Response response = QUADHSM__RESPONSE__INIT;
+    Quadhsm__Response response;
 
+    quadhsm__response__init(&response);
     response.error = (uint32_t)err;
     response.detail = wire_borrow(detail);
     client_send(client, &response);
@@ -138,8 +139,9 @@ static void deliver(struct request *request)
 static void progress(struct request *request, const char *what)
 {
     struct socket_client *client = (struct socket_client *)request->caller;
-    Quadhsm__Response response = QUADHSM__RESPONSE__INIT;
+    Quadhsm__Response response;
 
+    quadhsm__response__init(&response);
     if (!client->closing) {
         response.id = request->message->id;
         response.progress = true;

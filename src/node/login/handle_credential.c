@@ -116,10 +116,11 @@ static enum qh_err build_program(struct request *request, const struct store *st
     enum hsm_role role = (enum hsm_role)set->role;
     const struct directory_user *user = NULL;
     struct lists lists = {.gateway_count = 0};
-    Qhrec__User fields = QHREC__USER__INIT;
+    Qhrec__User fields;
     enum qh_err err =
         formats_require(view_directory(request->node->view), FEATURE_CREDENTIALS, ret_detail);
 
+    qhrec__user__init(&fields);
     if (err == QH_OK) {
         err = handle_user_find(request, role, set->name, set->change, &user, ret_detail);
     }

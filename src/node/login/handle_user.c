@@ -106,8 +106,9 @@ static QH_RESULT put_new(const struct request *request, enum hsm_role role,
     Qhrec__User user = *fields;
     uint8_t id[USER_ID_SIZE];
     struct record_key key;
-    Qhrec__RoleAuth auth = QHREC__ROLE_AUTH__INIT;
+    Qhrec__RoleAuth auth;
 
+    qhrec__role_auth__init(&auth);
     randombytes_buf(id, sizeof id);
     auth.role = (uint32_t)role;
     auth.verifier = wire_borrow(verifier);
@@ -171,8 +172,9 @@ static QH_RESULT add_user(const struct request *request, const struct store *sto
 {
     const Quadhsm__UserSet *message = request->message->user_set;
     const struct login_new_pin *set = request->state;
-    Qhrec__User fields = QHREC__USER__INIT;
+    Qhrec__User fields;
 
+    qhrec__user__init(&fields);
     fields.name = message->name;
     fields.public_key = message->public_key;
     return handle_user_put_new(request, store, (enum hsm_role)message->role, &fields, set->verifier,

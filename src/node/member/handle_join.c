@@ -194,9 +194,10 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
     struct record_key key = record_key_node(join->raft_id);
     uint8_t pin[FINGERPRINT_SIZE];
     struct pki_life life;
-    Qhrec__Node node = QHREC__NODE__INIT;
+    Qhrec__Node node;
     enum qh_err err = pki_cert_life(wire_span(done->certificate), &life);
 
+    qhrec__node__init(&node);
     if (err == QH_OK) {
         err = pki_cert_pin(wire_span(done->certificate), pin);
     }

@@ -250,11 +250,13 @@ static QH_RESULT put_message(const struct request *request, struct change_list *
 static QH_RESULT put_settings(struct request *request, struct change_list *list)
 {
     struct init_state *state = request->state;
-    Qhrec__RoleAuth so = QHREC__ROLE_AUTH__INIT;
-    Qhrec__Settings settings = QHREC__SETTINGS__INIT;
+    Qhrec__RoleAuth so;
+    Qhrec__Settings settings;
     Qhrec__Authority authority = QHREC__AUTHORITY__INIT;
     enum qh_err err;
 
+    qhrec__role_auth__init(&so);
+    qhrec__settings__init(&settings);
     so.role = HSM_ROLE_SO;
     so.verifier = state->verifier;
     so.epoch = 1;
@@ -290,10 +292,12 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     const struct bytes node_cert = buffer_bytes(state->node_cert);
     struct pki_life admin_life, node_life;
     uint8_t fingerprint[FINGERPRINT_SIZE], pin[FINGERPRINT_SIZE];
-    Qhrec__Node node = QHREC__NODE__INIT;
-    Qhrec__Client admin = QHREC__CLIENT__INIT;
+    Qhrec__Node node;
+    Qhrec__Client admin;
     enum qh_err err = pki_fingerprint(admin_cert, fingerprint);
 
+    qhrec__node__init(&node);
+    qhrec__client__init(&admin);
     if (err == QH_OK) {
         err = pki_cert_life(admin_cert, &admin_life);
     }

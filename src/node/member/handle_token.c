@@ -64,8 +64,9 @@ QH_RESULT handle_token_put(const struct request *request, const uint8_t client[C
                            const char *node, uint64_t expires_unix_ms, struct change_list *list)
 {
     struct record_key key = record_key_token(token->id);
-    Qhrec__JoinToken message = QHREC__JOIN_TOKEN__INIT;
+    Qhrec__JoinToken message;
 
+    qhrec__join_token__init(&message);
     message.secret = wire_lend((struct bytes){secret_view(token->secret), JOIN_TOKEN_SECRET_SIZE});
     wire_kind_set(&message.base, token->kind);
     message.expires_unix_ms = expires_unix_ms;

@@ -29,11 +29,12 @@ static QH_RESULT put_partition(const struct keyring *keyring,
                                struct change_list *list)
 {
     struct record_key key = record_key_partition(partition->id);
-    Qhrec__Partition message = QHREC__PARTITION__INIT;
+    Qhrec__Partition message;
     SECRET_SCOPED struct secret *secret = NULL; /* Users of the key open it from the record. */
     SCOPED(buffer_free) struct buffer wrapped = {0};
     enum qh_err err = keyring_partition_new(keyring, partition->id, &secret, &wrapped);
 
+    qhrec__partition__init(&message);
     if (err != QH_OK) {
         return err;
     }

@@ -133,8 +133,9 @@ static QH_RESULT put_response(struct conn *conn, const Quadhsm__Response *respon
 
 void conn_put_error(struct conn *conn, uint64_t id, enum qh_err err, const char *detail)
 {
-    Quadhsm__Response response = QUADHSM__RESPONSE__INIT;
+    Quadhsm__Response response;
 
+    quadhsm__response__init(&response);
     response.id = id;
     response.error = (uint32_t)err;
     response.detail = wire_borrow(detail);
@@ -145,8 +146,9 @@ void conn_put_error(struct conn *conn, uint64_t id, enum qh_err err, const char 
 
 void conn_put_progress(struct conn *conn)
 {
-    Quadhsm__Response response = QUADHSM__RESPONSE__INIT;
+    Quadhsm__Response response;
 
+    quadhsm__response__init(&response);
     if (conn->state != CONN_OPEN || atomic_load(&conn->caller.slow_requests) == 0 ||
         !workers_slow_moves(conn->service->node->workers, clock_monotonic_ms())) {
         return;

@@ -367,11 +367,12 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
                            size_t room, size_t *ret_size)
 {
     Quadhsm__AuditObject objects[EVENT_OBJECTS_MAX], *list[EVENT_OBJECTS_MAX];
-    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
+    Quadhsm__AuditEvent event;
     uint8_t digest[32];
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
     size_t size;
 
+    quadhsm__audit_event__init(&event);
     event.operation = wire_borrow(use->operation);
     audit_event_set_asker(&event, request, !counted);
     event.error = use->error != 0 ? use->error : event.error;

@@ -395,10 +395,11 @@ bool usage_look_back(struct usage *usage, struct usage_place *ret_place,
  * if the entry is too large or memory is short. */
 static struct usage_entry *entry_of(const struct usage_count *counted, uint64_t now_unix_ms)
 {
-    Quadhsm__AuditEvent rest = QUADHSM__AUDIT_EVENT__INIT;
+    Quadhsm__AuditEvent rest;
     struct usage_entry *entry;
     size_t size;
 
+    quadhsm__audit_event__init(&rest);
     rest.unix_ms = now_unix_ms;
     rest.count = counted->count;
     rest.since_unix_ms = counted->since_unix_ms;

@@ -95,9 +95,10 @@ static QH_RESULT pack_body(const struct usage_entry *entry, const struct usage_h
                            const struct keyring *keyring, struct bytes event,
                            ProtobufCBinaryData *ret_body)
 {
-    Quadhsm__UseReceiptBody body = QUADHSM__USE_RECEIPT_BODY__INIT;
+    Quadhsm__UseReceiptBody body;
     uint8_t *base;
 
+    quadhsm__use_receipt_body__init(&body);
     body.cluster = wire_lend((struct bytes){keyring_cluster(keyring), 16});
     body.node = wire_borrow(entry->request->node->config->node);
     body.chain = wire_lend((struct bytes){head->chain, sizeof head->chain});
@@ -350,10 +351,11 @@ static bool add(struct draft *draft, struct bytes event)
 /* Add a gap event if uses are missing from the usage log, or if writing has failed. */
 static void add_gap(const struct usage_writer *writer, struct draft *draft)
 {
-    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
+    Quadhsm__AuditEvent event;
     uint8_t packed[512];
     char details[120];
 
+    quadhsm__audit_event__init(&event);
     draft->lost = writer->lost;
     draft->refused = atomic_load(writer->refused);
     draft->cut = writer->cut;
