@@ -241,10 +241,7 @@ QH_RESULT tree_put(struct tree *tree, struct record *record, struct record **ret
     if (err == QH_OK && tree->root->count == TREE_RECORDS_MAX) {
         err = grow_root(tree);
     }
-    if (err == QH_OK) {
-        err = put_below(tree->order, tree->root, record, ret_old);
-    }
-    return err;
+    return err == QH_OK ? put_below(tree->order, tree->root, record, ret_old) : err;
 }
 
 /* Merge child @index, the record after it and the next child. Both children are unshared and have

@@ -237,10 +237,7 @@ QH_RESULT wire_copy(const ProtobufCMessage *message, ProtobufCMessage **ret_copy
     SCOPED(wire_frame_free) struct buffer frame = {NULL, 0};
     enum qh_err err = wire_pack(message, &frame);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    return wire_unpack(message->descriptor, wire_frame_body(frame), ret_copy);
+    return err == QH_OK ? wire_unpack(message->descriptor, wire_frame_body(frame), ret_copy) : err;
 }
 
 void wire_message_free(ProtobufCMessage *message)

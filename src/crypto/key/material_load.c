@@ -78,10 +78,7 @@ static enum qh_err load_rsa(const struct material *material, bool private, EVP_P
         return load_numbers(material, false, public_room, ret_pkey);
     }
     err = secret_new(MATERIAL_RSA_PARTS * MATERIAL_RSA_SIZE_MAX, &room);
-    if (err != QH_OK) {
-        return err;
-    }
-    return load_numbers(material, true, secret_bytes(room), ret_pkey);
+    return err == QH_OK ? load_numbers(material, true, secret_bytes(room), ret_pkey) : err;
 }
 
 static enum qh_err load_ec(const struct material *material, bool private, EVP_PKEY **ret_pkey)

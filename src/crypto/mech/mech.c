@@ -102,10 +102,7 @@ static enum qh_err make(struct key *key, const struct mech_params *params, CK_FL
     if (err == QH_OK) {
         err = mech_hash_first(&call, hash);
     }
-    if (err != QH_OK) {
-        return err;
-    }
-    return mech_family_of(call.info)->make(&call, out, room, ret_size);
+    return err == QH_OK ? mech_family_of(call.info)->make(&call, out, room, ret_size) : err;
 }
 
 QH_RESULT mech_sign(struct key *key, const struct mech_params *params, struct bytes data,
@@ -124,10 +121,7 @@ QH_RESULT mech_verify(struct key *key, const struct mech_params *params, struct 
     if (err == QH_OK) {
         err = mech_hash_first(&call, hash);
     }
-    if (err != QH_OK) {
-        return err;
-    }
-    return mech_family_of(call.info)->verify(&call, signature);
+    return err == QH_OK ? mech_family_of(call.info)->verify(&call, signature) : err;
 }
 
 QH_RESULT mech_encrypt(struct key *key, const struct mech_params *params, struct bytes data,

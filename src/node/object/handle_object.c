@@ -55,10 +55,7 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
     if (err == QH_OK) {
         err = edits_commit(&edits, changes);
     }
-    if (err == QH_OK) {
-        err = to_trash(&context, store, destroy->id.data, record.value, changes);
-    }
-    return err;
+    return err == QH_OK ? to_trash(&context, store, destroy->id.data, record.value, changes) : err;
 }
 
 /* The partition officer may create public objects, and may therefore also destroy them. */
@@ -332,10 +329,7 @@ static QH_RESULT set_session(struct request *request)
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);
     }
-    if (err == QH_OK) {
-        err = object_context_put_session(&context, changed, &list);
-    }
-    return err;
+    return err == QH_OK ? object_context_put_session(&context, changed, &list) : err;
 }
 
 static void handle_set_attributes(struct request *request)

@@ -381,10 +381,7 @@ static enum qh_err build_made(struct request *request, const struct store *store
     if (err == QH_OK) {
         err = is_named ? put_named(&versions, new_objects) : put_unnamed(&versions, new_objects);
     }
-    if (err == QH_OK) {
-        err = add_ciphertext(new_objects, request->response);
-    }
-    return err;
+    return err == QH_OK ? add_ciphertext(new_objects, request->response) : err;
 }
 
 /* Answer a request that made only session objects. */
@@ -405,10 +402,7 @@ static QH_RESULT answer_session(struct request *request, const struct new_object
     for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
         err = object_context_put_session(&context, new_objects->objects[i], &list);
     }
-    if (err == QH_OK) {
-        err = add_ciphertext(new_objects, request->response);
-    }
-    return err;
+    return err == QH_OK ? add_ciphertext(new_objects, request->response) : err;
 }
 
 /* This change always fails, because the source key is gone. It runs so that a retry of a request
