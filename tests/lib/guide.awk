@@ -25,8 +25,9 @@ function spans(text, kind, place,    parts, part, i) {
 
 function quote_is_open(text) {
     sub(/(^| +)# .*/, "", text)
-    gsub(/\\"|'[^'"]*'/, "", text)
-    return gsub(/"/, "", text) % 2
+    gsub(/\\"/, "", text)
+    gsub(/'[^']*'|"[^"]*"/, "", text)
+    return text ~ /"/
 }
 
 function commands_add(    i, text) {
