@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "tests/unit/fixture/usage_fixture.h"
 
 static void begin(void)
@@ -222,7 +223,18 @@ static int check_health(struct use *use)
     return error;
 }
 
-/* The audit file is a FIFO, so the writer hangs in open() until the FIFO has a reader. */
+static atomic_bool log_hangs = true;
+
+static void hang_at_loss(void *data, enum log_level level, const char *line)
+{
+    (void)data;
+    (void)level;
+    while (strstr(line, "did not reach") != NULL && atomic_load(&log_hangs)) {
+        (void)poll(NULL, 0, 1);
+    }
+}
+
+/* The audit file is a FIFO without a reader, and the writer hangs when it logs that loss. */
 START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
 {
     static char fifo[300];
@@ -233,6 +245,7 @@ START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
     (void)snprintf(fifo, sizeof fifo, "%s/audit", fixture.dir);
     ck_assert_int_eq(mkfifo(fifo, 0600), 0);
     usage_free(&fixture.node);
+    log_set_sink(hang_at_loss, NULL);
     fixture.config.audit_file = fifo;
     ck_assert_int_eq(usage_start(&fixture.node), QH_OK);
     set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
@@ -257,6 +270,7 @@ START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
     ck_assert_int_eq(usage_judge(fixture.node.usage, &(struct rules){0}), QH_OK);
 
     reader = open(fifo, O_RDWR | O_CLOEXEC);
+    atomic_store(&log_hangs, false);
     usage_send_away(fixture.node.usage, false);
     set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
     ck_assert_int_eq(sign(&use), QH_OK);
