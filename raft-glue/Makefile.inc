@@ -18,7 +18,6 @@ libqh_glue_a_SOURCES = \
 	raft-glue/base/aside.c raft-glue/base/aside.h \
 	raft-glue/base/condition.c raft-glue/base/condition.h \
 	raft-glue/base/crc32.c raft-glue/base/crc32.h \
-	raft-glue/base/fd.h \
 	raft-glue/base/heap.c raft-glue/base/heap.h \
 	raft-glue/base/report.c raft-glue/base/report.h \
 	raft-glue/disk/applied_index.c raft-glue/disk/applied_index.h \

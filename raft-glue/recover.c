@@ -8,7 +8,7 @@
 #include <uv.h>
 
 #include "base/log.h"
-#include "raft-glue/base/fd.h"
+#include "base/os/fd.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/applied_index.h"
 #include "raft-glue/disk/copy.h"

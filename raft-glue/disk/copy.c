@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 
 #define TEMPORARY_NAME "backup.tmp"
 

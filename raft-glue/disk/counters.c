@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/sector.h"
 
 #define KIND "QHCOUNTS"

@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/logdir.h"
 #include "raft-glue/entry/entry.h"
 

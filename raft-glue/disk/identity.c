@@ -10,9 +10,9 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/os/fd.h"
 #include "base/os/folder.h"
 #include "base/text.h"
-#include "raft-glue/base/fd.h"
 
 #define FILE_NAME "identity"
 #define RAFT_DIR_NAME "raft"

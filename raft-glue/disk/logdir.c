@@ -13,7 +13,7 @@
 
 #include "base/array.h"
 #include "base/log.h"
-#include "raft-glue/base/fd.h"
+#include "base/os/fd.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/snapmeta.h"
 #include "store/store.h"

@@ -7,8 +7,8 @@
 #include "base/array.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "base/os/fd.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/logdir.h"
 

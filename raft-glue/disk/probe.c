@@ -6,9 +6,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/sector.h"
 
 #define PROBE_FILE "probe" /* not all file systems have O_TMPFILE */

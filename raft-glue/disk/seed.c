@@ -10,9 +10,9 @@
 
 #include "base/buffer.h"
 #include "base/clock.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/disk/snapmeta.h"

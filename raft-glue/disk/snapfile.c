@@ -10,8 +10,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 
 #define NAME_SIZE 80u
 #define META_SUFFIX ".meta"

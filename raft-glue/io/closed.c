@@ -17,8 +17,8 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/io/io.h"
 

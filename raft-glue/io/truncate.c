@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "raft-glue/base/fd.h"
+#include "base/os/fd.h"
 #include "raft-glue/io/io.h"
 
 #define POLL_MS 1u

@@ -26,6 +26,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/cgroup.h src/base/os/cgroup_linux.c \
 	src/base/os/clock_linux.c \
 	src/base/os/descriptor.h src/base/os/descriptor_linux.c \
+	src/base/os/fd.h \
 	src/base/os/file.h src/base/os/file_linux.c \
 	src/base/os/folder.h src/base/os/folder_linux.c \
 	src/base/os/fork.h src/base/os/fork_linux.c \

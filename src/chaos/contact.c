@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/fd.h"
 #include "base/text.h"
 #include "chaos/agent.h"
 #include "chaos/program.h"
@@ -75,12 +76,8 @@ void contact_open(const struct plan *plan, const struct plan_host *host, const s
 
 void contact_close(struct contact *contact)
 {
-    if (contact->in >= 0) {
-        (void)close(contact->in);
-    }
-    if (contact->out >= 0) {
-        (void)close(contact->out);
-    }
+    fd_close(&contact->in);
+    fd_close(&contact->out);
     (void)process_wait(&contact->process, PROCESS_FOREVER);
     json_decref(contact->answer);
     *contact = (struct contact){.in = -1, .out = -1};

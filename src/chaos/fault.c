@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/number.h"
+#include "base/os/fd.h"
 #include "base/text.h"
 
 #define DELAY_MAX_MS 60000
@@ -199,7 +200,5 @@ void fault_log(const char *path, enum fault_kind kind, const char *target, const
         (void)fprintf(stderr, "%s: %s: this line is missing there: %s", path, strerror(errno),
                       line);
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    fd_close(&fd);
 }

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/host.h"
 #include "base/number.h"
+#include "base/os/fd.h"
 #include "base/os/ip_socket.h"
 
 #define CONNECT_MS 2000u  /* for each step of TCP and TLS */
@@ -144,9 +145,7 @@ static void try_gateway(struct remote *remote)
     }
     move_on(remote, fd >= 0 ? tls_reason(ssl) : why);
     SSL_free(ssl);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    fd_close(&fd);
 }
 
 static void hang_up(struct remote *remote)

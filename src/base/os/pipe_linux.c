@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/fd.h"
 
 /* A FIFO that never had a writer reads as empty, but poll() does not report it as ready. With a
  * writer and without data, read() fails with EAGAIN. Returns 0 or an errno. */
@@ -44,9 +45,7 @@ QH_RESULT pipe_read(const char *path, struct pipe_patience patience, void *base,
     size_t size = 0;
     int errnum = fd < 0 ? errno : read_all(fd, patience, base, room, &size);
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    fd_close(&fd);
     if (errnum != 0) {
         errno = errnum;
         return err_from_errno(errnum);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/fd.h"
 #include "base/os/tail.h"
 #include "base/scoped.h"
 
@@ -31,14 +32,6 @@ struct child {
     size_t input_done; /* the bytes of that input that are written */
     struct tail out, err;
 };
-
-static void close_fd(int *fd)
-{
-    if (*fd >= 0) {
-        (void)close(*fd);
-        *fd = -1;
-    }
-}
 
 /* ---- starting and ending ---- */
 
@@ -87,7 +80,7 @@ static QH_RESULT start(struct process_run *run, struct child *child)
                        strerror(errno));
     }
     for (unsigned i = 0; i < PIPES; i++) {
-        close_fd(&theirs[i]);
+        fd_reset(&theirs[i]);
     }
     return err;
 }
@@ -98,7 +91,7 @@ static void end(struct child *child)
     struct process_run *run = child->run;
 
     for (unsigned i = 0; i < PIPES; i++) {
-        close_fd(&child->fds[i]);
+        fd_reset(&child->fds[i]);
     }
     (void)process_wait(&child->process, PROCESS_FOREVER);
     tail_finish(&child->out, true);
@@ -143,14 +136,14 @@ static void feed(struct child *child)
         child->input_done = 0;
     }
     if (child->input == run->input_count) {
-        close_fd(&child->fds[IN]);
+        fd_reset(&child->fds[IN]);
         return;
     }
     count = write_input(child->fds[IN], &run->inputs[child->input], child->input_done);
     if (count > 0) {
         child->input_done += (size_t)count;
     } else if (errno != EAGAIN && errno != EINTR) {
-        close_fd(&child->fds[IN]);
+        fd_reset(&child->fds[IN]);
     }
 }
 
@@ -164,7 +157,7 @@ static void serve(struct child *child, const struct pollfd polled[PIPES])
             ssize_t count = tail_read(i == OUT ? &child->out : &child->err, child->fds[i]);
 
             if (count == 0 || (count < 0 && errno != EINTR)) {
-                close_fd(&child->fds[i]);
+                fd_reset(&child->fds[i]);
             }
         }
     }
@@ -216,7 +209,7 @@ static QH_RESULT serve_one(struct child *child, unsigned timeout_ms)
         }
         serve(child, polled);
     }
-    close_fd(&child->fds[IN]);
+    fd_reset(&child->fds[IN]);
     return process_wait(&child->process, left_ms(end_ms)) ? QH_OK : QH_ETIMEOUT;
 }
 
@@ -247,7 +240,7 @@ static void admit(const struct process_listener *listener, struct process *serve
             QH_OK) {
         *count += 1;
     }
-    close_fd(&fd);
+    fd_reset(&fd);
 }
 
 static QH_RESULT serve_all(struct child *children, unsigned count, struct pollfd *polled,

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/os/stream.h"
@@ -141,9 +142,7 @@ static int sync_folder(const char *path)
     int fd = open_folder(path, O_RDONLY | O_DIRECTORY);
     int errnum = fd >= 0 && fsync(fd) != 0 ? errno : 0;
 
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    fd_close(&fd);
     return errnum == EIO || errnum == ENOSPC || errnum == EDQUOT ? errnum : 0;
 }
 
@@ -210,10 +209,7 @@ int staged_commit(struct staged *file, bool replace)
 
 void staged_close(struct staged *file)
 {
-    if (file->fd >= 0) {
-        (void)close(file->fd);
-        file->fd = -1;
-    }
+    fd_reset(&file->fd);
     if (file->part != NULL) {
         (void)unlink(file->part);
         free(file->part);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/stream.h"
 #include "cli/backup/keep.h"
@@ -460,9 +461,7 @@ int backup_make_run(struct cli *cli)
     }
     staged_close(&making.file);
     free(making.path);
-    if (making.stream >= 0) {
-        (void)close(making.stream);
-    }
+    fd_close(&making.stream);
     return status;
 }
 

@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
+
 #define CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-+._~%"
 
 static const char *const names[DEPLOY_PACKAGES_MAX] = {
@@ -61,9 +63,7 @@ static QH_RESULT add_file(DIR *directory, const char *folder, const char *file,
     if (fd < 0 || fstat(fd, &about) != 0 || !S_ISREG(about.st_mode)) {
         enum qh_err err = fd < 0 ? err_from_errno(errno) : QH_EIO;
 
-        if (fd >= 0) {
-            (void)close(fd);
-        }
+        fd_close(&fd);
         return fail(ret_error, err, folder, "has a package that cannot be read");
     }
     (void)snprintf(packages->files[packages->count].name, DEPLOY_PACKAGE_NAME_MAX + 1, "%s", file);

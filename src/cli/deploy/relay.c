@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "cli/deploy/deploy.h"
 #include "config/node_config.h"
@@ -66,8 +67,6 @@ int deploy_run_relay(struct cli *cli)
             open = copy(STDIN_FILENO, node);
         }
     }
-    if (node >= 0) {
-        (void)close(node);
-    }
+    fd_close(&node);
     return status;
 }

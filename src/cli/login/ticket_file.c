@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/os/system.h"
@@ -185,10 +186,7 @@ QH_RESULT ticket_folder_open(bool create, struct ticket_folder *ret_folder)
 
 void ticket_folder_close(struct ticket_folder *folder)
 {
-    if (folder->fd >= 0) {
-        (void)close(folder->fd);
-        folder->fd = -1;
-    }
+    fd_reset(&folder->fd);
 }
 
 /* ---- the files ---- */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/stream.h"
 #include "base/paste.h"
@@ -244,12 +245,8 @@ void backup_input_close(struct backup_input *input)
     restored_close(&input->restored);
     secret_free(input->secret);
     backup_reader_free(input->reader);
-    if (input->fd >= 0) {
-        (void)close(input->fd);
-    }
-    if (input->copy >= 0) {
-        (void)close(input->copy);
-    }
+    fd_close(&input->fd);
+    fd_close(&input->copy);
 }
 
 int backup_input_skim(struct cli *cli, struct backup_input *input)

@@ -11,6 +11,7 @@
 
 #include "base/explain.h"
 #include "base/limits.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/stream.h"
 #include "base/os/system.h"
@@ -86,9 +87,7 @@ void data_in_of(struct cli *cli, struct bytes memory, struct data_in *ret_in)
 
 void data_in_close(struct data_in *in)
 {
-    if (in->fd >= 0) {
-        (void)close(in->fd);
-    }
+    fd_close(&in->fd);
     spool_close(&in->spool);
     free(in->part);
     *in = (struct data_in){.fd = -1};
@@ -288,9 +287,7 @@ int data_out_open(struct cli *cli, const struct data_in *in, unsigned flags,
 void data_out_close(struct data_out *out)
 {
     staged_close(&out->file);
-    if (out->fd >= 0) {
-        (void)close(out->fd);
-    }
+    fd_close(&out->fd);
     if (out->held != NULL) {
         sodium_memzero(out->held, (size_t)out->size);
     }

@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "raft-glue/disk/datadir.h"
 #include "wire/frame.h"
 
@@ -66,19 +67,11 @@ void audit_output_spare(struct audit_output *output, const char *data)
     output->data_device = output->spares ? status.st_dev : 0;
 }
 
-static void close_fd(int *fd)
-{
-    if (*fd >= 0) {
-        (void)close(*fd);
-        *fd = -1;
-    }
-}
-
 void audit_output_free(struct audit_output *output)
 {
     if (output != NULL) {
-        close_fd(&output->socket);
-        close_fd(&output->fd);
+        fd_reset(&output->socket);
+        fd_reset(&output->fd);
         free(output);
     }
 }
@@ -161,7 +154,7 @@ static bool open_socket(struct audit_output *output)
         connect(output->socket, (const struct sockaddr *)&address, sizeof address) != 0) {
         int error = errno;
 
-        close_fd(&output->socket);
+        fd_reset(&output->socket);
         errno = error;
         return false;
     }
@@ -189,7 +182,7 @@ static void send_line(struct audit_output *output, const char *line, size_t leng
         if (errno == EAGAIN || output->socket < 0) {
             break;
         }
-        close_fd(&output->socket);
+        fd_reset(&output->socket);
     }
     lose(&output->syslog_loss, "syslog", 1);
 }
@@ -210,7 +203,7 @@ static void open_file(struct audit_output *output)
 {
     struct stat status;
 
-    close_fd(&output->fd);
+    fd_reset(&output->fd);
     output->torn = false;
     output->fd =
         open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, FILE_MODE);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/folder.h"
 #include "hsm/cmk.h"
 #include "hsm/formats.h"
@@ -23,7 +24,6 @@
 #include "node/disk/sealed_key.h"
 #include "node/disk/shred.h"
 #include "node/disk/tls_cert.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/replica.h"
 

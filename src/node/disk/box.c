@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/folder.h"
 #include "node/disk/sealed_key.h"
 #include "node/disk/shred.h"
 #include "node/disk/tls_key.h"
-#include "raft-glue/base/fd.h"
 
 #define KEY_PART_SIZE (crypto_box_SECRETKEYBYTES + SEALED_KEY_OVERHEAD)
 #define FILE_SIZE_MAX (KEY_PART_SIZE + SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)

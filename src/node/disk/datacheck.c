@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "raft-glue/base/fd.h"
+#include "base/os/fd.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/identity.h"
 #include "store/store.h"

@@ -18,11 +18,11 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/paste.h"
 #include "base/text.h"
 #include "node/disk/path.h"
-#include "raft-glue/base/fd.h"
 
 #define FILE_SIZE_MAX 512u /* bytes */
 #define DIGIT_COUNT ((size_t)2 * KEY_FILE_KEY_SIZE)

@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 
 /* Return the length of the folder part of @path with its final slash, or 0 if there is none. */
 static int folder_length(const char *path)

@@ -12,8 +12,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/folder.h"
-#include "raft-glue/base/fd.h"
 
 #define DISKS_MAX 64u /* below one device */
 #define DEPTH_MAX 8u  /* of devices that are made of other devices */

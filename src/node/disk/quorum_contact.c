@@ -13,8 +13,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/number.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
-#include "raft-glue/base/fd.h"
 
 #define BOOT_FILE "/proc/sys/kernel/random/boot_id"
 #define BOOT_LENGTH (QUORUM_CONTACT_BOOT_ROOM - 1u)

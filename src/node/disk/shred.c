@@ -11,10 +11,10 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/text.h"
-#include "raft-glue/base/fd.h"
 
 #define DEPTH_MAX 16u
 #define ZFS_MAGIC 0x2fc12fc1

@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/folder.h"
 #include "crypto/pki/pki.h"
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
 #include "node/disk/place.h"
 #include "node/disk/sealed_key.h"
-#include "raft-glue/base/fd.h"
 
 #define FILE_SIZE_MAX (SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)
 

@@ -10,6 +10,7 @@
 
 #include "base/clocks.h"
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/ip_socket.h"
 #include "base/paste.h"
@@ -17,7 +18,6 @@
 #include "base/scoped.h"
 #include "base/text.h"
 #include "node/control/control_private.h"
-#include "raft-glue/base/fd.h"
 #include "wire/frame.h"
 
 #define RETRY_MS 1000u

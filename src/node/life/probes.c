@@ -12,11 +12,11 @@
 #include <sys/socket.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/ip_socket.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
 #include "node/life/founding.h"
-#include "raft-glue/base/fd.h"
 
 #define BACKLOG 1024
 #define STACK_SIZE (1u << 20)

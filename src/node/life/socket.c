@@ -14,10 +14,10 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/socket.h"
 #include "hsm/ticket.h"
 #include "node/control/control_private.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/net/listener.h"
 #include "wire/frame.h"
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/explain.h"
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
@@ -29,7 +30,6 @@
 #include "node/login/login.h"
 #include "node/member/witness_signature.h"
 #include "node/request/descriptor.h"
-#include "raft-glue/base/fd.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 

@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/distance.h"
+#include "base/os/fd.h"
 #include "base/os/ip_socket.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
@@ -24,7 +25,6 @@
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
 #include "crypto/pki/witness.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 

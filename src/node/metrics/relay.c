@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "raft-glue/base/fd.h"
+#include "base/os/fd.h"
 #include "raft-glue/net/tls.h"
 
 #define REQUEST_SIZE 4096u /* bytes on their way to the server */

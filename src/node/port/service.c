@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/ip_socket.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
@@ -24,7 +25,6 @@
 #include "node/request/workers.h"
 #include "node/view/key_memory.h"
 #include "node/view/keycache.h"
-#include "raft-glue/base/fd.h"
 
 #define SERVICE_BACKLOG 1024
 #define SERVICE_ACCEPT_MAX 16u /* connections accepted before open ones get a turn */

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/paste.h"
 #include "crypto/recovery/pasted.h"
@@ -19,7 +20,6 @@
 #include "node/disk/owner.h"
 #include "node/disk/tls_key_restore.h"
 #include "node/jobs/addresses.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/seed.h"
 
 struct restore {

@@ -10,13 +10,13 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "crypto/core/seal.h"
 #include "node/disk/path.h"
 
 #include "base/scoped.h"
-#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/datadir.h"
 
 #define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
