@@ -168,10 +168,7 @@ static bool may_be_member(const struct replica *replica, const struct transport_
     if (hello->id == replica->guest.id) {
         return strcmp(replica->guest.node.name, hello->name) == 0;
     }
-    if (is_newcomer(replica)) {
-        return replica_net_find_node(replica, hello->name) != NULL;
-    }
-    return false;
+    return is_newcomer(replica) && replica_net_find_node(replica, hello->name) != NULL;
 }
 
 static bool is_admitted(void *data, const struct transport_hello *hello)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "store/tree_private.h"
 
 /* The record to remove. */
@@ -322,11 +323,7 @@ static QH_RESULT fill_child(struct tree_node *node, unsigned *index)
     if (err != QH_OK || child->node->count > TREE_RECORDS_MIN) {
         return err;
     }
-    if (left_gives || (!right_gives && has_left)) {
-        err = own_node(&child[-1].node);
-    } else {
-        err = own_node(&child[1].node);
-    }
+    err = own_node(&child[left_gives || (!right_gives && has_left) ? -1 : 1].node);
     if (err != QH_OK) {
         return err;
     }
@@ -485,9 +482,7 @@ static bool record_is_before(const struct record *record, struct tree_place plac
     case TREE_AFTER_KEY:
         return bytes_compare(key, place.key) <= 0;
     case TREE_AFTER_PREFIXED:
-        if (key.size > place.key.size) {
-            key.size = place.key.size;
-        }
+        key.size = number_min(key.size, place.key.size);
         return bytes_compare(key, place.key) <= 0;
     }
     return false;

@@ -34,10 +34,7 @@ static bool better(const struct choice_candidate *left, const struct choice_cand
     if (left->class != right->class) {
         return left->class < right->class;
     }
-    if (left->near != right->near) {
-        return left->near;
-    }
-    return left->expected_ms < right->expected_ms;
+    return left->near != right->near ? left->near : left->expected_ms < right->expected_ms;
 }
 
 static bool clearly_better(const struct choice_candidate *left,

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/number.h"
+
 #define GAIN_ROUND_TRIP 0.125
 #define GAIN_JITTER 0.25
 #define HANDSHAKE_MS 5.0 /* assumed for a node that has only accepted a TCP connection */
@@ -167,9 +169,7 @@ void health_answered(struct health *health, uint64_t revision, uint64_t now_ms)
 
 void health_hurry(struct health *health, uint64_t now_ms)
 {
-    if (health->next_probe_ms > now_ms) {
-        health->next_probe_ms = now_ms;
-    }
+    health->next_probe_ms = number_min(health->next_probe_ms, now_ms);
 }
 
 double health_expected_ms(const struct health *health)

@@ -172,10 +172,7 @@ QH_RESULT material_check_value(const struct curve *curve, struct bytes value)
         return QH_EATTRVALUE;
     }
     group = curve_group(curve);
-    if (group == NULL) {
-        return material_error(QH_ESYSTEM);
-    }
-    return read_value(group, value, &number);
+    return group == NULL ? material_error(QH_ESYSTEM) : read_value(group, value, &number);
 }
 
 static enum qh_err derive_raw(const struct curve *curve, struct bytes value,
