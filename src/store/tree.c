@@ -560,10 +560,8 @@ static bool visit_below(const struct tree_node *node, const struct tree_place *p
         return false;
     }
     for (; index < node->count; index++) {
-        if (!visit(data, node->records[index])) {
-            return false;
-        }
-        if (node->inner && !visit_below(node->children[index + 1].node, NULL, visit, data)) {
+        if (!visit(data, node->records[index]) ||
+            (node->inner && !visit_below(node->children[index + 1].node, NULL, visit, data))) {
             return false;
         }
     }

@@ -81,9 +81,7 @@ void health_failed(struct health *health, uint64_t now_ms, uint32_t random)
     for (unsigned i = 0; i < health->failures && backoff_ms < HEALTH_BACKOFF_MAX_MS; i++) {
         backoff_ms *= 2u;
     }
-    if (backoff_ms > HEALTH_BACKOFF_MAX_MS) {
-        backoff_ms = HEALTH_BACKOFF_MAX_MS;
-    }
+    backoff_ms = number_min(backoff_ms, HEALTH_BACKOFF_MAX_MS);
     /* Count one failure even if many threads see the node die. */
     if (health->state != HEALTH_DOWN || now_ms >= health->next_probe_ms) {
         health->failures++;

@@ -57,11 +57,9 @@ static enum qh_err make_plain(const struct mech_call *call, uint8_t *out, size_t
             return QH_EPARAMETER;
         }
     }
-    if (call->info->type == CKM_AES_CTR) {
-        err = check_counter(call);
-    } else {
-        err = call->data.size % BLOCK_SIZE == 0 ? QH_OK : wrong_size(call);
-    }
+    err = call->info->type == CKM_AES_CTR     ? check_counter(call)
+          : call->data.size % BLOCK_SIZE == 0 ? QH_OK
+                                              : wrong_size(call);
     return err == QH_OK ? mech_cipher_run(call, iv, out, room, ret_size) : err;
 }
 
