@@ -17,6 +17,10 @@ recovery_is_one_event() {
         grep -E '"number": *[0-9]{16}' "$work/events"
 }
 
+asks_after_removal() {
+    sed '1,/was removed/d' "$work/rho.log" | grep 'locked: '
+}
+
 run cluster_pair
 run app_prepare
 run nodes_catch_up alpha beta
@@ -64,4 +68,7 @@ run node_start rho
 run soon grep -q 'refuse to give' "$work/rho.log"
 run officer node remove rho --yes
 check "a node that the policy has refused logs its later removal" soon grep -q 'was removed' "$work/rho.log"
+run node_kill alpha
+run node_kill beta
+check "and then asks nobody, because an old node might give the key" not wait_for 5 asks_after_removal
 finish

@@ -89,7 +89,8 @@ static void ask(struct job *job)
     Quadhsm__Request message = QUADHSM__REQUEST__INIT;
     Quadhsm__NodeUnlock unlock = QUADHSM__NODE_UNLOCK__INIT;
 
-    if (!control_is_locked(job->control) || job->node->config->unlock != CONFIG_UNLOCK_MEMBER) {
+    if (!control_is_locked(job->control) || job->node->config->unlock != CONFIG_UNLOCK_MEMBER ||
+        strcmp(((const struct logged *)job->state)->detail, MEMBER_KEY_NEVER) == 0) {
         return;
     }
     message.id = 1;

@@ -11,6 +11,12 @@
 
 #include "node/control/job.h"
 
+/* After this answer a node stops asking, because another left-out node might give it the key. */
+#define MEMBER_KEY_NEVER                                                                          \
+    "this node was removed from the cluster, or left out by a recovery: stop it, move its data "  \
+    "directory away, then join it with a token of `quadhsm node replace`, or after a removal of " \
+    "`quadhsm cluster token`"
+
 extern const struct job_type member_key_ask_job;    /* a locked node asks the members repeatedly */
 extern const struct job_type member_key_record_job; /* an unlocked node keeps its record current */
 

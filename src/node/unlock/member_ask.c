@@ -7,6 +7,7 @@
 #include "node/admin/admin.h"
 #include "node/member/member_query.h"
 #include "node/disk/boot.h"
+#include "node/jobs/member_key.h"
 #include "node/life/thread.h"
 #include "node/unlock/unlock.h"
 #include "wire/frame.h"
@@ -83,7 +84,7 @@ static enum qh_err ask_members(const struct node *node, struct asking *asking)
         if (err == QH_OK) {
             err = open_answer(asking, response);
         }
-        if (err == QH_OK) {
+        if (err == QH_OK || asking->removed) {
             return err;
         }
         /* Report the most useful error: a refusal first, then a locked member, then no answer. */
@@ -116,9 +117,7 @@ static void run(struct request *request)
 static const char *what_to_do(const struct asking *asking, enum qh_err err)
 {
     if (asking->removed) {
-        return "this node was removed from the cluster, or left out by a recovery: stop it, move "
-               "its data directory away, then join it with a token of `quadhsm node replace`, or "
-               "after a removal of `quadhsm cluster token`";
+        return MEMBER_KEY_NEVER;
     }
     switch ((int)err) {
     case QH_ECONN:
