@@ -48,7 +48,7 @@ static void on_tick(uv_timer_t *timer)
     /* By itself, glibc returns only the end of a heap to the system. */
     if (++ticks % TRIM_TICKS == 0) {
         (void)malloc_trim(0);
-        log_relay_tell();
+        log_relay_use(LOG_RELAY_ALWAYS);
     }
     monitor_tick(now_ms);
     logins_tick(gateway.logins, now_ms);
@@ -265,7 +265,7 @@ int main(int argc, char **argv)
         (void)printf("%s: correct\n", path);
         return 0;
     }
-    log_relay_begin(); /* Each caller can cause a line, and none may wait for the log's reader. */
+    log_relay_use(LOG_RELAY_ALWAYS); /* Each caller can cause a line, and none may wait for it. */
     status = check(path) == QH_OK && serve() == QH_OK ? 0 : 1;
     log_relay_drain();
     _exit(status); /* Workers may still be in the library, so no memory is released. */

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/log_relay.h"
 #include "base/os/memory.h"
 #include "base/os/daemon.h"
 #include "base/version.h"
@@ -440,6 +441,7 @@ int main(int argc, char **argv)
         node_config_free(config);
         return status;
     }
+    log_relay_use(LOG_RELAY_IF_FULL);
     status = run(config);
     /* Threads may still run, so no memory is released. */
     _exit(status);

@@ -110,6 +110,20 @@ check_refused "a wrong key of the configuration is told with file and line" 1 "b
     "$bin/quadhsmd" --config "$work/bad.yaml"
 check "the configuration can be checked" "$bin/quadhsmd" --config "$work/alpha.yaml" --check
 
+# --- a full pipe as the log
+run node_stop alpha
+mkfifo "$work/pipe"
+exec {unread}<>"$work/pipe"
+run not dd if=/dev/zero of="$work/pipe" bs=1 oflag=nonblock
+# shellcheck disable=SC2016 # the inner shell expands them
+process_start alpha sh -c 'exec "$@" 2>"$0"' "$work/pipe" "$bin/quadhsmd" --config "$work/alpha.yaml"
+check "it starts although nobody reads its log" process_soon alpha node_is_ready alpha
+check "and makes changes" soon key generate --type aes:256 --label unlogged
+check "and stops" node_stop alpha
+exec {unread}<&-
+run node_start alpha
+run soon node_is_ready alpha
+
 # --- status and stop
 check "cluster status is shown" "$quadhsm" cluster status
 check "cluster status as JSON" "$quadhsm" cluster status --json

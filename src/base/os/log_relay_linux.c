@@ -2,8 +2,10 @@
 #include "base/os/log_relay.h"
 
 #include <inttypes.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -20,9 +22,9 @@ struct line {
 };
 
 static struct {
-    bool started; /* the thread runs, until the process ends */
-    bool on;
     struct mutex mutex; /* protects the following */
+    bool started;       /* the thread runs, until the process ends */
+    enum log_relay_when when;
     struct condition changed;
     struct line *lines[LOG_RELAY_LINES_MAX]; /* a ring */
     uint64_t queued, written, dropped;       /* counts of lines */
@@ -51,46 +53,47 @@ static void *run(void *data)
     return NULL;
 }
 
-/* The caller waits, because it may end the process next. */
+/* The caller has the mutex. It waits, because it may end the process next. */
 static void queue_line(int priority, const char *text, size_t size)
 {
-    uint64_t until_ms = clock_monotonic_ms() + LOG_RELAY_WAIT_MS;
-    struct line *line = malloc(sizeof *line + size);
-    uint64_t number;
+    uint64_t until_ms = clock_monotonic_ms() + LOG_RELAY_WAIT_MS, number = relay.queued;
+    struct line *line =
+        number - relay.written < LOG_RELAY_LINES_MAX ? malloc(sizeof *line + size) : NULL;
 
-    mutex_lock(&relay.mutex);
-    if (line == NULL || relay.queued - relay.written == LOG_RELAY_LINES_MAX) {
+    if (line == NULL) {
         relay.dropped++;
-        mutex_unlock(&relay.mutex);
-        free(line);
         return;
     }
     line->priority = priority;
     line->size = size;
     memcpy(line->text, text, size);
-    number = relay.queued++;
-    relay.lines[number % LOG_RELAY_LINES_MAX] = line;
+    relay.lines[relay.queued++ % LOG_RELAY_LINES_MAX] = line;
     condition_broadcast(&relay.changed);
     while (relay.written == number &&
            condition_wait_until(&relay.changed, &relay.mutex, until_ms)) {
     }
-    mutex_unlock(&relay.mutex);
 }
 
-void log_relay_begin(void)
+static void write_line(int priority, const char *text, size_t size)
 {
+    struct pollfd out = {.fd = STDERR_FILENO, .events = POLLOUT};
     struct thread thread;
+    bool direct;
 
-    if (!relay.started) {
+    mutex_lock(&relay.mutex);
+    direct =
+        relay.when == LOG_RELAY_IF_FULL && relay.written == relay.queued && poll(&out, 1, 0) != 0;
+    if (!direct && !relay.started) {
         condition_init(&relay.changed);
-        relay.started = true;
-        if (thread_start(run, NULL, STACK_SIZE, &thread) != QH_OK) {
-            relay.started = false;
-            return;
-        }
+        relay.started = thread_start(run, NULL, STACK_SIZE, &thread) == QH_OK;
     }
-    relay.on = true;
-    log_set_writer(queue_line);
+    if (!direct && relay.started) {
+        queue_line(priority, text, size);
+        mutex_unlock(&relay.mutex);
+        return;
+    }
+    mutex_unlock(&relay.mutex);
+    log_journal_write_stderr(priority, text, size);
 }
 
 void log_relay_drain(void)
@@ -104,33 +107,18 @@ void log_relay_drain(void)
     mutex_unlock(&relay.mutex);
 }
 
-static void settle(bool ends)
+void log_relay_use(enum log_relay_when when)
 {
-    uint64_t dropped = 0;
+    uint64_t dropped;
 
-    if (!relay.on) {
-        return;
-    }
     mutex_lock(&relay.mutex);
-    if (relay.written == relay.queued) {
-        relay.on = !ends;
-        log_set_writer(ends ? NULL : queue_line);
-        dropped = relay.dropped;
-        relay.dropped = 0;
-    }
+    relay.when = when;
+    dropped = relay.written == relay.queued ? relay.dropped : 0;
+    relay.dropped -= dropped;
     mutex_unlock(&relay.mutex);
+    log_set_writer(write_line);
     if (dropped > 0) {
         log_warning("lines of this log were dropped while it could not be written: count=%" PRIu64,
                     dropped);
     }
-}
-
-void log_relay_tell(void)
-{
-    settle(false);
-}
-
-void log_relay_end(void)
-{
-    settle(true);
 }

@@ -115,7 +115,7 @@ static void tell_stall(struct watchdog *watchdog, const char *waiter, unsigned w
 
     watchdog->calm_looks = 0;
     if (watchdog->stall_ms == 0) {
-        log_relay_begin();
+        log_relay_use(LOG_RELAY_ALWAYS);
         log_event(LOG_LEVEL_ERROR, LOG_EVENT_DISK_STALLED,
                   LOG_FIELDS(LOG_TEXT("dir", dir), LOG_NUMBER("wait_ms", wait_ms)),
                   "disk stalled: %s has waited for %u ms dir=%s; the other nodes take over if they "
@@ -130,7 +130,7 @@ static void tell_calm(struct watchdog *watchdog)
     const char *dir = watchdog->node->config->data;
 
     if (watchdog->stall_ms == 0) {
-        log_relay_end();
+        log_relay_use(LOG_RELAY_IF_FULL);
     } else if (++watchdog->calm_looks == CALM_LOOKS) {
         log_event(LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED,
                   LOG_FIELDS(LOG_TEXT("dir", dir), LOG_NUMBER("wait_ms", watchdog->stall_ms)),
@@ -181,7 +181,7 @@ static void look_at_stop(struct watchdog *watchdog)
     watchdog->stopping = watchdog->stopping || stop_is_pending();
     watchdog->stopping_ms += watchdog->stopping ? WATCHDOG_LOOK_MS : 0;
     if (watchdog->stopping_ms >= WATCHDOG_STOP_MS) {
-        log_relay_begin();
+        log_relay_use(LOG_RELAY_ALWAYS);
         log_event(LOG_LEVEL_ERROR, LOG_EVENT_NODE_STOPPED,
                   LOG_FIELDS(LOG_TEXT("reason", "an orderly stop took too long")),
                   "node stopped: an orderly stop took more than %u s dir=%s; check the disk "

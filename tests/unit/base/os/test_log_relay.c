@@ -39,7 +39,7 @@ static void read_until(const char *wanted)
             ck_assert_int_gt(size, 0);
             length += (size_t)size;
         } else {
-            log_relay_end();
+            log_relay_use(LOG_RELAY_IF_FULL);
         }
     }
 }
@@ -51,11 +51,11 @@ START_TEST(lines_wait_in_order_and_those_above_the_limit_are_counted)
     char line[32];
 
     log_set_level(LOG_LEVEL_INFO);
-    log_relay_begin();
+    log_relay_use(_i == 0 ? LOG_RELAY_IF_FULL : LOG_RELAY_ALWAYS);
     for (unsigned i = 0; i < LOG_RELAY_LINES_MAX + 2; i++) {
         log_info("line %u", i);
     }
-    log_relay_end();
+    log_relay_use(LOG_RELAY_IF_FULL);
     log_info("still through the relay");
     read_until("were dropped while it could not be written: count=3\n");
     ck_assert_int_eq(dup2(saved, STDERR_FILENO), STDERR_FILENO);
@@ -74,7 +74,7 @@ TEST_MAIN_WITH_THREADS()
     TCase *tcase = tcase_create("log_relay");
 
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, lines_wait_in_order_and_those_above_the_limit_are_counted);
+    tcase_add_loop_test(tcase, lines_wait_in_order_and_those_above_the_limit_are_counted, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
