@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -197,6 +198,14 @@ static bool is_still_there(const struct audit_output *output)
            mine.st_dev == named.st_dev && mine.st_ino == named.st_ino;
 }
 
+static bool ends_inside_line(const char *path, off_t size)
+{
+    FD_SCOPED int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    char last;
+
+    return fd >= 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
+}
+
 /* The daemon's umask takes the group's permission from a new file. An existing file may lack it for
  * the same reason, and logrotate copies that mode. */
 static void open_file(struct audit_output *output)
@@ -204,11 +213,11 @@ static void open_file(struct audit_output *output)
     struct stat status;
 
     fd_reset(&output->fd);
-    output->torn = false;
     output->fd =
         open(output->file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, FILE_MODE);
     output->is_regular =
         output->fd >= 0 && fstat(output->fd, &status) == 0 && S_ISREG(status.st_mode);
+    output->torn = output->is_regular && ends_inside_line(output->file, status.st_size);
     if (output->is_regular && (status.st_mode & FILE_MODE) != FILE_MODE &&
         fchmod(output->fd, (status.st_mode & ACCESSPERMS) | FILE_MODE) != 0) {
         log_warning(
@@ -231,6 +240,20 @@ static bool has_room(const struct audit_output *output)
     return true;
 }
 
+/* No restart may tear a line. A pipe takes up to PIPE_BUF bytes whole or not at all, so a longer
+ * line waits until the pipe is empty. Returns the last newline to write, or NULL. */
+static const char *end_of_next_write(const struct audit_output *output)
+{
+    size_t size = output->is_regular || output->size <= PIPE_BUF ? output->size : PIPE_BUF;
+    const char *end = memrchr(output->collected, '\n', size);
+    int unread = 0;
+
+    return end != NULL ||
+                   (output->fd >= 0 && ioctl(output->fd, FIONREAD, &unread) == 0 && unread > 0)
+               ? end
+               : memchr(output->collected, '\n', output->size);
+}
+
 void audit_output_flush(struct audit_output *output)
 {
     if (output->size == 0) {
@@ -241,19 +264,17 @@ void audit_output_flush(struct audit_output *output)
     }
     output->torn = output->torn && write(output->fd, "\n", 1) != 1;
     for (bool inside_line = false; output->size > 0;) {
-        /* A pipe takes up to PIPE_BUF bytes whole or not at all, so no restart tears such lines. */
-        const char *end = output->is_regular || output->size <= PIPE_BUF
-                              ? NULL
-                              : memrchr(output->collected, '\n', PIPE_BUF);
-        size_t size = end != NULL ? (size_t)(end + 1 - output->collected) : output->size;
+        const char *end = end_of_next_write(output);
         ssize_t written =
-            output->fd >= 0 && has_room(output) ? write(output->fd, output->collected, size) : -1;
+            output->fd >= 0 && end != NULL && has_room(output)
+                ? write(output->fd, output->collected, (size_t)(end + 1 - output->collected))
+                : -1;
 
         if (written > 0) {
             inside_line = output->collected[written - 1] != '\n';
             output->size -= (size_t)written;
             memmove(output->collected, output->collected + written, output->size);
-        } else if (errno == EAGAIN || errno == EPIPE || errno == EINTR) {
+        } else if (end == NULL || errno == EAGAIN || errno == EPIPE || errno == EINTR) {
             return; /* The rest waits for this reader or the next, as the lines in the pipe do. */
         } else {
             output->torn |= inside_line;
@@ -293,6 +314,7 @@ void audit_output_event(struct audit_output *output, struct bytes event)
         audit_output_flush(output);
     }
     if (output->size + length > COLLECTED_MAX) {
+        errno = ENOBUFS;
         lose(&output->file_loss, output->file, 1);
     } else if (output->file != NULL) {
         memcpy(output->collected + output->size, line, length);

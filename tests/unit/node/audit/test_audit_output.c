@@ -1,6 +1,7 @@
 /* Tests the output of events as JSON lines, to a file and to a syslog-like socket. */
 #include <fcntl.h>
 #include <jansson.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -166,6 +167,32 @@ START_TEST(an_unread_pipe_loses_whole_lines_and_stops_nothing)
 }
 END_TEST
 
+START_TEST(a_long_line_enters_a_pipe_whole_or_not_at_all)
+{
+    static char content[1u << 20];
+    char details[800] = "";
+    struct audit_output *output;
+    int pipe_fd, filling;
+    ssize_t size;
+
+    ck_assert_int_eq(mkfifo(path, 0600), 0);
+    pipe_fd = open(path, O_RDWR | O_NONBLOCK);
+    filling = fcntl(pipe_fd, F_GETPIPE_SZ) - PIPE_BUF;
+    ck_assert_int_eq(write(pipe_fd, content, (size_t)filling), filling);
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    audit_output_event(output, pack(1, memset(details, 1, sizeof details - 1)));
+    audit_output_flush(output);
+    ck_assert_int_eq(read(pipe_fd, content, sizeof content), filling);
+    audit_output_flush(output);
+    size = read(pipe_fd, content, sizeof content);
+    ck_assert_int_gt(size, PIPE_BUF);
+    ck_assert_int_eq(content[size - 1], '\n');
+    check_line(content, 1);
+    audit_output_free(output);
+    (void)close(pipe_fd);
+}
+END_TEST
+
 START_TEST(a_line_that_a_full_disk_has_cut_does_not_spoil_the_next)
 {
     struct audit_output *output;
@@ -182,6 +209,10 @@ START_TEST(a_line_that_a_full_disk_has_cut_does_not_spoil_the_next)
     audit_output_flush(output);
     (void)setrlimit(RLIMIT_FSIZE, &usual);
     ck_assert_uint_eq(lost, 1);
+    if (_i == 1) { /* The node restarts. */
+        audit_output_free(output);
+        ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    }
     audit_output_event(output, pack(2, ""));
     audit_output_flush(output);
     file = fopen(path, "r");
@@ -370,7 +401,8 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, a_file_that_was_moved_away_begins_anew);
     tcase_add_test(tcase, a_file_that_cannot_be_written_stops_nothing);
     tcase_add_test(tcase, an_unread_pipe_loses_whole_lines_and_stops_nothing);
-    tcase_add_test(tcase, a_line_that_a_full_disk_has_cut_does_not_spoil_the_next);
+    tcase_add_loop_test(tcase, a_line_that_a_full_disk_has_cut_does_not_spoil_the_next, 0, 2);
+    tcase_add_test(tcase, a_long_line_enters_a_pipe_whole_or_not_at_all);
     tcase_add_test(tcase, the_group_can_read_each_file_despite_the_umask);
     tcase_add_loop_test(tcase, an_existing_file_gains_the_permission_and_loses_none, 0, 2);
     tcase_add_test(tcase, syslog_may_start_again);
