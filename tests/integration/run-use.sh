@@ -206,6 +206,17 @@ mkdir service && touch service/plain
 if [ "$(id -u)" = 0 ] && chown 65534:65534 service/plain 2>/dev/null; then
     check "--out keeps a file's owner and group" prints '^65534:65534$' owner_after 755
     check "except in a folder where anybody could have made it" prints '^0:' owner_after 1777
+    check "a group's sticky folder is no such place" prints '^65534:65534$' owner_after 1770
+    chmod 1777 service && mkfifo -m 666 service/pipe && install -m 666 /dev/null service/open && ln -s ../victim service/link &&
+        echo kept >victim && chown -h 65534 service/{pipe,open,link}
+    exec {stranger}<>service/pipe
+    check_refused "another user's pipe there gets no plaintext" 1 'Permission denied' \
+        q key decrypt aes --in <(q key encrypt aes <text) --out service/pipe
+    exec {stranger}<&-
+    run q key encrypt aes --in text --out service/open
+    check "such a file does not pass on its mode" test "$(stat -c %a service/open)" != 666
+    q key encrypt aes --in text --out service/link >/dev/null 2>&1
+    check "and such a link is not followed" grep -qx kept victim
 fi
 ln -s text link
 check_refused "--out is not the input" 2 'file that this command reads' q key encrypt aes --in text --out link

@@ -26,6 +26,9 @@ void file_make_absolute(char **path);
 
 /* The folder that holds the file, or NULL if there is no memory. Owns: free(). */
 char *file_folder(const char *path);
+/* Could anybody have left the existing name @path, in order to get what is written there? That is
+ * so if all may write its folder, unless it belongs to this user or to the folder's owner. */
+bool file_is_foreign(const char *path);
 
 /* Make that folder, private to this user, unless it exists. Its parent must exist. A failure shows
  * when the file is written. */

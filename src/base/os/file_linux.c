@@ -14,6 +14,7 @@
 
 #include "base/explain.h"
 #include "base/os/memory.h"
+#include "base/scoped.h"
 
 static enum qh_err fail(int errnum)
 {
@@ -73,23 +74,27 @@ char *file_folder(const char *path)
     return slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
 }
 
+bool file_is_foreign(const char *path)
+{
+    MEMORY_SCOPED char *name = file_folder(path);
+    struct stat folder, file;
+
+    return name == NULL || (stat(name, &folder) == 0 && (folder.st_mode & S_IWOTH) != 0 &&
+                            (lstat(path, &file) != 0 ||
+                             (file.st_uid != geteuid() && file.st_uid != folder.st_uid)));
+}
+
 /* If root makes @fd for the name @path, give it to the owner of the file that has this name, or
- * else of the folder. Other users make no system call, which a service's filter might forbid.
- * In a folder such as /tmp, anybody could have made the old file in order to own the new one. */
+ * else of the folder. Other users make no system call, which a service's filter might forbid. */
 static void keep_owner(int fd, const char *path)
 {
-    char *folder = geteuid() == 0 ? file_folder(path) : NULL;
-    struct stat owner, old;
+    MEMORY_SCOPED char *folder = geteuid() == 0 ? file_folder(path) : NULL;
+    struct stat old;
 
-    if (folder != NULL && stat(folder, &owner) == 0) {
-        if ((owner.st_mode & S_IWOTH) == 0 && lstat(path, &old) == 0 && old.st_uid != 0) {
-            owner = old;
-        }
-        if (owner.st_uid != 0) {
-            (void)!fchown(fd, owner.st_uid, owner.st_gid);
-        }
+    if (folder != NULL && ((!file_is_foreign(path) && lstat(path, &old) == 0 && old.st_uid != 0) ||
+                           (stat(folder, &old) == 0 && old.st_uid != 0))) {
+        (void)!fchown(fd, old.st_uid, old.st_gid);
     }
-    free(folder);
 }
 
 void file_make_folder(const char *path)

@@ -178,15 +178,14 @@ static int name_over(struct staged *file)
     return rename(file->part, path) == 0 ? 0 : errno;
 }
 
-/* In a folder such as /tmp, anybody could have made the old file in order to get the content. */
+/* Only root may give a file away, but each member of its group may keep that. */
 static void keep_owner(const struct staged *file)
 {
-    MEMORY_SCOPED char *folder = file_folder(file->path);
     struct stat old;
 
-    if (folder != NULL && stat(folder, &old) == 0 && (old.st_mode & (S_IWOTH | S_ISVTX)) == 0 &&
-        lstat(file->path, &old) == 0 && (old.st_uid != geteuid() || old.st_gid != getegid())) {
-        (void)!fchown(file->fd, old.st_uid, old.st_gid); /* not every user may */
+    if (!file_is_foreign(file->path) && lstat(file->path, &old) == 0 &&
+        (old.st_uid != geteuid() || old.st_gid != getegid())) {
+        (void)!fchown(file->fd, geteuid() == 0 ? old.st_uid : (uid_t)-1, old.st_gid);
     }
 }
 

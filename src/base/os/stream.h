@@ -16,7 +16,7 @@ int stream_descriptor(const char *path, int dash);
 bool stream_is_named(const char *path);
 
 /* Open @path with @flags, or duplicate the descriptor that it names. The result is above 2, or -1
- * with errno. Owns: close(). */
+ * with errno, which is EACCES for a write if file_is_foreign(). Owns: close(). */
 int stream_open(const char *path, int dash, int flags);
 
 /* Are both descriptors open on the same file or pipe? */

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "base/number.h"
 #include "base/os/file.h"
 
@@ -56,9 +57,13 @@ bool stream_is_named(const char *path)
 int stream_open(const char *path, int dash, int flags)
 {
     int named = stream_descriptor(path, dash);
-    int opened = named >= 0 ? named : open(path, flags | O_CLOEXEC | O_NOCTTY);
-    int fd;
+    int opened, fd;
 
+    if (named < 0 && flags != O_RDONLY && file_is_foreign(path)) {
+        errno = EACCES;
+        return -1;
+    }
+    opened = named >= 0 ? named : open(path, flags | O_CLOEXEC | O_NOCTTY);
     if (opened < 0 || (named < 0 && opened > STDERR_FILENO)) {
         return opened;
     }

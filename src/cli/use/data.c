@@ -208,15 +208,15 @@ static int check_unread(struct cli *cli, const struct data_in *in, const struct 
 static int open_file(struct data_out *out, const struct stat *old)
 {
     mode_t mask = umask(0077);
-    unsigned mode;
+    bool follows = old != NULL && !file_is_foreign(out->path);
+    unsigned mode = follows ? old->st_mode & 0777 : 0666u & ~(unsigned)mask;
 
     (void)umask(mask);
-    mode = old != NULL ? old->st_mode & 0777 : 0666u & ~(unsigned)mask;
     mode &= (out->flags & DATA_PRIVATE) != 0 ? 0600 : 0777;
     if (old == NULL ? errno != ENOENT : access(out->path, W_OK) != 0) {
         return fail_errno(&out->cli->output, "writing", out->path);
     }
-    out->target = old != NULL ? realpath(out->path, NULL) : strdup(out->path);
+    out->target = follows ? realpath(out->path, NULL) : strdup(out->path);
     return out->target != NULL
                ? outfile_new_begin_as(&out->file, &out->cli->output, out->target, mode)
                : fail_errno(&out->cli->output, "writing", out->path);

@@ -93,6 +93,12 @@ char *file_folder(const char *path)
     return strndup(path, length > drive_length(path) + 1 ? length - 1 : length);
 }
 
+bool file_is_foreign(const char *path)
+{
+    (void)path; /* Each user has a temporary folder, and a pipe has no name in a folder. */
+    return false;
+}
+
 void file_make_folder(const char *path)
 {
     MEMORY_SCOPED char *folder = file_folder(path);
