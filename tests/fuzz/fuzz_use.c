@@ -19,17 +19,23 @@ static bool read_memory(void *argument, void *base, size_t room, size_t *ret_siz
     return true;
 }
 
+static unsigned rank_by_id(void *argument, const struct envelope *recipient)
+{
+    (void)argument;
+    return recipient->id[0];
+}
+
 static void try_message(const uint8_t *data, size_t size)
 {
     struct bytes_reader memory;
-    struct envelope_reader reader = {.read = read_memory, .argument = &memory};
+    struct envelope_reader reader = {.read = read_memory, .rank = rank_by_id, .argument = &memory};
     uint8_t frame[ENVELOPE_FRAME_ROOM];
     struct envelope envelope;
     size_t got = 1;
     enum qh_err err;
 
     bytes_reader_init(&memory, data, size);
-    err = envelope_read_head(&reader, (struct bytes){(const uint8_t *)"\2", 1}, &envelope);
+    err = envelope_read_head(&reader, &envelope);
     if (err == QH_OK) { /* writing asserts that the sizes are those of AES */
         QH_ASSERT(envelope_head(&envelope, frame).size > envelope.id_size);
     }

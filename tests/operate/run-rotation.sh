@@ -39,6 +39,24 @@ opens() { # NAME FILE
     key decrypt "$1" --in "$work/$2" --out - | cmp - "$work/data"
 }
 
+# Damages the wrapped key of a message, or puts a damaged copy of its recipient with another id before it.
+alter() { # FILE damage|stranger
+    python3 - "$work/$1" "$2" <<'END'
+import sys
+data = open(sys.argv[1], "rb").read()
+at = data.index(b"\x02\x01\x00\x31") + 5
+end = at + data[at - 1]
+other = bytearray(data[at:end])
+other[-1] ^= 1
+if sys.argv[2] == "stranger":
+    other[9] ^= 1
+    data = data[:at - 1] + b"\x80" + other + data[at:end] + b"\0\0" + data[end:]
+else:
+    data = data[:at] + other + data[end:]
+open(sys.argv[1], "wb").write(data)
+END
+}
+
 newest() { # NAME
     key versions "$1" --json | sed -n 's/.*"version": \([0-9]*\).*/\1/p' | tail -n 1
 }
@@ -136,9 +154,14 @@ run key disable moved:v2
 check_refused "but not if it is disabled itself" 1 "restricted version" key decrypt moved --in "$work/elsewhere.cms"
 run key enable moved:v2
 run key enable moved:v5
+check_refused "a given version stands for no other" 1 "another key" key decrypt moved:v5 --in "$work/elsewhere.cms"
+run key encrypt moved --in "$work/data" --out "$work/moved.cms"
+check_refused "even if the message names that one" 1 "another key" key decrypt moved:v5 --in "$work/moved.cms"
 run key generate --type aes:256 --label pins
 check "a version that takes another key's label gets a warning" prints "another key has the label pins" \
     key import "$work/v2.key" --secret aes --name moved --version 7 --label pins
+run alter moved.cms stranger
+check "an older version is found behind another recipient" opens moved moved.cms
 check "the trail of that label has the earlier versions of its name" prints "moved:v2" officer audit list --key pins --partition apps
 run openssl genpkey -algorithm RSA -out "$work/pair.pem"
 run key generate --type aes:256 --name leaves --extractable
@@ -276,6 +299,15 @@ run key generate --type aes:256 --name hidden
 check "a shared label is reported, also in JSON" prints shared_names approved as_po undelete hidden --json
 
 # ---- approvals and rules
+
+run key generate --type aes:256 --name guarded --approval
+run approve_uses guarded 2
+run key encrypt guarded --in "$work/data" --out "$work/guarded.cms"
+run alter guarded.cms damage
+run approved key rotate guarded
+run approve_uses guarded:v2 1
+check_refused "a damaged message of a marked version is refused" 1 "damaged" key decrypt guarded --in "$work/guarded.cms"
+check "and spends no use of the newest" key encrypt guarded --in "$work/data" --out "$work/guarded.cms"
 
 run key generate --type ec:P-256 --name root --approval
 check_refused "one person does not rotate a marked key" 1 "approval [0-9a-f]* needs" key rotate root

@@ -87,6 +87,8 @@ struct message {
     EVP_CIPHER_CTX *gcm;
     struct envelope_reader reader;
     int read_status;
+    struct objects versions; /* of the key's name, once find_versions() was called */
+    bool has_spent_use;
     struct spool spool; /* the ciphertext, between two passes */
     uint8_t chunk[DATA_CHUNK_SIZE];
 };
@@ -240,19 +242,50 @@ static int unwrap_with(struct message *message, const struct quadhsm_object *ver
 {
     const struct envelope *envelope = &message->envelope;
     size_t size = 0;
-    int err = quadhsm_decrypt(message->key->token, version, &message->key->scheme.mechanism,
-                              envelope->wrapped, envelope->key_size + ENVELOPE_WRAP_SIZE,
-                              secret_bytes(message->content_key), secret_size(message->content_key),
-                              &size);
+    bool marked = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL);
+    int err = marked && message->has_spent_use
+                  ? QUADHSM_ECIPHERTEXT
+                  : quadhsm_decrypt(message->key->token, version, &message->key->scheme.mechanism,
+                                    envelope->wrapped, envelope->key_size + ENVELOPE_WRAP_SIZE,
+                                    secret_bytes(message->content_key),
+                                    secret_size(message->content_key), &size);
 
+    message->has_spent_use |= marked;
     err = err == QUADHSM_ECIPHERTEXTSIZE ? QUADHSM_ECIPHERTEXT : err;
     return err == QUADHSM_OK && size != envelope->key_size ? QH_EMALFORMED : err;
 }
 
-static bool is_named(const struct message *message, const struct quadhsm_object *version)
+static bool is_named(const struct envelope *recipient, const struct quadhsm_object *version)
 {
-    return bytes_compare(id_of(version),
-                         (struct bytes){message->envelope.id, message->envelope.id_size}) == 0;
+    return bytes_compare(id_of(version), (struct bytes){recipient->id, recipient->id_size}) == 0;
+}
+
+/* A user who has written NAME:vN means no other version. */
+static int find_versions(struct message *message)
+{
+    struct bytes name = attribute_bytes(message->key->object, CKA_QUADHSM_NAME);
+    struct objects *versions = &message->versions;
+    char text[KEY_NAME_SIZE_MAX + 1];
+    struct keyref given;
+    int err = QUADHSM_OK;
+
+    keyref_read(message->key->name, &given);
+    if (name.size > 0 && given.version == 0 && versions->count == 0) {
+        (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
+        err = quadhsm_find_versions(message->key->token, text, &versions->list, &versions->count);
+    }
+    return err == QUADHSM_ENOTFOUND ? QUADHSM_OK : err;
+}
+
+static unsigned rank_recipient(void *argument, const struct envelope *recipient)
+{
+    struct message *message = argument;
+    bool known = false;
+
+    for (size_t i = find_versions(message) == QUADHSM_OK ? message->versions.count : 0; i-- > 0;) {
+        known = known || is_named(recipient, message->versions.list[i]);
+    }
+    return is_named(recipient, message->key->object) ? 2 : known;
 }
 
 /* A guess spends no approved use, and a restriction counts as a wrong key. */
@@ -268,15 +301,16 @@ static int guess(struct message *message, const struct quadhsm_object *version)
 
 /* Try the other versions that the message names, or those that it does not name. The key owns the
  * version that ends the search. */
-static int try_others(struct message *message, struct objects *versions, bool named)
+static int try_others(struct message *message, bool named)
 {
+    struct objects *versions = &message->versions;
     struct usekey *key = message->key;
     int err = QUADHSM_ECIPHERTEXT;
 
     for (size_t i = versions->count; err == QUADHSM_ECIPHERTEXT && i-- > 0;) {
         struct quadhsm_object *other = versions->list[i];
 
-        if (is_named(message, other) == named &&
+        if (is_named(&message->envelope, other) == named &&
             memcmp(other->id, key->object->id, sizeof other->id) != 0) {
             err = named ? unwrap_with(message, other) : guess(message, other);
         }
@@ -294,25 +328,19 @@ static int try_others(struct message *message, struct objects *versions, bool na
 static int unwrap_with_versions(struct message *message)
 {
     const struct quadhsm_object *given = message->key->object;
-    struct bytes name = attribute_bytes(given, CKA_QUADHSM_NAME);
-    bool tried = name.size == 0 || is_named(message, given);
+    bool tried =
+        attribute_bytes(given, CKA_QUADHSM_NAME).size == 0 || is_named(&message->envelope, given);
     int err = tried ? unwrap_with(message, given) : QUADHSM_ECIPHERTEXT;
-    OBJECTS_SCOPED struct objects versions = {0};
-    char text[KEY_NAME_SIZE_MAX + 1];
 
-    if (name.size == 0 || err != QUADHSM_ECIPHERTEXT) {
-        return err;
-    }
-    (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
-    err = quadhsm_find_versions(message->key->token, text, &versions.list, &versions.count);
-    if (err == QUADHSM_OK || err == QUADHSM_ENOTFOUND) {
-        err = try_others(message, &versions, true);
+    if (err == QUADHSM_ECIPHERTEXT) {
+        err = find_versions(message);
+        err = err == QUADHSM_OK ? try_others(message, true) : err;
     }
     if (err == QUADHSM_ECIPHERTEXT && !tried) {
         err = guess(message, given);
     }
     if (err == QUADHSM_ECIPHERTEXT) {
-        err = try_others(message, &versions, false);
+        err = try_others(message, false);
     }
     return err == QUADHSM_ECIPHERTEXT && !tried ? unwrap_with(message, given) : err;
 }
@@ -397,10 +425,9 @@ static int decrypt_aes(struct message *message)
     bool hidden = data_out_is_hidden(message->out);
     int status;
 
-    message->reader = (struct envelope_reader){.read = read_message, .argument = message};
-    status =
-        status_of_reading(message, envelope_read_head(&message->reader, id_of(message->key->object),
-                                                      &message->envelope));
+    message->reader =
+        (struct envelope_reader){.read = read_message, .rank = rank_recipient, .argument = message};
+    status = status_of_reading(message, envelope_read_head(&message->reader, &message->envelope));
     if (status == EXIT_DONE) {
         status = unwrap_content_key(message);
     }
@@ -420,6 +447,7 @@ static int crypt_aes(struct usekey *key, struct data_in *in, struct data_out *ou
     }
     sodium_memzero(message.chunk, sizeof(message.chunk));
     spool_close(&message.spool);
+    attrlist_objects_cleanup(&message.versions);
     EVP_CIPHER_CTX_free(message.gcm);
     secret_free(message.content_key);
     return status;

@@ -299,8 +299,7 @@ static void read_recipient(struct envelope_reader *reader, struct envelope *reci
     leave(reader);
 }
 
-static void read_recipients(struct envelope_reader *reader, struct bytes id,
-                            struct envelope *envelope)
+static void read_recipients(struct envelope_reader *reader, struct envelope *envelope)
 {
     bool found = false;
 
@@ -313,7 +312,8 @@ static void read_recipients(struct envelope_reader *reader, struct bytes id,
             continue;
         }
         read_recipient(reader, &recipient);
-        if (!found || bytes_compare((struct bytes){recipient.id, recipient.id_size}, id) == 0) {
+        if (!found ||
+            reader->rank(reader->argument, &recipient) > reader->rank(reader->argument, envelope)) {
             *envelope = recipient;
         }
         found = true;
@@ -341,8 +341,7 @@ static void read_algorithm(struct envelope_reader *reader, struct envelope *enve
     leave(reader);
 }
 
-QH_RESULT envelope_read_head(struct envelope_reader *reader, struct bytes id,
-                             struct envelope *envelope)
+QH_RESULT envelope_read_head(struct envelope_reader *reader, struct envelope *envelope)
 {
     *envelope = (struct envelope){.id_size = 0};
     enter(reader, DER_SEQUENCE);
@@ -356,7 +355,7 @@ QH_RESULT envelope_read_head(struct envelope_reader *reader, struct bytes id,
     if (peek(reader) == DER_CONTEXT) { /* the certificates of the sender */
         skip(reader);
     }
-    read_recipients(reader, id, envelope);
+    read_recipients(reader, envelope);
     enter(reader, DER_SEQUENCE);
     require(reader, read_oid_is(reader, NID_pkcs7_data), damaged);
     read_algorithm(reader, envelope);

@@ -37,10 +37,12 @@ struct bytes envelope_head(const struct envelope *envelope, uint8_t frame[ENVELO
 struct bytes envelope_chunk(size_t size, uint8_t frame[ENVELOPE_FRAME_ROOM]);
 struct bytes envelope_tail(const struct envelope *envelope, uint8_t frame[ENVELOPE_FRAME_ROOM]);
 
-/* The caller sets @read and @argument, and zeroes the rest. */
+/* The caller sets @read, @rank and @argument, and zeroes the rest. */
 struct envelope_reader {
     /* Read @room bytes, or fewer if the input ends. Returns false after an error. */
     bool (*read)(void *argument, void *base, size_t room, size_t *ret_size);
+    /* Of several recipients with AES keys, the first one with the highest rank is taken. */
+    unsigned (*rank)(void *argument, const struct envelope *recipient);
     void *argument;
     enum qh_err err;     /* the first error; it ends all reading */
     const char *problem; /* for a person, with QH_ECIPHERTEXT */
@@ -57,10 +59,7 @@ struct envelope_reader {
 
 /* These functions read DER and BER, and are called in this order.
  * Errors: QH_ECIPHERTEXT, QH_EIO (@read has failed). */
-
-/* Of several recipients, take the one with this @id, or else the first one that has an AES key. */
-QH_RESULT envelope_read_head(struct envelope_reader *reader, struct bytes id,
-                             struct envelope *envelope);
+QH_RESULT envelope_read_head(struct envelope_reader *reader, struct envelope *envelope);
 /* Read up to @room bytes of the ciphertext. *ret_size is 0 at its end. */
 QH_RESULT envelope_read_content(struct envelope_reader *reader, uint8_t *base, size_t room,
                                 size_t *ret_size);

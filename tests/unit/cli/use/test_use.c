@@ -137,19 +137,25 @@ static bool read_memory(void *argument, void *base, size_t room, size_t *ret_siz
     return true;
 }
 
+static unsigned rank_by_id(void *argument, const struct envelope *recipient)
+{
+    (void)argument;
+    return recipient->id[0];
+}
+
 /* @earlier is the number of bytes of content that count as read already. */
 static enum qh_err read_message(struct bytes message, uint64_t earlier,
                                 struct envelope *ret_envelope)
 {
     struct bytes_reader memory;
     struct envelope_reader reader = {
-        .read = read_memory, .argument = &memory, .content_size = earlier};
+        .read = read_memory, .rank = rank_by_id, .argument = &memory, .content_size = earlier};
     uint8_t content[2];
     size_t size = 1;
     enum qh_err err;
 
     bytes_reader_init(&memory, message.base, message.size);
-    err = envelope_read_head(&reader, (struct bytes){NULL, 0}, ret_envelope);
+    err = envelope_read_head(&reader, ret_envelope);
     while (err == QH_OK && size > 0) {
         err = envelope_read_content(&reader, content, sizeof(content), &size);
     }
