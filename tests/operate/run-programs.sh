@@ -196,6 +196,9 @@ run openssl req -x509 -newkey rsa:1024 -noenc -subj /CN=weak -keyout weak.key -o
 check "a certificate that another user's authority covers is refused" fails_with 1 "stands for one user" \
     in_team credential add rival --certificate chain.pem
 check "without naming that user's partition" not grep -q apps printed
+openssl x509 -inform DER -in stray.der | cat - chain.pem >twins.pem
+check_refused "also behind a cross-signed issuer whose root is missing" 1 "same authority" \
+    in_team credential add rival --certificate twins.pem
 check_refused "so is an authority below that one" 1 "stands for one user" \
     in_team credential add rival --authority middle.der --common-name db.example
 check "a chain is read in any order" prints "Middle gets no credential" in_team credential add rival --certificate other.pem

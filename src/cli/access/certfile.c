@@ -19,34 +19,66 @@ static enum qh_err refuse_passphrase(void *argument, struct secret **ret_passphr
     return QH_EINVAL;
 }
 
-/* Has @upper issued @lower? Without @upper: may @lower issue certificates? */
-static bool issues(const struct keyfile_certificate *upper, const struct keyfile_certificate *lower)
+static bool is_a(const struct keyfile_certificate *one, bool (*kind)(const struct caller_chain *))
 {
     struct caller_chain *chain = NULL;
-    bool found = caller_chain_new(&lower->value, 1, &chain) == QH_OK &&
-                 (upper == NULL ? caller_chain_is_authority(chain)
-                                : memcmp(upper->id, lower->id, sizeof upper->id) != 0 &&
-                                      caller_chain_leads_to(chain, upper->value));
+    bool found = caller_chain_new(&one->value, 1, &chain) == QH_OK && kind(chain);
 
     caller_chain_free(chain);
     return found;
 }
 
+static bool issues(const struct keyfile_certificate *upper, const struct keyfile_certificate *lower)
+{
+    struct caller_chain *chain = NULL;
+    bool found = memcmp(upper->id, lower->id, sizeof upper->id) != 0 &&
+                 caller_chain_new(&lower->value, 1, &chain) == QH_OK &&
+                 caller_chain_leads_to(chain, upper->value);
+
+    caller_chain_free(chain);
+    return found;
+}
+
+/* Count for each certificate the steps to a root of the file. UINT8_MAX: it leads to none. */
+static void find_depths(const struct keyfile *file, unsigned depths[KEYFILE_CERTIFICATES_MAX])
+{
+    const struct keyfile_certificate *all = file->certificates;
+
+    for (unsigned i = 0; i < file->certificate_count; i++) {
+        depths[i] = is_a(&all[i], caller_chain_is_whole) ? 0 : UINT8_MAX;
+    }
+    for (unsigned depth = 0; depth < CREDENTIAL_CERTIFICATES_MAX; depth++) {
+        for (unsigned up = 0; up < file->certificate_count; up++) {
+            for (unsigned i = 0; depths[up] == depth && i < file->certificate_count; i++) {
+                depths[i] =
+                    depths[i] == UINT8_MAX && issues(&all[up], &all[i]) ? depth + 1 : depths[i];
+            }
+        }
+    }
+}
+
+/* Of cross-signed issuers, take the one that is nearest to a root. */
 static QH_RESULT add_issuers(const struct keyfile *file, const struct keyfile_certificate *lower,
                              struct buffer *issuers)
 {
-    issuers->base = malloc(KEYFILE_SIZE_MAX);
-    for (unsigned i = 0, count = 1; issuers->base != NULL && i < file->certificate_count &&
-                                    count < CREDENTIAL_CERTIFICATES_MAX;) {
-        const struct keyfile_certificate *upper = &file->certificates[i++];
+    const struct keyfile_certificate *all = file->certificates;
+    unsigned depths[KEYFILE_CERTIFICATES_MAX];
 
-        if (upper->value.size <= KEYFILE_SIZE_MAX - issuers->size && issues(upper, lower)) {
-            memcpy(issuers->base + issuers->size, upper->value.base, upper->value.size);
-            issuers->size += upper->value.size;
-            lower = upper;
-            count++;
-            i = 0;
+    find_depths(file, depths);
+    issuers->base = malloc(KEYFILE_SIZE_MAX);
+    for (unsigned count = 1; issuers->base != NULL && count < CREDENTIAL_CERTIFICATES_MAX;
+         count++) {
+        int best = -1;
+
+        for (int i = 0; i < (int)file->certificate_count; i++) {
+            best = (best < 0 || depths[i] < depths[best]) && issues(&all[i], lower) ? i : best;
         }
+        if (best < 0 || all[best].value.size > KEYFILE_SIZE_MAX - issuers->size) {
+            break;
+        }
+        lower = &all[best];
+        memcpy(issuers->base + issuers->size, lower->value.base, lower->value.size);
+        issuers->size += lower->value.size;
     }
     return issuers->base != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -62,7 +94,7 @@ static const char *why_not(const struct keyfile *file, unsigned index, bool auth
             return "it is in the file twice";
         }
     }
-    if (authorities && !issues(NULL, one)) {
+    if (authorities && !is_a(one, caller_chain_is_authority)) {
         return "it is no authority";
     }
     if (authorities && pki_cert_life(one->value, &life) == QH_OK &&
@@ -70,7 +102,7 @@ static const char *why_not(const struct keyfile *file, unsigned index, bool auth
         return "it has expired";
     }
     for (unsigned i = 0; i < file->certificate_count; i++) {
-        if (issues(one, &all[i]) && (!authorities || issues(NULL, &all[i]))) {
+        if (issues(one, &all[i]) && (!authorities || is_a(&all[i], caller_chain_is_authority))) {
             return "it has issued another certificate of the file";
         }
     }
