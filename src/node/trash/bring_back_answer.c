@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/number.h"
 #include "base/tags.h"
 #include "hsm/lifecycle.h"
 #include "node/admin/admin.h"
@@ -129,6 +130,7 @@ static QH_RESULT note_shared(const struct bring_back *back, const uint8_t id[OBJ
     if (answer->shared_names == NULL) {
         return QH_ENOMEM;
     }
+    text.size = number_min(text.size, KEY_NAME_SIZE_MAX); /* The answer must fit into a record. */
     answer->shared_names[answer->n_shared_names] = wire_bytes(text);
     return answer->shared_names[answer->n_shared_names++].len == text.size ? QH_OK : QH_ENOMEM;
 }

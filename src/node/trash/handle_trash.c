@@ -22,6 +22,7 @@
 #define VISITS_MAX 2000u         /* records examined for one answer */
 #define RESTORE_SIZE_MAX 110000u /* bytes of values per change; the last value may exceed it */
 #define DESCRIBED_MAX 58000u /* bytes of labels and ids per change, whose answer is one record */
+#define ITEM_SIZE_MAX 512u   /* bytes of the rest of a returned item, with its names */
 
 /* ---- list; control thread, inside view_enter() ---- */
 
@@ -228,7 +229,7 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
         return err;
     }
     restoring->described +=
-        object_bytes(object, CKA_LABEL).size + object_bytes(object, CKA_ID).size;
+        ITEM_SIZE_MAX + object_bytes(object, CKA_LABEL).size + object_bytes(object, CKA_ID).size;
     err = bring_back_object(restoring->back, object, restoring->record.value, &result);
     /* The caller learns which key it is, because only the first item of a request is refused. */
     if (err == QH_OK && result.was_there && !may_drop(restoring, object, result.id)) {

@@ -339,6 +339,31 @@ START_TEST(a_restore_or_purge_takes_only_the_items_that_its_answer_holds)
 }
 END_TEST
 
+static struct naming_id import_with_long_label(uint8_t fill)
+{
+    static char label[32700];
+    struct template changes = {0};
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import(NULL, 0, fill, NULL), QH_OK);
+    key = naming_labelled("plain");
+    with(&changes, CKA_LABEL, span(memset(label, 'x', sizeof label), sizeof label));
+    ck_assert_int_eq(naming_set(key, &changes), QH_OK);
+    return key;
+}
+
+START_TEST(a_key_returns_although_another_has_its_long_label)
+{
+    struct naming_id key = import_with_long_label(1);
+
+    ck_assert_int_eq(naming_adopt(key, "data"), QH_OK);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    (void)import_with_long_label(2);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert_uint_eq(fixture.answer->kept->n_shared_names, 1);
+}
+END_TEST
+
 START_TEST(a_name_object_is_removed_only_after_all_parts)
 {
     enum qh_err (*end)(struct naming_id id) = _i == 0 ? naming_destroy : naming_zeroize;
@@ -574,6 +599,7 @@ TEST_MAIN()
     tcase_add_test(test, an_unmarked_version_does_not_take_over_from_a_marked_one);
     tcase_add_test(test, a_full_store_lets_a_version_be_stopped_and_removed);
     tcase_add_test(test, a_page_of_the_trash_ends_by_size);
+    tcase_add_test(test, a_key_returns_although_another_has_its_long_label);
     tcase_add_loop_test(test, a_restore_or_purge_takes_only_the_items_that_its_answer_holds, 0, 2);
     tcase_add_loop_test(test, a_stored_answer_has_no_value_but_a_repeated_one_has, 0,
                         READABLE_KINDS);
