@@ -107,10 +107,13 @@ def undelete(owner: Owner) -> None:
 
 
 def restore_name(owner: Owner, backup: Backup, partition: str, name: str) -> None:
+    """`partition` is the name in the backup, which another partition may have taken since."""
+    saved = backup.records.partitions[partition]
+    partition = next((now for now, its in owner.records.partitions.items() if its.serial == saved.serial), partition)
     loosen(owner, partition)
     attempt(owner, f"backup restore-key {backup.file} {name} --partition {partition} "
             f"{owner.recovery(backup.records.recovery)} {owner.officer()}")
-    owner.records.partitions[partition].merge(name, backup.records.partitions[partition].names[name])
+    owner.records.partitions[partition].merge(name, saved.names[name])
 
 
 def missing(owner: Owner, backup: Backup) -> list[tuple[str, str]]:
