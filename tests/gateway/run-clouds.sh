@@ -43,7 +43,8 @@ node_config alpha east hsm metrics: "  local: $host:7603"
 node_config beta east hsm metrics: "  local: $host:7604"
 run cluster_make alpha beta
 run partition_make apps
-run gateway_make "${sections[@]}"
+# Until the part on failures the checks judge answers, and a busy machine must not replace one by a missed deadline.
+run gateway_make "$(cloud_section azure 8444 10000)" "$(cloud_section xks 8443 10000)"
 run openssl rand -out known.bin 32
 run openssl genrsa -out rsa.pem 2048
 run key import known.bin --secret aes --format raw --name known
@@ -140,6 +141,11 @@ check "they come back from a backup" xks_answers 200 ciphertext first keys/known
 
 # ---- failures
 
+run process_stop gateway
+gateway_config "${sections[@]}"
+run gateway_start
+run soon xks_answers 200 ciphertext first keys/known/encrypt "$text"
+run soon steps wraps known-v1
 process_start steady "$(type -p python3)" "$top_srcdir/tests/gateway/clouds.py" steady
 check "both clouds are served" process_soon steady rounds_exceed 5
 node_kill alpha
