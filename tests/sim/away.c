@@ -76,6 +76,7 @@ static void come_back(struct node *nobody, void *data)
         return;
     }
     block(false);
+    world.awaited = false;
     returned_ms = world.now_ms;
     world_after(STEP_MS, NULL, watch, NULL);
 }
@@ -113,6 +114,7 @@ bool away_is_behind(const struct node *node)
 void away_setup(void)
 {
     if (world.scenario->away_s != 0) {
+        world.awaited = true;
         world_after(LEAVES_MS, NULL, leave, NULL);
     }
 }

@@ -264,8 +264,9 @@ static uint64_t travel_time(raft_id from, raft_id to, unsigned channel)
     uint64_t delay = queue_time(from, to) + net_far_ms(from, to) +
                      world_between(scenario->net_min_ms, scenario->net_max_ms);
 
-    /* A bound on pauses holds for a single fault, and such a delay would be a second one. */
-    if (!world.healed && scenario->pause_max_ms == 0 && world_chance(0.01)) {
+    /* A bound on pauses holds for a single fault, and such a delay would be a second one. Until a
+     * follower is back, it could silence the only other voter, and the leader rightly resigns. */
+    if (!world.healed && scenario->pause_max_ms == 0 && !world.awaited && world_chance(0.01)) {
         delay += world_between(0, 10ull * scenario->net_max_ms);
     }
     if (!scenario->reorder) {

@@ -44,6 +44,7 @@ struct world {
     uint64_t now_ms;
     uint64_t heal_ms; /* when the faults stop */
     bool healed;
+    bool awaited;         /* a follower is away, or has yet to leave (away.h) */
     struct node *current; /* the node whose process is running */
     struct world_result *result;
     void (*started)(struct node *node); /* called when a process has started; may be NULL */
