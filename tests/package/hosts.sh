@@ -157,6 +157,12 @@ deploy_officer() { # COMMAND [OPTION...]
     deploy "$@" --password-file "$so_password"
 }
 
+# Waits for a step of the apply that runs as process NAME. Before that step it installs or restarts on several hosts, so
+# it needs much longer than process_soon gives a program to start.
+apply_reaches() { # NAME COMMAND...
+    wait_while_runs "$1" 120 "${@:2}" || { tail -n 20 "$work/$1.log" && false; }
+}
+
 remote() { # NAME COMMAND
     ssh -F "$work/ssh_config" -o BatchMode=yes "root@${address[$1]}" "$2"
 }

@@ -111,7 +111,7 @@ done
 run remote beta 'install -d -m 700 /etc/quadhsm'
 run remote gamma 'install -d -m 700 -o helper /etc/quadhsm'
 process_start apply "$quadhsm" deploy apply pair.yaml --password-file "$so_password"
-check "an apply begins" process_soon apply grep -q '^done: gamma: join' "$work/apply.log"
+check "an apply begins" apply_reaches apply grep -q '^done: gamma: join' "$work/apply.log"
 process_stop apply KILL
 check "after its end another one goes on" deploy_officer apply
 cat "$work/apply.log" "$work/check.out"
@@ -218,7 +218,7 @@ check "the doctor's lines for the file have the same effect" is_cured
 
 run write 'timing: region'
 process_start again "$quadhsm" deploy apply pair.yaml --password-file "$so_password"
-check "an apply restarts one node after the other" process_soon again grep -qs gamma example/drained-by-deploy
+check "an apply restarts one node after the other" apply_reaches again grep -qs gamma example/drained-by-deploy
 process_stop again KILL
 check "after it is killed, the doctor finds the difference" soon fails_with 1 '^lacking .*differ in timing' "$quadhsm" doctor
 doctor_finds >/dev/null

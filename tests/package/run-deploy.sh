@@ -83,7 +83,7 @@ check "the plan changed nothing" remote alpha 'test ! -e /etc/quadhsm'
 
 began=$SECONDS
 process_start apply "$quadhsm" deploy apply pair.yaml --password-file "$so_password"
-check "an apply begins" process_soon apply grep -q '^done: alpha: make the cluster' "$work/apply.log"
+check "an apply begins" apply_reaches apply grep -q '^done: alpha: make the cluster' "$work/apply.log"
 process_stop apply KILL
 check "after its end another one goes on, to a pair with a witness and a replica" soon deploy_officer apply
 cat "$work/apply.log" "$work/check.out" "$work/wait.out"
