@@ -167,13 +167,12 @@ static bool choose(struct call *call, struct attempt *attempt)
             go_on_with(handle, attempt->endpoint);
         }
         consider(call, attempt);
-        if (call->urgent && attempt->backup) {
-            attempt->next_by_ms =
-                next_by_ms(call, candidates, attempt->endpoint, attempt->begun_ns / 1000000u);
-        }
         if (call->urgent) {
-            attempt->next_by_ms =
-                behind_by_ms(call, candidates, attempt->endpoint, attempt->next_by_ms);
+            uint64_t now_ms = attempt->begun_ns / 1000000u;
+            uint64_t by_ms =
+                attempt->backup ? next_by_ms(call, candidates, attempt->endpoint, now_ms) : 0;
+
+            attempt->next_by_ms = behind_by_ms(call, candidates, attempt->endpoint, by_ms);
         }
     }
     handle_unlock(handle);
@@ -285,6 +284,7 @@ static void allow_behind(const struct call *call, struct attempt *attempt)
         unsigned wait_ms = call->limit_ms / 5u < CATCH_UP_MS ? call->limit_ms / 5u : CATCH_UP_MS;
 
         request->timeout_ms = request->timeout_ms < wait_ms ? request->timeout_ms : wait_ms;
+        attempt->provisional = call->urgent;
     }
 }
 

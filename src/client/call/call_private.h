@@ -84,6 +84,7 @@ struct attempt {
     bool missed;         /* the node had the whole deadline, and did not answer */
     bool reused;         /* the channel existed before this attempt */
     bool told;           /* the node is known not to catch up at once */
+    bool provisional;    /* if the node is behind, it is asked again in this round */
     bool lowered;        /* the node may answer with older data than the call wants */
     bool follows;        /* the node was ready and had a leader */
     bool ahead;          /* the node has the data that the request needs */

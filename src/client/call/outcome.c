@@ -13,8 +13,7 @@
 #include "wire/detail.h"
 #include "wire/frame.h"
 
-#define BEHIND_MS \
-    2000u /* how long a node counts as behind after it has said so, besides round trips */
+#define BEHIND_MS 2000u  /* a node counts as behind so long after saying so, plus round trips */
 #define REFUSED_MS 2000u /* how long other nodes are preferred to one that has refused a ticket */
 
 bool call_is_quick(const struct call *call)
@@ -26,8 +25,7 @@ bool call_is_quick(const struct call *call)
 void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err err,
                const char *text)
 {
-    char buffer[ENDPOINT_TEXT_ROOM];
-    char name[ENDPOINT_TEXT_ROOM];
+    char buffer[ENDPOINT_TEXT_ROOM], name[ENDPOINT_TEXT_ROOM];
     char reason[REPORT_TEXT_ROOM];
 
     handle_lock(call->handle);
@@ -240,9 +238,6 @@ void call_take_answer(struct call *call, size_t index)
     struct shared_channel *unused = NULL;
 
     error_set_node(node);
-    if (!final) {
-        refusal_note(&call->refusal, node, err);
-    }
     shared_channel_end(attempt.exchange);
     handle_lock(call->handle);
     learn(call, &attempt, response, final, now_ns);
@@ -259,6 +254,13 @@ void call_take_answer(struct call *call, size_t index)
     if (!final) {
         bool stranded = err == QH_ESTALE && call_is_stranded(call, &attempt);
 
+        refusal_note(&call->refusal, node, err);
+        /* Silent nodes can make the next round begin after the deadline. */
+        for (size_t i = 0; attempt.provisional && i < call->round.tried_count; i++) {
+            if (call->round.tried[i] == attempt.endpoint && response->error == QH_ESTALE) {
+                call->round.tried[i] = call->round.tried[--call->round.tried_count];
+            }
+        }
         if (err == QH_ENOTENROLLED) {
             (void)handle_drop_refused(call->handle, attempt.endpoint,
                                       shared_channel_channel(attempt.shared));

@@ -1,5 +1,5 @@
 /* Waits for the attempts of a call, and for its timers. */
-
+#include "base/number.h"
 #include "base/os/thread.h"
 #include "client/call/call_private.h"
 
@@ -11,10 +11,8 @@ static uint64_t next_timer_ms(const struct call *call, uint64_t now_ms)
     if (until_ms <= now_ms && call_is_queued(call, now_ms)) {
         until_ms = now_ms + CALL_QUEUE_LOOK_MS;
     }
-    until_ms = call->hedge_at_ms < until_ms ? call->hedge_at_ms : until_ms;
-    until_ms = call->look_at_ms < until_ms ? call->look_at_ms : until_ms;
-    until_ms = call->behind_at_ms < until_ms ? call->behind_at_ms : until_ms;
-    return call->retry_at_ms < until_ms ? call->retry_at_ms : until_ms;
+    until_ms = number_min(until_ms, number_min(call->hedge_at_ms, call->look_at_ms));
+    return number_min(until_ms, number_min(call->behind_at_ms, call->retry_at_ms));
 }
 
 /* Handle the attempt at @index. Returns false if it is still under way. */

@@ -470,6 +470,42 @@ START_TEST(a_second_near_node_leaves_a_far_one_its_time)
 }
 END_TEST
 
+static uint32_t has_no_new_revision(unsigned asked, const Quadhsm__Request *request,
+                                    Quadhsm__Response *response)
+{
+    (void)asked;
+    (void)response;
+    return request->min_revision > 10 ? QH_ESTALE : QH_OK;
+}
+
+/* The line has just failed, and the delays of the two far nodes together exceed the deadline. */
+START_TEST(a_near_node_that_says_it_is_behind_is_asked_again_before_the_deadline)
+{
+    for (size_t i = 0; i < PEERS; i++) {
+        peer_set_revision(peers[i], 20);
+    }
+    open_ready(PEERS);
+    ck_assert_int_eq(call_random(), QH_OK);
+    stop_probing();
+    peer_set_revision(peers[0], 10);
+    peer_set_answer(peers[0], has_no_new_revision);
+    peer_set_mode(peers[0], PEER_WORKS);
+    peer_set_mode(peers[1], PEER_FROZEN);
+    peer_set_mode(peers[2], PEER_FROZEN);
+    handle_lock(handle);
+    for (size_t i = 0; i < PEERS; i++) {
+        endpoint(i)->health.state = HEALTH_UP;
+        endpoint(i)->health.revision = i == 0 ? 10 : 20;
+        endpoint(i)->health.round_trip_ms = i == 0 ? 1.0 : 2700.0;
+    }
+    handle_unlock(handle);
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 6000), QUADHSM_OK);
+    ck_assert_int_eq(call_use(20), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "alpha");
+    ck_assert_int_eq(peer_last(peers[0]).level, QUADHSM__LEVEL__LEVEL_LOCAL);
+}
+END_TEST
+
 START_TEST(a_node_that_misses_the_deadline_is_left_although_it_seemed_slow)
 {
     open_ready(2);
@@ -568,6 +604,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_node_beyond_the_deadline_comes_after_one_that_is_cut_off);
     tcase_add_test(tcase, deadlines_have_limits);
     tcase_add_test(tcase, a_second_near_node_leaves_a_far_one_its_time);
+    tcase_add_test(tcase, a_near_node_that_says_it_is_behind_is_asked_again_before_the_deadline);
     tcase_add_test(tcase, a_node_that_misses_the_deadline_is_left_although_it_seemed_slow);
     tcase_add_test(tcase, a_deadline_without_time_for_a_ping_has_time_for_a_new_connection);
     tcase_add_test(tcase, a_deadline_keeps_a_channel_to_each_node_without_a_thread);
