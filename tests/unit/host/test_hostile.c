@@ -31,6 +31,9 @@
 #define CALLERS 2u
 #define HANG_S 100u
 #define EXIT_STATUS 42
+/* All stacks of a round must fit into glibc's cache of 40 MiB. Otherwise a detached thread that
+ * ends frees the thread-local data of another, under a lock that ThreadSanitizer does not see. */
+#define STACK_SIZE ((size_t)2 << 20)
 
 static char module_path[512];
 static void *module;
@@ -43,6 +46,18 @@ static atomic_bool exiting;
 static void pause_us(unsigned us)
 {
     (void)nanosleep(&(struct timespec){.tv_nsec = 1000L * us}, NULL);
+}
+
+static pthread_t start(void *(*work)(void *data), void *data)
+{
+    pthread_attr_t attributes;
+    pthread_t thread;
+
+    NEED(pthread_attr_init(&attributes) == 0);
+    NEED(pthread_attr_setstacksize(&attributes, STACK_SIZE) == 0);
+    NEED(pthread_create(&thread, &attributes, work, data) == 0);
+    NEED(pthread_attr_destroy(&attributes) == 0);
+    return thread;
 }
 
 static void load(void)
@@ -100,9 +115,8 @@ static void *call_until_cancelled(void *unused)
 
 static void cancel(void)
 {
-    pthread_t thread;
+    pthread_t thread = start(call_until_cancelled, NULL);
 
-    NEED(pthread_create(&thread, NULL, call_until_cancelled, NULL) == 0);
     pause_us(round_number % 7 * 100);
     NEED(pthread_cancel(thread) == 0 && pthread_join(thread, NULL) == 0);
 }
@@ -168,13 +182,6 @@ static void *act(void *data)
 
 /* ---- rounds ---- */
 
-static void start(void *(*work)(void *data), void *data)
-{
-    pthread_t thread;
-
-    NEED(pthread_create(&thread, NULL, work, data) == 0 && pthread_detach(thread) == 0);
-}
-
 /* This handler runs last, and gives the other threads time to crash. */
 static void exit_slowly(void)
 {
@@ -192,10 +199,10 @@ static _Noreturn void play_round(void)
 
     (void)alarm(HANG_S);
     for (unsigned i = 0; i < CALLERS; i++) {
-        start(keep_calling, NULL);
+        NEED(pthread_detach(start(keep_calling, NULL)) == 0);
     }
     for (unsigned i = 0; i < ACTS; i++) {
-        start(act, &hostile_acts[i]);
+        NEED(pthread_detach(start(act, &hostile_acts[i])) == 0);
     }
     while (atomic_load(&acts) < wanted && atomic_load(&acts) < 2 * ACTS) {
         pause_us(200);
