@@ -8,6 +8,10 @@ serial() { # FILE
     openssl x509 -in "$1" -noout -serial
 }
 
+last_day() { # FILE
+    date -u -d "$(openssl x509 -in "$1" -noout -enddate | cut -d= -f2)" +%F
+}
+
 # The folder has another certificate than old.crt, and its client works.
 is_renewed() { # FOLDER
     [ "$(serial "$1/client.crt")" != "$(serial old.crt)" ] && "$quadhsm" client check --config "$1/client.yaml"
@@ -43,7 +47,7 @@ check "whose certificate verifies the first client" openssl verify -CAfile hsm-c
 ln -s alice admin
 run soon node_is_ready alpha
 run partition_make apps
-check "the list of clients says when a certificate ends" prints "alice.*$(date -d '3 years' +%Y)" ops 'client list'
+check "the list of clients says when a certificate ends" prints "^alice +[0-9-]+ +$(last_day alice/client.crt) " ops 'client list'
 check "the status is shown" prints '^prod +healthy' ops 'cluster status'
 
 run client_make shop apps
