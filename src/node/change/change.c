@@ -157,13 +157,8 @@ static void attempt(struct change *change);
 
 static void answer_duplicate(struct change *change)
 {
-    enum qh_err err;
+    enum qh_err err = load_answer(change);
 
-    if (!was_done(change)) {
-        attempt(change); /* the id was fenced, so try again with the next id */
-        return;
-    }
-    err = load_answer(change);
     if (err == QH_OK) {
         answer_response(change);
     } else {
@@ -316,7 +311,7 @@ static void take_result(struct change *change, const struct propose_result *resu
         answer_response(change);
         return;
     case PROPOSE_DUPLICATE:
-        answer_duplicate(change);
+        attempt(change); /* finds the stored answer, or the next id if this one was fenced */
         return;
     case PROPOSE_REFUSED:
         if (result->fenced) {
@@ -456,6 +451,8 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
     return err == QH_OK ? list->err : err;
 }
 
+/* Another node's copy of the request may have been applied since the last look, even in the batch
+ * that refused this one. Built again, the change would be refused for its own effect. */
 static void attempt(struct change *change)
 {
     struct request *request = change->request;
@@ -463,6 +460,10 @@ static void attempt(struct change *change)
     const char *detail = NULL;
     enum qh_err err, refusal;
 
+    if (was_done(change)) {
+        answer_duplicate(change);
+        return;
+    }
     if (change->before && waits_for_turn(change)) {
         return;
     }
@@ -633,9 +634,7 @@ static void look_again(const struct job *job)
         struct change *change = after_barrier;
 
         after_barrier = change->next;
-        if (was_done(change)) {
-            answer_duplicate(change); /* another node made it meanwhile */
-        } else if (control_wait_barrier_done(control, change->barrier)) {
+        if (was_done(change) || control_wait_barrier_done(control, change->barrier)) {
             attempt(change);
         } else if (is_withdrawn(change) || control_is_stopping(control)) {
             answer_failure(change, QH_EBUSY);

@@ -356,6 +356,20 @@ START_TEST(a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied)
 }
 END_TEST
 
+/* Results arrive after a whole batch, in which the copy of another node may follow the own one. */
+START_TEST(a_refused_copy_gets_the_answer_of_a_copy_that_was_applied_after_it)
+{
+    send_copy();
+    hsm_put_value(store, &victim, hsm_text("value"));
+    caught_up = true;
+    tick();
+    ck_assert_int_eq(store_apply(store, buffer_bytes(proposal.transaction)).status, STORE_APPLIED);
+    end_proposal((struct propose_result){.outcome = PROPOSE_REFUSED});
+    ck_assert_uint_eq(refusals, 0);
+    ck_assert_uint_eq(successes, 1);
+}
+END_TEST
+
 /* The node cannot catch up, so its refusal might be wrong. */
 START_TEST(a_withdrawn_node_sends_waiting_and_new_changes_away)
 {
@@ -518,6 +532,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_node_that_is_alone_gives_up_the_changes_of_clients, 0, 2);
     tcase_add_test(tcase, two_copies_that_waited_for_the_node_are_both_answered);
     tcase_add_test(tcase, a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied);
+    tcase_add_test(tcase, a_refused_copy_gets_the_answer_of_a_copy_that_was_applied_after_it);
     tcase_add_test(tcase, a_withdrawn_node_sends_waiting_and_new_changes_away);
     tcase_add_test(tcase, a_withdrawn_node_says_that_a_proposed_change_may_still_happen);
     tcase_add_test(tcase, uses_of_one_key_are_built_once_and_in_order);
