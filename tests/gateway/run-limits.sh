@@ -31,7 +31,7 @@ offer() { # FILE...
 ends_with() { # FILE
     local end
 
-    end=$(date -d "$(openssl x509 -in "$work/$1" -noout -enddate | cut -d= -f2)" +%s)
+    end=$(certificate_end "$work/$1")
     curl -fsS "$gateway_metrics/metrics" |
         awk -v end="$end" '/^quadhsm_gateway_certificate_expiry/ { found = $2 == end } END { exit !found }'
 }

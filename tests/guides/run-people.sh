@@ -9,7 +9,7 @@ serial() { # FILE
 }
 
 last_day() { # FILE
-    date -u -d "$(openssl x509 -in "$1" -noout -enddate | cut -d= -f2)" +%F
+    date -u -d "@$(certificate_end "$1")" +%F
 }
 
 # The folder has another certificate than old.crt, and its client works.

@@ -314,6 +314,11 @@ byte_invert() { # FILE OFFSET
     printf '%b' "\\0$(printf %o $((byte ^ 255)))" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
 }
 
+# When a certificate ends, in seconds since 1970.
+certificate_end() { # FILE
+    date -d "$(openssl x509 -noout -enddate -in "$1" | cut -d= -f2)" +%s
+}
+
 # ---- waiting
 
 # Waits until the command succeeds, and prints its last output if it never does. SECONDS is what a

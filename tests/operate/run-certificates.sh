@@ -21,10 +21,7 @@ renewed() { # NODE: since the last call?
     [ "$lines" -gt "${seen[$1]:-0}" ] && seen[$1]=$lines
 }
 declare -A seen=()
-end_of() { # FILE: of a certificate, in seconds
-    date -d "$(openssl x509 -noout -enddate -in "$1" | cut -d= -f2)" +%s
-}
-ends_later() { [ "$(end_of "$work/admin/client.crt")" -gt "$client_end" ]; }
+ends_later() { [ "$(certificate_end "$work/admin/client.crt")" -gt "$client_end" ]; }
 client_is() { # KEY VALUE: as "client list" says of admin
     "$quadhsm" client list --json | python3 -c 'import json, sys
 client = next(one for one in json.load(sys.stdin) if one["name"] == "admin")
@@ -59,7 +56,7 @@ run app_prepare
 run client_make web apps
 run officer user add dora --role so --new-password-file "$so_password"
 echo "timeout_ms: 60000" >>"$work/admin/app.yaml" # to log in while the nodes start on a busy machine
-client_end=$(end_of "$work/admin/client.crt")
+client_end=$(certificate_end "$work/admin/client.crt")
 check "client list says when the certificate ends" client_is certificate_ends_unix_s "$client_end"
 
 # --- in time, while an application signs
@@ -75,7 +72,7 @@ for node in alpha beta omega; do
     check "$node renews its certificate" soon renewed "$node"
 done
 check "the application renews its own" soon ends_later
-client_end=$(end_of "$work/admin/client.crt")
+client_end=$(certificate_end "$work/admin/client.crt")
 run nodes_catch_up alpha beta
 check "the cluster knows the new one" client_is certificate_ends_unix_s "$client_end"
 app_tell "certificates are renewed"
@@ -101,8 +98,8 @@ if [ "${QH_SANITIZE:-no}" = no ]; then
     run server_says ready
     rm -r "$work/jailed"
 fi
-web_end=$(end_of "$work/web/client.crt")
-web_is_renewed() { daily_job && [ "$(end_of "$work/web/client.crt")" -gt "$web_end" ]; }
+web_end=$(certificate_end "$work/web/client.crt")
+web_is_renewed() { daily_job && [ "$(certificate_end "$work/web/client.crt")" -gt "$web_end" ]; }
 check "the daily job renews the file of an ordinary client" soon web_is_renewed
 if [ "${QH_SANITIZE:-no}" = no ]; then
     check "a worker renews the certificate in memory, and warns" soon worker_renews

@@ -42,12 +42,8 @@ exits_each_time() {
     done
 }
 
-end_of_certificate() {
-    date -d "$(openssl x509 -noout -enddate -in "$app/client.crt" | cut -d= -f2)" +%s
-}
-
 is_renewed() {
-    [ "$(end_of_certificate)" -gt "$first_end" ]
+    [ "$(certificate_end "$app/client.crt")" -gt "$first_end" ]
 }
 
 restart_nodes_at() { # OFFSET
@@ -88,7 +84,7 @@ run node_restart alpha
 
 # ---- renewal
 
-first_end=$(end_of_certificate)
+first_end=$(certificate_end "$app/client.crt")
 chmod 600 "$app/client.crt" # Wine shows the mode as an access control list, and back
 run restart_nodes_at +760d
 run signers_start "$wine" "$objects/qh-signers.exe" "$dll"
