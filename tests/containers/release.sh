@@ -8,6 +8,7 @@
 . "$(dirname "${BASH_SOURCE[0]}")/kubernetes.sh"
 # shellcheck source=tests/lib/guide.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/guide.sh"
+need curl
 guide_open doc/guides/containers.md
 guide_value=([packaging/chart]=$top_srcdir/packaging/chart)
 nodes=app.kubernetes.io/component=node
@@ -64,6 +65,7 @@ release_install() { # PODS [WORD=VALUE...]
 }
 
 evict() { # POD
+    evicted_at=$SECONDS
     kubectl create --raw "/api/v1/namespaces/default/pods/$1/eviction" --filename - \
         <<<"{\"apiVersion\": \"policy/v1\", \"kind\": \"Eviction\", \"metadata\": {\"name\": \"$1\"}}"
 }
@@ -72,12 +74,22 @@ pod_is_not() { # POD ID
     [ "$(pod_field "$1" .metadata.uid)" != "$2" ]
 }
 
+# The node must outlast the 6 s between two pings of an idle client, which learns there where the previous pod has gone.
+node_evict() { # POD
+    local id address
+
+    id=$(pod_field "$1" .metadata.uid) && address=$(pod_field "$1" .status.podIP) && wait_for 60 evict "$1" &&
+        wait_for 60 fails_with 7 connect curl -fsS --max-time 7 "http://$address:7603/livez" || return
+    echo "$1 has run for $((SECONDS - evicted_at)) s after its eviction"
+    [ $((SECONDS - evicted_at)) -gt 6 ] && wait_for 60 pod_is_not "$1" "$id"
+}
+
 # Each pod goes as soon as the budget allows it.
 nodes_evict() {
-    local pod id
+    local pod
 
     for pod in $(seq -f hsm-%g 0 $((pod_count - 1))); do
-        id=$(pod_field "$pod" .metadata.uid) && wait_for 60 evict "$pod" && wait_for 60 pod_is_not "$pod" "$id" || return
+        node_evict "$pod" || return
     done
     wait_for 60 all_are_ready
 }

@@ -4,7 +4,7 @@
 set -u
 # shellcheck source=tests/containers/release.sh
 . "$(dirname "$0")/release.sh"
-need prometheus curl
+need prometheus
 
 # The pod has this machine's Prometheus.
 prometheus_start() {

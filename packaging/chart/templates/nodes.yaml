@@ -77,6 +77,13 @@ spec:
             - {name: peer, containerPort: 7601}
             - {name: metrics, containerPort: 7602}
             - {name: probe, containerPort: 7603}
+          {{- if semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
+          # An eviction may come as soon as the previous pod is ready. DNS then still has that pod's old address, and clients
+          # learn the new one from this node's answer to a ping. An idle client pings every 4 to 6 s.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 10}
+          {{- end }}
           # A node with many keys needs minutes to read them.
           startupProbe:
             httpGet: {path: /livez, port: probe}
