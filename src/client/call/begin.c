@@ -18,7 +18,7 @@
 /* A node is farther than another if its round trip is longer by this factor and this time. */
 #define FARTHER_RATIO 1.5
 #define FARTHER_MS 10.0
-#define BEHIND_SHARE 3u /* a node that is behind gets a third of the deadline */
+#define NEARER_SHARE 3u /* a nearer node that comes last gets a third of the deadline */
 #define SPARE_MS 30u    /* for the work of a node that is asked as late as the deadline allows */
 
 /* ---- the node ---- */
@@ -103,19 +103,19 @@ static uint64_t next_by_ms(const struct call *call, const struct choice_candidat
     return by_ms;
 }
 
-/* A node that is behind comes last, but must still be asked in time for a use with a deadline.
- * Returns that time, or @by_ms if it is earlier. The caller holds the lock. */
-static uint64_t behind_by_ms(const struct call *call, const struct choice_candidate *candidates,
+/* A nearer node that is behind or in doubt comes after @endpoint, but must be asked in time for a
+ * use with a deadline. Returns that time, or @by_ms if it is earlier. The caller holds the lock. */
+static uint64_t nearer_by_ms(const struct call *call, const struct choice_candidate *candidates,
                              const struct endpoint *endpoint, uint64_t by_ms)
 {
     const struct endpoints *endpoints = &call->handle->endpoints;
-    uint64_t at_ms = call->deadline_ms - (call->deadline_ms - call->begun_ms) / BEHIND_SHARE;
+    uint64_t at_ms = call->deadline_ms - (call->deadline_ms - call->begun_ms) / NEARER_SHARE;
 
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct endpoint *other = endpoints->list[i];
 
         if (other != endpoint && !candidates[i].excluded && candidates[i].class <= CHOICE_BEHIND &&
-            other->health.state == HEALTH_UP && other->health.revision < call->seen_revision &&
+            other->health.state != HEALTH_NEW &&
             other->health.round_trip_ms < endpoint->health.round_trip_ms) {
             return by_ms != 0 && by_ms < at_ms ? by_ms : at_ms;
         }
@@ -172,7 +172,7 @@ static bool choose(struct call *call, struct attempt *attempt)
             uint64_t by_ms =
                 attempt->backup ? next_by_ms(call, candidates, attempt->endpoint, now_ms) : 0;
 
-            attempt->next_by_ms = behind_by_ms(call, candidates, attempt->endpoint, by_ms);
+            attempt->next_by_ms = nearer_by_ms(call, candidates, attempt->endpoint, by_ms);
         }
     }
     handle_unlock(handle);

@@ -479,7 +479,7 @@ static uint32_t has_no_new_revision(unsigned asked, const Quadhsm__Request *requ
 }
 
 /* The line has just failed, and the delays of the two far nodes together exceed the deadline. */
-START_TEST(a_near_node_that_says_it_is_behind_is_asked_again_before_the_deadline)
+static void lose_far_nodes(uint64_t near_revision)
 {
     for (size_t i = 0; i < PEERS; i++) {
         peer_set_revision(peers[i], 20);
@@ -487,22 +487,40 @@ START_TEST(a_near_node_that_says_it_is_behind_is_asked_again_before_the_deadline
     open_ready(PEERS);
     ck_assert_int_eq(call_random(), QH_OK);
     stop_probing();
-    peer_set_revision(peers[0], 10);
-    peer_set_answer(peers[0], has_no_new_revision);
+    peer_set_revision(peers[0], near_revision);
     peer_set_mode(peers[0], PEER_WORKS);
     peer_set_mode(peers[1], PEER_FROZEN);
     peer_set_mode(peers[2], PEER_FROZEN);
     handle_lock(handle);
     for (size_t i = 0; i < PEERS; i++) {
         endpoint(i)->health.state = HEALTH_UP;
-        endpoint(i)->health.revision = i == 0 ? 10 : 20;
+        endpoint(i)->health.revision = i == 0 ? near_revision : 20;
         endpoint(i)->health.round_trip_ms = i == 0 ? 1.0 : 2700.0;
     }
     handle_unlock(handle);
     ck_assert_int_eq(quadhsm_set_deadline(handle, 6000), QUADHSM_OK);
+}
+
+START_TEST(a_near_node_that_says_it_is_behind_is_asked_again_before_the_deadline)
+{
+    lose_far_nodes(10);
+    peer_set_answer(peers[0], has_no_new_revision);
     ck_assert_int_eq(call_use(20), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "alpha");
     ck_assert_int_eq(peer_last(peers[0]).level, QUADHSM__LEVEL__LEVEL_LOCAL);
+}
+END_TEST
+
+/* The node has all that the handle has seen, and comes last for another reason. */
+START_TEST(a_near_node_in_doubt_is_asked_before_the_deadline)
+{
+    lose_far_nodes(20);
+    handle_lock(handle);
+    endpoint(0)->health.lagging = _i == 0;
+    endpoint(0)->health.state = _i == 0 ? HEALTH_UP : HEALTH_SUSPECT;
+    handle_unlock(handle);
+    ck_assert_int_eq(call_use(20), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "alpha");
 }
 END_TEST
 
@@ -514,6 +532,7 @@ START_TEST(a_node_that_misses_the_deadline_is_left_although_it_seemed_slow)
     handle_lock(handle);
     endpoint(0)->health.state = HEALTH_UP;
     endpoint(0)->health.round_trip_ms = 1450.0; /* its delay is then longer than the deadline */
+    endpoint(1)->health.round_trip_ms = 1460.0; /* a nearer node would be asked in time */
     handle_unlock(handle);
     ck_assert_int_eq(quadhsm_set_deadline(handle, 1500), QUADHSM_OK);
     ck_assert_int_eq(call_use(0), QH_ETIMEOUT);
@@ -605,6 +624,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, deadlines_have_limits);
     tcase_add_test(tcase, a_second_near_node_leaves_a_far_one_its_time);
     tcase_add_test(tcase, a_near_node_that_says_it_is_behind_is_asked_again_before_the_deadline);
+    tcase_add_loop_test(tcase, a_near_node_in_doubt_is_asked_before_the_deadline, 0, 2);
     tcase_add_test(tcase, a_node_that_misses_the_deadline_is_left_although_it_seemed_slow);
     tcase_add_test(tcase, a_deadline_without_time_for_a_ping_has_time_for_a_new_connection);
     tcase_add_test(tcase, a_deadline_keeps_a_channel_to_each_node_without_a_thread);
