@@ -38,6 +38,15 @@ void access_disconnect(struct access_library *library)
     quadhsm_close(library->handle);
 }
 
+QH_RESULT access_explain(int error, const char *what, const char *name)
+{
+    if (error != QUADHSM_OK) {
+        (void)fprintf(stderr, "quadhsm-history: %s %s: %s. %s\n", what, name,
+                      quadhsm_error_message(error), quadhsm_error_detail());
+    }
+    return error == QUADHSM_OK ? QH_OK : QH_ESYSTEM;
+}
+
 char *access_write(const char *prefix, struct tag tag, char ret_text[ACCESS_TEXT_ROOM])
 {
     char text[TAG_TEXT_ROOM];
@@ -192,26 +201,43 @@ static void library_read(struct access *access, struct line_call *call,
     quadhsm_objects_free(list, count);
 }
 
+/* Each page of a long list may come from another node. The call then names none. */
 static void library_list(struct access *access, struct line_call *call,
                          union access_object *ret_objects)
 {
     const struct quadhsm_attribute attribute =
         quadhsm_number(QUADHSM_CKA_CLASS, QUADHSM_CKO_PRIVATE_KEY);
-    struct quadhsm_object **list = NULL;
-    size_t count = 0;
+    struct quadhsm_place after;
 
-    access_note(call, quadhsm_find(token_of(access), &attribute, 1, 0, &list, &count));
-    for (size_t i = 0; i < count && call->found_count < LINE_FOUND_MAX; i++) {
-        const struct quadhsm_attribute *id = quadhsm_object_attribute(list[i], QUADHSM_CKA_ID);
-        struct line_pair *pair = &call->found[call->found_count];
+    for (bool first = true, more = true; more; first = false) {
+        struct quadhsm_object **list = NULL;
+        size_t count = 0;
+        int error = quadhsm_find_page(token_of(access), &attribute, 1, first ? NULL : &after, 0,
+                                      &list, &count, &more);
+        bool mixed = !first && strcmp(call->node, quadhsm_last_node()) != 0;
 
-        if (id != NULL && tag_parse(id->value, id->size, &pair->key) &&
-            access_value_of(list[i], &pair->value)) {
-            ret_objects[call->found_count++].found = list[i];
-            list[i] = NULL;
+        access_note(call, error);
+        if (mixed) {
+            call->node[0] = '\0';
         }
+        more = more && error == QUADHSM_OK;
+        if (more) {
+            memcpy(after.id, list[count - 1]->id, sizeof after.id);
+            after.created = list[count - 1]->created;
+        }
+        for (size_t i = 0; i < count && call->found_count < LINE_FOUND_MAX; i++) {
+            const struct quadhsm_attribute *id = quadhsm_object_attribute(list[i], QUADHSM_CKA_ID);
+            struct line_pair *pair = &call->found[call->found_count];
+
+            if (id != NULL && tag_parse(id->value, id->size, &pair->key) &&
+                access_value_of(list[i], &pair->value)) {
+                ret_objects[call->found_count++].found = list[i];
+                list[i] = NULL;
+            }
+        }
+        quadhsm_objects_free(list, count);
     }
-    quadhsm_objects_free(list, count);
+    access_end_list(access, call, ret_objects);
 }
 
 static void library_sign(struct access *access, union access_object object, const void *data,
@@ -261,9 +287,7 @@ QH_RESULT access_open_library(const struct access_options *options, bool lineari
     library->access.methods = &methods;
     library->access.linearizable = linearizable;
     error = access_connect(options, linearizable, NULL, &library->own);
-    if (error != QUADHSM_OK) {
-        (void)fprintf(stderr, "quadhsm-history: opening partition %s: %s. %s\n", options->partition,
-                      quadhsm_error_message(error), quadhsm_error_detail());
+    if (access_explain(error, "opening partition", options->partition) != QH_OK) {
         library_close(&library->access);
         return QH_ESYSTEM;
     }

@@ -78,6 +78,8 @@ struct access_library {
 int access_connect(const struct access_options *options, bool linearizable,
                    const struct secret *pin, struct access_library *library);
 void access_disconnect(struct access_library *library);
+/* Explain the library's @error, if it is one, on standard error. Errors: then QH_ESYSTEM. */
+QH_RESULT access_explain(int error, const char *what, const char *name);
 
 /* Open a separate instance of the client library. Failures are explained on standard error.
  * Errors: QH_ESYSTEM, QH_ENOMEM. Owns: the close method of *ret_access. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/scoped.h"
+#include "base/text.h"
 #include "client/api/token.h"
 
 struct place {
@@ -20,13 +21,6 @@ static void place_close(struct place *place)
     access_disconnect(&place->library);
 }
 
-static QH_RESULT place_fail(const struct access_options *options, int error)
-{
-    (void)fprintf(stderr, "quadhsm-history: partition %s: %s. %s\n", options->partition,
-                  quadhsm_error_message(error), quadhsm_error_detail());
-    return QH_ESYSTEM;
-}
-
 /* Log in and list all objects. The read is linearizable, so it misses no other client's change. */
 static QH_RESULT place_open(const struct access_options *options, const struct secret *pin,
                             struct place *place)
@@ -36,7 +30,7 @@ static QH_RESULT place_open(const struct access_options *options, const struct s
     if (error == QUADHSM_OK) {
         error = quadhsm_find(place->library.token, NULL, 0, 0, &place->list, &place->count);
     }
-    return error == QUADHSM_OK ? QH_OK : place_fail(options, error);
+    return access_explain(error, "partition", options->partition);
 }
 
 /* The labels of a name's objects are the name, perhaps with a colon and more. */
@@ -64,16 +58,20 @@ static bool is_data(const struct quadhsm_object *object)
     return object_class == QUADHSM_CKO_DATA;
 }
 
-/* The label is text from outside, so unprintable bytes are replaced for the terminal. */
-static void print_label(const struct quadhsm_object *object)
+static QH_RESULT refuse(const struct access_options *options, const struct quadhsm_object *object)
 {
     const struct quadhsm_attribute *label = quadhsm_object_attribute(object, QUADHSM_CKA_LABEL);
+    char text[64 + 1] = "";
 
-    for (size_t i = 0; label != NULL && i < label->size && i < 64; i++) {
-        char letter = ((const char *)label->value)[i];
-
-        (void)fputc(letter >= ' ' && letter <= '~' ? letter : '?', stderr);
+    if (label != NULL && label->size > 0) {
+        memcpy(text, label->value, label->size < sizeof text ? label->size : sizeof text - 1);
     }
+    text_make_printable(text);
+    (void)fprintf(stderr,
+                  "quadhsm-history: partition %s has objects of somebody else, such as \"%s\": "
+                  "make a partition that only quadhsm-history uses\n",
+                  options->partition, text);
+    return QH_EREFUSED;
 }
 
 QH_RESULT own_check(const struct access_options *options, const struct secret *pin,
@@ -88,13 +86,7 @@ QH_RESULT own_check(const struct access_options *options, const struct secret *p
     }
     for (size_t i = 0; i < place.count; i++) {
         if (!is_own(place.list[i])) {
-            (void)fprintf(stderr,
-                          "quadhsm-history: partition %s has objects of somebody else, such "
-                          "as \"",
-                          options->partition);
-            print_label(place.list[i]);
-            (void)fprintf(stderr, "\": make a partition that only quadhsm-history uses\n");
-            return QH_EREFUSED;
+            return refuse(options, place.list[i]);
         }
     }
     client_token_ticket(place.library.token, &ticket);
@@ -119,7 +111,7 @@ QH_RESULT own_mark(const struct access_options *options, const struct secret *pi
         error = quadhsm_generate(library.token, &mechanism, attributes, 3, &made);
     }
     quadhsm_object_free(made);
-    return error == QUADHSM_OK ? QH_OK : place_fail(options, error);
+    return access_explain(error, "partition", options->partition);
 }
 
 QH_RESULT own_clean(const struct access_options *options, const struct secret *pin,
@@ -140,7 +132,7 @@ QH_RESULT own_clean(const struct access_options *options, const struct secret *p
                         : QUADHSM_ENOTFOUND;
 
         if (error != QUADHSM_OK && error != QUADHSM_ENOTFOUND) {
-            return place_fail(options, error);
+            return access_explain(error, "partition", options->partition);
         }
         count += error == QUADHSM_OK;
     }

@@ -61,12 +61,7 @@ static QH_RESULT client_open(const struct access_options *options, const struct 
         error =
             quadhsm_login(client->officer, QUADHSM_PO, secret_view(po_pin), secret_size(po_pin));
     }
-    if (error != QUADHSM_OK) {
-        (void)fprintf(stderr, "quadhsm-history: logging in as po: %s. %s\n",
-                      quadhsm_error_message(error), quadhsm_error_detail());
-        return QH_ESYSTEM;
-    }
-    return QH_OK;
+    return access_explain(error, "logging in as", "po");
 }
 
 QH_RESULT pins_check(const struct access_options *access)
@@ -245,10 +240,5 @@ QH_RESULT pins_restore(const struct access_options *access, const struct pins_gi
         return QH_OK;
     }
     error = quadhsm_init_pin(client.officer, QUADHSM_CU, secret_view(pin), secret_size(pin));
-    if (error != QUADHSM_OK) {
-        (void)fprintf(stderr, "quadhsm-history: setting the PIN of cu: %s. %s\n",
-                      quadhsm_error_message(error), quadhsm_error_detail());
-        err = QH_ESYSTEM;
-    }
-    return err;
+    return access_explain(error, "setting the PIN of", "cu");
 }

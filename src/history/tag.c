@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/number.h"
 #include "history/splitmix.h"
@@ -16,22 +17,13 @@ const char *tag_text(struct tag tag, char ret_text[TAG_TEXT_ROOM])
 
 bool tag_run_parse(const char *text, size_t length, uint64_t *ret_run)
 {
-    uint64_t run = 0;
+    char digits[TAG_RUN_LENGTH + 1] = "";
 
-    if (length != TAG_RUN_LENGTH) {
+    if (length != TAG_RUN_LENGTH ||
+        strspn(memcpy(digits, text, length), "0123456789abcdef") != length) {
         return false;
     }
-    for (size_t i = 0; i < length; i++) {
-        unsigned digit = text[i] >= '0' && text[i] <= '9'   ? (unsigned)(text[i] - '0')
-                         : text[i] >= 'a' && text[i] <= 'f' ? (unsigned)(text[i] - 'a') + 10
-                                                            : 16;
-
-        if (digit == 16) {
-            return false;
-        }
-        run = run << 4 | digit;
-    }
-    *ret_run = run;
+    *ret_run = strtoull(digits, NULL, 16);
     return true;
 }
 
