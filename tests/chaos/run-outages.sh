@@ -93,7 +93,7 @@ check "the cluster is as in the beginning" soon status_says 'healthy: 3 of 3.* 1
 check "the replica has no vote" prints '^ *rho .*replica' "$quadhsm" node list
 check "all clients go on" said '^each client has made 20 changes'
 check "one correct HSM could have given all answers" said '^correct: '
-python3 "$top_srcdir/tests/chaos/uses.py" "$out" "$work"/*.log # a check would show only the last lines
+python3 "$top_srcdir/tests/chaos/uses.py" "$out" "$work"/*.log <"$work/said" # a check would show only the last lines
 check "no use of an old key has failed" test $? = 0
 check "new versions were used" has transit '"op":"verify".*"result":"ok"'
 check "the west was asked for what it could not know" has kmip '"op":"read".*"result":"refused"'

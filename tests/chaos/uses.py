@@ -2,8 +2,10 @@
 
 A recovery or a restore leaves no node for a time. A replica may lack a key that is younger than the faults before the use.
 Such a failure is rare and a seed does not repeat it, so each comes with the history of its key, the faults and the logs.
+So do the findings in the checker's verdict, which is the standard input.
 """
 import json
+import re
 import sys
 from datetime import datetime, timezone
 from pathlib import Path
@@ -35,9 +37,10 @@ def stamp(time: float) -> str:
 def circumstances(use: dict[str, Any]) -> list[str]:
     """The lines begin with the time, as those of the logs do."""
     first, last = use["start"] - TOLD_S, use["end"] + 1
-    lines = [f"{stamp(call['start'])} {call['file']} {call['client']}: {call['op']} {call['result']} until {stamp(call['end'])}"
-             for call in calls if call.get("key") == use["key"] and call["start"] <= last
-             and (call["op"] not in ("sign", "read") or call["end"] >= first)]
+    lines = [f"{stamp(call['start'])} {call['file']} {call['client']}: {call['op']} {call['result']} at {call.get('node', '?')}, "
+             f"value {call.get('found', {}).get(use['key'], call.get('value', '?'))}, until {stamp(call['end'])}"
+             for call in calls if use["key"] in (call.get("key"), *call.get("found", ())) and call["start"] <= last
+             and (call["op"] not in ("sign", "read", "list") or call["end"] >= first)]
     lines += [f"{stamp(fault['time'])} fault: {fault['fault']} {fault['target']} until {stamp(fault['end'])}"
               for fault in faults if fault["end"] >= first and fault["time"] <= last]
     since, until = stamp(first), stamp(last)
@@ -57,4 +60,8 @@ for use in failed:
     print(use)
 for use in failed[:TOLD_USES_MAX]:
     print(f"Before call {use['call']} of {use['file']}:", *circumstances(use), sep="\n")
+for key, name, number in re.findall(r": key (\S+)\n +\S*/(\w+)\.jsonl:(\d+)", sys.stdin.read())[:TOLD_USES_MAX]:
+    line = files[name][int(number) - 1]
+    times = {"start": line["start"] / 1e6, "end": line.get("end", line["start"]) / 1e6}
+    print(f"Before line {number} of {name}:", *circumstances({**times, "key": key}), sep="\n")
 sys.exit(1 if failed else 0)
