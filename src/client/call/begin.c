@@ -103,7 +103,7 @@ static uint64_t next_by_ms(const struct call *call, const struct choice_candidat
     return by_ms;
 }
 
-/* A nearer node that is behind or in doubt comes after @endpoint, but must be asked in time for a
+/* A nearer node may come after @endpoint, as when it is behind, but must be asked in time for a
  * use with a deadline. Returns that time, or @by_ms if it is earlier. The caller holds the lock. */
 static uint64_t nearer_by_ms(const struct call *call, const struct choice_candidate *candidates,
                              const struct endpoint *endpoint, uint64_t by_ms)
