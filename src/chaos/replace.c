@@ -3,20 +3,19 @@
 #include "chaos/kinds.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/folder.h"
 #include "chaos/judge.h"
 #include "chaos/program.h"
 
 #define OLD ".before-chaos"
 #define REPLACED ".replaced-by-chaos"
 #define BACKUP ".chaos-backup"
-#define FILES_OPEN_MAX 16
 
 static const char *name_beside(const struct site *site, const char *end, char ret_path[PATH_MAX])
 {
@@ -24,21 +23,9 @@ static const char *name_beside(const struct site *site, const char *end, char re
     return ret_path;
 }
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
-{
-    (void)status;
-    (void)kind;
-    (void)place;
-    return remove(path);
-}
-
-/* Symbolic links are removed, not followed. */
 static QH_RESULT remove_folder(struct site *site, const char *path)
 {
-    if (nftw(path, remove_one, FILES_OPEN_MAX, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT) {
-        return site_fail_errno(site, path);
-    }
-    return QH_OK;
+    return folder_remove_tree(path) ? QH_OK : site_fail_errno(site, path);
 }
 
 QH_RESULT replace_check(struct site *site)

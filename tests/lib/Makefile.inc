@@ -7,6 +7,7 @@ check_LTLIBRARIES += libqh-test.la
 libqh_test_la_SOURCES = \
 	tests/lib/certs.c tests/lib/certs.h \
 	tests/lib/errors.c tests/lib/errors.h \
+	tests/lib/public_half.h \
 	tests/lib/stopwatch.c tests/lib/stopwatch.h \
 	tests/lib/suite.c \
 	tests/lib/test.c tests/lib/test.h

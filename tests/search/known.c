@@ -8,6 +8,7 @@
 #include "crypto/core/signer.h"
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/recovery.h"
+#include "tests/lib/public_half.h"
 #include "tests/search/must.h"
 
 #define NAMED_MAX 48u
@@ -73,7 +74,7 @@ static void add_officer(unsigned index)
     MUST(secret_new(sizeof ed25519 + 32, &officer_keys[index]));
     memcpy(secret_bytes(officer_keys[index]), ed25519, sizeof ed25519);
     randombytes_buf(secret_bytes(officer_keys[index]) + sizeof ed25519, 32);
-    MUST(signer_public(officer_keys[index], &public));
+    MUST(public_half(officer_keys[index], &public));
     add("key/", officers[index], buffer_bytes(public));
     buffer_free(&public);
 }
@@ -127,7 +128,7 @@ void known_open(void)
     add("secret/", "anna", (struct bytes){secret_view(annas_recovery), RECOVERY_SECRET_SIZE});
     MUST(pki_request_new("anna", &key, &data));
     buffer_free(&data);
-    MUST(signer_public(key, &data));
+    MUST(public_half(key, &data));
     add("key/", "annas-second", buffer_bytes(data));
     buffer_free(&data);
     secret_free(key);

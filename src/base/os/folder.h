@@ -45,6 +45,8 @@ QH_RESULT folder_replace_at(int dir_fd, const char *name, struct bytes content);
 
 /* Remove a file, and try to overwrite it, as it may hold a key. It is no error if there is none. */
 QH_RESULT folder_remove(const char *folder, const char *name);
+/* Remove @path and all below it, without following links or mounts. False: see errno. */
+bool folder_remove_tree(const char *path);
 
 /* Rename a file within its folder, so @to has no subfolder. A former @to is overwritten alike.
  * Errors: also QH_ENOTFOUND if there is no such file. */

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +12,8 @@
 #include <unistd.h>
 
 #include "base/os/file.h"
+
+#define FOLDERS_OPEN_MAX 16
 
 enum qh_err folder_error(int errnum)
 {
@@ -204,4 +207,18 @@ QH_RESULT folder_rename(const char *folder, const char *name, const char *to)
     enum qh_err err = open_holder(folder, &name, &dir_fd);
 
     return err == QH_OK ? file_close_after(dir_fd, discard(dir_fd, name, to)) : err;
+}
+
+static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
+{
+    (void)status;
+    (void)kind;
+    (void)place;
+    return remove(path);
+}
+
+bool folder_remove_tree(const char *path)
+{
+    return nftw(path, remove_one, FOLDERS_OPEN_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 ||
+           errno == ENOENT;
 }

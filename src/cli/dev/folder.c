@@ -1,7 +1,6 @@
 /* Keeps the folder of `quadhsm dev`: its locks, its file env, and its removal. */
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +24,6 @@
 #define ENV_MARK "# Written by `quadhsm dev`, which removes it when it ends."
 #define LOCK_POLL_MS 10u
 #define LOCK_GRACE_MS 200u /* for a command that has just got a signal */
-#define FOLDERS_OPEN_MAX 16
 
 static int fail(const struct dev *dev, const char *doing, const char *path)
 {
@@ -48,26 +46,13 @@ struct dev_text dev_path(const struct dev *dev, const char *name)
     return dev_format("%s/%s", dev->home, name);
 }
 
-static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
-{
-    (void)status;
-    (void)kind;
-    (void)place;
-    return remove(path);
-}
-
-static bool remove_tree(const char *path)
-{
-    return nftw(path, remove_one, FOLDERS_OPEN_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 ||
-           errno == ENOENT;
-}
-
 int dev_folder_empty(const struct dev *dev, const char *name)
 {
     char path[PATH_MAX];
 
     (void)snprintf(path, sizeof path, "%s/%s", dev->home, name);
-    return remove_tree(path) && mkdir(path, 0700) == 0 ? EXIT_DONE : fail(dev, "making", path);
+    return folder_remove_tree(path) && mkdir(path, 0700) == 0 ? EXIT_DONE
+                                                              : fail(dev, "making", path);
 }
 
 int dev_folder_write(const struct dev *dev, const char *name, const char *format, ...)
@@ -261,7 +246,7 @@ static void run_janitor(struct dev *dev, int fd)
     (void)close(dev->home_fd);
     if (dev->temporary) {
         (void)flock(open(dev->home, O_RDONLY | O_CLOEXEC), LOCK_EX);
-        (void)remove_tree(dev->dir);
+        (void)folder_remove_tree(dev->dir);
     }
 }
 
@@ -417,7 +402,7 @@ void dev_folder_withdraw(struct dev *dev)
 
 void dev_folder_close(struct dev *dev)
 {
-    if (dev->temporary && !remove_tree(dev->dir)) {
+    if (dev->temporary && !folder_remove_tree(dev->dir)) {
         (void)fail(dev, "removing", dev->dir);
     }
     process_kill(&dev->janitor);

@@ -138,23 +138,17 @@ bool signer_verify_jws(struct bytes public_key, struct bytes text, struct bytes 
 }
 
 /* Owns: EVP_PKEY_free(*key), also after a failure. */
-static QH_RESULT open_private(const struct secret *pkcs8, EVP_PKEY **key, struct kind *ret_kind)
-{
-    const unsigned char *at = secret_view(pkcs8);
-
-    *key = d2i_AutoPrivateKey(NULL, &at, (long)secret_size(pkcs8));
-    return *key != NULL ? key_kind(*key, ret_kind) : QH_EMALFORMED;
-}
-
 QH_RESULT signer_sign(const struct secret *private_key, struct bytes text,
                       uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size)
 {
-    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = NULL;
+    const unsigned char *at = secret_view(private_key);
+    SCOPED_BY(EVP_PKEY_free)
+    EVP_PKEY *key = d2i_AutoPrivateKey(NULL, &at, (long)secret_size(private_key));
     SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *context = EVP_MD_CTX_new();
     uint8_t made[SIGNER_SIGNATURE_SIZE_MAX];
     size_t size = sizeof made;
     struct kind kind;
-    enum qh_err err = open_private(private_key, &key, &kind);
+    enum qh_err err = key != NULL ? key_kind(key, &kind) : QH_EMALFORMED;
 
     if (err != QH_OK || context == NULL) {
         return err != QH_OK ? err : QH_ENOMEM;
@@ -170,19 +164,4 @@ QH_RESULT signer_sign(const struct secret *private_key, struct bytes text,
     }
     *ret_size = kind.half == 0 ? size : 2 * kind.half;
     return QH_OK;
-}
-
-QH_RESULT signer_public(const struct secret *private_key, struct buffer *ret_public_key)
-{
-    SCOPED_BY(OPENSSL_free) unsigned char *made = NULL;
-    struct kind kind;
-    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = NULL;
-    int size;
-    enum qh_err err = open_private(private_key, &key, &kind);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    size = i2d_PUBKEY(key, &made);
-    return size > 0 ? buffer_copy((struct bytes){made, (size_t)size}, ret_public_key) : QH_ENOMEM;
 }

@@ -32,10 +32,9 @@ QH_RESULT signer_verify(struct bytes public_key, struct bytes text, struct bytes
 /* The same for a JSON Web Signature, in which P-384 and P-521 have SHA-384 and SHA-512. */
 bool signer_verify_jws(struct bytes public_key, struct bytes text, struct bytes signature);
 
-/* Sign with a private key in PKCS#8 DER, or get its public half.
- * Errors: those of signer_mechanism(), QH_ENOMEM. Owns: buffer_free(). */
+/* Sign with a private key in PKCS#8 DER.
+ * Errors: those of signer_mechanism(), QH_ENOMEM. */
 QH_RESULT signer_sign(const struct secret *private_key, struct bytes text,
                       uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size);
-QH_RESULT signer_public(const struct secret *private_key, struct buffer *ret_public_key);
 
 #endif

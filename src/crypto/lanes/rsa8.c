@@ -147,11 +147,6 @@ void rsa8_key_free(struct rsa8_key *key)
     }
 }
 
-unsigned rsa8_key_bits(const struct rsa8_key *key)
-{
-    return key->size->bits;
-}
-
 const struct rsa8_size *rsa8_key_size(const struct rsa8_key *key)
 {
     return key->size;

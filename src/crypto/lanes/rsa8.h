@@ -35,7 +35,6 @@ void rsa8_key_free(struct rsa8_key *key); /* NULL is allowed */
 /* Renew the key's blinding if it was used often enough. rsa8_run() would otherwise do this itself.
  * Returns false if there is no memory. */
 bool rsa8_key_renew(struct rsa8_key *key);
-unsigned rsa8_key_bits(const struct rsa8_key *key);
 
 /* One operation: output = input^d mod n. Both are as long as the modulus and may be the same. */
 struct rsa8_job {

@@ -120,7 +120,7 @@ static void make_keys(unsigned bits)
         pkeys[i] = choose_pkey(bits, i);
         ck_assert_ptr_nonnull(pkeys[i]);
         assert_ok(rsa8_key_new(pkeys[i], &keys[i]));
-        ck_assert_uint_eq(rsa8_key_bits(keys[i]), bits);
+        ck_assert_uint_eq(rsa8_key_size(keys[i])->bits, bits);
     }
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "crypto/core/keyless.h"
+#include "tests/lib/public_half.h"
 #include "tests/lib/test.h"
 
 static const struct bytes text = {(const uint8_t *)SIGNER_APPROVAL "what",
@@ -55,8 +56,8 @@ START_TEST(a_signature_is_good_for_its_text_and_key)
     CK_MECHANISM_TYPE mechanism;
     size_t size;
 
-    ck_assert_int_eq(signer_public(key, &public), QH_OK);
-    ck_assert_int_eq(signer_public(other, &another), QH_OK);
+    ck_assert_int_eq(public_half(key, &public), QH_OK);
+    ck_assert_int_eq(public_half(other, &another), QH_OK);
     ck_assert_int_eq(signer_mechanism(buffer_bytes(public), &mechanism), QH_OK);
     ck_assert_uint_eq(mechanism, keys[_i].mechanism);
     ck_assert_int_eq(signer_sign(key, text, signature, &size), QH_OK);
@@ -86,11 +87,12 @@ START_TEST(other_keys_are_refused)
     struct secret *curve = make_key("EC", "secp256k1");
     struct secret *exchange = make_key("X25519", NULL);
     static const uint8_t junk[] = {0x30, 0x03, 0x02, 0x01, 0x01};
+    uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
     CK_MECHANISM_TYPE mechanism;
-    struct buffer public;
+    size_t size;
 
-    ck_assert_int_eq(signer_public(curve, &public), QH_ECURVE);
-    ck_assert_int_eq(signer_public(exchange, &public), QH_EKEYTYPE);
+    ck_assert_int_eq(signer_sign(curve, text, signature, &size), QH_ECURVE);
+    ck_assert_int_eq(signer_sign(exchange, text, signature, &size), QH_EKEYTYPE);
     ck_assert_int_eq(signer_mechanism((struct bytes){junk, sizeof junk}, &mechanism),
                      QH_EMALFORMED);
     ck_assert_int_eq(signer_mechanism((struct bytes){junk, 0}, &mechanism), QH_EMALFORMED);
@@ -115,7 +117,7 @@ START_TEST(a_key_for_which_anybody_can_sign_is_refused)
                      QH_EMALFORMED);
     ck_assert_int_eq(signer_mechanism((struct bytes){infinity, sizeof infinity}, &mechanism),
                      QH_EMALFORMED);
-    ck_assert_int_eq(signer_public(key, &rsa), QH_OK);
+    ck_assert_int_eq(public_half(key, &rsa), QH_OK);
     rsa.base[rsa.size - 6] ^= 1; /* The modulus gets the factor 2. */
     ck_assert_int_eq(signer_mechanism(buffer_bytes(rsa), &mechanism), QH_EMALFORMED);
     rsa.base[rsa.size - 6] ^= 1;

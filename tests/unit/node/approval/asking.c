@@ -12,6 +12,7 @@
 #include "crypto/pki/pki.h"
 #include "node/approval/judge.h"
 #include "node/approval/record.h"
+#include "tests/lib/public_half.h"
 
 struct asking asking;
 
@@ -67,7 +68,7 @@ static struct secret *put_officer(uint8_t fill, const char *name)
     OPENSSL_free(der);
     PKCS8_PRIV_KEY_INFO_free(info);
     EVP_PKEY_free(pair);
-    ck_assert_int_eq(signer_public(secret, &public_key), QH_OK);
+    ck_assert_int_eq(public_half(secret, &public_key), QH_OK);
     qhrec__user__init(&user);
     qhrec__role_auth__init(&auth);
     auth.role = HSM_ROLE_SO;

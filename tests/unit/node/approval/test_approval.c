@@ -12,6 +12,7 @@
 #include "node/approval/gate.h"
 #include "node/approval/record.h"
 #include "node/view/keycache.h"
+#include "tests/lib/public_half.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
 #define OFFICERS 3u
@@ -62,7 +63,7 @@ static void put_user(unsigned number, const struct secret *key)
 
     qhrec__user__init(&user);
     qhrec__role_auth__init(&auth);
-    ck_assert_int_eq(signer_public(key, &public_key), QH_OK);
+    ck_assert_int_eq(public_half(key, &public_key), QH_OK);
     user.id = hsm_id(id, sizeof id, (uint8_t)(number + 1));
     user.name = (char *)(uintptr_t)names[number];
     user.auth = &auth;

@@ -8,6 +8,7 @@
 #include "node/jobs/sweep.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
+#include "tests/lib/public_half.h"
 #include "tests/unit/fixture/admin_fixture.h"
 #include "tests/unit/fixture/change_fixture.h"
 #include "wire/login_text.h"
@@ -384,7 +385,7 @@ static void add_with_key(const char *name, const struct secret *key)
     Quadhsm__Request *message = user_set(HSM_ROLE_SO, name, "");
     struct buffer public;
 
-    ck_assert_int_eq(signer_public(key, &public), QH_OK);
+    ck_assert_int_eq(public_half(key, &public), QH_OK);
     message->user_set->public_key = wire_bytes(buffer_bytes(public));
     buffer_free(&public);
     ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
