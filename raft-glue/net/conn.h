@@ -29,6 +29,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "crypto/pki/tls_error.h"
 #include "raft-glue/net/bio.h"
 #include "raft-glue/net/frame.h"
 #include "raft-glue/net/proof.h"

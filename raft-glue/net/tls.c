@@ -1,4 +1,4 @@
-/* Sets up OpenSSL for connections between nodes, and turns its errors into text. */
+/* Sets up OpenSSL for connections between nodes. */
 #include "raft-glue/net/tls.h"
 
 #include <openssl/err.h>
@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
+#include "crypto/pki/tls_error.h"
 #include "raft-glue/disk/identity.h"
 
 /* ALPN names: the channel, then a format version. */
@@ -29,26 +30,6 @@ static const char *const tls_abilities[] = {"quadhsm-reports/1", "quadhsm-parts/
 /* A session's data has the format version, and above it a flag for each ability. */
 #define TLS_READS_REPORTS 0x100u
 #define TLS_READS_PARTS (TLS_READS_REPORTS << 1)
-
-void tls_error_text(const SSL *ssl, char *ret_text, size_t room)
-{
-    long verified = ssl != NULL ? SSL_get_verify_result(ssl) : X509_V_OK;
-    /* After a handshake the last error is the informative one. After reading a file the first one
-     * is the cause. */
-    unsigned long error = ssl != NULL ? ERR_peek_last_error() : ERR_peek_error();
-    const char *reason =
-        ERR_SYSTEM_ERROR(error) ? strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
-
-    ERR_clear_error();
-    if (reason == NULL) {
-        reason = error == 0 ? "no reason given" : "unknown error";
-    }
-    if (verified != X509_V_OK) {
-        (void)snprintf(ret_text, room, "%s: %s", reason, X509_verify_cert_error_string(verified));
-    } else {
-        (void)snprintf(ret_text, room, "%s", reason);
-    }
-}
 
 static enum qh_err log_file_error(const char *what, const char *file)
 {

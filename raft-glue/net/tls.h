@@ -12,7 +12,6 @@
 #include "base/err.h"
 #include "raft-glue/net/transport_types.h"
 
-#define TLS_TEXT_ROOM 256u
 #define TLS_FORMAT_MAX 99u /* maximum of transport_tls.format: two digits in a protocol's name */
 
 /* Load authority, certificate and key into a new @context. tls_context_new() calls this. If another
@@ -53,9 +52,5 @@ const char *tls_session_group(SSL *ssl);
 /* Get the common name in the peer's certificate.
  * Errors: QH_EPEER (no certificate, no name or several, or not a node's name). */
 QH_RESULT tls_peer_name(const SSL *ssl, char ret_name[NODE_NAME_LENGTH_MAX + 1]);
-
-/* Get the reason why the last call on @ssl failed, from OpenSSL's error queue, which is then empty.
- * @ssl may be NULL. This never fails; a long text is cut off. */
-void tls_error_text(const SSL *ssl, char *ret_text, size_t room);
 
 #endif

@@ -446,15 +446,7 @@ const struct config_key plan_root = {.keys = plan_keys, .check = check_plan};
 
 QH_RESULT plan_parse(const char *path, struct bytes text, struct plan **ret_plan, char **ret_error)
 {
-    struct plan *plan = calloc(1, sizeof(*plan));
-    enum qh_err err = config_parse(&plan_root, path, text, plan, ret_error);
-
-    if (err != QH_OK) {
-        plan_free(plan);
-        return err;
-    }
-    *ret_plan = plan;
-    return QH_OK;
+    return value_parse(&plan_root, sizeof **ret_plan, path, text, ret_plan, ret_error);
 }
 
 QH_RESULT plan_load(const char *path, struct plan **ret_plan, char **ret_error)

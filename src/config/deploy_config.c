@@ -2,7 +2,6 @@
  * own configurations. */
 #include "config/deploy_config.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/duration.h"
@@ -714,15 +713,7 @@ const struct config_key deploy_config_root = {.keys = cluster_keys, .check = che
 QH_RESULT deploy_config_parse(const char *path, struct bytes text,
                               struct deploy_config **ret_config, char **ret_error)
 {
-    struct deploy_config *config = calloc(1, sizeof(*config));
-    enum qh_err err = config_parse(&deploy_config_root, path, text, config, ret_error);
-
-    if (err != QH_OK) {
-        deploy_config_free(config);
-        return err;
-    }
-    *ret_config = config;
-    return QH_OK;
+    return value_parse(&deploy_config_root, sizeof **ret_config, path, text, ret_config, ret_error);
 }
 
 QH_RESULT deploy_config_load(const char *path, struct deploy_config **ret_config, char **ret_error)

@@ -1,7 +1,6 @@
 /* Reads the gateway's configuration. See gateway_config.h. */
 #include "config/gateway_config.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/scoped.h"
@@ -187,15 +186,8 @@ const struct config_key gateway_config_root = {.keys = gateway_keys};
 QH_RESULT gateway_config_parse(const char *path, struct bytes text,
                                struct gateway_config **ret_config, char **ret_error)
 {
-    struct gateway_config *config = calloc(1, sizeof(*config));
-    enum qh_err err = config_parse(&gateway_config_root, path, text, config, ret_error);
-
-    if (err != QH_OK) {
-        gateway_config_free(config);
-        return err;
-    }
-    *ret_config = config;
-    return QH_OK;
+    return value_parse(&gateway_config_root, sizeof **ret_config, path, text, ret_config,
+                       ret_error);
 }
 
 QH_RESULT gateway_config_load(const char *path, struct gateway_config **ret_config,

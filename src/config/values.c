@@ -236,3 +236,17 @@ void value_free(const struct config_key *root, void *config)
     }
     free(config);
 }
+
+QH_RESULT value_parse(const struct config_key *root, size_t size, const char *path,
+                      struct bytes text, void *ret, char **ret_error)
+{
+    void *config = calloc(1, size);
+    enum qh_err err = config_parse(root, path, text, config, ret_error);
+
+    if (err == QH_OK) {
+        memcpy(ret, &config, sizeof config);
+    } else {
+        value_free(root, config);
+    }
+    return err;
+}

@@ -40,5 +40,8 @@ void value_home_path(const struct config_value *value);
 char *value_resolve(const struct config_value *value, const char *path);
 /* Release the struct @config, which may be NULL, with the strings of all keys of these types. */
 void value_free(const struct config_key *root, void *config);
+/* config_parse() into a new struct of @size bytes, for the pointer at @ret. Owns: value_free(). */
+QH_RESULT value_parse(const struct config_key *root, size_t size, const char *path,
+                      struct bytes text, void *ret, char **ret_error);
 
 #endif

@@ -50,7 +50,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/mech/wrap.c \
 	src/crypto/pki/authority.c \
 	src/crypto/pki/caller_chain.c src/crypto/pki/caller_chain.h \
-	src/crypto/pki/dates.h \
+	src/crypto/pki/dates.h src/crypto/pki/tls_error.h \
 	src/crypto/pki/lineage.c src/crypto/pki/lineage.h \
 	src/crypto/pki/lone.c \
 	src/crypto/pki/parse.h \

@@ -1,8 +1,5 @@
 /* Runs each function of the provider as a guest (client/core/guest.h), so that a failed assertion
  * fails the call and not the program. It also writes the log. */
-#include <stdio.h>
-#include <string.h>
-
 #include "base/clock.h"
 #include "base/forward.h"
 #include "base/os/system.h"

@@ -5,7 +5,6 @@
 #include "ksp/functions.h"
 #include "ksp/keystore.h"
 #include "ksp/provider.h"
-#include "ksp/status.h"
 #include "ksp/utf16.h"
 
 /* Cipher, hash, asymmetric encryption, secret agreement, signature, random numbers, derivation. */

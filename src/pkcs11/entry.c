@@ -104,6 +104,13 @@ static CK_RV end_failed(const char *function)
         return rv;                                                                     \
     }
 
+static CK_RV unsupported(CK_SESSION_HANDLE handle, ...)
+{
+    (void)handle;
+    return CKR_FUNCTION_NOT_SUPPORTED;
+}
+
+#define DEFINE_UNSUPPORTED(name, count, ...) DEFINE(name, unsupported, count, __VA_ARGS__)
 #define DEFINE_OUTSIDE(name, count, ...) DEFINE(name, impl_##name, count, __VA_ARGS__)
 
 /* The functions that enter are not inlined, so that their variables stay away from setjmp(). */
@@ -137,6 +144,7 @@ static CK_RV end_failed(const char *function)
     }                                                                                    \
     DEFINE(name, enter_##name, count, __VA_ARGS__)
 
+FUNCTIONS_UNSUPPORTED(DEFINE_UNSUPPORTED)
 FUNCTIONS_OUTSIDE(DEFINE_OUTSIDE)
 FUNCTIONS_IN_MODULE(DEFINE_IN_MODULE)
 FUNCTIONS_IN_SESSION(DEFINE_IN_SESSION)

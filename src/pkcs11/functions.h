@@ -12,11 +12,14 @@ struct session; /* module.h */
 /* A row has the name, the number of parameters, and their types. */
 /* clang-format off */
 
-/* The implementations of these functions enter the module themselves, if they need it. */
-#define FUNCTIONS_OUTSIDE(X) \
+/* No call ever continues in the background, so the standard lets these be unsupported. */
+#define FUNCTIONS_UNSUPPORTED(X) \
     X(C_AsyncComplete, 3, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ASYNC_DATA *) \
     X(C_AsyncGetID, 3, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ULONG_PTR) \
-    X(C_AsyncJoin, 5, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ULONG, CK_BYTE_PTR, CK_ULONG) \
+    X(C_AsyncJoin, 5, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ULONG, CK_BYTE_PTR, CK_ULONG)
+
+/* The implementations of these functions enter the module themselves, if they need it. */
+#define FUNCTIONS_OUTSIDE(X) \
     X(C_Finalize, 1, CK_VOID_PTR) \
     X(C_Initialize, 1, CK_VOID_PTR) \
     X(C_WaitForSlotEvent, 3, CK_FLAGS, CK_SLOT_ID_PTR, CK_VOID_PTR)

@@ -1,5 +1,4 @@
-/* C_Initialize, C_Finalize, C_GetInfo, C_GetFunctionStatus, C_CancelFunction, C_AsyncComplete,
- * C_AsyncGetID, C_AsyncJoin. */
+/* C_Initialize, C_Finalize, C_GetInfo, C_GetFunctionStatus, C_CancelFunction. */
 #include <string.h>
 
 #include "client/core/reason.h"
@@ -71,35 +70,4 @@ CK_RV impl_C_GetFunctionStatus(CK_SESSION_HANDLE handle)
 CK_RV impl_C_CancelFunction(CK_SESSION_HANDLE handle)
 {
     return impl_C_GetFunctionStatus(handle);
-}
-
-/* No call ever continues in the background, so C_OpenSession refuses such sessions. The standard
- * says that these functions then return this code. */
-
-CK_RV impl_C_AsyncComplete(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function,
-                           CK_ASYNC_DATA *result)
-{
-    (void)handle;
-    (void)function;
-    (void)result;
-    return CKR_FUNCTION_NOT_SUPPORTED;
-}
-
-CK_RV impl_C_AsyncGetID(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function, CK_ULONG_PTR id)
-{
-    (void)handle;
-    (void)function;
-    (void)id;
-    return CKR_FUNCTION_NOT_SUPPORTED;
-}
-
-CK_RV impl_C_AsyncJoin(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR function, CK_ULONG id,
-                       CK_BYTE_PTR data, CK_ULONG size)
-{
-    (void)handle;
-    (void)function;
-    (void)id;
-    (void)data;
-    (void)size;
-    return CKR_FUNCTION_NOT_SUPPORTED;
 }

@@ -119,7 +119,7 @@ static bool is_key(const struct keyref_object *object)
            (is_of_pair(object) && !is_certificate(object));
 }
 
-static bool same_id(const struct keyref_object *object, const struct keyref_object *other)
+bool keyref_same_id(const struct keyref_object *object, const struct keyref_object *other)
 {
     return memcmp(object->id, other->id, OBJECT_ID_SIZE) == 0;
 }
@@ -143,7 +143,7 @@ static bool has_other_id(const struct keyref_object *object)
 
 bool keyref_are_twins(const struct keyref_object *object, const struct keyref_object *other)
 {
-    return same_id(object, other) && has_other_id(object) && has_other_id(other) &&
+    return keyref_same_id(object, other) && has_other_id(object) && has_other_id(other) &&
            memcmp(object->other_id, other->other_id, OBJECT_ID_SIZE) != 0;
 }
 
@@ -152,7 +152,7 @@ bool keyref_is_copy(const struct keyref_object *object, const struct keyref_obje
     if (keyref_is_head(object) && keyref_is_head(other)) {
         return same_name(object, other);
     }
-    return same_id(object, other) && !keyref_are_twins(object, other) &&
+    return keyref_same_id(object, other) && !keyref_are_twins(object, other) &&
            (!is_version(object) || !is_version(other) ||
             bytes_compare(object->key_id, other->key_id) == 0);
 }
@@ -631,7 +631,7 @@ static struct bytes id_among(const struct keyref_set *set, const struct keyref_o
     for (size_t i = 0; i < set->count; i++) {
         const struct keyref_object *other = &set->list[i];
 
-        if (whole && same_id(shown, other) && !same_name(shown, other)) {
+        if (whole && keyref_same_id(shown, other) && !same_name(shown, other)) {
             return series;
         }
         if (!whole && !is_one_key(shown, other) &&

@@ -60,6 +60,7 @@ void keyref_guess(struct keyref_object *object);
 bool keyref_is_head(const struct keyref_object *object);
 /* Do two objects have one id, although they are known to be different keys? */
 bool keyref_are_twins(const struct keyref_object *object, const struct keyref_object *other);
+bool keyref_same_id(const struct keyref_object *object, const struct keyref_object *other);
 /* Are these two records of the same object? Older nodes gave one id to several keys. */
 bool keyref_is_copy(const struct keyref_object *object, const struct keyref_object *other);
 

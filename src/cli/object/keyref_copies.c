@@ -4,15 +4,10 @@
 #include "cli/core/cli.h"
 #include "cli/object/keyref.h"
 
-static bool same_id(const struct keyref_object *object, const struct keyref_object *other)
-{
-    return memcmp(object->id, other->id, OBJECT_ID_SIZE) == 0;
-}
-
 /* An application may have changed CKA_ID between two records. */
 static bool is_same_key(const struct keyref_object *object, const struct keyref_object *other)
 {
-    return same_id(object, other) && !keyref_are_twins(object, other) &&
+    return keyref_same_id(object, other) && !keyref_are_twins(object, other) &&
            (keyref_is_copy(object, other) ||
             (object->created_unix_s > 0 && object->created_unix_s == other->created_unix_s &&
              memcmp(object->series, other->series, KEY_NAME_SERIES_SIZE) == 0));
@@ -87,7 +82,7 @@ void keyref_drop_copies(struct keyref_set *set, bool by_id)
     for (size_t i = 1; i < set->count; i++) {
         struct keyref_object *object = &set->list[i];
 
-        for (size_t k = i; k-- > 0 && same_id(object, &set->list[k]);) {
+        for (size_t k = i; k-- > 0 && keyref_same_id(object, &set->list[k]);) {
             if (set->list[k].mark != KEYREF_UNRELATED &&
                 (by_id || keyref_is_copy(object, &set->list[k]))) {
                 object->mark = KEYREF_UNRELATED;

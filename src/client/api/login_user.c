@@ -1,7 +1,6 @@
 /* Logins of named users. */
 #include "client/api/login_user.h"
 
-#include <openssl/ssl.h>
 #include <string.h>
 
 #include "base/os/fork.h"
@@ -9,16 +8,16 @@
 #include "client/core/message.h"
 #include "crypto/core/signer.h"
 
-/* Hash the certificate with which the handle was opened. Nodes still accept it while its successor
- * is in use. */
-static bool digest_certificate(const struct quadhsm *handle, uint8_t ret_digest[32])
+bool login_user_digest(const SSL_CTX *context, bool of_key, uint8_t ret_digest[32])
 {
-    const X509 *certificate = SSL_CTX_get0_certificate(handle->context);
+    const X509 *certificate = SSL_CTX_get0_certificate(context);
     unsigned size = 0;
     bool done;
 
     fork_gate_enter();
-    done = certificate != NULL && X509_digest(certificate, EVP_sha256(), ret_digest, &size) == 1 &&
+    done = certificate != NULL &&
+           (of_key ? X509_pubkey_digest : X509_digest)(certificate, EVP_sha256(), ret_digest,
+                                                       &size) == 1 &&
            size == 32;
     fork_gate_leave();
     return done;
@@ -55,7 +54,8 @@ QH_RESULT login_user_text(const struct quadhsm *handle, const Quadhsm__Response 
     if (err != QH_OK) {
         return err;
     }
-    if (handle != NULL && !digest_certificate(handle, fingerprint)) {
+    /* Nodes still accept the handle's first certificate while its successor is in use. */
+    if (handle != NULL && !login_user_digest(handle->context, false, fingerprint)) {
         return QH_ENOMEM;
     }
     what.challenge = (struct bytes){user->challenge, user->challenge_size};

@@ -7,6 +7,8 @@
 #ifndef QH_CLIENT_API_LOGIN_USER_H
 #define QH_CLIENT_API_LOGIN_USER_H
 
+#include <openssl/ssl.h>
+
 #include "base/err.h"
 #include "wire/login_text.h"
 #include "proto/quadhsm.pb-c.h"
@@ -32,6 +34,9 @@ struct login_user {
 QH_RESULT login_user_text(const struct quadhsm *handle, const Quadhsm__Response *challenge,
                           const uint8_t *partition, struct login_user *user,
                           char ret_text[LOGIN_TEXT_ROOM]);
+
+/* The SHA-256 of the client's certificate, or of its key, which stays the same at a renewal. */
+bool login_user_digest(const SSL_CTX *context, bool of_key, uint8_t ret_digest[32]);
 
 /* Make the request that logs @user in. It borrows from @user and @login. */
 void login_user_request(const struct login_user *user, Quadhsm__UserLogin *login,

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/os/fork.h"
 #include "client/api/functions.h"
 #include "client/api/login_user.h"
 #include "client/call/call.h"
@@ -460,20 +459,6 @@ int impl_quadhsm_login(struct quadhsm_token *token, enum quadhsm_role role, cons
     return error_public(err);
 }
 
-/* Hash the certificate's key, which stays the same when the certificate is renewed. */
-static bool digest_certificate(struct quadhsm *handle, uint8_t ret_digest[32])
-{
-    const X509 *certificate = SSL_CTX_get0_certificate(handle_context(handle));
-    unsigned size = 0;
-    bool done;
-
-    fork_gate_enter();
-    done = certificate != NULL &&
-           X509_pubkey_digest(certificate, EVP_sha256(), ret_digest, &size) == 1 && size == 32;
-    fork_gate_leave();
-    return done;
-}
-
 void token_take_login(struct quadhsm_token *token, struct token_login *ret_login)
 {
     process_enter();
@@ -483,7 +468,7 @@ void token_take_login(struct quadhsm_token *token, struct token_login *ret_login
     ret_login->revision = token->login.revision;
     memcpy(ret_login->user, token->user, sizeof ret_login->user);
     handle_unlock(token->handle);
-    if (!digest_certificate(token->handle, ret_login->certificate)) {
+    if (!login_user_digest(handle_context(token->handle), true, ret_login->certificate)) {
         ret_login->role = QUADHSM_ROLE_NONE;
     }
     quadhsm_logout(token);
@@ -494,7 +479,7 @@ bool token_give_login(struct quadhsm_token *token, const struct token_login *log
     struct client_ticket ticket = login->ticket;
     uint8_t certificate[32];
     bool good = login->role != QUADHSM_ROLE_NONE && clock_monotonic_ms() < ticket.renew_ms &&
-                digest_certificate(token->handle, certificate) &&
+                login_user_digest(handle_context(token->handle), true, certificate) &&
                 sodium_memcmp(certificate, login->certificate, sizeof certificate) == 0;
 
     if (good) {

@@ -13,6 +13,7 @@
 #include "base/os/fork.h"
 #include "base/os/thread.h"
 #include "base/shield.h"
+#include "crypto/pki/tls_error.h"
 #include "wire/buffer.h"
 #include "wire/frame.h"
 
@@ -172,7 +173,7 @@ static bool must_wait(struct channel *channel, int result)
         ERR_clear_error();
         channel_fail(channel, QH_ECONN, "the connection was closed");
     } else {
-        client_tls_error_text(channel->ssl, text);
+        tls_error_text(channel->ssl, text, sizeof text);
         channel_fail(channel, QH_ETLS, text);
     }
     return false;

@@ -5,7 +5,6 @@
 #include <openssl/err.h>
 #include <openssl/provider.h>
 #include <openssl/x509v3.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,25 +23,6 @@ _Static_assert(TLS_FILES_TEXT_ROOM <= CLIENT_TLS_TEXT_ROOM, "a text about a file
 
 static struct thread_once method_once;
 static BIO_METHOD *socket_method;
-
-void client_tls_error_text(const SSL *ssl, char ret_text[CLIENT_TLS_TEXT_ROOM])
-{
-    long verified = SSL_get_verify_result(ssl);
-    unsigned long error = ERR_peek_last_error(); /* the summary */
-    const char *reason =
-        ERR_SYSTEM_ERROR(error) ? strerror(ERR_GET_REASON(error)) : ERR_reason_error_string(error);
-
-    ERR_clear_error();
-    if (reason == NULL) {
-        reason = error == 0 ? "the connection was closed" : "unknown error";
-    }
-    if (verified != X509_V_OK) {
-        (void)snprintf(ret_text, CLIENT_TLS_TEXT_ROOM, "%s: %s", reason,
-                       X509_verify_cert_error_string(verified));
-    } else {
-        (void)snprintf(ret_text, CLIENT_TLS_TEXT_ROOM, "%s", reason);
-    }
-}
 
 /* ---- a socket that does not raise SIGPIPE: OpenSSL's own uses write() ---- */
 

@@ -72,9 +72,6 @@ QH_RESULT client_tls_check(const SSL *ssl, char ret_node[NODE_NAME_LENGTH_MAX + 
 /* A valid name has 1 to NODE_NAME_LENGTH_MAX letters, digits, '-' and '.'. */
 bool client_tls_node_name_valid(const char *name);
 
-/* The reason of the last failure from OpenSSL's error queue, which is then empty. */
-void client_tls_error_text(const SSL *ssl, char ret_text[CLIENT_TLS_TEXT_ROOM]);
-
 /* Loads the client's three PEM files into a context, and says why a file does not fit.
  * Each file is read once, so it may be a pipe.
  *

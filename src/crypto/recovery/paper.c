@@ -62,8 +62,8 @@ static void check_line(const uint8_t place[PAPER_PLACE_SIZE], const uint8_t data
     sodium_memzero(hash, sizeof hash);
 }
 
-void paper_write(const uint8_t place[PAPER_PLACE_SIZE], uint8_t line[PAPER_LINE_SIZE],
-                 char ret_text[PAPER_LINE_LENGTH])
+static void write_line(const uint8_t place[PAPER_PLACE_SIZE], uint8_t line[PAPER_LINE_SIZE],
+                       char ret_text[PAPER_LINE_LENGTH])
 {
     char *next = ret_text;
 
@@ -75,6 +75,26 @@ void paper_write(const uint8_t place[PAPER_PLACE_SIZE], uint8_t line[PAPER_LINE_
     next += write_groups(line, LINE_SYMBOLS, next);
     *next++ = '\n';
     QH_ASSERT(next == ret_text + PAPER_LINE_LENGTH);
+}
+
+QH_RESULT paper_write(const struct secret *secret, paper_place fill, struct secret **ret_text)
+{
+    SECRET_SCOPED struct secret *line = NULL;
+    size_t count = secret_size(secret) / PAPER_DATA_SIZE;
+    enum qh_err err = secret_new(PAPER_LINE_SIZE, &line);
+
+    err = err == QH_OK ? secret_new(count * PAPER_LINE_LENGTH, ret_text) : err;
+    for (size_t i = 0; err == QH_OK && i < count; i++) {
+        uint8_t place[PAPER_PLACE_SIZE] = {(uint8_t)(i + 1)};
+
+        if (fill != NULL) {
+            fill(place[0], secret_view(secret), place);
+        }
+        memcpy(secret_bytes(line), secret_view(secret) + i * PAPER_DATA_SIZE, PAPER_DATA_SIZE);
+        write_line(place, secret_bytes(line),
+                   (char *)secret_bytes(*ret_text) + i * PAPER_LINE_LENGTH);
+    }
+    return err;
 }
 
 /* ---- reading ---- */

@@ -11,11 +11,8 @@
 #ifndef QH_CRYPTO_RECOVERY_PAPER_H
 #define QH_CRYPTO_RECOVERY_PAPER_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
 #include "base/bytes.h"
+#include "base/secret.h"
 
 #define PAPER_DATA_SIZE 8u                    /* bytes in a line */
 #define PAPER_LINE_SIZE (PAPER_DATA_SIZE + 2) /* with their check */
@@ -25,10 +22,10 @@
  * number, so that swapped lines are detected. */
 #define PAPER_PLACE_SIZE 16u
 
-/* Write a line of PAPER_LINE_LENGTH characters, without a zero byte. @line has the data, and this
- * function adds the check behind it. @place[0] is 1 to 9. */
-void paper_write(const uint8_t place[PAPER_PLACE_SIZE], uint8_t line[PAPER_LINE_SIZE],
-                 char ret_text[PAPER_LINE_LENGTH]);
+/* Write @secret, which fills 1 to 9 lines, without a zero byte. Unless @fill is NULL, it makes each
+ * line's place. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
+typedef void (*paper_place)(unsigned line, const uint8_t *secret, uint8_t *ret_place);
+QH_RESULT paper_write(const struct secret *secret, paper_place fill, struct secret **ret_text);
 
 /* Take the next line that is not ignored from the start of @text. Returns false at the end. */
 bool paper_next(struct bytes *text, struct bytes *ret_line);

@@ -102,27 +102,8 @@ enum recovery_binding recovery_binding(const struct secret *secret,
 
 QH_RESULT recovery_write(const struct secret *secret, struct secret **ret_text)
 {
-    SECRET_SCOPED struct secret *line = NULL;
-    struct secret *text;
-    enum qh_err err = secret_new(PAPER_LINE_SIZE, &line);
-
     QH_ASSERT(secret_size(secret) == RECOVERY_SECRET_SIZE);
-    if (err == QH_OK) {
-        err = secret_new(RECOVERY_LINES * PAPER_LINE_LENGTH, &text);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    for (unsigned i = 0; i < RECOVERY_LINES; i++) {
-        const uint8_t place[PAPER_PLACE_SIZE] = {(uint8_t)(i + 1)};
-
-        memcpy(secret_bytes(line), secret_view(secret) + (size_t)i * PAPER_DATA_SIZE,
-               PAPER_DATA_SIZE);
-        paper_write(place, secret_bytes(line),
-                    (char *)secret_bytes(text) + (size_t)i * PAPER_LINE_LENGTH);
-    }
-    *ret_text = text;
-    return QH_OK;
+    return paper_write(secret, NULL, ret_text);
 }
 
 QH_RESULT recovery_read(struct bytes text, struct secret **ret_secret, unsigned *ret_line)

@@ -165,27 +165,8 @@ void shamir_place(unsigned line, const uint8_t *head, uint8_t ret_place[PAPER_PL
 
 QH_RESULT shamir_write(const struct secret *share, struct secret **ret_text)
 {
-    SECRET_SCOPED struct secret *line = NULL;
-    uint8_t place[PAPER_PLACE_SIZE];
-    struct secret *text;
-    enum qh_err err = secret_new(PAPER_LINE_SIZE, &line);
-
     QH_ASSERT(secret_size(share) == SHAMIR_SHARE_SIZE);
-    if (err == QH_OK) {
-        err = secret_new(SHAMIR_LINES * PAPER_LINE_LENGTH, &text);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    for (unsigned i = 0; i < SHAMIR_LINES; i++) {
-        shamir_place(i + 1, secret_view(share), place);
-        memcpy(secret_bytes(line), secret_view(share) + (size_t)i * PAPER_DATA_SIZE,
-               PAPER_DATA_SIZE);
-        paper_write(place, secret_bytes(line),
-                    (char *)secret_bytes(text) + (size_t)i * PAPER_LINE_LENGTH);
-    }
-    *ret_text = text;
-    return QH_OK;
+    return paper_write(share, shamir_place, ret_text);
 }
 
 static QH_RESULT read_lines(struct bytes *text, struct secret *share, struct secret *line,

@@ -21,11 +21,6 @@
 #define ID_SHOWN 4u /* bytes of the id; enough to tell APPROVALS_MAX approvals apart */
 #define EVENT_VALUE_LENGTH_MAX 128u /* characters of a label in the event of a signature */
 
-static const struct directory *directory_of(const struct request *request)
-{
-    return view_directory(request->node->view);
-}
-
 /* ---- officers ---- */
 
 static bool is_officer(const struct directory_user *user)
@@ -147,7 +142,7 @@ struct search {
 static bool visit(void *data, const struct store_record *stored)
 {
     struct search *search = data;
-    const struct directory *directory = directory_of(search->request);
+    const struct directory *directory = view_directory(search->request->node->view);
     SCOPED(approval_record_close) struct approval_record record = {.message = NULL};
     struct approval_officers officers;
     enum qh_err err = approval_record_load(search->request, search->store,
@@ -229,7 +224,7 @@ static void write_text(const struct request *request, const Quadhsm__Approval *a
                        const struct sentence *sentence, struct approval_text *text)
 {
     approval_text_add(text, "cluster: ");
-    approval_text_name(text, directory_of(request)->cluster_name);
+    approval_text_name(text, view_directory(request->node->view)->cluster_name);
     approval_text_add(text, " ");
     approval_text_hex(text, (struct bytes){keyring_cluster(view_keyring(request->node->view)), 16});
     approval_text_add(text, "\napproval: ");
@@ -316,7 +311,8 @@ QH_RESULT approval_record_propose(struct request *request, const struct store *s
 {
     struct approval_text *text = &sentence->whole;
     struct record_key key = record_key_approval(approval->id.data);
-    enum qh_err err = formats_require(directory_of(request), FEATURE_APPROVALS, ret_detail);
+    enum qh_err err =
+        formats_require(view_directory(request->node->view), FEATURE_APPROVALS, ret_detail);
 
     if (err != QH_OK) {
         return err;
@@ -396,7 +392,7 @@ QH_RESULT approval_record_refuse_text(struct request *request, const char *detai
 QH_RESULT approval_record_refuse(struct request *request, const Quadhsm__Approval *approval,
                                  unsigned signatures)
 {
-    unsigned needed = directory_of(request)->approvals_needed;
+    unsigned needed = view_directory(request->node->view)->approvals_needed;
     unsigned missing = needed > signatures ? needed - signatures : 0;
     char id[2 * ID_SHOWN + 1];
     char detail[320];

@@ -135,14 +135,3 @@ void job_stop_all(struct control *control)
         }
     }
 }
-
-void job_free_all(struct control *control)
-{
-    while (control->jobs != NULL) {
-        struct job *job = control->jobs;
-
-        control->jobs = job->next;
-        free(job->state);
-        free(job);
-    }
-}

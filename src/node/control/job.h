@@ -76,7 +76,5 @@ void job_ask(struct job *job, const Quadhsm__Request *message);
 /* Run the jobs that are due. */
 void job_tick_all(struct control *control, uint64_t now_ms);
 void job_stop_all(struct control *control);
-/* Release the jobs and their states. No job may be busy. */
-void job_free_all(struct control *control);
 
 #endif

@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/fd.h"
-#include "raft-glue/net/tls.h"
+#include "crypto/pki/tls_error.h"
 
 #define REQUEST_SIZE 4096u /* bytes on their way to the server */
 #define ANSWER_SIZE 16384u /* bytes on their way to the client; one TLS record */

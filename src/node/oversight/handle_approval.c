@@ -20,11 +20,6 @@
 #define KINDS_ALL ((1u << (QUADHSM__APPROVAL_KIND__APPROVAL_NODES + 1)) - 2u)
 #define OFFICERS (1u << QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS)
 
-static const struct directory *directory_of(const struct request *request)
-{
-    return view_directory(request->node->view);
-}
-
 /* ---- answers; inside view_enter() ---- */
 
 /* An older command shows only policy->kinds, so that field includes the implied kinds. */
@@ -38,7 +33,7 @@ static void tell_policy(unsigned needed, unsigned chosen, Quadhsm__ApprovalPolic
 /* Begin an answer. Returns NULL if memory runs out. */
 static Quadhsm__ApprovalInfoList *begin_list(struct request *request)
 {
-    const struct directory *directory = directory_of(request);
+    const struct directory *directory = view_directory(request->node->view);
     Quadhsm__ApprovalInfoList *list =
         request_result(request->response, QUADHSM__RESPONSE__RESULT_APPROVALS);
 
@@ -118,7 +113,8 @@ static bool visit(void *data, const struct store_record *record)
     }
     err = approval_record_load(listing->request, listing->store, id, &approval);
     if (err == QH_OK) {
-        err = add_info(listing->list, directory_of(listing->request), approval.message);
+        err =
+            add_info(listing->list, view_directory(listing->request->node->view), approval.message);
     }
     listing->err = err == QH_ENOMEM ? err : QH_OK;
     return listing->err == QH_OK;
@@ -177,7 +173,7 @@ static enum qh_err change_policy(struct request *request, Qhrec__Settings *setti
 {
     const Quadhsm__ApprovalPolicy *policy = request->message->approval_policy;
     Quadhsm__ApprovalInfoList *answer;
-    enum qh_err err = check_policy(directory_of(request), policy, ret_detail);
+    enum qh_err err = check_policy(view_directory(request->node->view), policy, ret_detail);
 
     if (err != QH_OK) {
         return err;
@@ -262,8 +258,9 @@ static void begin_time(const struct request *request, Quadhsm__Approval *approva
 {
     struct approval_officers officers;
 
-    approval_record_signed(directory_of(request), approval, &officers);
-    if (approval->within_s > 0 && approval_record_complete(directory_of(request), &officers)) {
+    approval_record_signed(view_directory(request->node->view), approval, &officers);
+    if (approval->within_s > 0 &&
+        approval_record_complete(view_directory(request->node->view), &officers)) {
         approval->expires_unix_ms =
             node_unix_ms(request->node) + (uint64_t)approval->within_s * 1000u;
         approval->within_s = 0;
@@ -299,7 +296,7 @@ static QH_RESULT sign_record(struct request *request, struct approval_record *re
                              struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__ApprovalSign *sign = request->message->approval_sign;
-    const struct directory *directory = directory_of(request);
+    const struct directory *directory = view_directory(request->node->view);
     const struct directory_user *officer = NULL;
     Quadhsm__ApprovalInfoList *answer = begin_list(request);
     enum qh_err err = find_officer(sign, record->message, directory, &officer);
@@ -385,7 +382,7 @@ static void handle_approval_sign(struct request *request)
 static enum qh_err build_ask(struct request *request, const struct store *store,
                              struct change_list *list, const char **ret_detail)
 {
-    const struct directory *directory = directory_of(request);
+    const struct directory *directory = view_directory(request->node->view);
     Quadhsm__ApprovalInfoList *answer = begin_list(request);
     Quadhsm__Approval approval;
     MEMORY_SCOPED struct sentence *sentence = NULL;

@@ -4,9 +4,9 @@
 
 #include "base/clock.h"
 #include "base/explain.h"
+#include "crypto/pki/tls_error.h"
 #include "node/port/conn_private.h"
 #include "node/request/workers.h"
-#include "raft-glue/net/tls.h"
 #include "wire/frame.h"
 
 /* ---- Writing. */

@@ -10,6 +10,7 @@
 #include "node/control/control_private.h"
 #include "node/descriptors.h"
 #include "tests/unit/fixture/hsm_fixture.h"
+#include "tests/unit/fixture/job_fixture.h"
 
 static struct node_config config = {.request_timeout_ms = 600000};
 static struct control control;
@@ -237,7 +238,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    job_free_all(&control);
+    free_jobs(&control);
     view_free(node.view);
     keyring_free(control.keyring);
     store_free(store);

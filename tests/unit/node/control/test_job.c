@@ -9,6 +9,7 @@
 #include "tests/lib/certs.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/hsm_fixture.h"
+#include "tests/unit/fixture/job_fixture.h"
 
 #define EVERY_MS 1000u
 
@@ -179,7 +180,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-    job_free_all(&control);
+    free_jobs(&control);
     view_thread_end();
     test_remove_dir(dir);
 }

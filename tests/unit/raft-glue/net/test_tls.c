@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "crypto/pki/tls_error.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/test.h"
 
