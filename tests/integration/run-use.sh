@@ -210,9 +210,17 @@ if [ "$(id -u)" = 0 ] && chown 65534:65534 service/plain 2>/dev/null; then
     chmod 1777 service && mkfifo -m 666 service/pipe && install -m 666 /dev/null service/open && ln -s ../victim service/link &&
         echo kept >victim && chown -h 65534 service/{pipe,open,link}
     exec {stranger}<>service/pipe
-    check_refused "another user's pipe there gets no plaintext" 1 'Permission denied' \
-        q key decrypt aes --in <(q key encrypt aes <text) --out service/pipe
+    run mkdir service/theirs && run ln service/pipe service/theirs/pipe && run install -o 65534 /dev/null service/theirs/plain
+    run chown 65534 service/theirs && run ln -s service/pipe to-pipe && run ln -s "$PWD/service/link" to-link
+    for path in service/pipe to-pipe service/theirs/pipe; do
+        check_refused "another user's pipe there gets no plaintext as $path" 1 'another user could have put it there' \
+            q key decrypt aes --in <(q key encrypt aes <text) --out "$path"
+    done
     exec {stranger}<&-
+    run q key decrypt aes --in binary.cms --out service/theirs/plain
+    check "nor does a file in such a folder stay theirs" prints '^0$' stat -c %u service/theirs/plain
+    run q key encrypt aes --in text --out to-link
+    check "an own link does not lead through theirs" grep -qx kept victim
     run q key encrypt aes --in text --out service/open
     check "such a file does not pass on its mode" test "$(stat -c %a service/open)" != 666
     q key encrypt aes --in text --out service/link >/dev/null 2>&1

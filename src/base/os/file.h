@@ -26,8 +26,9 @@ void file_make_absolute(char **path);
 
 /* The folder that holds the file, or NULL if there is no memory. Owns: free(). */
 char *file_folder(const char *path);
-/* Could anybody have left the existing name @path, in order to get what is written there? That is
- * so if all may write its folder, unless it belongs to this user or to the folder's owner. */
+/* Could anybody have left the existing name @path, or a folder or link on the way to it, in order
+ * to get what is written there? That is so for each name in a folder that all may write, unless it
+ * belongs to root, this user or the folder's owner. */
 bool file_is_foreign(const char *path);
 
 /* Make that folder, private to this user, unless it exists. Its parent must exist. A failure shows

@@ -16,6 +16,8 @@
 #include "base/os/memory.h"
 #include "base/scoped.h"
 
+#define LINKS_MAX 40u /* in one path, as in the kernel */
+
 static enum qh_err fail(int errnum)
 {
     errno = errnum;
@@ -74,14 +76,28 @@ char *file_folder(const char *path)
     return slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
 }
 
+/* Judge each name on the way to @path, and those to which its links lead. */
+static bool leads_past_others(const char *path, unsigned *links)
+{
+    MEMORY_SCOPED char *above = file_folder(path);
+    MEMORY_SCOPED char *target = above != NULL ? calloc(1, strlen(above) + 1 + PATH_MAX) : NULL;
+    struct stat folder, file;
+    char *link;
+
+    if (target == NULL || (strcmp(above, path) != 0 && leads_past_others(above, links)) ||
+        (stat(above, &folder) == 0 && (folder.st_mode & S_IWOTH) != 0 &&
+         (lstat(path, &file) != 0 ||
+          (file.st_uid != 0 && file.st_uid != geteuid() && file.st_uid != folder.st_uid)))) {
+        return true;
+    }
+    link = stpcpy(stpcpy(target, above), "/");
+    return readlink(path, link, PATH_MAX - 1) > 0 &&
+           (++*links > LINKS_MAX || leads_past_others(link[0] == '/' ? link : target, links));
+}
+
 bool file_is_foreign(const char *path)
 {
-    MEMORY_SCOPED char *name = file_folder(path);
-    struct stat folder, file;
-
-    return name == NULL || (stat(name, &folder) == 0 && (folder.st_mode & S_IWOTH) != 0 &&
-                            (lstat(path, &file) != 0 ||
-                             (file.st_uid != geteuid() && file.st_uid != folder.st_uid)));
+    return leads_past_others(path, &(unsigned){0});
 }
 
 /* If root makes @fd for the name @path, give it to the owner of the file that has this name, or

@@ -18,6 +18,7 @@ struct staged {
 
 /* On Windows a @mode without bits for the group and for others makes the file private. Any other
  * gives it the access control list of the file that it will replace, or else that of its folder.
+ * Errors: EEXIST if a sticky folder keeps another user's file at @path.
  * Owns: staged_close(), also after a failure. */
 int staged_begin(struct staged *file, const char *path, unsigned mode);
 /* On Linux this also drops the file from the cache, so that a read returns what the disk has. */

@@ -57,12 +57,26 @@ static const char *self_of(int fd, char ret_self[SELF_ROOM])
     return ret_self;
 }
 
+/* In a sticky folder, only root and the two owners may replace a file (rename(2)). */
+static bool is_stuck(const char *path)
+{
+    MEMORY_SCOPED char *above = geteuid() != 0 ? file_folder(path) : NULL;
+    struct stat folder, old;
+
+    return above != NULL && lstat(path, &old) == 0 && old.st_uid != geteuid() &&
+           stat(above, &folder) == 0 && (folder.st_mode & S_ISVTX) != 0 &&
+           folder.st_uid != geteuid();
+}
+
 int staged_begin(struct staged *file, const char *path, unsigned mode)
 {
     char self[SELF_ROOM];
 
-    *file =
-        (struct staged){.fd = open_folder(path, O_TMPFILE | O_RDWR), .path = path, .mode = mode};
+    *file = (struct staged){.fd = -1, .path = path, .mode = mode};
+    if (is_stuck(path)) {
+        return EEXIST;
+    }
+    file->fd = open_folder(path, O_TMPFILE | O_RDWR);
     /* A file without a name gets its name through /proc. */
     if (file->fd >= 0 && access(self_of(file->fd, self), F_OK) != 0) {
         (void)close(file->fd);

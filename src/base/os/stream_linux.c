@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/os/file.h"
 #include "base/number.h"
 #include "base/os/file.h"
 

@@ -2,7 +2,6 @@
 #include "cli/backup/commands.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -398,10 +397,8 @@ static int open_stream(struct making *making, const char *path)
 {
     struct output *output = &making->cli->output;
 
-    making->stream = stream_open(path, STDOUT_FILENO, O_WRONLY);
-    if (making->stream < 0) {
-        return output_fail(output, err_from_errno(errno), strerror(errno), "opening %s",
-                           place_name(path));
+    if (outfile_open_stream(output, path, &making->stream) != EXIT_DONE) {
+        return EXIT_FAILED;
     }
     if (isatty(making->stream) == 1) {
         return output_misuse(output,

@@ -2,9 +2,12 @@
 #include "cli/term/newfile.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/os/file.h"
+#include "base/os/stream.h"
 
 static int report(const struct staged *file, const struct output *output, int errnum)
 {
@@ -47,4 +50,16 @@ int outfile_new_commit(struct staged *file, const struct output *output)
 int outfile_new_replace(struct staged *file, const struct output *output)
 {
     return report(file, output, staged_commit(file, true));
+}
+
+int outfile_open_stream(const struct output *output, const char *path, int *fd)
+{
+    int errnum = (*fd = stream_open(path, STDOUT_FILENO, O_WRONLY)) < 0 ? errno : 0;
+    const char *why = errnum == EACCES && file_is_foreign(path)
+                          ? "another user could have put it there: use a folder of your own"
+                          : strerror(errnum);
+
+    return errnum == 0 ? EXIT_DONE
+                       : output_fail(output, err_from_errno(errnum), why, "writing %s",
+                                     strcmp(path, "-") == 0 ? "standard output" : path);
 }

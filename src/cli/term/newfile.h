@@ -19,4 +19,7 @@ int outfile_new_commit(struct staged *file, const struct output *output);
 /* The same, but an existing file is replaced atomically. */
 int outfile_new_replace(struct staged *file, const struct output *output);
 
+/* Open a pipe, a device or a descriptor instead, by stream_open(). Owns: close() *fd. */
+int outfile_open_stream(const struct output *output, const char *path, int *fd);
+
 #endif

@@ -242,9 +242,8 @@ static int open_stream(struct data_out *out, const char *path)
     if (out->path == NULL && output->json) {
         return hold(out);
     }
-    out->fd = stream_open(path, STDOUT_FILENO, O_WRONLY);
-    if (out->fd < 0) {
-        return fail_errno(output, "writing", path);
+    if (outfile_open_stream(output, path, &out->fd) != EXIT_DONE) {
+        return EXIT_FAILED;
     }
     out->terminal = isatty(out->fd) != 0;
     if (out->terminal && (out->flags & DATA_BINARY) != 0) {

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/os/staged.h"
 #include "tests/lib/test.h"
 
 #define PIPED_SIZE (1u << 20) /* more than a pipe holds */
@@ -270,6 +271,34 @@ START_TEST(replace_by_root_keeps_the_owner_of_the_file_or_its_folder)
 }
 END_TEST
 
+START_TEST(anothers_file_in_a_sticky_folder_is_refused_before_the_work)
+{
+    struct staged file;
+
+    ck_assert_int_eq(file_create("theirs", 0666, text("old")), QH_OK);
+    ck_assert_int_eq(chmod(".", 01777), 0);
+    if (geteuid() != 0 || seteuid(12345) != 0) {
+        (void)puts("skipped: root is needed");
+        return;
+    }
+    ck_assert_int_eq(staged_begin(&file, "theirs", 0600), EEXIST);
+    staged_close(&file);
+    ck_assert_int_eq(staged_begin(&file, "mine", 0600), 0);
+    staged_close(&file);
+    ck_assert_int_eq(seteuid(0), 0);
+}
+END_TEST
+
+START_TEST(a_loop_of_links_counts_as_foreign)
+{
+    ck_assert_int_eq(mkdir("own", 0700), 0);
+    ck_assert_int_eq(symlink("own", "near"), 0);
+    ck_assert(!file_is_foreign("near//../near/."));
+    ck_assert_int_eq(symlink("loop/loop/loop", "loop"), 0);
+    ck_assert(file_is_foreign("loop"));
+}
+END_TEST
+
 START_TEST(a_stamp_shows_each_change_once)
 {
     struct file_stamp stamp = {0};
@@ -322,6 +351,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_failed_replace_leaves_only_the_old_file);
     tcase_add_test(tcase, replace_by_root_keeps_the_owner_of_the_file_or_its_folder);
     tcase_add_test(tcase, rewrite_keeps_the_mode_the_owner_and_a_link);
+    tcase_add_test(tcase, anothers_file_in_a_sticky_folder_is_refused_before_the_work);
+    tcase_add_test(tcase, a_loop_of_links_counts_as_foreign);
     tcase_add_test(tcase, a_stamp_shows_each_change_once);
     tcase_add_test(tcase, the_folder_of_a_file_is_named_and_made);
     suite_add_tcase(suite, tcase);
