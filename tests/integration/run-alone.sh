@@ -52,6 +52,12 @@ for round in 1 2 3; do
 done
 
 run officer backup secret --out "$work/recovery"
+run key generate --type aes:256 --name known
+run key generate --type aes:256 --label other
+for name in known other; do
+    run key encrypt "$name" --in "$pins/po" --out "$work/$name.cms"
+done
+run key rotate known
 survivor=alpha
 for round in 1 2 3; do
     run change_all "$round"
@@ -77,6 +83,9 @@ for round in 1 2 3; do
             hastily "$quadhsm" partition init apps --yes --pin-file "$pins/po"
         check_refused "old data does not decide that there is nothing to do" 5 majority \
             hastily officer client grant leaver2 --partition apps --yes
+        check "an older version that the node has decrypts" key decrypt known --in "$work/known.cms" --out "$work/plain"
+        check_refused "a message for a version that it may lack is not called damaged" 5 majority \
+            hastily key decrypt known --in "$work/other.cms"
         check "a command that can also set the rules shows them" officer partition rules apps
         check "and so does that for the limits" officer cluster limits
     fi

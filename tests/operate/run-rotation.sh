@@ -57,6 +57,19 @@ open(sys.argv[1], "wb").write(data)
 END
 }
 
+# Prints a message with the recipient of another one before its own.
+with_recipient() { # FILE OTHER-FILE
+    python3 - "$work/$1" "$work/$2" <<'END'
+import sys
+def split(path):
+    data = open(path, "rb").read()
+    at = data.index(b"\x02\x01\x00\x31") + 5
+    return data[:at - 1], data[at:at + data[at - 1]], data[at + data[at - 1]:]
+(head, own, tail), (_, other, _) = split(sys.argv[1]), split(sys.argv[2])
+sys.stdout.buffer.write(head + b"\x80" + other + own + b"\0\0" + tail)
+END
+}
+
 newest() { # NAME
     key versions "$1" --json | sed -n 's/.*"version": \([0-9]*\).*/\1/p' | tail -n 1
 }
@@ -162,6 +175,16 @@ check "a version that takes another key's label gets a warning" prints "another 
     key import "$work/v2.key" --secret aes --name moved --version 7 --label pins
 run alter moved.cms stranger
 check "an older version is found behind another recipient" opens moved moved.cms
+run key generate --type aes:256 --name both
+for version in 1 2 3; do
+    run key encrypt both --in "$work/data" --out "$work/both$version.cms"
+    [ "$version" = 3 ] || run key rotate both
+done
+with_recipient both2.cms both1.cms >"$work/retired.cms" && with_recipient both2.cms both3.cms >"$work/disabled.cms"
+run key set both --min-decrypt-version 2
+check "or behind a retired one" opens both retired.cms
+run key disable both:v3
+check "or a disabled one" opens both disabled.cms
 check "the trail of that label has the earlier versions of its name" prints "moved:v2" officer audit list --key pins --partition apps
 run openssl genpkey -algorithm RSA -out "$work/pair.pem"
 run key generate --type aes:256 --name leaves --extractable
@@ -303,11 +326,14 @@ check "a shared label is reported, also in JSON" prints shared_names approved as
 run key generate --type aes:256 --name guarded --approval
 run approve_uses guarded 2
 run key encrypt guarded --in "$work/data" --out "$work/guarded.cms"
+run cp "$work/guarded.cms" "$work/whole.cms"
 run alter guarded.cms damage
 run approved key rotate guarded
 run approve_uses guarded:v2 1
 check_refused "a damaged message of a marked version is refused" 1 "damaged" key decrypt guarded --in "$work/guarded.cms"
 check "and spends no use of the newest" key encrypt guarded --in "$work/data" --out "$work/guarded.cms"
+check_refused "a refusal names the version that needs the approval" 1 "key guarded:v1: officers" \
+    key decrypt guarded --in "$work/whole.cms"
 
 run key generate --type ec:P-256 --name root --approval
 check_refused "one person does not rotate a marked key" 1 "approval [0-9a-f]* needs" key rotate root

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/limits.h"
 #include "cli/use/envelope.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
@@ -277,15 +278,27 @@ static int find_versions(struct message *message)
     return err == QUADHSM_ENOTFOUND ? QUADHSM_OK : err;
 }
 
+static unsigned rank_version(const struct envelope *recipient, const struct quadhsm_object *version,
+                             unsigned rank)
+{
+    bool opens = !quadhsm_object_flag(version, CKA_QUADHSM_DISABLED) &&
+                 attribute_number(version, CKA_QUADHSM_STATE, QUADHSM_ACTIVE) != QUADHSM_PRE_ACTIVE;
+
+    return !is_named(recipient, version) ? 0 : opens ? rank : 1;
+}
+
+/* The user's key comes first, then the newest version, because a name retires its oldest ones. */
 static unsigned rank_recipient(void *argument, const struct envelope *recipient)
 {
     struct message *message = argument;
-    bool known = false;
+    unsigned best = rank_version(recipient, message->key->object, KEY_VERSIONS_MAX + 2);
 
     for (size_t i = find_versions(message) == QUADHSM_OK ? message->versions.count : 0; i-- > 0;) {
-        known = known || is_named(recipient, message->versions.list[i]);
+        unsigned rank = rank_version(recipient, message->versions.list[i], (unsigned)i + 2);
+
+        best = rank > best ? rank : best;
     }
-    return is_named(recipient, message->key->object) ? 2 : known;
+    return best;
 }
 
 /* A guess spends no approved use, and a restriction counts as a wrong key. */
@@ -342,6 +355,14 @@ static int unwrap_with_versions(struct message *message)
     if (err == QUADHSM_ECIPHERTEXT) {
         err = try_others(message, false);
     }
+    /* A node that lags may lack the version that the message names. */
+    if (err == QUADHSM_ECIPHERTEXT && rank_recipient(message, &message->envelope) == 0) {
+        attrlist_objects_cleanup(&message->versions);
+        message->versions = (struct objects){0};
+        quadhsm_set_level(message->key->cli->handle, QUADHSM_LINEARIZABLE);
+        err = find_versions(message);
+        err = err == QUADHSM_OK ? try_others(message, true) : err;
+    }
     return err == QUADHSM_ECIPHERTEXT && !tried ? unwrap_with(message, given) : err;
 }
 
@@ -349,16 +370,24 @@ static int unwrap_content_key(struct message *message)
 {
     char id[2 * ENVELOPE_ID_SIZE_MAX + 1];
     char invalid[DETAIL_ROOM];
+    char version[KEY_NAME_LABEL_ROOM];
     int err = unwrap_with_versions(message);
+    struct usekey key = *message->key;
 
+    if (key.made != NULL) { /* The user must know which version needs an approval. */
+        struct bytes name = attribute_bytes(key.made, CKA_QUADHSM_NAME);
+
+        (void)snprintf(version, sizeof version, "%.*s:v%u", (int)name.size, (const char *)name.base,
+                       (unsigned)attribute_number(key.made, CKA_QUADHSM_VERSION, 0));
+        key.name = version;
+    }
     cli_hex(message->envelope.id, message->envelope.id_size, id, sizeof(id));
     (void)snprintf(invalid, sizeof(invalid),
                    "the message is damaged, or is for another key or a restricted version "
                    "(NAME:vN); it names the key with id %s",
                    id);
-    return err == QUADHSM_OK
-               ? EXIT_DONE
-               : usekey_fail(message->key, err, err == QUADHSM_ECIPHERTEXT ? invalid : NULL);
+    return err == QUADHSM_OK ? EXIT_DONE
+                             : usekey_fail(&key, err, err == QUADHSM_ECIPHERTEXT ? invalid : NULL);
 }
 
 static int check_tag(struct message *message)
