@@ -199,6 +199,10 @@ check "without naming that user's partition" not grep -q apps printed
 openssl x509 -inform DER -in stray.der | cat - chain.pem >twins.pem
 check_refused "also behind a cross-signed issuer whose root is missing" 1 "same authority" \
     in_team credential add rival --certificate twins.pem
+run openssl x509 -in middle.crt -x509toreq -key middle.key -copy_extensions copy -ext basicConstraints -out middle.csr
+run openssl x509 -req -in middle.csr -copy_extensions copy -CA foreign.crt -CAkey foreign.key -days -1 -out lapsed.pem
+cat lapsed.pem foreign.crt chain.pem >twins.pem
+check_refused "or behind one that has expired" 1 "same authority" in_team credential add rival --certificate twins.pem
 check_refused "so is an authority below that one" 1 "stands for one user" \
     in_team credential add rival --authority middle.der --common-name db.example
 check "a chain is read in any order" prints "Middle gets no credential" in_team credential add rival --certificate other.pem

@@ -39,7 +39,15 @@ static bool issues(const struct keyfile_certificate *upper, const struct keyfile
     return found;
 }
 
-/* Count for each certificate the steps to a root of the file. UINT8_MAX: it leads to none. */
+static bool has_expired(const struct keyfile_certificate *one)
+{
+    struct pki_life life;
+
+    return pki_cert_life(one->value, &life) == QH_OK && life.until_s <= clock_unix_ms() / 1000;
+}
+
+/* Count for each certificate the steps to a root of the file. UINT8_MAX: it leads to none, or only
+ * through one that has expired. */
 static void find_depths(const struct keyfile *file, unsigned depths[KEYFILE_CERTIFICATES_MAX])
 {
     const struct keyfile_certificate *all = file->certificates;
@@ -49,7 +57,9 @@ static void find_depths(const struct keyfile *file, unsigned depths[KEYFILE_CERT
     }
     for (unsigned depth = 0; depth < CREDENTIAL_CERTIFICATES_MAX; depth++) {
         for (unsigned up = 0; up < file->certificate_count; up++) {
-            for (unsigned i = 0; depths[up] == depth && i < file->certificate_count; i++) {
+            bool leads = depths[up] == depth && !has_expired(&all[up]);
+
+            for (unsigned i = 0; leads && i < file->certificate_count; i++) {
                 depths[i] =
                     depths[i] == UINT8_MAX && issues(&all[up], &all[i]) ? depth + 1 : depths[i];
             }
@@ -57,7 +67,15 @@ static void find_depths(const struct keyfile *file, unsigned depths[KEYFILE_CERT
     }
 }
 
-/* Of cross-signed issuers, take the one that is nearest to a root. */
+/* Of cross-signed issuers, take a valid one that is nearest to a root, whatever their order. */
+static bool is_better(const struct keyfile_certificate *all, const unsigned *depths, int i, int j)
+{
+    int order = has_expired(&all[i]) - has_expired(&all[j]);
+
+    order = order != 0 ? order : (int)depths[i] - (int)depths[j];
+    return (order != 0 ? order : bytes_compare(all[i].value, all[j].value)) < 0;
+}
+
 static QH_RESULT add_issuers(const struct keyfile *file, const struct keyfile_certificate *lower,
                              struct buffer *issuers)
 {
@@ -71,7 +89,8 @@ static QH_RESULT add_issuers(const struct keyfile *file, const struct keyfile_ce
         int best = -1;
 
         for (int i = 0; i < (int)file->certificate_count; i++) {
-            best = (best < 0 || depths[i] < depths[best]) && issues(&all[i], lower) ? i : best;
+            best =
+                (best < 0 || is_better(all, depths, i, best)) && issues(&all[i], lower) ? i : best;
         }
         if (best < 0 || all[best].value.size > KEYFILE_SIZE_MAX - issuers->size) {
             break;
@@ -87,7 +106,6 @@ static QH_RESULT add_issuers(const struct keyfile *file, const struct keyfile_ce
 static const char *why_not(const struct keyfile *file, unsigned index, bool authorities)
 {
     const struct keyfile_certificate *all = file->certificates, *one = &all[index];
-    struct pki_life life;
 
     for (unsigned i = 0; i < index; i++) {
         if (bytes_compare(all[i].value, one->value) == 0) {
@@ -97,8 +115,7 @@ static const char *why_not(const struct keyfile *file, unsigned index, bool auth
     if (authorities && !is_a(one, caller_chain_is_authority)) {
         return "it is no authority";
     }
-    if (authorities && pki_cert_life(one->value, &life) == QH_OK &&
-        life.until_s <= clock_unix_ms() / 1000) {
+    if (authorities && has_expired(one)) {
         return "it has expired";
     }
     for (unsigned i = 0; i < file->certificate_count; i++) {
