@@ -23,7 +23,8 @@
 #include "wire/frame.h"
 
 #define COLLECTED_MAX (256u << 10)
-#define FILE_MODE 0640u /* a log shipper reads the file as a member of its group */
+#define PIPE_SIZE (1 << 20) /* the most that Linux grants by default */
+#define FILE_MODE 0640u     /* a log shipper reads the file as a member of its group */
 
 /* The lines that did not reach one destination, and that the log has not reported yet. */
 struct loss {
@@ -240,16 +241,24 @@ static bool has_room(const struct audit_output *output)
     return true;
 }
 
+/* A pipe's pages are on average more than half full, so a long line fits while it holds a third of
+ * its size. */
+static bool takes_long_line(int fd)
+{
+    int unread = 0;
+
+    return fd < 0 || ioctl(fd, FIONREAD, &unread) != 0 || unread == 0 ||
+           unread <= fcntl(fd, F_SETPIPE_SZ, PIPE_SIZE) / 3;
+}
+
 /* No restart may tear a line. A pipe takes up to PIPE_BUF bytes whole or not at all, so a longer
- * line waits until the pipe is empty. Returns the last newline to write, or NULL. */
+ * line waits until it is sure to fit. Returns the last newline to write, or NULL. */
 static const char *end_of_next_write(const struct audit_output *output)
 {
     size_t size = output->is_regular || output->size <= PIPE_BUF ? output->size : PIPE_BUF;
     const char *end = memrchr(output->collected, '\n', size);
-    int unread = 0;
 
-    return end != NULL ||
-                   (output->fd >= 0 && ioctl(output->fd, FIONREAD, &unread) == 0 && unread > 0)
+    return end != NULL || !takes_long_line(output->fd)
                ? end
                : memchr(output->collected, '\n', output->size);
 }

@@ -177,7 +177,7 @@ START_TEST(a_long_line_enters_a_pipe_whole_or_not_at_all)
 
     ck_assert_int_eq(mkfifo(path, 0600), 0);
     pipe_fd = open(path, O_RDWR | O_NONBLOCK);
-    filling = fcntl(pipe_fd, F_GETPIPE_SZ) - PIPE_BUF;
+    filling = fcntl(pipe_fd, F_SETPIPE_SZ, sizeof content) - PIPE_BUF;
     ck_assert_int_eq(write(pipe_fd, content, (size_t)filling), filling);
     ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
     audit_output_event(output, pack(1, memset(details, 1, sizeof details - 1)));
@@ -188,6 +188,31 @@ START_TEST(a_long_line_enters_a_pipe_whole_or_not_at_all)
     ck_assert_int_gt(size, PIPE_BUF);
     ck_assert_int_eq(content[size - 1], '\n');
     check_line(content, 1);
+    audit_output_free(output);
+    (void)close(pipe_fd);
+}
+END_TEST
+
+START_TEST(long_lines_need_no_empty_pipe)
+{
+    static char content[1u << 20];
+    char details[800] = "";
+    struct audit_output *output;
+    unsigned lines = 0;
+    int pipe_fd;
+
+    ck_assert_int_eq(mkfifo(path, 0600), 0);
+    pipe_fd = open(path, O_RDWR | O_NONBLOCK);
+    ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
+    for (unsigned i = 1; i <= 50; i++) {
+        audit_output_event(output, pack(i, memset(details, 1, sizeof details - 1)));
+    }
+    audit_output_tell(output);
+    for (ssize_t size = read(pipe_fd, content, sizeof content); size > 0; size--) {
+        lines += content[size - 1] == '\n';
+    }
+    ck_assert_uint_eq(lines, 50);
+    ck_assert_uint_eq(warnings, 0);
     audit_output_free(output);
     (void)close(pipe_fd);
 }
@@ -403,6 +428,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, an_unread_pipe_loses_whole_lines_and_stops_nothing);
     tcase_add_loop_test(tcase, a_line_that_a_full_disk_has_cut_does_not_spoil_the_next, 0, 2);
     tcase_add_test(tcase, a_long_line_enters_a_pipe_whole_or_not_at_all);
+    tcase_add_test(tcase, long_lines_need_no_empty_pipe);
     tcase_add_test(tcase, the_group_can_read_each_file_despite_the_umask);
     tcase_add_loop_test(tcase, an_existing_file_gains_the_permission_and_loses_none, 0, 2);
     tcase_add_test(tcase, syslog_may_start_again);
