@@ -71,4 +71,11 @@ check "a node that the policy has refused logs its later removal" soon grep -q '
 run node_kill alpha
 run node_kill beta
 check "and then asks nobody, because an old node might give the key" not wait_for 5 asks_after_removal
+run node_stop rho
+run node_start alpha && run node_start beta && run node_unlock alpha
+run "$quadhsm" cluster recover --config "$work/rho.yaml" --daemon "$bin/quadhsmd" --yes
+: >"$work/rho.log"
+run node_start rho
+check "a recovered node is refused by the old cluster" soon grep -q 'refuse to give' "$work/rho.log"
+check "and is not told to give up its data" not grep 'move its data directory away' "$work/rho.log"
 finish

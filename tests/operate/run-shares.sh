@@ -156,6 +156,7 @@ check "beta is removed from the cluster" officer node remove beta --yes
 log_forget beta
 run node_start beta
 check "a removed node gets nothing" stays_locked beta
+check "and its status says why" soon prints "in vain, because this node was removed" node_control status beta
 run node_kill beta
 
 # ---- a new node that never had an unlock secret

@@ -83,6 +83,13 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
     job->next_ms = clock_monotonic_ms() + ASK_AGAIN_MS;
 }
 
+bool member_key_is_refused(const struct node *node)
+{
+    const struct logged *logged = job_state(node->control, &member_key_ask_job);
+
+    return control_is_locked(node->control) && strcmp(logged->detail, MEMBER_KEY_NEVER) == 0;
+}
+
 /* Send this node a NodeUnlock request without a passphrase. Its handler asks the other nodes. */
 static void ask(struct job *job)
 {
@@ -90,7 +97,7 @@ static void ask(struct job *job)
     Quadhsm__NodeUnlock unlock = QUADHSM__NODE_UNLOCK__INIT;
 
     if (!control_is_locked(job->control) || job->node->config->unlock != CONFIG_UNLOCK_MEMBER ||
-        strcmp(((const struct logged *)job->state)->detail, MEMBER_KEY_NEVER) == 0) {
+        member_key_is_refused(job->node)) {
         return;
     }
     message.id = 1;

@@ -16,6 +16,7 @@
     "this node was removed from the cluster, or left out by a recovery: stop it, move its data "  \
     "directory away, then join it with a token of `quadhsm node replace`, or after a removal of " \
     "`quadhsm cluster token`"
+bool member_key_is_refused(const struct node *node);
 
 extern const struct job_type member_key_ask_job;    /* a locked node asks the members repeatedly */
 extern const struct job_type member_key_record_job; /* an unlocked node keeps its record current */

@@ -8,6 +8,7 @@
 #include "crypto/lanes/rsa8.h"
 #include "crypto/core/seal.h"
 #include "node/admin/admin.h"
+#include "node/jobs/member_key.h"
 #include "node/jobs/soundness.h"
 #include "node/member/candidates.h"
 #include "node/member/introduce.h"
@@ -184,6 +185,9 @@ void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
     }
     if (control_replica(node->control) != NULL) {
         fill_replica(node, state);
+        if (config->unlock == CONFIG_UNLOCK_MEMBER && member_key_is_refused(node)) {
+            state->waits_for = wire_string("in vain, because " MEMBER_KEY_NEVER);
+        }
     } else {
         state->waits_for = wire_string(founding_waits_for());
     }

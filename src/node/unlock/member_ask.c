@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "node/admin/admin.h"
+#include "node/control/recovered.h"
 #include "node/member/member_query.h"
 #include "node/disk/boot.h"
 #include "node/jobs/member_key.h"
@@ -114,9 +115,10 @@ static void run(struct request *request)
 
 /* ---- on the control thread ---- */
 
+/* The survivor of a recovery believes no node that calls it removed or left out. */
 static const char *what_to_do(const struct asking *asking, enum qh_err err)
 {
-    if (asking->removed) {
+    if (asking->removed && recovered_note(asking->query.node->control) == NULL) {
         return MEMBER_KEY_NEVER;
     }
     switch ((int)err) {
