@@ -1,5 +1,6 @@
 """The steps of run-minority.sh, in its folder. It freezes the nodes of a pair, and prints a line for each check."""
 import http.client
+import itertools
 import json
 import os
 import signal
@@ -18,6 +19,7 @@ from wire import ADDRESS, b64, freeze, metric, wait_for
 SECRET = bytes(32)
 CHANGES = 45  # more than one user has threads
 TIMEOUT_MS = 120000
+NUMBERS = itertools.count()
 Ask = Callable[[Any], Any]
 
 
@@ -44,6 +46,13 @@ def read(path: str) -> Ask:
     def ask(door: doors.Transit) -> None:
         raise Refused(str(status(f"/v1/transit/{path}", door.link, door.headers)), "")
     return ask
+
+
+def create_again(door: doors.Transit) -> Any:
+    code, body = door.post("/v1/transit/keys/data", b"{}", door.headers)
+    if code != 200 or body["warnings"]:
+        raise Refused(f"{code} {body.get('warnings')}", "")
+    return body["data"]
 
 
 def strict_login() -> int:
@@ -82,6 +91,9 @@ def table(gateway: doors.Gateway) -> list[tuple[str, Callable[[], Any], Ask, str
          lambda door: door.ask("decrypt/data", batch_input=[{"ciphertext": text}, *[{"ciphertext": newer}] * 2]), "some items", "503"),
         ("Transit, a key to sign with", transit, lambda door: door.ask("sign/none", input=""), "400", "503"),
         ("Transit, a key to read", transit, read("keys/none"), "404", "503"),
+        ("Transit, creating a key that the node has", transit, create_again, "served",
+         "200 ['no majority has confirmed that the key still exists']"),
+        ("Transit, creating another key", transit, lambda door: door.ask(f"keys/new-{next(NUMBERS)}"), "served", "503"),
         ("Transit, a public key", transit, read("export/public-key/signer/2"), "400", "503"),
         ("Transit, a public key that the node has", transit, read("export/public-key/signer/1"), "200", "200"),
         ("Transit, a token", transit, encrypt_as("qht_" + "A" * 43), "403", "503"),

@@ -112,20 +112,27 @@ static enum qh_err ask_majority(void *data)
     return err;
 }
 
+/* A thread that has waited for a majority in vain does not wait again for its next read. */
+static QH_RESULT call_majority(struct quadhsm_token *token, Quadhsm__Request *request,
+                               Quadhsm__Response **ret_response)
+{
+    struct question question = {token, request, NULL};
+    enum qh_err err = mine.unconfirmed ? QH_ENOQUORUM : latest_ask(ask_majority, &question);
+
+    if (err != QH_ENOQUORUM) {
+        *ret_response = question.response;
+        return err;
+    }
+    mine.unconfirmed = true;
+    error_clear();
+    return token_call(token, request, ret_response);
+}
+
 QH_RESULT latest_call(struct quadhsm_token *token, Quadhsm__Request *request,
                       Quadhsm__Response **ret_response)
 {
-    struct question question = {token, request, NULL};
-    enum qh_err err;
-
     if (mine.mode == LATEST_MAJORITY) {
-        err = latest_ask(ask_majority, &question);
-        if (err != QH_ENOQUORUM) {
-            *ret_response = question.response;
-            return err;
-        }
-        mine.unconfirmed = true;
-        error_clear();
+        return call_majority(token, request, ret_response);
     }
     /* A later page that is empty only ends a list. */
     return mine.mode == LATEST_USUAL && insisted_ms != 0 && request->find->after.len == 0
@@ -138,10 +145,11 @@ QH_RESULT latest_call_if_absent(struct quadhsm_token *token, Quadhsm__Request *r
 {
     struct question question = {token, request, NULL};
     Quadhsm__Response *first = NULL;
-    enum qh_err again, err = token_call(token, request, &first);
+    bool majority = mine.mode == LATEST_MAJORITY && request->op_case == QUADHSM__REQUEST__OP_FIND;
+    enum qh_err again, err = (majority ? call_majority : token_call)(token, request, &first);
     char detail[512];
 
-    if (!latest_is_absent(err, first)) {
+    if (majority || !latest_is_absent(err, first)) {
         *ret_response = first;
         return err;
     }

@@ -24,8 +24,8 @@ void latest_insist(unsigned wait_ms);
 /* The end of such a wait that begins now, for struct haste. */
 uint64_t latest_end_ms(void);
 
-/* How this thread's quadhsm_find(), quadhsm_find_page() and quadhsm_read() ask. It is for the
- * gateway, whose threads share a handle and so its level. */
+/* How this thread's searches and quadhsm_read() ask. It is for the gateway, whose threads share a
+ * handle and so its level. */
 enum latest_mode {
     LATEST_USUAL,   /* after latest_insist(), a majority confirms an empty result */
     LATEST_NEAREST, /* one node answers, and the caller concludes nothing from an empty result */
@@ -37,7 +37,7 @@ void latest_for_thread(enum latest_mode mode);
 int latest_check(void);
 
 /* These are like token_call(). The first is for searches, and obeys latest_for_thread(). The
- * second asks the majority only if latest_is_absent() is true of the first answer. */
+ * second asks the majority only after latest_is_absent(), or for a search in LATEST_MAJORITY. */
 QH_RESULT latest_call(struct quadhsm_token *token, Quadhsm__Request *request,
                       Quadhsm__Response **ret_response);
 QH_RESULT latest_call_if_absent(struct quadhsm_token *token, Quadhsm__Request *request,

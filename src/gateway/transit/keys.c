@@ -71,6 +71,13 @@ static void put_version(struct call *call, json_t *keys, const struct quadhsm_ob
     call_put(call, keys, number, value);
 }
 
+/* Takes @text. Returns false without memory. */
+static bool warn(struct call *call, json_t *text)
+{
+    call->warnings = call->warnings != NULL ? call->warnings : json_array();
+    return json_array_append_new(call->warnings, text) == 0;
+}
+
 /* Vault has no states, and its clients show warnings. @object is a name object or a version. */
 static void warn_of_state(struct call *call, const struct quadhsm_object *object, bool is_version)
 {
@@ -82,15 +89,10 @@ static void warn_of_state(struct call *call, const struct quadhsm_object *object
         (void)snprintf(subject, sizeof subject, "version %lld",
                        (long long)integer_of(object, QUADHSM_CKA_VERSION));
     }
-    if (state == QUADHSM_ACTIVE && !disabled) {
-        return;
-    }
-    call->warnings = call->warnings != NULL ? call->warnings : json_array();
-    if (json_array_append_new(
-            call->warnings,
-            json_sprintf("%s is %s%s", subject,
-                         state != QUADHSM_ACTIVE ? key_name_state(state) : "disabled",
-                         state != QUADHSM_ACTIVE && disabled ? " and disabled" : "")) != 0) {
+    if ((state != QUADHSM_ACTIVE || disabled) &&
+        !warn(call, json_sprintf("%s is %s%s", subject,
+                                 state != QUADHSM_ACTIVE ? key_name_state(state) : "disabled",
+                                 state != QUADHSM_ACTIVE && disabled ? " and disabled" : ""))) {
         (void)call_fail_with(call, QUADHSM_ENOMEM, "");
     }
 }
@@ -383,6 +385,22 @@ static int generate_pair(const struct call *call, const struct kind *kind, uint3
     return err;
 }
 
+/* A node that lags may have a key that was destroyed. Without a majority its key still counts, with
+ * a warning, because applications create their keys at each start. */
+static int find_existing(struct call *call, struct quadhsm_object **ret_name)
+{
+    int err;
+
+    latest_for_thread(LATEST_MAJORITY);
+    err = quadhsm_find_name(call->login->token, call->route->key, ret_name);
+    latest_for_thread(LATEST_USUAL);
+    if (err == QUADHSM_OK && latest_check() != QUADHSM_OK &&
+        !warn(call, json_string("no majority has confirmed that the key still exists"))) {
+        return QUADHSM_ENOMEM;
+    }
+    return err == QUADHSM_ENOTFOUND && latest_check() != QUADHSM_OK ? QUADHSM_ENOQUORUM : err;
+}
+
 /* As in Vault, a key that exists is no error, whatever its type. */
 void keys_create(struct call *call)
 {
@@ -408,7 +426,7 @@ void keys_create(struct call *call)
     if (call->failed) {
         return;
     }
-    err = quadhsm_find_name(call->login->token, call->route->key, &name);
+    err = find_existing(call, &name);
     if (err == QUADHSM_ENOTFOUND) {
         err = kind->family == KIND_AES || kind->family == KIND_HMAC
                   ? generate_secret(call, kind, size != 0 ? size : HMAC_SIZE_MIN, period_s)
@@ -435,17 +453,15 @@ static void warn_of_nodes(struct call *call)
     char names[NODES_MAX * (NODE_NAME_LENGTH_MAX + 2)];
     enum qh_err err = confirm_wait_names(call->gateway->handle, names, sizeof names);
 
-    if (err == QH_OK && names[0] == '\0') {
-        return;
+    if (err != QH_OK) {
+        (void)warn(call, json_string("whether all nodes have the change is not known: see quadhsm "
+                                     "cluster status"));
+    } else if (names[0] != '\0') {
+        (void)warn(call,
+                   json_sprintf("these nodes have not confirmed the change, and their gateways "
+                                "may go on with the old versions and settings: %s",
+                                names));
     }
-    call->warnings = call->warnings != NULL ? call->warnings : json_array();
-    (void)json_array_append_new(
-        call->warnings,
-        err == QH_OK ? json_sprintf("these nodes have not confirmed the change, and their gateways "
-                                    "may go on with the old versions and settings: %s",
-                                    names)
-                     : json_string("whether all nodes have the change is not known: see quadhsm "
-                                   "cluster status"));
 }
 
 void keys_rotate(struct call *call)
