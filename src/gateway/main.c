@@ -184,10 +184,12 @@ static QH_RESULT serve(void)
 
     gateway.loop = &loop;
     if (err == QH_OK) {
-        err = work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, &gateway.pool);
+        err = work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, WORK_STACK_SIZE,
+                            &gateway.pool);
     }
     if (err == QH_OK) {
-        err = work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, &gateway.change_pool);
+        err = work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, WORK_STACK_SIZE,
+                            &gateway.change_pool);
     }
     if (err == QH_OK) {
         err = logins_new(&gateway, &gateway.logins);

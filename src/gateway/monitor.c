@@ -261,8 +261,8 @@ QH_RESULT monitor_start(struct gateway *gateway, void *const *states)
     static struct server_hooks hooks = {.protocol = "metrics",
                                         .request = on_request,
                                         .stranger_size_max = SERVER_STRANGER_SIZE_MAX};
-    enum qh_err err =
-        work_pool_new(gateway->loop, WORK_SMALL_THREADS, WORK_SMALL_THREADS, &monitor.pool);
+    enum qh_err err = work_pool_new(gateway->loop, WORK_SMALL_THREADS, WORK_SMALL_THREADS,
+                                    WORK_SMALL_STACK_SIZE, &monitor.pool);
 
     monitor.checks[0] = (struct check){.work = {.run = check_nodes, .done = on_checked},
                                        .good = "the cluster answers",

@@ -353,7 +353,7 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
 
     if (err == QH_OK && gateway->prompt_pool == NULL) {
         err = work_pool_new(gateway->loop, WORK_PROMPT_THREADS, WORK_PROMPT_CALLER_THREADS_MAX,
-                            &gateway->prompt_pool);
+                            WORK_STACK_SIZE, &gateway->prompt_pool);
     }
     if (err == QH_OK) {
         /* A signature covers the body, so the server reads all of it before the login. */

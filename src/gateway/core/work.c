@@ -11,7 +11,6 @@
 #include "client/core/guest.h"
 #include "client/core/reference.h"
 
-#define STACK_SIZE (1u << 20)
 #define BUCKETS 256u
 
 /* The work of one caller. It exists while some of this work waits or runs. */
@@ -170,7 +169,7 @@ static void on_finished(uv_async_t *async)
 }
 
 QH_RESULT work_pool_new(uv_loop_t *loop, unsigned threads, unsigned caller_threads_max,
-                        struct work_pool **ret_pool)
+                        size_t stack_size, struct work_pool **ret_pool)
 {
     struct work_pool *pool = calloc(1, sizeof *pool);
 
@@ -193,7 +192,7 @@ QH_RESULT work_pool_new(uv_loop_t *loop, unsigned threads, unsigned caller_threa
 
         worker->pool = pool;
         semaphore_init(&worker->wake);
-        if (thread_start(serve, worker, STACK_SIZE, &worker->thread) != QH_OK) {
+        if (thread_start(serve, worker, stack_size, &worker->thread) != QH_OK) {
             work_pool_close(pool);
             return QH_ESYSTEM;
         }

@@ -25,7 +25,9 @@
  * with two uses each occupy 108 threads if the nodes are 30 ms away. */
 #define WORK_PROMPT_THREADS 144u
 #define WORK_PROMPT_CALLER_THREADS_MAX 128u
-#define WORK_SMALL_THREADS 10u /* for health checks; strangers leave two of them */
+#define WORK_SMALL_THREADS 10u             /* for health checks; strangers leave two of them */
+#define WORK_STACK_SIZE (1u << 20)         /* for requests, because Jansson parses by recursion */
+#define WORK_SMALL_STACK_SIZE (512u << 10) /* for health checks, which only call the library */
 
 /* Embed this in a request. The pool owns it from work_submit() until it calls @done. */
 struct work {
@@ -49,7 +51,7 @@ struct work_pool;
 /* @threads is at most WORK_PROMPT_THREADS, and one caller gets @caller_threads_max of them.
  * Errors: QH_ENOMEM, QH_ESYSTEM. Owns: the pool lives until work_pool_close(). */
 QH_RESULT work_pool_new(uv_loop_t *loop, unsigned threads, unsigned caller_threads_max,
-                        struct work_pool **ret_pool);
+                        size_t stack_size, struct work_pool **ret_pool);
 /* Call this only when all work is done. The memory goes in the next turn of the loop. */
 void work_pool_close(struct work_pool *pool);
 

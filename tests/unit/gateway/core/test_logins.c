@@ -140,8 +140,9 @@ static void set_up(void)
     attempts = refusals = 0;
     gateway.loop = &loop;
     ck_assert_int_eq(uv_loop_init(&loop), 0);
-    ck_assert_int_eq(work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, &gateway.pool),
-                     QH_OK);
+    ck_assert_int_eq(
+        work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, WORK_STACK_SIZE, &gateway.pool),
+        QH_OK);
     ck_assert_int_eq(logins_new(&gateway, &gateway.logins), QH_OK);
 }
 

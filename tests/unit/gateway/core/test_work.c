@@ -98,7 +98,8 @@ static void set_up(void)
         semaphore_init(&release[i]);
     }
     ck_assert_int_eq(uv_loop_init(&loop), 0);
-    ck_assert_int_eq(work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, &pool), QH_OK);
+    ck_assert_int_eq(
+        work_pool_new(&loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, WORK_STACK_SIZE, &pool), QH_OK);
 }
 
 static void tear_down(void)
