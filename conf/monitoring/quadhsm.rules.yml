@@ -430,6 +430,15 @@ groups:
           summary: Partition {{ $labels.partition }} has {{ $value | humanizePercentage }} of the objects that it can have
           action: Destroy keys that are not used any more, or move an application to a partition of its own.
 
+      - alert: QuadhsmPartitionClosed
+        expr: |
+          max by (cluster, partition) (quadhsm_partition_closed) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Partition {{ $labels.partition }} is closed, because it is still being restored
+          action: Wait for "quadhsm backup restore-partition", or repeat it if it has stopped.
+
       - alert: QuadhsmStoreFull
         expr: |
           max by (cluster) (quadhsm_store_bytes / quadhsm_store_limit_bytes) >= 0.8

@@ -122,6 +122,12 @@ static void show_objects(const struct show *show, const struct directory *direct
         promtext_value(show->text, limit != 0 ? limit : OBJECTS_MAX, "partition",
                        directory->partitions[i].name, NULL);
     }
+    promtext_family(show->text, "quadhsm_partition_closed", PROMTEXT_GAUGE,
+                    "1 if no key can be used, because a restore from a backup has not ended.");
+    for (unsigned i = 0; i < directory->partition_count; i++) {
+        promtext_value(show->text, directory->partitions[i].incomplete, "partition",
+                       directory->partitions[i].name, NULL);
+    }
     show_gauge(show, "quadhsm_clients", "Clients that are enrolled.", directory->client_count);
     show_gauge(show, "quadhsm_damaged_records", "Records that this node cannot open.",
                (double)view_damaged(show->node->view));

@@ -223,6 +223,7 @@ START_TEST(the_local_address_asks_for_no_certificate)
     ck_assert(says("Content-Type: text/plain; version=0.0.4"));
     ck_assert(says("quadhsm_node_info{node=\"alpha\",region=\"east\",role=\"hsm\"} 1\n"));
     ck_assert(says("quadhsm_partition_objects{partition=\"seven\"} 0\n"));
+    ck_assert(says("quadhsm_partition_closed{partition=\"seven\"} 0\n"));
     ck_assert(says("quadhsm_role_locked{partition=\"seven\",role=\"co\"} 0\n"));
     ck_assert(says("\nprocess_cpu_seconds_total "));
 }
