@@ -237,7 +237,9 @@ static void library_list(struct access *access, struct line_call *call,
         }
         quadhsm_objects_free(list, count);
     }
-    access_end_list(access, call, ret_objects);
+    if (call->outcome != LINE_ABSENT) { /* only a gateway says this of an empty list */
+        access_end_list(access, call, ret_objects);
+    }
 }
 
 static void library_sign(struct access *access, union access_object object, const void *data,

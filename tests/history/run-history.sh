@@ -104,15 +104,14 @@ check_refused "a key that a refused creation made is found" 1 '^refused change' 
 check_refused "a damaged line is named" 2 'planted:[0-9]+: "op" is not known' plant '"op":"sign"' '"op":"sing"'
 
 # --- a long list has several pages. A client that spreads its calls gets them from different nodes.
-lists() { grep -c "\"op\":\"list\".*\"result\":\"ok\",$2" "$work/$1"; } # FILE NEXT-FIELD
-lists_again() { [ "$(lists "$1" "$2")" -gt "$3" ]; }                      # FILE NEXT-FIELD COUNT
+has_listed() { grep -qs "\"op\":\"list\".*\"result\":\"ok\",\"$1\"" "$work/pages"; } # NEXT-FIELD
 { cat "$QUADHSM_CONFIG" && echo 'spread: true'; } >"$work/load/spread.yaml"
 process_start spread "$history" run "${own[@]}" --config "$work/load/spread.yaml" --threads 1 --seconds 0 --out "$work/pages"
-check "a short list names its node" soon lists_again pages '"node"' 0
+check "a short list names its node" soon has_listed node
 for i in {1..9}; do
     run key generate --type ec:P-256 --id "0$i" --label "quadhsm-history.0000000000000001-$i:$(printf '%32000s' x)"
 done
-check "a list from several nodes names none" soon lists_again pages '"found"' 0
+check "a list from several nodes names none" soon has_listed found
 run process_stop spread
 check "and its history is correct" prints '^correct: ' "$history" check "$work/pages"
 
