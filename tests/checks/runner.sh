@@ -251,6 +251,9 @@ run soon test -s "$work/sleeper"
 run pkill -HUP -P "${process_pid[detached]}"
 kill "$(cat "$work/sleeper")"
 check_refused "under nohup a run outlasts a hangup" 1 '^1 passed, 1 failed$' eval 'process_wait detached || ! cat "$work/detached.log"'
+process_start bystander sleep 600
+run bash -c '. "$1/lib/scenario.sh" && . "$1/operate/lib.sh" && app_pid=$2 && app_kill' "$0" "$top_srcdir/tests" "${process_pid[bystander]}"
+check "a scenario kills no process that has got its application's id" eval 'process_stop bystander; [ $? -eq 143 ]'
 sed -i 's/^seconds_max=[0-9]*/seconds_max=1/' "$tree/scripts/testing/jobs.sh"
 check "a test that hangs fails" ends 1 1
 check "and the end says so" end_has 'it was ended after'

@@ -383,17 +383,19 @@ process_wait() { # NAME
     wait "$pid" 2>/dev/null
 }
 
+# If a process ended long ago, another one may have its id. So a signal goes only to a child of PARENT.
+child_signal() { # SIGNAL PID [PARENT]
+    ! grep -qs "^PPid:\s*${3:-$scenario_pid}\$" "/proc/$2/status" || kill -s "$1" "$2" 2>/dev/null
+}
+
 # Ends a process, frozen ones too, and returns its exit status. Without such a process this does
 # nothing.
 process_stop() { # NAME [SIGNAL]
     local pid=${process_pid[$1]:-}
 
     [ -n "$pid" ] || return 0
-    # If the process ended long ago, another one may have its id.
-    if grep -qs "^PPid:\s*${process_parent[$1]}\$" "/proc/$pid/status"; then
-        kill -s "${2:-TERM}" "$pid" 2>/dev/null
-        kill -s CONT "$pid" 2>/dev/null
-    fi
+    child_signal "${2:-TERM}" "$pid" "${process_parent[$1]}"
+    child_signal CONT "$pid" "${process_parent[$1]}"
     process_wait "$1"
 }
 

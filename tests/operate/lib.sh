@@ -30,7 +30,7 @@ app_start() {
 sockets_of() { find "/proc/$1/fd" -lname 'socket:*' -printf '%l\n' 2>/dev/null; } # PID
 has_socket() { sockets_of "$1" | grep -q .; }                                      # PID
 
-app_kill() { kill -9 "$app_pid" 2>/dev/null; }
+app_kill() { child_signal KILL "$app_pid"; }
 
 # The application counts signatures and failures from its start, and the gap from the last question.
 app_ask() {

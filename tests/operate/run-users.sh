@@ -144,7 +144,7 @@ mkfifo "$work/bob.in" "$work/bob.out"
     --pin-file "$people/bob" --label key --threads 1 <"$work/bob.in" >"$work/bob.out" 2>>"$work/bob.log" &
 bob_pid=$!
 exec 8>"$work/bob.in" 9<"$work/bob.out"
-bob_kill() { kill -9 "$bob_pid" 2>/dev/null; }
+bob_kill() { child_signal KILL "$bob_pid"; }
 at_end bob_kill
 bob_made() { # Sets made and lost: how often his application has signed, and failed to.
     echo >&8 && read -r -t 60 _ made _ lost _ <&9

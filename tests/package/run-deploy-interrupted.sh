@@ -34,7 +34,7 @@ has() { # HOST PACKAGE
 drains() { officer audit list --operation node_drain | grep 'node="alpha"' | grep -vc undo; }
 
 process_start first "$quadhsm" deploy apply pair.yaml --password-file "$so_password"
-run wait_for 300 grep -q '^done.*make the shares' first.log
+run wait_while_runs first 300 grep -q '^done.*make the shares' first.log
 process_stop first KILL
 run mkdir recovery
 run touch recovery/share-3.txt
