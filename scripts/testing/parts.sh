@@ -174,7 +174,7 @@ row windows long alone in_gcc cluster,windows,wine \
 # The pieces of --long. The rounds, the years and the outages are in several, each with a seed of its own.
 piece_parts=(
     [1]='rounds sim replay'
-    [2]='rounds search fuzz'
+    [2]='rounds fuzz'
     [3]='torture year'
     [4]='ceph hostile hostile-tsan many transit tools'
     [5]='debian13 distcheck'
@@ -187,6 +187,7 @@ piece_parts=(
     [12]='containers'
     [13]='guides'
     [14]='lagging migrate detours lists'
+    [15]='search'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

@@ -18,7 +18,7 @@ tests_search_qh_search_SOURCES = \
 	tests/search/start.c tests/search/start.h \
 	tests/search/survey.c tests/search/survey.h \
 	tests/search/unfix.c tests/search/unfix.h
-tests_search_qh_search_LDADD = $(NODE_LIBS)
+tests_search_qh_search_LDADD = libqh-driver.la $(NODE_LIBS)
 tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=approval_gate,--wrap=approval_judge,--wrap=duties_gate,--wrap=invariants_gate \
 	-Wl,--wrap=audit_event_put,--wrap=usage_event_describe,--wrap=trash_until_unix_s \

@@ -2,8 +2,12 @@
 #include <getopt.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdatomic.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
 
+#include "tests/lib/driver.h"
 #include "tests/search/cheap.h"
 #include "tests/search/must.h"
 #include "tests/search/search.h"
@@ -44,6 +48,7 @@ static const struct start_policy policies[] = {
 };
 
 #define OFF_STATES_MAX 1000u /* without approvals, depth four has too many states */
+#define JOBS_MAX 64u
 
 static const char usage[] =
     "usage: qh-search [OPTION]...\n"
@@ -54,6 +59,7 @@ static const char usage[] =
     "  --states N       expand at most N states for each role and policy; 0: no limit\n"
     "  --walks N        random sequences for each role and policy; default: 0\n"
     "  --seed N         of the random sequences\n"
+    "  --jobs N         search in N processes, which only changes the order of the lines\n"
     "  --without NAME   take a guard of the product out; tests/search/unfix.c has the names\n"
     "  --replay N,N...  only make these moves\n"
     "  --reached        also print how she reaches what the policy allows\n"
@@ -61,7 +67,7 @@ static const char usage[] =
 
 static struct {
     const char *role, *policy, *without, *replay;
-    unsigned depth, states, walks, seed;
+    unsigned depth, states, walks, seed, jobs;
     bool reached, complete;
 } options = {.depth = 4, .seed = 1};
 
@@ -82,7 +88,7 @@ static void read_options(int argc, char **argv)
         {"role", 1, NULL, 'r'},     {"policy", 1, NULL, 'p'}, {"depth", 1, NULL, 'd'},
         {"states", 1, NULL, 's'},   {"walks", 1, NULL, 'w'},  {"seed", 1, NULL, 'e'},
         {"without", 1, NULL, 'o'},  {"replay", 1, NULL, 'y'}, {"reached", 0, NULL, 'a'},
-        {"complete", 0, NULL, 't'}, {NULL, 0, NULL, 0}};
+        {"complete", 0, NULL, 't'}, {"jobs", 1, NULL, 'j'},   {NULL, 0, NULL, 0}};
     int letter;
 
     while ((letter = getopt_long(argc, argv, "", known, NULL)) != -1 && letter != '?') {
@@ -94,6 +100,7 @@ static void read_options(int argc, char **argv)
         options.states = letter == 's' ? number_of(optarg, UINT_MAX) : options.states;
         options.walks = letter == 'w' ? number_of(optarg, UINT_MAX) : options.walks;
         options.seed = letter == 'e' ? number_of(optarg, UINT_MAX) : options.seed;
+        options.jobs = letter == 'j' ? number_of(optarg, JOBS_MAX) : options.jobs;
         options.reached |= letter == 'a';
         options.complete |= letter == 't';
     }
@@ -132,11 +139,13 @@ static void tell_harm(struct search *search, const char *role, const char *polic
     }
 }
 
-static struct {
-    unsigned searches, findings;
-    uint64_t states, moves;
-    bool made[START_WORLDS][MOVES_MAX];
-} total;
+/* All processes share this. */
+static struct total {
+    atomic_uint next; /* of all pairs of a role and a policy */
+    atomic_uint searches, findings;
+    _Atomic uint64_t states, moves;
+    atomic_bool made[START_WORLDS][MOVES_MAX];
+} * total;
 
 static void run_one(const struct start_role *role, const struct start_policy *policy)
 {
@@ -164,17 +173,19 @@ static void run_one(const struct start_role *role, const struct start_policy *po
     for (enum harm harm = 0; harm < HARM_COUNT; harm++) {
         bool found = (search.reached & forbidden & 1u << harm) != 0;
 
-        total.findings += found;
+        total->findings += found;
         if (options.replay == NULL && (found || (options.reached && search.reached & 1u << harm))) {
             tell_harm(&search, role->name, policy->name, harm, found);
         }
     }
     for (unsigned i = 0; i < search.moves->count; i++) {
-        total.made[role->world][i] |= search.made[i];
+        if (search.made[i]) {
+            total->made[role->world][i] = true;
+        }
     }
-    total.searches++;
-    total.states += search.expanded_count;
-    total.moves += search.move_count;
+    total->searches++;
+    total->states += search.expanded_count;
+    total->moves += search.move_count;
     rig_saved_close(&search.start.rig);
     (void)fflush(stdout);
 }
@@ -186,7 +197,7 @@ static unsigned check_moves(enum start_world world)
     unsigned wrong = 0;
 
     for (unsigned i = 0; i < moves_of[world].count; i++) {
-        if (!total.made[world][i] && moves[i].never == NULL) {
+        if (!total->made[world][i] && moves[i].never == NULL) {
             printf("The node has always refused move %u, \"Anna %s\".\n", i, moves[i].words);
             wrong++;
         }
@@ -199,32 +210,58 @@ static bool is_chosen(const char *option, const char *name)
     return option == NULL || strcmp(option, name) == 0;
 }
 
+static void run_next_ones(void)
+{
+    for (unsigned at = total->next++; at < COUNT(roles) * COUNT(policies); at = total->next++) {
+        const struct start_role *role = &roles[at / COUNT(policies)];
+        const struct start_policy *policy = &policies[at % COUNT(policies)];
+
+        if (is_chosen(options.role, role->name) && is_chosen(options.policy, policy->name) &&
+            (role->world != START_NAMES || policy->for_names)) {
+            run_one(role, policy);
+        }
+    }
+}
+
+/* The rig is global, so searches run side by side only in processes of their own. */
+static void run_all(void)
+{
+    int status;
+
+    for (unsigned i = 1; i < options.jobs; i++) {
+        if (driver_fork() == 0) {
+            run_next_ones();
+            exit(0);
+        }
+    }
+    run_next_ones();
+    for (unsigned i = 1; i < options.jobs; i++) {
+        if (wait(&status) < 0 || status != 0) {
+            DIE("one of the processes has failed: repeat the search without --jobs");
+        }
+    }
+}
+
 int main(int argc, char **argv)
 {
     read_options(argc, argv);
+    total = mmap(NULL, sizeof *total, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    QH_ASSERT(total != MAP_FAILED);
     cheap_open();
     rig_open();
     known_open();
     if (options.without != NULL && !unfix_choose(options.without)) {
         DIE("there is no guard %s: see tests/search/unfix.c", options.without);
     }
-    for (size_t i = 0; i < COUNT(roles); i++) {
-        for (size_t j = 0; j < COUNT(policies); j++) {
-            if (is_chosen(options.role, roles[i].name) &&
-                is_chosen(options.policy, policies[j].name) &&
-                (roles[i].world != START_NAMES || policies[j].for_names)) {
-                run_one(&roles[i], &policies[j]);
-            }
-        }
-    }
-    if (total.searches == 0) {
+    run_all();
+    if (total->searches == 0) {
         DIE("there is no such role or policy\n%s", usage);
     }
     if (options.complete) {
-        total.findings +=
+        total->findings +=
             moves_check_table() + check_moves(START_CLUSTER) + check_moves(START_NAMES);
     }
     printf("search: %u searches, %" PRIu64 " states, %" PRIu64 " moves, %u findings\n",
-           total.searches, total.states, total.moves, total.findings);
-    return total.findings == 0 ? 0 : 1;
+           total->searches, total->states, total->moves, total->findings);
+    return total->findings == 0 ? 0 : 1;
 }

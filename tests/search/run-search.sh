@@ -79,7 +79,7 @@ finds_without zeroize keeper export 1 guarded-gone
 echo
 echo "The product, with random sequences of seed $seed:"
 check "each operation has its rows, each move works, and nobody reaches what the policy forbids" \
-    "$search" --states "$states" --walks "$walks" --seed "$seed" --complete
+    "$search" --states "$states" --walks "$walks" --seed "$seed" --complete --jobs "$(nproc)"
 
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]
