@@ -71,10 +71,7 @@ static enum qh_err encrypt_padded(const struct mech_call *call, uint8_t *out, si
     EVP_CIPHER_CTX *ctx;
     enum qh_err err;
 
-    if (room < whole + BLOCK_SIZE) {
-        return QH_EROOM;
-    }
-    err = mech_cipher_take(call, call->params->iv, &ctx);
+    err = room < whole + BLOCK_SIZE ? QH_EROOM : mech_cipher_take(call, call->params->iv, &ctx);
     if (err != QH_OK) {
         return err;
     }

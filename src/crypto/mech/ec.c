@@ -50,10 +50,7 @@ static enum qh_err sign_ecdsa(const struct mech_call *call, uint8_t *out, size_t
     if (hash.size == 0) {
         return QH_EDATASIZE;
     }
-    if (room < 2 * call->key->size) {
-        return QH_EROOM;
-    }
-    err = mech_ec_context(call, &ctx);
+    err = room < 2 * call->key->size ? QH_EROOM : mech_ec_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -130,12 +127,8 @@ static enum qh_err sign_eddsa(const struct mech_call *call, uint8_t *out, size_t
 {
     size_t size = 2 * call->key->size;
     EVP_MD_CTX *ctx;
-    enum qh_err err;
+    enum qh_err err = room < size ? QH_EROOM : take_message_context(call, &ctx);
 
-    if (room < size) {
-        return QH_EROOM;
-    }
-    err = take_message_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -149,12 +142,9 @@ static enum qh_err sign_eddsa(const struct mech_call *call, uint8_t *out, size_t
 static enum qh_err verify_eddsa(const struct mech_call *call, struct bytes signature)
 {
     EVP_MD_CTX *ctx;
-    enum qh_err err;
+    enum qh_err err = signature.size != 2 * call->key->size ? QH_ESIGNATURESIZE
+                                                            : take_message_context(call, &ctx);
 
-    if (signature.size != 2 * call->key->size) {
-        return QH_ESIGNATURESIZE;
-    }
-    err = take_message_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }
