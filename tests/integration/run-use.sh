@@ -216,6 +216,8 @@ if [ "$(id -u)" = 0 ] && chown 65534:65534 service/plain 2>/dev/null; then
         check_refused "another user's pipe there gets no plaintext as $path" 1 'another user could have put it there' \
             q key decrypt aes --in <(q key encrypt aes <text) --out "$path"
     done
+    check_refused "also from inside their folder" 1 'another user could have put it there' \
+        eval '(cd service/theirs && q key decrypt aes --in <(q key encrypt aes <../../text) --out pipe)'
     exec {stranger}<&-
     run q key decrypt aes --in binary.cms --out service/theirs/plain
     check "nor does a file in such a folder stay theirs" prints '^0$' stat -c %u service/theirs/plain

@@ -76,21 +76,27 @@ char *file_folder(const char *path)
     return slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
 }
 
-/* Judge each name on the way to @path, and those to which its links lead. */
+/* Judge each name on the way to @path, from the root, and those to which its links lead. */
 static bool leads_past_others(const char *path, unsigned *links)
 {
     MEMORY_SCOPED char *above = file_folder(path);
-    MEMORY_SCOPED char *target = above != NULL ? calloc(1, strlen(above) + 1 + PATH_MAX) : NULL;
+    MEMORY_SCOPED char *target = above != NULL ? calloc(2, strlen(above) + PATH_MAX) : NULL;
     struct stat folder, file;
     char *link;
 
-    if (target == NULL || (strcmp(above, path) != 0 && leads_past_others(above, links)) ||
+    if (target == NULL) {
+        return true;
+    }
+    link = realpath(above, target) != NULL ? strchr(target, '\0') : stpcpy(target, above);
+    if ((strcmp(target, path) != 0 &&
+         leads_past_others(strcmp(above, ".") == 0 ? target : above, links)) ||
         (stat(above, &folder) == 0 && (folder.st_mode & S_IWOTH) != 0 &&
+         strcmp(path + file_name_offset(path), "..") != 0 &&
          (lstat(path, &file) != 0 ||
           (file.st_uid != 0 && file.st_uid != geteuid() && file.st_uid != folder.st_uid)))) {
         return true;
     }
-    link = stpcpy(stpcpy(target, above), "/");
+    link = stpcpy(link, "/");
     return readlink(path, link, PATH_MAX - 1) > 0 &&
            (++*links > LINKS_MAX || leads_past_others(link[0] == '/' ? link : target, links));
 }

@@ -289,11 +289,13 @@ START_TEST(anothers_file_in_a_sticky_folder_is_refused_before_the_work)
 }
 END_TEST
 
-START_TEST(a_loop_of_links_counts_as_foreign)
+START_TEST(of_own_links_only_a_loop_counts_as_foreign)
 {
     ck_assert_int_eq(mkdir("own", 0700), 0);
     ck_assert_int_eq(symlink("own", "near"), 0);
     ck_assert(!file_is_foreign("near//../near/."));
+    ck_assert_int_eq(symlink(".", "l"), 0);
+    ck_assert(!file_is_foreign("l/l/l/l/l/l/l/l/l/l/own"));
     ck_assert_int_eq(symlink("loop/loop/loop", "loop"), 0);
     ck_assert(file_is_foreign("loop"));
 }
@@ -352,7 +354,7 @@ TEST_MAIN()
     tcase_add_test(tcase, replace_by_root_keeps_the_owner_of_the_file_or_its_folder);
     tcase_add_test(tcase, rewrite_keeps_the_mode_the_owner_and_a_link);
     tcase_add_test(tcase, anothers_file_in_a_sticky_folder_is_refused_before_the_work);
-    tcase_add_test(tcase, a_loop_of_links_counts_as_foreign);
+    tcase_add_test(tcase, of_own_links_only_a_loop_counts_as_foreign);
     tcase_add_test(tcase, a_stamp_shows_each_change_once);
     tcase_add_test(tcase, the_folder_of_a_file_is_named_and_made);
     suite_add_tcase(suite, tcase);
