@@ -86,6 +86,7 @@ for round in 1 2 3; do
         check "an older version that the node has decrypts" key decrypt known --in "$work/known.cms" --out "$work/plain"
         check_refused "a message for a version that it may lack is not called damaged" 5 majority \
             hastily key decrypt known --in "$work/other.cms"
+        check_refused "nor for a key that may have got its name since" 5 majority hastily key decrypt other --in "$work/known.cms"
         check "a command that can also set the rules shows them" officer partition rules apps
         check "and so does that for the limits" officer cluster limits
     fi

@@ -185,6 +185,11 @@ run key set both --min-decrypt-version 2
 check "or behind a retired one" opens both retired.cms
 run key disable both:v3
 check "or a disabled one" opens both disabled.cms
+run key enable both:v3
+run env -C "$work" PYTHONPATH="$top_srcdir/tests/gateway" python3 -B -c 'import native, sys
+token = native.Library(sys.argv[1])
+token.change(token.find(LABEL="both", CLASS="CKO_SECRET_KEY")[0], APPROVAL=True)' "$bin"
+check "or one that needs an approval" opens both disabled.cms
 check "the trail of that label has the earlier versions of its name" prints "moved:v2" officer audit list --key pins --partition apps
 run openssl genpkey -algorithm RSA -out "$work/pair.pem"
 run key generate --type aes:256 --name leaves --extractable

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "base/explain.h"
-#include "base/limits.h"
 #include "cli/use/envelope.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
+#include "client/api/latest.h"
 #include "crypto/core/library.h"
 
 #define RESULT_ROOM (KEY_RSA_BITS_MAX / 8)
@@ -89,7 +89,7 @@ struct message {
     struct envelope_reader reader;
     int read_status;
     struct objects versions; /* of the key's name, once find_versions() was called */
-    bool has_spent_use;
+    bool has_spent_use, knows_id;
     struct spool spool; /* the ciphertext, between two passes */
     uint8_t chunk[DATA_CHUNK_SIZE];
 };
@@ -239,9 +239,14 @@ static int status_of_reading(const struct message *message, enum qh_err err)
                                  : message->read_status;
 }
 
-static int unwrap_with(struct message *message, const struct quadhsm_object *version)
+static bool is_named(const struct envelope *recipient, const struct quadhsm_object *version)
 {
-    const struct envelope *envelope = &message->envelope;
+    return bytes_compare(id_of(version), (struct bytes){recipient->id, recipient->id_size}) == 0;
+}
+
+static int unwrap_with(struct message *message, const struct envelope *envelope,
+                       const struct quadhsm_object *version)
+{
     size_t size = 0;
     bool marked = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL);
     int err = marked && message->has_spent_use
@@ -252,19 +257,15 @@ static int unwrap_with(struct message *message, const struct quadhsm_object *ver
                                     secret_size(message->content_key), &size);
 
     message->has_spent_use |= marked;
+    message->knows_id |= is_named(envelope, version);
     err = err == QUADHSM_ECIPHERTEXTSIZE ? QUADHSM_ECIPHERTEXT : err;
     return err == QUADHSM_OK && size != envelope->key_size ? QH_EMALFORMED : err;
 }
 
-static bool is_named(const struct envelope *recipient, const struct quadhsm_object *version)
-{
-    return bytes_compare(id_of(version), (struct bytes){recipient->id, recipient->id_size}) == 0;
-}
-
 /* A user who has written NAME:vN means no other version. */
-static int find_versions(struct message *message)
+static int find_versions(struct message *message, const struct quadhsm_object *key)
 {
-    struct bytes name = attribute_bytes(message->key->object, CKA_QUADHSM_NAME);
+    struct bytes name = attribute_bytes(key, CKA_QUADHSM_NAME);
     struct objects *versions = &message->versions;
     char text[KEY_NAME_SIZE_MAX + 1];
     struct keyref given;
@@ -278,38 +279,41 @@ static int find_versions(struct message *message)
     return err == QUADHSM_ENOTFOUND ? QUADHSM_OK : err;
 }
 
-static unsigned rank_version(const struct envelope *recipient, const struct quadhsm_object *version,
-                             unsigned rank)
-{
-    bool opens = !quadhsm_object_flag(version, CKA_QUADHSM_DISABLED) &&
-                 attribute_number(version, CKA_QUADHSM_STATE, QUADHSM_ACTIVE) != QUADHSM_PRE_ACTIVE;
-
-    return !is_named(recipient, version) ? 0 : opens ? rank : 1;
-}
-
-/* The user's key comes first, then the newest version, because a name retires its oldest ones. */
-static unsigned rank_recipient(void *argument, const struct envelope *recipient)
-{
-    struct message *message = argument;
-    unsigned best = rank_version(recipient, message->key->object, KEY_VERSIONS_MAX + 2);
-
-    for (size_t i = find_versions(message) == QUADHSM_OK ? message->versions.count : 0; i-- > 0;) {
-        unsigned rank = rank_version(recipient, message->versions.list[i], (unsigned)i + 2);
-
-        best = rank > best ? rank : best;
-    }
-    return best;
-}
-
 /* A guess spends no approved use, and a restriction counts as a wrong key. */
-static int guess(struct message *message, const struct quadhsm_object *version)
+static int guess(struct message *message, const struct envelope *recipient,
+                 const struct quadhsm_object *version)
 {
-    int err = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL) ? QUADHSM_EAPPROVAL
-                                                                 : unwrap_with(message, version);
+    int err = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL)
+                  ? QUADHSM_EAPPROVAL
+                  : unwrap_with(message, recipient, version);
 
     return err == QUADHSM_EAPPROVAL || err == QUADHSM_EKEYUSE || err == QUADHSM_EPOLICY
                ? QUADHSM_ECIPHERTEXT
                : err;
+}
+
+/* A recipient that opens comes first. Then comes the newest one that an approval may open. */
+static unsigned rank_recipient(void *argument, const struct envelope *recipient)
+{
+    struct message *message = argument;
+    const struct objects *versions = &message->versions;
+    unsigned best = 0;
+
+    latest_for_thread(LATEST_MAJORITY); /* The choice is final, so it needs all versions. */
+    (void)find_versions(message, message->key->object);
+    for (size_t i = 0; i == 0 || i < versions->count; i++) {
+        const struct quadhsm_object *version =
+            versions->count > 0 ? versions->list[i] : message->key->object;
+        bool waits = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL) &&
+                     !quadhsm_object_flag(version, CKA_QUADHSM_DISABLED);
+
+        if (is_named(recipient, version) && best < UINT32_MAX) {
+            best = guess(message, recipient, version) == QUADHSM_OK ? UINT32_MAX
+                   : waits                                          ? (unsigned)i + 2
+                                                                    : 1;
+        }
+    }
+    return best;
 }
 
 /* Try the other versions that the message names, or those that it does not name. The key owns the
@@ -325,7 +329,8 @@ static int try_others(struct message *message, bool named)
 
         if (is_named(&message->envelope, other) == named &&
             memcmp(other->id, key->object->id, sizeof other->id) != 0) {
-            err = named ? unwrap_with(message, other) : guess(message, other);
+            err = named ? unwrap_with(message, &message->envelope, other)
+                        : guess(message, &message->envelope, other);
         }
         if (err != QUADHSM_ECIPHERTEXT) {
             key->object = key->made = other;
@@ -343,27 +348,31 @@ static int unwrap_with_versions(struct message *message)
     const struct quadhsm_object *given = message->key->object;
     bool tried =
         attribute_bytes(given, CKA_QUADHSM_NAME).size == 0 || is_named(&message->envelope, given);
-    int err = tried ? unwrap_with(message, given) : QUADHSM_ECIPHERTEXT;
+    int err = tried ? unwrap_with(message, &message->envelope, given) : QUADHSM_ECIPHERTEXT;
 
     if (err == QUADHSM_ECIPHERTEXT) {
-        err = find_versions(message);
+        err = find_versions(message, given);
         err = err == QUADHSM_OK ? try_others(message, true) : err;
     }
     if (err == QUADHSM_ECIPHERTEXT && !tried) {
-        err = guess(message, given);
+        err = guess(message, &message->envelope, given);
     }
     if (err == QUADHSM_ECIPHERTEXT) {
         err = try_others(message, false);
     }
-    /* A node that lags may lack the version that the message names. */
-    if (err == QUADHSM_ECIPHERTEXT && rank_recipient(message, &message->envelope) == 0) {
+    /* A node that lags may lack the version that the message names, and even the key's name. */
+    if (err == QUADHSM_ECIPHERTEXT && !message->knows_id) {
+        OBJECT_SCOPED struct quadhsm_object *now = NULL;
+
         attrlist_objects_cleanup(&message->versions);
         message->versions = (struct objects){0};
         quadhsm_set_level(message->key->cli->handle, QUADHSM_LINEARIZABLE);
-        err = find_versions(message);
+        err = quadhsm_read(message->key->token, given->id, &now);
+        err = err == QUADHSM_OK ? find_versions(message, now) : err;
         err = err == QUADHSM_OK ? try_others(message, true) : err;
     }
-    return err == QUADHSM_ECIPHERTEXT && !tried ? unwrap_with(message, given) : err;
+    return err == QUADHSM_ECIPHERTEXT && !tried ? unwrap_with(message, &message->envelope, given)
+                                                : err;
 }
 
 static int unwrap_content_key(struct message *message)

@@ -302,6 +302,7 @@ static void read_recipient(struct envelope_reader *reader, struct envelope *reci
 static void read_recipients(struct envelope_reader *reader, struct envelope *envelope)
 {
     bool found = false;
+    unsigned rank, best = 0;
 
     enter(reader, TAG_SET);
     while (peek(reader) != TAG_END) {
@@ -312,9 +313,10 @@ static void read_recipients(struct envelope_reader *reader, struct envelope *env
             continue;
         }
         read_recipient(reader, &recipient);
-        if (!found ||
-            reader->rank(reader->argument, &recipient) > reader->rank(reader->argument, envelope)) {
+        rank = found || peek(reader) != TAG_END ? reader->rank(reader->argument, &recipient) : 0;
+        if (!found || rank > best) {
             *envelope = recipient;
+            best = rank;
         }
         found = true;
     }
