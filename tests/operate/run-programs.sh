@@ -6,6 +6,8 @@ set -u
 . "$(dirname "$0")/../lib/production.sh"
 
 caller=$bin/tests/integration/qh-caller
+fake=$(faketime_find)
+[ -n "$fake" ] || skip "libfaketime is not installed"
 
 po_alone() { # ARGUMENT...
     "$quadhsm" "$@" --partition apps --pin-file "$pins/po"
@@ -203,6 +205,10 @@ run openssl x509 -in middle.crt -x509toreq -key middle.key -copy_extensions copy
 run openssl x509 -req -in middle.csr -copy_extensions copy -CA foreign.crt -CAkey foreign.key -days -1 -out lapsed.pem
 cat lapsed.pem foreign.crt chain.pem >twins.pem
 check_refused "or behind one that has expired" 1 "same authority" in_team credential add rival --certificate twins.pem
+run env LD_PRELOAD="$fake" FAKETIME=+5d openssl x509 -req -in middle.csr -copy_extensions copy -CA foreign.crt \
+    -CAkey foreign.key -out early.pem
+cat early.pem foreign.crt chain.pem >twins.pem
+check_refused "or is not valid yet" 1 "same authority" in_team credential add rival --certificate twins.pem
 check_refused "so is an authority below that one" 1 "stands for one user" \
     in_team credential add rival --authority middle.der --common-name db.example
 check "a chain is read in any order" prints "Middle gets no credential" in_team credential add rival --certificate other.pem

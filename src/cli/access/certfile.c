@@ -39,15 +39,21 @@ static bool issues(const struct keyfile_certificate *upper, const struct keyfile
     return found;
 }
 
-static bool has_expired(const struct keyfile_certificate *one)
+enum dates { DATES_VALID, DATES_FUTURE, DATES_PAST };
+
+static enum dates dates_of(const struct keyfile_certificate *one)
 {
+    uint64_t now_s = clock_unix_ms() / 1000;
     struct pki_life life;
 
-    return pki_cert_life(one->value, &life) == QH_OK && life.until_s <= clock_unix_ms() / 1000;
+    return pki_cert_life(one->value, &life) != QH_OK ? DATES_VALID
+           : now_s < life.from_s                     ? DATES_FUTURE
+           : now_s >= life.until_s                   ? DATES_PAST
+                                                     : DATES_VALID;
 }
 
 /* Count for each certificate the steps to a root of the file. UINT8_MAX: it leads to none, or only
- * through one that has expired. */
+ * through one that is not valid now. */
 static void find_depths(const struct keyfile *file, unsigned depths[KEYFILE_CERTIFICATES_MAX])
 {
     const struct keyfile_certificate *all = file->certificates;
@@ -57,7 +63,7 @@ static void find_depths(const struct keyfile *file, unsigned depths[KEYFILE_CERT
     }
     for (unsigned depth = 0; depth < CREDENTIAL_CERTIFICATES_MAX; depth++) {
         for (unsigned up = 0; up < file->certificate_count; up++) {
-            bool leads = depths[up] == depth && !has_expired(&all[up]);
+            bool leads = depths[up] == depth && dates_of(&all[up]) == DATES_VALID;
 
             for (unsigned i = 0; leads && i < file->certificate_count; i++) {
                 depths[i] =
@@ -70,7 +76,7 @@ static void find_depths(const struct keyfile *file, unsigned depths[KEYFILE_CERT
 /* Of cross-signed issuers, take a valid one that is nearest to a root, whatever their order. */
 static bool is_better(const struct keyfile_certificate *all, const unsigned *depths, int i, int j)
 {
-    int order = has_expired(&all[i]) - has_expired(&all[j]);
+    int order = (int)dates_of(&all[i]) - (int)dates_of(&all[j]);
 
     order = order != 0 ? order : (int)depths[i] - (int)depths[j];
     return (order != 0 ? order : bytes_compare(all[i].value, all[j].value)) < 0;
@@ -115,7 +121,7 @@ static const char *why_not(const struct keyfile *file, unsigned index, bool auth
     if (authorities && !is_a(one, caller_chain_is_authority)) {
         return "it is no authority";
     }
-    if (authorities && has_expired(one)) {
+    if (authorities && dates_of(one) == DATES_PAST) {
         return "it has expired";
     }
     for (unsigned i = 0; i < file->certificate_count; i++) {
@@ -183,17 +189,16 @@ int certfile_check_dates(struct cli *cli, const char *path)
     SECRET_SCOPED struct secret *content = NULL;
     SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
     char room[KEYFILE_DETAIL_ROOM];
-    uint64_t now_s = clock_unix_ms() / 1000;
-    struct pki_life life;
     bool is_read = keyfile_read(path, &content, room) == QH_OK &&
                    keyfile_parse(content, refuse_passphrase, NULL, &file, room) == QH_OK;
 
     for (unsigned i = 0; is_read && i < file.certificate_count; i++) {
-        if (pki_cert_life(file.certificates[i].value, &life) == QH_OK &&
-            (now_s < life.from_s || now_s >= life.until_s)) {
+        enum dates dates = dates_of(&file.certificates[i]);
+
+        if (dates != DATES_VALID) {
             return output_fail(&cli->output, QH_EINVAL, "replace it, or set this machine's clock",
                                "a certificate in %s %s", path,
-                               now_s < life.from_s ? "is not valid yet" : "has expired");
+                               dates == DATES_FUTURE ? "is not valid yet" : "has expired");
         }
     }
     return EXIT_DONE;
