@@ -78,4 +78,10 @@ run "$quadhsm" cluster recover --config "$work/rho.yaml" --daemon "$bin/quadhsmd
 run node_start rho
 check "a recovered node is refused by the old cluster" soon grep -q 'refuse to give' "$work/rho.log"
 check "and is not told to give up its data" not grep 'move its data directory away' "$work/rho.log"
+run node_unlock rho
+run node_stop rho
+: >"$work/rho.log"
+run node_start rho
+run soon grep -q 'refuse to give' "$work/rho.log"
+check "nor at its next start" not grep 'move its data directory away' "$work/rho.log"
 finish

@@ -72,6 +72,12 @@ bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, ui
            node->generation < generation && !is_voter(control, raft_id);
 }
 
+bool left_out_may_be(const struct control *control, uint64_t raft_id, uint64_t generation)
+{
+    return control_keyring(control) != NULL ? left_out_joined_earlier(control, raft_id, generation)
+                                            : generation > 1 && !is_voter(control, raft_id);
+}
+
 bool left_out_seems(const struct control *control, uint64_t raft_id, uint64_t generation)
 {
     return !replica_hears(control_replica(control), raft_id) &&

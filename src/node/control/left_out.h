@@ -32,6 +32,8 @@ bool left_out_is(const struct control *control);
 bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation);
 /* The same, for a node that does not answer. */
 bool left_out_seems(const struct control *control, uint64_t raft_id, uint64_t generation);
+/* left_out_joined_earlier(), but without the key any node except a voter may have done so. */
+bool left_out_may_be(const struct control *control, uint64_t raft_id, uint64_t generation);
 
 /* Does the data directory @dir have the mark? */
 bool left_out_is_marked(const char *dir);

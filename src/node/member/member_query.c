@@ -51,8 +51,8 @@ static void add_group(struct member_query *query, const struct directory_node *n
             *member =
                 join_client_member_at(nodes[i].client_host, nodes[i].client_port,
                                       pinned ? formats_pin(directory, nodes[i].raft_id) : NULL);
-            member->left_out = left_out_joined_earlier(query->node->control, nodes[i].raft_id,
-                                                       atomic_load(&query->node->generation));
+            member->left_out = left_out_may_be(query->node->control, nodes[i].raft_id,
+                                               atomic_load(&query->node->generation));
         }
     }
 }

@@ -5,7 +5,6 @@
 
 #include "base/log.h"
 #include "node/admin/admin.h"
-#include "node/control/recovered.h"
 #include "node/member/member_query.h"
 #include "node/disk/boot.h"
 #include "node/jobs/member_key.h"
@@ -84,6 +83,7 @@ static enum qh_err ask_members(const struct node *node, struct asking *asking)
 
         if (err == QH_OK) {
             err = open_answer(asking, response);
+            asking->removed &= !query->members[i].left_out;
         }
         if (err == QH_OK || asking->removed) {
             return err;
@@ -115,10 +115,9 @@ static void run(struct request *request)
 
 /* ---- on the control thread ---- */
 
-/* The survivor of a recovery believes no node that calls it removed or left out. */
 static const char *what_to_do(const struct asking *asking, enum qh_err err)
 {
-    if (asking->removed && recovered_note(asking->query.node->control) == NULL) {
+    if (asking->removed) {
         return MEMBER_KEY_NEVER;
     }
     switch ((int)err) {
