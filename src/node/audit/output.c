@@ -247,8 +247,8 @@ static bool takes_long_line(int fd)
 {
     int unread = 0;
 
-    return fd < 0 || ioctl(fd, FIONREAD, &unread) != 0 || unread == 0 ||
-           unread <= fcntl(fd, F_SETPIPE_SZ, PIPE_SIZE) / 3;
+    return fd < 0 || ioctl(fd, FIONREAD, &unread) != 0 ||
+           unread <= fcntl(fd, F_SETPIPE_SZ, PIPE_SIZE) / 3 || unread == 0;
 }
 
 /* No restart may tear a line. A pipe takes up to PIPE_BUF bytes whole or not at all, so a longer

@@ -203,6 +203,7 @@ START_TEST(long_lines_need_no_empty_pipe)
 
     ck_assert_int_eq(mkfifo(path, 0600), 0);
     pipe_fd = open(path, O_RDWR | O_NONBLOCK);
+    ck_assert_int_ge(fcntl(pipe_fd, F_SETPIPE_SZ, PIPE_BUF), PIPE_BUF);
     ck_assert_int_eq(audit_output_new("alpha", NULL, path, &output), QH_OK);
     for (unsigned i = 1; i <= 50; i++) {
         audit_output_event(output, pack(i, memset(details, 1, sizeof details - 1)));
