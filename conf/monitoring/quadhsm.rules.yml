@@ -432,7 +432,7 @@ groups:
 
       - alert: QuadhsmPartitionClosed
         expr: |
-          max by (cluster, partition) (quadhsm_partition_closed) == 1
+          max by (cluster, partition) (quadhsm_partition_closed and on (cluster, instance) quadhsm:judge) == 1
         for: 5m
         labels: {severity: critical}
         annotations:
