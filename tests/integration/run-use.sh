@@ -218,6 +218,10 @@ if [ "$(id -u)" = 0 ] && chown 65534:65534 service/plain 2>/dev/null; then
     done
     check_refused "also from inside their folder" 1 'another user could have put it there' \
         eval '(cd service/theirs && q key decrypt aes --in <(q key encrypt aes <../../text) --out pipe)'
+    run chown 65534 service
+    check_refused "or if a user namespace shows them and root as one user" 1 'another user could have put it there' \
+        q key decrypt aes --in <(q key encrypt aes <text) --out service/pipe
+    run chown 0 service
     exec {stranger}<&-
     run q key decrypt aes --in binary.cms --out service/theirs/plain
     check "nor does a file in such a folder stay theirs" prints '^0$' stat -c %u service/theirs/plain

@@ -16,7 +16,8 @@
 #include "base/os/memory.h"
 #include "base/scoped.h"
 
-#define LINKS_MAX 40u /* in one path, as in the kernel */
+#define LINKS_MAX 40u       /* in one path, as in the kernel */
+#define OVERFLOW_UID 65534u /* stands for all users that a user namespace does not map */
 
 static enum qh_err fail(int errnum)
 {
@@ -93,7 +94,8 @@ static bool leads_past_others(const char *path, unsigned *links)
         (stat(above, &folder) == 0 && (folder.st_mode & S_IWOTH) != 0 &&
          strcmp(path + file_name_offset(path), "..") != 0 &&
          (lstat(path, &file) != 0 ||
-          (file.st_uid != 0 && file.st_uid != geteuid() && file.st_uid != folder.st_uid)))) {
+          (file.st_uid != 0 && file.st_uid != geteuid() &&
+           (file.st_uid != folder.st_uid || file.st_uid == OVERFLOW_UID))))) {
         return true;
     }
     link = stpcpy(link, "/");
