@@ -198,7 +198,10 @@ static QH_RESULT open_directory(struct replica *replica, const char *counters)
     if (err == QH_OK) {
         err = read_applied_index(replica);
     }
-    return err == QH_OK ? identity_start(replica->dir, &replica->identity) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    return identity_start(replica->dir, &replica->identity);
 }
 
 static QH_RESULT open_transport(struct replica *replica, const struct replica_config *config)

@@ -168,7 +168,10 @@ static bool may_be_member(const struct replica *replica, const struct transport_
     if (hello->id == replica->guest.id) {
         return strcmp(replica->guest.node.name, hello->name) == 0;
     }
-    return is_newcomer(replica) && replica_net_find_node(replica, hello->name) != NULL;
+    if (is_newcomer(replica)) {
+        return replica_net_find_node(replica, hello->name) != NULL;
+    }
+    return false;
 }
 
 static bool is_admitted(void *data, const struct transport_hello *hello)

@@ -96,7 +96,10 @@ static void *heap_calloc(void *data, size_t count, size_t size)
 {
     size_t total;
 
-    return __builtin_mul_overflow(count, size, &total) ? NULL : heap_malloc(data, total);
+    if (__builtin_mul_overflow(count, size, &total)) {
+        return NULL;
+    }
+    return heap_malloc(data, total);
 }
 
 /* Never reallocates in place, because realloc() would free the old block without wiping it. */

@@ -515,7 +515,10 @@ static QH_RESULT mend(struct check *check)
             changed = true;
         }
     }
-    return changed && fsync(logdir->fd) != 0 ? mend_failed(check, ".") : QH_OK;
+    if (changed && fsync(logdir->fd) != 0) {
+        return mend_failed(check, ".");
+    }
+    return QH_OK;
 }
 
 QH_RESULT logdir_check(struct logdir *logdir, bool repair)

@@ -113,5 +113,8 @@ int bytes_compare(struct bytes left, struct bytes right)
     size_t common = left.size < right.size ? left.size : right.size;
     int order = common > 0 ? memcmp(left.base, right.base, common) : 0;
 
-    return order != 0 ? order : (left.size > right.size) - (left.size < right.size);
+    if (order != 0) {
+        return order;
+    }
+    return (left.size > right.size) - (left.size < right.size);
 }

@@ -161,7 +161,10 @@ static char receive(int signals, unsigned timeout_ms)
     do {
         count = poll(polled, 2, (int)timeout_ms);
     } while (count < 0 && errno == EINTR);
-    return count > 0 && polled[1].revents == 0 && read(STDIN_FILENO, &byte, 1) == 1 ? byte : 0;
+    if (count <= 0 || polled[1].revents != 0 || read(STDIN_FILENO, &byte, 1) != 1) {
+        return 0;
+    }
+    return byte;
 }
 
 /* Read byte by byte, so that the commands after the line stay unread. */

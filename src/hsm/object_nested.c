@@ -72,8 +72,10 @@ static QH_RESULT check_one(CK_ATTRIBUTE_TYPE owner, const struct attribute *attr
         return object_no_rule(attribute->type);
     }
     /* Key material must not be compared, and templates cannot contain templates. */
-    if (rule->sensitive || rule->kind == ATTRIBUTE_NESTED ||
-        (owner != CKA_WRAP_TEMPLATE && !can_be_given(rule))) {
+    if (rule->sensitive || rule->kind == ATTRIBUTE_NESTED) {
+        return QH_ETEMPLATE;
+    }
+    if (owner != CKA_WRAP_TEMPLATE && !can_be_given(rule)) {
         return QH_ETEMPLATE;
     }
     return object_value_may_be_given(rule, attribute->value) ? QH_OK : QH_EATTRVALUE;
@@ -118,9 +120,11 @@ static QH_RESULT add_nested(struct object_merged *merged, unsigned *count,
     if (given != NULL) {
         return bytes_compare(given->value, attribute->value) == 0 ? QH_OK : QH_ETEMPLATE;
     }
-    if ((attribute->type == CKA_TOKEN && attribute->value.size > 0 &&
-         attribute->value.base[0] != 0) ||
-        *count == ATTRIBUTES_MAX) {
+    if (attribute->type == CKA_TOKEN && attribute->value.size > 0 &&
+        attribute->value.base[0] != 0) {
+        return QH_ETEMPLATE;
+    }
+    if (*count == ATTRIBUTES_MAX) {
         return QH_ETEMPLATE;
     }
     merged->list[(*count)++] = *attribute;

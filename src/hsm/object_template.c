@@ -488,9 +488,11 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
     }
     /* A key whose uses need an approval must stay in the cluster's store, and must not be
      * extractable, because a copy could be used without an approval. */
-    if ((draft_flag(draft, CKA_QUADHSM_APPROVAL) &&
-         (draft_flag(draft, CKA_EXTRACTABLE) || !draft_flag(draft, CKA_TOKEN))) ||
-        (draft_flag(draft, CKA_QUADHSM_HAND_OUT) && !may_be_handed_out(draft))) {
+    if (draft_flag(draft, CKA_QUADHSM_APPROVAL) &&
+        (draft_flag(draft, CKA_EXTRACTABLE) || !draft_flag(draft, CKA_TOKEN))) {
+        return QH_ETEMPLATE;
+    }
+    if (draft_flag(draft, CKA_QUADHSM_HAND_OUT) && !may_be_handed_out(draft)) {
         return QH_ETEMPLATE;
     }
     if (draft->count > ATTRIBUTES_MAX) {

@@ -230,8 +230,11 @@ static CKR_RESULT chain_part(struct session *session, struct operation *operatio
     if (operation_answer_size(output->to, output->size, whole, whole, &rv)) {
         return rv;
     }
-    rv = whole == 0 ? operation_append(operation, data.base, data.size)
-                    : chain_blocks(session, operation, data, whole, output->to);
+    if (whole == 0) {
+        rv = operation_append(operation, data.base, data.size);
+    } else {
+        rv = chain_blocks(session, operation, data, whole, output->to);
+    }
     if (rv == CKR_OK) {
         template_set_ulong(output->size, (CK_ULONG)whole);
     }

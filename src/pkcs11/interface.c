@@ -92,9 +92,10 @@ static bool interface_is(const CK_INTERFACE *interface, const CK_UTF8CHAR *name,
 
     /* All function lists begin with their version. */
     memcpy(&has, interface->pFunctionList, sizeof has);
-    if ((name != NULL &&
-         strcmp((const char *)name, (const char *)interface->pInterfaceName) != 0) ||
-        (version != NULL && (version->major != has.major || version->minor != has.minor))) {
+    if (name != NULL && strcmp((const char *)name, (const char *)interface->pInterfaceName) != 0) {
+        return false;
+    }
+    if (version != NULL && (version->major != has.major || version->minor != has.minor)) {
         return false;
     }
     return (interface->flags & flags) == flags;

@@ -141,7 +141,10 @@ static CKR_RESULT decrypt(struct session *session, struct operation *operation, 
     rv = operation_use(session, operation, &params, both, data.size + tag_size, out, data.size,
                        &made);
     free(both);
-    return rv == CKR_OK && made != data.size ? ckr_wrong_size() : rv_of(rv);
+    if (rv == CKR_OK && made != data.size) {
+        return ckr_wrong_size();
+    }
+    return rv_of(rv);
 }
 
 /* ---- in one piece ---- */

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "base/number.h"
 #include "store/store_private.h"
 #include "store/txn.h"
 
@@ -259,7 +258,9 @@ static bool scan_record(void *data, const struct record *record)
     struct store_record public = store_record_from(record);
     struct bytes head = public.key;
 
-    head.size = number_min(head.size, scan->prefix.size);
+    if (head.size > scan->prefix.size) {
+        head.size = scan->prefix.size;
+    }
     return bytes_compare(head, scan->prefix) == 0 && scan->visit(scan->data, &public);
 }
 

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/number.h"
 #include "store/tree_private.h"
 
 /* The record to remove. */
@@ -242,7 +241,10 @@ QH_RESULT tree_put(struct tree *tree, struct record *record, struct record **ret
     if (err == QH_OK && tree->root->count == TREE_RECORDS_MAX) {
         err = grow_root(tree);
     }
-    return err == QH_OK ? put_below(tree->order, tree->root, record, ret_old) : err;
+    if (err == QH_OK) {
+        err = put_below(tree->order, tree->root, record, ret_old);
+    }
+    return err;
 }
 
 /* Merge child @index, the record after it and the next child. Both children are unshared and have
@@ -323,7 +325,11 @@ static QH_RESULT fill_child(struct tree_node *node, unsigned *index)
     if (err != QH_OK || child->node->count > TREE_RECORDS_MIN) {
         return err;
     }
-    err = own_node(&child[left_gives || (!right_gives && has_left) ? -1 : 1].node);
+    if (left_gives || (!right_gives && has_left)) {
+        err = own_node(&child[-1].node);
+    } else {
+        err = own_node(&child[1].node);
+    }
     if (err != QH_OK) {
         return err;
     }
@@ -482,7 +488,9 @@ static bool record_is_before(const struct record *record, struct tree_place plac
     case TREE_AFTER_KEY:
         return bytes_compare(key, place.key) <= 0;
     case TREE_AFTER_PREFIXED:
-        key.size = number_min(key.size, place.key.size);
+        if (key.size > place.key.size) {
+            key.size = place.key.size;
+        }
         return bytes_compare(key, place.key) <= 0;
     }
     return false;
@@ -560,8 +568,10 @@ static bool visit_below(const struct tree_node *node, const struct tree_place *p
         return false;
     }
     for (; index < node->count; index++) {
-        if (!visit(data, node->records[index]) ||
-            (node->inner && !visit_below(node->children[index + 1].node, NULL, visit, data))) {
+        if (!visit(data, node->records[index])) {
+            return false;
+        }
+        if (node->inner && !visit_below(node->children[index + 1].node, NULL, visit, data)) {
             return false;
         }
     }

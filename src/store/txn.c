@@ -61,7 +61,10 @@ static QH_RESULT decode_write(struct bytes_reader *reader, struct txn_write *ret
     }
     ret_write->kind = (enum txn_write_kind)kind;
     err = decode_key(reader, 1, &ret_write->key);
-    return err != QH_OK || kind == TXN_DELETE ? err : decode_put(reader, ret_write);
+    if (err != QH_OK || kind == TXN_DELETE) {
+        return err;
+    }
+    return decode_put(reader, ret_write);
 }
 
 static QH_RESULT decode_header(struct bytes_reader *reader, struct txn *ret_txn)

@@ -96,8 +96,10 @@ static void *arena_alloc(void *data, size_t size)
     size_t aligned = (size + CHUNK_ALIGNMENT - 1) & ~(size_t)(CHUNK_ALIGNMENT - 1);
     void *memory;
 
-    if (size > WIRE_FRAME_SIZE_MAX * 2u || sizeof(struct block) + size > arena->left ||
-        (arena->last->room - arena->last->used < aligned && !arena_grow(arena, aligned))) {
+    if (size > WIRE_FRAME_SIZE_MAX * 2u || sizeof(struct block) + size > arena->left) {
+        return NULL;
+    }
+    if (arena->last->room - arena->last->used < aligned && !arena_grow(arena, aligned)) {
         return NULL;
     }
     arena->left -= sizeof(struct block) + size;
@@ -237,7 +239,10 @@ QH_RESULT wire_copy(const ProtobufCMessage *message, ProtobufCMessage **ret_copy
     SCOPED(wire_frame_free) struct buffer frame = {NULL, 0};
     enum qh_err err = wire_pack(message, &frame);
 
-    return err == QH_OK ? wire_unpack(message->descriptor, wire_frame_body(frame), ret_copy) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    return wire_unpack(message->descriptor, wire_frame_body(frame), ret_copy);
 }
 
 void wire_message_free(ProtobufCMessage *message)

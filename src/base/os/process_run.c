@@ -49,9 +49,11 @@ static bool open_pipe(int *ret_reader, int *ret_writer)
 
 static bool open_pipes(const struct process_run *run, int ours[PIPES], int theirs[PIPES])
 {
-    if ((!run->inherits_input &&
-         (!open_pipe(&theirs[IN], &ours[IN]) || fcntl(ours[IN], F_SETFL, O_NONBLOCK) != 0)) ||
-        (run->errors == PROCESS_ERRORS_APART && !open_pipe(&ours[ERR], &theirs[ERR]))) {
+    if (!run->inherits_input &&
+        (!open_pipe(&theirs[IN], &ours[IN]) || fcntl(ours[IN], F_SETFL, O_NONBLOCK) != 0)) {
+        return false;
+    }
+    if (run->errors == PROCESS_ERRORS_APART && !open_pipe(&ours[ERR], &theirs[ERR])) {
         return false;
     }
     return open_pipe(&ours[OUT], &theirs[OUT]);

@@ -111,8 +111,7 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
 }
 
 /* A node's vote differs from its role until its join, promotion or demotion has ended. */
-/* Is @node, of `cluster status` or NULL, a working part of the cluster? */
-static bool takes_part(const json_t *node)
+bool deploy_takes_part(const json_t *node)
 {
     const char *state = cli_json_field_text(node, "state");
     enum node_kind kind = deploy_json_kind(node);
@@ -133,7 +132,7 @@ static bool all_answer(const struct deploy *deploy, const json_t *status, const 
         const json_t *node = json_array_get(nodes, i);
         const char *name = cli_json_field_text(node, "node");
 
-        complete = (except != NULL && strcmp(name, except) == 0) || takes_part(node) ||
+        complete = (except != NULL && strcmp(name, except) == 0) || deploy_takes_part(node) ||
                    may_be_down(deploy, status, name);
     }
     return complete;
@@ -292,7 +291,7 @@ bool deploy_may_put_back(const json_t *status, const char *name, const struct de
                       strcmp(seen->state, "locked") != 0 && !others_serve(status, name);
 
     return seen->reached && !would_lock &&
-           !takes_part(deploy_json_find(json_object_get(status, "nodes"), "node", name));
+           !deploy_takes_part(deploy_json_find(json_object_get(status, "nodes"), "node", name));
 }
 
 /* Could the cluster lose anything by this restart? A node that is down can only gain, and two of
@@ -303,7 +302,7 @@ static bool is_needed(const json_t *status, const char *name, const struct deplo
     const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
 
     if (seen->state[0] == '\0') {
-        return takes_part(node);
+        return deploy_takes_part(node);
     }
     return status != NULL ||
            (node_kind_serves(seen->kind) &&

@@ -16,6 +16,8 @@ int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, js
 json_t *deploy_peek_cluster(const struct deploy *deploy);
 /* Does @status have a replica of this name, which has no vote left from a demotion? */
 bool deploy_is_replica(const json_t *status, const char *name);
+/* Is @node, of `cluster status` or NULL, a working part of the cluster? */
+bool deploy_takes_part(const json_t *node);
 /* Is the node @name cut off, so that it should restart with its former file? The last node that
  * could unlock the others never should. @status may be NULL. */
 bool deploy_may_put_back(const json_t *status, const char *name, const struct deploy_seen *seen);

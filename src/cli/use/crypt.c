@@ -258,7 +258,9 @@ static int unwrap_with(struct message *message, const struct envelope *envelope,
 
     message->has_spent_use |= marked;
     message->knows_id |= is_named(envelope, version);
-    err = err == QUADHSM_ECIPHERTEXTSIZE ? QUADHSM_ECIPHERTEXT : err;
+    if (err == QUADHSM_ECIPHERTEXTSIZE) {
+        return QUADHSM_ECIPHERTEXT;
+    }
     return err == QUADHSM_OK && size != envelope->key_size ? QH_EMALFORMED : err;
 }
 

@@ -165,8 +165,11 @@ static int bio_read(BIO *bio, char *base, int size)
     if (link->size > 0) {
         return drain(link, base, (size_t)size);
     }
-    count = (size_t)size >= sizeof link->buffer ? receive(link, base, (size_t)size, false)
-                                                : fill(link, false);
+    if ((size_t)size >= sizeof link->buffer) {
+        count = receive(link, base, (size_t)size, false);
+    } else {
+        count = fill(link, false);
+    }
     if (try_again(count)) {
         BIO_set_retry_read(bio);
     } else if (count == 0) {

@@ -34,7 +34,10 @@ static bool better(const struct choice_candidate *left, const struct choice_cand
     if (left->class != right->class) {
         return left->class < right->class;
     }
-    return left->near != right->near ? left->near : left->expected_ms < right->expected_ms;
+    if (left->near != right->near) {
+        return left->near;
+    }
+    return left->expected_ms < right->expected_ms;
 }
 
 static bool clearly_better(const struct choice_candidate *left,

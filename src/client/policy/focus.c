@@ -16,7 +16,10 @@ static bool better(const struct focus_candidate *left, const struct focus_candid
     if (left->grade != right->grade) {
         return left->grade < right->grade;
     }
-    return left->preferred != right->preferred ? left->preferred : cost_ms(left) < cost_ms(right);
+    if (left->preferred != right->preferred) {
+        return left->preferred;
+    }
+    return cost_ms(left) < cost_ms(right);
 }
 
 static bool has_chosen(const struct focus_candidate *candidates, size_t count, const char *region)

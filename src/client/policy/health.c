@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "base/number.h"
-
 #define GAIN_ROUND_TRIP 0.125
 #define GAIN_JITTER 0.25
 #define HANDSHAKE_MS 5.0 /* assumed for a node that has only accepted a TCP connection */
@@ -81,7 +79,9 @@ void health_failed(struct health *health, uint64_t now_ms, uint32_t random)
     for (unsigned i = 0; i < health->failures && backoff_ms < HEALTH_BACKOFF_MAX_MS; i++) {
         backoff_ms *= 2u;
     }
-    backoff_ms = number_min(backoff_ms, HEALTH_BACKOFF_MAX_MS);
+    if (backoff_ms > HEALTH_BACKOFF_MAX_MS) {
+        backoff_ms = HEALTH_BACKOFF_MAX_MS;
+    }
     /* Count one failure even if many threads see the node die. */
     if (health->state != HEALTH_DOWN || now_ms >= health->next_probe_ms) {
         health->failures++;
@@ -167,7 +167,9 @@ void health_answered(struct health *health, uint64_t revision, uint64_t now_ms)
 
 void health_hurry(struct health *health, uint64_t now_ms)
 {
-    health->next_probe_ms = number_min(health->next_probe_ms, now_ms);
+    if (health->next_probe_ms > now_ms) {
+        health->next_probe_ms = now_ms;
+    }
 }
 
 double health_expected_ms(const struct health *health)

@@ -263,8 +263,11 @@ struct bytes material_unwrap_point(const struct curve *curve, struct bytes point
         return point;
     }
     bytes_reader_init(&reader, point.base, point.size);
-    inner = der_next_is(&reader, DER_BIT_STRING) ? der_read_bits(&reader)
-                                                 : der_read(&reader, DER_OCTET_STRING);
+    if (der_next_is(&reader, DER_BIT_STRING)) {
+        inner = der_read_bits(&reader);
+    } else {
+        inner = der_read(&reader, DER_OCTET_STRING);
+    }
     if (!der_done(&reader) || !is_point_size(curve, inner.size)) {
         return (struct bytes){NULL, 0};
     }

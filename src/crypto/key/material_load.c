@@ -78,7 +78,10 @@ static enum qh_err load_rsa(const struct material *material, bool private, EVP_P
         return load_numbers(material, false, public_room, ret_pkey);
     }
     err = secret_new(MATERIAL_RSA_PARTS * MATERIAL_RSA_SIZE_MAX, &room);
-    return err == QH_OK ? load_numbers(material, true, secret_bytes(room), ret_pkey) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    return load_numbers(material, true, secret_bytes(room), ret_pkey);
 }
 
 static enum qh_err load_ec(const struct material *material, bool private, EVP_PKEY **ret_pkey)
@@ -172,7 +175,10 @@ QH_RESULT material_check_value(const struct curve *curve, struct bytes value)
         return QH_EATTRVALUE;
     }
     group = curve_group(curve);
-    return group == NULL ? material_error(QH_ESYSTEM) : read_value(group, value, &number);
+    if (group == NULL) {
+        return material_error(QH_ESYSTEM);
+    }
+    return read_value(group, value, &number);
 }
 
 static enum qh_err derive_raw(const struct curve *curve, struct bytes value,

@@ -269,7 +269,10 @@ static enum qh_err check_pair(const struct parts *parts, EVP_PKEY *pkey)
     if (ctx == NULL) {
         return material_error(QH_ENOMEM);
     }
-    return EVP_PKEY_pairwise_check(ctx) != 1 ? material_error(QH_EATTRVALUE) : QH_OK;
+    if (EVP_PKEY_pairwise_check(ctx) != 1) {
+        return material_error(QH_EATTRVALUE);
+    }
+    return QH_OK;
 }
 
 /* Write both halves, or none on failure. */

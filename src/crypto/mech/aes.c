@@ -57,9 +57,11 @@ static enum qh_err make_plain(const struct mech_call *call, uint8_t *out, size_t
             return QH_EPARAMETER;
         }
     }
-    err = call->info->type == CKM_AES_CTR     ? check_counter(call)
-          : call->data.size % BLOCK_SIZE == 0 ? QH_OK
-                                              : wrong_size(call);
+    if (call->info->type == CKM_AES_CTR) {
+        err = check_counter(call);
+    } else {
+        err = call->data.size % BLOCK_SIZE == 0 ? QH_OK : wrong_size(call);
+    }
     return err == QH_OK ? mech_cipher_run(call, iv, out, room, ret_size) : err;
 }
 
@@ -71,7 +73,10 @@ static enum qh_err encrypt_padded(const struct mech_call *call, uint8_t *out, si
     EVP_CIPHER_CTX *ctx;
     enum qh_err err;
 
-    err = room < whole + BLOCK_SIZE ? QH_EROOM : mech_cipher_take(call, call->params->iv, &ctx);
+    if (room < whole + BLOCK_SIZE) {
+        return QH_EROOM;
+    }
+    err = mech_cipher_take(call, call->params->iv, &ctx);
     if (err != QH_OK) {
         return err;
     }

@@ -122,7 +122,10 @@ static enum qh_err sign_and_verify(struct key *private, struct key *public, CK_M
     enum qh_err err =
         signature != NULL ? mech_sign(private, &params, data, signature, size, &size) : QH_ENOMEM;
 
-    return err == QH_OK ? mech_verify(public, &params, data, (struct bytes){signature, size}) : err;
+    if (err == QH_OK) {
+        err = mech_verify(public, &params, data, (struct bytes){signature, size});
+    }
+    return err;
 }
 
 static enum qh_err share_a_secret(struct key *private, struct key *public)

@@ -50,7 +50,10 @@ static enum qh_err sign_ecdsa(const struct mech_call *call, uint8_t *out, size_t
     if (hash.size == 0) {
         return QH_EDATASIZE;
     }
-    err = room < 2 * call->key->size ? QH_EROOM : mech_ec_context(call, &ctx);
+    if (room < 2 * call->key->size) {
+        return QH_EROOM;
+    }
+    err = mech_ec_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -127,8 +130,12 @@ static enum qh_err sign_eddsa(const struct mech_call *call, uint8_t *out, size_t
 {
     size_t size = 2 * call->key->size;
     EVP_MD_CTX *ctx;
-    enum qh_err err = room < size ? QH_EROOM : take_message_context(call, &ctx);
+    enum qh_err err;
 
+    if (room < size) {
+        return QH_EROOM;
+    }
+    err = take_message_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -142,9 +149,12 @@ static enum qh_err sign_eddsa(const struct mech_call *call, uint8_t *out, size_t
 static enum qh_err verify_eddsa(const struct mech_call *call, struct bytes signature)
 {
     EVP_MD_CTX *ctx;
-    enum qh_err err = signature.size != 2 * call->key->size ? QH_ESIGNATURESIZE
-                                                            : take_message_context(call, &ctx);
+    enum qh_err err;
 
+    if (signature.size != 2 * call->key->size) {
+        return QH_ESIGNATURESIZE;
+    }
+    err = take_message_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }

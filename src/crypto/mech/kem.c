@@ -18,7 +18,10 @@ QH_RESULT mech_encapsulate(struct key *key, const struct mech_params *params, ui
         return err;
     }
     size = key->set->output_size;
-    err = room < size ? QH_EROOM : secret_new(value_size, &value);
+    if (room < size) {
+        return QH_EROOM;
+    }
+    err = secret_new(value_size, &value);
     if (err != QH_OK) {
         return err;
     }
@@ -43,8 +46,10 @@ QH_RESULT mech_decapsulate(struct key *key, const struct mech_params *params,
     if (err != QH_OK) {
         return err;
     }
-    err = ciphertext.size != key->set->output_size ? QH_ECIPHERTEXTSIZE
-                                                   : secret_new(value_size, &value);
+    if (ciphertext.size != key->set->output_size) {
+        return QH_ECIPHERTEXTSIZE;
+    }
+    err = secret_new(value_size, &value);
     if (err != QH_OK) {
         return err;
     }

@@ -37,9 +37,13 @@ static enum qh_err choose_iv(const struct mech_call *call, struct bytes *ret_iv)
 static enum qh_err check_size(const struct mech_call *call)
 {
     bool encrypting = call->use == KEY_ENCRYPT;
-    size_t size = call->data.size, plain = is_padded(call) ? 1 : 2 * HALF_BLOCK;
-    size_t least = encrypting ? plain : (is_padded(call) ? 2 : 3) * HALF_BLOCK;
+    size_t size = call->data.size, least;
 
+    if (is_padded(call)) {
+        least = encrypting ? 1 : 2 * HALF_BLOCK;
+    } else {
+        least = encrypting ? 2 * HALF_BLOCK : 3 * HALF_BLOCK;
+    }
     if (size < least || size > MECH_WRAP_SIZE_MAX + (encrypting ? 0 : HALF_BLOCK) ||
         (size % HALF_BLOCK != 0 && (!is_padded(call) || !encrypting))) {
         return encrypting ? QH_EDATASIZE : QH_ECIPHERTEXTSIZE;

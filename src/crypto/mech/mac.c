@@ -98,8 +98,12 @@ static enum qh_err sign(const struct mech_call *call, uint8_t *out, size_t room,
 {
     size_t size = mech_mac_size(call->info->type);
     uint8_t mac[MECH_DIGEST_SIZE_MAX];
-    enum qh_err err = room < size ? QH_EROOM : compute(call, mac);
+    enum qh_err err;
 
+    if (room < size) {
+        return QH_EROOM;
+    }
+    err = compute(call, mac);
     if (err != QH_OK) {
         return err;
     }

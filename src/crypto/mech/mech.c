@@ -102,7 +102,10 @@ static enum qh_err make(struct key *key, const struct mech_params *params, CK_FL
     if (err == QH_OK) {
         err = mech_hash_first(&call, hash);
     }
-    return err == QH_OK ? mech_family_of(call.info)->make(&call, out, room, ret_size) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    return mech_family_of(call.info)->make(&call, out, room, ret_size);
 }
 
 QH_RESULT mech_sign(struct key *key, const struct mech_params *params, struct bytes data,
@@ -121,7 +124,10 @@ QH_RESULT mech_verify(struct key *key, const struct mech_params *params, struct 
     if (err == QH_OK) {
         err = mech_hash_first(&call, hash);
     }
-    return err == QH_OK ? mech_family_of(call.info)->verify(&call, signature) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    return mech_family_of(call.info)->verify(&call, signature);
 }
 
 QH_RESULT mech_encrypt(struct key *key, const struct mech_params *params, struct bytes data,

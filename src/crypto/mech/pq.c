@@ -142,8 +142,12 @@ static enum qh_err sign(const struct mech_call *call, uint8_t *out, size_t room,
     size_t size = call->key->set->output_size;
     struct bytes message;
     SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *ctx = NULL;
-    enum qh_err err = room < size ? QH_EROOM : begin(call, message_room, &message, &ctx);
+    enum qh_err err;
 
+    if (room < size) {
+        return QH_EROOM;
+    }
+    err = begin(call, message_room, &message, &ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -159,10 +163,12 @@ static enum qh_err verify(const struct mech_call *call, struct bytes signature)
     uint8_t message_room[MESSAGE_SIZE_MAX];
     struct bytes message;
     SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *ctx = NULL;
-    enum qh_err err = signature.size != call->key->set->output_size
-                          ? QH_ESIGNATURESIZE
-                          : begin(call, message_room, &message, &ctx);
+    enum qh_err err;
 
+    if (signature.size != call->key->set->output_size) {
+        return QH_ESIGNATURESIZE;
+    }
+    err = begin(call, message_room, &message, &ctx);
     if (err != QH_OK) {
         return err;
     }

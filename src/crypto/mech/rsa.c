@@ -166,8 +166,11 @@ static enum qh_err make_sized(const struct mech_call *call, uint8_t *out, size_t
     if (err == QH_OK) {
         err = mech_rsa_check_size(call, &plan);
     }
+    if (err == QH_OK && room < size) {
+        err = QH_EROOM;
+    }
     if (err == QH_OK) {
-        err = room < size ? QH_EROOM : take_context(call, &plan, &ctx);
+        err = take_context(call, &plan, &ctx);
     }
     if (err != QH_OK) {
         return err;
@@ -223,8 +226,11 @@ static enum qh_err open_pkcs1(const struct mech_call *call, bool may_be_empty,
     EVP_PKEY_CTX *ctx;
     enum qh_err err = mech_rsa_plan(call, &plan);
 
+    if (err == QH_OK && call->data.size != size) {
+        err = QH_ECIPHERTEXTSIZE;
+    }
     if (err == QH_OK) {
-        err = call->data.size != size ? QH_ECIPHERTEXTSIZE : secret_new(3 * size, &room);
+        err = secret_new(3 * size, &room);
     }
     if (err == QH_OK) {
         err = mech_rsa_substitute(call, secret_bytes(room) + 2 * size);
@@ -286,9 +292,11 @@ static enum qh_err decrypt(const struct mech_call *call, uint8_t *out, size_t ro
     EVP_PKEY_CTX *ctx;
     enum qh_err err = mech_rsa_plan(call, &plan);
 
+    if (err == QH_OK && call->data.size != call->key->size) {
+        err = QH_ECIPHERTEXTSIZE;
+    }
     if (err == QH_OK) {
-        err = call->data.size != call->key->size ? QH_ECIPHERTEXTSIZE
-                                                 : take_context(call, &plan, &ctx);
+        err = take_context(call, &plan, &ctx);
     }
     if (err != QH_OK) {
         return err;
@@ -338,9 +346,11 @@ static enum qh_err verify_sized(const struct mech_call *call, struct bytes signa
     if (err == QH_OK) {
         err = mech_rsa_check_size(call, &plan);
     }
+    if (err == QH_OK && signature.size != call->key->size) {
+        err = QH_ESIGNATURESIZE;
+    }
     if (err == QH_OK) {
-        err =
-            signature.size != call->key->size ? QH_ESIGNATURESIZE : take_context(call, &plan, &ctx);
+        err = take_context(call, &plan, &ctx);
     }
     if (err != QH_OK) {
         return err;

@@ -227,12 +227,16 @@ QH_RESULT mech_unwrap(struct key *key, const struct mech_params *params, struct 
     if (wrapped.size == 0 || wrapped.size > SECRET_SIZE_MAX) {
         return QH_EWRAPPEDSIZE;
     }
-    if (params->type == CKM_RSA_AES_KEY_WRAP) {
+    switch (params->type) {
+    case CKM_RSA_AES_KEY_WRAP:
         err = unwrap_rsa_aes(&call, ret_plain);
-    } else if (params->type == CKM_RSA_PKCS) {
+        break;
+    case CKM_RSA_PKCS:
         err = mech_rsa_decrypt_or(&call, ret_plain);
-    } else {
+        break;
+    default:
         err = unwrap_bytes(&call, ret_plain);
+        break;
     }
     if (err == QH_ECIPHERTEXT) {
         return QH_EWRAPPED;

@@ -107,7 +107,10 @@ static enum qh_err begin_hmac(struct mech_stream *state, const struct mech_call 
     if (err == QH_OK) {
         err = begin_hash(hash, block, 0x36, &state->digest);
     }
-    return err == QH_OK ? begin_hash(hash, block, 0x5c, &state->second) : err;
+    if (err == QH_OK) {
+        err = begin_hash(hash, block, 0x5c, &state->second);
+    }
+    return err;
 }
 
 static enum qh_err end_hmac(struct mech_stream *state, const struct mech_call *call,

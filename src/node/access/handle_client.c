@@ -106,10 +106,12 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
     uint8_t id[CLIENT_ID_SIZE];
     enum qh_err err;
 
-    if ((is_monitor(request) &&
-         formats_require(directory, FEATURE_MONITOR_CLIENTS, ret_detail) != QH_OK) ||
-        (is_gateway(request) &&
-         formats_require(directory, FEATURE_CREDENTIALS, ret_detail) != QH_OK)) {
+    if (is_monitor(request) &&
+        formats_require(directory, FEATURE_MONITOR_CLIENTS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (is_gateway(request) &&
+        formats_require(directory, FEATURE_CREDENTIALS, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     if (directory_client_by_name(directory, enroll->name) != NULL) {

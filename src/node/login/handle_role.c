@@ -142,7 +142,10 @@ static QH_RESULT begin_init(struct request *request, const char **ret_detail)
     }
     *ret_detail = "the node is out of memory: ask another one";
     init = login_new_pin_begin(request);
-    return init == NULL ? QH_ENOMEM : login_take_pin(&message->pin, &init->pin);
+    if (init == NULL) {
+        return QH_ENOMEM;
+    }
+    return login_take_pin(&message->pin, &init->pin);
 }
 
 /* ---- passwd ---- */

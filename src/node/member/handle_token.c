@@ -214,10 +214,12 @@ static enum qh_err build_token(struct request *request, const struct store *stor
     if (err != QH_OK) {
         return err;
     }
-    if ((!node_kind_votes(wire_kind(&create->base)) &&
-         view_require(request->node->view, FEATURE_REPLICAS, ret_detail) != QH_OK) ||
-        (create->node[0] != '\0' &&
-         view_require(request->node->view, FEATURE_BOUND_APPROVALS, ret_detail) != QH_OK)) {
+    if (!node_kind_votes(wire_kind(&create->base)) &&
+        view_require(request->node->view, FEATURE_REPLICAS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (create->node[0] != '\0' &&
+        view_require(request->node->view, FEATURE_BOUND_APPROVALS, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     return handle_token_add(request, store, create->node, wire_kind(&create->base),

@@ -24,9 +24,7 @@ static double p99_ms(const struct trend_point *point)
     return point->p99_ns != 0 ? (double)point->p99_ns / 1e6 : -1;
 }
 
-/* Return the top of a chart's scale, which is the smallest of 0.001, 0.002, 0.005, 0.01 ... that is
- * not below @value. Returns 1 if @value is 0. */
-static double top_of_scale(double value)
+double page_chart_top(double value)
 {
     static const double steps[] = {1, 2, 5};
     double tens = value > 0 ? 0.001 : 1; /* an empty chart gets a plain scale */
@@ -118,7 +116,7 @@ static void end(FILE *out, unsigned span)
 
 void page_chart_rates(FILE *out, const struct trend *trend)
 {
-    double top = top_of_scale(highest(trend, rate));
+    double top = page_chart_top(highest(trend, rate));
 
     begin(out, span_of(trend), "Key uses", "red: some failed", top, "a second");
     draw_line(out, trend, rate, top, "line");
@@ -128,7 +126,7 @@ void page_chart_rates(FILE *out, const struct trend *trend)
 
 void page_chart_times(FILE *out, const struct trend *trend)
 {
-    double top = top_of_scale(highest(trend, p99_ms));
+    double top = page_chart_top(highest(trend, p99_ms));
 
     begin(out, span_of(trend), "Time for each use", "median; pale: 99 of 100", top, "ms");
     draw_line(out, trend, p99_ms, top, "line late");

@@ -11,4 +11,8 @@ void page_chart_rates(FILE *out, const struct trend *trend);
 /* Draw the median and the 99th percentile of the duration of a use. */
 void page_chart_times(FILE *out, const struct trend *trend);
 
+/* Return the top of a chart's scale, which is the smallest of 0.001, 0.002, 0.005, 0.01 ... that is
+ * not below @value. Returns 1 if @value is 0. */
+double page_chart_top(double value);
+
 #endif

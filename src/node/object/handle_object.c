@@ -55,7 +55,10 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
     if (err == QH_OK) {
         err = edits_commit(&edits, changes);
     }
-    return err == QH_OK ? to_trash(&context, store, destroy->id.data, record.value, changes) : err;
+    if (err == QH_OK) {
+        err = to_trash(&context, store, destroy->id.data, record.value, changes);
+    }
+    return err;
 }
 
 /* The partition officer may create public objects, and may therefore also destroy them. */
@@ -329,7 +332,10 @@ static QH_RESULT set_session(struct request *request)
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);
     }
-    return err == QH_OK ? object_context_put_session(&context, changed, &list) : err;
+    if (err == QH_OK) {
+        err = object_context_put_session(&context, changed, &list);
+    }
+    return err;
 }
 
 static void handle_set_attributes(struct request *request)

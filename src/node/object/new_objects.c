@@ -381,7 +381,10 @@ static enum qh_err build_made(struct request *request, const struct store *store
     if (err == QH_OK) {
         err = is_named ? put_named(&versions, new_objects) : put_unnamed(&versions, new_objects);
     }
-    return err == QH_OK ? add_ciphertext(new_objects, request->response) : err;
+    if (err == QH_OK) {
+        err = add_ciphertext(new_objects, request->response);
+    }
+    return err;
 }
 
 /* Answer a request that made only session objects. */
@@ -402,7 +405,10 @@ static QH_RESULT answer_session(struct request *request, const struct new_object
     for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
         err = object_context_put_session(&context, new_objects->objects[i], &list);
     }
-    return err == QH_OK ? add_ciphertext(new_objects, request->response) : err;
+    if (err == QH_OK) {
+        err = add_ciphertext(new_objects, request->response);
+    }
+    return err;
 }
 
 /* This change always fails, because the source key is gone. It runs so that a retry of a request

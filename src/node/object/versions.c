@@ -308,9 +308,15 @@ static QH_RESULT put_version(struct addition *addition)
     if (err == QH_OK && addition->public != NULL) {
         err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
     }
-    err = err == QH_OK ? put_part(addition, addition->key, KEY_NAME_KEY) : err;
-    err = err == QH_OK ? put_hmac(addition) : err;
-    err = err == QH_OK ? put_head(addition) : err;
+    if (err == QH_OK) {
+        err = put_part(addition, addition->key, KEY_NAME_KEY);
+    }
+    if (err == QH_OK) {
+        err = put_hmac(addition);
+    }
+    if (err == QH_OK) {
+        err = put_head(addition);
+    }
     return err == QH_OK ? named_check_settings(addition->head, addition->versions->detail) : err;
 }
 
@@ -318,7 +324,9 @@ static QH_RESULT add_version(struct addition *addition)
 {
     enum qh_err err = choose_version(addition);
 
-    err = err == QH_OK ? check_public_state(addition, addition->key) : err;
+    if (err == QH_OK) {
+        err = check_public_state(addition, addition->key);
+    }
     if (err == QH_OK && !addition->is_new) {
         err = check_against_last(addition);
     }
@@ -347,8 +355,12 @@ static QH_RESULT add_public(struct addition *addition)
         return refuse(addition, QH_EEXIST, "this version has its public key already: use that one");
     }
     err = check_public_state(addition, private);
-    err = err == QH_OK ? put_part(addition, addition->public, KEY_NAME_PUBLIC) : err;
-    err = err == QH_OK ? put_head(addition) : err;
+    if (err == QH_OK) {
+        err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
+    }
+    if (err == QH_OK) {
+        err = put_head(addition);
+    }
     return err == QH_OK ? labels_adopt(&addition->edits, find_part(addition, KEY_NAME_PUBLIC))
                         : err;
 }
@@ -429,16 +441,22 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
     if (err == QH_OK || err == QH_ENOTFOUND) {
         err = tag_names_check_version(key, versions->detail);
     }
-    err = err == QH_OK ? tag_names_check_version(public, versions->detail) : err;
+    if (err == QH_OK) {
+        err = tag_names_check_version(public, versions->detail);
+    }
     if (err == QH_OK) {
         err = key != NULL ? add_version(&addition) : add_public(&addition);
     }
-    err = err == QH_OK ? finish_version(&addition) : err;
+    if (err == QH_OK) {
+        err = finish_version(&addition);
+    }
     if (err == QH_OK) {
         err = room_for_objects(versions->request, versions->store, partition,
                                edits_count_new(&addition.edits), versions->changes);
     }
-    err = err == QH_OK ? describe(&addition) : err;
+    if (err == QH_OK) {
+        err = describe(&addition);
+    }
     edits_close(&addition.edits);
     return err;
 }

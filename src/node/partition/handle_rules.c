@@ -93,8 +93,10 @@ static QH_RESULT change_record(struct request *request, const struct role_record
     if (!may_change(request, &before, &after)) {
         return QH_OK; /* the response holds the refusal */
     }
-    if ((rules_count(&after) > 0 && view_require(view, FEATURE_RULES, ret_detail) != QH_OK) ||
-        (after.hand_out && view_require(view, FEATURE_HAND_OUT, ret_detail) != QH_OK)) {
+    if (rules_count(&after) > 0 && view_require(view, FEATURE_RULES, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (after.hand_out && view_require(view, FEATURE_HAND_OUT, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     if (!rules_write(&after, record->message)) {
