@@ -106,6 +106,25 @@ QUADHSM_API const char *quadhsm_error_message(int error);
  * the nodes that were tried. Never NULL; "" if there are none.
  * Owns: the string is valid until this thread's next call. */
 QUADHSM_API const char *quadhsm_error_detail(void);
+/* Returns true if the same call may succeed later, and is safe to repeat. The library has already
+ * tried all nodes, so pause first. EUNKNOWN gives false, because a change could happen twice. */
+QUADHSM_API bool quadhsm_error_is_retryable(int error);
+/* If this thread's last call failed with EBUSY because the nodes are overloaded, the time after
+ * which one of them expects to have room. Otherwise 0. */
+QUADHSM_API unsigned quadhsm_error_retry_after_ms(void);
+
+enum quadhsm_log_level {
+    QUADHSM_LOG_ERROR = 1,   /* a call has failed */
+    QUADHSM_LOG_WARNING = 2, /* no call has failed, but an operator should know */
+    QUADHSM_LOG_TRACE = 3    /* each request and connection */
+};
+typedef void (*quadhsm_log_callback)(void *data, enum quadhsm_log_level level, const char *line);
+/* Pass the log lines of all handles up to @level to @callback. NULL ends this. After this function
+ * has returned, the previous callback is not called any more.
+ * Thread: @callback runs on any thread that calls the library, or on the library's own, but never
+ *   on two at once. It must return quickly, and must not call the library. */
+QUADHSM_API void quadhsm_set_log_callback(quadhsm_log_callback callback,
+                                          enum quadhsm_log_level level, void *data);
 
 /* ---- handle ---- */
 
@@ -172,6 +191,18 @@ struct quadhsm_endpoint {
  * Owns: release *ret_list with quadhsm_free(). */
 QUADHSM_API int quadhsm_endpoints(struct quadhsm *handle, bool measure,
                                   struct quadhsm_endpoint **ret_list, size_t *ret_count);
+
+enum quadhsm_counter {
+    QUADHSM_COUNT_CALLS = 0,     /* requests to the cluster, however many nodes each has asked */
+    QUADHSM_COUNT_FAILOVERS = 1, /* a request went on because its node was down, silent or unable */
+    QUADHSM_COUNT_HEDGES = 2,    /* a request also went to a second node; the first was slow */
+    QUADHSM_COUNT_RETRIES = 3,   /* a request was repeated after a pause or an overloaded node */
+    QUADHSM_COUNT_REFUSALS = 4,  /* an overloaded node has refused a request */
+    QUADHSM_COUNT_THROTTLED = 5  /* a hedge or a retry had to wait, because the budget was spent */
+};
+/* The value of a counter since quadhsm_open(), or 0 if this library does not know the counter. Does
+ * not use the network. */
+QUADHSM_API uint64_t quadhsm_count(struct quadhsm *handle, enum quadhsm_counter counter);
 
 /* Release a list or a receipt; NULL is allowed. free() does the same on Linux, not on Windows. */
 QUADHSM_API void quadhsm_free(void *block);

@@ -29,6 +29,7 @@ struct client_config {
     bool timeout_given;   /* otherwise timeout_ms is the default */
     unsigned deadline_ms; /* 0: none */
     bool spread;
+    bool fail_fast_without_quorum;
     char user_name[USER_NAME_LENGTH_MAX + 1]; /* "": none */
     bool hardware;
     bool rsa_and_ec_only;

@@ -67,6 +67,7 @@ SAME(EUNRECORDED);
 /* These need no destructors, which matters because a module may be unloaded while threads live. */
 static _Thread_local char detail[ERROR_DETAIL_ROOM];
 static _Thread_local char last_node[NODE_NAME_LENGTH_MAX + 1];
+static _Thread_local unsigned retry_after_ms;
 
 const char *quadhsm_error_message(int error)
 {
@@ -76,6 +77,16 @@ const char *quadhsm_error_message(int error)
 const char *quadhsm_error_detail(void)
 {
     return system_has_killed_threads() ? "the process is ending" : detail;
+}
+
+unsigned quadhsm_error_retry_after_ms(void)
+{
+    return system_has_killed_threads() ? 0 : retry_after_ms;
+}
+
+void error_set_retry_after(unsigned after_ms)
+{
+    retry_after_ms = after_ms;
 }
 
 const char *quadhsm_last_node(void)
@@ -116,6 +127,7 @@ void error_clear(void)
 {
     detail[0] = '\0';
     last_node[0] = '\0';
+    retry_after_ms = 0;
 }
 
 void error_set_node(const char *node)

@@ -6,7 +6,7 @@
 
 #define ERROR_DETAIL_ROOM 768u
 
-/* Clear both, at the beginning of each public function. */
+/* Clear them, at the beginning of each public function. */
 void error_clear(void);
 /* Set what quadhsm_error_detail() and quadhsm_last_node() return in this thread. */
 void error_set_detail(const char *format, ...) __attribute__((format(printf, 1, 2)));
@@ -16,6 +16,7 @@ void error_add_detail(const char *format, ...) __attribute__((format(printf, 1, 
 #define ERROR_CLIENT_CLAUSE "this is client "
 void error_drop_client(void); /* Remove that clause. */
 void error_set_node(const char *node);
+void error_set_retry_after(unsigned after_ms); /* for quadhsm_error_retry_after_ms() */
 /* Translate @err for applications. Internal errors become the public error that fits best. */
 int error_public(enum qh_err err);
 
