@@ -1,7 +1,7 @@
 noinst_LTLIBRARIES += libqh-wire.la
 libqh_wire_la_SOURCES = \
 	src/wire/buffer.c src/wire/buffer.h \
-	src/wire/detail.h \
+	src/wire/detail.c src/wire/detail.h \
 	src/wire/effect.c src/wire/effect.h \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/kind.c src/wire/kind.h \

@@ -68,6 +68,8 @@ SAME(EUNRECORDED);
 static _Thread_local char detail[ERROR_DETAIL_ROOM];
 static _Thread_local char last_node[NODE_NAME_LENGTH_MAX + 1];
 static _Thread_local unsigned retry_after_ms;
+static _Thread_local uint64_t reasons;
+_Static_assert(DETAIL_REASON_COUNT <= 64, "each reason has a bit");
 
 const char *quadhsm_error_message(int error)
 {
@@ -114,13 +116,44 @@ void error_add_detail(const char *format, ...)
     memcpy(detail + at, clause, strlen(clause) + 1);
 }
 
+size_t error_length_without_client(const char *text)
+{
+    const char *clause = strstr(text, "; " ERROR_CLIENT_CLAUSE);
+
+    return clause != NULL ? (size_t)(clause - text) : strlen(text);
+}
+
 void error_drop_client(void)
 {
-    char *clause = strstr(detail, "; " ERROR_CLIENT_CLAUSE);
+    detail[error_length_without_client(detail)] = '\0';
+}
 
-    if (clause != NULL) {
-        *clause = '\0';
+void error_add_reason(enum detail_reason reason)
+{
+    if (reason > DETAIL_REASON_NONE) {
+        reasons |= UINT64_C(1) << reason;
     }
+}
+
+bool error_has_reason(enum detail_reason reason)
+{
+    return (reasons & (UINT64_C(1) << reason)) != 0;
+}
+
+enum detail_reason error_reason_for(int err)
+{
+    for (enum detail_reason each = DETAIL_REASON_NONE; each < DETAIL_REASON_COUNT; each++) {
+        if (error_has_reason(each) && detail_reason_fits(each, (uint32_t)err)) {
+            return each;
+        }
+    }
+    return DETAIL_REASON_NONE;
+}
+
+void error_set_reason(enum detail_reason reason)
+{
+    reasons = 0;
+    error_add_reason(reason);
 }
 
 void error_clear(void)
@@ -128,6 +161,7 @@ void error_clear(void)
     detail[0] = '\0';
     last_node[0] = '\0';
     retry_after_ms = 0;
+    reasons = 0;
 }
 
 void error_set_node(const char *node)

@@ -1,8 +1,11 @@
-/* Error details and the name of the node of this thread's last call. */
+/* Error details, reasons and the name of the node of this thread's last call. */
 #ifndef QH_CLIENT_CORE_ERROR_H
 #define QH_CLIENT_CORE_ERROR_H
 
+#include <stddef.h>
+
 #include "base/err.h"
+#include "wire/detail.h"
 
 #define ERROR_DETAIL_ROOM 768u
 
@@ -15,6 +18,17 @@ void error_add_detail(const char *format, ...) __attribute__((format(printf, 1, 
 /* Begins the last clause of a refusal that depends on the client, which names its configuration. */
 #define ERROR_CLIENT_CLAUSE "this is client "
 void error_drop_client(void); /* Remove that clause. */
+/* The length of @text, which is a detail, without that clause. */
+size_t error_length_without_client(const char *text);
+
+/* The reasons are a set, because several nodes may refuse one call for different reasons. */
+void error_add_reason(enum detail_reason reason);
+bool error_has_reason(enum detail_reason reason);
+/* The first reason of the set that goes with @err, or DETAIL_REASON_NONE. */
+enum detail_reason error_reason_for(int err);
+/* Replace the set by @reason. */
+void error_set_reason(enum detail_reason reason);
+
 void error_set_node(const char *node);
 void error_set_retry_after(unsigned after_ms); /* for quadhsm_error_retry_after_ms() */
 /* Translate @err for applications. Internal errors become the public error that fits best. */
