@@ -184,6 +184,7 @@ libqh_node_a_SOURCES = \
 	src/node/recovery/backup.c src/node/recovery/backup.h \
 	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \
 	src/node/recovery/restore.c src/node/recovery/restore.h \
+	src/node/request/admission.c src/node/request/admission.h \
 	src/node/request/caller.h \
 	src/node/request/descriptor.c src/node/request/descriptor.h \
 	src/node/request/inbox.c src/node/request/inbox.h \
