@@ -185,9 +185,11 @@ libqh_node_a_SOURCES = \
 	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \
 	src/node/recovery/restore.c src/node/recovery/restore.h \
 	src/node/request/admission.c src/node/request/admission.h \
+	src/node/request/backlog.c src/node/request/backlog.h \
 	src/node/request/caller.h \
 	src/node/request/descriptor.c src/node/request/descriptor.h \
 	src/node/request/inbox.c src/node/request/inbox.h \
+	src/node/request/lanes.c src/node/request/lanes.h \
 	src/node/request/node.h \
 	src/node/request/own_request.c src/node/request/own_request.h \
 	src/node/request/rates.c src/node/request/rates.h \

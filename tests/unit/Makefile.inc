@@ -791,6 +791,8 @@ tests_unit_node_port_unit_CPPFLAGS = $(AM_CPPFLAGS) -DCONN_KEY_RECORDS=20u
 
 UNIT_TESTS += tests/unit/node/request/unit
 tests_unit_node_request_unit_SOURCES = \
+	tests/unit/node/request/test_admission.c \
+	tests/unit/node/request/test_backlog.c \
 	tests/unit/node/request/test_descriptors.c \
 	tests/unit/node/request/test_inbox.c \
 	tests/unit/node/request/test_rates.c \

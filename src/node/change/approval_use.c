@@ -187,6 +187,7 @@ static void on_taken(struct request *request)
         return;
     }
     request->approved = true;
+    request->must_run = true; /* a refusal would waste the approval */
     request_run_on(request, REQUEST_WORKER, again);
 }
 

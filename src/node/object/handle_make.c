@@ -210,6 +210,7 @@ static void handle_generate(struct request *request)
     } else if (info->cost == MECH_SLOW) {
         begin_slow(request);
     } else if (is_heavy(wanted, info)) {
+        request->cost_class = (uint32_t)info->type;
         request_run_on(request, REQUEST_WORKER, run_generate);
     } else {
         run_generate(request);

@@ -28,8 +28,23 @@
 
 /* Above this data size, even a cheap mechanism takes as long as an RSA signature. */
 #define USE_INLINE_SIZE_MAX 65536u
+#define USE_INLINE_DES3_SIZE_MAX 4096u /* the same for Triple DES */
 
 /* ---- Ping. */
+
+static void give_load(struct workers *workers, Quadhsm__Pong *pong)
+{
+    struct backlog_load load = workers_load(workers);
+
+    pong->queued = workers_queued(workers);
+    pong->workers = workers_threads(workers);
+    pong->load = wire_message_new(&quadhsm__load__descriptor);
+    if (pong->load != NULL) {
+        pong->load->pending = load.pending;
+        pong->load->wait_ms = load.wait_ms;
+        pong->load->stalled_ms = load.stalled_ms;
+    }
+}
 
 static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
 {
@@ -53,8 +68,7 @@ static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
     pong->view_age_ms = now_ms > seen_ms ? now_ms - seen_ms : 0;
     pong->heard_ms_ago = age_ms != 0 ? age_ms : 1; /* 0 means an older node */
     if (node->workers != NULL) {
-        pong->queued = workers_queued(node->workers);
-        pong->workers = workers_threads(node->workers);
+        give_load(node->workers, pong);
     }
 }
 
@@ -457,6 +471,12 @@ static void run_use(struct request *request)
     }
 }
 
+static bool is_large(const Quadhsm__Use *use, const struct mech_info *info)
+{
+    return use->data.len >
+           (info->key_type == CKK_DES3 ? USE_INLINE_DES3_SIZE_MAX : USE_INLINE_SIZE_MAX);
+}
+
 static void handle_use(struct request *request)
 {
     const Quadhsm__Use *use = request->message->use;
@@ -471,8 +491,9 @@ static void handle_use(struct request *request)
     }
     if (err != QH_OK) {
         request_answer(request, err, detail);
-    } else if ((info->cost != MECH_CHEAP && secret_half) || use->data.len > USE_INLINE_SIZE_MAX ||
+    } else if ((info->cost != MECH_CHEAP && secret_half) || is_large(use, info) ||
                key_use_is_slow(request, use->ref, info)) {
+        request->cost_class = key_use_cost_class(request, use->ref, info, secret_half);
         request->gathers =
             info->key_type == CKK_RSA && secret_half && use_batch_used(request->node->config);
         request_run_on(request, REQUEST_WORKER, run_use);

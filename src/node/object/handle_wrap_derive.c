@@ -511,6 +511,7 @@ static void handle_making(struct request *request)
     if (err != QH_OK) {
         object_context_answer(request, err, NULL);
     } else if (!shares && is_slow(request, &making, info)) {
+        request->cost_class = key_use_cost_class(request, making.ref, info, true);
         request_run_on(request, REQUEST_WORKER, run_making);
     } else {
         run_making(request);

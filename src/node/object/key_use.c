@@ -2,6 +2,7 @@
 #include "node/object/key_use.h"
 
 #include "base/clock.h"
+#include "crypto/key/curve.h"
 #include "hsm/formats.h"
 #include "node/control/wear.h"
 #include "node/object/key_gate.h"
@@ -191,29 +192,79 @@ QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, 
     return QH_OK;
 }
 
-/* OpenSSL has a fast implementation of P-256. The other curves take ten times as long. */
-static bool is_slow_curve(const struct object *object)
-{
-    static const uint8_t p256[] = {0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
+/* ---- costs ---- */
 
-    return object->key_type == CKK_EC && bytes_compare(object_bytes(object, CKA_EC_PARAMS),
-                                                       (struct bytes){p256, sizeof p256}) != 0;
-}
+#define QUICK_MODULUS_SIZE_MAX 512u /* the public operation of RSA-4096 takes about 100 us */
+#define SESSION_SIZE_STEP 32u
 
-/* An EC session object is not opened to find its curve. It counts as slow, which costs at most the
- * wait for a worker. */
-bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,
-                     const struct mech_info *info)
+/* Returns NULL for a session object or an unknown key. Call this inside view_enter(). */
+static const struct object *find_stored(const struct request *request,
+                                        const Quadhsm__ObjectRef *ref)
 {
     struct target target;
 
-    /* Verifying a signature of SLH-DSA takes up to some milliseconds. */
-    if (info->key_type != CKK_EC) {
-        return info->key_type == CKK_SLH_DSA;
+    return find_target(request, ref, &target) == QH_OK && target.stored != NULL
+               ? target.stored->object
+               : NULL;
+}
+
+static bool is_slow_key(const struct object *key)
+{
+    switch (key->key_type) {
+    case CKK_RSA:
+        return object_bytes(key, CKA_MODULUS).size > QUICK_MODULUS_SIZE_MAX;
+    case CKK_EC:
+    case CKK_EC_EDWARDS:
+    case CKK_EC_MONTGOMERY:
+        return !curve_is_quick(key->key_type, object_bytes(key, CKA_EC_PARAMS));
+    default:
+        return false;
+    }
+}
+
+/* A session object is not opened to find its curve. With ECDSA and ECDH it counts as slow, which
+ * costs at most the wait for a worker. */
+bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,
+                     const struct mech_info *info)
+{
+    const struct object *key;
+
+    /* Even verifying a post-quantum signature is slow. */
+    if (info->key_type != CKK_EC && info->key_type != CKK_EC_EDWARDS && info->key_type != CKK_RSA) {
+        return info->key_type == CKK_SLH_DSA || info->key_type == CKK_ML_DSA;
+    }
+    if (ref->session.len > 0) {
+        return info->key_type == CKK_EC;
     }
     VIEW_SCOPED;
-    return find_target(request, ref, &target) == QH_OK &&
-           (target.stored == NULL || is_slow_curve(target.stored->object));
+    key = find_stored(request, ref);
+    return key != NULL && is_slow_key(key);
+}
+
+/* One step of FNV-1a. */
+static uint32_t mix(uint32_t hash, uint64_t value)
+{
+    return (hash ^ (uint32_t)value) * 16777619u;
+}
+
+uint32_t key_use_cost_class(const struct request *request, const Quadhsm__ObjectRef *ref,
+                            const struct mech_info *info, bool secret_half)
+{
+    uint32_t hash = mix(mix(2166136261u, info->type), secret_half);
+    const struct object *key;
+    struct bytes curve;
+
+    VIEW_SCOPED;
+    key = find_stored(request, ref);
+    if (key == NULL) {
+        return mix(hash, ref->session.len / SESSION_SIZE_STEP); /* it grows with the key */
+    }
+    curve = object_bytes(key, CKA_EC_PARAMS);
+    for (size_t i = 0; i < curve.size; i++) {
+        hash = mix(hash, curve.base[i]);
+    }
+    hash = mix(hash, object_bytes(key, CKA_MODULUS).size);
+    return mix(hash, object_ulong(key, CKA_PARAMETER_SET, 0));
 }
 
 /* ---- mechanisms from messages ---- */

@@ -41,6 +41,10 @@ QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, 
 /* Is the mechanism slow with this key, although it is quick with others? Enters the view. */
 bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,
                      const struct mech_info *info);
+/* The value for request->cost_class. @secret_half: the use signs, decrypts or derives. Enters the
+ * view. */
+uint32_t key_use_cost_class(const struct request *request, const Quadhsm__ObjectRef *ref,
+                            const struct mech_info *info, bool secret_half);
 
 /* Converts a mechanism, and a kind of use, from a message. */
 

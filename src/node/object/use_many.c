@@ -49,6 +49,7 @@ static void report(struct request *request)
         result->error = response->error;
         result->detail = response->detail;
         response->detail = none;
+        result->retry_after_ms = response->retry_after_ms;
         if (response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT) {
             result->output = response->output;
             response->result_case = QUADHSM__RESPONSE__RESULT__NOT_SET;

@@ -61,18 +61,20 @@ bool admission_is_late(const struct admission_request *request, uint64_t waited_
     return queue->total_us > timeout_us / 2u && 1000u * waited_ms + queue->ahead_us > timeout_us;
 }
 
-void admission_learn(struct admission_cost *cost, uint64_t took_us)
+uint64_t admission_learn(struct admission_cost *cost, uint64_t took_us)
 {
-    uint64_t most_us = number_max(OUTLIER_US, OUTLIER_FACTOR * cost->mean_us);
+    uint64_t counted_us =
+        number_min(took_us, number_max(OUTLIER_US, OUTLIER_FACTOR * cost->mean_us));
 
     if (cost->mean_us == 0) {
         cost->count = PRIOR_COUNT;
     }
-    cost->sum_us += (double)number_min(took_us, most_us);
+    cost->sum_us += (double)counted_us;
     cost->count += 1.0;
     cost->mean_us = number_max((uint64_t)(cost->sum_us / cost->count), 1);
     if (cost->sum_us >= 2.0 * WINDOW_US && cost->count >= 2.0 * WINDOW_COUNT) {
         cost->sum_us /= 2.0;
         cost->count /= 2.0;
     }
+    return counted_us;
 }

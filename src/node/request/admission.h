@@ -52,6 +52,7 @@ struct admission_cost {
     double sum_us, count;
 };
 
-void admission_learn(struct admission_cost *cost, uint64_t took_us);
+/* Returns the part of @took_us that counts as work. The rest was a pause of the machine. */
+uint64_t admission_learn(struct admission_cost *cost, uint64_t took_us);
 
 #endif

@@ -5,21 +5,33 @@
  *
  * A request belongs to the thread that runs it: its caller's thread, a worker, or the control
  * thread. request_run_on() hands it to another thread. request_answer() ends it on any of them, and
- * the caller then delivers @response. If the connection is closed meanwhile, the request runs to
- * its end and its answer is dropped. */
+ * the caller then delivers @response. If the connection is closed meanwhile, the answer is
+ * dropped, and a request that waits for a worker may be canceled. */
 #ifndef QH_NODE_REQUEST_H
 #define QH_NODE_REQUEST_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
 #include "hsm/ticket.h"
+#include "node/request/admission.h"
 #include "node/request/caller.h"
 #include "node/request/request_place.h"
 #include "proto/quadhsm.pb-c.h"
+
+/* The state of a request that waits for a worker. It belongs to lanes.c and backlog.c. */
+struct request_queued {
+    struct lane *lane;
+    TAILQ_ENTRY(request) in_lane, in_flow;
+    struct admission_request terms;
+    uint64_t since_ms;
+    unsigned class_index;
+    uint32_t retry_after_ms; /* not 0: it is refused because of overload */
+};
 
 struct request {
     struct node *node;
@@ -47,6 +59,9 @@ struct request {
     bool wrong_pin; /* a PIN, password or signature of a login was checked, and is wrong */
     bool gathers;   /* a worker does it faster together with similar requests */
     bool must_run;  /* a worker runs it even if its queue is full or nobody waits for the answer */
+    /* Requests of one operation and size take a worker about equally long if they agree in this. */
+    uint32_t cost_class;
+    struct request_queued queued;
     /* The function that request_run_on() was given. */
     void (*run)(struct request *request);
     /* The handler's state. @state_free is called before the request is freed. */

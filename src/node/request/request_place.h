@@ -11,9 +11,8 @@ enum request_place {
     REQUEST_PLACES
 };
 
-#define WORKERS_QUEUE_MAX 4096u /* waiting requests of each kind; then the answer is QH_EBUSY */
-/* Items of requests with many uses may fill only this part, so single requests still find room. */
-#define WORKERS_ITEMS_MAX (WORKERS_QUEUE_MAX / 2u)
+/* Waiting requests for REQUEST_SLOW, and for REQUEST_PRIMES; then the answer is QH_EBUSY. */
+#define WORKERS_QUEUE_MAX 4096u
 #define WORKERS_SLOW_CLIENT_MAX 256u /* the same for one client in the queue of Argon2id */
 
 #endif

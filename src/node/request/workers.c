@@ -1,50 +1,32 @@
-/* Runs the crypto workers and their bounded queues. A queue has one lane for each owner of
- * waiting requests. */
+/* Runs the crypto workers, and locks their queues. */
 #include "node/request/workers.h"
 
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/queue.h>
 #include <sys/resource.h>
 #include <time.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/os/scoped_linux.h"
+#include "node/request/descriptor.h"
+#include "node/request/lanes.h"
+#include "node/request/rates.h"
 #include "node/request/streams.h"
 #include "node/view/view.h"
 #include "node/view/key_memory.h"
 
-#define QUEUE_BUCKETS 1024u /* a power of two */
-#define WORKERS_NICENESS 5  /* of the slow threads, on top of the process's own */
-#define WORKERS_IDLE_S 1    /* how often a thread calls its idle hook */
-/* How many requests that gather a thread takes at once. A small batch gives most of the gain and
- * leaves work for the other threads. A thread takes the larger number only if the queue is long. */
-#define TOGETHER_FEW 4u
-#define TOGETHER_MANY 8u
-
-/* The requests of one owner, in the order of arrival. A lane is in the ring while it has
- * requests. */
-struct lane {
-    uint64_t owner; /* owner_of() */
-    unsigned count;
-    struct request *first, *last;
-    STAILQ_ENTRY(lane) in_list; /* the ring, or the unused lanes */
-    LIST_ENTRY(lane) in_bucket;
-};
-
-LIST_HEAD(bucket, lane);
+#define WORKERS_NICENESS 5 /* of the slow threads, on top of the process's own */
+#define WORKERS_IDLE_S 1   /* how often a thread calls its idle hook */
 
 struct queue {
     pthread_mutex_t mutex;
     pthread_cond_t filled;
     enum workers_kind kind;
     bool stopping;
-    unsigned count;                   /* requests */
-    STAILQ_HEAD(, lane) ring, unused; /* The lanes of the ring take turns. */
-    struct bucket buckets[QUEUE_BUCKETS];
-    struct lane lanes[WORKERS_QUEUE_MAX]; /* at most one for each request */
+    struct backlog *backlog; /* the requests of WORKERS_FAST; NULL for the other kinds */
+    struct lanes lanes;      /* the requests of the other kinds */
 };
 
 struct worker {
@@ -82,45 +64,11 @@ static uint64_t owner_of(const struct queue *queue, const struct request *reques
     return queue->kind == WORKERS_SLOW && client != 0 ? client : (uintptr_t)request->caller;
 }
 
-static struct bucket *bucket_of(struct queue *queue, uint64_t owner)
+static bool has_room(const struct queue *queue, uint64_t owner)
 {
-    return &queue->buckets[((owner * 0x9e3779b97f4a7c15u) >> 32) & (QUEUE_BUCKETS - 1)];
-}
-
-/* Returns NULL if @owner has no waiting requests. */
-static struct lane *lane_find(struct queue *queue, uint64_t owner)
-{
-    struct lane *lane = LIST_FIRST(bucket_of(queue, owner));
-
-    while (lane != NULL && lane->owner != owner) {
-        lane = LIST_NEXT(lane, in_bucket);
-    }
-    return lane;
-}
-
-static struct lane *lane_new(struct queue *queue, uint64_t owner)
-{
-    struct lane *lane = STAILQ_FIRST(&queue->unused);
-    struct bucket *bucket = bucket_of(queue, owner);
-
-    STAILQ_REMOVE_HEAD(&queue->unused, in_list);
-    *lane = (struct lane){.owner = owner};
-    LIST_INSERT_HEAD(bucket, lane, in_bucket);
-    return lane;
-}
-
-/* @lane is the lane of the request's owner, or NULL. */
-static bool has_room(const struct queue *queue, const struct lane *lane,
-                     const struct request *request)
-{
-    if (queue->stopping || (lane == NULL && STAILQ_EMPTY(&queue->unused))) {
-        return false;
-    }
-    if (request->must_run) {
-        return true;
-    }
-    return queue->count < (request->whole != NULL ? WORKERS_ITEMS_MAX : WORKERS_QUEUE_MAX) &&
-           (queue->kind != WORKERS_SLOW || lane == NULL || lane->count < WORKERS_SLOW_CLIENT_MAX);
+    return queue->lanes.count < WORKERS_QUEUE_MAX &&
+           (queue->kind != WORKERS_SLOW ||
+            lanes_count_of(&queue->lanes, owner) < WORKERS_SLOW_CLIENT_MAX);
 }
 
 /* A request with work_ms may wait for the slow worker beyond its time-out. */
@@ -129,78 +77,47 @@ static bool is_patient(const struct queue *queue, const struct request *request)
     return queue->kind == WORKERS_SLOW && request->message->work_ms > 0;
 }
 
-/* Returns false if there is no room. */
+static unsigned queue_count(const struct queue *queue)
+{
+    return queue->backlog != NULL ? backlog_waiting(queue->backlog) : queue->lanes.count;
+}
+
+/* Returns false if the request is refused. */
 static bool queue_add(struct queue *queue, struct request *request)
 {
     uint64_t owner = owner_of(queue, request);
-    struct lane *lane = lane_find(queue, owner);
 
-    if (!has_room(queue, lane, request)) {
+    if (queue->stopping) {
         return false;
     }
-    if (lane == NULL) {
-        lane = lane_new(queue, owner);
+    if (queue->backlog != NULL) {
+        return backlog_add(queue->backlog, request, clock_monotonic_ms());
+    }
+    if ((!request->must_run && !has_room(queue, owner)) ||
+        !lanes_add(&queue->lanes, owner, request)) {
+        return false;
     }
     if (is_patient(queue, request)) {
         request_begin_work(request);
         atomic_fetch_add(&request->caller->slow_requests, 1);
     }
-    request->next = NULL;
-    if (lane->last != NULL) {
-        lane->last->next = request;
-    } else {
-        lane->first = request;
-        STAILQ_INSERT_TAIL(&queue->ring, lane, in_list);
-    }
-    lane->last = request;
-    lane->count++;
-    queue->count++;
     return true;
 }
 
+/* Take the next request of queue->lanes. Returns NULL if there is none. */
 static struct request *queue_take(struct queue *queue)
 {
-    struct lane *lane = STAILQ_FIRST(&queue->ring);
-    struct request *request;
+    struct request *request = lanes_next(&queue->lanes);
 
-    if (lane == NULL) {
+    if (request == NULL) {
         return NULL;
     }
-    STAILQ_REMOVE_HEAD(&queue->ring, in_list);
-    request = lane->first;
-    lane->first = request->next;
-    request->next = NULL;
-    lane->count--;
-    queue->count--;
+    lanes_remove(&queue->lanes, request);
     if (is_patient(queue, request)) {
         request_end_work(request);
         atomic_fetch_sub(&request->caller->slow_requests, 1);
     }
-    if (lane->first != NULL) {
-        STAILQ_INSERT_TAIL(&queue->ring, lane, in_list);
-    } else {
-        LIST_REMOVE(lane, in_bucket);
-        STAILQ_INSERT_HEAD(&queue->unused, lane, in_list);
-    }
     return request;
-}
-
-/* Take one request, or a list of requests that gather. */
-static struct request *queue_take_list(struct queue *queue, unsigned threads)
-{
-    unsigned most = queue->count >= TOGETHER_MANY * threads ? TOGETHER_MANY : TOGETHER_FEW;
-    struct request *list = queue_take(queue), *last = list;
-
-    if (list == NULL || !list->gathers || queue->kind == WORKERS_SLOW) {
-        return list;
-    }
-    for (unsigned i = 1;
-         i < most && !STAILQ_EMPTY(&queue->ring) && STAILQ_FIRST(&queue->ring)->first->gathers;
-         i++) {
-        last->next = queue_take(queue);
-        last = last->next;
-    }
-    return list;
 }
 
 static void queue_init(struct queue *queue, enum workers_kind kind)
@@ -208,11 +125,7 @@ static void queue_init(struct queue *queue, enum workers_kind kind)
     pthread_condattr_t attributes;
 
     queue->kind = kind;
-    STAILQ_INIT(&queue->ring);
-    STAILQ_INIT(&queue->unused);
-    for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
-        STAILQ_INSERT_HEAD(&queue->unused, &queue->lanes[i], in_list);
-    }
+    lanes_init(&queue->lanes);
     /* None of these can fail with glibc. */
     QH_ASSERT(pthread_mutex_init(&queue->mutex, NULL) == 0);
     QH_ASSERT(pthread_condattr_init(&attributes) == 0);
@@ -231,22 +144,59 @@ static void queue_stop(struct queue *queue)
 
 /* ---- A thread. */
 
-/* Wait for the next requests. Returns NULL after WORKERS_IDLE_S without any, or if the queue is
- * stopping, which sets *ret_stopping. */
-static struct request *worker_wait(struct queue *queue, unsigned threads, bool *ret_stopping)
+/* Wait for the next requests. The batch is empty after WORKERS_IDLE_S without any. Returns false if
+ * the queue is stopping. */
+static bool worker_wait(struct queue *queue, struct backlog_batch *ret_batch)
 {
     struct timespec until;
 
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
     until.tv_sec += WORKERS_IDLE_S;
     LOCK_SCOPED(&queue->mutex);
-    while (queue->count == 0 && !queue->stopping) {
+    while (queue_count(queue) == 0 && !queue->stopping) {
         if (pthread_cond_timedwait(&queue->filled, &queue->mutex, &until) != 0) {
             break;
         }
     }
-    *ret_stopping = queue->stopping;
-    return queue->stopping ? NULL : queue_take_list(queue, threads);
+    if (queue->stopping) {
+        return false;
+    }
+    if (queue->backlog != NULL) {
+        backlog_take(queue->backlog, clock_monotonic_ms(), ret_batch);
+    } else {
+        *ret_batch = (struct backlog_batch){.run = queue_take(queue)};
+    }
+    return true;
+}
+
+static void answer_overloaded(struct request *request)
+{
+    /* request_answer() would replace a response that the handler has begun to fill. */
+    if (request_reset_response(request) == QH_OK) {
+        request->response->retry_after_ms = request->queued.retry_after_ms;
+    }
+    request_answer(request, QH_EBUSY,
+                   "the node is overloaded: try again later, or add nodes or processors");
+}
+
+static void answer_closed(struct request *request)
+{
+    request_answer(request, QH_ECANCELED, "the connection was closed");
+}
+
+static void answer_dropped(struct request *list)
+{
+    while (list != NULL) {
+        struct request *request = list;
+
+        list = request->next;
+        request->next = NULL;
+        if (request->queued.retry_after_ms != 0) {
+            answer_overloaded(request);
+        } else {
+            answer_closed(request);
+        }
+    }
 }
 
 static void worker_run(struct request *request)
@@ -265,7 +215,7 @@ static void worker_run(struct request *request)
 static void worker_run_slow(struct workers *workers, struct request *request)
 {
     if (!request->must_run && atomic_load(&request->caller->gone)) {
-        request_answer(request, QH_ECANCELED, "the connection was closed");
+        answer_closed(request);
         return;
     }
     atomic_store(&workers->slow_began_ms, clock_monotonic_ms());
@@ -273,14 +223,10 @@ static void worker_run_slow(struct workers *workers, struct request *request)
     atomic_store(&workers->slow_began_ms, 0);
 }
 
-static void worker_run_list(const struct workers *workers, struct request *list)
+static void worker_run_list(const struct workers *workers, struct request *list, unsigned count)
 {
     bool gathers = list->gathers && workers->hooks.gather != NULL;
-    unsigned count = 0;
 
-    for (const struct request *request = list; request != NULL; request = request->next) {
-        count++;
-    }
     if (gathers) {
         workers->hooks.gather(workers->node, count);
     }
@@ -289,11 +235,23 @@ static void worker_run_list(const struct workers *workers, struct request *list)
 
         list = request->next;
         request->next = NULL;
-        worker_run(request);
+        request->must_run = false;
+        request->run(request);
     }
     if (gathers) {
         workers->hooks.gather(workers->node, 0);
     }
+}
+
+static void worker_run_fast(const struct worker *worker, const struct backlog_batch *batch)
+{
+    uint64_t began_ns = clock_monotonic_ns(), ended_ns;
+
+    worker_run_list(worker->workers, batch->run, batch->count);
+    LOCK_SCOPED(&worker->queue->mutex);
+    ended_ns = clock_monotonic_ns();
+    backlog_finish(worker->queue->backlog, batch, (ended_ns - began_ns) / 1000u,
+                   ended_ns / 1000000u);
 }
 
 static void *worker_main(void *data)
@@ -301,7 +259,7 @@ static void *worker_main(void *data)
     struct worker *worker = data;
     const struct workers_hooks *hooks = &worker->workers->hooks;
     uint64_t idled_ms = clock_monotonic_ms();
-    bool stopping = false;
+    struct backlog_batch batch;
 
     if (worker->queue->kind != WORKERS_FAST) {
         /* On Linux a nice value belongs to a thread. If this fails, the thread keeps its
@@ -311,15 +269,18 @@ static void *worker_main(void *data)
     view_thread_begin();
     key_memory_thread_begin();
     (void)key_memory_use(true);
-    while (!stopping) {
-        struct request *list = worker_wait(worker->queue, worker->workers->fast_threads, &stopping);
+    while (worker_wait(worker->queue, &batch)) {
+        bool idle = batch.run == NULL;
 
-        if (list != NULL && worker->queue->kind == WORKERS_SLOW) {
-            worker_run_slow(worker->workers, list);
-        } else if (list != NULL) {
-            worker_run_list(worker->workers, list);
+        answer_dropped(batch.dropped);
+        if (!idle && worker->queue->kind == WORKERS_FAST) {
+            worker_run_fast(worker, &batch);
+        } else if (!idle && worker->queue->kind == WORKERS_SLOW) {
+            worker_run_slow(worker->workers, batch.run);
+        } else if (!idle) {
+            worker_run(batch.run);
         }
-        if (list == NULL || clock_monotonic_ms() - idled_ms > WORKERS_IDLE_S * 1000u) {
+        if (idle || clock_monotonic_ms() - idled_ms > WORKERS_IDLE_S * 1000u) {
             idled_ms = clock_monotonic_ms();
             streams_expire(worker->workers->node->streams, idled_ms);
             if (hooks->idle != NULL) {
@@ -352,13 +313,25 @@ static QH_RESULT start_threads(struct workers *workers, unsigned threads)
     return QH_OK;
 }
 
+/* An overloaded queue gives its own answer, so the request counts as taken. */
 static bool post(struct request *request, enum request_place place)
 {
     static const enum workers_kind kinds[REQUEST_PLACES] = {[REQUEST_WORKER] = WORKERS_FAST,
                                                             [REQUEST_SLOW] = WORKERS_SLOW,
                                                             [REQUEST_PRIMES] = WORKERS_PRIMES};
 
-    return workers_post(request->node->workers, request, kinds[place]);
+    if (workers_post(request->node->workers, request, kinds[place])) {
+        return true;
+    }
+    if (request->queued.retry_after_ms == 0) {
+        return false;
+    }
+    /* Retries must not use up the operations that the partition's rules allow. */
+    if (request->has_partition && descriptor_of(request)->rated) {
+        rates_take_back(request->message->partition.data, clock_monotonic_ms());
+    }
+    answer_overloaded(request);
+    return true;
 }
 
 QH_RESULT workers_start(struct node *node, unsigned threads, struct workers_hooks hooks)
@@ -379,7 +352,8 @@ QH_RESULT workers_start(struct node *node, unsigned threads, struct workers_hook
     for (unsigned i = 0; i < WORKERS_KINDS; i++) {
         queue_init(&workers->queues[i], (enum workers_kind)i);
     }
-    err = streams_new(&node->streams);
+    workers->queues[WORKERS_FAST].backlog = backlog_new(threads);
+    err = workers->queues[WORKERS_FAST].backlog != NULL ? streams_new(&node->streams) : QH_ENOMEM;
     if (err == QH_OK) {
         err = start_threads(workers, threads);
     }
@@ -400,7 +374,7 @@ static void cancel_waiting(struct queue *queue)
         struct request *request;
 
         (void)pthread_mutex_lock(&queue->mutex);
-        request = queue_take(queue);
+        request = queue->backlog != NULL ? backlog_remove(queue->backlog) : queue_take(queue);
         (void)pthread_mutex_unlock(&queue->mutex);
         if (request == NULL) {
             return;
@@ -424,6 +398,7 @@ void workers_stop(struct workers *workers)
         (void)pthread_mutex_destroy(&workers->queues[i].mutex);
         (void)pthread_cond_destroy(&workers->queues[i].filled);
     }
+    backlog_free(workers->queues[WORKERS_FAST].backlog);
     streams_free(workers->node->streams);
     workers->node->streams = NULL;
     free(workers);
@@ -441,7 +416,7 @@ void workers_hold(bool on)
     held.on = on;
     while (!on && held.count > 0) {
         (void)pthread_cond_signal(&held.queue->filled);
-        held.count -= held.count < TOGETHER_FEW ? held.count : TOGETHER_FEW;
+        held.count -= held.count < BACKLOG_BATCH_FEW ? held.count : BACKLOG_BATCH_FEW;
     }
 }
 
@@ -515,10 +490,18 @@ unsigned workers_queued(const struct workers *workers)
 
     for (unsigned i = 0; i < WORKERS_KINDS; i++) {
         (void)pthread_mutex_lock(&mutable->queues[i].mutex);
-        count += mutable->queues[i].count;
+        count += queue_count(&mutable->queues[i]);
         (void)pthread_mutex_unlock(&mutable->queues[i].mutex);
     }
     return count;
+}
+
+struct backlog_load workers_load(struct workers *workers)
+{
+    struct queue *queue = &workers->queues[WORKERS_FAST];
+    LOCK_SCOPED(&queue->mutex);
+
+    return backlog_load(queue->backlog, clock_monotonic_ms());
 }
 
 bool workers_slow_moves(const struct workers *workers, uint64_t now_ms)

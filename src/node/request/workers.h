@@ -2,9 +2,9 @@
  * queues. Argon2id and the generation of RSA keys have one thread each, at a lower priority. They
  * therefore cannot starve signing, and key generation that takes minutes cannot delay logins.
  *
- * Connections are served fairly: each connection has its own lane of requests, and the lanes take
- * turns. In the queue of Argon2id, all connections of a client share one lane. In that of RSA keys,
- * each user has one.
+ * The queue of the fast workers is fair between partitions, and refuses requests that it cannot
+ * finish in time (backlog.h). Clients take turns in the queue of Argon2id, and users in that of RSA
+ * keys.
  *
  * A request may wait for Argon2id for its work_ms, and its time-out begins again at its turn. The
  * client port tells the client meanwhile that the queue moves. */
@@ -15,6 +15,7 @@
 
 #include "base/err.h"
 #include "base/limits.h"
+#include "node/request/backlog.h"
 #include "node/request/node.h"
 #include "node/request/request.h"
 
@@ -56,9 +57,10 @@ void workers_later_begin(void);
 bool workers_later_run(const struct node *node);
 void workers_later_end(const struct node *node);
 
-/* Returns false if the queue is full. */
+/* Returns false if the queue refuses the request. */
 bool workers_post(struct workers *workers, struct request *request, enum workers_kind kind);
 unsigned workers_queued(const struct workers *workers);
+struct backlog_load workers_load(struct workers *workers); /* of WORKERS_FAST */
 /* Does the queue of Argon2id move? @now_ms is clock_monotonic_ms(). */
 bool workers_slow_moves(const struct workers *workers, uint64_t now_ms);
 unsigned workers_threads(const struct workers *workers);

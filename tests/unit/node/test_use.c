@@ -565,7 +565,7 @@ START_TEST(a_request_that_waited_too_long_for_a_worker_is_not_begun)
         (void)poll(NULL, 0, 1);
     }
     fixture_release_worker();
-    ck_assert_int_eq(use_answer(&use, &client), QH_ETIMEOUT);
+    ck_assert_int_eq(use_answer(&use, &client), QH_EBUSY);
     fixture_hang_up(&client);
 }
 END_TEST

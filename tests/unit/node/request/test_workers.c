@@ -14,11 +14,13 @@ static pthread_mutex_t order_mutex = PTHREAD_MUTEX_INITIALIZER;
 static uintptr_t order[64]; /* the owners of the requests that ran, in order */
 static _Atomic unsigned ran;
 static _Atomic int last_error;
+static _Atomic unsigned last_retry_after_ms;
 static _Atomic int niceness;
 
 static void drop(struct request *request)
 {
     atomic_store(&last_error, (int)request->response->error);
+    atomic_store(&last_retry_after_ms, request->response->retry_after_ms);
     request_free(request);
     atomic_fetch_add(&answered, 1);
 }
@@ -210,13 +212,13 @@ END_TEST
 
 START_TEST(a_full_queue_takes_nothing_more_and_the_other_still_does)
 {
-    unsigned count = WORKERS_QUEUE_MAX;
+    unsigned count = BACKLOG_COUNT_MAX / 2;
     struct request *more = request_of(1, note_niceness);
 
     fixture_block_worker();
-    for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
-        ck_assert(
-            workers_post(fixture.node.workers, request_of(i + 1, note_niceness), WORKERS_FAST));
+    for (unsigned i = 0; i < BACKLOG_COUNT_MAX / 2; i++) {
+        ck_assert(workers_post(fixture.node.workers,
+                               request_of(i % WORKERS_QUEUE_MAX, note_niceness), WORKERS_FAST));
     }
     ck_assert(!workers_post(fixture.node.workers, more, WORKERS_FAST));
     ck_assert(workers_post(fixture.node.workers, more, WORKERS_SLOW));
@@ -231,13 +233,14 @@ START_TEST(a_request_that_finds_the_queue_full_is_told_so)
     unsigned count = 1;
 
     fixture_block_worker();
-    for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
-        ck_assert(
-            workers_post(fixture.node.workers, request_of(i + 1, note_niceness), WORKERS_FAST));
+    for (unsigned i = 0; i < BACKLOG_COUNT_MAX / 2; i++) {
+        ck_assert(workers_post(fixture.node.workers,
+                               request_of(i % WORKERS_QUEUE_MAX, note_niceness), WORKERS_FAST));
     }
     request_run_on(request_of(1, note), REQUEST_WORKER, note);
     ck_assert(fixture_until(all_answered, &count));
     ck_assert_int_eq(atomic_load(&last_error), QH_EBUSY);
+    ck_assert_uint_ge(atomic_load(&last_retry_after_ms), 1);
     fixture_release_worker();
 }
 END_TEST
@@ -404,6 +407,20 @@ START_TEST(one_client_cannot_fill_the_queue_of_argon2id)
 }
 END_TEST
 
+START_TEST(the_queue_of_argon2id_has_a_limit)
+{
+    struct request *more = request_of(1, note);
+
+    block_slow_worker();
+    for (unsigned i = 0; i < WORKERS_QUEUE_MAX; i++) {
+        ck_assert(post_slow(request_of(i + 1, note_niceness)));
+    }
+    ck_assert(!post_slow(more));
+    request_free(more);
+    release_slow_worker(WORKERS_QUEUE_MAX);
+}
+END_TEST
+
 START_TEST(a_request_with_time_for_work_waits_beyond_its_time_out)
 {
     struct request *hasty = request_of(1, note), *patient = request_of(2, note);
@@ -550,6 +567,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, the_queue_stands_still_when_one_request_takes_too_long);
     tcase_add_test(group, service_threads_put_work_off_and_others_do_not);
     tcase_add_test(group, waiting_requests_are_answered_when_the_node_stops);
+    tcase_add_test(group, the_queue_of_argon2id_has_a_limit);
     tcase_add_test(group, users_take_turns_at_rsa_keys);
     tcase_add_test(group, the_number_of_threads_has_limits);
     suite_add_tcase(suite, group);

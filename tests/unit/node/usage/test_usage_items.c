@@ -164,12 +164,12 @@ END_TEST
 /* The items expire in the queue, so the test computes none of them. */
 START_TEST(items_leave_half_of_the_queue_to_single_requests)
 {
-    unsigned queued = WORKERS_ITEMS_MAX;
+    unsigned queued = BACKLOG_ITEMS_MAX;
 
     add_rsa(1);
     fixture_block_worker();
     use.request.timeout_ms = 1;
-    for (unsigned i = 0; i < WORKERS_ITEMS_MAX / USE_ITEMS_MAX; i++) {
+    for (unsigned i = 0; i < BACKLOG_ITEMS_MAX / USE_ITEMS_MAX; i++) {
         send_items(USE_ITEMS_MAX);
     }
     send_items(2);

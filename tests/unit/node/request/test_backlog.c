@@ -1,0 +1,283 @@
+/* Tests the queue of the fast workers in virtual time. The test is the only worker, and the cost
+ * class of a request is the number of milliseconds that it takes. */
+#include "node/request/backlog.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/number.h"
+#include "tests/lib/test.h"
+
+#define TIMEOUT_MS 4000u
+#define CALLERS 64u
+
+struct job {
+    struct request request; /* first */
+    Quadhsm__Request message;
+    uint8_t partition[PARTITION_ID_SIZE], id[16];
+};
+
+static struct backlog *backlog;
+static struct caller callers[CALLERS];
+static uint64_t now_ms;
+static struct tally {
+    unsigned done, dropped;
+    uint64_t work_ms, longest_ms;
+} tallies[3]; /* by partition */
+
+static struct job *job_new(uint8_t partition, uint32_t cost_ms)
+{
+    struct job *job = calloc(1, sizeof *job);
+
+    if (job == NULL) {
+        abort();
+    }
+    job->partition[0] = partition;
+    job->message = (Quadhsm__Request){.op_case = QUADHSM__REQUEST__OP_USE,
+                                      .waits_in_queue = true,
+                                      .partition = {sizeof job->partition, job->partition},
+                                      .request_id = {sizeof job->id, job->id}};
+    job->request = (struct request){.caller = callers,
+                                    .message = &job->message,
+                                    .has_partition = true,
+                                    .deadline_ms = now_ms + TIMEOUT_MS,
+                                    .cost_class = cost_ms};
+    return job;
+}
+
+/* Returns 0 if the job is admitted, or else the time after which to return. */
+static uint32_t offer(struct job *job)
+{
+    uint32_t after_ms = 0;
+
+    if (!backlog_add(backlog, &job->request, now_ms)) {
+        after_ms = job->request.queued.retry_after_ms;
+        free(job);
+    }
+    return after_ms;
+}
+
+static unsigned flood(uint8_t partition, uint32_t cost_ms)
+{
+    unsigned count = 0;
+
+    while (offer(job_new(partition, cost_ms)) == 0) {
+        count++;
+    }
+    return count;
+}
+
+static void work(void)
+{
+    struct backlog_batch batch;
+
+    backlog_take(backlog, now_ms, &batch);
+    while (batch.dropped != NULL) {
+        struct request *request = batch.dropped;
+
+        batch.dropped = request->next;
+        tallies[request->message->partition.data[0]].dropped++;
+        free(request);
+    }
+    if (batch.run != NULL) {
+        struct tally *tally = &tallies[batch.run->message->partition.data[0]];
+        uint64_t cost_ms = batch.run->cost_class;
+
+        now_ms += cost_ms;
+        tally->done++;
+        tally->work_ms += cost_ms;
+        tally->longest_ms = number_max(tally->longest_ms, now_ms - batch.run->queued.since_ms);
+        backlog_finish(backlog, &batch, 1000u * cost_ms, now_ms);
+        free(batch.run);
+    }
+}
+
+/* The costs of 1 and 10 ms are known afterwards. */
+static void begin(void)
+{
+    backlog = backlog_new(1);
+    ck_assert_ptr_nonnull(backlog);
+    for (unsigned i = 0; i < 2000; i++) {
+        (void)offer(job_new(0, i % 2 == 0 ? 1 : 10));
+        work();
+    }
+    memset(tallies, 0, sizeof tallies);
+}
+
+static void end(void)
+{
+    while (backlog_waiting(backlog) > 0) {
+        free(backlog_remove(backlog));
+    }
+    ck_assert_uint_eq(backlog_load(backlog, now_ms).wait_ms, 0);
+    backlog_free(backlog);
+}
+
+START_TEST(a_flood_is_admitted_up_to_three_quarters_of_its_time)
+{
+    ck_assert_uint_eq(flood(1, 10), 300);
+    ck_assert_uint_ge(offer(job_new(1, 10)), 2990);
+}
+END_TEST
+
+START_TEST(admitted_work_ends_in_time_although_other_connections_take_turns)
+{
+    (void)flood(1, 10);
+    for (unsigned i = 0; i < 8000; i++) {
+        struct job *job = job_new(1, i % 3 == 0 ? 1 : 10);
+
+        job->request.caller = &callers[i % (CALLERS - 1) + 1];
+        (void)offer(job);
+        if (i % 4 == 0) {
+            work();
+        }
+    }
+    ck_assert_uint_eq(tallies[1].dropped, 0);
+    ck_assert_uint_lt(tallies[1].longest_ms, TIMEOUT_MS);
+}
+END_TEST
+
+START_TEST(two_floods_on_one_connection_get_equal_time)
+{
+    for (unsigned i = 0; i < 20000; i++) {
+        (void)flood(1, 10);
+        (void)flood(2, 1);
+        work();
+        if (i == 10000) {
+            memset(tallies, 0, sizeof tallies); /* the shares have settled */
+        }
+    }
+    ck_assert_int_le(llabs((long long)tallies[1].work_ms - (long long)tallies[2].work_ms), 20);
+    ck_assert_uint_eq(tallies[1].dropped + tallies[2].dropped, 0);
+}
+END_TEST
+
+START_TEST(a_flood_delays_no_other_partition_no_login_and_no_urgent_use)
+{
+    struct job *job = job_new(_i == 0 ? 2 : 1, 1);
+
+    (void)flood(1, 10);
+    job->message.op_case = _i == 1 ? QUADHSM__REQUEST__OP_LOGIN : QUADHSM__REQUEST__OP_USE;
+    job->message.waits_in_queue = _i != 2;
+    job->request.deadline_ms = now_ms + (_i == 3 ? 100 : TIMEOUT_MS);
+    job->request.must_run = _i == 4;
+    ck_assert_uint_eq(offer(job), 0);
+    work();
+    work();
+    ck_assert_uint_eq(tallies[1].work_ms + tallies[2].work_ms, 11);
+}
+END_TEST
+
+START_TEST(a_first_burst_fills_half_of_the_queue_and_is_cut_once_its_cost_is_known)
+{
+    ck_assert_uint_eq(flood(1, 5), BACKLOG_COUNT_MAX / 2);
+    ck_assert_uint_eq(offer(job_new(2, 5)), 0);
+    for (unsigned i = 0; i < 40; i++) {
+        work();
+    }
+    ck_assert_uint_gt(backlog_waiting(backlog), TIMEOUT_MS / 5 / 2);
+    ck_assert_uint_lt(backlog_waiting(backlog), TIMEOUT_MS / 4);
+}
+END_TEST
+
+START_TEST(large_requests_fill_half_of_the_bytes)
+{
+    for (unsigned i = 0; i < 6; i++) {
+        struct job *job = job_new(i < 5 ? 1 : 2, 1);
+
+        job->request.size = BACKLOG_SIZE_MAX / 8;
+        ck_assert((offer(job) == 0) == (i != 4));
+    }
+}
+END_TEST
+
+static uint32_t offer_released(uint8_t id, enum request_origin origin)
+{
+    struct job *job = job_new(1, 10);
+
+    job->message.waits_in_queue = false;
+    job->request.origin = origin;
+    job->id[0] = id;
+    return offer(job);
+}
+
+START_TEST(a_released_client_gets_a_short_queue_that_prefers_old_calls)
+{
+    while (offer_released(1, REQUEST_FROM_CLIENT) == 0) {
+    }
+    ck_assert_uint_eq(backlog_waiting(backlog), ADMISSION_SHORT_MS / 10 + 1);
+    now_ms += 500;
+    ck_assert_uint_ne(offer_released(2, REQUEST_FROM_CLIENT), 0);
+    ck_assert_uint_eq(offer_released(1, REQUEST_FROM_CLIENT), 0);
+    ck_assert_uint_eq(offer_released(3, REQUEST_FROM_CONTROL), 0);
+}
+END_TEST
+
+START_TEST(expired_and_abandoned_requests_are_dropped_unless_they_must_run)
+{
+    for (uint8_t partition = 1; partition <= 2; partition++) {
+        struct job *job = job_new(partition, 1);
+
+        job->request.must_run = partition == 2;
+        ck_assert_uint_eq(offer(job), 0);
+    }
+    now_ms += _i == 0 ? TIMEOUT_MS : 0;
+    atomic_store(&callers[0].gone, _i == 1);
+    work();
+    work();
+    atomic_store(&callers[0].gone, false);
+    ck_assert(tallies[1].dropped == 1 && tallies[2].done == 1);
+    ck_assert_uint_eq(backlog_load(backlog, now_ms).refusals, _i == 0 ? 1 : 0);
+}
+END_TEST
+
+START_TEST(the_load_tells_a_queue_that_moves_from_one_that_stands)
+{
+    now_ms += 9000;
+    ck_assert_uint_eq(backlog_load(backlog, now_ms).stalled_ms, 0);
+    (void)offer(job_new(1, 10));
+    now_ms += 700;
+    (void)offer(job_new(1, 10));
+    ck_assert_uint_eq(backlog_load(backlog, now_ms).stalled_ms, 700);
+    ck_assert_uint_ge(backlog_load(backlog, now_ms).wait_ms, 19);
+    work();
+    ck_assert_uint_eq(backlog_load(backlog, now_ms).stalled_ms, 0);
+    ck_assert_uint_eq(backlog_load(backlog, now_ms).pending, 1);
+}
+END_TEST
+
+START_TEST(overload_begins_when_refusals_last_and_ends_after_them)
+{
+    static const unsigned steps_ms[] = {0, BACKLOG_OVERLOAD_BEGIN_MS, BACKLOG_OVERLOAD_BEGIN_MS - 1,
+                                        1};
+
+    for (unsigned i = 0; i < 4; i++) {
+        now_ms += steps_ms[i];
+        (void)flood(1, 10);
+        ck_assert(backlog_load(backlog, now_ms).overloaded == (i == 3));
+    }
+    ck_assert(backlog_load(backlog, now_ms + BACKLOG_OVERLOAD_END_MS - 1).overloaded);
+    ck_assert(!backlog_load(backlog, now_ms + BACKLOG_OVERLOAD_END_MS).overloaded);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("backlog");
+    TCase *group = tcase_create("backlog");
+
+    tcase_add_checked_fixture(group, begin, end);
+    tcase_add_test(group, a_flood_is_admitted_up_to_three_quarters_of_its_time);
+    tcase_add_test(group, admitted_work_ends_in_time_although_other_connections_take_turns);
+    tcase_add_test(group, two_floods_on_one_connection_get_equal_time);
+    tcase_add_loop_test(group, a_flood_delays_no_other_partition_no_login_and_no_urgent_use, 0, 5);
+    tcase_add_test(group, a_first_burst_fills_half_of_the_queue_and_is_cut_once_its_cost_is_known);
+    tcase_add_test(group, large_requests_fill_half_of_the_bytes);
+    tcase_add_test(group, a_released_client_gets_a_short_queue_that_prefers_old_calls);
+    tcase_add_loop_test(group, expired_and_abandoned_requests_are_dropped_unless_they_must_run, 0,
+                        2);
+    tcase_add_test(group, the_load_tells_a_queue_that_moves_from_one_that_stands);
+    tcase_add_test(group, overload_begins_when_refusals_last_and_ends_after_them);
+    suite_add_tcase(suite, group);
+    return test_main(suite);
+}
