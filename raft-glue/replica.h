@@ -303,5 +303,6 @@ void replica_set_unresolved(struct replica *replica, const struct condition_memb
 /* Set these fields of this node's condition. */
 void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results,
                            bool unrecorded);
+void replica_set_overloaded(struct replica *replica, bool overloaded);
 
 #endif

@@ -235,6 +235,11 @@ void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint3
     replica->condition.wrong_results = wrong_results;
 }
 
+void replica_set_overloaded(struct replica *replica, bool overloaded)
+{
+    replica->condition.overloaded = overloaded;
+}
+
 /* Returns true if the list has changed. */
 static bool note_unheard(struct replica *replica)
 {

@@ -346,6 +346,14 @@ groups:
           summary: Node {{ $labels.member }} fails at what clients ask for
           action: Read the node's log. Run "quadhsm support" if it does not say why.
 
+      - alert: QuadhsmRefusesRequests
+        expr: max by (cluster, member) (quadhsm:finding{finding="overloaded"})
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.member }} is overloaded and refuses requests
+          action: Add nodes or processors, or send less. The metric quadhsm_operations_total shows the load of each partition.
+
       - alert: QuadhsmOverloaded
         expr: |
           quadhsm_workers_waiting_requests * on (cluster, instance) group_left (member) quadhsm:node > 1000

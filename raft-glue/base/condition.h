@@ -36,6 +36,7 @@ struct replica_condition {
     uint8_t timing;                       /* 1 + enum replica_preset; 0: an older build */
     char version[VERSION_LENGTH_MAX + 1]; /* of its build, unless @timing is 0 */
     bool unrecorded;                      /* Writes to its usage log fail. */
+    bool overloaded;                      /* It has lately refused requests for lack of time. */
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);

@@ -35,6 +35,7 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         bytes_write_u8(writer, report->condition.timing);
         bytes_write_span(writer, report->condition.version, strlen(report->condition.version) + 1);
         bytes_write_u8(writer, report->condition.unrecorded ? 1 : 0);
+        bytes_write_u8(writer, report->condition.overloaded ? 1 : 0);
     }
 }
 
@@ -72,6 +73,7 @@ bool report_decode(struct bytes body, struct report *ret_report)
         }
     }
     report.condition.unrecorded = reader.left > 0 && bytes_read_u8(&reader) != 0;
+    report.condition.overloaded = reader.left > 0 && bytes_read_u8(&reader) != 0;
     *ret_report = report;
     return true;
 }

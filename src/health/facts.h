@@ -42,6 +42,7 @@ struct facts_condition {
     uint32_t failed_tests; /* a set of families (base/family.h) */
     uint32_t wrong_results; /* that its processor has computed since the node started */
     bool unrecorded;        /* Writes to its usage log fail. */
+    bool overloaded;        /* It has lately refused requests for lack of time. */
     enum facts_timing timing;
 };
 

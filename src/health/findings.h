@@ -45,6 +45,7 @@
     X(STORE_FULL, "store_full", true)              \
     X(SELF_TEST, "self_test", true)                \
     X(WRONG_RESULTS, "wrong_results", true)        \
+    X(OVERLOADED, "overloaded", true)              \
     X(FORGOTTEN, "forgotten", false)               \
     X(FORWARDED, "forwarded", false)               \
     X(RESERVE, "reserve", false)                   \
@@ -76,9 +77,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also sixteen for each node, one for each partition and gateway, and 45 for the cluster. */
+/* Also seventeen for each node, one for each partition and gateway, and 45 for the cluster. */
 #define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 16u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 45u)
+    (FINDINGS_LINKS_MAX + 17u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 45u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

@@ -323,6 +323,17 @@ static void judge_soundness(const struct facts_node *node, int index, struct fin
     }
 }
 
+static void judge_overload(const struct facts_node *node, int index, struct findings *findings)
+{
+    struct finding *finding = findings_add(
+        findings, FINDING_OVERLOADED, FINDING_WARNING, index,
+        "%s is overloaded, and refuses requests that it cannot finish in time", node->name);
+
+    findings_advise(finding, "add nodes or processors, or send less; the metric "
+                             "quadhsm_operations_total shows the load of each partition");
+    findings_brief(finding, "%s overloaded", node->name);
+}
+
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings)
 {
@@ -342,6 +353,9 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
         findings_brief(finding, "%s waits for an unlock", node->name);
     } else if (node->condition.catching_up) {
         judge_catching_up(node, index, findings);
+    }
+    if (node->condition.overloaded) {
+        judge_overload(node, index, findings);
     }
     facts_names(facts, node->condition.unresolved, names);
     if (names[0] != '\0') {

@@ -93,6 +93,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
 	src/node/jobs/membership.c src/node/jobs/membership.h \
 	src/node/jobs/names.c src/node/jobs/names.h \
+	src/node/jobs/overload.c \
 	src/node/jobs/prefer.c \
 	src/node/jobs/repair.c \
 	src/node/jobs/rotation.c \

@@ -247,6 +247,7 @@ JUDGED = [
     ("two clusters with one label", "ClustersMixed", {'quadhsm_cluster_info{instance="x",id="2"}': "1"},
      "Prometheus takes 2 clusters for one, so a healthy one hides the faults of another"),
     ("a control thread that hangs", "NodeHangs", finding("b", "hangs", "beta"), "Node beta hangs"),
+    ("overload", "RefusesRequests", finding("a", "overloaded", "beta"), "Node beta is overloaded and refuses requests"),
     *[(kind, "DiskLow", finding("a", kind, "beta"), "The disk of node beta is almost full, or its usage log fails")
       for kind in ("disk_full", "unrecorded")],
     *[(kind, "HistoryDamaged", finding("a", kind), "The history of the cluster is damaged (%s)" % kind.split("_")[-1])
@@ -328,7 +329,7 @@ def with_summary(test, rule, summary):
 
 # The labels that say where the fault is.
 LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "member", "peer"),
-          "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"),
+          "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"), "RefusesRequests": ("member",),
           "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
           **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NodeLocked")}}
 

@@ -85,7 +85,7 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         return json_null();
     }
     return json_pack(
-        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I}", "disk_wait_ms",
+        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b}", "disk_wait_ms",
         cli_json_nonzero(condition->disk_wait_ms), "catching_up", (int)condition->catching_up,
         "catch_up_percent",
         condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
@@ -93,7 +93,7 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         names_json(facts, node->unheard), "unresolved", names_json(facts, condition->unresolved),
         "forgotten", names_json(facts, condition->forgotten), "failed_tests",
         families_json(condition->failed_tests), "wrong_results",
-        (json_int_t)condition->wrong_results);
+        (json_int_t)condition->wrong_results, "overloaded", (int)condition->overloaded);
 }
 
 /* ---- one node ---- */

@@ -139,6 +139,7 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .failed_tests = from->failed_tests,
         .wrong_results = from->wrong_results,
         .unrecorded = from->unrecorded,
+        .overloaded = from->overloaded,
         .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
         .forgotten = find_all(facts, from->forgotten, from->n_forgotten),

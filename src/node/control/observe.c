@@ -75,6 +75,7 @@ static void add_condition(const struct replica_status *status, const struct repl
         .failed_tests = from->failed_tests,
         .wrong_results = from->wrong_results,
         .unrecorded = from->unrecorded,
+        .overloaded = from->overloaded,
         .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(status, &from->unresolved),
         .forgotten = find_all(status, &from->forgotten),

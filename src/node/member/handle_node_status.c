@@ -73,6 +73,7 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     to->failed_tests = from->failed_tests;
     to->wrong_results = from->wrong_results;
     to->unrecorded = from->unrecorded;
+    to->overloaded = from->overloaded;
     to->timing = from->timing;
     if (!name_members(status, &from->unheard, &to->unheard, &to->n_unheard) ||
         !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved) ||

@@ -75,10 +75,17 @@ static void show_queues(const struct show *show)
                    pincache_count(clock_monotonic_ms()));
     }
     if (show->node->workers != NULL) {
+        struct backlog_load load = workers_load(show->node->workers);
+
         show_gauge(show, "quadhsm_workers", "Threads for operations that take long.",
                    workers_threads(show->node->workers));
         show_gauge(show, "quadhsm_workers_waiting_requests",
                    "Requests that wait for such a thread.", workers_queued(show->node->workers));
+        show_gauge(show, "quadhsm_workers_wait_seconds",
+                   "Time that the workers need for the pending requests.", load.wait_ms / 1000.0);
+        promtext_single(show->text, "quadhsm_overload_refusals_total", PROMTEXT_COUNTER,
+                        "Requests refused because they could not be finished in time.",
+                        (double)load.refusals);
     }
     if (show->sample->member) {
         show_gauge(show, "quadhsm_changes_waiting",

@@ -528,7 +528,8 @@ START_TEST(the_largest_cluster_with_the_most_faults_has_room)
                                                    .unresolved = UINT64_MAX,
                                                    .forgotten = 1,
                                                    .failed_tests = UINT32_MAX,
-                                                   .wrong_results = 1};
+                                                   .wrong_results = 1,
+                                                   .overloaded = true};
         for (unsigned k = i + 1; k < NODES_MAX; k++) {
             world.cut[i][k] = i > 0 || k < voters[_i] - 1;
         }

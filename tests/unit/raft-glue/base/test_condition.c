@@ -99,7 +99,8 @@ START_TEST(the_fields_at_the_end_of_a_report_are_optional)
                                                   .failed_tests = 5,
                                                   .wrong_results = 7,
                                                   .timing = 2,
-                                                  .unrecorded = true};
+                                                  .unrecorded = true,
+                                                  .overloaded = true};
     memset(report.condition.version, '9', VERSION_LENGTH_MAX);
     bytes_writer_init(&writer, bytes, sizeof bytes);
     report_encode(&report, &writer);
@@ -108,17 +109,19 @@ START_TEST(the_fields_at_the_end_of_a_report_are_optional)
     ck_assert(read.condition.failed_tests == 5 && read.condition.wrong_results == 7);
     ck_assert_uint_eq(read.condition.timing, 2);
     ck_assert_str_eq(read.condition.version, report.condition.version);
-    ck_assert(read.condition.unrecorded);
+    ck_assert(read.condition.unrecorded && read.condition.overloaded);
     ck_assert(report_decode((struct bytes){bytes, sizeof bytes - 1}, &read));
+    ck_assert(read.condition.unrecorded && !read.condition.overloaded);
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - 2}, &read));
     ck_assert(!read.condition.unrecorded);
-    bytes[sizeof bytes - 2] = '9'; /* a longer version is cut */
+    bytes[sizeof bytes - 3] = '9'; /* a longer version is cut */
     ck_assert(report_decode((struct bytes){bytes, sizeof bytes}, &read));
     ck_assert(!read.condition.unrecorded);
     ck_assert_str_eq(read.condition.version, report.condition.version);
-    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - VERSION_LENGTH_MAX - 3}, &read));
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - VERSION_LENGTH_MAX - 4}, &read));
     ck_assert(read.condition.wrong_results == 7 && read.condition.timing == 0);
     ck_assert_str_eq(read.condition.version, "");
-    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - VERSION_LENGTH_MAX - 11}, &read));
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - VERSION_LENGTH_MAX - 12}, &read));
     ck_assert(read.confirmed == 9 && read.condition.failed_tests == 0);
 }
 END_TEST
