@@ -7,6 +7,8 @@
 #include <sys/queue.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
+#include "base/number.h"
 #include "base/os/thread.h"
 #include "client/core/guest.h"
 #include "client/core/reference.h"
@@ -111,6 +113,35 @@ static void end(struct work_pool *pool, struct lane *lane, struct work *work)
     pool->done_last = work;
 }
 
+static bool has_waited(const struct work *work, unsigned time_ms, uint64_t now_ms)
+{
+    return now_ms >= work->submitted_ms + number_max(time_ms, WORK_SHED_MIN_MS);
+}
+
+static bool is_wanted(const struct work *work, uint64_t now_ms)
+{
+    bool gone = work->gone != NULL && *work->gone;
+
+    return work->deadline_ms == 0 || !has_waited(work, gone ? 0 : work->deadline_ms, now_ms);
+}
+
+/* A group runs if any of its works is still wanted. */
+static void run_or_shed(struct work *first)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    for (const struct work *work = first; work != NULL; work = work->with) {
+        if (is_wanted(work, now_ms)) {
+            reference_set_caller(first->address);
+            first->run(first);
+            return;
+        }
+    }
+    for (struct work *work = first; work != NULL; work = work->with) {
+        work->shed = true;
+    }
+}
+
 static void *serve(void *data)
 {
     struct worker *worker = data;
@@ -136,8 +167,7 @@ static void *serve(void *data)
             semaphore_wait(&worker->wake);
             mutex_lock(&pool->lock);
         } else {
-            reference_set_caller(work->address);
-            work->run(work);
+            run_or_shed(work);
             mutex_lock(&pool->lock);
             end(pool, lane, work);
         }
@@ -259,6 +289,12 @@ static bool join(struct work_pool *pool, struct work *work)
     return true;
 }
 
+static bool is_too_far_behind(const struct lane *lane, const struct work *work)
+{
+    return work->deadline_ms > 0 && lane->first != NULL &&
+           has_waited(lane->first, work->deadline_ms / 4u * 3u, work->submitted_ms);
+}
+
 QH_RESULT work_submit(struct work_pool *pool, struct work *work)
 {
     struct worker *worker = NULL;
@@ -268,15 +304,16 @@ QH_RESULT work_submit(struct work_pool *pool, struct work *work)
     work->next = work->with = NULL;
     work->group_last = work;
     work->group_count = 1;
+    work->submitted_ms = clock_monotonic_ms();
     mutex_lock(&pool->lock);
     if (join(pool, work)) {
         mutex_unlock(&pool->lock);
         return QH_OK;
     }
     lane = lane_for(pool, work);
-    if (lane == NULL) {
+    if (lane == NULL || is_too_far_behind(lane, work)) {
         mutex_unlock(&pool->lock);
-        return QH_ENOMEM;
+        return lane == NULL ? QH_ENOMEM : QH_EBUSY;
     }
     if (work->group_max > 0) {
         pool->open[work->bucket] = work;

@@ -7,6 +7,9 @@
  * Work can join alike work that still waits for a thread, and one thread then runs the whole group.
  * Nothing waits for a group to grow, or for another group to end.
  *
+ * Under overload, work with a deadline is shed: it does not run if it has waited for that long, or
+ * if its caller has left meanwhile. New work is refused while its queue is nearly that far behind.
+ *
  * Thread: the loop's, except for the function @run of a work. */
 #ifndef QH_GATEWAY_CORE_WORK_H
 #define QH_GATEWAY_CORE_WORK_H
@@ -29,6 +32,12 @@
 #define WORK_STACK_SIZE (1u << 20)         /* for requests, because Jansson parses by recursion */
 #define WORK_SMALL_STACK_SIZE (512u << 10) /* for health checks, which only call the library */
 
+/* Work is not shed before it has waited this long. A short deadline is meant for failing over, and
+ * a caller may close its side of the connection and still read the answer. */
+#define WORK_SHED_MIN_MS 500u
+#define WORK_OVERLOADED \
+    "the gateway is overloaded, because the nodes do not keep up; try again later"
+
 /* Embed this in a request. The pool owns it from work_submit() until it calls @done. */
 struct work {
     void (*run)(struct work *work);  /* in a worker */
@@ -36,6 +45,9 @@ struct work {
     uint64_t caller;                 /* from work_caller() */
     const char *address;             /* of the caller, for the audit trail; may be NULL */
     bool stranger;
+    unsigned deadline_ms;     /* the longest wait for a thread; 0: the work is never shed */
+    const _Atomic bool *gone; /* the caller has closed its connection; may be NULL */
+    bool shed;                /* the pool sets it for @done if the work has not run */
     /* Work with the same caller and the same bytes in @alike forms groups of up to @group_max. Only
      * the first work's @run is called, and finds the others through @with. Each has its @done. */
     struct bytes alike;
@@ -44,6 +56,7 @@ struct work {
     /* The rest is private. */
     struct work *next, *group_last;
     unsigned group_count, bucket;
+    uint64_t submitted_ms;
 };
 
 struct work_pool;
@@ -58,8 +71,8 @@ void work_pool_close(struct work_pool *pool);
 /* The number of the caller that @name stands for. Nobody outside can predict it. Thread: any. */
 uint64_t work_caller(const struct work_pool *pool, struct bytes name);
 
-/* The queues have no limit of their own, because each protocol limits its requests in progress.
- * Errors: QH_ENOMEM; neither function of @work is called then. */
+/* The queues have no maximum length, because each protocol limits its requests in progress.
+ * Errors: QH_EBUSY (overload), QH_ENOMEM; neither function of @work is called then. */
 QH_RESULT work_submit(struct work_pool *pool, struct work *work);
 
 struct work_load {

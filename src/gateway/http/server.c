@@ -62,7 +62,8 @@ void server_answer(struct exchange *exchange, const struct server_answer *answer
 {
     struct message *message = &exchange->message;
     bool only_head = strcmp(message->method, "HEAD") == 0;
-    char head[320];
+    unsigned retry_after_s = (unsigned)(((uint64_t)answer->retry_after_ms + 999u) / 1000u);
+    char head[320], retry[32] = "";
     int length;
 
     port_move(&exchange->link, PORT_ANSWERING);
@@ -72,13 +73,16 @@ void server_answer(struct exchange *exchange, const struct server_answer *answer
     }
     exchange->last = message->state != MESSAGE_COMPLETE || !message->keep_alive ||
                      port_is_stopping(&exchange->link);
+    if (retry_after_s > 0 || answer->status == 429) {
+        (void)snprintf(retry, sizeof retry, "Retry-After: %u\r\n",
+                       retry_after_s > 0 ? retry_after_s : 1);
+    }
     length =
         snprintf(head, sizeof head,
                  "HTTP/1.1 %u %s\r\nCache-Control: no-store\r\nContent-Type: %s\r\n"
                  "Content-Length: %zu\r\n%s%s\r\n",
                  answer->status, http_status_str((enum http_status)answer->status), answer->type,
-                 answer->body.size, answer->status == 429 ? "Retry-After: 1\r\n" : "",
-                 exchange->last ? "Connection: close\r\n" : "");
+                 answer->body.size, retry, exchange->last ? "Connection: close\r\n" : "");
     QH_ASSERT(length > 0 && (size_t)length < sizeof head);
     if (!wipe_append(&exchange->output, head, (size_t)length) ||
         !wipe_append(&exchange->output, answer->body.base, only_head ? 0 : answer->body.size)) {

@@ -36,7 +36,8 @@ struct server_answer {
     unsigned status;
     const char *type;
     struct bytes body;
-    const char *operation; /* a static word for the metrics, or NULL not to be counted */
+    const char *operation;   /* a static word for the metrics, or NULL not to be counted */
+    unsigned retry_after_ms; /* for Retry-After; 0: none, or a second with the status 429 */
 };
 
 /* After port_stop(), each connection closes after its next answer.

@@ -161,7 +161,9 @@ static void on_done(struct work *work)
 {
     struct connection *connection = connection_of(work);
 
-    if (connection->complete) {
+    if (work->shed) {
+        refuse(connection, FAULT_GENERAL, WORK_OVERLOADED);
+    } else if (connection->complete) {
         respond(connection);
     } else {
         release_login(connection);
@@ -173,13 +175,17 @@ static void submit(struct connection *connection)
 {
     const struct gateway *gateway = connection->link.gateway;
     bool changes = envelope_changes(request_of(connection));
+    enum qh_err err;
 
     connection->work = (struct work){.run = run,
                                      .done = on_done,
                                      .caller = connection->login->caller,
-                                     .address = connection->link.address};
-    if (work_submit(changes ? gateway->change_pool : gateway->pool, &connection->work) != QH_OK) {
-        refuse(connection, FAULT_GENERAL, NO_MEMORY);
+                                     .address = connection->link.address,
+                                     .deadline_ms = changes ? 0 : gateway->config->deadline_ms,
+                                     .gone = &connection->link.gone};
+    err = work_submit(changes ? gateway->change_pool : gateway->pool, &connection->work);
+    if (err != QH_OK) {
+        refuse(connection, FAULT_GENERAL, err == QH_EBUSY ? WORK_OVERLOADED : NO_MEMORY);
     }
 }
 

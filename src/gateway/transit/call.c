@@ -66,6 +66,11 @@ bool call_fail_with(struct call *call, int err, const char *detail)
         return call_fail(call, 403, "permission denied: " ABSENCE_OF_PARTITION);
     }
     call->err = err;
+    /* Vault answers overload with 503, and keeps 429 for the limits of one caller. */
+    if (err == QUADHSM_EBUSY && quadhsm_error_retry_after_ms() != 0) {
+        call->retry_after_ms = quadhsm_error_retry_after_ms();
+        status = 503;
+    }
     if (err == QUADHSM_ENOTFOUND) {
         return call_fail(call, status, "encryption key not found: %.*s",
                          length > 0 ? length : QUADHSM_NAME_SIZE_MAX,
@@ -102,6 +107,7 @@ void call_fail_like(struct call *call, const struct call *other)
 {
     if (other->failed && !call->failed) {
         call->err = other->err;
+        call->retry_after_ms = other->retry_after_ms;
         (void)call_fail(call, other->status, "%s", other->error);
     }
 }
@@ -110,6 +116,7 @@ void call_recover(struct call *call)
 {
     call->failed = false;
     call->status = 0;
+    call->retry_after_ms = 0;
     call->err = QUADHSM_OK;
 }
 

@@ -37,6 +37,7 @@ struct call {
     bool plain;            /* @error has no values, so it names no key */
     bool has_refused_item; /* unless @failed, @error is that of the batch's last refused item */
     int item_err;
+    unsigned retry_after_ms; /* not 0: it has failed because of overload */
 };
 
 /* These return false, for the caller to return in turn. */

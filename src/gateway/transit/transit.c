@@ -48,7 +48,8 @@ static void send_answer(struct request *request)
     const struct server_answer answer = {.status = request->status,
                                          .type = "application/json",
                                          .body = {request->output.base, request->output.size},
-                                         .operation = request->route.operation};
+                                         .operation = request->route.operation,
+                                         .retry_after_ms = request->call.retry_after_ms};
     const struct call *call = &request->call;
     int err = call->failed ? call->err : call->item_err;
 
@@ -76,6 +77,14 @@ static void finish(struct request *request)
 static void refuse(struct request *request, unsigned status, const char *reason)
 {
     (void)call_fail(&request->call, status, "%s", reason);
+    finish(request);
+}
+
+/* The requests that wait now will have run or been shed after the deadline. */
+static void refuse_overloaded(struct request *request)
+{
+    request->call.retry_after_ms = request->work.deadline_ms;
+    (void)call_fail(&request->call, 503, WORK_OVERLOADED);
     finish(request);
 }
 
@@ -132,6 +141,10 @@ static void on_done(struct work *work)
 {
     struct request *request = (struct request *)work;
 
+    if (work->shed) {
+        refuse_overloaded(request);
+        return;
+    }
     if (request->login != NULL && !request->fresh && request->call.failed &&
         !request->call.changed && logins_has_ended(request->login, request->call.err)) {
         logins_release(request->login, true);
@@ -149,6 +162,8 @@ static void submit(void *context)
 {
     struct request *request = context;
     const struct message *message = server_message(request->exchange);
+    const struct gateway *gateway = request->gateway;
+    enum qh_err err;
 
     if (message->state == MESSAGE_BAD) {
         refuse(request, message->status, message->reason);
@@ -158,6 +173,8 @@ static void submit(void *context)
     request->work.caller =
         request->login != NULL ? request->login->caller : server_link(request->exchange)->source;
     request->work.address = server_link(request->exchange)->address;
+    request->work.deadline_ms = request->route.changes ? 0 : gateway->config->deadline_ms;
+    request->work.gone = request->call.gone;
     request->call.login = request->login;
     if (group_find(&request->call, body_of(request), &request->group)) {
         memcpy(request->group.address, request->work.address, sizeof request->group.address);
@@ -165,8 +182,11 @@ static void submit(void *context)
             (struct bytes){(const uint8_t *)&request->group, sizeof request->group};
         request->work.group_max = request->route.group_max;
     }
-    if (work_submit(request->route.changes ? request->gateway->change_pool : request->gateway->pool,
-                    &request->work) != QH_OK) {
+    err =
+        work_submit(request->route.changes ? gateway->change_pool : gateway->pool, &request->work);
+    if (err == QH_EBUSY) {
+        refuse_overloaded(request);
+    } else if (err != QH_OK) {
         refuse(request, 500, "out of memory");
     }
 }

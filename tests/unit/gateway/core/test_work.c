@@ -1,8 +1,10 @@
 /* Tests how the gateway's threads are shared, with work that blocks until the test lets it go. */
 #include "gateway/core/work.h"
 
+#include <poll.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/os/thread.h"
 #include "tests/lib/test.h"
 
@@ -126,6 +128,41 @@ START_TEST(one_caller_leaves_threads_for_another)
 }
 END_TEST
 
+static enum qh_err submit_with_deadline(unsigned deadline_ms, const _Atomic bool *gone)
+{
+    struct job *job = &jobs[submitted];
+    enum qh_err err;
+
+    *job = (struct job){
+        {.run = block, .done = count, .caller = 1, .deadline_ms = deadline_ms, .gone = gone}, 1};
+    err = work_submit(pool, &job->work);
+    submitted += err == QH_OK;
+    return err;
+}
+
+START_TEST(late_and_abandoned_work_is_shed_and_a_late_queue_takes_no_more)
+{
+    static const _Atomic bool gone = true;
+    const struct job *waiting = &jobs[WORK_CALLER_THREADS_MAX];
+    uint64_t late_ms;
+
+    submit(0, 1, false, WORK_CALLER_THREADS_MAX);
+    await(0, WORK_CALLER_THREADS_MAX);
+    ck_assert_int_eq(submit_with_deadline(1, NULL), QH_OK);
+    ck_assert_int_eq(submit_with_deadline(600000, &gone), QH_OK);
+    ck_assert_int_eq(submit_with_deadline(600000, NULL), QH_OK);
+    late_ms = clock_monotonic_ms() + WORK_SHED_MIN_MS;
+    while (clock_monotonic_ms() < late_ms) {
+        (void)poll(NULL, 0, 10);
+    }
+    ck_assert_int_eq(submit_with_deadline(1, NULL), QH_EBUSY);
+    ck_assert_int_eq(submit_with_deadline(0, NULL), QH_OK);
+    semaphore_post(&release[0]);
+    await(1, 1);
+    ck_assert(waiting[0].work.shed && waiting[1].work.shed && !waiting[2].work.shed);
+}
+END_TEST
+
 START_TEST(a_free_thread_goes_to_the_caller_that_has_fewest)
 {
     submit(0, 1, false, EACH);
@@ -204,6 +241,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, one_caller_leaves_threads_for_another);
     tcase_add_loop_test(tcase, a_free_thread_goes_to_the_caller_that_has_fewest, 0, 2);
+    tcase_add_test(tcase, late_and_abandoned_work_is_shed_and_a_late_queue_takes_no_more);
     tcase_add_test(tcase, strangers_share_few_threads_and_take_turns);
     tcase_add_test(tcase, alike_work_that_waits_forms_groups_up_to_the_limit);
     tcase_add_test(tcase, work_does_not_wait_for_alike_work_that_runs);
