@@ -11,6 +11,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-lagging-table.sh \
 	tests/gateway/run-limits.sh \
 	tests/gateway/run-opentofu.sh \
+	tests/gateway/run-overload.sh \
 	tests/gateway/run-minority.sh \
 	tests/gateway/run-restrictions.sh \
 	tests/gateway/run-scarce.sh \
@@ -24,7 +25,7 @@ GATEWAY_SCENARIOS = \
 dist_check_SCRIPTS += $(GATEWAY_SCENARIOS)
 TESTS += $(GATEWAY_SCENARIOS)
 EXTRA_DIST += tests/gateway/lib.sh tests/gateway/client.sh tests/gateway/compare.py tests/gateway/compare_cases.py \
-	tests/gateway/bulk.py tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
+	tests/gateway/bulk.py tests/gateway/limits.py tests/gateway/overload.py tests/gateway/transit.py tests/gateway/wire.py
 EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
 EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native.py tests/gateway/restrictions.py \
 	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py tests/gateway/scarce.py \

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "client/core/error.h"
 #include "client/core/haste.h"
 #include "gateway/transit/router.h"
 #include "tests/lib/test.h"
@@ -12,11 +13,12 @@
 
 static struct {
     int ask_error;
+    bool busy;
     unsigned asks, sends, uses;
     uint64_t end_ms; /* of the last send */
     _Atomic bool gone;
 } cluster;
-static unsigned statuses[CALLS];
+static unsigned statuses[CALLS], retry_after_ms[CALLS];
 
 TEST_WRAPS(quadhsm_use_many);
 TEST_WRAPS(kind_hint);
@@ -32,7 +34,7 @@ int __wrap_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *it
         bool fits = item->use.mechanism->type == QUADHSM_CKM_RSA_PKCS_OAEP;
 
         cluster.uses++;
-        item->error = fits ? QUADHSM_OK : QUADHSM_EKEYTYPE;
+        item->error = cluster.busy ? QUADHSM_EBUSY : fits ? QUADHSM_OK : QUADHSM_EKEYTYPE;
         item->used = (struct quadhsm_used){.version = 1};
     }
     return items->error;
@@ -78,6 +80,7 @@ static void run_group(const char *target, const char *body, unsigned count)
     route.run(calls);
     for (unsigned i = 0; i < count; i++) {
         statuses[i] = call_finish(&calls[i], &output);
+        retry_after_ms[i] = calls[i].retry_after_ms;
     }
     wipe_clear(&output);
     ck_assert_uint_eq(haste_of_thread().end_ms, 0);
@@ -104,6 +107,19 @@ START_TEST(a_failed_question_fails_the_whole_group_and_is_not_repeated)
     for (unsigned i = 0; i < CALLS; i++) {
         ck_assert_uint_eq(statuses[i], 503);
     }
+}
+END_TEST
+
+START_TEST(overload_gives_503_with_a_time_and_a_rate_limit_gives_429)
+{
+    unsigned after_ms = _i == 0 ? 1500 : 0, status = _i == 0 ? 503 : 429;
+
+    cluster.busy = true;
+    error_set_retry_after(after_ms);
+    run_group("/v1/transit/encrypt/app", "{\"batch_input\":[{\"plaintext\":\"\"}]}", 1);
+    ck_assert(statuses[0] == status && retry_after_ms[0] == after_ms);
+    run_group("/v1/transit/encrypt/app", "{\"plaintext\":\"\"}", CALLS);
+    ck_assert(statuses[CALLS - 1] == status && retry_after_ms[CALLS - 1] == after_ms);
 }
 END_TEST
 
@@ -139,6 +155,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, NULL, tear_down);
     tcase_add_test(tcase, a_group_with_a_wrong_hint_asks_once_and_repeats_each_call_once);
     tcase_add_loop_test(tcase, a_failed_question_fails_the_whole_group_and_is_not_repeated, 0, 2);
+    tcase_add_loop_test(tcase, overload_gives_503_with_a_time_and_a_rate_limit_gives_429, 0, 2);
     tcase_add_test(tcase, only_a_group_ends_at_one_deadline);
     tcase_add_test(tcase, a_batch_ends_when_its_caller_has_left);
     suite_add_tcase(suite, tcase);
