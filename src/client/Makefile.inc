@@ -47,6 +47,7 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/renewal.c src/client/cluster/renewal.h \
 	src/client/cluster/reread.c src/client/cluster/reread.h \
 	src/client/cluster/scout.c src/client/cluster/scout.h \
+	src/client/cluster/seeds.c src/client/cluster/seeds.h \
 	src/client/cluster/tickets.c src/client/cluster/tickets.h \
 	src/client/core/allowed.c src/client/core/allowed.h \
 	src/client/core/error.c src/client/core/error.h \

@@ -19,6 +19,8 @@ static void take_over(const Quadhsm__EndpointList *list)
     bool changed = false;
 
     QH_ASSERT(endpoints_init(&endpoints, &config, 0) == QH_OK);
+    QH_ASSERT(endpoints_file_origin(list).count <= CLIENT_CONFIG_ENDPOINTS_MAX);
+    endpoints_take_cache(&endpoints, list, 0);
     QH_ASSERT(endpoints_update(&endpoints, list, 1, 0, &changed) == QH_OK);
     QH_ASSERT(changed);
     QH_ASSERT(endpoints.count >= 1);

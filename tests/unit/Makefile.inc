@@ -241,6 +241,7 @@ tests_unit_client_cluster_unit_SOURCES = \
 	tests/unit/client/cluster/test_renewal.c \
 	tests/unit/client/cluster/test_reread.c \
 	tests/unit/client/cluster/test_scout.c \
+	tests/unit/client/cluster/test_seeds.c \
 	$(CLIENT_FIXTURE) \
 	tests/unit/fixture/name_server.c \
 	src/client/cluster/renewal.c

@@ -306,6 +306,9 @@ void survey_run(struct survey *survey, const struct quadhsm *handle, const char 
     const struct client_config *config = handle->config;
     MESSAGE_SCOPED Quadhsm__EndpointList *cached = NULL;
 
+    if (cache != NULL && endpoints_file_is_foreign(cache, &handle->endpoints.seeds)) {
+        cache = NULL;
+    }
     import_addresses(cache);
     for (unsigned i = 0; i < config->endpoint_count; i++) {
         add(survey, config->endpoints[i].host, config->endpoints[i].port, "");

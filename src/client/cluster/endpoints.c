@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/host.h"
+#include "base/number.h"
 #include "client/net/tls.h"
 #include "client/policy/focus.h"
 #include "wire/frame.h"
@@ -75,10 +76,22 @@ static void retire_unnamed(struct endpoints *endpoints)
             endpoints->list[kept++] = endpoint;
         } else {
             endpoint->retired = true;
+            endpoint->foreign = endpoints->unconfirmed;
             endpoint_unref(endpoint);
         }
     }
     endpoints->count = kept;
+}
+
+static void drop_list(struct endpoints *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        endpoints->list[i]->listed = false;
+    }
+    retire_unnamed(endpoints);
+    endpoints->revision = endpoints->generation = 0;
+    endpoints->origin.count = 0;
+    endpoints->unconfirmed = false;
 }
 
 QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config *config,
@@ -86,6 +99,13 @@ QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config
 {
     for (size_t i = 0; i < endpoints->count; i++) {
         endpoints->list[i]->seed = false;
+    }
+    endpoints->seeds = seeds_of(config);
+    if (endpoints->origin.count > 0) {
+        endpoints->unconfirmed = !seeds_equal(&endpoints->origin, &endpoints->seeds);
+    }
+    if (seeds_are_disjoint(&endpoints->origin, &endpoints->seeds)) {
+        drop_list(endpoints);
     }
     retire_unnamed(endpoints);
     for (unsigned i = 0; i < config->endpoint_count; i++) {
@@ -197,10 +217,67 @@ bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint
     return false;
 }
 
+/* What the seeds have answered. */
+struct seed_answers {
+    uint64_t generation; /* the newest of those that serve clients; 0: none does */
+    bool answered;       /* a seed has told its generation, even if it is locked or left out */
+    bool refused;        /* a seed that the list does not name refuses this client */
+    bool pending;        /* a seed has neither answered nor failed yet */
+};
+
+static struct seed_answers look_at_seeds(const struct endpoints *endpoints)
+{
+    struct seed_answers seeds = {.generation = 0};
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct endpoint *endpoint = endpoints->list[i];
+        const struct health *health = &endpoint->health;
+
+        if (!endpoint->seed || health->state == HEALTH_DOWN) {
+            continue;
+        }
+        seeds.answered |= health->generation != 0;
+        seeds.refused |= health->state != HEALTH_NEW &&
+                         health->readiness == QUADHSM_UNINITIALIZED && !endpoint->listed;
+        seeds.pending |= health->generation == 0 && health->state != HEALTH_UP;
+        if (health->readiness == QUADHSM_READY || health->readiness == QUADHSM_DRAINING) {
+            seeds.generation = number_max(seeds.generation, health->generation);
+        }
+    }
+    return seeds;
+}
+
+bool endpoints_awaits_seeds(const struct endpoints *endpoints)
+{
+    struct seed_answers seeds;
+
+    if (!endpoints->unconfirmed) {
+        return false;
+    }
+    seeds = look_at_seeds(endpoints);
+    return seeds.pending && !seeds.answered && clock_monotonic_ms() < endpoints->seeds_until_ms;
+}
+
+/* A seed that is locked or left out does not hold back a newer generation, because the client
+ * would then miss a recovery. A restored copy refuses a client that is younger than its backup. */
+static bool only_seeds_decide(const struct endpoints *endpoints)
+{
+    struct seed_answers seeds;
+
+    if (!endpoints->unconfirmed) {
+        return false;
+    }
+    seeds = look_at_seeds(endpoints);
+    return seeds.generation != 0 || seeds.refused || endpoints_awaits_seeds(endpoints);
+}
+
 uint64_t endpoints_newest_generation(const struct endpoints *endpoints)
 {
     uint64_t newest = 0;
 
+    if (only_seeds_decide(endpoints)) {
+        return look_at_seeds(endpoints).generation;
+    }
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct health *health = &endpoints->list[i]->health;
 
@@ -213,7 +290,31 @@ uint64_t endpoints_newest_generation(const struct endpoints *endpoints)
 
 bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint)
 {
-    return health_is_superseded(&endpoint->health, endpoints_newest_generation(endpoints));
+    uint64_t own = endpoint->health.generation, newest = endpoints_newest_generation(endpoints);
+
+    if (endpoints->unconfirmed && !endpoint->seed &&
+        (only_seeds_decide(endpoints) || look_at_seeds(endpoints).answered)) {
+        return own == 0 || own != newest;
+    }
+    return own != 0 && own < newest;
+}
+
+bool endpoints_awaits_list(const struct endpoints *endpoints, const struct endpoint *endpoint)
+{
+    uint64_t generation = endpoint->health.generation;
+
+    if (!endpoints->unconfirmed || !endpoint->seed || generation == 0 ||
+        generation != look_at_seeds(endpoints).generation) {
+        return false;
+    }
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct endpoint *other = endpoints->list[i];
+
+        if (other != endpoint && other->listed && other->health.generation == generation) {
+            return false;
+        }
+    }
+    return true;
 }
 
 const char *endpoints_expected(const struct endpoints *endpoints, const struct endpoint *endpoint)
@@ -488,4 +589,62 @@ QH_RESULT endpoints_update(struct endpoints *endpoints, const Quadhsm__EndpointL
                    list->cluster_name);
     *ret_changed = true;
     return QH_OK;
+}
+
+/* Returns true if the list names a seed, or is of a seed's generation. */
+static bool belongs_to_seeds(const struct endpoints *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct endpoint *endpoint = endpoints->list[i];
+
+        if (endpoint->seed &&
+            (endpoint->listed || endpoint->health.generation == endpoints->generation)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool endpoints_take_list(struct endpoints *endpoints, const struct endpoint *sender,
+                         const Quadhsm__EndpointList *list, uint64_t generation, uint64_t now_ms)
+{
+    bool changed;
+
+    /* Another node may have answered while this list was on its way. */
+    if (endpoints_is_superseded(endpoints, sender) ||
+        (sender->foreign && generation != endpoints->generation)) {
+        return false;
+    }
+    if (endpoints_awaits_list(endpoints, sender)) {
+        endpoints->revision = 0;
+    }
+    /* Without memory, the next Pong tries again. */
+    if (endpoints_update(endpoints, list, generation, now_ms, &changed) != QH_OK || !changed) {
+        return false;
+    }
+    if (!endpoints->unconfirmed || belongs_to_seeds(endpoints)) {
+        endpoints->origin = endpoints->seeds;
+        endpoints->unconfirmed = false;
+    }
+    return true;
+}
+
+void endpoints_take_cache(struct endpoints *endpoints, const Quadhsm__EndpointList *list,
+                          uint64_t now_ms)
+{
+    struct seeds origin = endpoints_file_origin(list);
+    bool changed;
+
+    if (seeds_are_disjoint(&origin, &endpoints->seeds)) {
+        return;
+    }
+    endpoints->revision = 0; /* the file may be of another generation */
+    if (endpoints_update(endpoints, list, 0, now_ms, &changed) != QH_OK || !changed) {
+        return;
+    }
+    endpoints->origin = origin;
+    endpoints->unconfirmed = !seeds_equal(&origin, &endpoints->seeds);
+    if (endpoints->unconfirmed) {
+        endpoints->revision = 0; /* so that the list is fetched, and stored with its origin */
+    }
 }

@@ -5,6 +5,15 @@
  * The set keeps seeds that the cluster does not list, because such a seed may be the only address
  * that this client can reach. It can be another name or address of a node, or a node that has left.
  *
+ * A restored copy of a cluster has the same certificates as the original, so a list belongs to the
+ * seeds from which it was learnt, its *origin*:
+ *
+ * - If the origin is the configured set, all nodes count alike, and the newest generation wins.
+ * - If no seed of the origin is still configured, the list is dropped.
+ * - Otherwise, or if a released client has written the cache, the list is *unconfirmed*. The seeds
+ *   that answer then decide the generation, and the other nodes wait a moment for them. The first
+ *   list that is fetched from a seed's generation, or that names a seed, ends this state.
+ *
  * Thread: the owner's lock, except for the functions on files. */
 #ifndef QH_CLIENT_CLUSTER_ENDPOINTS_H
 #define QH_CLIENT_CLUSTER_ENDPOINTS_H
@@ -18,6 +27,7 @@
 #include "base/limits.h"
 #include "base/os/socket.h"
 #include "base/resolver.h"
+#include "client/cluster/seeds.h"
 #include "client/net/pool.h"
 #include "client/policy/health.h"
 #include "config/client_config.h"
@@ -34,6 +44,7 @@ struct endpoint {
     unsigned references;
     bool seed, listed;
     bool retired;                        /* no longer in the set */
+    bool foreign;                        /* it was retired with an unconfirmed or dropped list */
     char node[NODE_NAME_LENGTH_MAX + 1]; /* as the cluster lists it; "": unknown */
     char seen[NODE_NAME_LENGTH_MAX + 1]; /* the name of the node that answered there last */
     char region[REGION_NAME_LENGTH_MAX + 1];
@@ -63,6 +74,9 @@ struct endpoints {
     uint64_t generation;
     uint8_t cluster[CLUSTER_ID_SIZE];
     char cluster_name[CLUSTER_NAME_LENGTH_MAX + 1];
+    struct seeds seeds, origin;
+    bool unconfirmed;        /* there is a list, and @origin differs from @seeds */
+    uint64_t seeds_until_ms; /* an unconfirmed list waits so long for a seed's first answer */
 };
 
 /* Begin with the seeds.
@@ -70,7 +84,8 @@ struct endpoints {
 QH_RESULT endpoints_init(struct endpoints *endpoints, const struct client_config *config,
                          uint64_t now_ms);
 void endpoints_close(struct endpoints *endpoints);
-/* Replace the seeds by those of @config. Errors: QH_ENOMEM; some seeds are then missing. */
+/* Replace the seeds by those of @config, and drop the list if none of its origin is left.
+ * Errors: QH_ENOMEM; some seeds are then missing. */
 QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config *config,
                          uint64_t now_ms);
 /* Returns true if a node answers, and is ready for this client. */
@@ -104,11 +119,16 @@ const char *endpoint_node(const struct endpoint *endpoint);
 /* Returns true if @endpoint is another address of a node that the cluster lists, and that can be
  * reached at its listed address. */
 bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint *endpoint);
-/* Returns true if another node answers with a newer generation. A recovery or a restore has then
- * left out the node at @endpoint, which has the old state. */
+/* Returns true if @endpoint must get no calls because of its generation. Either a recovery or a
+ * restore has left it out, or only an unconfirmed list names it and the seeds speak against it. */
 bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint);
-/* The newest generation of the nodes that answer, or 0. */
+/* The newest generation of the nodes that answer and may decide it, or 0. */
 uint64_t endpoints_newest_generation(const struct endpoints *endpoints);
+/* Returns true while the nodes of an unconfirmed list wait for the first answer of a seed. */
+bool endpoints_awaits_seeds(const struct endpoints *endpoints);
+/* Returns true if the list of @endpoint must replace an unconfirmed one at any revision, because
+ * it is a seed, and no cached node is known to share its generation. */
+bool endpoints_awaits_list(const struct endpoints *endpoints, const struct endpoint *endpoint);
 /* The name that the node at @endpoint must have, or "" for any node of the cluster. The listed name
  * does not count for a seed, or while no other node answers, because the cluster may have been
  * restored on nodes with other names. At a hint it always counts. */
@@ -126,6 +146,13 @@ QH_RESULT endpoints_check(const Quadhsm__EndpointList *list);
  * Errors: QH_ENOMEM; nothing has changed then. */
 QH_RESULT endpoints_update(struct endpoints *endpoints, const Quadhsm__EndpointList *list,
                            uint64_t generation, uint64_t now_ms, bool *ret_changed);
+/* Update the set with the checked @list that @sender has sent, and note the list's origin. Returns
+ * true if the list was replaced. */
+bool endpoints_take_list(struct endpoints *endpoints, const struct endpoint *sender,
+                         const Quadhsm__EndpointList *list, uint64_t generation, uint64_t now_ms);
+/* Replace the cluster's list by the @list of a file, unless that belongs to other seeds. */
+void endpoints_take_cache(struct endpoints *endpoints, const Quadhsm__EndpointList *list,
+                          uint64_t now_ms);
 
 /* ---- addresses ----
  *
@@ -145,7 +172,9 @@ void endpoints_take_moved(const struct endpoints *endpoints, const Quadhsm__Endp
 
 /* ---- the file ---- */
 
-/* The format: "QHENDP1\n", 16 bytes of BLAKE2b over the rest, a packed EndpointList.
+/* The format: "QHENDP1\n", 16 bytes of BLAKE2b over the rest, a packed EndpointList. The
+ * list has a fixed64 field with the number 1000 for each digest of its origin. The protocol does
+ * not declare this field, and released clients skip it.
  *
  * Released clients may share the file, and they read and write at most RELEASED_NODES_MAX nodes. A
  * file with so many may therefore have only the beginning of the list. The whole list is then in a
@@ -160,6 +189,11 @@ QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_l
  * Errors: QH_ENOTFOUND, QH_EIO, QH_EMALFORMED, QH_ENOMEM.
  * Owns: as above. */
 QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list);
+/* The origin of a list that was read from a file. */
+struct seeds endpoints_file_origin(const Quadhsm__EndpointList *list);
+/* Returns true if the cache at @path was learnt from none of @seeds. The files beside it must then
+ * not be used either. */
+bool endpoints_file_is_foreign(const char *path, const struct seeds *seeds);
 
 enum endpoints_file_kind { ENDPOINTS_FILE_LIST, ENDPOINTS_FILE_ADDRESSES /* lookup.h */ };
 
@@ -172,6 +206,7 @@ QH_RESULT endpoints_file_may_replace(const char *path, enum endpoints_file_kind 
 QH_RESULT endpoints_file_put(const char *path, enum endpoints_file_kind kind, struct bytes content);
 /* The same with the list of nodes.
  * Errors: QH_EEXIST, QH_EIO, QH_ELIMIT, QH_ENOMEM. */
-QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list);
+QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list,
+                               const struct seeds *origin);
 
 #endif

@@ -14,6 +14,7 @@
 #define MAGIC_SIZE 8u
 #define SUM_SIZE 16u
 #define HEAD_SIZE (MAGIC_SIZE + SUM_SIZE)
+#define ORIGIN_FIELD 1000u
 #define USUAL_NAME "endpoints" /* begins the cache's name in enrolled folders and in examples */
 
 static void sum(const uint8_t *body, size_t size, uint8_t ret_sum[SUM_SIZE])
@@ -63,6 +64,42 @@ static QH_RESULT read_list(const char *path, Quadhsm__EndpointList **ret_list)
     return endpoints_file_decode(buffer_bytes(file), ret_list);
 }
 
+struct seeds endpoints_file_origin(const Quadhsm__EndpointList *list)
+{
+    struct seeds origin = {.count = 0};
+
+    for (unsigned i = 0; i < list->base.n_unknown_fields; i++) {
+        const ProtobufCMessageUnknownField *field = &list->base.unknown_fields[i];
+
+        if (field->tag == ORIGIN_FIELD && field->wire_type == PROTOBUF_C_WIRE_TYPE_64BIT &&
+            origin.count < CLIENT_CONFIG_ENDPOINTS_MAX) {
+            memcpy(origin.digests[origin.count++], field->data, SEEDS_DIGEST_SIZE);
+        }
+    }
+    return origin;
+}
+
+bool endpoints_file_is_foreign(const char *path, const struct seeds *seeds)
+{
+    MESSAGE_SCOPED Quadhsm__EndpointList *list = NULL;
+    struct seeds origin;
+
+    if (read_list(path, &list) != QH_OK) {
+        return false;
+    }
+    origin = endpoints_file_origin(list);
+    return seeds_are_disjoint(&origin, seeds);
+}
+
+static bool is_part_of(const Quadhsm__EndpointList *part, const Quadhsm__EndpointList *whole)
+{
+    struct seeds of_part = endpoints_file_origin(part), of_whole = endpoints_file_origin(whole);
+
+    return whole->endpoints_revision == part->endpoints_revision &&
+           memcmp(whole->cluster.data, part->cluster.data, CLUSTER_ID_SIZE) == 0 &&
+           seeds_equal(&of_part, &of_whole);
+}
+
 /* Returns NULL without memory. Owns: free(). */
 static char *whole_path(const char *path)
 {
@@ -78,8 +115,7 @@ static Quadhsm__EndpointList *complete(const char *path, Quadhsm__EndpointList *
     Quadhsm__EndpointList *whole;
     enum qh_err err = name != NULL ? read_list(name, &whole) : QH_ENOMEM;
 
-    if (err == QH_OK && whole->endpoints_revision == part->endpoints_revision &&
-        memcmp(whole->cluster.data, part->cluster.data, CLUSTER_ID_SIZE) == 0) {
+    if (err == QH_OK && is_part_of(part, whole)) {
         wire_message_free(&part->base);
         return whole;
     }
@@ -191,7 +227,7 @@ static QH_RESULT write_list(const char *path, const Quadhsm__EndpointList *list)
     return endpoints_file_put(path, ENDPOINTS_FILE_LIST, (struct bytes){file, HEAD_SIZE + size});
 }
 
-QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list)
+static QH_RESULT write_files(const char *path, const Quadhsm__EndpointList *list)
 {
     Quadhsm__EndpointList part = *list;
     enum qh_err err;
@@ -207,4 +243,22 @@ QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *li
     }
     name = whole_path(path);
     return name != NULL ? write_list(name, list) : QH_ENOMEM;
+}
+
+QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list,
+                               const struct seeds *origin)
+{
+    ProtobufCMessageUnknownField fields[CLIENT_CONFIG_ENDPOINTS_MAX];
+    Quadhsm__EndpointList bound = *list;
+    struct seeds copy = *origin; /* protobuf-c takes no constant data */
+
+    for (size_t i = 0; i < copy.count; i++) {
+        fields[i] = (ProtobufCMessageUnknownField){.tag = ORIGIN_FIELD,
+                                                   .wire_type = PROTOBUF_C_WIRE_TYPE_64BIT,
+                                                   .len = SEEDS_DIGEST_SIZE,
+                                                   .data = copy.digests[i]};
+    }
+    bound.base.n_unknown_fields = (unsigned)copy.count;
+    bound.base.unknown_fields = fields;
+    return write_files(path, &bound);
 }

@@ -286,7 +286,6 @@ void handle_candidates(const struct quadhsm *handle, bool change,
 {
     const char *region = handle->config->region;
     uint64_t now_ms = clock_monotonic_ms();
-    uint64_t generation = endpoints_newest_generation(&handle->endpoints);
 
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         const struct endpoint *endpoint = handle->endpoints.list[i];
@@ -298,7 +297,7 @@ void handle_candidates(const struct quadhsm *handle, bool change,
             .expected_ms = health_expected_ms(&endpoint->health),
             .in_flight = endpoint->in_flight,
             .excluded = endpoints_is_alias(&handle->endpoints, endpoint) ||
-                        health_is_superseded(&endpoint->health, generation),
+                        endpoints_is_superseded(&handle->endpoints, endpoint),
         };
         if (ret_candidates[i].class == CHOICE_READY &&
             (endpoint->attention != ENDPOINT_WATCHED || now_ms < endpoint->behind_until_ms ||

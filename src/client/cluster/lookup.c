@@ -29,7 +29,9 @@ void lookup_open(struct quadhsm *handle)
 {
     MEMORY_SCOPED char *path = file_path(handle);
 
-    if (path != NULL && file_read(path, RESOLVER_TEXT_SIZE_MAX, &handle->addresses) == QH_OK) {
+    if (path != NULL &&
+        !endpoints_file_is_foreign(handle->config->cache, &handle->endpoints.seeds) &&
+        file_read(path, RESOLVER_TEXT_SIZE_MAX, &handle->addresses) == QH_OK) {
         resolver_import(buffer_bytes(handle->addresses));
     }
 }
@@ -239,7 +241,8 @@ bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct 
     needed =
         is_unasked(&answer) || (threaded ? is_in_doubt(endpoint) : all_fail(&handle->endpoints));
     needed = needed && (threaded || is_worth_blocking(handle, wish, is_unasked(&answer)));
-    waiting = needed && !threaded && others_come_first(handle, wish);
+    waiting = needed && !threaded && others_come_first(handle, wish) &&
+              !(endpoint->seed && endpoints_awaits_seeds(&handle->endpoints));
     if (waiting && answer.count == 0) {
         endpoint->health.next_probe_ms = clock_monotonic_ms() + LOOKUP_TURN_MS;
     }

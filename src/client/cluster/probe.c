@@ -229,6 +229,9 @@ static bool wants_list(struct quadhsm *handle, const struct endpoint *endpoint,
 {
     struct endpoints *endpoints = &handle->endpoints;
 
+    if (endpoints_awaits_list(endpoints, endpoint)) {
+        return true;
+    }
     if ((pong->readiness != QUADHSM__READINESS__READINESS_READY &&
          pong->readiness != QUADHSM__READINESS__READINESS_DRAINING) ||
         endpoint->health.strayed || pong->endpoints_revision == endpoints->revision ||
@@ -298,23 +301,24 @@ static void take_refusal(struct quadhsm *handle, struct probe *probe)
 
 static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__EndpointList *list)
 {
-    bool changed = false;
+    struct seeds origin;
+    bool changed;
 
     if (endpoints_check(list) != QH_OK) {
         return;
     }
     handle_lock(handle);
-    if (endpoints_update(&handle->endpoints, list, probe->generation, clock_monotonic_ms(),
-                         &changed) != QH_OK) {
-        changed = false; /* the next Pong tries again */
-    }
+    changed = endpoints_take_list(&handle->endpoints, probe->endpoint, list, probe->generation,
+                                  clock_monotonic_ms());
+    origin = handle->endpoints.origin;
+    handle_follow_generation(handle); /* the nodes of a confirmed list count from now on */
     if (changed) {
         handle->endpoints.doubtful = !probe->endpoint->health.has_leader;
     }
     handle_unlock(handle);
     if (changed && handle->config->cache != NULL) {
         /* An error such as a full disk is only logged, because the list is also in memory. */
-        (void)!endpoints_file_write(handle->config->cache, list);
+        (void)!endpoints_file_write(handle->config->cache, list, &origin);
     }
 }
 

@@ -17,6 +17,7 @@ struct wish {
     uint64_t since_ms; /* earlier measurements do not count */
     uint64_t begun_ms;
     bool current; /* a node that is cut off will not do */
+    bool seeds;   /* wait only while the cached nodes wait for the seeds (endpoints.h) */
     bool in_line; /* wait only while the first connections are in line (struct crowd) */
 };
 
@@ -28,6 +29,9 @@ static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uin
     if (wish->in_line) {
         return !handle->prober.crowd.in_line;
     }
+    if (wish->seeds) {
+        return !endpoints_awaits_seeds(&handle->endpoints);
+    }
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         const struct endpoint *endpoint = handle->endpoints.list[i];
 
@@ -37,6 +41,7 @@ static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uin
             all_probed = false;
         }
         if (endpoint->health.state == HEALTH_UP && endpoint->health.readiness == QUADHSM_READY &&
+            !endpoints_is_superseded(&handle->endpoints, endpoint) &&
             !(wish->current && health_is_cut_off(&endpoint->health))) {
             ready = ready || region[0] == '\0' || strcmp(region, endpoint->region) == 0 ||
                     now_ms >= wish->begun_ms + PROBE_SETTLE_MS;
@@ -122,12 +127,43 @@ static void work_in_call(struct quadhsm *handle, uint64_t now_ms, uint64_t deadl
     condition_broadcast(&prober->changed);
 }
 
+/* The waits for a better node than the first that answers all count from the first call, so that
+ * they do not add up. */
+static void note_first_call(struct quadhsm *handle, uint64_t now_ms)
+{
+    if (handle->prober.first_ms == 0) {
+        handle->prober.first_ms = now_ms;
+        handle->endpoints.seeds_until_ms =
+            now_ms + number_min(atomic_load(&handle->timeout_ms) / 2u, PROBE_FIRST_MS);
+    }
+}
+
+/* A cached node may belong to a copy of the cluster, and a node that is cut off may lack keys. The
+ * first calls therefore wait for farther nodes. The wait for a leader leaves a call half its time.
+ */
+static void wait_for_better_node(struct quadhsm *handle, uint64_t begun_ms, uint64_t deadline_ms)
+{
+    uint64_t first_ms = handle->prober.first_ms;
+    uint64_t until_ms = number_min((begun_ms + deadline_ms) / 2u, first_ms + PROBE_FIRST_MS);
+
+    if (handle->endpoints.unconfirmed) {
+        wait_for(handle, &(struct wish){.seeds = true},
+                 number_min(deadline_ms, handle->endpoints.seeds_until_ms));
+        handle_follow_generation(handle);
+    }
+    if (!handle->served && endpoints_any_cut_off(&handle->endpoints)) {
+        wait_for(handle, &(struct wish){.since_ms = 1, .begun_ms = first_ms, .current = true},
+                 until_ms);
+    }
+}
+
 void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
 {
     struct prober *prober = &handle->prober;
     uint64_t now_ms = clock_monotonic_ms();
     struct wish wish = {.since_ms = 1, .begun_ms = now_ms};
 
+    note_first_call(handle, now_ms);
     /* The certificate may have ended since the last call, which may have been the parent's. */
     if (!prober->running) {
         renewal_look(handle);
@@ -141,11 +177,7 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
     } else if (!prober->running && !prober->busy) {
         work_in_call(handle, now_ms, deadline_ms);
     }
-    /* A node that is cut off may lack keys, so the first calls wait for farther nodes. */
-    if (!handle->served && deadline_ms > now_ms && endpoints_any_cut_off(&handle->endpoints)) {
-        wish.current = true;
-        wait_for(handle, &wish, now_ms + number_min((deadline_ms - now_ms) / 2u, PROBE_FIRST_MS));
-    }
+    wait_for_better_node(handle, now_ms, deadline_ms);
 }
 
 void probe_watch(struct quadhsm *handle)
@@ -165,6 +197,7 @@ void probe_measure(struct quadhsm *handle, uint64_t deadline_ms)
     struct wish wish = {.all = true, .since_ms = now_ms, .begun_ms = now_ms};
 
     handle_lock(handle);
+    note_first_call(handle, now_ms);
     if (!handle->prober.running && !handle->prober.busy && !handle->threads_forbidden) {
         probe_start(handle);
     }

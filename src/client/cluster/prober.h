@@ -82,6 +82,7 @@ struct prober {
     struct crowd crowd; /* protected by the handle's lock */
     struct focus_pace pace;
     unsigned measuring; /* threads in probe_measure(); protected by the handle's lock */
+    uint64_t first_ms;  /* of the first call of this process; protected by the handle's lock */
     uint64_t left_ns;   /* when the last turn ended; 0: there was none */
     uint64_t away_ns;   /* from the end of the last turn to the start of this one */
     struct probe probes[PROBES_MAX];

@@ -33,17 +33,13 @@ void reread_open(struct quadhsm *handle)
 void reread_cache(struct quadhsm *handle)
 {
     MESSAGE_SCOPED Quadhsm__EndpointList *list = NULL;
-    bool changed;
 
     if (handle->config->cache == NULL ||
         endpoints_file_read(handle->config->cache, &list) != QH_OK) {
         return;
     }
     handle_lock(handle);
-    handle->endpoints.revision = 0; /* the file may be of another generation */
-    if (endpoints_update(&handle->endpoints, list, 0, clock_monotonic_ms(), &changed) != QH_OK) {
-        handle->endpoints.revision = 0;
-    }
+    endpoints_take_cache(&handle->endpoints, list, clock_monotonic_ms());
     handle_unlock(handle);
 }
 
@@ -132,6 +128,7 @@ void reread_look(struct quadhsm *handle, uint64_t now_ms)
 {
     struct reread *files = &handle->reread;
     struct service service;
+    bool cache_due;
 
     if (now_ms < files->look_ms || handle->interactive) {
         return;
@@ -141,11 +138,16 @@ void reread_look(struct quadhsm *handle, uint64_t now_ms)
         return;
     }
     files->look_ms = now_ms + REREAD_LOOK_MS;
+    cache_due = take_stamps(handle->config, files);
+    if (files->config_due && read_endpoints(handle, now_ms)) {
+        files->config_due = false;
+        cache_due = true; /* the file may belong to the new endpoints */
+        service = look_at_nodes(handle);
+    }
     /* This process writes the cache itself while a node answers. */
-    if (take_stamps(handle->config, files) && !service.ready) {
+    if (cache_due && !service.ready) {
         reread_cache(handle);
     }
-    files->config_due = files->config_due && !read_endpoints(handle, now_ms);
     /* A node that is cut off may know only the old certificate. */
     if (!service.ready || service.refused) {
         files->tls_due = files->tls_due && !read_tls(handle, now_ms);

@@ -14,7 +14,8 @@ struct quadhsm;
 
 /* Call this before a new handle reads its certificate. */
 void reread_open(struct quadhsm *handle);
-/* Take the list of nodes from the cache file, unless that is unreadable or damaged. */
+/* Take the list of nodes from the cache file, unless that is unreadable or damaged, or belongs to
+ * other endpoints. */
 void reread_cache(struct quadhsm *handle);
 /* Unless a ready node has a leader, read the files that have changed. This is cheap. */
 void reread_look(struct quadhsm *handle, uint64_t now_ms);

@@ -63,6 +63,13 @@ static void rest(struct endpoint *endpoint, bool good, uint64_t now_ms)
         now_ms + about(is_located(&endpoint->health) ? SCOUT_REST_MS : SCOUT_RETRY_MS);
 }
 
+/* The search might never reach a far seed. Of the listed seeds, which may be many, one will do. */
+static bool is_awaited(const struct endpoints *endpoints, const struct endpoint *endpoint)
+{
+    return endpoint->seed && endpoint->probed_ms == 0 &&
+           (!endpoint->listed || endpoint == endpoints->list[0]) && endpoints->unconfirmed;
+}
+
 /* Make the transitions that do not depend on other nodes. */
 static void settle(const struct quadhsm *handle, struct endpoint *endpoint, uint64_t now_ms)
 {
@@ -70,7 +77,8 @@ static void settle(const struct quadhsm *handle, struct endpoint *endpoint, uint
         /* It is new, or its first probe began while the cluster seemed small. */
         endpoint->attention = endpoint->visited_ms != 0 ? ENDPOINT_VISITED : ENDPOINT_RESTING;
     }
-    if (endpoint->attention == ENDPOINT_RESTING && handle->prober.measuring > 0) {
+    if (endpoint->attention == ENDPOINT_RESTING &&
+        (handle->prober.measuring > 0 || is_awaited(&handle->endpoints, endpoint))) {
         visit(endpoint, now_ms);
     }
 }

@@ -419,6 +419,7 @@ START_TEST(the_longest_list_is_cached_and_a_release_can_read_its_beginning)
     struct listing *listing = listing_of(9, 1, NODES_MAX);
     Quadhsm__EndpointList *list;
 
+    endpoints.seeds.count = CLIENT_CONFIG_ENDPOINTS_MAX;
     memset(host, 'h', sizeof host - 1);
     memset(name, 'n', sizeof name - 1);
     for (unsigned i = 0; i < NODES_MAX; i++) {
@@ -426,7 +427,7 @@ START_TEST(the_longest_list_is_cached_and_a_release_can_read_its_beginning)
         listing->entries[i].node = name;
         listing->entries[i].region = name + NODE_NAME_LENGTH_MAX - REGION_NAME_LENGTH_MAX;
     }
-    ck_assert_int_eq(endpoints_file_write(path, &listing->list), QH_OK);
+    ck_assert_int_eq(endpoints_file_write(path, &listing->list, &endpoints.seeds), QH_OK);
     expect_cached(NODES_MAX, 9);
     ck_assert_int_eq(
         endpoints_file_decode((struct bytes){file, read_back(file, sizeof file)}, &list), QH_OK);
@@ -440,16 +441,95 @@ START_TEST(a_list_that_a_release_may_have_cut_is_asked_for_again)
     uint8_t file[2048];
     size_t size;
 
-    ck_assert_int_eq(endpoints_file_write(path, &listing_of(10, 1, RELEASED_NODES_MAX)->list),
-                     QH_OK);
+    ck_assert_int_eq(
+        endpoints_file_write(path, &listing_of(10, 1, RELEASED_NODES_MAX)->list, &endpoints.seeds),
+        QH_OK);
     expect_cached(RELEASED_NODES_MAX, 10);
     size = read_back(file, sizeof file);
-    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, NODES_MAX)->list), QH_OK);
+    ck_assert_int_eq(
+        endpoints_file_write(path, &listing_of(9, 1, NODES_MAX)->list, &endpoints.seeds), QH_OK);
     overwrite(file, size);
     expect_cached(RELEASED_NODES_MAX, 0);
-    ck_assert_int_eq(endpoints_file_write(path, &listing_of(11, 1, RELEASED_NODES_MAX - 1)->list),
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(11, 1, RELEASED_NODES_MAX - 1)->list,
+                                          &endpoints.seeds),
                      QH_OK);
     expect_cached(RELEASED_NODES_MAX - 1, 11);
+}
+END_TEST
+
+START_TEST(the_whole_list_of_other_seeds_completes_nothing)
+{
+    const Quadhsm__EndpointList *list = &listing_of(9, 1, NODES_MAX)->list;
+    uint8_t file[2048];
+    size_t size;
+
+    ck_assert_int_eq(endpoints_file_write(path, list, &endpoints.seeds), QH_OK);
+    size = read_back(file, sizeof file);
+    ck_assert_int_eq(endpoints_file_write(path, list, &(struct seeds){.count = 1}), QH_OK);
+    overwrite(file, size);
+    expect_cached(RELEASED_NODES_MAX, 0);
+}
+END_TEST
+
+START_TEST(seeds_are_equal_in_any_order_and_spelling_but_not_at_another_port)
+{
+    static const struct client_config configs[] = {
+        {.endpoint_count = 2,
+         .endpoints = {{.host = "a.test", .port = 1}, {.host = "::1", .port = 1}}},
+        {.endpoint_count = 2,
+         .endpoints = {{.host = "0::01", .port = 1}, {.host = "A.Test.", .port = 1}}},
+        {.endpoint_count = 1, .endpoints = {{.host = "a.test", .port = 2}}},
+    };
+    struct seeds first = seeds_of(&configs[0]), same = seeds_of(&configs[1]);
+    struct seeds other = seeds_of(&configs[2]);
+
+    ck_assert(seeds_equal(&first, &same));
+    ck_assert(seeds_are_disjoint(&first, &other));
+}
+END_TEST
+
+START_TEST(new_seeds_drop_the_list_only_if_no_old_one_is_left)
+{
+    const Quadhsm__EndpointList *list = &listing_of(9, 1, 3)->list;
+    struct endpoint *dropped;
+
+    ck_assert(endpoints_take_list(&endpoints, endpoints.list[0], list, 1, 0));
+    dropped = endpoint_ref(endpoints.list[endpoints.count - 1]);
+    config.endpoints[0].port++;
+    ck_assert_int_eq(endpoints_seed(&endpoints, &config, 0), QH_OK);
+    ck_assert(has("10.0.0.3"));
+    config.endpoints[1].port++;
+    ck_assert_int_eq(endpoints_seed(&endpoints, &config, 0), QH_OK);
+    ck_assert_uint_eq(endpoints.count, 2);
+    ck_assert(!endpoints_take_list(&endpoints, dropped, list, 1, 0)); /* it was on its way */
+    endpoint_unref(dropped);
+}
+END_TEST
+
+/* The cached node has generation 2. */
+static const struct {
+    uint64_t generation;
+    enum quadhsm_readiness readiness;
+    bool supersedes;
+} seed_answers[] = {
+    {1, QUADHSM_READY, true},    {2, QUADHSM_READY, false},        {3, QUADHSM_READY, true},
+    {1, QUADHSM_DRAINING, true}, {1, QUADHSM_LOCKED, false},       {3, QUADHSM_LOCKED, true},
+    {1, QUADHSM_STALE, false},   {0, QUADHSM_UNINITIALIZED, true},
+};
+
+START_TEST(a_seed_that_answers_decides_on_the_nodes_of_a_released_cache)
+{
+    struct endpoint *seed = endpoints.list[0], *cached;
+
+    endpoints_take_cache(&endpoints, &listing_of(9, 5, 1)->list, 0);
+    cached = endpoints.list[2];
+    seed->health.state = cached->health.state = HEALTH_UP;
+    cached->health.generation = 2;
+    seed->health.generation = seed_answers[_i].generation;
+    seed->health.readiness = seed_answers[_i].readiness;
+    ck_assert(endpoints_is_superseded(&endpoints, cached) == seed_answers[_i].supersedes);
+    seed->health.state = HEALTH_DOWN;
+    ck_assert(!endpoints_is_superseded(&endpoints, cached));
 }
 END_TEST
 
@@ -458,7 +538,8 @@ START_TEST(written_endpoints_file_reads_back)
     Quadhsm__EndpointList *list;
     struct stat info;
 
-    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, 4)->list), QH_OK);
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, 4)->list, &endpoints.seeds),
+                     QH_OK);
     ck_assert_int_eq(stat(path, &info), 0);
     ck_assert_int_eq(info.st_mode & 0777, 0600);
     ck_assert_int_eq(endpoints_file_read(path, &list), QH_OK);
@@ -474,8 +555,10 @@ START_TEST(writing_replaces_and_leaves_nothing_else)
     Quadhsm__EndpointList *list;
     char temporary[400];
 
-    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, 4)->list), QH_OK);
-    ck_assert_int_eq(endpoints_file_write(path, &listing_of(10, 1, 2)->list), QH_OK);
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, 4)->list, &endpoints.seeds),
+                     QH_OK);
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(10, 1, 2)->list, &endpoints.seeds),
+                     QH_OK);
     ck_assert_int_eq(endpoints_file_read(path, &list), QH_OK);
     ck_assert_uint_eq(list->endpoints_revision, 10);
     wire_message_free(&list->base);
@@ -489,10 +572,12 @@ START_TEST(a_missing_folder_is_made)
     char deep[400];
 
     (void)snprintf(deep, sizeof deep, "%s/cache/endpoints", dir);
-    ck_assert_int_eq(endpoints_file_write(deep, &listing_of(9, 1, 4)->list), QH_OK);
+    ck_assert_int_eq(endpoints_file_write(deep, &listing_of(9, 1, 4)->list, &endpoints.seeds),
+                     QH_OK);
     ck_assert_int_eq(access(deep, R_OK), 0);
     (void)snprintf(deep, sizeof deep, "%s/no/such/endpoints", dir);
-    ck_assert_int_eq(endpoints_file_write(deep, &listing_of(9, 1, 4)->list), QH_EIO);
+    ck_assert_int_eq(endpoints_file_write(deep, &listing_of(9, 1, 4)->list, &endpoints.seeds),
+                     QH_EIO);
 }
 END_TEST
 
@@ -511,7 +596,8 @@ START_TEST(every_damaged_byte_is_noticed)
     size_t size;
     Quadhsm__EndpointList *list;
 
-    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, 2)->list), QH_OK);
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, 2)->list, &endpoints.seeds),
+                     QH_OK);
     size = read_back(file, sizeof file);
     for (size_t i = 0; i < size; i++) {
         file[i] ^= 0x20;
@@ -547,18 +633,18 @@ START_TEST(only_a_cache_is_replaced)
     uint8_t file[1024];
 
     overwrite(key, strlen(key));
-    ck_assert_int_eq(endpoints_file_write(path, list), QH_EEXIST);
+    ck_assert_int_eq(endpoints_file_write(path, list, &endpoints.seeds), QH_EEXIST);
     ck_assert_uint_eq(read_back(file, sizeof file), strlen(key));
     ck_assert_mem_eq(file, key, strlen(key));
     for (size_t i = 0; i < sizeof damaged / sizeof damaged[0]; i++) {
         overwrite(damaged[i], strlen(damaged[i]));
-        ck_assert_int_eq(endpoints_file_write(path, list), QH_OK);
+        ck_assert_int_eq(endpoints_file_write(path, list, &endpoints.seeds), QH_OK);
     }
     overwrite(zeros, sizeof zeros);
-    ck_assert_int_eq(endpoints_file_write(path, list), QH_OK);
+    ck_assert_int_eq(endpoints_file_write(path, list, &endpoints.seeds), QH_OK);
     ck_assert_int_eq(unlink(path), 0);
     ck_assert_int_eq(mkfifo(path, 0600), 0);
-    ck_assert_int_eq(endpoints_file_write(path, list), QH_EEXIST);
+    ck_assert_int_eq(endpoints_file_write(path, list, &endpoints.seeds), QH_EEXIST);
 }
 END_TEST
 
@@ -605,6 +691,11 @@ TEST_MAIN()
     tcase_add_test(tcase, seeds_do_not_make_a_small_cluster_large);
     tcase_add_test(tcase, the_longest_list_is_cached_and_a_release_can_read_its_beginning);
     tcase_add_test(tcase, a_list_that_a_release_may_have_cut_is_asked_for_again);
+    tcase_add_test(tcase, the_whole_list_of_other_seeds_completes_nothing);
+    tcase_add_test(tcase, seeds_are_equal_in_any_order_and_spelling_but_not_at_another_port);
+    tcase_add_test(tcase, new_seeds_drop_the_list_only_if_no_old_one_is_left);
+    tcase_add_loop_test(tcase, a_seed_that_answers_decides_on_the_nodes_of_a_released_cache, 0,
+                        sizeof seed_answers / sizeof seed_answers[0]);
     tcase_add_test(tcase, written_endpoints_file_reads_back);
     tcase_add_test(tcase, writing_replaces_and_leaves_nothing_else);
     tcase_add_test(tcase, a_missing_folder_is_made);
