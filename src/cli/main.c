@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
+#include "cli/core/target.h"
 #include "cli/login/kept.h"
 #include "cli/manual/complete.h"
 #include "cli/manual/manual.h"
@@ -194,6 +195,12 @@ static int print_help(const struct command *command, const struct old_command *o
     return flush_help(output);
 }
 
+static void amend_json(void *cli, json_t *result)
+{
+    target_add_json(cli, result);
+    unreached_add_json(cli, result);
+}
+
 static int run_command(const struct command *command, const struct old_command *old, int count,
                        char **arguments, const struct output *output)
 {
@@ -222,9 +229,12 @@ static int run_command(const struct command *command, const struct old_command *
     if (!harden()) {
         return output_fail(output, QH_ESYSTEM, NULL, "starting");
     }
-    cli.output.amend = unreached_add_json;
+    cli.output.amend = amend_json;
     cli.output.amend_data = &cli;
     status = command->run(&cli);
+    if (status == EXIT_DONE) {
+        target_finish(&cli);
+    }
     unreached_finish(&cli);
     kept_forget_revoked(&cli);
     cli_close(&cli);

@@ -36,6 +36,7 @@ INTEGRATION = \
 	tests/integration/run-reserve.sh \
 	tests/integration/run-room.sh \
 	tests/integration/run-single.sh \
+	tests/integration/run-restored-copy.sh \
 	tests/integration/run-stale.sh \
 	tests/integration/run-state.sh \
 	tests/integration/run-tls-keys.sh \

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
+#include "cli/core/target.h"
 #include "cli/object/find.h"
 #include "cli/object/trash.h"
 #include "cli/reach/cluster_state.h"
@@ -42,8 +43,13 @@ static int confirm(struct cli *cli, const char *what, const char *name)
     const char *given = options_text(&cli->options, "confirm");
     char line[OPTIONS_ERROR_ROOM] = "";
     char safe[OPTIONS_ERROR_ROOM];
+    int status = target_learn(cli);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     if (given == NULL) {
+        target_print(cli);
         output_safe(name, strlen(name), safe, sizeof safe);
         (void)fprintf(cli->output.err,
                       "This destroys %s %s for ever. Nothing and nobody can restore it.\n"
@@ -518,7 +524,7 @@ static void warn_if_last(struct cli *cli)
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__ClusterStatus plain = {0};
     struct cli_request ask = CLI_OP(cluster_status, &plain);
-    bool last = node_socket_open(cli) == EXIT_DONE &&
+    bool last = node_socket_open(cli) == EXIT_DONE && target_learn(cli) == EXIT_DONE &&
                 control_ask(&cli->socket, &ask.message, &answer) == QH_OK &&
                 answer->result_case == CLI_RESULT(CLUSTER);
 

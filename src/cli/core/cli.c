@@ -11,6 +11,7 @@
 #include "base/paste.h"
 #include "base/role.h"
 #include "base/text.h"
+#include "cli/core/target.h"
 #include "cli/core/variables.h"
 #include "cli/term/password.h"
 #include "client/api/client.h"
@@ -221,7 +222,11 @@ static int ask_confirmation(struct cli *cli, const char *question, const char *c
 {
     char answer[OPTIONS_ERROR_ROOM];
     char safe[OPTIONS_ERROR_ROOM];
+    int status = target_learn(cli);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     /* Nobody should destroy something in a partition that neither they nor the command named. */
     if (cli->partition_origin != NULL) {
         cli_notice(cli, "the partition is %s (%s)", options_text(&cli->options, "partition"),
@@ -232,6 +237,7 @@ static int ask_confirmation(struct cli *cli, const char *question, const char *c
     }
     output_safe(question, strlen(question), safe, sizeof(safe));
     (void)fflush(cli->output.out); /* the question is about what was printed, also into a pipe */
+    target_print(cli);
     (void)fprintf(cli->output.err, "%s? [%s] ", safe, choices);
     (void)fflush(cli->output.err);
     if (!terminal_ask(answer, sizeof(answer))) {
