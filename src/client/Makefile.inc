@@ -86,7 +86,7 @@ lib_LTLIBRARIES += libquadhsm.la
 libquadhsm_la_SOURCES = src/crypto/key/pq_set.c src/crypto/key/pq_set.h
 libquadhsm_la_LIBADD = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la
 # The library stays loaded, because a thread may still wait for a name server (base/resolver.h).
-libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 2:0:2 -no-undefined -Wl,-z,nodelete -Wl,--gc-sections \
+libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 3:0:3 -no-undefined -Wl,-z,nodelete -Wl,--gc-sections \
 	-Wl,--version-script=$(srcdir)/src/client/libquadhsm.map
 EXTRA_libquadhsm_la_DEPENDENCIES = src/client/libquadhsm.map
 EXTRA_DIST += src/client/libquadhsm.map src/client/quadhsm.pc.in
@@ -119,6 +119,7 @@ libraryman_DATA = \
 	doc/man/man3/quadhsm_rotate.3 \
 	doc/man/man3/quadhsm_hand_out.3 \
 	doc/man/man3/quadhsm_use_many.3 \
+	doc/man/man3/quadhsm_set_log_callback.3 \
 	doc/man/man3/quadhsm_set_reference.3 \
 	doc/man/man3/quadhsm_set_state.3 \
 	doc/man/man3/quadhsm_sign.3 \

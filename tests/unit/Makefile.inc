@@ -252,6 +252,7 @@ tests_unit_client_cluster_unit_CPPFLAGS = $(AM_CPPFLAGS) -DRENEWAL_LOOK_MS=0u -D
 UNIT_TESTS += tests/unit/client/core/unit
 tests_unit_client_core_unit_SOURCES = \
 	tests/unit/client/core/test_allowed.c \
+	tests/unit/client/core/test_error.c \
 	tests/unit/client/core/test_notice.c
 tests_unit_client_core_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 

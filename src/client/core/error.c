@@ -81,6 +81,24 @@ const char *quadhsm_error_detail(void)
     return system_has_killed_threads() ? "the process is ending" : detail;
 }
 
+/* ECONFLICT is missing, because the caller must read the object again before it repeats a change.
+ */
+bool quadhsm_error_is_retryable(int error)
+{
+    switch (error) {
+    case QUADHSM_EBUSY:
+    case QUADHSM_ECONN:
+    case QUADHSM_ELOCKED:
+    case QUADHSM_ENOQUORUM:
+    case QUADHSM_ESTALE:
+    case QUADHSM_ETIMEOUT:
+    case QUADHSM_EUNRECORDED:
+        return true;
+    default:
+        return false;
+    }
+}
+
 unsigned quadhsm_error_retry_after_ms(void)
 {
     return system_has_killed_threads() ? 0 : retry_after_ms;

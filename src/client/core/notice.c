@@ -1,4 +1,4 @@
-/* Formats the client's log lines, and passes them to syslog and standard error. */
+/* Formats the client's log lines, and passes them to syslog, standard error and the application. */
 #include "client/core/notice.h"
 
 #include <errno.h>
@@ -11,12 +11,25 @@
 #include "base/os/fork.h"
 #include "base/os/system.h"
 #include "base/os/thread.h"
+#include "client/quadhsm.h"
 
 #define STAMP_ROOM 48u
 #define COUNT_ROOM 64u
 _Static_assert(STAMP_ROOM + NOTICE_LENGTH_MAX + COUNT_ROOM <= GUEST_LOG_LENGTH_MAX, "a line fits");
 
-enum destination { TO_SYSLOG, TO_STDERR, DESTINATIONS };
+enum destination { TO_SYSLOG, TO_STDERR, TO_CALLBACK, DESTINATIONS };
+
+_Static_assert((int)NOTICE_FAILURES == (int)QUADHSM_LOG_ERROR &&
+                   (int)NOTICE_WARNINGS == (int)QUADHSM_LOG_WARNING &&
+                   (int)NOTICE_TRACE == (int)QUADHSM_LOG_TRACE,
+               "the levels are the same");
+
+struct callback {
+    quadhsm_log_callback function;
+    enum notice_level level; /* NOTICE_NOTHING without a function */
+    void *data;
+    struct notice_limit limit; /* its own, so that it takes no lines from the system's log */
+};
 
 atomic_bool notice_trace_wanted;
 
@@ -30,6 +43,10 @@ static struct {
     struct guest_log syslog;
     struct notice_limit limit;
     unsigned long long missed[DESTINATIONS]; /* lines since the last one that was written */
+    /* A new callback is prepared in the other element, so that a child of fork() never finds one
+     * callback's function with another one's data. */
+    struct callback callbacks[2];
+    atomic_uint callback_index;
 } notices;
 
 static struct thread_once fork_once;
@@ -37,7 +54,7 @@ static struct thread_once fork_once;
 static void after_fork_in_child(void)
 {
     mutex_init(&notices.lock);
-    notices.missed[TO_SYSLOG] = notices.missed[TO_STDERR] = 0;
+    memset(notices.missed, 0, sizeof notices.missed);
 }
 
 static void setup(void)
@@ -53,7 +70,43 @@ static void lock(void)
     mutex_lock(&notices.lock);
 }
 
+/* The caller holds the lock. */
+static struct callback *current_callback(void)
+{
+    return &notices.callbacks[atomic_load(&notices.callback_index)];
+}
+
+/* The caller holds the lock. */
+static void update_trace_wanted(void)
+{
+    atomic_store(&notice_trace_wanted, notices.wish.syslog == NOTICE_TRACE ||
+                                           notices.wish.standard_error == NOTICE_TRACE ||
+                                           current_callback()->level >= NOTICE_TRACE);
+}
+
 /* ---- users ---- */
+
+/* Callbacks run under the lock, so the previous one has ended when this returns. */
+void quadhsm_set_log_callback(quadhsm_log_callback callback, enum quadhsm_log_level level,
+                              void *data)
+{
+    unsigned next;
+
+    if (system_has_killed_threads()) {
+        return; /* one of them may hold the lock */
+    }
+    lock();
+    next = 1u - atomic_load(&notices.callback_index);
+    notices.callbacks[next] = (struct callback){
+        .function = callback,
+        .level = callback != NULL ? (enum notice_level)level : NOTICE_NOTHING,
+        .data = data,
+    };
+    atomic_store(&notices.callback_index, next);
+    notices.missed[TO_CALLBACK] = 0;
+    update_trace_wanted();
+    mutex_unlock(&notices.lock);
+}
 
 void notice_only_on_request(void)
 {
@@ -76,8 +129,7 @@ static void start(void)
     if (wish->syslog != NOTICE_NOTHING) {
         guest_log_open(&notices.syslog, wish->path);
     }
-    atomic_store(&notice_trace_wanted,
-                 wish->syslog == NOTICE_TRACE || wish->standard_error == NOTICE_TRACE);
+    update_trace_wanted();
 }
 
 void notice_open(void)
@@ -104,8 +156,8 @@ void notice_close(void)
 
     lock();
     if (notices.users > 0 && --notices.users == 0) {
-        atomic_store(&notice_trace_wanted, false);
         notices.wish = (struct notice_wish){.syslog = NOTICE_NOTHING};
+        update_trace_wanted();
         guest_log_close(&notices.syslog);
     }
     mutex_unlock(&notices.lock);
@@ -132,6 +184,33 @@ static enum guest_log_severity severity_of(enum notice_level level)
                                       : GUEST_LOG_DEBUG;
 }
 
+/* The application's code must not be cancelled while it holds our lock, also if the line reports a
+ * call that has already given its thread back. */
+static void call_back(enum notice_level level, const char *line)
+{
+    const struct callback *callback = current_callback();
+    struct thread_state state = thread_borrow();
+
+    callback->function(callback->data, (enum quadhsm_log_level)level, line);
+    thread_give_back(state);
+}
+
+/* Returns false if the line is lost. */
+static bool send_to(enum destination to, enum notice_level level, const char *line)
+{
+    if (to == TO_CALLBACK) {
+        call_back(level, line);
+        return true;
+    }
+    return to == TO_SYSLOG ? guest_log_send(&notices.syslog, severity_of(level), line)
+                           : guest_log_write_stderr(line);
+}
+
+static bool admits(struct notice_limit *limit, enum notice_level level, const char *line)
+{
+    return level == NOTICE_TRACE || notice_limit_admit(limit, line, clock_monotonic_ms());
+}
+
 /* The caller holds the lock, so that no other thread of ours takes the room that standard error has
  * offered. */
 static void deliver(enum destination to, enum notice_level level, const char *line, bool admitted)
@@ -142,7 +221,7 @@ static void deliver(enum destination to, enum notice_level level, const char *li
     bool written = false;
 
     if (admitted) {
-        if (level == NOTICE_TRACE) {
+        if (level == NOTICE_TRACE && to != TO_CALLBACK) {
             format_stamp(stamp);
         }
         if (notices.missed[to] > 0) {
@@ -150,8 +229,7 @@ static void deliver(enum destination to, enum notice_level level, const char *li
                            notices.missed[to]);
         }
         (void)snprintf(whole, sizeof whole, "%s%s%s", stamp, line, count);
-        written = to == TO_SYSLOG ? guest_log_send(&notices.syslog, severity_of(level), whole)
-                                  : guest_log_write_stderr(whole);
+        written = send_to(to, level, whole);
     }
     notices.missed[to] = written ? 0 : notices.missed[to] + 1;
 }
@@ -173,14 +251,15 @@ static void write_line(enum notice_level level, const char *format, va_list argu
     to_syslog = level <= wish->syslog;
     to_stderr =
         level <= wish->standard_error && (!wish->only_terminal || guest_log_stderr_is_terminal());
-    admitted =
-        (to_syslog || to_stderr) &&
-        (level == NOTICE_TRACE || notice_limit_admit(&notices.limit, line, clock_monotonic_ms()));
+    admitted = (to_syslog || to_stderr) && admits(&notices.limit, level, line);
     if (to_syslog) {
         deliver(TO_SYSLOG, level, line, admitted);
     }
     if (to_stderr) {
         deliver(TO_STDERR, level, line, admitted);
+    }
+    if (level <= current_callback()->level) {
+        deliver(TO_CALLBACK, level, line, admits(&current_callback()->limit, level, line));
     }
     mutex_unlock(&notices.lock);
     errno = errnum;

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "client/core/notice.h"
+#include "client/quadhsm.h"
 #include "tests/unit/fixture/syslog_fixture.h"
 
 /* Make standard error a pipe, and return its other end. */
@@ -339,6 +340,114 @@ START_TEST(a_child_logs_although_another_thread_had_the_lock)
 }
 END_TEST
 
+/* ---- the callback ---- */
+
+struct heard {
+    unsigned count;
+    enum quadhsm_log_level level;
+    char line[256];
+};
+
+static void hear(void *data, enum quadhsm_log_level level, const char *line)
+{
+    struct heard *heard = data;
+
+    heard->count++;
+    heard->level = level;
+    (void)snprintf(heard->line, sizeof heard->line, "%s", line);
+    errno = EIO;
+    pthread_testcancel();
+}
+
+START_TEST(a_callback_gets_its_levels_although_the_log_is_off)
+{
+    static struct heard heard;
+    struct quadhsm *none;
+
+    ck_assert_int_eq(setenv("QUADHSM_LOG", "off", 1), 0);
+    quadhsm_set_log_callback(hear, QUADHSM_LOG_ERROR, &heard);
+    ck_assert_int_eq(quadhsm_open("/no/such/client.yaml", &none), QUADHSM_ECONFIG);
+    notice_warning("too much");
+    ck_assert_uint_eq(heard.count, 1);
+    ck_assert_int_eq(heard.level, QUADHSM_LOG_ERROR);
+    ck_assert_ptr_nonnull(strstr(heard.line, "/no/such/client.yaml"));
+    quadhsm_set_log_callback(hear, QUADHSM_LOG_TRACE, &heard);
+    notice_open();
+    notice_close();
+    ck_assert(notice_traces());
+    notice_trace("step");
+    ck_assert_str_eq(heard.line, "step");
+    quadhsm_set_log_callback(NULL, QUADHSM_LOG_TRACE, NULL);
+    ck_assert(!notice_traces());
+    notice_failure("unheard");
+    ck_assert_uint_eq(heard.count, 2);
+}
+END_TEST
+
+START_TEST(a_callback_is_limited_and_takes_nothing_from_syslog)
+{
+    static struct heard heard;
+
+    notice_open();
+    quadhsm_set_log_callback(hear, QUADHSM_LOG_WARNING, &heard);
+    notice_warning("again");
+    SYSLOG_HAS("again");
+    notice_warning("again");
+    errno = EDOM;
+    notice_warning("next");
+    ck_assert_int_eq(errno, EDOM);
+    ck_assert_uint_eq(heard.count, 2);
+    ck_assert_str_eq(heard.line, "next (earlier lines left out: 1)");
+}
+END_TEST
+
+#define TRACED_LINES 2000u
+
+static void *trace_while_cancelled(void *unused)
+{
+    (void)pthread_cancel(pthread_self());
+    for (unsigned i = 0; i < TRACED_LINES; i++) {
+        notice_trace("line");
+    }
+    return unused;
+}
+
+START_TEST(callbacks_run_one_at_a_time_and_not_after_their_replacement)
+{
+    static struct heard heard[2];
+    pthread_t threads[2];
+    unsigned before;
+
+    quadhsm_set_log_callback(hear, QUADHSM_LOG_TRACE, &heard[0]);
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(pthread_create(&threads[i], NULL, trace_while_cancelled, NULL), 0);
+    }
+    quadhsm_set_log_callback(hear, QUADHSM_LOG_TRACE, &heard[1]);
+    before = heard[0].count;
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
+    }
+    ck_assert_uint_eq(before + heard[1].count, 2 * TRACED_LINES);
+}
+END_TEST
+
+START_TEST(a_child_keeps_the_callback)
+{
+    static struct heard heard;
+    pid_t child;
+    int status;
+
+    quadhsm_set_log_callback(hear, QUADHSM_LOG_ERROR, &heard);
+    child = fork();
+    if (child == 0) {
+        notice_failure("child");
+        _exit(heard.count == 1 ? 0 : 1);
+    }
+    ck_assert_int_eq(waitpid(child, &status, 0), child);
+    ck_assert_int_eq(status, 0);
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("notice");
@@ -364,6 +473,10 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tests, a_closed_pipe_raises_no_signal_and_errno_stays);
     tcase_add_test(tests, the_log_has_no_cancellation_point);
     tcase_add_test(tests, a_child_logs_although_another_thread_had_the_lock);
+    tcase_add_test(tests, a_callback_gets_its_levels_although_the_log_is_off);
+    tcase_add_test(tests, a_callback_is_limited_and_takes_nothing_from_syslog);
+    tcase_add_test(tests, callbacks_run_one_at_a_time_and_not_after_their_replacement);
+    tcase_add_test(tests, a_child_keeps_the_callback);
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }
