@@ -31,6 +31,12 @@ check_PROGRAMS += tests/drill/qh-load
 tests_drill_qh_load_SOURCES = tests/drill/load_main.c
 tests_drill_qh_load_LDADD = libqh-load.la libqh-cluster.la libqh-base.la $(OPENSSL_LIBS)
 
+# More load than a cluster can serve, for the drill and for bench-overload.
+check_PROGRAMS += tests/drill/qh-flood
+tests_drill_qh_flood_SOURCES = \
+	tests/drill/flood.c tests/drill/flood.h tests/drill/flood_module.c tests/drill/flood_transit.c
+tests_drill_qh_flood_LDADD = libqh-load.la libqh-cluster.la libqh-base.la $(OPENSSL_LIBS) $(HTTP_PARSER_LIBS)
+
 # All of it together. It runs the daemon, the command, the module, quadhsm-history and the programs above.
 check_PROGRAMS += tests/drill/qh-drill
 tests_drill_qh_drill_SOURCES = \
@@ -40,6 +46,7 @@ tests_drill_qh_drill_SOURCES = \
 	tests/drill/stage.c tests/drill/stage.h \
 	tests/drill/stage_proxy.c tests/drill/stage_setup.c tests/drill/stage_status.c
 tests_drill_qh_drill_LDADD = libqh-load.la libqh-cluster.la $(CHAOS_LIBS)
+EXTRA_tests_drill_qh_drill_DEPENDENCIES = tests/drill/qh-flood$(EXEEXT)
 # Made at the beginning of "make all"; this is for who makes the program alone.
 tests/drill/stage_status.$(OBJEXT): proto/quadhsm.pb-c.h
 

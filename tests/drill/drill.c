@@ -33,6 +33,7 @@ static const char usage[] =
     "Starts four nodes in two regions and a witness on this machine, signs and creates keys "
     "through\n"
     "the PKCS#11 module, and meanwhile kills, freezes and cuts off nodes and regions.\n"
+    "Another partition's application also overloads the cluster for some seconds.\n"
     "--quick: shorter phases. --keep: leave the cluster running in the end, and print how to use "
     "it.\n"
     "--dir: instead of a temporary directory. --delay: one way between the regions (4).\n"

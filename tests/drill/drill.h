@@ -57,6 +57,7 @@ struct drill {
     struct p11 p11;
     struct load *load; /* NULL before and after */
     struct drill_history history;
+    struct process flood; /* the application that overloads the cluster */
     uint64_t begin_ns;
     unsigned phase_count;
     struct drill_phase phases[DRILL_PHASES_MAX];

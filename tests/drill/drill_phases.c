@@ -16,6 +16,9 @@
 #define TURN_MS 10
 #define NS_PER_MS 1000000u
 #define LATENCY_OUTPUT_SIZE 65536u
+#define FLOOD_CALLERS "512"
+#define FLOOD_LOG STAGE_FLOOD "/log"
+#define FLOOD_TIMEOUT_MS 120000u
 
 /* Choose the victim and describe the event. Returns false if there is no victim. A choice may be
  * slow, because the load continues meanwhile. The action that follows must be fast. */
@@ -212,6 +215,69 @@ static void lose_power(struct drill *drill)
     stage_start(&drill->stage, &drill->stage.nodes[0]);
 }
 
+/* ---- Overload. The nodes may refuse calls of the flood, but none of the application. */
+
+static bool cluster_to_flood(struct drill *drill, char *ret_event)
+{
+    (void)drill;
+    say(ret_event, "overload: " FLOOD_CALLERS " callers of RSA-4096", NULL, "");
+    return true;
+}
+
+static void start_flood(struct drill *drill)
+{
+    struct stage *stage = &drill->stage;
+    char *program = driver_path("", "qh-flood"), *pin = stage_path(stage, "pin/co");
+    char *config = stage_client_config(stage, STAGE_FLOOD, "east", "east", "127.0.1.110");
+    char *setting = driver_format("QUADHSM_CONFIG=%s", config != NULL ? config : "");
+    char *log = stage_path(stage, FLOOD_LOG);
+
+    drill->flood = driver_start(
+        DRIVER_WORDS("/usr/bin/env", setting, "QUADHSM_LOG=off", program, "--module", stage->module,
+                     "--partition", STAGE_FLOOD, "--secret-file", pin, "--key", STAGE_FLOOD,
+                     "--callers", FLOOD_CALLERS, "--seconds", drill->options.quick ? "1" : "3"),
+        log);
+    free(program);
+    free(pin);
+    free(config);
+    free(setting);
+    free(log);
+}
+
+/* Returns the number after @name in the output of qh-flood, or 0. */
+static unsigned long flood_count(const char *log, const char *name)
+{
+    FILE *file = fopen(log, "re");
+    unsigned long count = 0;
+    char line[128];
+
+    if (file == NULL) {
+        return 0;
+    }
+    while (fgets(line, sizeof line, file) != NULL) {
+        if (strncmp(line, name, strlen(name)) == 0) {
+            count = strtoul(line + strlen(name), NULL, 10);
+        }
+    }
+    (void)fclose(file);
+    return count;
+}
+
+static bool flood_to_end(struct drill *drill, char *ret_event)
+{
+    char *log = stage_path(&drill->stage, FLOOD_LOG);
+    bool ended = process_wait(&drill->flood, FLOOD_TIMEOUT_MS) && drill->flood.status == 0;
+    unsigned long succeeded = ended ? flood_count(log, "succeeded=") : 0;
+
+    (void)snprintf(ret_event, DRILL_TEXT_MAX, "  over: they made %lu, and %lu failed", succeeded,
+                   flood_count(log, "failed="));
+    if (succeeded == 0) {
+        (void)fprintf(stderr, "the overload has made no signature; see %s\n", log);
+    }
+    free(log);
+    return succeeded > 0;
+}
+
 static const struct step steps[] = {
     {nobody, nothing, 3000, 1000, 0, 0, 0, false, false},
     {in_use_to_kill, kill_victim, 3000, 1500, 100, 300, 300, false, false},
@@ -224,6 +290,8 @@ static const struct step steps[] = {
     {all_to_bring_back, bring_back, 1500, 500, 0, 0, 0, true, false},
     {west_to_cut, cut_west, 5000, 4000, 500, 3000, 1200, false, false},
     {region_to_heal, heal, 1500, 500, 0, 0, 0, true, false},
+    {cluster_to_flood, start_flood, 3000, 1000, 0, 0, 0, false, false},
+    {flood_to_end, nothing, 1500, 500, 0, 0, 0, true, false},
     {east_to_kill, kill_east, 4000, 3000, 0, 0, 0, false, false},
     {all_to_bring_back, bring_back, 1500, 500, 0, 0, 0, true, false},
     {power_to_fail, lose_power, 4000, 3000, 0, 0, 0, false, true},

@@ -25,6 +25,7 @@
 #define STAGE_WITNESS 4u /* index */
 #define STAGE_EAST_APP "127.0.1.100"
 #define STAGE_RECORDED "recorded" /* the partition and the certificate of the recorded clients */
+#define STAGE_FLOOD "flood"       /* the partition, the certificate and the key of the overload */
 #define STAGE_REPLY_SIZE 65536u
 
 /* The last status that a node reported. */

@@ -214,10 +214,20 @@ static bool set_up_partition(struct stage *stage, const char *name, const char *
            init_role(stage, name, "co", "@pin/co") && run_words(stage, enroll);
 }
 
+static bool set_up_flood(struct stage *stage)
+{
+    const char *const config = "@" STAGE_FLOOD "/client.yaml";
+    const char *const generate[] = {"key",         "generate",  "--type", "rsa:4096",   "--label",
+                                    STAGE_FLOOD,   "--config",  config,   "--pin-file", "@pin/co",
+                                    "--partition", STAGE_FLOOD, NULL};
+
+    return set_up_partition(stage, STAGE_FLOOD, "@" STAGE_FLOOD) && run_words(stage, generate);
+}
+
 bool stage_setup(struct stage *stage)
 {
     return make_secrets(stage) && set_up_nodes(stage) && set_up_partition(stage, "demo", "@app") &&
-           init_role(stage, "demo", "cu", "@pin/cu") &&
+           init_role(stage, "demo", "cu", "@pin/cu") && set_up_flood(stage) &&
            set_up_partition(stage, STAGE_RECORDED, "@" STAGE_RECORDED) &&
            make_patient(stage, STAGE_RECORDED "/client.yaml");
 }
