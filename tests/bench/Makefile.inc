@@ -41,8 +41,9 @@ tests_bench_store_LDADD = libqh-store.a libqh-base.la
 
 # The client port: qh-bench-service on a node of its own, made by run-service.sh.
 EXTRA_PROGRAMS += tests/bench/qh-bench-service
-tests_bench_qh_bench_service_SOURCES = tests/bench/service_bench.c tests/bench/node_cpu.c tests/bench/node_cpu.h
-tests_bench_qh_bench_service_LDADD = $(CLIENT_LIBS)
+tests_bench_qh_bench_service_SOURCES = tests/bench/service_bench.c tests/bench/node_cpu.c tests/bench/node_cpu.h \
+	tests/bench/timing.c tests/bench/timing.h
+tests_bench_qh_bench_service_LDADD = $(CLIENT_LIBS) -lm
 dist_check_SCRIPTS += tests/bench/run-service.sh
 bench-service: all tests/bench/qh-bench-service
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \

@@ -69,8 +69,9 @@ else
 fi
 goal 'RSA-2048 signatures a second, PKCS#11 module, 32 threads' \
     "$(figure rsa 'RSA-2048 sign' 4)" "$rsa_rate" more
-goal "$rsa, 8 threads: node's processor time to OpenSSL's" "$(figure service 'RSA-2048 sign +8 ' -1)" "$rsa_ratio"
-goal "P-256, 8 threads: the same" "$(figure service 'P-256 sign +8 ' -1)" 1.40
+goal "$rsa, 8 threads: node's processor time to OpenSSL's" "$(figure service 'RSA-2048 sign +8 ' -2)" "$rsa_ratio"
+note '  the range of its rounds' "$(figure service 'RSA-2048 sign +8 ' -1)"
+goal "P-256, 8 threads: the same" "$(figure service 'P-256 sign +8 ' -2)" 1.40
 note 'AES-GCM of 1 KiB, 8 threads: us of processor time, client and node' \
     "$(sum "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 6)" "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 7)")"
 note "AES-GCM, 1 thread: rate to SoftHSM2's in process" "$(figure pkcs11 'AES-256-GCM 1 KiB +1 ' -1)"
@@ -81,7 +82,7 @@ goal 'lowest rate with 2 to 64 threads, to that of one thread: AES-GCM' \
     "$(figure threads 'lowest ratio of AES' -1)" 0.90 more
 goal 'lowest rate with 2 to 64 threads, to that of one thread: HMAC' \
     "$(figure threads 'lowest ratio of HMAC' -1)" 0.90 more
-goal "new P-256 key pair, 8 threads: node's processor time in us" "$(figure service 'P-256 key creation +8 ' -3)" 300
+goal "new P-256 key pair, 8 threads: node's processor time in us" "$(figure service 'P-256 key creation +8 ' -4)" 300
 goal 'frozen leader: ms until the next change, median' "$(figure commit 'quadhsm +SIGSTOP' 5)" 300
 goal 'slowest commit during a snapshot: ms beyond that before, median' \
     "$(for run in 1 2 3; do figure "scale$run" 'slowest commit of all' -2; done | sort -n | sed -n 2p)" 50

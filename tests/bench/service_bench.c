@@ -2,10 +2,14 @@
  * latency, and the node's processor time per operation. The last is compared with OpenSSL's time
  * for the same primitive in the same run. It needs a running node, which run-service.sh starts.
  *
+ * The speed of a shared machine drifts, so the two sides take turns in ROUNDS rounds. Each figure
+ * is the median of the rounds, and the ratio also has its range. --seconds is the node's time in
+ * all.
+ *
  *   qh-bench-service --config FILE --partition NAME --pin-file FILE --pid PID
  *                    [--threads N] [--seconds N] [--only ROW]
  *
- * --only names one row of the table, such as "P-256 key creation".
+ * --only names one row of the table, such as "P-256 key creation", or its beginning.
  * The keys it makes are named bench-... and destroyed at the end. */
 #include <getopt.h>
 #include <inttypes.h>
@@ -18,13 +22,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/cryptoki.h"
 #include "client/quadhsm.h"
 #include "tests/bench/node_cpu.h"
+#include "tests/bench/timing.h"
 
+#define ROUNDS 7u
+#define REFERENCE_US 200000.0 /* of OpenSSL in each round */
 #define THREADS_MAX 64u
 #define SAMPLES_MAX (1u << 20)
 #define DATA_SIZE 1024u
@@ -49,14 +55,6 @@ static void need(bool condition, const char *what)
     }
 }
 
-static uint64_t own_cpu_ns(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-    return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
-
 /* ---- the OpenSSL reference, with cached contexts ---- */
 
 typedef void (*reference_step)(void *context);
@@ -64,7 +62,7 @@ typedef void (*reference_step)(void *context);
 struct reference {
     EVP_PKEY_CTX *sign;
     EVP_CIPHER_CTX *cipher;
-    EVP_PKEY *pkey;
+    reference_step step;
 };
 
 static void sign_step(void *data)
@@ -99,33 +97,25 @@ static void generate_step(void *data)
     EVP_PKEY_free(EVP_EC_gen("P-256"));
 }
 
-/* Processor time of one step in ns, the best of five runs of about 100 ms. */
-static double measure_reference(reference_step step, void *data)
+/* Processor time of one step. It is a mean, as the node's is. */
+static double measure_reference_us(struct reference *reference)
 {
-    double best = 0;
+    double from_us = timing_cpu_us(), took_us;
+    unsigned count = 0;
 
-    for (unsigned run = 0; run < 5; run++) {
-        uint64_t from = own_cpu_ns();
-        uint64_t until = from;
-        unsigned count = 0;
-
-        while (until - from < 100000000u) {
-            for (unsigned i = 0; i < 16; i++, count++) {
-                step(data);
-            }
-            until = own_cpu_ns();
+    do {
+        for (unsigned i = 0; i < 16; i++, count++) {
+            reference->step(reference);
         }
-        if (run == 0 || (double)(until - from) / count < best) {
-            best = (double)(until - from) / count;
-        }
-    }
-    return best;
+        took_us = timing_cpu_us() - from_us;
+    } while (took_us < REFERENCE_US);
+    return took_us / count;
 }
 
-static double reference_sign_ns(EVP_PKEY *pkey, bool rsa)
+/* Takes over @pkey. */
+static struct reference sign_reference(EVP_PKEY *pkey, bool rsa)
 {
-    struct reference reference = {.pkey = pkey, .sign = EVP_PKEY_CTX_new(pkey, NULL)};
-    double ns;
+    struct reference reference = {.step = sign_step, .sign = EVP_PKEY_CTX_new(pkey, NULL)};
 
     need(pkey != NULL && EVP_PKEY_sign_init(reference.sign) == 1, "OpenSSL's key");
     if (rsa) {
@@ -133,23 +123,18 @@ static double reference_sign_ns(EVP_PKEY *pkey, bool rsa)
                  EVP_PKEY_CTX_set_signature_md(reference.sign, EVP_sha256()) == 1,
              "OpenSSL's padding");
     }
-    ns = measure_reference(sign_step, &reference);
-    EVP_PKEY_CTX_free(reference.sign);
     EVP_PKEY_free(pkey);
-    return ns;
+    return reference;
 }
 
-static double reference_gcm_ns(void)
+static struct reference gcm_reference(void)
 {
     static const uint8_t key[32] = {9};
-    struct reference reference = {.cipher = EVP_CIPHER_CTX_new()};
-    double ns;
+    struct reference reference = {.step = gcm_step, .cipher = EVP_CIPHER_CTX_new()};
 
     need(EVP_EncryptInit_ex2(reference.cipher, EVP_aes_256_gcm(), key, NULL, NULL) == 1,
          "OpenSSL's cipher");
-    ns = measure_reference(gcm_step, &reference);
-    EVP_CIPHER_CTX_free(reference.cipher);
-    return ns;
+    return reference;
 }
 
 /* ---- the load ---- */
@@ -321,11 +306,12 @@ static struct result measure(struct bench *bench, enum kind kind, const struct q
 
     need(cpu_ns > 0, "no such node process");
     for (unsigned i = 0; i < threads; i++) {
-        loads[i] = (struct load){.bench = bench,
-                                 .kind = kind,
-                                 .key = key,
-                                 .until_ns = from_ns + bench->options.seconds * 1000000000ull,
-                                 .latency_us = calloc(SAMPLES_MAX, sizeof(uint32_t))};
+        loads[i] =
+            (struct load){.bench = bench,
+                          .kind = kind,
+                          .key = key,
+                          .until_ns = from_ns + bench->options.seconds * 1000000000ull / ROUNDS,
+                          .latency_us = calloc(SAMPLES_MAX, sizeof(uint32_t))};
         need(loads[i].latency_us != NULL, "memory");
         need(pthread_create(&ids[i], NULL, run_load, &loads[i]) == 0, "a thread");
     }
@@ -354,43 +340,54 @@ static void destroy_all(struct bench *bench, const char *label)
     }
 }
 
-static void print_row(enum kind kind, unsigned threads, const struct result *result,
-                      double reference_us)
+static void run_row(struct bench *bench, enum kind kind, const struct quadhsm_object *key,
+                    unsigned threads, struct reference *reference)
 {
-    (void)printf("%-20s %7u %10.0f %9.0f %9.0f %10.1f %10.1f %7.2f\n", kind_names[kind], threads,
-                 result->per_second, result->p50_us, result->p99_us, result->node_us, reference_us,
-                 result->node_us / reference_us);
+    double rates[ROUNDS], p50_us[ROUNDS], p99_us[ROUNDS], node_us[ROUNDS], openssl_us[ROUNDS];
+    double ratios[ROUNDS], ratio;
+
+    for (unsigned i = 0; i < ROUNDS; i++) {
+        struct result result = measure(bench, kind, key, threads);
+
+        need(result.failures == 0, "operations failed");
+        rates[i] = result.per_second;
+        p50_us[i] = result.p50_us;
+        p99_us[i] = result.p99_us;
+        node_us[i] = result.node_us;
+        openssl_us[i] = measure_reference_us(reference);
+        ratios[i] = node_us[i] / openssl_us[i];
+    }
+    ratio = timing_median(ratios, ROUNDS); /* this sorts them */
+    (void)printf("%-20s %7u %10.0f %9.0f %9.0f %10.1f %10.1f %7.2f  %.2f-%.2f\n", kind_names[kind],
+                 threads, timing_median(rates, ROUNDS), timing_median(p50_us, ROUNDS),
+                 timing_median(p99_us, ROUNDS), timing_median(node_us, ROUNDS),
+                 timing_median(openssl_us, ROUNDS), ratio, ratios[0], ratios[ROUNDS - 1]);
     (void)fflush(stdout);
-    need(result->failures == 0, "operations failed");
 }
 
 static void run_bench(struct bench *bench)
 {
-    double reference_ns[KINDS] = {
-        [KIND_RSA] = reference_sign_ns(EVP_RSA_gen(2048), true),
-        [KIND_EC] = reference_sign_ns(EVP_EC_gen("P-256"), false),
-        [KIND_GCM] = reference_gcm_ns(),
-        [KIND_CREATE] = measure_reference(generate_step, NULL),
+    const char *only = bench->options.only;
+    struct reference references[KINDS] = {
+        [KIND_RSA] = sign_reference(EVP_RSA_gen(2048), true),
+        [KIND_EC] = sign_reference(EVP_EC_gen("P-256"), false),
+        [KIND_GCM] = gcm_reference(),
+        [KIND_CREATE] = {.step = generate_step},
     };
     struct quadhsm_object *keys[KINDS] = {0};
 
     need(make_rsa(bench, &keys[KIND_RSA]) == QUADHSM_OK, "an RSA key");
     need(make_ec(bench, &keys[KIND_EC]) == QUADHSM_OK, "an EC key");
     need(make_aes(bench, &keys[KIND_GCM]) == QUADHSM_OK, "an AES key");
-    (void)printf("%-20s %7s %10s %9s %9s %10s %10s %7s\n", "", "threads", "ops/s", "p50 us",
-                 "p99 us", "node us/op", "openssl us", "ratio");
+    (void)printf("%-20s %7s %10s %9s %9s %10s %10s %7s  range of %u rounds\n", "", "threads",
+                 "ops/s", "p50 us", "p99 us", "node us/op", "openssl us", "ratio", ROUNDS);
     for (unsigned kind = 0; kind < KINDS; kind++) {
-        const unsigned counts[] = {1, bench->options.threads};
-        bool wanted =
-            bench->options.only == NULL || strcmp(bench->options.only, kind_names[kind]) == 0;
-
-        for (unsigned i = 0; wanted && i < 2; i++) {
-            struct result result = measure(bench, (enum kind)kind, keys[kind], counts[i]);
-
-            print_row((enum kind)kind, counts[i], &result, reference_ns[kind] / 1000.0);
+        if (only == NULL || strncmp(only, kind_names[kind], strlen(only)) == 0) {
+            run_row(bench, (enum kind)kind, keys[kind], 1, &references[kind]);
+            run_row(bench, (enum kind)kind, keys[kind], bench->options.threads, &references[kind]);
         }
-    }
-    for (unsigned kind = 0; kind < KINDS; kind++) {
+        EVP_PKEY_CTX_free(references[kind].sign);
+        EVP_CIPHER_CTX_free(references[kind].cipher);
         quadhsm_object_free(keys[kind]);
     }
     destroy_all(bench, "bench-rsa");
