@@ -50,6 +50,13 @@ bench-service: all tests/bench/qh-bench-service
 		$(srcdir)/tests/bench/run-service.sh $(BENCH_SERVICE_FLAGS)
 .PHONY: bench-service
 
+# More load than one node, a pair and a quad can serve. run-overload.sh explains the flags.
+dist_check_SCRIPTS += tests/bench/run-overload.sh tests/bench/run-overload-row.sh
+bench-overload: all tests/drill/qh-flood
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-overload.sh $(BENCH_OVERLOAD_FLAGS)
+.PHONY: bench-overload
+
 # Many uses in one call, beside single calls.
 EXTRA_PROGRAMS += tests/bench/qh-bench-bulk
 tests_bench_qh_bench_bulk_SOURCES = tests/bench/bulk_bench.c

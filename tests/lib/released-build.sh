@@ -6,6 +6,7 @@
 #   released-build.sh [f3f6a33]   quadhsmd, quadhsm, .libs/*.so, tests/integration/qh-client and qh-keys
 #   released-build.sh 4bab16c     quadhsmd and quadhsm
 #   released-build.sh f284199a    quadhsmd, quadhsm, quadhsm-gateway and .libs/libquadhsm-pkcs11.so
+#   released-build.sh ccef57a9    .libs/libquadhsm-pkcs11.so
 #
 # Exit status 77 if this tree cannot make them, for example because it has no history; 1 if the
 # build failed. Either way the last line says why.
@@ -31,6 +32,7 @@ f284199a)
     paths=(src/{base,cli,client,config,crypto,gateway,health,hsm,node,pkcs11,store,wire} raft-glue proto)
     packages+=' libgfshare libmicrohttpd libnghttp2'
     ;;
+ccef57a9) paths=(src/{base,client,config,crypto,pkcs11,wire} proto) ;;
 *) echo "$commit is no release" && exit 1 ;;
 esac
 
@@ -42,7 +44,7 @@ skip() {
 compile_all() {
     local -a flags
 
-    mkdir -p proto .libs tests/integration
+    mkdir -p proto raft-glue .libs tests/integration
     (cd proto && protoc-c --c_out=. ./*.proto) || return
     # The check of libraft's build is this machine's, the version is that of the release.
     grep RAFT_BUILD_ID "$build/config.h" >config.h || return
@@ -58,6 +60,16 @@ compile_all() {
     flags=(-std=gnu11 -D_GNU_SOURCE -O0 -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
     find src raft-glue proto tests -name '*.c' -print0 |
         xargs -0 -P "$(nproc)" -I{} "${CC:-gcc}" "${flags[@]}" -c {} -o {}.o
+}
+
+link_ccef57a9() {
+    local -a libraries
+
+    # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
+    libraries=(common.a '-Wl,--as-needed' $(pkg-config --libs $packages) -pthread -lm)
+    find src/{base,client,config,crypto,wire} proto -name '*.o' -exec ar qcs common.a {} + &&
+        "${CC:-gcc}" -shared -o .libs/libquadhsm-pkcs11.so -Wl,-z,nodelete,--no-undefined \
+            -Wl,--version-script=src/pkcs11/quadhsm-pkcs11.map src/pkcs11/*.o src/pkcs11/*/*.o "${libraries[@]}" && rm common.a
 }
 
 link_f284199a() {
