@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/number.h"
+#include "wire/detail.h"
 
 #define UPGRADE_BEFORE(what)                          \
     "all nodes must run the new version before " what \
@@ -112,7 +113,7 @@ QH_RESULT formats_require(const struct directory *directory, enum feature featur
     if (formats_allow(directory, feature)) {
         return QH_OK;
     }
-    *ret_detail = features[feature].refusal;
+    *ret_detail = detail_mark(DETAIL_REASON_UPGRADE_NEEDED, features[feature].refusal);
     return QH_EUNSUPPORTED;
 }
 

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "crypto/core/der.h"
 #include "crypto/core/signer.h"
+#include "wire/detail.h"
 
 #define UNIX_S_MAX UINT64_C(253402300799) /* the end of the year 9999 */
 #define FOREIGN '\x7f' /* replaces an escaped character that no credential can have */
@@ -192,7 +193,7 @@ const char *jwt_find_flaw(const struct jwt *jwt, const struct jwt_trust *trust, 
         return "the JWT has no \"exp\": get one that expires";
     }
     if (now_unix_s >= jwt->until_unix_s) {
-        return "the JWT has expired: get a new one";
+        return detail_mark(DETAIL_REASON_CREDENTIAL_ENDED, "the JWT has expired: get a new one");
     }
     if (now_unix_s < jwt->from_unix_s) {
         return "the JWT is not valid yet: wait, or correct the clocks of its issuer and the nodes";

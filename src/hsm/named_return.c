@@ -10,6 +10,7 @@
 #include "hsm/lifecycle.h"
 #include "hsm/object_origin.h"
 #include "hsm/object_private.h"
+#include "wire/detail.h"
 
 #define SPARE_SUFFIX ".restored"
 #define SPARE_BASE_SIZE_MAX (KEY_NAME_SIZE_MAX - (sizeof SPARE_SUFFIX "-99" - 1))
@@ -116,9 +117,10 @@ QH_RESULT named_return_check_room(const struct object *key, const struct object 
         (before != NULL && values_size(key) <= values_size(before))) {
         return QH_OK;
     }
-    return explain_limit(NULL,
-                         EXPLAIN_OBJECT "%u bytes of values if it is a key: shorten its attributes",
-                         NAMED_RETURN_SIZE_MAX);
+    return detail_explain_limit(DETAIL_REASON_OBJECT_TOO_LARGE,
+                                EXPLAIN_OBJECT
+                                "%u bytes of values if it is a key: shorten its attributes",
+                                NAMED_RETURN_SIZE_MAX);
 }
 
 void named_return_id(const struct secret *partition_key, const struct object *key,

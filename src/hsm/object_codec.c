@@ -8,6 +8,7 @@
 #include "hsm/object_private.h"
 #include "hsm/object_split.h"
 #include "hsm/record.h"
+#include "wire/detail.h"
 
 #define OBJECT_PLAIN_MAX (STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD)
 
@@ -98,8 +99,9 @@ QH_RESULT object_encode(const struct object *object, enum object_form form,
     /* The wide form also counts, so that the limit for users is the same in all clusters. */
     if (size > OBJECT_PLAIN_MAX ||
         OBJECT_HEADER_SIZE + object->block_size + material_size > OBJECT_PLAIN_MAX) {
-        return explain_limit(NULL, EXPLAIN_OBJECT "%u bytes: shorten its attributes",
-                             STORE_VALUE_SIZE_MAX);
+        return detail_explain_limit(DETAIL_REASON_OBJECT_TOO_LARGE,
+                                    EXPLAIN_OBJECT "%u bytes: shorten its attributes",
+                                    STORE_VALUE_SIZE_MAX);
     }
     err = secret_new(size, &plain);
     if (err != QH_OK) {

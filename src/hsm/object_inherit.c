@@ -6,6 +6,7 @@
 #include "base/explain.h"
 #include "hsm/lifecycle.h"
 #include "hsm/object_private.h"
+#include "wire/detail.h"
 
 static struct bytes flag_if(bool is_demanded, bool value)
 {
@@ -52,8 +53,9 @@ static enum qh_err demand(struct object_inherited *inherited, CK_ATTRIBUTE_TYPE 
     }
     if (inherited->all.count == ATTRIBUTES_MAX ||
         value.size > sizeof inherited->values - inherited->values_size) {
-        return explain_limit(NULL, EXPLAIN_OBJECT "%u attributes, with those that the node adds",
-                             ATTRIBUTES_MAX);
+        return detail_explain_limit(DETAIL_REASON_OBJECT_TOO_LARGE,
+                                    EXPLAIN_OBJECT "%u attributes, with those that the node adds",
+                                    ATTRIBUTES_MAX);
     }
     memcpy(kept, value.base, value.size);
     inherited->values_size += value.size;

@@ -8,6 +8,7 @@
 #include "crypto/key/pq_set.h"
 #include "crypto/mech/mech.h"
 #include "hsm/object_private.h"
+#include "wire/detail.h"
 
 QH_RESULT template_check(struct attributes template)
 {
@@ -496,8 +497,9 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
         return QH_ETEMPLATE;
     }
     if (draft->count > ATTRIBUTES_MAX) {
-        return explain_limit(NULL, EXPLAIN_OBJECT "%u attributes, with those that the node adds",
-                             ATTRIBUTES_MAX);
+        return detail_explain_limit(DETAIL_REASON_OBJECT_TOO_LARGE,
+                                    EXPLAIN_OBJECT "%u attributes, with those that the node adds",
+                                    ATTRIBUTES_MAX);
     }
     err = object_from_list((struct attributes){draft->list, draft->count}, ret_object);
     if (err == QH_OK) {

@@ -15,6 +15,7 @@
 #include "node/usage/usage.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
+#include "wire/detail.h"
 
 static unsigned origin_bit(enum request_origin origin)
 {
@@ -82,12 +83,13 @@ static struct verdict check_client(struct request *request, const struct operati
 
     request->caller->cache.enrolled = client != NULL;
     if (client == NULL) {
-        return refused(
-            QH_ENOTENROLLED,
-            "this client is not enrolled; an administrator can enroll it: quadhsm client enroll");
+        return refused(QH_ENOTENROLLED, detail_mark(DETAIL_REASON_CLIENT,
+                                                    "this client is not enrolled; an administrator "
+                                                    "can enroll it: quadhsm client enroll"));
     }
     if (client->monitor && !operation->monitors) {
-        return refused(QH_EPERM, "this client only monitors the cluster");
+        return refused(QH_EPERM,
+                       detail_mark(DETAIL_REASON_CLIENT, "this client only monitors the cluster"));
     }
     if (client->monitor && directory->monitor_off &&
         request->message->op_case != QUADHSM__REQUEST__OP_CLIENT_RENEW) {
@@ -216,7 +218,8 @@ static struct verdict check_partition(struct request *request, const struct oper
     /* Both cases get the same answer, so that a client cannot probe for other partitions. */
     partition = directory_partition(directory, id->data);
     if (!directory_client_may(client, id->data) || partition == NULL) {
-        return refused(QH_ENOTFOUND, "there is no such partition for this client");
+        return refused(QH_ENOTFOUND, detail_mark(DETAIL_REASON_PARTITION_DENIED,
+                                                 "there is no such partition for this client"));
     }
     request->has_partition = true;
     *ret_partition = partition;
@@ -225,12 +228,17 @@ static struct verdict check_partition(struct request *request, const struct oper
     }
     /* A key that seems to be missing would be made again, or left out of a change. */
     if (needs_keys && partition->returning) {
-        return refused(QH_EBUSY, "the partition's keys are still being restored, which needs a "
-                                 "majority of the voters: try again later");
+        return refused(QH_EBUSY,
+                       detail_mark(DETAIL_REASON_PARTITION_RESTORING,
+                                   "the partition's keys are still being restored, which needs a "
+                                   "majority of the voters: try again later"));
     }
     if (needs_keys && partition->incomplete) {
-        return refused(QH_EBUSY, "the partition's keys are still being restored: wait for `quadhsm "
-                                 "backup restore-partition`, or repeat it if it has stopped");
+        return refused(
+            QH_EBUSY,
+            detail_mark(DETAIL_REASON_PARTITION_RESTORING,
+                        "the partition's keys are still being restored: wait for `quadhsm "
+                        "backup restore-partition`, or repeat it if it has stopped"));
     }
     why = ticket_judge_staleness(request->node, partition);
     return why == NULL ? allowed() : refused(QH_ESTALE, why);
@@ -306,7 +314,9 @@ static struct verdict authorize(struct request *request, const struct operation 
     }
     verdict = check_client(request, operation, &client);
     if (verdict.err == QH_OK && operation->admin && !client->admin) {
-        verdict = refused(QH_EPERM, "only for clients that are enrolled as administrators");
+        verdict =
+            refused(QH_EPERM, detail_mark(DETAIL_REASON_CLIENT,
+                                          "only for clients that are enrolled as administrators"));
     }
     if (verdict.err == QH_OK) {
         verdict = check_partition(request, operation, client, &partition);

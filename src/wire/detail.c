@@ -113,13 +113,13 @@ const char *detail_reason_name(enum detail_reason reason)
 const char *detail_mark(enum detail_reason reason, const char *detail)
 {
     mark.reason = reason;
-    (void)snprintf(mark.detail, sizeof mark.detail, "%s", detail);
+    (void)snprintf(mark.detail, sizeof mark.detail, "%s", detail != NULL ? detail : "");
     return detail;
 }
 
 enum detail_reason detail_marked_reason(const char *detail)
 {
-    if (detail == NULL || mark.reason == DETAIL_REASON_UNSET ||
+    if (detail == NULL || detail[0] == '\0' ||
         strncmp(detail, mark.detail, sizeof mark.detail - 1) != 0) {
         return DETAIL_REASON_NONE;
     }

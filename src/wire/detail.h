@@ -60,6 +60,10 @@ bool detail_reason_fits(enum detail_reason reason, uint32_t error);
  * the functions between here and request_answer() pass on only the detail. A mark does not follow
  * its detail to another thread, or into a longer text. */
 const char *detail_mark(enum detail_reason reason, const char *detail);
+/* Like explain_limit() of base/explain.h without a place for the detail, but with a reason. */
+#define detail_explain_limit(reason, ...)                                      \
+    (explain_keep_limit(NULL, detail_mark(reason, explain_text(__VA_ARGS__))), \
+     (enum qh_err)QH_ELIMIT)
 /* The reason of this thread's last mark if that was for @detail, otherwise DETAIL_REASON_NONE.
  * @detail may be NULL. */
 enum detail_reason detail_marked_reason(const char *detail);

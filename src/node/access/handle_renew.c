@@ -15,6 +15,7 @@
 #include "node/login/login.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 static uint64_t now_unix_s(const struct request *request)
 {
@@ -114,9 +115,10 @@ static QH_RESULT share(const struct keyring *keyring, const struct store *store,
     enum qh_err err;
 
     if (!pki_cert_fits(renewal->issued, renewal->csr)) {
-        *ret_detail =
+        *ret_detail = detail_mark(
+            DETAIL_REASON_CLIENT,
             "the client has a newer certificate, for another key: copy its folder to this "
-            "machine";
+            "machine");
         return QH_EREFUSED;
     }
     err = admin_load_authority(keyring, store, &authority, ret_detail);

@@ -6,6 +6,7 @@
 #include "node/control/wait.h"
 #include "node/recovery/backup.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 #define KEEP_S_MAX 31536000u /* a year */
 
@@ -24,7 +25,9 @@ static void handle_backup_read(struct request *request)
     int readiness = atomic_load(&request->node->readiness);
 
     if (request->origin == REQUEST_FROM_CLIENT && !request->admin) {
-        request_answer(request, QH_EPERM, "only for clients that are enrolled as administrators");
+        request_answer(request, QH_EPERM,
+                       detail_mark(DETAIL_REASON_CLIENT,
+                                   "only for clients that are enrolled as administrators"));
     } else if (readiness == QUADHSM__READINESS__READINESS_STARTING &&
                !(atomic_load(&request->node->serves_behind) && (read->page > 0 || read->local))) {
         request_answer(request, QH_EBUSY,

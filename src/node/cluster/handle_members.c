@@ -7,6 +7,7 @@
 #include "node/login/role_record.h"
 #include "node/member/handle_token.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 static const char no_such_node[] = "the cluster has no node of this name: see quadhsm node list";
 
@@ -57,7 +58,9 @@ static enum qh_err build_replace(struct request *request, const struct store *st
     enum qh_err err;
 
     if (node != NULL && replica_hears(control_replica(control), node->raft_id)) {
-        *ret_detail = "the node is running: stop it first, or give the new node another name";
+        *ret_detail =
+            detail_mark(DETAIL_REASON_NODE_RUNNING,
+                        "the node is running: stop it first, or give the new node another name");
         return QH_EREFUSED;
     }
     err = remove_node(request, store, node, list, ret_detail);

@@ -7,6 +7,7 @@
 #include "node/control/witnesses.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
+#include "wire/detail.h"
 
 bool votes_can_store(const struct control *control, const struct replica_peer_status *peer)
 {
@@ -74,9 +75,11 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
         }
     }
     if (voters > 0 && answering <= voters / 2) {
-        *ret_detail = "the other nodes that answer are not a majority without it, so changes would "
-                      "wait for ever: first start or remove the nodes that do not answer or refuse "
-                      "the leader";
+        *ret_detail = detail_mark(
+            DETAIL_REASON_QUORUM_AT_RISK,
+            "the other nodes that answer are not a majority without it, so changes would "
+            "wait for ever: first start or remove the nodes that do not answer or refuse "
+            "the leader");
         return QH_EREFUSED;
     }
     if (member == NULL || !member->voter || !has_other_data_node(directory, node)) {

@@ -7,6 +7,7 @@
 #include "crypto/mech/check.h"
 #include "health/facts.h"
 #include "node/usage/usage.h"
+#include "wire/detail.h"
 
 static struct self_test tests;
 static unsigned tests_ms;
@@ -46,9 +47,11 @@ static QH_RESULT refuse(uint32_t failed, const char *what, const char **ret_why)
     char names[FACTS_TEXT_ROOM];
 
     facts_families(failed, names);
-    *ret_why = explain_text("this node has failed the self-test of %s, and refuses %s: ask another "
-                            "node, and run quadhsm node status on this one",
-                            names, what);
+    *ret_why = detail_mark(
+        DETAIL_REASON_SELF_TEST_FAILED,
+        explain_text("this node has failed the self-test of %s, and refuses %s: ask another "
+                     "node, and run quadhsm node status on this one",
+                     names, what));
     return QH_ESYSTEM;
 }
 

@@ -7,6 +7,7 @@
 #include "base/explain.h"
 #include "base/log.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 /* A locked node cannot check the record's signature. boot_accept_cmk() detects a key that is not
  * the cluster's. Owns: wire_message_free(), also after a failure. */
@@ -87,6 +88,9 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
     err = check_name(record, share, ret_detail);
     if (err == QH_OK) {
         err = shamir_set_add(&shares->set, SHAMIR_UNLOCK, share, ret_detail);
+    }
+    if (err == QH_EEXIST) {
+        *ret_detail = detail_mark(DETAIL_REASON_SHARE_REPEATED, SHAMIR_REPEATED);
     }
     if (err != QH_OK) {
         return err;

@@ -20,6 +20,7 @@
 #include "node/control/control_private.h"
 #include "raft-glue/net/listener.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 #define SOCKET_CONNECTIONS_MAX 32u
 #define SOCKET_BACKLOG 16
@@ -107,6 +108,7 @@ static void send_error(struct socket_client *client, enum qh_err err, const char
     quadhsm__response__init(&response);
     response.error = (uint32_t)err;
     response.detail = wire_borrow(detail);
+    response.reason = detail_marked_reason(detail);
     client_send(client, &response);
 }
 

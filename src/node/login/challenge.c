@@ -10,6 +10,7 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 #include "wire/login_text.h"
+#include "wire/detail.h"
 
 #define RANDOM_SIZE 16u
 #define SIGNED_SIZE (8u + RANDOM_SIZE)
@@ -57,7 +58,7 @@ QH_RESULT challenge_valid(const struct request *request, const char **ret_detail
     bool ours;
     uint64_t end_unix_ms;
 
-    *ret_detail = not_ours;
+    *ret_detail = detail_mark(DETAIL_REASON_CLIENT, not_ours);
     if (challenge->len != CHALLENGE_SIZE) {
         return QH_EINVAL;
     }

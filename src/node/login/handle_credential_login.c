@@ -18,6 +18,7 @@
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 #define CATCH_UP_MS 500u
 #define SESSION_SPREAD_MS 60000u
@@ -420,20 +421,23 @@ static const char *explain(struct request *request, struct search *search)
     }
     name_owner(request, meant);
     if (directory_partition(search->directory, meant.user->partition) == NULL) {
-        return "the credential's partition is deleted: see quadhsm partition deleted";
+        return detail_mark(DETAIL_REASON_CREDENTIAL_ENDED,
+                           "the credential's partition is deleted: see quadhsm partition deleted");
     }
     if (search->fits == NULL) {
-        return "the session token has expired, or a change of its user has ended it: log in again";
+        return detail_mark(
+            DETAIL_REASON_CREDENTIAL_ENDED,
+            "the session token has expired, or a change of its user has ended it: log in again");
     }
     if (search->jwt != NULL) {
         flaw = jwt_find_flaw(search->jwt, &meant.credential->jwt, search->now_unix_ms / 1000);
-        return flaw != NULL ? flaw : ended;
+        return flaw != NULL ? flaw : detail_mark(DETAIL_REASON_CREDENTIAL_ENDED, ended);
     }
     if (meant.credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
         flaw = caller_chain_verify(search->chain, buffer_bytes(meant.credential->certificates),
                                    search->now_unix_ms / 1000, &until_unix_s);
     }
-    return flaw == NULL ? ended
+    return flaw == NULL ? detail_mark(DETAIL_REASON_CREDENTIAL_ENDED, ended)
                         : explain_text("the certificate or one of its issuers is refused: %s; get "
                                        "another certificate, or ask an officer",
                                        flaw);
@@ -447,8 +451,10 @@ static QH_RESULT find(struct request *request, struct search *search, const char
     if (login->user[0] != '\0') {
         look_for(search, fits_client);
     } else if (!search->client->gateway) {
-        *ret_detail = "this client is not enrolled as a gateway: the security officer enrolls one "
-                      "with quadhsm client enroll NAME --gateway";
+        *ret_detail = detail_mark(
+            DETAIL_REASON_CLIENT,
+            "this client is not enrolled as a gateway: the security officer enrolls one "
+            "with quadhsm client enroll NAME --gateway");
         return QH_EPERM;
     } else if (login->n_chain > 0) {
         err = find_chain(search, login);
@@ -472,8 +478,10 @@ static QH_RESULT find(struct request *request, struct search *search, const char
         err = QH_EPIN;
     } else if (err == QH_OK && !may_use(search, search->found)) {
         name_owner(request, search->found);
-        *ret_detail = "this client may not act for the user: see quadhsm user gateways, and "
-                      "quadhsm client grant for the partition and the role";
+        *ret_detail =
+            detail_mark(DETAIL_REASON_CLIENT,
+                        "this client may not act for the user: see quadhsm user gateways, and "
+                        "quadhsm client grant for the partition and the role");
         err = QH_EPERM;
     }
     return err;
@@ -556,7 +564,8 @@ static void run(struct request *request)
     } else if (atomic_load(&request->node->has_leader)) {
         control_wait(request, 0, true, caught_up);
     } else {
-        request_answer(request, QH_ENOQUORUM, DETAIL_CREDENTIAL_UNKNOWN);
+        request_answer(request, QH_ENOQUORUM,
+                       detail_mark(DETAIL_REASON_CREDENTIAL_UNKNOWN, DETAIL_CREDENTIAL_UNKNOWN));
     }
 }
 

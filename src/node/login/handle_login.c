@@ -122,7 +122,8 @@ static void verify(struct request *request)
      * QH_ENOQUORUM the try stays pending, which limits the guesses (login_pending.h). */
     if (!login->right && !login->by_key && control_is_alone(request->node) &&
         login_clean(request)) {
-        request_answer(request, QH_ENOQUORUM, DETAIL_PIN_WRONG);
+        request_answer(request, QH_ENOQUORUM,
+                       detail_mark(DETAIL_REASON_PIN_WRONG, DETAIL_PIN_WRONG));
         return;
     }
     if (!login->right || !login_clean(request)) {

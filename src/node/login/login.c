@@ -13,6 +13,7 @@
 #include "node/login/login_private.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 #define ID_DATA_SIZE_MAX (ONCE_ID_SIZE + sizeof(struct login_who) + CLIENT_ID_SIZE + PIN_SIZE_MAX)
 
@@ -131,7 +132,7 @@ static QH_RESULT may_be(const struct request *request, enum hsm_role role, const
     if (client != NULL && (directory_client_roles(client, partition) & (1u << role)) != 0) {
         return QH_OK;
     }
-    *ret_detail = not_this_role;
+    *ret_detail = detail_mark(DETAIL_REASON_CLIENT, not_this_role);
     return QH_EPERM;
 }
 
@@ -144,7 +145,9 @@ static QH_RESULT find_cluster_role(const struct request *request, const struct d
 
     if (credential->rule.role == HSM_ROLE_SO) {
         credential->role = &directory->so;
-        *ret_detail = "only clients that are enrolled as administrators may be security officer";
+        *ret_detail =
+            detail_mark(DETAIL_REASON_CLIENT,
+                        "only clients that are enrolled as administrators may be security officer");
         return local || (client != NULL && client->admin) ? QH_OK : QH_EPERM;
     }
     if (local) {
@@ -175,7 +178,8 @@ static QH_RESULT find_shared(const struct request *request, enum hsm_role role,
     }
     partition = directory_partition(directory, id->data);
     if (partition == NULL || client == NULL || !directory_client_may(client, id->data)) {
-        *ret_detail = "there is no such partition for this client";
+        *ret_detail = detail_mark(DETAIL_REASON_PARTITION_DENIED,
+                                  "there is no such partition for this client");
         return QH_ENOTFOUND;
     }
     ret_credential->role = &partition->roles[role];

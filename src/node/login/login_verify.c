@@ -15,6 +15,7 @@
 #include "node/login/login_private.h"
 #include "node/login/pincache.h"
 #include "node/request/node.h"
+#include "wire/detail.h"
 
 /* A hit holds a try for a moment. This mutex keeps other logins from seeing that try. */
 static pthread_mutex_t look_mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -92,12 +93,14 @@ static QH_RESULT take_try(struct request *request, uint32_t tries, const char **
         return QH_OK;
     }
     if (!atomic_load(&request->node->has_leader)) {
-        *ret_detail =
+        *ret_detail = detail_mark(
+            DETAIL_REASON_CLIENT,
             "wrong PINs of this client wait to be counted: bring a majority of the voters "
-            "back, then try again";
+            "back, then try again");
         return QH_ENOQUORUM;
     }
-    *ret_detail = "PINs of this client are still being checked and counted: try again";
+    *ret_detail = detail_mark(DETAIL_REASON_CLIENT,
+                              "PINs of this client are still being checked and counted: try again");
     return QH_EBUSY;
 }
 

@@ -9,6 +9,7 @@
 #include "node/control/wait.h"
 #include "node/disk/quorum_contact.h"
 #include "node/request/node.h"
+#include "wire/detail.h"
 
 static const char behind[] =
     "this node has no leader, and may not know the login yet: ask another node";
@@ -69,7 +70,7 @@ QH_RESULT ticket_judge_as_is(struct request *request, struct bytes sealed, uint6
         return QH_ESTALE;
     }
     if (err != QH_OK) {
-        *ret_detail = err == QH_ECLOCK ? expired : ended;
+        *ret_detail = err == QH_ECLOCK ? expired : detail_mark(DETAIL_REASON_CLIENT, ended);
         return QH_ETICKET;
     }
     return QH_OK;

@@ -20,6 +20,7 @@
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 static void free_new_objects(void *state)
 {
@@ -102,9 +103,10 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
             return QH_EUNSUPPORTED;
         }
         if (object_format(object) > format) {
-            *ret_detail =
+            *ret_detail = detail_mark(
+                DETAIL_REASON_UPGRADE_NEEDED,
                 "all nodes must run the new version before there can be a key of this kind: "
-                "quadhsm cluster status names those that do not";
+                "quadhsm cluster status names those that do not");
             return QH_EUNSUPPORTED;
         }
         if (pq_set_is_type(object->key_type) && !post_quantum) {

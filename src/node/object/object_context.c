@@ -11,13 +11,14 @@
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "node/view/view_origin.h"
+#include "wire/detail.h"
 
 const char object_context_changed[] =
     "the object has changed since it was read: read it again, and repeat the change";
 
 const char *object_context_no_name(const char *name)
 {
-    return explain_text(KEY_NAME_ABSENT, name);
+    return detail_mark(DETAIL_REASON_NAME_ABSENT, explain_text(KEY_NAME_ABSENT, name));
 }
 
 static struct object_context context_with(const struct request *request,

@@ -6,6 +6,7 @@
 
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 /* The thread that owns an item's request also owns its struct item and its result. */
 struct item {
@@ -43,10 +44,12 @@ static void report(struct request *request)
 
     if (response == NULL || !request->answered) {
         result->error = response == NULL ? QH_ENOMEM : QH_ECANCELED;
+        result->reason = DETAIL_REASON_NONE;
     } else {
         char *none = result->detail;
 
         result->error = response->error;
+        result->reason = response->reason;
         result->detail = response->detail;
         response->detail = none;
         result->retry_after_ms = response->retry_after_ms;
@@ -75,6 +78,7 @@ static void submit(struct request *whole, const Quadhsm__UseItem *given, struct 
     request = request_new(whole->caller, &item->message);
     if (request == NULL) {
         item->result->error = QH_ENOMEM;
+        item->result->reason = DETAIL_REASON_NONE;
         stop_running(whole);
         return;
     }

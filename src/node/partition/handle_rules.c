@@ -14,6 +14,7 @@
 #include "node/login/role_record.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
+#include "wire/detail.h"
 
 static const char no_partition[] = "there is no such partition any more";
 
@@ -123,8 +124,8 @@ static enum qh_err build_rules(struct request *request, const struct store *stor
     enum qh_err err;
 
     if (partition == NULL) {
-        *ret_detail =
-            by_id ? no_partition : "there is no partition of this name: see quadhsm partition list";
+        *ret_detail = by_id ? detail_mark(DETAIL_REASON_PARTITION_GONE, no_partition)
+                            : "there is no partition of this name: see quadhsm partition list";
         return QH_ENOTFOUND;
     }
     err = role_record_load(view_keyring(view), store, partition->id, HSM_ROLE_PO, &record);
@@ -160,7 +161,9 @@ static void handle_partition_rules(struct request *request)
     partition = partition_of(view_directory(request->node->view), request->message);
     err = partition != NULL ? answer(request, partition, &partition->rules) : QH_ENOTFOUND;
     view_leave();
-    request_answer(request, err, err == QH_ENOTFOUND ? no_partition : NULL);
+    request_answer(request, err,
+                   err == QH_ENOTFOUND ? detail_mark(DETAIL_REASON_PARTITION_GONE, no_partition)
+                                       : NULL);
 }
 
 /* ---- the descriptors ---- */

@@ -7,6 +7,7 @@
 #include "node/request/successor.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
+#include "wire/detail.h"
 
 #define CONN_ROUNDS_MAX 8u /* records at a time, before other connections get a turn */
 #define REQUEST_ID_TAG 1u  /* of Request.id */
@@ -53,9 +54,11 @@ static void refuse_over_quota(struct conn *conn, const Quadhsm__Request *message
     conn_log_end(conn, QH_EBUSY, CONN_QUOTA_TEXT);
     conn_put_error(
         conn, message->id, QH_EBUSY,
-        explain_text("this certificate has too many connections to this node; the limit is %u: "
-                     "raise limits.connections_per_client in the node's configuration",
-                     conn->service->node->config->client_connections_max));
+        detail_mark(
+            DETAIL_REASON_CLIENT,
+            explain_text("this certificate has too many connections to this node; the limit is %u: "
+                         "raise limits.connections_per_client in the node's configuration",
+                         conn->service->node->config->client_connections_max)));
     conn_end(conn);
 }
 
@@ -107,9 +110,11 @@ static void take_frame(struct conn *conn, struct bytes body)
         return;
     }
     if (conn->successor != NULL && successor_offer(conn->service->node->view, &conn->successor)) {
-        conn_put_error(conn, ((Quadhsm__Request *)message)->id, QH_EBUSY,
-                       "this node lacks the renewal of the client's certificate, and needs a "
-                       "majority of the voters to record it: try again");
+        conn_put_error(
+            conn, ((Quadhsm__Request *)message)->id, QH_EBUSY,
+            detail_mark(DETAIL_REASON_CLIENT,
+                        "this node lacks the renewal of the client's certificate, and needs a "
+                        "majority of the voters to record it: try again"));
         wire_message_free(message);
         return;
     }

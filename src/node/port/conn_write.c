@@ -8,6 +8,7 @@
 #include "node/port/conn_private.h"
 #include "node/request/workers.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 /* ---- Writing. */
 
@@ -139,6 +140,7 @@ void conn_put_error(struct conn *conn, uint64_t id, enum qh_err err, const char 
     response.id = id;
     response.error = (uint32_t)err;
     response.detail = wire_borrow(detail);
+    response.reason = detail_marked_reason(detail);
     if (put_response(conn, &response) != QH_OK) {
         conn_fail(conn, QH_ENOMEM, "no room for an answer");
     }

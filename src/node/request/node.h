@@ -79,7 +79,9 @@ struct node {
 
 /* Returns true if a stalled disk keeps this node from applying changes. Requests that would wait
  * for a change are then refused at once, with this detail. */
-#define NODE_DISK_STALLED DETAIL_DISK_STALLED ": ask another one, and check the disk"
+#define NODE_DISK_STALLED                   \
+    detail_mark(DETAIL_REASON_DISK_STALLED, \
+                DETAIL_DISK_STALLED ": ask another one, and check the disk")
 static inline bool node_is_stalled(const struct node *node)
 {
     return atomic_load(&node->withdrawn) || atomic_load(&node->control_blocked);

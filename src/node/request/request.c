@@ -153,6 +153,18 @@ static void drop_result(struct request *request)
     request->response = wire_message_new(&quadhsm__response__descriptor);
 }
 
+/* Only an older node sends an error without a reason, and clients then look at the detail. */
+static void set_error(struct request *request, enum qh_err err)
+{
+    Quadhsm__Response *response = request->response;
+
+    response->id = request->message->id;
+    response->error = (uint32_t)err;
+    if (err != QH_OK && response->reason == DETAIL_REASON_UNSET) {
+        response->reason = DETAIL_REASON_NONE;
+    }
+}
+
 void request_answer(struct request *request, enum qh_err err, const char *detail)
 {
     /* The client asks other nodes for this revision, so it must cover all that the answer shows. */
@@ -173,8 +185,7 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
     }
     /* The response is NULL if memory ran out. The caller then reports that error. */
     if (request->response != NULL) {
-        request->response->id = request->message->id;
-        request->response->error = (uint32_t)err;
+        set_error(request, err);
         request->response->revision = number_max(request->response->revision, revision);
     }
     if (detail != NULL) {
@@ -202,8 +213,7 @@ void request_withhold(struct request *request, enum qh_err err, const char *deta
     QH_ASSERT(request->answered && err != QH_OK);
     drop_result(request);
     if (request->response != NULL) {
-        request->response->id = request->message->id;
-        request->response->error = (uint32_t)err;
+        set_error(request, err);
         request_explain(request, detail);
     }
 }

@@ -6,6 +6,7 @@
 #include "node/request/request.h"
 #include "node/view/view.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 void *request_result(Quadhsm__Response *response, Quadhsm__Response__ResultCase result)
 {
@@ -94,6 +95,7 @@ void request_explain(const struct request *request, const char *detail)
 
     if (copy != NULL) {
         request->response->detail = copy;
+        request->response->reason = detail_marked_reason(detail);
     }
 }
 

@@ -14,6 +14,7 @@
 #include "node/login/role_record.h"
 #include "node/trash/bring_back.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 struct restoring { /* the state of one restore request; inside view_enter() */
     struct request *request;
@@ -220,8 +221,10 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
     enum qh_err err;
 
     if (!view_allows(view, FEATURE_USERS)) {
-        *restoring->ret_detail = "all nodes must run the new version before users can be restored: "
-                                 "quadhsm cluster status names those that do not";
+        *restoring->ret_detail =
+            detail_mark(DETAIL_REASON_UPGRADE_NEEDED,
+                        "all nodes must run the new version before users can be restored: "
+                        "quadhsm cluster status names those that do not");
         return QH_EUNSUPPORTED;
     }
     err = record_open(view_keyring(view), key, value, &qhrec__user__descriptor, &message);
@@ -280,8 +283,9 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
     if (object_format(object) > formats_writable(directory) ||
         (object->was_compact && !formats_allow(directory, FEATURE_COMPACT_OBJECTS))) {
         *restoring->ret_detail =
-            "all nodes must run the new version before this key can be restored: "
-            "quadhsm cluster status names those that do not";
+            detail_mark(DETAIL_REASON_UPGRADE_NEEDED,
+                        "all nodes must run the new version before this key can be restored: "
+                        "quadhsm cluster status names those that do not");
         return QH_EUNSUPPORTED;
     }
     return bring_back_answer(&restoring->back, object, &result, restoring->answer);
@@ -297,7 +301,9 @@ static QH_RESULT open_partition(struct restoring *restoring, const uint8_t id[PA
         return QH_ENOTFOUND;
     }
     if (partition->returning) {
-        *restoring->ret_detail = "the partition's keys are still being restored: try again later";
+        *restoring->ret_detail =
+            detail_mark(DETAIL_REASON_PARTITION_RESTORING,
+                        "the partition's keys are still being restored: try again later");
         return QH_EBUSY;
     }
     if ((restoring->partition != NULL &&

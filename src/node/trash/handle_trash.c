@@ -16,6 +16,7 @@
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 #include "wire/kept.h"
+#include "wire/detail.h"
 
 #define LIST_MAX 200u            /* in one answer */
 #define LIST_SIZE_MAX 262144u    /* bytes of items per answer; the last item may exceed it */
@@ -237,7 +238,7 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
         if (restoring->stops) {
             return QH_OK;
         }
-        *restoring->ret_detail = KEPT_IN_USE;
+        *restoring->ret_detail = detail_mark(DETAIL_REASON_KEY_PRESENT, KEPT_IN_USE);
         return QH_EEXIST;
     }
     if (err == QH_OK) {

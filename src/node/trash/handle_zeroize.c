@@ -20,6 +20,7 @@
 #include "node/object/parts.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 /* The most objects in the trash that one change deletes. A partition's other objects there cannot
  * be opened without its record, and the sweep removes them. */
@@ -196,7 +197,9 @@ static enum qh_err build_partition(struct request *request, const struct store *
     struct store_record record;
 
     if (!store_get(store, record_key_bytes(&key), &record)) {
-        *ret_detail = "there is no such partition; `quadhsm partition purge` removes a deleted one";
+        *ret_detail = detail_mark(
+            DETAIL_REASON_PARTITION_GONE,
+            "there is no such partition; `quadhsm partition purge` removes a deleted one");
         return QH_ENOTFOUND;
     }
     change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);

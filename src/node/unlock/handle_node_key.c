@@ -13,6 +13,7 @@
 #include "node/request/descriptor.h"
 #include "node/unlock/unlock.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t exporter[32],
                                uint8_t ret_hash[FINGERPRINT_SIZE])
@@ -53,7 +54,7 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
         return err;
     }
     if (directory_is_removed(directory, ask->raft_id)) {
-        *ret_detail = HANDLE_NODE_KEY_REMOVED;
+        *ret_detail = detail_mark(DETAIL_REASON_NODE_REMOVED, HANDLE_NODE_KEY_REMOVED);
         return QH_EREFUSED;
     }
     if (node == NULL || !node_kind_has_master_key(node->kind) ||
@@ -63,7 +64,7 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
     }
     if (left_out_seems(request->node->control, ask->raft_id,
                        atomic_load(&request->node->generation))) {
-        *ret_detail = HANDLE_NODE_KEY_LEFT_OUT;
+        *ret_detail = detail_mark(DETAIL_REASON_NODE_REMOVED, HANDLE_NODE_KEY_LEFT_OUT);
         return QH_EREFUSED;
     }
     if (!directory->unlock_by_member) {

@@ -11,6 +11,7 @@
 #include "node/life/thread.h"
 #include "node/unlock/unlock.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 struct asking { /* request->state */
     Quadhsm__NodeKey message;
@@ -61,8 +62,8 @@ static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request
 static QH_RESULT open_answer(struct asking *asking, const Quadhsm__Response *response)
 {
     if (response->error != QH_OK) {
-        asking->removed |= strcmp(response->detail, HANDLE_NODE_KEY_REMOVED) == 0 ||
-                           strcmp(response->detail, HANDLE_NODE_KEY_LEFT_OUT) == 0;
+        asking->removed |= detail_reason_of(response->error, response->reason, response->detail) ==
+                           DETAIL_REASON_NODE_REMOVED;
         return (enum qh_err)response->error;
     }
     if (response->result_case != QUADHSM__RESPONSE__RESULT_JOIN) {
