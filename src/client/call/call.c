@@ -386,6 +386,9 @@ static void explain(const struct call *call)
 {
     switch ((int)call->result) {
     case QH_ENOQUORUM:
+        if (is_login(call)) {
+            error_add_reason(DETAIL_REASON_CLIENT);
+        }
         error_set_detail(
             "%s (%s)",
             is_login(call) ? "the PIN is wrong, or this client has given a wrong one before, so "
@@ -431,6 +434,7 @@ static void explain_certificate(const struct call *call)
     if (text[0] != '\0') {
         (void)snprintf(detail, sizeof detail, "%s", quadhsm_error_detail());
         error_set_detail("%s (%s)", text, detail);
+        error_add_reason(DETAIL_REASON_CLIENT);
     }
 }
 

@@ -43,9 +43,9 @@ void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err e
     if (kind_verdict(call->request, err) == KIND_ELSEWHERE) {
         call->round.hopeful = true;
     }
-    if (err == QH_ENOQUORUM && strcmp(text, DETAIL_PIN_WRONG) == 0) {
+    if (detail_reason_of(err, 0, text) == DETAIL_REASON_PIN_WRONG) {
         call->pin_wrong = call->handle->believes_wrong_pin;
-    } else if (err == QH_ENOQUORUM && strcmp(text, DETAIL_CREDENTIAL_UNKNOWN) == 0) {
+    } else if (detail_reason_of(err, 0, text) == DETAIL_REASON_CREDENTIAL_UNKNOWN) {
         call->credential_unknown = true;
     } else if (err != QH_ECONN || lookup_is_pending(endpoint)) {
         call->round.uncertain = true;
@@ -265,6 +265,7 @@ void call_take_answer(struct call *call, size_t index)
             (void)handle_drop_refused(call->handle, attempt.endpoint,
                                       shared_channel_channel(attempt.shared));
         }
+        error_add_reason(detail_reason_of(response->error, response->reason, response->detail));
         call_note(call, attempt.endpoint, err, response->detail);
         call_let_go(call, &attempt);
         wire_message_free(&response->base);
@@ -274,6 +275,7 @@ void call_take_answer(struct call *call, size_t index)
             call_end(call, err);
         }
     } else if (err != QH_OK) {
+        error_set_reason(detail_reason_of(response->error, response->reason, response->detail));
         error_set_detail("%s", response->detail);
         handle_name_client(call->handle, err);
         wire_message_free(&response->base);
