@@ -110,17 +110,55 @@ const char *judge_leader(const struct judge_state *state)
     return "";
 }
 
-bool judge_run_officer(const struct plan *plan, const char *const *command, char **ret_out,
-                       char ret_why[JUDGE_WHY_ROOM])
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text != NULL ? text : "";
+}
+
+static char *read_token(const struct process_run *run)
+{
+    json_auto_t *json = json_loadb(run->out, run->out_size, 0, NULL);
+    const char *token = text_of(json, "token");
+
+    return token[0] != '\0' ? strdup(token) : NULL;
+}
+
+/* Warnings may surround the error's object. */
+static enum detail_reason read_error(struct process_run *run, char ret_why[JUDGE_WHY_ROOM])
+{
+    const char *start = run->err[0] == '{' ? run->err : strstr(run->err, "\n{");
+    json_auto_t *json = start != NULL ? json_loads(start, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+    const json_t *error = json_object_get(json, "error");
+    const char *detail = text_of(error, "detail");
+
+    if (error == NULL) {
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.500s", program_last_line(run->err));
+    } else {
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.100s: %.400s", text_of(error, "what"),
+                       detail[0] != '\0' ? detail : text_of(error, "message"));
+    }
+    return detail_reason_named(text_of(error, "reason"));
+}
+
+bool judge_run_officer(const struct plan *plan, const char *const *command,
+                       struct judge_answer *answer, char ret_why[JUDGE_WHY_ROOM])
 {
     RUN_SCOPED struct process_run run = {.arguments.list = {judge_command()}};
     enum qh_err err;
 
+    if (answer != NULL) {
+        *answer = (struct judge_answer){.reason = DETAIL_REASON_NONE};
+    }
     if (plan->password_file == NULL && plan->user_key == NULL) {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM, JUDGE_NO_OFFICER);
         return false;
     }
     arguments_add_all(&run.arguments, command);
+    if (answer != NULL) {
+        arguments_add(&run.arguments, "--json");
+    }
     arguments_add_option(&run.arguments, "--password-file", plan->password_file);
     arguments_add_option(&run.arguments, "--user", plan->user);
     arguments_add_option(&run.arguments, "--user-key", plan->user_key);
@@ -128,15 +166,16 @@ bool judge_run_officer(const struct plan *plan, const char *const *command, char
     arguments_add_option(&run.arguments, "--config", plan->client);
     err = program_run(&run, STATUS_TIMEOUT_MS);
     if (err == QH_OK && run.status == 0) {
-        if (ret_out != NULL) {
-            *ret_out = run.out;
-            run.out = NULL;
+        if (answer != NULL) {
+            answer->token = read_token(&run);
         }
         return true;
     }
     if (err == QH_ETIMEOUT) {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.500s did not end in time",
                        run.arguments.list[0]);
+    } else if (answer != NULL) {
+        answer->reason = read_error(&run, ret_why);
     } else {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.500s", program_last_line(run.err));
     }

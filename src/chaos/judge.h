@@ -8,6 +8,7 @@
 
 #include "base/node_kind.h"
 #include "chaos/plan.h"
+#include "wire/detail.h"
 
 #define JUDGE_WHY_ROOM 600u
 #define JUDGE_NO_OFFICER \
@@ -48,11 +49,16 @@ bool judge_counts(const struct judge_state *state, const char *node);
 /* Return the name of the leader, or "" if there is no leader. */
 const char *judge_leader(const struct judge_state *state);
 
+/* What a command has answered. */
+struct judge_answer {
+    char *token;               /* after a success, its join token or NULL. Owns: free() */
+    enum detail_reason reason; /* of a failure */
+};
+
 /* Run a quadhsm @command that logs in as the security officer. NULL terminates @command. On
- * failure, returns false with the reason in @ret_why. Owns: free() of *ret_out; @ret_out may be
- * NULL. */
-bool judge_run_officer(const struct plan *plan, const char *const *command, char **ret_out,
-                       char ret_why[JUDGE_WHY_ROOM]);
+ * failure, returns false with a description in @ret_why. @answer may be NULL. */
+bool judge_run_officer(const struct plan *plan, const char *const *command,
+                       struct judge_answer *answer, char ret_why[JUDGE_WHY_ROOM]);
 
 /* Replace each role in @fault with the name of a node that has it now, and choose the other end of
  * a link if the fault names none. Returns false, with the reason in @ret_why, if the fault has no

@@ -44,14 +44,15 @@ static void send_line(struct contact *contact, const char *text)
 
 /* Just after another fault, two of the other nodes may not have connected to each other again. The
  * others may also not have noticed yet that the node has ended. */
-static bool remove_old(const struct plan *plan, const char *node, char **ret_token,
+static bool remove_old(const struct plan *plan, const char *node, struct judge_answer *answer,
                        char ret_why[JUDGE_WHY_ROOM])
 {
     const char *const command[] = {"node", "replace", node, "--yes", NULL};
     uint64_t end_ms = clock_monotonic_ms() + RECONNECT_MS;
 
-    while (!judge_run_officer(plan, command, ret_token, ret_why)) {
-        if ((strstr(ret_why, "not a majority") == NULL && strstr(ret_why, "is running") == NULL) ||
+    while (!judge_run_officer(plan, command, answer, ret_why)) {
+        if ((answer->reason != DETAIL_REASON_QUORUM_AT_RISK &&
+             answer->reason != DETAIL_REASON_NODE_RUNNING) ||
             clock_monotonic_ms() >= end_ms) {
             return false;
         }
@@ -72,24 +73,27 @@ static bool send_token(const struct plan *plan, const struct judge_node *old,
     const char *const command[] = {
         "cluster", "token", "--node", node, option[0] != '\0' ? option + 1 : NULL, NULL};
     char why[JUDGE_WHY_ROOM];
-    char *token = NULL;
+    struct judge_answer answer = {.token = NULL};
 
-    if (old != NULL && !remove_old(plan, node, &token, why)) {
+    if (old != NULL && !remove_old(plan, node, &answer, why)) {
         return complain(node, why);
     }
-    if (token != NULL && role != NULL &&
+    if (answer.token != NULL && role != NULL &&
         node_kind_from_name(role) != node_kind_joining(old->kind)) {
-        explicit_bzero(token, strlen(token));
-        free(token);
-        token = NULL;
+        explicit_bzero(answer.token, strlen(answer.token));
+        free(answer.token);
+        answer.token = NULL;
     }
-    if (token == NULL && !judge_run_officer(plan, command, &token, why)) {
+    if (answer.token == NULL && !judge_run_officer(plan, command, &answer, why)) {
         (void)complain(node, why);
         return complain(node, "it is no member now: empty its data directory, and join it again");
     }
-    send_line(contact, token);
-    explicit_bzero(token, strlen(token));
-    free(token);
+    if (answer.token == NULL) {
+        return complain(node, "`quadhsm cluster token` has printed no token");
+    }
+    send_line(contact, answer.token);
+    explicit_bzero(answer.token, strlen(answer.token));
+    free(answer.token);
     return true;
 }
 

@@ -19,7 +19,7 @@ libqh_client_la_SOURCES = \
 	src/client/api/token.c src/client/api/token.h \
 	src/client/api/use.c src/client/api/use_source.h \
 	src/client/api/use_item.c src/client/api/use_item.h \
-	src/client/api/use_many.c \
+	src/client/api/use_many.c src/client/api/use_many.h \
 	src/client/api/use_stream.c src/client/api/use_stream.h \
 	src/client/api/verdict.c src/client/api/verdict.h \
 	src/client/api/wrap_derive.c \

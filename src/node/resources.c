@@ -17,6 +17,7 @@
 #include "node/request/streams.h"
 #include "node/view/key_memory.h"
 #include "node/view/keycache.h"
+#include "base/os/daemon.h"
 
 /* Descriptors. */
 #define LOG_DESCRIPTORS 64u     /* segments, snapshots and directories */
@@ -157,7 +158,7 @@ static QH_RESULT check_descriptors(const struct node_config *config, uint64_t al
         return QH_OK;
     }
     (void)snprintf(ret_why, RESOURCES_WHY_ROOM,
-                   "the node needs %" PRIu64 " file descriptors and may open %" PRIu64
+                   "the node needs %" PRIu64 " " DAEMON_LACKS_FILES " %" PRIu64
                    "; set LimitNOFILE=%" PRIu64
                    " in the systemd unit (elsewhere nofile in limits.conf)",
                    needed, allowed, needed);
@@ -202,7 +203,7 @@ static QH_RESULT check_memory(const struct node_config *config, const struct res
 
     if (locked > allowed->locked_size) {
         (void)snprintf(ret_why, RESOURCES_WHY_ROOM,
-                       "the node needs %" PRIu64 " KiB of locked memory and may lock %" PRIu64
+                       "the node needs %" PRIu64 " " DAEMON_LACKS_MEMORY " %" PRIu64
                        " KiB; set LimitMEMLOCK=%" PRIu64
                        "K in the systemd unit (elsewhere memlock in limits.conf)%s",
                        locked >> 10, allowed->locked_size >> 10, locked >> 10,

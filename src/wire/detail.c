@@ -110,6 +110,16 @@ const char *detail_reason_name(enum detail_reason reason)
     return rows[reason].name != NULL ? rows[reason].name : "";
 }
 
+enum detail_reason detail_reason_named(const char *name)
+{
+    for (enum detail_reason each = DETAIL_REASON_NONE; each < DETAIL_REASON_COUNT; each++) {
+        if (strcmp(detail_reason_name(each), name) == 0) {
+            return each;
+        }
+    }
+    return DETAIL_REASON_NONE;
+}
+
 const char *detail_mark(enum detail_reason reason, const char *detail)
 {
     mark.reason = reason;

@@ -53,6 +53,7 @@ enum detail_reason detail_reason_of(uint32_t error, uint32_t reason, const char 
 
 /* The reason's stable name in --json output; "" for DETAIL_REASON_NONE. */
 const char *detail_reason_name(enum detail_reason reason);
+enum detail_reason detail_reason_named(const char *name); /* the reverse */
 /* Does a node give @reason with @error? */
 bool detail_reason_fits(enum detail_reason reason, uint32_t error);
 

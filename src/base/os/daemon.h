@@ -12,4 +12,8 @@ bool daemon_restrict(void);
  * "READY=1\nSTATUS=...". Does nothing without $NOTIFY_SOCKET. Thread: any. */
 void daemon_notify(const char *state);
 
+/* A node that cannot start for a resource limit logs these words. `quadhsm dev` looks for them. */
+#define DAEMON_LACKS_MEMORY "KiB of locked memory and may lock"
+#define DAEMON_LACKS_FILES "file descriptors and may open"
+
 #endif

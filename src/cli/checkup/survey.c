@@ -10,6 +10,7 @@
 #include "cli/core/ask.h"
 #include "client/cluster/lookup.h"
 #include "wire/frame.h"
+#include "wire/detail.h"
 
 #define ENDPOINTS_ROOM (sizeof((struct survey *)NULL)->endpoints / sizeof(struct survey_endpoint))
 
@@ -106,7 +107,8 @@ static void take_answer(struct survey *survey, struct survey_visit *visit)
         choose_asker(survey, visit);
     } else {
         MESSAGE_SCOPED Quadhsm__Response *answer = probe_channel_take(visit->channel);
-        bool closed = answer->error == QH_EBUSY && strstr(answer->detail, "being restored") != NULL;
+        bool closed = detail_reason_of(answer->error, answer->reason, answer->detail) ==
+                      DETAIL_REASON_PARTITION_RESTORING;
 
         if (survey->asker == visit) {
             survey->closed[visit->asked - 1 - SURVEY_QUESTIONS] =

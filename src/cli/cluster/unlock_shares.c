@@ -261,7 +261,7 @@ static int send_share(struct cli *cli, const struct share_input *input, struct s
     struct cli_request request = CLI_OP(node_unlock_share, &unlock);
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status = node_socket_ask(cli, &request.message, "unlocking the node with a share",
-                                 SHAMIR_REPEATED, &response);
+                                 DETAIL_REASON_SHARE_REPEATED, &response);
 
     if (status == EXIT_DONE && response == NULL) {
         share_input_repeated(cli, input);

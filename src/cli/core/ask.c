@@ -105,7 +105,7 @@ static int call(struct cli *cli, struct cli_request *request, const char *doing,
 
     QH_ASSERT(operation != NULL);
     if ((operation->from & OPERATION_FROM_CLIENT) == 0 && !cli->at_socket) {
-        return node_socket_ask(cli, &request->message, doing, NULL, ret_answer);
+        return node_socket_ask(cli, &request->message, doing, DETAIL_REASON_NONE, ret_answer);
     }
     status = cli_open(cli);
     if (status != EXIT_DONE) {

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "client/core/message.h"
 #include "wire/frame.h"
+#include "client/core/error.h"
 
 #define STEPS 10u /* of a silence; a ping is sent after each, unless one is unanswered */
 
@@ -249,6 +250,7 @@ static QH_RESULT converse(struct call *call, const Quadhsm__Request *request,
         return err;
     }
     if (response->error != QH_OK) {
+        error_add_reason(detail_reason_of(response->error, response->reason, response->detail));
         return say(call, (enum qh_err)response->error, "%s", response->detail);
     }
     *ret_response = response;
@@ -265,6 +267,7 @@ QH_RESULT control_call(const char *path, const Quadhsm__Request *request,
     enum qh_err err;
 
     ret_detail[0] = '\0';
+    error_set_reason(DETAIL_REASON_NONE);
     err = connect_to(&call);
     if (err == QH_OK) {
         err = converse(&call, request, progress, data, ret_response);
@@ -304,5 +307,6 @@ QH_RESULT control_ask(struct control_link *link, const Quadhsm__Request *request
         .fd = link->fd, .detail = link->detail, .path = link->path, .silence_ms = link->silence_ms};
 
     link->detail[0] = '\0';
+    error_set_reason(DETAIL_REASON_NONE);
     return converse(&call, request, NULL, NULL, ret_response);
 }

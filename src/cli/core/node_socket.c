@@ -8,6 +8,7 @@
 #include "cli/core/variables.h"
 #include "cli/term/progress.h"
 #include "config/node_config.h"
+#include "client/core/error.h"
 
 #define CONFIG_DEFAULT "/etc/quadhsm/node.yaml"
 #define CONTROL_DEFAULT "/run/quadhsm/control.sock"
@@ -73,7 +74,7 @@ static void show_progress(void *data, const char *text)
 }
 
 int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
-                    const char *harmless, Quadhsm__Response **ret_response)
+                    enum detail_reason harmless, Quadhsm__Response **ret_response)
 {
     char detail[CONTROL_DETAIL_ROOM] = "";
     bool quick = request->op_case == QUADHSM__REQUEST__OP_NODE_STATUS;
@@ -88,7 +89,6 @@ int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char
     progress = progress_begin(&cli->output, quick, doing);
     err = control_call(path, request, show_progress, progress, ret_response, detail);
     progress_end(progress);
-    return err == QH_OK || (harmless != NULL && strcmp(detail, harmless) == 0)
-               ? EXIT_DONE
-               : cli_report(cli, err, detail, doing);
+    return err == QH_OK || error_has_reason(harmless) ? EXIT_DONE
+                                                      : cli_report(cli, err, detail, doing);
 }

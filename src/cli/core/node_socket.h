@@ -4,6 +4,7 @@
 #define QH_CLI_CORE_NODE_SOCKET_H
 
 #include "cli/core/cli.h"
+#include "wire/detail.h"
 
 /* The options --control and --config. */
 extern const struct option_spec node_socket_options[];
@@ -20,9 +21,10 @@ int node_socket_open_or_client(struct cli *cli);
 
 /* For cli_ask(): send one request on a connection of its own, and show its progress.
  * @doing is for the error message and the progress: "joining the cluster". Returns an exit status.
- * If it is not EXIT_DONE, the error was reported. An error with the detail @harmless, which may be
- * NULL, gives EXIT_DONE and no response. Owns: *ret_response: wire_message_free(). */
+ * If it is not EXIT_DONE, the error was reported. An error with the reason @harmless gives
+ * EXIT_DONE and no response, unless that is DETAIL_REASON_NONE.
+ * Owns: *ret_response: wire_message_free(). */
 int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
-                    const char *harmless, Quadhsm__Response **ret_response);
+                    enum detail_reason harmless, Quadhsm__Response **ret_response);
 
 #endif

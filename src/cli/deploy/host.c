@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "cli/deploy/scripts.h"
+#include "hsm/join_token.h"
 
 #define SSH_FAILED 255
 
@@ -556,7 +557,7 @@ int deploy_init(struct deploy *deploy, unsigned index)
 static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host, bool bound,
                            struct process_run *ret_token)
 {
-    struct arguments arguments = {.list = {"cluster", "token"}};
+    struct arguments arguments = {.list = {"cluster", "token", "--json"}};
 
     if (host->kind == NODE_KIND_WITNESS) {
         arguments_add(&arguments, "--witness");
@@ -573,25 +574,31 @@ int deploy_join(struct deploy *deploy, unsigned index, bool again)
     const struct deploy_host *host = &deploy->config->hosts[index];
     SCOPED(round_close) struct round round = {.deploy = deploy};
     SCOPED(process_run_close) struct process_run token = {.out = NULL};
-    const char *const replace[] = {"node", "replace", "--yes", "--", host->name, NULL};
+    SECRET_SCOPED struct secret *text = NULL;
+    const char *const replace[] = {"node", "replace", "--json", "--yes", "--", host->name, NULL};
     enum qh_err err = again ? deploy_command_run(deploy, true, replace, &token)
                             : run_token(deploy, host, true, &token);
     int status;
 
     /* A cluster with older nodes makes only tokens for any node. */
     if (err == QH_OK && token.status != 0 && !again &&
-        strstr(token.err, "all nodes must run the new version") != NULL) {
+        deploy_job_has_reason(&token, DETAIL_REASON_UPGRADE_NEEDED)) {
         process_run_close(&token);
         err = run_token(deploy, host, false, &token);
     }
     status = deploy_job_status(deploy, err, &token, host->name, "making a token");
-    if (status == EXIT_DONE && token.out_size == 0) {
-        status = deploy_fail(deploy, EXIT_FAILED, "its answer is empty",
+    /* A JSON parser would leave copies of the token in memory. */
+    if (status == EXIT_DONE &&
+        join_token_find((struct bytes){(const uint8_t *)token.out, token.out_size}, &text) !=
+            QH_OK) {
+        status = deploy_fail(deploy, EXIT_FAILED, "its answer has no token",
                              "%s: making a token failed", host->name);
     }
     if (status == EXIT_DONE) {
         round_add(&round, host, DEPLOY_SCRIPT_JOIN, NULL);
-        round_feed(&round, (struct process_input){.base = token.out, .size = token.out_size});
+        round_feed(&round, (struct process_input){.base = secret_view(text),
+                                                  .size = strnlen((const char *)secret_view(text),
+                                                                  secret_size(text))});
         status = round_check(&round, "joining the cluster");
     }
     return status;

@@ -221,14 +221,6 @@ static int mark_set(const struct deploy *deploy, const char *name)
 
 /* ---- a node's turn ---- */
 
-static bool failed_with(const struct process_run *job, enum qh_err err)
-{
-    JSON_SCOPED json_t *answer = json_loads(job->err, 0, NULL);
-    const char *code = cli_json_field_text(json_object_get(answer, "error"), "code");
-
-    return strcmp(code, err_name(err)) == 0;
-}
-
 /* The node that is asked may not know yet that the previous node serves clients again. It then
  * refuses to drain the last one, so a refusal counts only if it persists. Builds of the first
  * release cannot drain nodes. Clients then leave the node when it stops. */
@@ -241,14 +233,14 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
     enum qh_err err = deploy_command_run(deploy, true, arguments, &job);
 
     /* Retry only refusals, because repeating a wrong password would lock the officer's role. */
-    while (err == QH_OK && job.status == EXIT_FAILED && failed_with(&job, QH_EREFUSED) &&
+    while (err == QH_OK && job.status == EXIT_FAILED && deploy_job_has_error(&job, QH_EREFUSED) &&
            clock_monotonic_ms() < end_ms) {
         thread_sleep_us(AGAIN_US);
         process_run_close(&job);
         err = deploy_command_run(deploy, true, arguments, &job);
     }
     *ret_drained = err == QH_OK && job.status == EXIT_DONE;
-    if (err == QH_OK && job.status != EXIT_DONE && failed_with(&job, QH_EUNSUPPORTED)) {
+    if (err == QH_OK && job.status != EXIT_DONE && deploy_job_has_error(&job, QH_EUNSUPPORTED)) {
         output_say(&deploy->cli->output,
                    "%s is restarted without being drained, because the leader runs an older build",
                    name);

@@ -145,34 +145,61 @@ void deploy_remove_leftover(const char *folder)
 
 /* ---- errors ---- */
 
-/* Not every command prints its errors as JSON here, so the text shows that an approval waits. */
-static enum qh_err code_of(int status, const char *detail)
+/* Warnings may surround the object. Owns: json_decref(). */
+static json_t *error_of(const struct process_run *job)
 {
-    if (status == EXIT_UNREACHABLE) {
-        return QH_ECONN;
-    }
-    return strstr(detail, err_message(QH_EAPPROVAL)) != NULL ? QH_EAPPROVAL : QH_EREFUSED;
+    const char *start = job->err[0] == '{' ? job->err : strstr(job->err, "\n{");
+    JSON_SCOPED json_t *object =
+        start != NULL ? json_loads(start, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+
+    return json_incref(json_object_get(object, "error"));
 }
 
-int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
-                ...)
+bool deploy_job_has_error(const struct process_run *job, enum qh_err err)
+{
+    JSON_SCOPED json_t *error = error_of(job);
+
+    return strcmp(cli_json_field_text(error, "code"), err_name(err)) == 0;
+}
+
+bool deploy_job_has_reason(const struct process_run *job, enum detail_reason reason)
+{
+    JSON_SCOPED json_t *error = error_of(job);
+
+    return strcmp(cli_json_field_text(error, "reason"), detail_reason_name(reason)) == 0;
+}
+
+static enum qh_err code_of(int status)
+{
+    return status == EXIT_UNREACHABLE ? QH_ECONN : QH_EREFUSED;
+}
+
+static int report(const struct deploy *deploy, int status, enum qh_err code, const char *detail,
+                  const char *what)
 {
     const struct output *output = &deploy->cli->output;
-    char what[WHAT_ROOM], safe[WHAT_ROOM];
+    char safe[WHAT_ROOM];
 
-    TEXT_FORMAT(what, sizeof(what), format);
     output_safe(what, strlen(what), safe, sizeof(safe));
     if (output->json) {
         output_error_json(output,
-                          json_pack("{s:s, s:s, s:s, s:o, s:s, s:i}", "code",
-                                    err_name(code_of(status, detail)), "what", safe, "message",
-                                    "deploying failed", "detail", cli_json_text(detail), "hint", "",
-                                    "exit_status", status));
+                          json_pack("{s:s, s:s, s:s, s:o, s:s, s:i}", "code", err_name(code),
+                                    "what", safe, "message", "deploying failed", "detail",
+                                    cli_json_text(detail), "hint", "", "exit_status", status));
         return status;
     }
     (void)fprintf(output->err, "quadhsm: %s\n", safe);
     output_detail(output, detail);
     return status;
+}
+
+int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
+                ...)
+{
+    char what[WHAT_ROOM];
+
+    TEXT_FORMAT(what, sizeof(what), format);
+    return report(deploy, status, code_of(status), detail, what);
 }
 
 enum node_kind deploy_json_kind(const json_t *node)
@@ -243,7 +270,7 @@ void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAI
 int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,
                       const char *host, const char *doing)
 {
-    char detail[DEPLOY_DETAIL_ROOM];
+    char detail[DEPLOY_DETAIL_ROOM], what[WHAT_ROOM];
 
     if (err != QH_OK) {
         return output_fail(&deploy->cli->output, err, NULL, "%s", doing);
@@ -252,8 +279,10 @@ int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct
         return EXIT_DONE;
     }
     deploy_job_detail(job, detail);
-    return deploy_fail(deploy, job->status, detail, "%s%s%s failed", host != NULL ? host : "",
-                       host != NULL ? ": " : "", doing);
+    (void)snprintf(what, sizeof(what), "%s%s%s failed", host != NULL ? host : "",
+                   host != NULL ? ": " : "", doing);
+    err = deploy_job_has_error(job, QH_EAPPROVAL) ? QH_EAPPROVAL : code_of(job->status);
+    return report(deploy, job->status, err, detail, what);
 }
 
 /* ---- this program's own commands ---- */

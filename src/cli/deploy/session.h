@@ -7,6 +7,7 @@
 #include "base/os/process_run.h"
 #include "cli/deploy/packages.h"
 #include "config/deploy_config.h"
+#include "wire/detail.h"
 
 struct deploy {
     struct cli *cli;
@@ -70,6 +71,9 @@ void deploy_job_password(const struct deploy *deploy, struct process_run *job);
  * failed". @host may be NULL. */
 int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,
                       const char *host, const char *doing);
+/* Has a command with --json reported this error, or this reason? */
+bool deploy_job_has_error(const struct process_run *job, enum qh_err err);
+bool deploy_job_has_reason(const struct process_run *job, enum detail_reason reason);
 /* The error output of a failed job, as lines to show. */
 #define DEPLOY_DETAIL_ROOM (PROCESS_ERR_ROOM + 512u)
 void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM]);

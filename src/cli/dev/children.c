@@ -9,6 +9,7 @@
 #include "base/os/arguments.h"
 #include "base/os/tail.h"
 #include "cli/dev/dev.h"
+#include "base/os/daemon.h"
 
 #define STOP_MS 5000u /* for all nodes to end by themselves */
 #define LOG_TAIL_SIZE 1000u
@@ -138,11 +139,11 @@ int dev_start_command(struct dev *dev, const char *const *words, struct process 
 /* A node's own advice about its limits is for a service, not for a user. */
 static const char *advice_for(const char *log)
 {
-    if (strstr(log, "KiB of locked memory") != NULL) {
+    if (strstr(log, DAEMON_LACKS_MEMORY) != NULL) {
         return "raise the limit with `ulimit -l 8192`, or start the container with --ulimit "
                "memlock=8388608";
     }
-    if (strstr(log, "file descriptors and may open") != NULL) {
+    if (strstr(log, DAEMON_LACKS_FILES) != NULL) {
         return "fewer are enough for development: raise the limit with `ulimit -n 2048`, or start "
                "the container with --ulimit nofile=2048";
     }

@@ -116,9 +116,7 @@ enum qh_err keyfile_wrong_passphrase(const struct keyfile_reading *reading)
                            "the passphrase is right for the file, but a key or certificate in it "
                            "has another one; export it again with one passphrase for all");
     }
-    return keyfile_say(reading, QH_EPIN,
-                       "the passphrase is wrong, or the file is damaged; give the right one with "
-                       "--passphrase-file");
+    return keyfile_say(reading, QH_EPIN, KEYFILE_WRONG_PASSPHRASE);
 }
 
 /* ---- OpenSSL's decoders ---- */

@@ -16,6 +16,9 @@
 #define KEYFILE_LEFT_MAX 8u
 #define KEYFILE_NAME_ROOM 128u
 #define KEYFILE_DETAIL_ROOM 320u
+/* A detail of QH_EPIN. A command with another option for the passphrase replaces it. */
+#define KEYFILE_WRONG_PASSPHRASE \
+    "the passphrase is wrong, or the file is damaged; give the right one with --passphrase-file"
 #define KEYFILE_NO_KEY UINT32_MAX
 
 struct keyfile_key {

@@ -108,7 +108,7 @@ static int read_file(struct cli *cli, const struct cli_signer_place *place, stru
         err = keyfile_parse(content, ask_passphrase, &argument, ret_file, detail);
     }
     /* The parser names the option of `quadhsm key import`. */
-    if (err == QH_EPIN && strstr(detail, "--passphrase-file") != NULL) {
+    if (err == QH_EPIN && strcmp(detail, KEYFILE_WRONG_PASSPHRASE) == 0) {
         (void)snprintf(detail, sizeof detail,
                        "the passphrase is wrong, or the file is damaged; type the right one, or "
                        "give it with --%s",

@@ -12,6 +12,7 @@
 #include "cli/object/find.h"
 #include "cli/object/template.h"
 #include "crypto/key/key.h"
+#include "client/core/error.h"
 
 #define DATA (1u << CKO_DATA)
 #define CERTIFICATE (1u << CKO_CERTIFICATE)
@@ -476,8 +477,8 @@ static int refuse(struct copy *copy, int err)
 {
     const char *detail = quadhsm_error_detail();
     /* Older nodes give no detail for an object that is too large. */
-    bool large =
-        err == QUADHSM_ELIMIT && (detail[0] == '\0' || strstr(detail, EXPLAIN_OBJECT) != NULL);
+    bool large = err == QUADHSM_ELIMIT &&
+                 (detail[0] == '\0' || error_has_reason(DETAIL_REASON_OBJECT_TOO_LARGE));
     bool never = large || copy->weak || err == QUADHSM_EKEYSIZE || err == QUADHSM_ECURVE ||
                  err == QUADHSM_EKEYTYPE;
 

@@ -14,7 +14,7 @@
 #include "cli/term/progress.h"
 #include "client/api/client.h"
 #include "wire/frame.h"
-#include "wire/kept.h"
+#include "client/core/error.h"
 
 #define POLL_MS 200u
 #define BATCH_MAX 20u      /* keys in one change */
@@ -125,7 +125,7 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
     }
     request.token = asking->token;
     err = cli_try(asking->cli, request, CLI_RESULT(KEPT), &answer);
-    if (err == QH_EEXIST && strstr(quadhsm_error_detail(), KEPT_IN_USE) != NULL) {
+    if (err == QH_EEXIST && error_has_reason(DETAIL_REASON_KEY_PRESENT)) {
         *ret_done = 0;
         return EXIT_DONE;
     }
@@ -135,7 +135,7 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
                                 "that, give single objects from `quadhsm key deleted`");
     }
     /* An older node advises to purge one item, but the argument may stand for more. */
-    if (err == QH_EEXIST && strstr(quadhsm_error_detail(), "`quadhsm key purge`") != NULL) {
+    if (err == QH_EEXIST && error_has_reason(DETAIL_REASON_OBJECT_PRESENT)) {
         return output_fail(&asking->cli->output, err,
                            "the partition has one of these objects already: undelete the others by "
                            "their objects from `quadhsm key deleted`",

@@ -49,7 +49,8 @@ static int fail(struct cli *cli, const struct backup_input *input, enum qh_err e
     }
     if (problem != NULL) {
         (void)snprintf(detail, sizeof detail, "the backup is damaged: %s: %s", problem,
-                       strstr(problem, "follows") ? "remove any padding" : "use another backup");
+                       strcmp(problem, BACKUP_READER_PADDED) == 0 ? "remove any padding"
+                                                                  : "use another backup");
         return output_fail(&cli->output, err, detail, "%s", name_of(input));
     }
     switch ((int)err) {

@@ -11,7 +11,7 @@
 #include "cli/core/parallel.h"
 #include "cli/status/fill.h"
 #include "client/api/client.h"
-#include "wire/detail.h"
+#include "client/core/error.h"
 
 #define OWN_WORDS_MS 500u /* for a near node's own answer */
 #define PINGS 5u
@@ -94,7 +94,7 @@ static void ask_node(void *data, unsigned index)
         QH_OK) {
         fill_own_words(answer->cluster, gathering->facts, (int)index);
     } else {
-        node->disk_blocks = strstr(quadhsm_error_detail(), DETAIL_DISK_STALLED) != NULL;
+        node->disk_blocks = error_has_reason(DETAIL_REASON_DISK_STALLED);
     }
 }
 

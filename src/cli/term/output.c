@@ -12,6 +12,7 @@
 #include "base/os/terminal.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "client/core/error.h"
 
 #define TEXT_ROOM 1024u
 #define LINE_ROOM 2048u
@@ -241,7 +242,7 @@ static const char *hint_for(enum qh_err err, const char *detail)
             return "";
         }
     }
-    return strstr(detail, "self-test") != NULL ? "" : output_hint(err);
+    return error_has_reason(DETAIL_REASON_SELF_TEST_FAILED) ? "" : output_hint(err);
 }
 
 /* A detail from the cluster replaces the generic hint, except for errors such as failed
@@ -275,9 +276,13 @@ void output_error_json(const struct output *output, json_t *error)
 static void fail_json(const struct output *output, enum qh_err err, const char *what,
                       const char *detail, int status)
 {
-    output_error_json(output, json_pack("{s:s, s:s, s:s, s:s, s:s, s:i}", "code", err_name(err),
-                                        "what", what, "message", err_message(err), "detail", detail,
-                                        "hint", hint_for(err, detail), "exit_status", status));
+    const char *reason = detail_reason_name(error_reason_for((int)err));
+
+    output_error_json(output,
+                      json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:s*}", "code", err_name(err),
+                                "what", what, "message", err_message(err), "detail", detail, "hint",
+                                hint_for(err, detail), "exit_status", status, "reason",
+                                reason[0] != '\0' ? reason : NULL));
 }
 
 void output_detail(const struct output *output, const char *text)

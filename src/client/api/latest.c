@@ -147,6 +147,7 @@ QH_RESULT latest_call_if_absent(struct quadhsm_token *token, Quadhsm__Request *r
     Quadhsm__Response *first = NULL;
     bool majority = mine.mode == LATEST_MAJORITY && request->op_case == QUADHSM__REQUEST__OP_FIND;
     enum qh_err again, err = (majority ? call_majority : token_call)(token, request, &first);
+    enum detail_reason reason;
     char detail[512];
 
     if (majority || !latest_is_absent(err, first)) {
@@ -154,9 +155,11 @@ QH_RESULT latest_call_if_absent(struct quadhsm_token *token, Quadhsm__Request *r
         return err;
     }
     (void)snprintf(detail, sizeof detail, "%s", quadhsm_error_detail());
+    reason = error_reason_for((int)err);
     again = latest_ask(ask_majority, &question);
     if (again == QH_ENOQUORUM && latest_doubt(err) == err) {
         error_set_detail("%s", detail);
+        error_set_reason(reason);
         *ret_response = first;
         return err;
     }

@@ -77,6 +77,7 @@ int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
     }
     if (latest_is_absent(err, response)) {
         error_set_detail(KEY_NAME_ABSENT, name);
+        error_set_reason(DETAIL_REASON_NAME_ABSENT);
         err = QH_ENOTFOUND;
     } else {
         err = response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS

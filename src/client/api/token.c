@@ -312,6 +312,7 @@ int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
     }
     if (error == QUADHSM_ENOTFOUND) {
         error_set_detail("this client may use no partition \"%s\"", name);
+        error_set_reason(DETAIL_REASON_PARTITION_DENIED);
         handle_name_client(handle, QH_ENOTFOUND);
     }
     return error;

@@ -9,6 +9,8 @@
  *
  * A portion with only symmetric mechanisms costs the client half as much as the node. So the next
  * such portion is sent ahead, and the node works on one while the client works on the other. */
+#include "client/api/use_many.h"
+
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -68,6 +70,7 @@ struct many {
 
     const struct quadhsm_item *failed; /* the failed item with the lowest index, or NULL */
     char detail[ERROR_DETAIL_ROOM];    /* of that item */
+    enum detail_reason reason;         /* of that item */
     struct load loads[2];
     struct slot slots[];
 };
@@ -79,7 +82,14 @@ static struct slot *slot_of(Quadhsm__UseItem *wire)
 
 /* ---- results ---- */
 
-/* Give @item its public error, with this thread's detail. */
+static _Thread_local enum detail_reason *item_reasons;
+
+void use_many_keep_reasons(enum detail_reason *reasons)
+{
+    item_reasons = reasons;
+}
+
+/* Give @item its public error, with this thread's detail and reason. */
 static void settle(struct many *many, struct quadhsm_item *item, int error)
 {
     item->error = error;
@@ -89,8 +99,12 @@ static void settle(struct many *many, struct quadhsm_item *item, int error)
     if (item->detail != NULL) {
         (void)snprintf(item->detail, item->detail_room, "%s", quadhsm_error_detail());
     }
+    if (item_reasons != NULL) {
+        item_reasons[item - many->items] = error_reason_for(error);
+    }
     if (many->failed == NULL || item < many->failed) {
         many->failed = item;
+        many->reason = error_reason_for(error);
         (void)snprintf(many->detail, sizeof many->detail, "%s", quadhsm_error_detail());
     }
 }
@@ -233,6 +247,7 @@ static QH_RESULT send_all(struct many *many, struct load *load, Quadhsm__Request
         }
         if (err != QH_OK) {
             error_set_detail("%s", result->detail);
+            error_set_reason(detail_reason_of(result->error, result->reason, result->detail));
             handle_name_client(token_handle(many->token), err);
         }
         take(many, load, request->level, slot_of(load->message.items[i]), err, result->output);
@@ -453,6 +468,7 @@ static int run(struct many *many)
     }
     give_up(many, load, err);
     error_set_detail("%s", many->failed != NULL ? many->detail : "");
+    error_set_reason(many->reason);
     return many->failed != NULL ? many->failed->error : QUADHSM_OK;
 }
 

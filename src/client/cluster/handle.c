@@ -40,24 +40,19 @@ SSL_CTX *handle_context(struct quadhsm *handle)
     return context;
 }
 
-/* Nodes of all versions use these words in each refusal that another client might not get. */
-static bool depends_on_client(enum qh_err err, const char *detail)
+/* Might another client not get this refusal? */
+static bool depends_on_client(enum qh_err err)
 {
-    static const char *const words[] = {
-        "this client",      "this certificate",         "only for clients", "only clients that",
-        "another client's", "the client's certificate", "the client has"};
-
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strstr(detail, words[i]) != NULL) {
-            return true;
-        }
+    if (error_has_reason(DETAIL_REASON_CLIENT) ||
+        error_has_reason(DETAIL_REASON_PARTITION_DENIED)) {
+        return true;
     }
     return err == QH_ENOTENROLLED || err == QH_ETLS || err == QH_EPEER || err == QH_EPINLOCKED;
 }
 
 void handle_name_client(struct quadhsm *handle, enum qh_err err)
 {
-    if (depends_on_client(err, quadhsm_error_detail())) {
+    if (depends_on_client(err)) {
         handle_lock(handle);
         error_add_detail(ERROR_CLIENT_CLAUSE "%s, from %s", handle->name, handle->config->path);
         handle_unlock(handle);

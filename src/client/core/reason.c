@@ -6,7 +6,7 @@
 #include "base/explain.h"
 #include "base/text.h"
 #include "client/core/notice.h"
-#include "wire/detail.h"
+#include "client/core/error.h"
 
 /* This leaves room in a line for the function and its result. */
 #define REASON_ROOM (NOTICE_LENGTH_MAX - 96u)
@@ -23,7 +23,7 @@ static bool explains_itself(enum qh_err err, const char *detail)
 {
     switch ((int)err) {
     case QH_EPIN:
-        return strstr(detail, DETAIL_PIN_WRONG) == NULL; /* it may be right at other nodes */
+        return !error_has_reason(DETAIL_REASON_PIN_WRONG); /* it may be right at other nodes */
     case QH_EROOM:
     case QH_EDATA:
     case QH_EDATASIZE:

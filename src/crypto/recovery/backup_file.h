@@ -138,5 +138,7 @@ void backup_reader_id(const struct backup_reader *reader, char ret_hex[BACKUP_FI
 
 /* What is wrong with the file, after QH_ECORRUPT. Owns: static storage. */
 const char *backup_reader_problem(const struct backup_reader *reader);
+/* The only problem that leaves the backup itself whole. */
+#define BACKUP_READER_PADDED "something follows its end"
 
 #endif

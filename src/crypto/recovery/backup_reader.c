@@ -246,7 +246,7 @@ static QH_RESULT read_end(struct backup_reader *reader)
     if (sodium_memcmp(expected, found, sizeof expected) != 0) {
         return damaged(reader, is_changed);
     }
-    return count == BACKUP_FILE_END_SIZE ? QH_OK : damaged(reader, "something follows its end");
+    return count == BACKUP_FILE_END_SIZE ? QH_OK : damaged(reader, BACKUP_READER_PADDED);
 }
 
 QH_RESULT backup_reader_skim(struct backup_reader *reader)

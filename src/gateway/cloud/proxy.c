@@ -113,7 +113,7 @@ static void send_answer(struct request *request)
                     &(struct refusal){answer.operation, reason,
                                       call->login != NULL ? call->login->who.user : NULL,
                                       call->err != QUADHSM_OK
-                                          ? absence_or_error(call->err, call->message)
+                                          ? absence_or_error(call->err, call->err_reason)
                                           : cloud->faults[call->fault].name});
     }
     server_answer(request->exchange, &answer);

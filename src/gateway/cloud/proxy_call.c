@@ -68,22 +68,23 @@ bool proxy_call_fail(struct proxy_call *call, enum proxy_fault fault, const char
 }
 
 /* The cloud logs the message, so it gets neither the addresses of nodes nor the path of a file. */
-bool proxy_call_fail_with(struct proxy_call *call, int err, const char *detail)
+static bool fail_for(struct proxy_call *call, int err, enum detail_reason reason,
+                     const char *detail)
 {
     enum proxy_fault fault = fault_of(err);
-    const char *private = strstr(detail, "; " ERROR_CLIENT_CLAUSE);
-    int length = (int)(private != NULL ? (size_t)(private - detail) : strlen(detail));
+    int length = (int)error_length_without_client(detail);
 
     if (call->fault != PROXY_NO_FAULT) {
         return false;
     }
     call->err = err;
-    if (absence_is_of_partition(err, detail)) {
+    call->err_reason = reason;
+    if (absence_is_of_partition(reason)) {
         call->err = QUADHSM_EPERM;
         return proxy_call_fail(call, fault, ABSENCE_OF_PARTITION);
     }
     /* A cloud may have data under a destroyed key, so the advice is never to make a new one. */
-    if (absence_is_of_name(err, detail)) {
+    if (reason == DETAIL_REASON_NAME_ABSENT) {
         return proxy_call_fail(call, fault,
                                "no key has the name %s; if it was destroyed, restore it with "
                                "quadhsm key undelete, because a new key opens no old data",
@@ -95,6 +96,11 @@ bool proxy_call_fail_with(struct proxy_call *call, int err, const char *detail)
     }
     return proxy_call_fail(call, fault, "%s%s%.*s", quadhsm_error_message(err),
                            length > 0 ? ": " : "", length, detail);
+}
+
+bool proxy_call_fail_with(struct proxy_call *call, int err, const char *detail)
+{
+    return fail_for(call, err, DETAIL_REASON_NONE, detail);
 }
 
 /* A stranger does not learn whether a credential exists. */
@@ -111,7 +117,7 @@ bool proxy_call_fail_login(struct proxy_call *call, int err, const char *detail)
 
 bool proxy_call_check(struct proxy_call *call, int err)
 {
-    return err == QUADHSM_OK || proxy_call_fail_with(call, err, quadhsm_error_detail());
+    return err == QUADHSM_OK || fail_for(call, err, error_reason_for(err), quadhsm_error_detail());
 }
 
 /* ---- input ---- */

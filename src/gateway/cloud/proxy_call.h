@@ -9,6 +9,7 @@
 
 #include "gateway/core/logins.h"
 #include "gateway/core/wipe.h"
+#include "wire/detail.h"
 
 #define PROXY_CALL_MESSAGE_ROOM 512u /* AWS takes no longer message */
 #define PROXY_CALL_BLOCKS_MAX 16u
@@ -54,6 +55,7 @@ struct proxy_call {
     char reference[QUADHSM_REFERENCE_SIZE_MAX + 1];
     enum proxy_fault fault;
     int err; /* of the library, or 0 if the gateway itself has refused */
+    enum detail_reason err_reason;
     char message[PROXY_CALL_MESSAGE_ROOM];
     char cause[PROXY_CALL_MESSAGE_ROOM]; /* for the log only, because it names nodes */
     void *blocks[PROXY_CALL_BLOCKS_MAX];

@@ -15,6 +15,7 @@
 #include "gateway/core/chain.h"
 #include "gateway/core/wipe.h"
 #include "gateway/core/work.h"
+#include "client/core/error.h"
 
 #define HASH_SIZE 32u
 #define DETAIL_ROOM 256u
@@ -42,6 +43,7 @@ struct entry {
     struct credential_scope scope; /* the same */
     uint64_t ahead_ms;             /* when the next day's login may be tried again */
     int err;
+    enum detail_reason reason;
     char detail[DETAIL_ROOM];
 };
 
@@ -220,6 +222,7 @@ static void log_in(struct work *work)
     sodium_memzero(who->session_token, sizeof who->session_token);
     sodium_memzero(entry->secret, sizeof entry->secret);
     if (entry->err != QUADHSM_OK) {
+        entry->reason = error_reason_for(entry->err);
         (void)snprintf(entry->detail, sizeof entry->detail, "%s", quadhsm_error_detail());
         return;
     }
@@ -269,6 +272,7 @@ static void on_logged_in(struct work *work)
         entry->waits = wait->next;
         entry->holders += entry->err == QUADHSM_OK;
         entry->used_ms = uv_now(entry->logins->gateway->loop);
+        wait->reason = entry->reason;
         wait->done(wait, entry->err == QUADHSM_OK ? &entry->login : NULL, entry->err,
                    entry->detail);
         cache_if_proven(entry->logins, entry);

@@ -9,6 +9,7 @@
 
 #include "client/api/credential.h"
 #include "gateway/core/port.h"
+#include "wire/detail.h"
 
 #define LOGINS_MAX 1024u       /* beyond this, the one that was unused for longest goes */
 #define LOGINS_IDLE_MS 600000u /* an unused login goes after this time */
@@ -41,6 +42,7 @@ struct logins_wait {
     /* Either @login is NULL and @err is a code of credential.h, or the callback owns
      * @login. @detail is valid during the call. */
     void (*done)(struct logins_wait *wait, struct login *login, int err, const char *detail);
+    enum detail_reason reason; /* of that error; set before @done is called */
     /* The rest is private. */
     struct logins_wait *next;
     struct login *awaited;

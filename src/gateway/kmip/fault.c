@@ -80,14 +80,14 @@ bool fault_set(struct fault *fault, enum fault_reason reason, const char *format
 
 bool fault_is_no_object(int err)
 {
-    return err == QUADHSM_ENOTFOUND && !absence_is_of_partition(err, quadhsm_error_detail());
+    return err == QUADHSM_ENOTFOUND && !absence_is_of_partition(error_reason_for(err));
 }
 
-bool fault_of_call(struct fault *fault, int err, const char *detail)
+static bool fail_for(struct fault *fault, int err, enum detail_reason err_reason,
+                     const char *detail)
 {
     /* The library names its configuration file there, which is not the caller's business. */
-    const char *private = strstr(detail, "; " ERROR_CLIENT_CLAUSE);
-    int length = (int)(private != NULL ? (size_t)(private - detail) : strlen(detail));
+    int length = (int)error_length_without_client(detail);
     enum fault_reason reason = FAULT_GENERAL;
     const char *advice = AGAIN;
 
@@ -101,12 +101,18 @@ bool fault_of_call(struct fault *fault, int err, const char *detail)
         }
     }
     fault->err = err;
-    if (absence_is_of_partition(err, detail)) {
+    fault->err_reason = err_reason;
+    if (absence_is_of_partition(err_reason)) {
         return fault_set(fault, FAULT_PERMISSION_DENIED, ABSENCE_OF_PARTITION);
     }
     return fault_set(fault, reason, "%s%s%.*s%s%s", quadhsm_error_message(err),
                      length > 0 ? ": " : "", length, detail, advice != NULL ? "; " : "",
                      advice != NULL ? advice : "");
+}
+
+bool fault_of_call(struct fault *fault, int err, const char *detail)
+{
+    return fail_for(fault, err, DETAIL_REASON_NONE, detail);
 }
 
 bool fault_of_login(struct fault *fault, int err, const char *detail)
@@ -125,7 +131,7 @@ bool fault_of_login(struct fault *fault, int err, const char *detail)
 
 bool fault_check(struct fault *fault, int err)
 {
-    return err == QUADHSM_OK || fault_of_call(fault, err, quadhsm_error_detail());
+    return err == QUADHSM_OK || fail_for(fault, err, error_reason_for(err), quadhsm_error_detail());
 }
 
 enum fault_reason fault_reason_in(enum fault_reason reason, unsigned version)

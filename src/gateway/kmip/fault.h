@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
+#include "wire/detail.h"
 
 #define FAULT_MESSAGE_ROOM 512u
 
@@ -47,6 +48,7 @@ enum fault_reason {
 struct fault {
     enum fault_reason reason;
     int err; /* of quadhsm.h, if a call of the library has failed */
+    enum detail_reason err_reason;
     char message[FAULT_MESSAGE_ROOM];
     bool plain; /* @message has no values, so it names no key */
 };

@@ -104,7 +104,7 @@ static void respond(struct connection *connection)
             &(struct refusal){
                 envelope->count > 0 ? envelope->results[envelope->count - 1].operation : "other",
                 fault->message, connection->login != NULL ? connection->login->who.user : NULL,
-                fault->err != QUADHSM_OK ? absence_or_error(fault->err, fault->message)
+                fault->err != QUADHSM_OK ? absence_or_error(fault->err, fault->err_reason)
                 : fault->plain           ? fault->message
                                          : brief});
     }

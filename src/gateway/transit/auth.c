@@ -12,6 +12,7 @@
 #include "gateway/core/work.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/operations.h"
+#include "client/core/error.h"
 
 #define SESSION_PREFIX "qhs_"
 #define AUTH_TRIES 3u
@@ -114,7 +115,7 @@ static void log_in(struct call *call, const struct chain *chain, struct bytes jw
         err = QUADHSM_EBUSY;
     }
     if (err != QUADHSM_OK) {
-        (void)call_fail_login(call, err, quadhsm_error_detail());
+        (void)call_fail_login(call, err, error_reason_for(err), quadhsm_error_detail());
     }
     sodium_memzero(&who, sizeof who);
 }
@@ -179,7 +180,7 @@ static bool ask_anew(struct call *call, struct bytes secret, struct credential_c
     }
     err = credential_login_token(call->gateway->handle, secret, &token, ret_who);
     if (err != QUADHSM_OK) {
-        (void)call_fail_login(call, err, quadhsm_error_detail());
+        (void)call_fail_login(call, err, error_reason_for(err), quadhsm_error_detail());
         return false;
     }
     quadhsm_token_close(token);

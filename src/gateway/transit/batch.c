@@ -192,6 +192,7 @@ static bool complete_result(struct batch *batch, const struct task *task)
         if (!call->failed) { /* for the log */
             call->has_refused_item = true;
             call->item_err = task->call.err;
+            call->item_reason = task->call.err_reason;
             call->plain = task->call.plain;
             memcpy(call->error, task->call.error, sizeof call->error);
         }

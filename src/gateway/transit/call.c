@@ -51,17 +51,17 @@ bool call_fail(struct call *call, unsigned status, const char *format, ...)
     return false;
 }
 
-bool call_fail_with(struct call *call, int err, const char *detail)
+bool call_fail_for(struct call *call, int err, enum detail_reason reason, const char *detail)
 {
     unsigned status = status_of(err);
     /* The library names its configuration file there, which is not the caller's business. */
-    const char *private = strstr(detail, "; " ERROR_CLIENT_CLAUSE);
-    int length = (int)(private != NULL ? (size_t)(private - detail) : strlen(detail));
+    int length = (int)error_length_without_client(detail);
 
     if (call->failed) {
         return false;
     }
-    if (absence_is_of_partition(err, detail)) {
+    call->err_reason = reason;
+    if (absence_is_of_partition(reason)) {
         call->err = QUADHSM_EPERM;
         return call_fail(call, 403, "permission denied: " ABSENCE_OF_PARTITION);
     }
@@ -80,27 +80,32 @@ bool call_fail_with(struct call *call, int err, const char *detail)
                      quadhsm_error_message(err), length > 0 ? ": " : "", length, detail);
 }
 
-bool call_fail_login(struct call *call, int err, const char *detail)
+bool call_fail_with(struct call *call, int err, const char *detail)
+{
+    return call_fail_for(call, err, DETAIL_REASON_NONE, detail);
+}
+
+bool call_fail_login(struct call *call, int err, enum detail_reason reason, const char *detail)
 {
     if (err == QUADHSM_EPIN || err == QUADHSM_ETICKET || status_of(err) == 400) {
         bool certificate = call->route->access == ROUTE_CERTIFICATE;
 
         /* Vault has no more to say of an unknown token. */
         detail = err == QUADHSM_EPIN && (certificate || call->route->access == ROUTE_JWT ||
-                                         strstr(detail, "has expired") != NULL ||
-                                         strstr(detail, "is deleted") != NULL)
+                                         reason == DETAIL_REASON_CREDENTIAL_ENDED)
                      ? detail
                      : "";
         return call_fail(call, 403, "permission denied: invalid %s%s%s",
                          certificate ? "certificate" : "token", detail[0] != '\0' ? ": " : "",
                          detail);
     }
-    return call_fail_with(call, err, status_of(err) < 500 ? detail : "");
+    return call_fail_for(call, err, reason, status_of(err) < 500 ? detail : "");
 }
 
 bool call_check(struct call *call, int err)
 {
-    return err == QUADHSM_OK || call_fail_with(call, err, quadhsm_error_detail());
+    return err == QUADHSM_OK ||
+           call_fail_for(call, err, error_reason_for(err), quadhsm_error_detail());
 }
 
 void call_fail_like(struct call *call, const struct call *other)
@@ -108,6 +113,7 @@ void call_fail_like(struct call *call, const struct call *other)
     if (other->failed && !call->failed) {
         call->err = other->err;
         call->retry_after_ms = other->retry_after_ms;
+        call->err_reason = other->err_reason;
         (void)call_fail(call, other->status, "%s", other->error);
     }
 }
@@ -118,6 +124,7 @@ void call_recover(struct call *call)
     call->status = 0;
     call->retry_after_ms = 0;
     call->err = QUADHSM_OK;
+    call->err_reason = DETAIL_REASON_NONE;
 }
 
 void call_put(struct call *call, json_t *object, const char *name, json_t *value)

@@ -10,6 +10,7 @@
 #include "gateway/core/logins.h"
 #include "gateway/http/server.h"
 #include "gateway/transit/route.h"
+#include "wire/detail.h"
 
 #define CALL_ERROR_ROOM 640u
 #define CALL_ID_LENGTH 36u
@@ -33,19 +34,23 @@ struct call {
     bool failed;
     bool changed; /* the cluster has made the change, so the status is 200 in any case */
     int err;      /* of the library, or 0 if the gateway itself has refused */
+    enum detail_reason err_reason;
     char error[CALL_ERROR_ROOM];
     bool plain;            /* @error has no values, so it names no key */
     bool has_refused_item; /* unless @failed, @error is that of the batch's last refused item */
     int item_err;
     unsigned retry_after_ms; /* not 0: it has failed because of overload */
+    enum detail_reason item_reason;
 };
 
 /* These return false, for the caller to return in turn. */
 bool call_fail(struct call *call, unsigned status, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 bool call_fail_with(struct call *call, int err, const char *detail);
+/* The same for an error of the library, which has a reason. */
+bool call_fail_for(struct call *call, int err, enum detail_reason reason, const char *detail);
 /* The same for a caller who has not logged in, and must not learn the addresses of nodes. */
-bool call_fail_login(struct call *call, int err, const char *detail);
+bool call_fail_login(struct call *call, int err, enum detail_reason reason, const char *detail);
 /* Fail unless @err, the result of this thread's last call of the library, is 0. */
 bool call_check(struct call *call, int err);
 /* Fail in the same way if @other has failed. */

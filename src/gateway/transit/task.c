@@ -2,9 +2,11 @@
 #include "gateway/transit/task.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "client/core/haste.h"
+#include "client/api/use_many.h"
 
 static void drop(struct field_data *data)
 {
@@ -30,7 +32,8 @@ void task_use(struct task *task, size_t room, void (*next)(struct task *task))
 
 bool task_check(struct task *task)
 {
-    return task->err == QUADHSM_OK || call_fail_with(&task->call, task->err, task->detail);
+    return task->err == QUADHSM_OK ||
+           call_fail_for(&task->call, task->err, task->reason, task->detail);
 }
 
 static size_t collect(struct task *tasks, size_t count, struct quadhsm_item *ret_items)
@@ -62,13 +65,14 @@ static void send_items(const struct call *first, struct quadhsm_item *items, siz
     haste_set((struct haste){0});
 }
 
-static void advance(struct task *task, const struct quadhsm_item *item)
+static void advance(struct task *task, const struct quadhsm_item *item, enum detail_reason reason)
 {
     void (*next)(struct task *) = task->next;
 
     task->next = NULL;
     task->sent = true;
     task->err = item->error;
+    task->reason = reason;
     task->output.size = item->error == QUADHSM_OK ? item->used.size : 0;
     task->version = item->used.version;
     next(task);
@@ -77,15 +81,20 @@ static void advance(struct task *task, const struct quadhsm_item *item)
 void task_finish_all(struct task *tasks, size_t count)
 {
     struct quadhsm_item *items = malloc(count * sizeof *items);
+    enum detail_reason *reasons = malloc(count * sizeof *reasons);
     size_t waiting;
 
-    while (items != NULL && (waiting = collect(tasks, count, items)) > 0) {
-        const struct quadhsm_item *item = items;
+    while (items != NULL && reasons != NULL && (waiting = collect(tasks, count, items)) > 0) {
+        size_t index = 0;
 
+        memset(reasons, 0, count * sizeof *reasons);
+        use_many_keep_reasons(reasons);
         send_items(&tasks->call, items, waiting);
+        use_many_keep_reasons(NULL);
         for (struct task *task = tasks; task < tasks + count; task++) {
             if (task->next != NULL) {
-                advance(task, item++);
+                advance(task, &items[index], reasons[index]);
+                index++;
             }
         }
     }
@@ -98,5 +107,6 @@ void task_finish_all(struct task *tasks, size_t count)
         drop(&task->extra);
         drop(&task->output);
     }
+    free(reasons);
     free(items);
 }

@@ -27,6 +27,7 @@ struct task {
     /* The result of the last use. */
     bool sent;
     int err;
+    enum detail_reason reason;
     struct field_data output;
     uint32_t version;
     char detail[CALL_ERROR_ROOM];

@@ -52,12 +52,13 @@ static void send_answer(struct request *request)
                                          .retry_after_ms = request->call.retry_after_ms};
     const struct call *call = &request->call;
     int err = call->failed ? call->err : call->item_err;
+    enum detail_reason reason = call->failed ? call->err_reason : call->item_reason;
 
     if (call->failed || call->has_refused_item) {
         port_refuse(server_link(request->exchange),
                     &(struct refusal){answer.operation, call->error,
                                       request->login != NULL ? request->login->who.user : NULL,
-                                      err != QUADHSM_OK ? absence_or_error(err, call->error)
+                                      err != QUADHSM_OK ? absence_or_error(err, reason)
                                       : call->plain     ? call->error
                                       : call->failed
                                           ? http_status_str((enum http_status)answer.status)
@@ -227,7 +228,7 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
     struct request *request = (struct request *)((char *)wait - offsetof(struct request, wait));
 
     if (login == NULL) {
-        (void)call_fail_login(&request->call, err, detail);
+        (void)call_fail_login(&request->call, err, wait->reason, detail);
         finish(request);
         return;
     }
