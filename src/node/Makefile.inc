@@ -224,6 +224,7 @@ libqh_node_a_SOURCES = \
 	src/node/usage/list.c src/node/usage/list.h \
 	src/node/usage/page.c \
 	src/node/usage/queue.c src/node/usage/queue.h \
+	src/node/usage/health_check.c src/node/usage/health_check.h \
 	src/node/usage/usage.c src/node/usage/usage.h \
 	src/node/usage/writer.c src/node/usage/writer.h \
 	src/node/view/key_memory.c src/node/view/key_memory.h \

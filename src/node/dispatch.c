@@ -12,7 +12,7 @@
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
 #include "node/request/rates.h"
-#include "node/usage/usage.h"
+#include "node/usage/health_check.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 #include "wire/detail.h"
@@ -205,7 +205,7 @@ static struct verdict check_partition(struct request *request, const struct oper
     const struct directory *directory = view_directory(request->node->view);
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition;
-    const bool needs_keys = operation->objects || usage_is_health_check(request->message);
+    const bool needs_keys = operation->objects || health_check_is(request->message);
     const char *why = NULL;
 
     if (operation->partition == OPERATION_PARTITION_IGNORED ||

@@ -61,6 +61,7 @@ OP(LOGIN)            = {"login",            CLIENT | LOCAL, MAY,  0,       COUNT
 OP(RANDOM)           = {"random",           CLIENT,  NONE, 0,       READS,   QUICK,  .waits = false},
 OP(CLIENT_RENEW)     = {"client_renew",     CLIENT,  NONE, 0,       CHANGES, COMMIT, .waits = true, .monitors = true,
     .harmless = "A client renews only its own certificate, and keeps its rights."},
+OP(HEALTH_CHECK)     = {"health_check",     CLIENT,  MUST, 0,       READS,   QUICK,  .waits = true},
 
 OP(FIND)             = {"find",             CLIENT,  MUST, 0,       READS,   QUICK,  .waits = true, .objects = true, .ticket_optional = true},
 OP(CREATE)           = {"create",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .objects = true, .ticket_optional = true,

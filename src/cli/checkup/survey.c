@@ -58,8 +58,10 @@ static void ask_next(struct survey_visit *visit)
         [SURVEY_ENDPOINTS] = CLI_OP(endpoints, &endpoints).message,
         [SURVEY_SLOTS] = CLI_OP(slots, &slots).message,
     };
-    Quadhsm__UserList users = {0}; /* as in client/api/serving.c */
-    Quadhsm__Request request = CLI_OP(user_list, &users).message;
+    Quadhsm__HealthCheck check = {0};
+    Quadhsm__UserList users = {0};
+    Quadhsm__Request request = visit->lacks_health_check ? CLI_OP(user_list, &users).message
+                                                         : CLI_OP(health_check, &check).message;
     struct buffer frame;
 
     if (visit->asked < SURVEY_QUESTIONS) {
@@ -110,7 +112,10 @@ static void take_answer(struct survey *survey, struct survey_visit *visit)
         bool closed = detail_reason_of(answer->error, answer->reason, answer->detail) ==
                       DETAIL_REASON_PARTITION_RESTORING;
 
-        if (survey->asker == visit) {
+        if (answer->error == QH_EUNSUPPORTED && !visit->lacks_health_check) {
+            visit->lacks_health_check = true;
+            visit->asked--; /* The question is repeated in the older form. */
+        } else if (survey->asker == visit) {
             survey->closed[visit->asked - 1 - SURVEY_QUESTIONS] =
                 closed ? slot_at(visit, visit->asked - 1) : NULL;
         }

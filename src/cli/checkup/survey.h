@@ -19,6 +19,7 @@ struct survey_visit {
     struct socket_address address;
     struct probe_channel *channel; /* NULL once the visit has ended */
     unsigned asked;                /* the number of questions that were sent */
+    bool lacks_health_check;       /* the node is older; see client/api/serving.c */
     uint64_t sent_ns;
     Quadhsm__Response *answers[SURVEY_QUESTIONS]; /* NULL: none came */
     double round_trip_ms;                         /* of the quickest answer */

@@ -27,8 +27,10 @@ static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
     return err;
 }
 
-/* A node judges the client and the partition before it misses the login. */
-static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *slot, bool impatient)
+/* Older nodes have no health check, but they check the client and the partition of any request
+ * before they miss its login. Newer nodes also answer this form, so it suits a mixed cluster. */
+static QH_RESULT check_in_older_form(struct quadhsm *handle, const Quadhsm__Slot *slot,
+                                     bool impatient)
 {
     Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(USER_LIST, user_list, &list);
@@ -38,6 +40,18 @@ static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *sl
     request.partition = slot->partition;
     err = call_briefly(handle, &request, impatient, &response);
     return err == QH_ENOLOGIN ? QH_OK : err;
+}
+
+static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *slot, bool fail_fast)
+{
+    Quadhsm__HealthCheck check = QUADHSM__HEALTH_CHECK__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(HEALTH_CHECK, health_check, &check);
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
+    enum qh_err err;
+
+    request.partition = slot->partition;
+    err = call_briefly(handle, &request, fail_fast, &response);
+    return err == QH_EUNSUPPORTED ? check_in_older_form(handle, slot, fail_fast) : err;
 }
 
 /* A partition that fails may take long for it. So the one that was asked last comes first, and

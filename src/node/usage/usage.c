@@ -16,9 +16,9 @@
 #include "node/usage/writer.h"
 #include "proto/audit.pb-c.h"
 #include "raft-glue/replica.h"
+#include "node/usage/health_check.h"
 
 #define LOOK_MS 1000u /* the writer checks the time at least this often */
-#define UNRECORDED "the node cannot write its usage log: ask another one, and see its log"
 
 struct usage {
     struct node *node;
@@ -194,7 +194,7 @@ static void miss(struct usage *usage, struct request *request, const struct rule
 {
     if (rules->uses_required && has_result(request, rules)) {
         atomic_fetch_add(&usage->refused, 1);
-        request_withhold(request, QH_EUNRECORDED, UNRECORDED);
+        request_withhold(request, QH_EUNRECORDED, USAGE_UNRECORDED);
     } else {
         usage_writer_lose(usage->writer);
     }
@@ -250,26 +250,6 @@ QH_RESULT usage_judge(const struct usage *usage, const struct rules *rules)
                : QH_OK;
 }
 
-/* A health check must learn that this node would refuse each use or hand-out, or let it wait, so
- * that it asks another one. */
-static void warn_health_check(struct request *request)
-{
-    const ProtobufCBinaryData *id = &request->message->partition;
-    const struct directory_partition *partition;
-    enum qh_err err;
-
-    if (!usage_is_health_check(request->message) || request->response->error != QH_ENOLOGIN ||
-        id->len != PARTITION_ID_SIZE) {
-        return;
-    }
-    VIEW_SCOPED;
-    partition = directory_partition(view_directory(request->node->view), id->data);
-    err = partition != NULL ? usage_judge(request->node->usage, &partition->rules) : QH_OK;
-    if (err != QH_OK) {
-        request_withhold(request, err, err == QH_EBUSY ? NODE_DISK_STALLED : UNRECORDED);
-    }
-}
-
 /* Clients find the role of a user by trying roles in turn. Such a miss checks no password. */
 static bool seeks_role(const struct request *request, const struct directory *directory)
 {
@@ -322,7 +302,7 @@ bool usage_record(struct request *request)
     bool taken = false;
     struct use use;
 
-    warn_health_check(request);
+    health_check_finish_older(request);
     if (!usage_event_describe(request, &use) ||
         (id->len != PARTITION_ID_SIZE && !use.of_stranger)) {
         return false;

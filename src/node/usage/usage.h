@@ -37,13 +37,7 @@ bool usage_record(struct request *request);
 /* Does the usage log stop the uses or hand-outs of a partition with @rules now?
  * Errors: QH_EUNRECORDED (writes fail), QH_EBUSY (the disk hangs). Thread: any. */
 QH_RESULT usage_judge(const struct usage *usage, const struct rules *rules);
-
-/* A health check asks for the users without a login (client/api/serving.h). In this way it learns
- * whether this node serves the keys of a partition. */
-static inline bool usage_is_health_check(const Quadhsm__Request *message)
-{
-    return message->op_case == QUADHSM__REQUEST__OP_USER_LIST && message->ticket.len == 0;
-}
+#define USAGE_UNRECORDED "the node cannot write its usage log: ask another one, and see its log"
 
 /* How long the writer has waited for the disk, as pulse_look(). Thread: always the same one. */
 unsigned usage_wait_ms(struct usage *usage, unsigned interval_ms);

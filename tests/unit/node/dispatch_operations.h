@@ -13,6 +13,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_ENDPOINTS, &quadhsm__endpoints__descriptor},
     {QUADHSM__REQUEST__OP_LOGIN, &quadhsm__login__descriptor},
     {QUADHSM__REQUEST__OP_RANDOM, &quadhsm__random__descriptor},
+    {QUADHSM__REQUEST__OP_HEALTH_CHECK, &quadhsm__health_check__descriptor},
     {QUADHSM__REQUEST__OP_FIND, &quadhsm__find__descriptor},
     {QUADHSM__REQUEST__OP_CREATE, &quadhsm__create_object__descriptor},
     {QUADHSM__REQUEST__OP_GENERATE, &quadhsm__generate__descriptor},

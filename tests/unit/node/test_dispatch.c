@@ -15,6 +15,12 @@ static void keep_error(struct request *request)
 {
     last_error = (int)request->response->error;
     (void)snprintf(last_detail, sizeof last_detail, "%s", request->response->detail);
+    /* An older client must conclude the same from the detail. */
+    if (last_error != QH_OK) {
+        ck_assert_uint_eq(
+            request->response->reason,
+            detail_reason_of(request->response->error, DETAIL_REASON_UNSET, last_detail));
+    }
     answers++;
     request_free(request);
 }
@@ -512,7 +518,7 @@ START_TEST(no_object_is_served_until_all_of_a_restored_partition_are_back)
         QUADHSM__REQUEST__OP_FIND,           QUADHSM__REQUEST__OP_GENERATE,
         QUADHSM__REQUEST__OP_SET_ATTRIBUTES, QUADHSM__REQUEST__OP_KEY_ROTATE,
         QUADHSM__REQUEST__OP_DESTROY,        QUADHSM__REQUEST__OP_USE,
-        QUADHSM__REQUEST__OP_PARTITION_INIT};
+        QUADHSM__REQUEST__OP_PARTITION_INIT, QUADHSM__REQUEST__OP_HEALTH_CHECK};
     const uint8_t partition[PARTITION_ID_SIZE] = {[0 ... PARTITION_ID_SIZE - 1] = 7};
     const struct record_key mark = record_key_returning(partition);
     const struct side co = {.role = HSM_ROLE_CO, .partition = true};
@@ -525,7 +531,7 @@ START_TEST(no_object_is_served_until_all_of_a_restored_partition_are_back)
     }
     ck_assert_int_eq(
         ask(index_of(QUADHSM__REQUEST__OP_USER_LIST), (struct side){.partition = true}),
-        QH_EBUSY); /* a gateway's health check */
+        QH_EBUSY); /* an older gateway's health check */
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_LOGIN), co), QH_OK);
     fixture_delete(&mark);
     check_all_of_partition(QH_OK);

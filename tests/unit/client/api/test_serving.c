@@ -14,6 +14,9 @@ static uint32_t answer(unsigned asked, const Quadhsm__Request *request, Quadhsm_
     if (request->min_revision > response->revision) {
         return QH_ESTALE;
     }
+    if (request->op_case == QUADHSM__REQUEST__OP_HEALTH_CHECK) {
+        return request->partition.data[0] == SLOTS - 1 ? QH_OK : QH_ESTALE;
+    }
     if (request->op_case != QUADHSM__REQUEST__OP_SLOTS) {
         return request->partition.data[0] == SLOTS - 1 ? QH_ENOLOGIN : QH_ESTALE;
     }
@@ -47,6 +50,24 @@ START_TEST(a_partition_that_is_served_is_found_with_two_requests)
 }
 END_TEST
 
+static uint32_t answer_as_older(unsigned asked, const Quadhsm__Request *request,
+                                Quadhsm__Response *response)
+{
+    return request->op_case == QUADHSM__REQUEST__OP_HEALTH_CHECK ? QH_EUNSUPPORTED
+                                                                 : answer(asked, request, response);
+}
+
+START_TEST(an_older_node_is_asked_again_in_the_older_form)
+{
+    atomic_size_t asked = SLOTS;
+
+    open_ready(1);
+    peer_set_answer(peers[0], answer_as_older);
+    ck_assert_int_eq(serving_check(handle, NULL, &asked), QUADHSM_OK);
+    ck_assert_uint_eq(peer_asked(peers[0]), 3);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("serving");
@@ -55,6 +76,7 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_loop_test(tcase, a_partition_that_is_served_is_found_with_two_requests, 0, 2);
+    tcase_add_test(tcase, an_older_node_is_asked_again_in_the_older_form);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

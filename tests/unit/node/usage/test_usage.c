@@ -205,21 +205,34 @@ static bool answers_after_sending_away(void *data)
     return poll(&readable, 1, 0) == 1;
 }
 
-/* What a gateway's health check hears about the partition of @use. */
-static int check_health(struct use *use)
+static int error_of(struct use *use, Quadhsm__Request *request)
 {
-    Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
-    Quadhsm__Request request = use->request;
     Quadhsm__Response *response;
     int error;
 
-    request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
-    request.user_list = &list;
-    request.ticket.len = 0;
-    ck_assert(fixture_send(&use->client, &request));
+    ck_assert(fixture_send(&use->client, request));
     response = fixture_receive(&use->client);
     error = (int)response->error;
+    ck_assert((response->reason == DETAIL_REASON_DISK_STALLED) == (error == QH_EBUSY));
     quadhsm__response__free_unpacked(response, NULL);
+    return error;
+}
+
+/* What a gateway's health check hears about the partition of @use. The older form must agree. */
+static int check_health(struct use *use)
+{
+    Quadhsm__HealthCheck check = QUADHSM__HEALTH_CHECK__INIT;
+    Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
+    Quadhsm__Request request = use->request;
+    int error;
+
+    request.ticket.len = 0;
+    request.op_case = QUADHSM__REQUEST__OP_HEALTH_CHECK;
+    request.health_check = &check;
+    error = error_of(use, &request);
+    request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
+    request.user_list = &list;
+    ck_assert_int_eq(error_of(use, &request), error == QH_OK ? QH_ENOLOGIN : error);
     return error;
 }
 
@@ -250,7 +263,7 @@ START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
     ck_assert_int_eq(usage_start(&fixture.node), QH_OK);
     set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
     use_begin(&use);
-    ck_assert_int_eq(check_health(&use), QH_ENOLOGIN);
+    ck_assert_int_eq(check_health(&use), QH_OK);
     ck_assert_int_eq(sign(&use), QH_OK);
     ck_assert(fixture_until(writer_waits, NULL));
     ck_assert_int_eq(check_health(&use), QH_EBUSY);
