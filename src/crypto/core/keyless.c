@@ -21,41 +21,77 @@ static bool has_small_order(const uint8_t y[ED448_Y_SIZE])
            sodium_compare(y, minus_one, ED448_Y_SIZE) >= 0;
 }
 
+static bool is_weak_edwards(const EVP_PKEY *key)
+{
+    uint8_t point[ED448_Y_SIZE + 1];
+    size_t size = sizeof point;
+
+    if (EVP_PKEY_get_raw_public_key(key, point, &size) != 1) {
+        return true;
+    }
+    if (size == sizeof point) {
+        return has_small_order(point);
+    }
+    return crypto_core_ed25519_is_valid_point(point) != 1;
+}
+
+static bool is_weak_rsa(const EVP_PKEY *key, const BIGNUM *modulus)
+{
+    SCOPED_BY(BN_free) BIGNUM *exponent = NULL;
+
+    if (EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent) != 1) {
+        return true;
+    }
+    return BN_is_one(exponent) || !BN_is_odd(exponent) || !BN_is_odd(modulus);
+}
+
+static bool is_weak_ec(EVP_PKEY *key)
+{
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *context = EVP_PKEY_CTX_new(key, NULL);
+    char curve[64];
+
+    if (context == NULL) {
+        return true;
+    }
+    /* OpenSSL's check is only for named curves. With parameters of its own, a key could make it
+     * take a minute. */
+    if (EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) != 1) {
+        return true;
+    }
+    return EVP_PKEY_public_check(context) != 1;
+}
+
 /* No private key has a public value outside of 1 < y < p - 1. The full check needs a power. */
-static bool is_out_of_range(const EVP_PKEY *dsa)
+static bool is_weak_dsa(const EVP_PKEY *key)
 {
     SCOPED_BY(BN_free) BIGNUM *y = NULL;
     SCOPED_BY(BN_free) BIGNUM *bound = NULL;
 
-    return EVP_PKEY_get_bn_param(dsa, OSSL_PKEY_PARAM_PUB_KEY, &y) != 1 ||
-           EVP_PKEY_get_bn_param(dsa, OSSL_PKEY_PARAM_FFC_P, &bound) != 1 ||
-           BN_sub_word(bound, 1) != 1 || BN_cmp(y, BN_value_one()) <= 0 || BN_cmp(y, bound) >= 0;
+    if (EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_PUB_KEY, &y) != 1 ||
+        EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_FFC_P, &bound) != 1) {
+        return true;
+    }
+    if (BN_sub_word(bound, 1) != 1) {
+        return true;
+    }
+    return BN_cmp(y, BN_value_one()) <= 0 || BN_cmp(y, bound) >= 0;
 }
 
 bool keyless_detect(EVP_PKEY *key)
 {
-    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *context = NULL;
     SCOPED_BY(BN_free) BIGNUM *modulus = NULL;
-    SCOPED_BY(BN_free) BIGNUM *number = NULL;
-    char curve[64];
-    uint8_t point[ED448_Y_SIZE + 1];
-    size_t size = sizeof point;
 
     if (EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_is_a(key, "ED448")) {
-        return EVP_PKEY_get_raw_public_key(key, point, &size) != 1 ||
-               (size == sizeof point ? has_small_order(point)
-                                     : crypto_core_ed25519_is_valid_point(point) != 1);
+        return is_weak_edwards(key);
     }
     if (EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_N, &modulus) == 1) {
-        return EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &number) != 1 ||
-               BN_is_one(number) || !BN_is_odd(number) || !BN_is_odd(modulus);
+        return is_weak_rsa(key, modulus);
     }
-    /* OpenSSL's check is only for named curves. With parameters of its own, a key could make it
-     * take a minute. */
-    if (!EVP_PKEY_is_a(key, "EC") && !EVP_PKEY_is_a(key, "SM2")) {
-        return EVP_PKEY_is_a(key, "DSA") && is_out_of_range(key);
+    if (EVP_PKEY_is_a(key, "EC") || EVP_PKEY_is_a(key, "SM2")) {
+        return is_weak_ec(key);
     }
-    context = EVP_PKEY_CTX_new(key, NULL);
-    return context == NULL || EVP_PKEY_get_group_name(key, curve, sizeof curve, NULL) != 1 ||
-           EVP_PKEY_public_check(context) != 1;
+    if (EVP_PKEY_is_a(key, "DSA")) {
+        return is_weak_dsa(key);
+    }
+    return false;
 }

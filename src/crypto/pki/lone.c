@@ -20,31 +20,46 @@ static bool fill(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key, const char *nam
            X509_sign(cert, issuer_key, EVP_sha256()) > 0;
 }
 
+/* Add a new key and its certificate to @lone, which has the certificate of @ca_key. */
+static QH_RESULT issue(const struct secret *ca_key, const char *name, const char *hosts,
+                       uint64_t now_unix_s, struct pki_lone *lone)
+{
+    PKI_CERT_SCOPED X509 *issuer = pki_cert_from_der(buffer_bytes(lone->ca_cert));
+    PKI_KEY_SCOPED EVP_PKEY *issuer_key = pki_key_from_secret(ca_key);
+    PKI_KEY_SCOPED EVP_PKEY *key = EVP_EC_gen(SN_X9_62_prime256v1);
+    PKI_CERT_SCOPED X509 *cert = NULL;
+    enum qh_err err;
+
+    if (issuer == NULL || issuer_key == NULL || key == NULL) {
+        return QH_ESYSTEM;
+    }
+    cert = pki_cert_begin(key, now_unix_s, PKI_LEAF_DAYS);
+    if (cert == NULL || !fill(cert, issuer, issuer_key, name, hosts)) {
+        return QH_ESYSTEM;
+    }
+    err = pki_cert_to_der(cert, &lone->cert);
+    if (err != QH_OK) {
+        return err;
+    }
+    return pki_key_to_secret(key, &lone->key);
+}
+
 QH_RESULT pki_lone_new(const char *name, const char *hosts, uint64_t now_unix_s,
                        struct pki_lone *ret_lone)
 {
     struct pki_lone made = {.key = NULL};
     SECRET_SCOPED struct secret *ca_key = NULL;
     enum qh_err err = pki_authority_new("gateway", now_unix_s, &made.ca_cert, &ca_key);
-    PKI_CERT_SCOPED X509 *issuer =
-        err == QH_OK ? pki_cert_from_der(buffer_bytes(made.ca_cert)) : NULL;
-    PKI_KEY_SCOPED EVP_PKEY *issuer_key = issuer != NULL ? pki_key_from_secret(ca_key) : NULL;
-    PKI_KEY_SCOPED EVP_PKEY *key = issuer_key != NULL ? EVP_EC_gen(SN_X9_62_prime256v1) : NULL;
-    PKI_CERT_SCOPED X509 *cert =
-        key != NULL ? pki_cert_begin(key, now_unix_s, PKI_LEAF_DAYS) : NULL;
 
     if (err == QH_OK) {
-        err = cert != NULL && fill(cert, issuer, issuer_key, name, hosts)
-                  ? pki_cert_to_der(cert, &made.cert)
-                  : QH_ESYSTEM;
+        err = issue(ca_key, name, hosts, now_unix_s, &made);
     }
-    err = err == QH_OK ? pki_key_to_secret(key, &made.key) : err;
-    if (err == QH_OK) {
-        *ret_lone = made;
-    } else {
+    if (err != QH_OK) {
         pki_lone_free(&made);
+        return err;
     }
-    return err;
+    *ret_lone = made;
+    return QH_OK;
 }
 
 void pki_lone_free(struct pki_lone *lone)
