@@ -28,8 +28,11 @@ void file_make_absolute(char **path);
 char *file_folder(const char *path);
 /* Could anybody have left the existing name @path, or a folder or link on the way to it, in order
  * to get what is written there? That is so for each name in a folder that all may write, unless it
- * belongs to root, this user or the folder's owner. */
+ * belongs to root, this user or the folder's owner. The overflow user of a user namespace does not
+ * count as the folder's owner. A path that cannot be checked, such as a loop, is also foreign. */
 bool file_is_foreign(const char *path);
+/* The same. If it returns true, @ret_part has the path of the first such name. */
+bool file_find_foreign(const char *path, char *ret_part, size_t room);
 
 /* Make that folder, private to this user, unless it exists. Its parent must exist. A failure shows
  * when the file is written. */

@@ -15,6 +15,7 @@
 #include "base/explain.h"
 #include "base/os/memory.h"
 #include "base/scoped.h"
+#include "base/text.h"
 
 #define LINKS_MAX 40u       /* in one path, as in the kernel */
 #define OVERFLOW_UID 65534u /* stands for all users that a user namespace does not map */
@@ -77,35 +78,129 @@ char *file_folder(const char *path)
     return slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
 }
 
-/* Judge each name on the way to @path, from the root, and those to which its links lead. */
-static bool leads_past_others(const char *path, unsigned *links)
+/* Could another user have put this entry into @folder? @entry is NULL if it does not exist. */
+static bool is_foreign_entry(const char *folder, const struct stat *entry)
 {
-    MEMORY_SCOPED char *above = file_folder(path);
-    MEMORY_SCOPED char *target = above != NULL ? calloc(2, strlen(above) + PATH_MAX) : NULL;
-    struct stat folder, file;
-    char *link;
+    struct stat parent;
 
-    if (target == NULL) {
-        return true;
+    if (stat(folder, &parent) != 0 || (parent.st_mode & S_IWOTH) == 0) {
+        return false;
     }
-    link = realpath(above, target) != NULL ? strchr(target, '\0') : stpcpy(target, above);
-    if ((strcmp(target, path) != 0 &&
-         leads_past_others(strcmp(above, ".") == 0 ? target : above, links)) ||
-        (stat(above, &folder) == 0 && (folder.st_mode & S_IWOTH) != 0 &&
-         strcmp(path + file_name_offset(path), "..") != 0 &&
-         (lstat(path, &file) != 0 ||
-          (file.st_uid != 0 && file.st_uid != geteuid() &&
-           (file.st_uid != folder.st_uid || file.st_uid == OVERFLOW_UID))))) {
-        return true;
+    if (entry == NULL) {
+        return true; /* Anybody can still make it. */
     }
-    link = stpcpy(link, "/");
-    return readlink(path, link, PATH_MAX - 1) > 0 &&
-           (++*links > LINKS_MAX || leads_past_others(link[0] == '/' ? link : target, links));
+    if (entry->st_uid == 0 || entry->st_uid == geteuid()) {
+        return false;
+    }
+    return entry->st_uid != parent.st_uid || entry->st_uid == OVERFLOW_UID;
+}
+
+/* Resolves a path one name at a time, as the kernel does (path_resolution(7)). */
+struct walk {
+    char folder[PATH_MAX]; /* the resolved part, which has no links; empty, or ends with a slash */
+    char entry[PATH_MAX];  /* @folder and the current name */
+    char rest[PATH_MAX];   /* the names that follow */
+    char target[PATH_MAX]; /* of the current link */
+};
+
+/* Continue with @path. Each of these steps returns false if a path does not fit. */
+static bool walk_set_rest(struct walk *walk, const char *path)
+{
+    if (file_is_absolute(path)) {
+        memcpy(walk->folder, "/", sizeof "/");
+    }
+    walk->rest[0] = '\0';
+    return text_append(walk->rest, PATH_MAX, "%s", path + strspn(path, "/"));
+}
+
+static bool walk_take_name(struct walk *walk)
+{
+    size_t length = strcspn(walk->rest, "/");
+    const char *next = walk->rest + length + strspn(walk->rest + length, "/");
+
+    walk->entry[0] = '\0';
+    if (!text_append(walk->entry, PATH_MAX, "%s%.*s", walk->folder, (int)length, walk->rest)) {
+        return false;
+    }
+    memmove(walk->rest, next, strlen(next) + 1);
+    return true;
+}
+
+static bool walk_enter(struct walk *walk)
+{
+    walk->folder[0] = '\0';
+    return text_append(walk->folder, PATH_MAX, "%s/", walk->entry);
+}
+
+static bool walk_follow_link(struct walk *walk)
+{
+    ssize_t length = readlink(walk->entry, walk->target, PATH_MAX - 1);
+
+    if (length <= 0) {
+        return false;
+    }
+    walk->target[length] = '\0';
+    return text_append(walk->target, PATH_MAX, "/%s", walk->rest) &&
+           walk_set_rest(walk, walk->target);
+}
+
+/* Returns false at the first entry that is foreign, or that cannot be followed. */
+static bool walk_is_safe(struct walk *walk, const char *path)
+{
+    unsigned links = 0;
+
+    walk->folder[0] = walk->entry[0] = '\0';
+    if (!walk_set_rest(walk, path)) {
+        return false;
+    }
+    while (walk->rest[0] != '\0') {
+        const char *folder = walk->folder[0] != '\0' ? walk->folder : ".";
+        const char *name = walk->entry + strlen(walk->folder);
+        struct stat entry;
+
+        if (!walk_take_name(walk)) {
+            return false;
+        }
+        if (lstat(walk->entry, &entry) != 0) {
+            return !is_foreign_entry(folder, NULL);
+        }
+        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && is_foreign_entry(folder, &entry)) {
+            return false;
+        }
+        if (S_ISLNK(entry.st_mode)) {
+            if (++links > LINKS_MAX || !walk_follow_link(walk)) {
+                return false;
+            }
+        } else if (!walk_enter(walk)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The way to the current directory is walked separately, because a relative path also works if this
+ * user may not search the folders above. */
+bool file_find_foreign(const char *path, char *ret_part, size_t room)
+{
+    MEMORY_SCOPED struct walk *walk = malloc(sizeof *walk);
+    MEMORY_SCOPED char *current = file_is_absolute(path) ? strdup("/") : getcwd(NULL, 0);
+    const char *part = path;
+
+    if (walk != NULL && current != NULL) {
+        if (walk_is_safe(walk, current) && walk_is_safe(walk, path)) {
+            return false;
+        }
+        part = walk->entry[0] != '\0' ? walk->entry : path;
+    }
+    if (ret_part != NULL) {
+        (void)snprintf(ret_part, room, "%s", part);
+    }
+    return true;
 }
 
 bool file_is_foreign(const char *path)
 {
-    return leads_past_others(path, &(unsigned){0});
+    return file_find_foreign(path, NULL, 0);
 }
 
 /* If root makes @fd for the name @path, give it to the owner of the file that has this name, or

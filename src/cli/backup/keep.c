@@ -73,7 +73,8 @@ static enum qh_err read_start(void *path, uint8_t *base, size_t size, size_t *re
 }
 
 /* A new cluster can have the name of a lost one. A restore or recovery keeps the id, but may lose
- * keys that only the backups of the earlier generation have. */
+ * keys that only the backups of the earlier generation have. Another user's copy in a shared folder
+ * must not displace a backup. */
 static bool is_own(const char *folder, const char *name, const struct backup_file_head *own,
                    uint64_t *ret_revision)
 {
@@ -81,8 +82,8 @@ static bool is_own(const char *folder, const char *name, const struct backup_fil
     struct backup_reader *reader = NULL;
     struct stat status;
     bool same =
-        path != NULL && stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
-        backup_reader_new(read_start, path, &reader) == QH_OK &&
+        path != NULL && !file_is_foreign(path) && stat(path, &status) == 0 &&
+        S_ISREG(status.st_mode) && backup_reader_new(read_start, path, &reader) == QH_OK &&
         memcmp(backup_reader_head(reader)->cluster, own->cluster, sizeof own->cluster) == 0 &&
         backup_reader_head(reader)->generation == own->generation;
 
@@ -122,7 +123,8 @@ json_t *backup_keep_newest(const struct output *output, const char *folder,
         uint64_t revision = own->revision;
 
         if (named && strcmp(name, newest) != 0 && !is_own(folder, name, own, &revision)) {
-            output_say(output, "kept %s: unreadable, or of another cluster or generation", name);
+            output_say(output, "kept %s: unreadable, or of another cluster, generation or user",
+                       name);
         } else if (named && ++found <= keep) {
             lowest = revision < lowest ? revision : lowest;
         } else if (named && revision > lowest) {

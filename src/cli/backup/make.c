@@ -421,12 +421,21 @@ static int choose_place(struct making *making, const char *path)
 {
     const struct output *output = &making->cli->output;
     bool stream = stream_is_named(path);
+    bool removes = options_number(&making->cli->options, "keep", 0) > 0;
 
     if (path[0] == '\0') {
         return output_misuse(output, "name the file or folder for the backup");
     }
     making->folder = !stream && is_folder(path) ? path : NULL;
-    if (options_number(&making->cli->options, "keep", 0) > 0 && making->folder == NULL) {
+    if (removes && making->folder != NULL) {
+        /* Another user's link could lead to backups that were meant to stay. */
+        const char *why = outfile_explain_foreign(path);
+
+        if (why != NULL) {
+            return output_fail(output, QH_EPERM, why, "using --keep in %s", path);
+        }
+    }
+    if (removes && making->folder == NULL) {
         return output_misuse(output,
                              "--keep removes older files from a folder, but %s is not a folder",
                              place_name(path));

@@ -8,6 +8,9 @@
 
 #include "base/os/file.h"
 #include "base/os/stream.h"
+#include "base/explain.h"
+
+#define PART_ROOM 256u
 
 static int report(const struct staged *file, const struct output *output, int errnum)
 {
@@ -29,7 +32,15 @@ int outfile_new_begin(struct staged *file, const struct output *output, const ch
 int outfile_new_begin_as(struct staged *file, const struct output *output, const char *path,
                          unsigned mode)
 {
-    return report(file, output, staged_begin(file, path, mode));
+    int errnum = staged_begin(file, path, mode);
+
+    if (errnum == EEXIST) {
+        return output_fail(output, QH_EEXIST,
+                           "it exists already, and its sticky folder lets only its owner replace "
+                           "it: name another file",
+                           "writing %s", path);
+    }
+    return report(file, output, errnum);
 }
 
 int outfile_new_write(struct staged *file, const struct output *output, struct bytes content)
@@ -52,14 +63,29 @@ int outfile_new_replace(struct staged *file, const struct output *output)
     return report(file, output, staged_commit(file, true));
 }
 
+const char *outfile_explain_foreign(const char *path)
+{
+    char part[PART_ROOM];
+
+    if (!file_find_foreign(path, part, sizeof part)) {
+        return NULL;
+    }
+    return explain_text(
+        "%s is not safe, because another user could have put it there: use a folder of your own",
+        part);
+}
+
 int outfile_open_stream(const struct output *output, const char *path, int *fd)
 {
-    int errnum = (*fd = stream_open(path, STDOUT_FILENO, O_WRONLY)) < 0 ? errno : 0;
-    const char *why = errnum == EACCES && file_is_foreign(path)
-                          ? "another user could have put it there: use a folder of your own"
-                          : strerror(errnum);
+    const char *why;
+    int errnum;
 
-    return errnum == 0 ? EXIT_DONE
-                       : output_fail(output, err_from_errno(errnum), why, "writing %s",
-                                     strcmp(path, "-") == 0 ? "standard output" : path);
+    *fd = stream_open(path, STDOUT_FILENO, O_WRONLY);
+    if (*fd >= 0) {
+        return EXIT_DONE;
+    }
+    errnum = errno;
+    why = errnum == EACCES ? outfile_explain_foreign(path) : NULL;
+    return output_fail(output, err_from_errno(errnum), why != NULL ? why : strerror(errnum),
+                       "writing %s", strcmp(path, "-") == 0 ? "standard output" : path);
 }

@@ -22,4 +22,8 @@ int outfile_new_replace(struct staged *file, const struct output *output);
 /* Open a pipe, a device or a descriptor instead, by stream_open(). Owns: close() *fd. */
 int outfile_open_stream(const struct output *output, const char *path, int *fd);
 
+/* If file_is_foreign(@path), the detail that names the offending part. Otherwise NULL.
+ * Owns: as explain_text(). */
+const char *outfile_explain_foreign(const char *path);
+
 #endif

@@ -99,6 +99,13 @@ bool file_is_foreign(const char *path)
     return false;
 }
 
+bool file_find_foreign(const char *path, char *ret_part, size_t room)
+{
+    (void)ret_part;
+    (void)room;
+    return file_is_foreign(path);
+}
+
 void file_make_folder(const char *path)
 {
     MEMORY_SCOPED char *folder = file_folder(path);

@@ -301,6 +301,42 @@ START_TEST(of_own_links_only_a_loop_counts_as_foreign)
 }
 END_TEST
 
+START_TEST(the_first_foreign_name_of_a_path_is_named)
+{
+    static const char *const paths[] = {"shared/link", "shared//link/", "shared/link/../own",
+                                        "mine", "mine/."};
+    char part[64];
+
+    ck_assert_int_eq(mkdir("own", 0700), 0);
+    ck_assert_int_eq(mkdir("shared", 0700), 0);
+    ck_assert_int_eq(chmod("shared", 01777), 0);
+    ck_assert_int_eq(symlink("../own", "shared/link"), 0);
+    ck_assert_int_eq(symlink("shared/link", "mine"), 0);
+    ck_assert(!file_is_foreign("mine/absent"));
+    ck_assert(file_is_foreign("shared/absent"));
+    if (lchown("shared/link", 12345, 12345) != 0) {
+        (void)puts("skipped: root is needed");
+        return;
+    }
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        ck_assert(file_find_foreign(paths[i], part, sizeof part));
+        ck_assert_str_eq(part, "shared/link");
+    }
+}
+END_TEST
+
+START_TEST(a_path_may_have_as_many_links_as_the_kernel_follows)
+{
+    char path[128] = "";
+
+    ck_assert_int_eq(symlink(".", "l"), 0);
+    for (unsigned links = 1; links <= 41; links++) {
+        memcpy(path + strlen(path), "l/", sizeof "l/");
+        ck_assert(file_is_foreign(path) == (links > 40));
+    }
+}
+END_TEST
+
 START_TEST(a_stamp_shows_each_change_once)
 {
     struct file_stamp stamp = {0};
@@ -354,6 +390,8 @@ TEST_MAIN()
     tcase_add_test(tcase, replace_by_root_keeps_the_owner_of_the_file_or_its_folder);
     tcase_add_test(tcase, rewrite_keeps_the_mode_the_owner_and_a_link);
     tcase_add_test(tcase, anothers_file_in_a_sticky_folder_is_refused_before_the_work);
+    tcase_add_test(tcase, the_first_foreign_name_of_a_path_is_named);
+    tcase_add_test(tcase, a_path_may_have_as_many_links_as_the_kernel_follows);
     tcase_add_test(tcase, of_own_links_only_a_loop_counts_as_foreign);
     tcase_add_test(tcase, a_stamp_shows_each_change_once);
     tcase_add_test(tcase, the_folder_of_a_file_is_named_and_made);
