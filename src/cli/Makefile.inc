@@ -180,6 +180,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/term/similar.c src/cli/term/similar.h \
 	src/cli/term/spool.c src/cli/term/spool.h \
 	src/cli/term/typed.c src/cli/term/typed.h \
+	src/cli/use/content_key.c src/cli/use/content_key.h \
 	src/cli/use/crypt.c \
 	src/cli/use/data.c src/cli/use/data.h \
 	src/cli/use/envelope.c src/cli/use/envelope.h \

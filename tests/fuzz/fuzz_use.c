@@ -19,16 +19,18 @@ static bool read_memory(void *argument, void *base, size_t room, size_t *ret_siz
     return true;
 }
 
-static unsigned rank_by_id(void *argument, const struct envelope *recipient)
+static void check_recipient(void *argument, const struct envelope *recipient)
 {
     (void)argument;
-    return recipient->id[0];
+    QH_ASSERT(recipient->id_size <= ENVELOPE_ID_SIZE_MAX);
+    QH_ASSERT(recipient->key_size <= ENVELOPE_KEY_SIZE_MAX);
 }
 
 static void try_message(const uint8_t *data, size_t size)
 {
     struct bytes_reader memory;
-    struct envelope_reader reader = {.read = read_memory, .rank = rank_by_id, .argument = &memory};
+    struct envelope_reader reader = {
+        .read = read_memory, .take = check_recipient, .argument = &memory};
     uint8_t frame[ENVELOPE_FRAME_ROOM];
     struct envelope envelope;
     size_t got = 1;

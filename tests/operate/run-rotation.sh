@@ -39,9 +39,9 @@ opens() { # NAME FILE
     key decrypt "$1" --in "$work/$2" --out - | cmp - "$work/data"
 }
 
-# Damages the wrapped key of a message, or puts a damaged copy of its recipient with another id before it.
-alter() { # FILE damage|stranger
-    python3 - "$work/$1" "$2" <<'END'
+# Damages the wrapped key of a message, or puts damaged copies of its recipient before it. A stranger has another id.
+alter() { # FILE damage|stranger|twin [COPIES]
+    python3 - "$work/$1" "$2" "${3:-1}" <<'END'
 import sys
 data = open(sys.argv[1], "rb").read()
 at = data.index(b"\x02\x01\x00\x31") + 5
@@ -50,11 +50,17 @@ other = bytearray(data[at:end])
 other[-1] ^= 1
 if sys.argv[2] == "stranger":
     other[9] ^= 1
-    data = data[:at - 1] + b"\x80" + other + data[at:end] + b"\0\0" + data[end:]
+if sys.argv[2] != "damage":
+    data = data[:at - 1] + b"\x80" + other * int(sys.argv[3]) + data[at:end] + b"\0\0" + data[end:]
 else:
     data = data[:at] + other + data[end:]
 open(sys.argv[1], "wb").write(data)
 END
+}
+
+opens_behind() { # COPIES stranger|twin NAME FILE
+    cp "$work/$4" "$work/crowded.cms" && alter crowded.cms "$2" "$1" &&
+        key decrypt "$3" --in "$work/crowded.cms" --out "$work/crowded" && cmp "$work/crowded" "$work/data"
 }
 
 # Prints a message with the recipient of another one before its own.
@@ -190,6 +196,21 @@ run env -C "$work" PYTHONPATH="$top_srcdir/tests/gateway" python3 -B -c 'import 
 token = native.Library(sys.argv[1])
 token.change(token.find(LABEL="both", CLASS="CKO_SECRET_KEY")[0], APPROVAL=True)' "$bin"
 check "or one that needs an approval" opens both disabled.cms
+run key generate --type aes:256 --name sealing
+run key encrypt sealing --in "$work/data" --out "$work/sealing1.cms"
+run key rotate sealing
+run key encrypt sealing --in "$work/data" --out "$work/sealing2.cms"
+run env -C "$work" PYTHONPATH="$top_srcdir/tests/gateway" python3 -B -c 'import native, sys
+token = native.Library(sys.argv[1])
+token.change(token.find(LABEL="sealing", CLASS="CKO_SECRET_KEY")[0], DECRYPT=False)' "$bin"
+check "an older version decrypts although the newest lacks CKA_DECRYPT" opens sealing sealing1.cms
+check_refused "which stays refused itself" 1 "CKA_DECRYPT" key decrypt sealing --in "$work/sealing2.cms"
+check "the last recipient that a message may have is found" opens_behind 1023 stranger both both2.cms
+check_refused "one more is refused" 1 "at most 1024 recipients" opens_behind 1024 stranger both both2.cms
+check "the last candidate is tried" opens_behind 255 twin both both2.cms
+check_refused "and no more" 1 "after 256 candidates" opens_behind 256 twin both both2.cms
+check "the last guess is tried" opens_behind 127 twin moved:v2 elsewhere.cms
+check_refused "and no further one" 1 "after 128 candidates" opens_behind 128 twin moved:v2 elsewhere.cms
 check "the trail of that label has the earlier versions of its name" prints "moved:v2" officer audit list --key pins --partition apps
 run openssl genpkey -algorithm RSA -out "$work/pair.pem"
 run key generate --type aes:256 --name leaves --extractable

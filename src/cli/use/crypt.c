@@ -3,13 +3,14 @@
  * message of any size is therefore one short request. */
 #include <openssl/evp.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
 #include "cli/use/envelope.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
-#include "client/api/latest.h"
+#include "cli/use/content_key.h"
 #include "crypto/core/library.h"
 
 #define RESULT_ROOM (KEY_RSA_BITS_MAX / 8)
@@ -88,9 +89,8 @@ struct message {
     EVP_CIPHER_CTX *gcm;
     struct envelope_reader reader;
     int read_status;
-    struct objects versions; /* of the key's name, once find_versions() was called */
-    bool has_spent_use, knows_id;
-    struct spool spool; /* the ciphertext, between two passes */
+    struct content_key_recipients *recipients; /* only for decrypting */
+    struct spool spool;                        /* the ciphertext, between two passes */
     uint8_t chunk[DATA_CHUNK_SIZE];
 };
 
@@ -130,21 +130,11 @@ static int gcm_update(struct message *message, size_t size, bool write)
     return write ? data_out_write(message->out, (struct bytes){message->chunk, size}) : EXIT_DONE;
 }
 
-/* A message names the key by its CKA_ID, or by its object id if that is empty or too long. */
-static struct bytes id_of(const struct quadhsm_object *object)
-{
-    struct bytes id = attribute_bytes(object, CKA_ID);
-
-    return id.size > 0 && id.size <= ENVELOPE_ID_SIZE_MAX
-               ? id
-               : (struct bytes){object->id, sizeof(object->id)};
-}
-
 static int wrap_content_key(struct message *message)
 {
     SECRET_SCOPED struct secret *wrapped = NULL;
     struct envelope *envelope = &message->envelope;
-    struct bytes id = id_of(message->key->object);
+    struct bytes id = content_key_id_of(message->key->object);
     uint64_t wrapping_size = attribute_number(message->key->object, CKA_VALUE_LEN, 0);
     size_t size = 0;
     int status = new_secret(message->key, sizeof(envelope->wrapped), &wrapped);
@@ -239,166 +229,14 @@ static int status_of_reading(const struct message *message, enum qh_err err)
                                  : message->read_status;
 }
 
-static bool is_named(const struct envelope *recipient, const struct quadhsm_object *version)
+static void take_recipient(void *argument, const struct envelope *recipient)
 {
-    return bytes_compare(id_of(version), (struct bytes){recipient->id, recipient->id_size}) == 0;
-}
+    struct content_key_recipients *recipients = ((struct message *)argument)->recipients;
 
-static int unwrap_with(struct message *message, const struct envelope *envelope,
-                       const struct quadhsm_object *version)
-{
-    size_t size = 0;
-    bool marked = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL);
-    int err = marked && message->has_spent_use
-                  ? QUADHSM_ECIPHERTEXT
-                  : quadhsm_decrypt(message->key->token, version, &message->key->scheme.mechanism,
-                                    envelope->wrapped, envelope->key_size + ENVELOPE_WRAP_SIZE,
-                                    secret_bytes(message->content_key),
-                                    secret_size(message->content_key), &size);
-
-    message->has_spent_use |= marked;
-    message->knows_id |= is_named(envelope, version);
-    if (err == QUADHSM_ECIPHERTEXTSIZE) {
-        return QUADHSM_ECIPHERTEXT;
+    if (recipients->count < CONTENT_KEY_RECIPIENTS_MAX) {
+        recipients->list[recipients->count] = *recipient;
     }
-    return err == QUADHSM_OK && size != envelope->key_size ? QH_EMALFORMED : err;
-}
-
-/* A user who has written NAME:vN means no other version. */
-static int find_versions(struct message *message, const struct quadhsm_object *key)
-{
-    struct bytes name = attribute_bytes(key, CKA_QUADHSM_NAME);
-    struct objects *versions = &message->versions;
-    char text[KEY_NAME_SIZE_MAX + 1];
-    struct keyref given;
-    int err = QUADHSM_OK;
-
-    keyref_read(message->key->name, &given);
-    if (name.size > 0 && given.version == 0 && versions->count == 0) {
-        (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
-        err = quadhsm_find_versions(message->key->token, text, &versions->list, &versions->count);
-    }
-    return err == QUADHSM_ENOTFOUND ? QUADHSM_OK : err;
-}
-
-/* A guess spends no approved use, and a restriction counts as a wrong key. */
-static int guess(struct message *message, const struct envelope *recipient,
-                 const struct quadhsm_object *version)
-{
-    int err = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL)
-                  ? QUADHSM_EAPPROVAL
-                  : unwrap_with(message, recipient, version);
-
-    return err == QUADHSM_EAPPROVAL || err == QUADHSM_EKEYUSE || err == QUADHSM_EPOLICY
-               ? QUADHSM_ECIPHERTEXT
-               : err;
-}
-
-/* A recipient that opens comes first. Then comes the newest one that an approval may open. */
-static unsigned rank_recipient(void *argument, const struct envelope *recipient)
-{
-    struct message *message = argument;
-    const struct objects *versions = &message->versions;
-    unsigned best = 0;
-
-    latest_for_thread(LATEST_MAJORITY); /* The choice is final, so it needs all versions. */
-    (void)find_versions(message, message->key->object);
-    for (size_t i = 0; i == 0 || i < versions->count; i++) {
-        const struct quadhsm_object *version =
-            versions->count > 0 ? versions->list[i] : message->key->object;
-        bool waits = quadhsm_object_flag(version, CKA_QUADHSM_APPROVAL) &&
-                     !quadhsm_object_flag(version, CKA_QUADHSM_DISABLED);
-
-        if (is_named(recipient, version) && best < UINT32_MAX) {
-            best = guess(message, recipient, version) == QUADHSM_OK ? UINT32_MAX
-                   : waits                                          ? (unsigned)i + 2
-                                                                    : 1;
-        }
-    }
-    return best;
-}
-
-/* Try the other versions that the message names, or those that it does not name. The key owns the
- * version that ends the search. */
-static int try_others(struct message *message, bool named)
-{
-    struct objects *versions = &message->versions;
-    struct usekey *key = message->key;
-    int err = QUADHSM_ECIPHERTEXT;
-
-    for (size_t i = versions->count; err == QUADHSM_ECIPHERTEXT && i-- > 0;) {
-        struct quadhsm_object *other = versions->list[i];
-
-        if (is_named(&message->envelope, other) == named &&
-            memcmp(other->id, key->object->id, sizeof other->id) != 0) {
-            err = named ? unwrap_with(message, &message->envelope, other)
-                        : guess(message, &message->envelope, other);
-        }
-        if (err != QUADHSM_ECIPHERTEXT) {
-            key->object = key->made = other;
-            versions->list[i] = NULL;
-            keyinfo_of(other, &key->info);
-        }
-    }
-    return err;
-}
-
-/* The id in a message only tells which version to try first, because a key can get another id when
- * it is imported again. If all guesses fail, the user's key may still work with an approval. */
-static int unwrap_with_versions(struct message *message)
-{
-    const struct quadhsm_object *given = message->key->object;
-    bool tried =
-        attribute_bytes(given, CKA_QUADHSM_NAME).size == 0 || is_named(&message->envelope, given);
-    int err = tried ? unwrap_with(message, &message->envelope, given) : QUADHSM_ECIPHERTEXT;
-
-    if (err == QUADHSM_ECIPHERTEXT) {
-        err = find_versions(message, given);
-        err = err == QUADHSM_OK ? try_others(message, true) : err;
-    }
-    if (err == QUADHSM_ECIPHERTEXT && !tried) {
-        err = guess(message, &message->envelope, given);
-    }
-    if (err == QUADHSM_ECIPHERTEXT) {
-        err = try_others(message, false);
-    }
-    /* A node that lags may lack the version that the message names, and even the key's name. */
-    if (err == QUADHSM_ECIPHERTEXT && !message->knows_id) {
-        OBJECT_SCOPED struct quadhsm_object *now = NULL;
-
-        attrlist_objects_cleanup(&message->versions);
-        message->versions = (struct objects){0};
-        quadhsm_set_level(message->key->cli->handle, QUADHSM_LINEARIZABLE);
-        err = quadhsm_read(message->key->token, given->id, &now);
-        err = err == QUADHSM_OK ? find_versions(message, now) : err;
-        err = err == QUADHSM_OK ? try_others(message, true) : err;
-    }
-    return err == QUADHSM_ECIPHERTEXT && !tried ? unwrap_with(message, &message->envelope, given)
-                                                : err;
-}
-
-static int unwrap_content_key(struct message *message)
-{
-    char id[2 * ENVELOPE_ID_SIZE_MAX + 1];
-    char invalid[DETAIL_ROOM];
-    char version[KEY_NAME_LABEL_ROOM];
-    int err = unwrap_with_versions(message);
-    struct usekey key = *message->key;
-
-    if (key.made != NULL) { /* The user must know which version needs an approval. */
-        struct bytes name = attribute_bytes(key.made, CKA_QUADHSM_NAME);
-
-        (void)snprintf(version, sizeof version, "%.*s:v%u", (int)name.size, (const char *)name.base,
-                       (unsigned)attribute_number(key.made, CKA_QUADHSM_VERSION, 0));
-        key.name = version;
-    }
-    cli_hex(message->envelope.id, message->envelope.id_size, id, sizeof(id));
-    (void)snprintf(invalid, sizeof(invalid),
-                   "the message is damaged, or is for another key or a restricted version "
-                   "(NAME:vN); it names the key with id %s",
-                   id);
-    return err == QUADHSM_OK ? EXIT_DONE
-                             : usekey_fail(&key, err, err == QUADHSM_ECIPHERTEXT ? invalid : NULL);
+    recipients->count++;
 }
 
 static int check_tag(struct message *message)
@@ -465,11 +303,16 @@ static int decrypt_aes(struct message *message)
     bool hidden = data_out_is_hidden(message->out);
     int status;
 
+    message->recipients = calloc(1, sizeof(*message->recipients));
+    if (message->recipients == NULL) {
+        return usekey_fail(message->key, QH_ENOMEM, "");
+    }
     message->reader =
-        (struct envelope_reader){.read = read_message, .rank = rank_recipient, .argument = message};
+        (struct envelope_reader){.read = read_message, .take = take_recipient, .argument = message};
     status = status_of_reading(message, envelope_read_head(&message->reader, &message->envelope));
     if (status == EXIT_DONE) {
-        status = unwrap_content_key(message);
+        status = content_key_unwrap(message->key, message->recipients, message->envelope.key_size,
+                                    message->content_key);
     }
     if (status == EXIT_DONE) {
         status = first_pass(message, hidden);
@@ -487,7 +330,7 @@ static int crypt_aes(struct usekey *key, struct data_in *in, struct data_out *ou
     }
     sodium_memzero(message.chunk, sizeof(message.chunk));
     spool_close(&message.spool);
-    attrlist_objects_cleanup(&message.versions);
+    free(message.recipients);
     EVP_CIPHER_CTX_free(message.gcm);
     secret_free(message.content_key);
     return status;

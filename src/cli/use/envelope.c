@@ -302,7 +302,6 @@ static void read_recipient(struct envelope_reader *reader, struct envelope *reci
 static void read_recipients(struct envelope_reader *reader, struct envelope *envelope)
 {
     bool found = false;
-    unsigned rank, best = 0;
 
     enter(reader, TAG_SET);
     while (peek(reader) != TAG_END) {
@@ -313,10 +312,11 @@ static void read_recipients(struct envelope_reader *reader, struct envelope *env
             continue;
         }
         read_recipient(reader, &recipient);
-        rank = found || peek(reader) != TAG_END ? reader->rank(reader->argument, &recipient) : 0;
-        if (!found || rank > best) {
+        if (reader->err == QH_OK) {
+            reader->take(reader->argument, &recipient);
+        }
+        if (!found) {
             *envelope = recipient;
-            best = rank;
         }
         found = true;
     }
@@ -327,7 +327,8 @@ static void read_recipients(struct envelope_reader *reader, struct envelope *env
 static void read_algorithm(struct envelope_reader *reader, struct envelope *envelope)
 {
     enter(reader, DER_SEQUENCE);
-    require(reader, read_cipher(reader, false) == envelope->key_size,
+    envelope->key_size = read_cipher(reader, false);
+    require(reader, envelope->key_size > 0,
             "the message is damaged, or not encrypted with AES-GCM; make it with " HOW);
     enter(reader, DER_SEQUENCE);
     require(reader,

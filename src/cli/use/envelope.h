@@ -37,12 +37,12 @@ struct bytes envelope_head(const struct envelope *envelope, uint8_t frame[ENVELO
 struct bytes envelope_chunk(size_t size, uint8_t frame[ENVELOPE_FRAME_ROOM]);
 struct bytes envelope_tail(const struct envelope *envelope, uint8_t frame[ENVELOPE_FRAME_ROOM]);
 
-/* The caller sets @read, @rank and @argument, and zeroes the rest. */
+/* The caller sets @read, @take and @argument, and zeroes the rest. */
 struct envelope_reader {
     /* Read @room bytes, or fewer if the input ends. Returns false after an error. */
     bool (*read)(void *argument, void *base, size_t room, size_t *ret_size);
-    /* Of several recipients with AES keys, the first one with the highest rank is taken. */
-    unsigned (*rank)(void *argument, const struct envelope *recipient);
+    /* Gets each recipient with an AES key. The envelope of the head has the first one. */
+    void (*take)(void *argument, const struct envelope *recipient);
     void *argument;
     enum qh_err err;     /* the first error; it ends all reading */
     const char *problem; /* for a person, with QH_ECIPHERTEXT */

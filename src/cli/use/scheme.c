@@ -126,7 +126,8 @@ static enum hurdle try_row(const struct scheme_wish *wish, const struct row *row
     if ((wish->pss && !scheme->pss) || (wish->hash != NULL && wish->hash != scheme->hash)) {
         return HURDLE_WISH;
     }
-    if (!attribute_allows(wish->key, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
+    if (!wish->any_version &&
+        !attribute_allows(wish->key, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_KEY;
     }
     /* A rule that lists the whole mechanism also allows its hashes (mech_equivalent()). */
@@ -245,7 +246,8 @@ QH_RESULT scheme_choose(const struct scheme_wish *wish, struct scheme *ret_schem
     while (use->flag != wish->use) {
         use++;
     }
-    if (hurdle != HURDLE_TYPE && !quadhsm_object_flag(wish->key, use->attribute)) {
+    if (hurdle != HURDLE_TYPE && !wish->any_version &&
+        !quadhsm_object_flag(wish->key, use->attribute)) {
         (void)snprintf(ret_detail, SCHEME_TEXT_ROOM,
                        "its %s is false; `quadhsm key list` shows the uses of each key",
                        use->attribute_name);

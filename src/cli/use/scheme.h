@@ -30,6 +30,7 @@ struct scheme_wish {
     const struct allowed *rules;
     const struct scheme_hash *hash; /* NULL: choose one */
     bool pss;                       /* false: only if PKCS#1 v1.5 is not allowed */
+    bool any_version; /* another version may be used, so the restrictions of @key do not count */
 };
 
 struct scheme {

@@ -269,6 +269,22 @@ static int read_rules(struct usekey *key, struct allowed *ret_rules)
     return EXIT_DONE;
 }
 
+bool usekey_has_version_suffix(const struct usekey *key)
+{
+    struct keyref given;
+
+    keyref_read(key->name, &given);
+    return given.version != 0;
+}
+
+/* A message that AES has encrypted names its version (content_key.h). */
+static bool may_use_other_version(const struct usekey *key)
+{
+    return key->use == CKF_DECRYPT && attrlist_class_is(key->object, CKO_SECRET_KEY) &&
+           attribute_bytes(key->object, CKA_QUADHSM_NAME).size > 0 &&
+           !usekey_has_version_suffix(key);
+}
+
 static int choose(struct usekey *key, const struct scheme_hash *hash)
 {
     struct allowed rules = {.mechanism_count = 0};
@@ -284,6 +300,7 @@ static int choose(struct usekey *key, const struct scheme_hash *hash)
         return status;
     }
     wish.key = key->object;
+    wish.any_version = may_use_other_version(key);
     wish.pss = (key->use & (CKF_SIGN | CKF_VERIFY)) != 0 && options_flag(&key->cli->options, "pss");
     err = scheme_choose(&wish, &key->scheme, detail);
     if (err != QH_OK) {

@@ -19,7 +19,7 @@ struct usekey { /* all zero at first */
     /* The private or secret key, and the public key. One of them may be NULL. */
     const struct quadhsm_object *hidden, *public;
     const struct quadhsm_object *first; /* @hidden, or else @public; @info describes it */
-    struct quadhsm_object *made; /* a session object for a public half, or an older version */
+    struct quadhsm_object *made;        /* a session object for a public half */
     struct keyinfo info;
     /* If usekey_open() got a use: */
     CK_FLAGS use;
@@ -47,6 +47,8 @@ int usekey_fail_ambiguous(const struct usekey *key, enum qh_err err, const char 
 int usekey_filter(struct cli *cli, CK_FLAGS use, unsigned flags,
                   int (*act)(struct usekey *key, struct data_in *in, struct data_out *out));
 
+/* Has the user written NAME:vN, which stands for no other version? */
+bool usekey_has_version_suffix(const struct usekey *key);
 /* The SubjectPublicKeyInfo, which the key owns. */
 int usekey_public_info(const struct usekey *key, struct bytes *ret_der);
 /* The fields that describe the key and its scheme in a result. */

@@ -137,10 +137,11 @@ static bool read_memory(void *argument, void *base, size_t room, size_t *ret_siz
     return true;
 }
 
-static unsigned rank_by_id(void *argument, const struct envelope *recipient)
+static void check_recipient(void *argument, const struct envelope *recipient)
 {
     (void)argument;
-    return recipient->id[0];
+    ck_assert(recipient->id_size <= ENVELOPE_ID_SIZE_MAX);
+    ck_assert(recipient->key_size <= ENVELOPE_KEY_SIZE_MAX);
 }
 
 /* @earlier is the number of bytes of content that count as read already. */
@@ -149,7 +150,7 @@ static enum qh_err read_message(struct bytes message, uint64_t earlier,
 {
     struct bytes_reader memory;
     struct envelope_reader reader = {
-        .read = read_memory, .rank = rank_by_id, .argument = &memory, .content_size = earlier};
+        .read = read_memory, .take = check_recipient, .argument = &memory, .content_size = earlier};
     uint8_t content[2];
     size_t size = 1;
     enum qh_err err;
