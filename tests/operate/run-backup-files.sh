@@ -118,6 +118,20 @@ check "a newer file with an older revision displaces no backup" prints "kept tes
 run backup "$folder" --keep 2
 check "both go after enough better ones" folder_has 'test-20[1-9][^ ]+ test-20[1-9][^ ]+'
 
+# ---- a folder that all may write
+
+mkdir -m 1777 "$work/shared" && ln -s "$folder" "$work/shared/link"
+if [ "$(id -u)" = 0 ] && chown -h 65534 "$work/shared/link" 2>/dev/null; then
+    check_refused "--keep does not follow another user's link" 1 "shared/link is not safe" backup "$work/shared/link/" --keep 1
+    check "and removes nothing there" folder_has 'test-20[1-9][^ ]+ test-20[1-9][^ ]+'
+    run cp "$work/own" "$work/shared/test-20010101T000000Z.qhbackup"
+    run install -o 65534 "$work/own" "$work/shared/test-20020101T000000Z.qhbackup"
+    run backup "$work/shared" --keep 2
+    check "another user's copy displaces no backup" test -e "$work/shared/test-20010101T000000Z.qhbackup"
+else
+    skip_part "files of another user need root"
+fi
+
 # ---- a padded or packed file
 
 cat "$work/own" <(head -c 512 /dev/zero) >"$work/padded"

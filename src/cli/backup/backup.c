@@ -278,6 +278,8 @@ const struct command backup_commands[] = {
      "another cluster, or from before a restore or recovery, also stay, as do those with a\n"
      "higher revision. Without a majority, or while a partition is closed, all stay. The\n"
      "cluster records the time only of a safely written backup that a majority confirmed.\n\n"
+     "--keep refuses a folder whose path leads through another user's folder or link in a\n"
+     "place that all may write, such as /tmp.\n\n"
      "For -, a FIFO or a name such as /dev/stdout, the backup is collected in memory and\n"
      "then written. If it goes to standard output, all messages go to standard error. A\n"
      "terminal is refused, and a reader that ends early is a failure.",
