@@ -10,6 +10,7 @@ TREE_CHECKS = \
 	tests/checks/docs.sh \
 	tests/checks/guides.sh \
 	tests/checks/texts.sh \
+	tests/checks/reasons.sh \
 	tests/checks/manual.sh \
 	tests/checks/site.sh \
 	tests/checks/completion.sh \
@@ -23,4 +24,4 @@ SLOW_CHECKS = tests/checks/caches.sh tests/checks/lint.sh tests/checks/tarball.s
 
 dist_check_SCRIPTS += $(TREE_CHECKS) $(SLOW_CHECKS)
 TESTS += $(TREE_CHECKS) $(SLOW_CHECKS)
-EXTRA_DIST += tests/checks/code.awk tests/checks/conditions.awk tests/checks/exports.txt tests/checks/texts.py tests/checks/verdicts.py
+EXTRA_DIST += tests/checks/code.awk tests/checks/conditions.awk tests/checks/exports.txt tests/checks/reasons.py tests/checks/texts.py tests/checks/verdicts.py

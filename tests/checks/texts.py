@@ -30,6 +30,7 @@ WITHOUT_TEXT = {
     "src/pkcs11/client/ckr.c": "translates it",
     "src/gateway/kmip/fault.c": "translates it",
     "src/ksp/status.c": "translates it",
+    "src/wire/detail.c": "recognizes it",
     "src/node/resources.c": "writes the values and the setting into ret_why",
     "src/cli/use/usekey.c": "writes the limit of the key's mechanism into the detail",
     "src/node/audit/blocks.c": "begins the next block",

@@ -958,6 +958,7 @@ tests_unit_gateway_xks_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 UNIT_TESTS += tests/unit/wire/unit
 tests_unit_wire_unit_SOURCES = \
 	tests/unit/wire/test_buffer.c \
+	tests/unit/wire/test_detail.c \
 	tests/unit/wire/test_effect.c \
 	tests/unit/wire/test_frame.c \
 	tests/unit/wire/test_kind.c \

@@ -9,6 +9,7 @@
 #include "cli/core/parallel.h"
 #include "client/cluster/probe.h"
 #include "wire/kind.h"
+#include "client/core/error.h"
 
 /* The time that a near node gets to answer. A hung node must not delay the command. */
 #define MEASURE_MS 800u
@@ -281,13 +282,14 @@ int cluster_state_require(struct cli *cli, enum feature feature, const char *doi
 int cluster_state_check_format(const struct cli *cli, unsigned format, enum feature feature,
                                const char *doing)
 {
-    return format >= formats_version(feature)
-               ? EXIT_DONE
-               : output_fail(
-                     &cli->output, QH_EUNSUPPORTED,
-                     explain_text(
-                         "all nodes must run the new version first, because this needs format "
-                         "version %u: upgrade them; `quadhsm cluster status` shows their versions",
-                         formats_version(feature)),
-                     "%s", doing);
+    if (format >= formats_version(feature)) {
+        return EXIT_DONE;
+    }
+    error_set_reason(DETAIL_REASON_UPGRADE_NEEDED);
+    return output_fail(
+        &cli->output, QH_EUNSUPPORTED,
+        explain_text("all nodes must run the new version first, because this needs format "
+                     "version %u: upgrade them; `quadhsm cluster status` shows their versions",
+                     formats_version(feature)),
+        "%s", doing);
 }

@@ -5,6 +5,7 @@
 #include "client/policy/portion.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
+#include "client/api/use_many.h"
 
 #define ITEMS 600u
 /* The same timeout covers the items that succeed, which take a sanitizer some 100 ms. */
@@ -286,6 +287,48 @@ START_TEST(without_a_majority_only_these_items_fail)
 }
 END_TEST
 
+/* The items get the answers of a newer node with other words, of a newer node that quotes a label,
+ * and of an older node. */
+static uint32_t gives_reasons(unsigned asked, const Quadhsm__Request *request,
+                              Quadhsm__Response *response)
+{
+    static const uint32_t reasons[] = {DETAIL_REASON_CLIENT, DETAIL_REASON_NONE, 0};
+    static const char *const details[] = {"not for you", "the label is \"this client\"",
+                                          "this client may not"};
+    uint32_t error = does_all(asked, request, response);
+
+    for (size_t i = 0; i < 3; i++) {
+        Quadhsm__UseResult *result = response->use_results->results[i];
+
+        result->error = QH_EPERM;
+        result->reason = reasons[i];
+        result->detail = wire_string(details[i]);
+    }
+    return error;
+}
+
+START_TEST(each_item_has_its_own_reason_whatever_its_detail_says)
+{
+    enum detail_reason reasons[3];
+    char details[3][256];
+
+    for (size_t i = 0; i < PEERS; i++) {
+        peer_set_answer(peers[i], gives_reasons);
+    }
+    for (size_t i = 0; i < 3; i++) {
+        items[i].detail = details[i];
+        items[i].detail_room = sizeof details[i];
+    }
+    use_many_keep_reasons(reasons);
+    ck_assert_int_eq(quadhsm_use_many(token, items, 3), QUADHSM_EPERM);
+    use_many_keep_reasons(NULL);
+    for (size_t i = 0; i < 3; i++) {
+        ck_assert_uint_eq(reasons[i], i == 1 ? DETAIL_REASON_NONE : DETAIL_REASON_CLIENT);
+        ck_assert((strstr(details[i], "this is client") == NULL) == (i == 1));
+    }
+}
+END_TEST
+
 START_TEST(a_size_without_its_pointer_is_refused)
 {
     static const struct quadhsm_mechanism gcm = {.type = QUADHSM_CKM_AES_GCM, .aad_size = 5};
@@ -380,6 +423,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(group, items_that_no_node_can_do_do_not_stop_the_others);
     tcase_add_test(group, items_that_need_an_approval_go_one_by_one);
     tcase_add_test(group, without_a_majority_only_these_items_fail);
+    tcase_add_test(group, each_item_has_its_own_reason_whatever_its_detail_says);
     tcase_add_test(group, a_size_without_its_pointer_is_refused);
     tcase_add_test(group, a_request_that_fails_everywhere_ends_the_call);
     tcase_add_test(group, a_majority_is_asked_for_names_that_a_node_lacks);
