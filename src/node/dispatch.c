@@ -324,6 +324,13 @@ static struct verdict authorize(struct request *request, const struct operation 
     if (verdict.err == QH_OK && (operation->roles != 0 || operation->ticket_optional)) {
         verdict = check_ticket(request, operation);
     }
+    /* The older form of the health check reaches no handler. */
+    if (verdict.err == QH_ENOLOGIN && partition != NULL && health_check_is(request->message)) {
+        const char *why = NULL;
+        enum qh_err err = health_check_usage_log(request, &why);
+
+        return err == QH_OK ? verdict : refused(err, why);
+    }
     return verdict.err == QH_OK && partition != NULL ? check_rate(request, partition) : verdict;
 }
 

@@ -15,8 +15,7 @@ bool health_check_is(const Quadhsm__Request *message)
     return message->op_case == QUADHSM__REQUEST__OP_HEALTH_CHECK || is_older_form(message);
 }
 
-/* If this node would refuse each use or hand-out, or let it wait, the client must ask another. */
-static QH_RESULT check_usage_log(const struct request *request, const char **ret_detail)
+QH_RESULT health_check_usage_log(const struct request *request, const char **ret_detail)
 {
     VIEW_SCOPED;
     const struct node *node = request->node;
@@ -37,24 +36,9 @@ static QH_RESULT check_usage_log(const struct request *request, const char **ret
 static void handle_health_check(struct request *request)
 {
     const char *detail = NULL;
-    enum qh_err err = check_usage_log(request, &detail);
+    enum qh_err err = health_check_usage_log(request, &detail);
 
     request_answer(request, err, detail);
 }
 
 const struct descriptor descriptor_health_check = {.handle = handle_health_check};
-
-void health_check_finish_older(struct request *request)
-{
-    const char *detail = NULL;
-    enum qh_err err;
-
-    if (!is_older_form(request->message) || !request->has_partition || request->response == NULL ||
-        request->response->error != QH_ENOLOGIN) {
-        return;
-    }
-    err = check_usage_log(request, &detail);
-    if (err != QH_OK) {
-        request_withhold(request, err, detail);
-    }
-}

@@ -12,8 +12,8 @@
 /* Is @message a health check in either form? */
 bool health_check_is(const Quadhsm__Request *message);
 
-/* The older form is answered before it reaches a handler. If @request is such a check, replace its
- * answer by the handler's error, if there is one. Only for node->record. */
-void health_check_finish_older(struct request *request);
+/* Would this node refuse each use or hand-out in the request's partition, or let it wait? The
+ * client must then ask another node. Errors, with a detail: those of usage_judge(). */
+QH_RESULT health_check_usage_log(const struct request *request, const char **ret_detail);
 
 #endif

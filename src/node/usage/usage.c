@@ -16,7 +16,6 @@
 #include "node/usage/writer.h"
 #include "proto/audit.pb-c.h"
 #include "raft-glue/replica.h"
-#include "node/usage/health_check.h"
 
 #define LOOK_MS 1000u /* the writer checks the time at least this often */
 
@@ -302,7 +301,6 @@ bool usage_record(struct request *request)
     bool taken = false;
     struct use use;
 
-    health_check_finish_older(request);
     if (!usage_event_describe(request, &use) ||
         (id->len != PARTITION_ID_SIZE && !use.of_stranger)) {
         return false;
