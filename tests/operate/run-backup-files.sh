@@ -129,7 +129,7 @@ if [ "$(id -u)" = 0 ] && chown -h 65534 "$work/shared/link" 2>/dev/null; then
     run backup "$work/shared" --keep 2
     check "another user's copy displaces no backup" test -e "$work/shared/test-20010101T000000Z.qhbackup"
 else
-    skip_part "files of another user need root"
+    skip_part "the files of another user" "only root can make them"
 fi
 
 # ---- a padded or packed file
