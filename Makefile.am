@@ -66,6 +66,7 @@ include src/gateway/Makefile.inc
 include src/history/Makefile.inc
 include src/chaos/Makefile.inc
 include tests/sim/Makefile.inc
+include tests/failover/Makefile.inc
 include tests/bench/Makefile.inc
 include tests/torture/Makefile.inc
 include tests/fuzz/Makefile.inc

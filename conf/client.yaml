@@ -38,6 +38,10 @@ key: client.key
 # true: distribute the work over the near nodes instead of using only the nearest one.
 spread: false
 
+# true: a change fails at once when all nodes in reach have been without a majority for a minute.
+# false: it waits for a majority until timeout_ms.
+fail_fast_without_quorum: false
+
 # The named user that applications log in as (doc/guides/people.md). Without this key they use the role's PIN.
 # user: shop
 

@@ -144,7 +144,7 @@ row ceph long wait in_gcc cluster,kmip,ceph \
     "Ceph's object gateway on KMIP" tests/gateway/run-ceph.sh
 
 row sim default,all,long compute in_gcc build \
-    'the simulator of the replicated log' 'tests/sim/*'
+    "the simulators of the replicated log and of the client's failover" 'tests/sim/*' 'tests/failover/*'
 row search long compute in_gcc build \
     'the search for what one person can do without approvals' 'tests/search/*'
 row replay default,all,long compute in_gcc build \
@@ -195,6 +195,7 @@ piece_parts=(
 campaign_sizes='QH_SEED - -
 SIM_SEEDS 92 2300
 SIM_EACH_RULE no yes
+FAILOVER_SEEDS 1 8
 TORTURE_ROUNDS 20 300
 CHAOS_ROUNDS - 250
 OUTAGE_ROUNDS - 170

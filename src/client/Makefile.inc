@@ -23,17 +23,12 @@ libqh_client_la_SOURCES = \
 	src/client/api/use_stream.c src/client/api/use_stream.h \
 	src/client/api/verdict.c src/client/api/verdict.h \
 	src/client/api/wrap_derive.c \
-	src/client/call/begin.c \
-	src/client/call/behind.c \
 	src/client/call/call.c src/client/call/call.h \
 	src/client/call/confirm.c src/client/call/confirm.h \
 	src/client/call/call_private.h \
-	src/client/call/give_up.c \
-	src/client/call/outcome.c \
-	src/client/call/overdue.c \
-	src/client/call/queue.c \
-	src/client/call/revision.c \
-	src/client/call/wait.c \
+	src/client/call/explain.c \
+	src/client/call/receive.c \
+	src/client/call/send.c \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
 	src/client/cluster/endpoints_file.c \
 	src/client/cluster/greeting.c src/client/cluster/greeting.h \
@@ -44,6 +39,7 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/probe_wait.c \
 	src/client/cluster/prober.c src/client/cluster/prober.h \
 	src/client/cluster/process.c src/client/cluster/process.h \
+	src/client/cluster/region_log.c src/client/cluster/region_log.h \
 	src/client/cluster/renewal.c src/client/cluster/renewal.h \
 	src/client/cluster/reread.c src/client/cluster/reread.h \
 	src/client/cluster/scout.c src/client/cluster/scout.h \
@@ -52,7 +48,7 @@ libqh_client_la_SOURCES = \
 	src/client/core/allowed.c src/client/core/allowed.h \
 	src/client/core/error.c src/client/core/error.h \
 	src/client/core/guest.c src/client/core/guest.h \
-	src/client/core/haste.c src/client/core/haste.h \
+	src/client/core/call_options.c src/client/core/call_options.h \
 	src/client/core/message.c src/client/core/message.h \
 	src/client/core/notice.c src/client/core/notice.h \
 	src/client/core/output.h \
@@ -68,14 +64,25 @@ libqh_client_la_SOURCES = \
 	src/client/net/tls.c src/client/net/tls.h \
 	src/client/net/tls_files.c \
 	src/client/net/wakeup_pool.c src/client/net/wakeup_pool.h \
-	src/client/policy/choice.c src/client/policy/choice.h \
+	src/client/policy/attempt.c src/client/policy/attempt.h \
+	src/client/policy/balancer.c src/client/policy/balancer.h \
+	src/client/policy/budget.c src/client/policy/budget.h \
 	src/client/policy/classify.c src/client/policy/classify.h \
+	src/client/policy/failover.c src/client/policy/failover.h \
+	src/client/policy/failover_freshness.c \
+	src/client/policy/failover_give_up.c \
+	src/client/policy/failover_next.c \
+	src/client/policy/failover_outcome.c \
+	src/client/policy/failover_private.h \
+	src/client/policy/failover_time.c \
 	src/client/policy/focus.c src/client/policy/focus.h \
 	src/client/policy/health.c src/client/policy/health.h \
 	src/client/policy/hedge.c src/client/policy/hedge.h \
 	src/client/policy/portion.c src/client/policy/portion.h \
+	src/client/policy/rank.c src/client/policy/rank.h \
 	src/client/policy/refusal.c src/client/policy/refusal.h \
-	src/client/policy/report.c src/client/policy/report.h
+	src/client/policy/report.c src/client/policy/report.h \
+	src/client/policy/watermark.c src/client/policy/watermark.h
 libqh_client_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)
 include_HEADERS += src/client/quadhsm.h src/client/quadhsm_constants.h
 

@@ -113,11 +113,6 @@ QUADHSM_API bool quadhsm_error_is_retryable(int error);
  * which one of them expects to have room. Otherwise 0. */
 QUADHSM_API unsigned quadhsm_error_retry_after_ms(void);
 
-enum quadhsm_log_level {
-    QUADHSM_LOG_ERROR = 1,   /* a call has failed */
-    QUADHSM_LOG_WARNING = 2, /* no call has failed, but an operator should know */
-    QUADHSM_LOG_TRACE = 3    /* each request and connection */
-};
 typedef void (*quadhsm_log_callback)(void *data, enum quadhsm_log_level level, const char *line);
 /* Pass the log lines of all handles up to @level to @callback. NULL ends this. After this function
  * has returned, the previous callback is not called any more.
@@ -192,14 +187,6 @@ struct quadhsm_endpoint {
 QUADHSM_API int quadhsm_endpoints(struct quadhsm *handle, bool measure,
                                   struct quadhsm_endpoint **ret_list, size_t *ret_count);
 
-enum quadhsm_counter {
-    QUADHSM_COUNT_CALLS = 0,     /* requests to the cluster, however many nodes each has asked */
-    QUADHSM_COUNT_FAILOVERS = 1, /* a request went on because its node was down, silent or unable */
-    QUADHSM_COUNT_HEDGES = 2,    /* a request also went to a second node; the first was slow */
-    QUADHSM_COUNT_RETRIES = 3,   /* a request was repeated after a pause or an overloaded node */
-    QUADHSM_COUNT_REFUSALS = 4,  /* an overloaded node has refused a request */
-    QUADHSM_COUNT_THROTTLED = 5  /* a hedge or a retry had to wait, because the budget was spent */
-};
 /* The value of a counter since quadhsm_open(), or 0 if this library does not know the counter. Does
  * not use the network. */
 QUADHSM_API uint64_t quadhsm_count(struct quadhsm *handle, enum quadhsm_counter counter);

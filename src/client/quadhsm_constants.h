@@ -1,5 +1,5 @@
 /* The constants of PKCS#11 3.2 that a cluster supports, under the standard's names with the prefix
- * QUADHSM_, and Quadhsm's own attributes. They can be used together with any PKCS#11 header, or
+ * QUADHSM_, and Quadhsm's own constants. They can be used together with any PKCS#11 header, or
  * without one. Programs include quadhsm.h, which includes this file. */
 #ifndef QUADHSM_CONSTANTS_H
 #define QUADHSM_CONSTANTS_H
@@ -245,6 +245,22 @@ enum quadhsm_kdf {
     QUADHSM_CKD_SHA256_KDF = 0x6,
     QUADHSM_CKD_SHA384_KDF = 0x7,
     QUADHSM_CKD_SHA512_KDF = 0x8
+};
+
+/* For quadhsm_set_log_callback(). */
+enum quadhsm_log_level {
+    QUADHSM_LOG_ERROR = 1,   /* a call has failed */
+    QUADHSM_LOG_WARNING = 2, /* no call has failed, but an operator should know */
+    QUADHSM_LOG_TRACE = 3    /* each request and connection */
+};
+/* For quadhsm_count(). */
+enum quadhsm_counter {
+    QUADHSM_COUNT_CALLS = 0,     /* requests to the cluster, however many nodes each has asked */
+    QUADHSM_COUNT_FAILOVERS = 1, /* a request went on because its node was down, silent or unable */
+    QUADHSM_COUNT_HEDGES = 2,    /* a request also went to a second node; the first was slow */
+    QUADHSM_COUNT_RETRIES = 3,   /* a request was repeated after a pause or an overloaded node */
+    QUADHSM_COUNT_REFUSALS = 4,  /* an overloaded node has refused a request */
+    QUADHSM_COUNT_THROTTLED = 5  /* a hedge or a retry had to wait, because the budget was spent */
 };
 
 #endif

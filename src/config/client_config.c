@@ -63,6 +63,7 @@ static const struct config_key client_keys[] = {
     {"timeout_ms", value_number, FIELD(timeout_ms), .min = 100, .max = 600000, .preset = "10000"},
     {"deadline_ms", value_deadline, FIELD(deadline_ms), .min = 50, .max = 600000, .example = "200"},
     {"spread", value_bool, FIELD(spread), .preset = "false"},
+    {"fail_fast_without_quorum", value_bool, FIELD(fail_fast_without_quorum), .preset = "false"},
     {"user", value_name, FIELD(user_name), .example = "shop"},
     {"pkcs11", .keys = pkcs11_keys},
     {0},

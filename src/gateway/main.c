@@ -14,7 +14,7 @@
 #include "base/secret.h"
 #include "base/version.h"
 #include "client/api/latest.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "client/core/notice.h"
 #include "gateway/core/identity.h"
 #include "gateway/core/jsonmem.h"
@@ -133,7 +133,7 @@ static QH_RESULT open_handle(void)
 
     notice_without_failures();
     err = quadhsm_open(gateway.config->client, &gateway.handle);
-    haste_share_threads();
+    call_options_share_threads();
     latest_insist(gateway.config->deadline_ms);
     if (err == QUADHSM_OK) {
         err = quadhsm_set_deadline(gateway.handle, gateway.config->deadline_ms);

@@ -224,6 +224,7 @@ tests_unit_client_call_unit_SOURCES = \
 	tests/unit/client/call/test_call.c \
 	tests/unit/client/call/test_call_slow.c \
 	tests/unit/client/call/test_overdue.c \
+	tests/unit/client/call/test_overload.c \
 	tests/unit/client/call/test_queue.c \
 	tests/unit/client/call/test_reason.c \
 	tests/unit/client/call/test_refused.c \
@@ -269,14 +270,17 @@ tests_unit_client_net_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/client/policy/unit
 tests_unit_client_policy_unit_SOURCES = \
-	tests/unit/client/policy/test_choice.c \
+	tests/unit/client/policy/test_budget.c \
 	tests/unit/client/policy/test_crowd.c \
+	tests/unit/client/policy/test_failover.c \
 	tests/unit/client/policy/test_focus.c \
 	tests/unit/client/policy/test_health.c \
 	tests/unit/client/policy/test_hedge.c \
 	tests/unit/client/policy/test_portion.c \
+	tests/unit/client/policy/test_rank.c \
 	tests/unit/client/policy/test_refusal.c \
-	tests/unit/client/policy/test_report.c
+	tests/unit/client/policy/test_report.c \
+	tests/unit/fixture/balancer_fixture.h
 tests_unit_client_policy_unit_LDADD = $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/config/unit

@@ -8,7 +8,7 @@
 #include "base/distance.h"
 #include "base/explain.h"
 #include "base/os/thread.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 
 /* For events that are in no block yet. The leader looks for them once a second, and a block takes
  * three round trips from there to this command. */
@@ -49,9 +49,9 @@ static int ask_newest_end(struct cli *cli, const char *doing, Quadhsm__Response 
     int status;
 
     request.message.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    haste_set((struct haste){.end_ms = clock_monotonic_ms() + MAJORITY_WAIT_MS});
+    call_options_set((struct call_options){.end_ms = clock_monotonic_ms() + MAJORITY_WAIT_MS});
     err = cli_try(cli, request, CLI_RESULT(AUDIT), ret_answer);
-    haste_set((struct haste){0});
+    call_options_set((struct call_options){0});
     if (err == QH_OK) {
         return check_end(cli, doing, (*ret_answer)->audit);
     }

@@ -104,7 +104,7 @@ static bool refresh(struct cli *cli)
     }
     if (cli->handle != NULL) {
         handle_lock(cli->handle);
-        target.generation = cli->handle->generation;
+        target.generation = cli->handle->balancer.watermark.generation;
         handle_unlock(cli->handle);
     }
     return true;

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "cli/reach/cluster_state.h"
 #include "client/api/client.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 
 #define NEWEST_WAIT_MS 4000u /* for a majority across the longest distance */
 
@@ -217,9 +217,9 @@ static QH_RESULT note_newest(struct quadhsm *handle)
     enum qh_err err;
 
     request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    haste_set((struct haste){.end_ms = clock_monotonic_ms() + NEWEST_WAIT_MS});
+    call_options_set((struct call_options){.end_ms = clock_monotonic_ms() + NEWEST_WAIT_MS});
     err = client_call(handle, &request, &response);
-    haste_set((struct haste){0});
+    call_options_set((struct call_options){0});
     if (err == QH_OK) {
         confirm_note(response->revision);
     }

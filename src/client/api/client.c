@@ -75,7 +75,7 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     atomic_init(&handle->timeout_given, config->timeout_given);
     atomic_init(&handle->deadline_ms, config->deadline_ms);
     atomic_init(&handle->keep_alive, config->deadline_ms != 0);
-    hedge_init(&handle->hedge);
+    handle->balancer.spread = config->spread;
     mutex_init(&handle->lock);
     prober_init(&handle->prober);
     reread_open(handle);
@@ -148,9 +148,6 @@ void impl_quadhsm_close(struct quadhsm *handle)
     process_remove(handle);
     probe_close(handle);
     lookup_close(handle);
-    if (handle->current != NULL) {
-        endpoint_unref(handle->current);
-    }
     endpoints_close(&handle->endpoints);
     renewal_close(handle);
     fork_gate_enter();
@@ -286,7 +283,15 @@ void impl_quadhsm_forbid_threads(struct quadhsm *handle)
 
 uint64_t quadhsm_revision(struct quadhsm *handle)
 {
-    return atomic_load(&handle->revision);
+    return atomic_load(&handle->balancer.watermark.revision);
+}
+
+uint64_t quadhsm_count(struct quadhsm *handle, enum quadhsm_counter counter)
+{
+    if ((unsigned)counter >= BALANCER_COUNTERS) {
+        return 0;
+    }
+    return atomic_load(&handle->balancer.counters[counter]);
 }
 
 void quadhsm_free(void *block)
@@ -315,20 +320,16 @@ static void describe(const struct endpoint *endpoint, struct quadhsm_endpoint *r
 
 static void list_endpoints(struct quadhsm *handle, struct quadhsm_endpoint *list, size_t *ret_count)
 {
-    struct choice_candidate candidates[ENDPOINTS_MAX];
-    size_t current = CHOICE_NONE, best, count = 0;
+    struct ranking ranking;
+    size_t count = 0;
 
-    handle_candidates(handle, false, candidates);
+    handle_rank(handle, &ranking);
     for (size_t i = 0; i < handle->endpoints.count; i++) {
-        if (handle->endpoints.list[i] == handle->current) {
-            current = i;
-        }
-    }
-    best = choice_best(candidates, handle->endpoints.count, current);
-    for (size_t i = 0; i < handle->endpoints.count; i++) {
-        if (!candidates[i].excluded) {
-            describe(handle->endpoints.list[i], &list[count]);
-            list[count].preferred = i == best;
+        const struct endpoint *endpoint = handle->endpoints.list[i];
+
+        if (!endpoint->health.listing.excluded) {
+            describe(endpoint, &list[count]);
+            list[count].preferred = &endpoint->health == ranking.entries[0].node;
             count++;
         }
     }

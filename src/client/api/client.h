@@ -18,7 +18,7 @@ void client_suspend(struct quadhsm *handle);
 void client_resume(struct quadhsm *handle);
 
 /* A person waits for the calls of @handle, so they fail as soon as the result is certain. That is
- * when no node has answered yet and nothing listens at any address for CALL_ABSENT_MS, or as in
+ * when no node has answered yet and nothing listens at any address for FAILOVER_ABSENT_MS, or as in
  * the next function. Thread: before the first call. */
 void client_set_interactive(struct quadhsm *handle);
 /* A login fails at once with QH_EPIN when all nodes that run lack a majority and call the PIN

@@ -68,7 +68,7 @@ static int open_token(struct quadhsm *handle, const Quadhsm__Response *response,
 static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
                   struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
-    struct haste usual = haste_of_thread();
+    struct call_options usual = call_options_of_thread();
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Response *response;
     enum qh_err err;
@@ -77,9 +77,10 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
     request.level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
     request.op_case = QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN;
     request.credential_login = login;
-    haste_set((struct haste){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
+    call_options_set(
+        (struct call_options){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
     err = client_call(handle, &request, &response);
-    haste_set(usual);
+    call_options_set(usual);
     if (err != QH_OK && login->user[0] == '\0') {
         error_drop_client(); /* a gateway passes the detail on to a stranger */
     }

@@ -28,7 +28,7 @@ void latest_insist(unsigned wait_ms)
 
 uint64_t latest_end_ms(void)
 {
-    uint64_t end_ms = haste_of_thread().end_ms;
+    uint64_t end_ms = call_options_of_thread().end_ms;
 
     return end_ms != 0 || insisted_ms == 0 ? end_ms : clock_monotonic_ms() + insisted_ms;
 }
@@ -64,18 +64,18 @@ bool latest_is_absent(enum qh_err err, const Quadhsm__Response *response)
 /* Requests for unknown keys would otherwise occupy all threads of a gateway that is cut off. */
 static QH_RESULT ask_briefly(enum qh_err (*ask)(void *data), void *data)
 {
-    struct haste usual = haste_of_thread();
+    struct call_options usual = call_options_of_thread();
     struct outage *outage = &outages[usual.deadline_ms != 0];
     enum qh_err err = QH_ENOQUORUM;
 
     if (atomic_fetch_add(&outage->waiters, 1) < LATEST_WAITERS_MAX ||
         clock_monotonic_ms() >= atomic_load(&outage->until_ms)) {
-        struct haste brief = usual;
+        struct call_options brief = usual;
 
         brief.end_ms = latest_end_ms();
-        haste_set(brief);
+        call_options_set(brief);
         err = ask(data);
-        haste_set(usual);
+        call_options_set(usual);
         if (err == QH_ENOQUORUM || err == QH_ETIMEOUT) {
             atomic_store(&outage->until_ms, clock_monotonic_ms() + LATEST_OUTAGE_MS);
         } else if (err == QH_OK || err == QH_ENOTFOUND) {

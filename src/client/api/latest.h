@@ -8,7 +8,7 @@
 #define QH_CLIENT_API_LATEST_H
 
 #include "base/err.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -18,10 +18,10 @@
 #define LATEST_OUTAGE_MS 10000u
 
 /* From now on, this process takes only a majority's word that something does not exist. It waits
- * for @wait_ms, but at least LATEST_WAIT_MS, unless the thread's haste has an end.
+ * for @wait_ms, but at least LATEST_WAIT_MS, unless the thread's options have an end.
  * Thread: before the first call of the library. */
 void latest_insist(unsigned wait_ms);
-/* The end of such a wait that begins now, for struct haste. */
+/* The end of such a wait that begins now, for struct call_options. */
 uint64_t latest_end_ms(void);
 
 /* How this thread's searches and quadhsm_read() ask. It is for the gateway, whose threads share a

@@ -14,23 +14,23 @@
 
 #define PASSES 3u
 
-static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request, bool impatient,
+static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request, bool fail_fast,
                               Quadhsm__Response **ret_response)
 {
     enum qh_err err;
 
     request->level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
-    haste_set(
-        (struct haste){.end_ms = latest_end_ms(), .any_revision = true, .impatient = impatient});
+    call_options_set((struct call_options){
+        .end_ms = latest_end_ms(), .any_revision = true, .fail_fast = fail_fast});
     err = client_call(handle, request, ret_response);
-    haste_set((struct haste){0});
+    call_options_set((struct call_options){0});
     return err;
 }
 
 /* Older nodes have no health check, but they check the client and the partition of any request
  * before they miss its login. Newer nodes also answer this form, so it suits a mixed cluster. */
 static QH_RESULT check_in_older_form(struct quadhsm *handle, const Quadhsm__Slot *slot,
-                                     bool impatient)
+                                     bool fail_fast)
 {
     Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(USER_LIST, user_list, &list);
@@ -38,7 +38,7 @@ static QH_RESULT check_in_older_form(struct quadhsm *handle, const Quadhsm__Slot
     enum qh_err err;
 
     request.partition = slot->partition;
-    err = call_briefly(handle, &request, impatient, &response);
+    err = call_briefly(handle, &request, fail_fast, &response);
     return err == QH_ENOLOGIN ? QH_OK : err;
 }
 

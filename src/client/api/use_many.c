@@ -23,7 +23,7 @@
 #include "client/call/call.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "client/core/message.h"
 #include "client/core/output.h"
 #include "client/core/reference.h"
@@ -71,6 +71,7 @@ struct many {
     const struct quadhsm_item *failed; /* the failed item with the lowest index, or NULL */
     char detail[ERROR_DETAIL_ROOM];    /* of that item */
     enum detail_reason reason;         /* of that item */
+    unsigned retry_after_ms;           /* of the last item that met overload */
     struct load loads[2];
     struct slot slots[];
 };
@@ -101,6 +102,9 @@ static void settle(struct many *many, struct quadhsm_item *item, int error)
     }
     if (item_reasons != NULL) {
         item_reasons[item - many->items] = error_reason_for(error);
+    }
+    if (error == QUADHSM_EBUSY) {
+        many->retry_after_ms = quadhsm_error_retry_after_ms();
     }
     if (many->failed == NULL || item < many->failed) {
         many->failed = item;
@@ -387,9 +391,10 @@ static QH_RESULT add_slot(struct many *many, struct load *load, struct quadhsm_i
 
 static bool has_deadline(struct quadhsm *handle)
 {
-    struct haste haste = haste_of_thread();
+    struct call_options options = call_options_of_thread();
 
-    return haste.deadline_ms != 0 || haste.end_ms != 0 || atomic_load(&handle->deadline_ms) != 0;
+    return options.deadline_ms != 0 || options.end_ms != 0 ||
+           atomic_load(&handle->deadline_ms) != 0;
 }
 
 /* Take the next items into the empty @load. Invalid ones get their result at once. */
@@ -469,6 +474,7 @@ static int run(struct many *many)
     give_up(many, load, err);
     error_set_detail("%s", many->failed != NULL ? many->detail : "");
     error_set_reason(many->reason);
+    error_set_retry_after(many->retry_after_ms);
     return many->failed != NULL ? many->failed->error : QUADHSM_OK;
 }
 

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "client/api/token.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "client/core/reason.h"
 #include "crypto/key/key.h"
 
@@ -48,17 +48,17 @@ int verdict_ask(struct verdict *verdict, struct quadhsm_token *token,
                 int (*request)(struct quadhsm_token *token, void *data), void *data)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    struct haste usual = haste_of_thread();
+    struct call_options usual = call_options_of_thread();
     int first, error;
 
     if (is_paused(token, now_ms)) {
         atomic_fetch_and(&verdict->refusal, ~WAS_BUSY);
         return QUADHSM_OK;
     }
-    haste_set((struct haste){.end_ms = now_ms + VERDICT_WAIT_MS});
+    call_options_set((struct call_options){.end_ms = now_ms + VERDICT_WAIT_MS});
     first = request(token, data);
     error = first == QUADHSM_ETICKET ? request(token, data) : first; /* now without a login */
-    haste_set(usual);
+    call_options_set(usual);
     if (error == QUADHSM_EBUSY) { /* A node answers, so wait as long as for any other use. */
         now_ms = clock_monotonic_ms();
         error = request(token, data);

@@ -10,7 +10,7 @@
 #include "client/call/call.h"
 #include "client/call/call_private.h"
 #include "client/core/error.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "client/core/message.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
@@ -62,13 +62,13 @@ static QH_RESULT ask(struct quadhsm *handle, uint64_t end_ms, Quadhsm__Response 
     Quadhsm__ClusterStatus status = QUADHSM__CLUSTER_STATUS__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(CLUSTER_STATUS, cluster_status, &status);
     Quadhsm__Response *answer = NULL;
-    struct haste usual = haste_of_thread();
+    struct call_options usual = call_options_of_thread();
     enum qh_err err;
 
     status.confirm = last.place.revision;
-    haste_set((struct haste){.end_ms = end_ms});
+    call_options_set((struct call_options){.end_ms = end_ms});
     err = client_call_node(handle, last.node[0] != '\0' ? last.node : NULL, &request, &answer);
-    haste_set(usual);
+    call_options_set(usual);
     if (err != QH_OK) {
         return err;
     }

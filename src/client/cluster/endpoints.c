@@ -26,6 +26,11 @@ static struct endpoint *endpoint_new(const char *host, uint16_t port, uint64_t n
     return endpoint;
 }
 
+struct endpoint *endpoint_of(struct health *health)
+{
+    return (struct endpoint *)(void *)((char *)health - offsetof(struct endpoint, health));
+}
+
 struct endpoint *endpoint_ref(struct endpoint *endpoint)
 {
     endpoint->references++;
@@ -290,7 +295,13 @@ uint64_t endpoints_newest_generation(const struct endpoints *endpoints)
 
 bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint)
 {
-    uint64_t own = endpoint->health.generation, newest = endpoints_newest_generation(endpoints);
+    return endpoints_is_superseded_at(endpoints, endpoint, endpoints_newest_generation(endpoints));
+}
+
+bool endpoints_is_superseded_at(const struct endpoints *endpoints, const struct endpoint *endpoint,
+                                uint64_t newest)
+{
+    uint64_t own = endpoint->health.generation;
 
     if (endpoints->unconfirmed && !endpoint->seed &&
         (only_seeds_decide(endpoints) || look_at_seeds(endpoints).answered)) {
@@ -334,41 +345,6 @@ const char *endpoints_expected(const struct endpoints *endpoints, const struct e
     return "";
 }
 
-/* ---- which nodes are current, and how far away ---- */
-
-void endpoints_take_pong(const struct endpoints *endpoints, struct endpoint *endpoint)
-{
-    struct health *health = &endpoint->health;
-    uint64_t newest = 0;
-
-    for (size_t i = 0; i < endpoints->count; i++) {
-        struct health *other = &endpoints->list[i]->health;
-
-        if (other == health || other->state == HEALTH_DOWN || other->readiness != QUADHSM_READY ||
-            other->generation != health->generation) {
-            continue;
-        }
-        newest = other->revision > newest ? other->revision : newest;
-        /* Only a later Pong can tell, because the other node may have moved on since its last. */
-        if (!other->lagging && endpoints->list[i]->attention == ENDPOINT_WATCHED &&
-            health->readiness == QUADHSM_READY &&
-            health->revision > other->revision + HEALTH_LAG_REVISIONS) {
-            health_hurry(other, health->pong_ms);
-        }
-    }
-    health_compare(health, newest);
-}
-
-bool endpoints_is_outdone(const struct endpoints *endpoints, const struct endpoint *endpoint)
-{
-    for (size_t i = 0; i < endpoints->count && health_is_cut_off(&endpoint->health); i++) {
-        if (health_is_outdone(&endpoint->health, &endpoints->list[i]->health)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool endpoints_any_cut_off(const struct endpoints *endpoints)
 {
     for (size_t i = 0; i < endpoints->count; i++) {
@@ -377,26 +353,6 @@ bool endpoints_any_cut_off(const struct endpoints *endpoints)
         }
     }
     return false;
-}
-
-double endpoints_round_trip_ms(const struct endpoints *endpoints, const struct endpoint *endpoint)
-{
-    double farthest_ms = -1.0;
-
-    if (endpoint->health.measured) {
-        return endpoint->health.round_trip_ms;
-    }
-    for (size_t i = 0; i < endpoints->count; i++) {
-        const struct health *other = &endpoints->list[i]->health;
-
-        if (other->measured && other->round_trip_ms > farthest_ms) {
-            farthest_ms = other->round_trip_ms;
-        }
-    }
-    if (farthest_ms < 0.0) {
-        return ENDPOINTS_ASSUMED_MS;
-    }
-    return endpoint->health.connect_ms > farthest_ms ? endpoint->health.connect_ms : farthest_ms;
 }
 
 /* ---- addresses ---- */
@@ -411,7 +367,7 @@ unsigned endpoint_follow_host(struct endpoint *endpoint, struct resolver_answer 
         return index;
     }
     endpoint->address = ret_answer->addresses[0];
-    health_hurry(&endpoint->health, clock_monotonic_ms());
+    health_probe_by(&endpoint->health, clock_monotonic_ms());
     return 0;
 }
 
@@ -448,7 +404,7 @@ void endpoints_take_moved(const struct endpoints *endpoints, const Quadhsm__Endp
         if (endpoint->listed && strcmp(endpoint->node, moved->node) == 0 &&
             endpoint->health.state != HEALTH_UP && socket_address_parse(moved->host, 0, &address) &&
             resolver_hint(endpoint->host, &address)) {
-            health_hurry(&endpoint->health, clock_monotonic_ms());
+            health_probe_by(&endpoint->health, clock_monotonic_ms());
         }
     }
 }
@@ -510,7 +466,7 @@ static void name_endpoint(struct endpoint *endpoint, const Quadhsm__Endpoint *en
                           uint64_t now_ms)
 {
     if (endpoint->node[0] != '\0' && strcmp(endpoint->node, entry->node) != 0) {
-        health_init(&endpoint->health, now_ms); /* another node has the address now */
+        health_reset(&endpoint->health, now_ms); /* another node has the address now */
     }
     endpoint->listed = true;
     (void)snprintf(endpoint->node, sizeof endpoint->node, "%s", entry->node);

@@ -29,11 +29,11 @@
 #include "base/resolver.h"
 #include "client/cluster/seeds.h"
 #include "client/net/pool.h"
-#include "client/policy/health.h"
+#include "client/policy/balancer.h"
 #include "config/client_config.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define ENDPOINTS_MAX (CLIENT_CONFIG_ENDPOINTS_MAX + NODES_MAX)
+#define ENDPOINTS_MAX BALANCER_NODES_MAX
 #define CLUSTER_ID_SIZE 16u
 #define CLUSTER_NAME_LENGTH_MAX 63u
 
@@ -52,14 +52,9 @@ struct endpoint {
     uint16_t port;
     struct health health;
     struct pool pool;
-    Quadhsm__Response *slots;  /* the partitions that its first Pong had (greeting.h), or NULL */
-    unsigned in_flight;        /* calls */
-    uint64_t behind_until_ms;  /* it is avoided until then: it lacks changes that this client saw */
-    uint64_t refused_until_ms; /* until then it is avoided: it has refused a ticket */
-    uint64_t declined_ms;      /* when it last refused a call for which it had the data */
-    uint64_t probed_ms;        /* when the last probe ended, successful or not */
-    bool listing;              /* a probe is fetching its list of nodes */
-    uint64_t answered_ms;      /* when it last answered a ping */
+    Quadhsm__Response *slots; /* the partitions that its first Pong had (greeting.h), or NULL */
+    uint64_t probed_ms;       /* when the last probe ended, successful or not */
+    bool listing;             /* a probe is fetching its list of nodes */
     struct socket_address address; /* for new connections; size 0: none yet */
     enum endpoint_attention attention;
     uint64_t visited_ms;       /* when its last visit or ping began */
@@ -91,20 +86,13 @@ QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config
 /* Returns true if a node answers, and is ready for this client. */
 bool endpoints_any_ready(const struct endpoints *endpoints);
 bool endpoints_any_probed(const struct endpoints *endpoints);
-
-#define ENDPOINTS_ASSUMED_MS 400.0 /* the round trip while no node was measured */
-/* @endpoint has just answered a ping. Decide whether it lags, and probe the nodes that it shows to
- * be far behind. */
-void endpoints_take_pong(const struct endpoints *endpoints, struct endpoint *endpoint);
-/* Returns true if @endpoint is cut off, and another node is not. */
-bool endpoints_is_outdone(const struct endpoints *endpoints, const struct endpoint *endpoint);
 bool endpoints_any_cut_off(const struct endpoints *endpoints);
-/* The round trip for time limits. A node that was never measured counts as the farthest one. */
-double endpoints_round_trip_ms(const struct endpoints *endpoints, const struct endpoint *endpoint);
 
 /* Returns true if there are too many nodes to watch them all. Without a list, the seeds count. */
 bool endpoints_are_many(const struct endpoints *endpoints);
 
+/* The endpoint that @health is a part of. */
+struct endpoint *endpoint_of(struct health *health);
 struct endpoint *endpoint_ref(struct endpoint *endpoint);
 /* The last reference closes the channels. */
 void endpoint_unref(struct endpoint *endpoint);
@@ -122,6 +110,9 @@ bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint
 /* Returns true if @endpoint must get no calls because of its generation. Either a recovery or a
  * restore has left it out, or only an unconfirmed list names it and the seeds speak against it. */
 bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint);
+/* The same for a loop over all endpoints. @newest is endpoints_newest_generation(). */
+bool endpoints_is_superseded_at(const struct endpoints *endpoints, const struct endpoint *endpoint,
+                                uint64_t newest);
 /* The newest generation of the nodes that answer and may decide it, or 0. */
 uint64_t endpoints_newest_generation(const struct endpoints *endpoints);
 /* Returns true while the nodes of an unconfirmed list wait for the first answer of a seed. */

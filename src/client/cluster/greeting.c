@@ -5,16 +5,15 @@
 #include "wire/frame.h"
 
 /* Returns NULL if no node is ready. */
-static struct endpoint *best_ready(const struct quadhsm *handle)
+static struct endpoint *best_ready(struct quadhsm *handle)
 {
-    struct choice_candidate candidates[ENDPOINTS_MAX];
-    size_t best;
+    struct ranking ranking;
 
-    handle_candidates(handle, false, candidates);
-    best = choice_best(candidates, handle->endpoints.count, CHOICE_NONE);
-    return best != CHOICE_NONE && candidates[best].class == CHOICE_READY
-               ? handle->endpoints.list[best]
-               : NULL;
+    handle_rank(handle, &ranking);
+    if (ranking.count == 0 || ranking.entries[0].state > RANK_BUSY) {
+        return NULL;
+    }
+    return endpoint_of(ranking.entries[0].node);
 }
 
 bool greeting_begin(struct quadhsm *handle, const Quadhsm__Request *request)
@@ -35,11 +34,11 @@ Quadhsm__Response *greeting_end(struct quadhsm *handle)
 
     handle->prober.slots_wanted = false;
     if (best != NULL && best->slots != NULL &&
-        best->slots->revision >= atomic_load(&handle->revision)) {
+        best->slots->revision >= atomic_load(&handle->balancer.watermark.revision)) {
         response = best->slots;
         best->slots = NULL;
         best->health.calls++;
-        handle_saw_revision(handle, response->revision);
+        watermark_raise(&handle->balancer.watermark, response->revision);
         error_set_node(best->seen);
     }
     for (size_t i = 0; i < handle->endpoints.count; i++) {
@@ -67,7 +66,7 @@ void greeting_take(struct quadhsm *handle, struct endpoint *endpoint,
     }
 }
 
-bool greeting_wants_channel(const struct quadhsm *handle, const struct endpoint *endpoint)
+bool greeting_wants_channel(struct quadhsm *handle, const struct endpoint *endpoint)
 {
     return endpoint->pool.count == 0 && endpoint == best_ready(handle);
 }

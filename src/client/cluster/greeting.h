@@ -32,6 +32,6 @@ Quadhsm__Response *greeting_end(struct quadhsm *handle);
 void greeting_take(struct quadhsm *handle, struct endpoint *endpoint,
                    const Quadhsm__Response *response);
 /* Returns true if the next call would have to connect to @endpoint. */
-bool greeting_wants_channel(const struct quadhsm *handle, const struct endpoint *endpoint);
+bool greeting_wants_channel(struct quadhsm *handle, const struct endpoint *endpoint);
 
 #endif

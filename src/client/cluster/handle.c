@@ -59,64 +59,34 @@ void handle_name_client(struct quadhsm *handle, enum qh_err err)
     }
 }
 
-static void raise_to(atomic_uint_least64_t *highest, uint64_t revision)
-{
-    uint64_t known = atomic_load(highest);
-
-    while (revision > known && !atomic_compare_exchange_weak(highest, &known, revision)) {
-    }
-}
-
-static void note_offer(struct quadhsm *handle, uint64_t revision)
-{
-    if (revision >= atomic_load(&handle->revision)) {
-        handle->lacking_ms = 0;
-        handle->went_back = handle->waited = false;
-    }
-}
-
-void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
-{
-    note_offer(handle, revision);
-    raise_to(&handle->revision, revision);
-}
-
-void handle_saw_pong(struct quadhsm *handle, const struct endpoint *endpoint)
-{
-    if (endpoint->health.readiness == QUADHSM_READY &&
-        !endpoints_is_superseded(&handle->endpoints, endpoint)) {
-        note_offer(handle, endpoint->health.revision);
-    }
-}
-
 bool handle_went_back(struct quadhsm *handle)
 {
     bool went_back;
 
     handle_lock(handle);
-    went_back = handle->went_back;
+    went_back = handle->balancer.watermark.went_back;
     handle_unlock(handle);
     return went_back;
 }
 
 void handle_changed_object(struct quadhsm *handle, uint64_t revision)
 {
-    raise_to(&handle->objects_revision, revision);
+    uint64_t known = atomic_load(&handle->objects_revision);
+
+    while (revision > known &&
+           !atomic_compare_exchange_weak(&handle->objects_revision, &known, revision)) {
+    }
 }
 
-void handle_restart_at(struct quadhsm *handle, uint64_t revision)
+void handle_note_loss(struct quadhsm *handle, uint64_t before)
 {
-    uint64_t before = atomic_exchange(&handle->revision, revision);
+    uint64_t revision = atomic_load(&handle->balancer.watermark.revision);
 
-    if (before > revision) {
-        notice_warning("the cluster has lost changes that this process has seen, so it went back "
-                       "from revision %" PRIu64 " to %" PRIu64 "; check that its keys exist",
-                       before, revision);
-        raise_to(&handle->lost_revision, before);
-        handle->endpoints.doubtful = true;
-        atomic_store(&handle->objects_revision, revision);
-    }
-    handle_saw_revision(handle, revision);
+    notice_warning("the cluster has lost changes that this process has seen, so it went back "
+                   "from revision %" PRIu64 " to %" PRIu64 "; check that its keys exist",
+                   before, revision);
+    handle->endpoints.doubtful = true;
+    atomic_store(&handle->objects_revision, revision);
 }
 
 /* The generation also goes down if only nodes that were left out answer, because a new process
@@ -124,9 +94,10 @@ void handle_restart_at(struct quadhsm *handle, uint64_t revision)
 void handle_follow_generation(struct quadhsm *handle)
 {
     const struct endpoints *endpoints = &handle->endpoints;
+    struct watermark *watermark = &handle->balancer.watermark;
     uint64_t generation = endpoints_newest_generation(endpoints), revision = 0;
 
-    if (generation == 0 || generation == handle->generation) {
+    if (generation == 0 || generation == watermark->generation) {
         return;
     }
     for (size_t i = 0; i < endpoints->count; i++) {
@@ -136,10 +107,14 @@ void handle_follow_generation(struct quadhsm *handle)
             revision = health->revision;
         }
     }
-    if (handle->generation != 0) {
-        handle_restart_at(handle, revision);
+    if (watermark->generation != 0) {
+        uint64_t before = watermark_restart(watermark, revision);
+
+        if (before > revision) {
+            handle_note_loss(handle, before);
+        }
     }
-    handle->generation = generation;
+    watermark->generation = generation;
 }
 
 /* ---- endpoints ---- */
@@ -244,7 +219,7 @@ bool handle_drop_refused(struct quadhsm *handle, struct endpoint *endpoint,
     fork_gate_leave();
     if (outdated) {
         handle_lock(handle);
-        health_hurry(&endpoint->health, clock_monotonic_ms());
+        health_probe_by(&endpoint->health, clock_monotonic_ms());
         drop_channels(handle, endpoint);
     }
     return outdated;
@@ -276,30 +251,58 @@ void handle_keep_alive(struct quadhsm *handle)
     }
 }
 
-void handle_candidates(const struct quadhsm *handle, bool change,
-                       struct choice_candidate ret_candidates[ENDPOINTS_MAX])
+void handle_drop_quiet(struct quadhsm *handle, struct endpoint *endpoint, uint64_t quiet_ms)
 {
-    const char *region = handle->config->region;
-    uint64_t now_ms = clock_monotonic_ms();
+    struct shared_channel *unused[POOL_MAX];
+    size_t count = pool_drop_quiet(&endpoint->pool, quiet_ms, clock_monotonic_ms(), unused);
 
-    for (size_t i = 0; i < handle->endpoints.count; i++) {
-        const struct endpoint *endpoint = handle->endpoints.list[i];
-
-        ret_candidates[i] = (struct choice_candidate){
-            .class = choice_classify(&endpoint->health, change,
-                                     endpoints_is_outdone(&handle->endpoints, endpoint), now_ms),
-            .near = region[0] == '\0' || strcmp(region, endpoint->region) == 0,
-            .expected_ms = health_expected_ms(&endpoint->health),
-            .in_flight = endpoint->in_flight,
-            .excluded = endpoints_is_alias(&handle->endpoints, endpoint) ||
-                        endpoints_is_superseded(&handle->endpoints, endpoint),
-        };
-        if (ret_candidates[i].class == CHOICE_READY &&
-            (endpoint->attention != ENDPOINT_WATCHED || now_ms < endpoint->behind_until_ms ||
-             now_ms < endpoint->refused_until_ms)) {
-            ret_candidates[i].class = CHOICE_DOUBTFUL;
-        }
+    handle_unlock(handle);
+    for (size_t i = 0; i < count; i++) {
+        shared_channel_close(unused[i]);
     }
+    handle_lock(handle);
+}
+
+void handle_distrust_idle(struct quadhsm *handle)
+{
+    uint64_t quiet_ms = clock_monotonic_ms() - POOL_AGED_MS;
+
+    handle_keep_alive(handle);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        handle_drop_quiet(handle, handle->endpoints.list[i], quiet_ms);
+    }
+    prober_wake(&handle->prober);
+}
+
+/* ---- the policy's view of the endpoints ---- */
+
+void handle_update_balancer(struct quadhsm *handle)
+{
+    const struct endpoints *endpoints = &handle->endpoints;
+    const char *region = handle->config->region;
+    uint64_t newest = endpoints_newest_generation(endpoints);
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        struct endpoint *endpoint = endpoints->list[i];
+
+        endpoint->health.listing = (struct health_listing){
+            .name = endpoint_node(endpoint),
+            .excluded = endpoints_is_alias(endpoints, endpoint) ||
+                        endpoints_is_superseded_at(endpoints, endpoint, newest),
+            .remote = region[0] != '\0' && strcmp(region, endpoint->region) != 0,
+            .unwatched = endpoint->attention != ENDPOINT_WATCHED,
+            .connected = endpoint->pool.count > 0,
+        };
+        handle->balancer.nodes[i] = &endpoint->health;
+    }
+    handle->balancer.count = endpoints->count;
+}
+
+void handle_rank(struct quadhsm *handle, struct ranking *ret_ranking)
+{
+    handle_update_balancer(handle);
+    rank_nodes(&handle->balancer, &(struct rank_query){.kind = HEDGE_READ}, clock_monotonic_ms(),
+               ret_ranking);
 }
 
 /* ---- ids of requests ---- */

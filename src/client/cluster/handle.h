@@ -14,10 +14,11 @@
 #include "base/os/thread.h"
 #include "client/cluster/endpoints.h"
 #include "client/cluster/prober.h"
+#include "client/cluster/region_log.h"
 #include "client/core/renewal_state.h"
 #include "client/net/channel.h"
-#include "client/policy/choice.h"
-#include "client/policy/hedge.h"
+#include "client/policy/balancer.h"
+#include "client/policy/rank.h"
 #include "config/client_config.h"
 
 /* Keeps the newest proof of the cluster's revision. Each ping shows it to a node
@@ -76,11 +77,10 @@ struct quadhsm {
     struct reread reread;                  /* only for the thread that probes */
     struct endpoints endpoints;
     struct buffer addresses;  /* the text of the file of lookup.h */
-    struct endpoint *current; /* where calls go, with a reference; NULL: none yet */
     uint64_t blocked_ms;      /* the total time of lookups that were made in calls */
     bool lookup_hung;         /* one of them took LOOKUP_HUNG_MS */
-    struct hedge hedge;
-    size_t turn;
+    struct balancer balancer; /* see handle_update_balancer() */
+    struct region_log region_log;
     struct request_ids request_ids;
     unsigned calls;      /* under way */
     unsigned calls_peak; /* the recent maximum of @calls */
@@ -88,12 +88,7 @@ struct quadhsm {
     struct prober prober;
     struct tickets *logins; /* of all open tokens */
     struct client_revision_proof revision_proof;
-    uint64_t lacking_ms; /* since when no node offers @revision; 0: a node has had it since */
-    bool went_back;      /* and the log has said so */
-    bool waited; /* A call has waited for it in vain. A use of a key waits less, and does not count.
-                  */
     bool threads_forbidden;
-    uint64_t generation;     /* to which @revision belongs; 0: not known yet */
     bool interactive;        /* see client_set_interactive(); set before the first call */
     bool believes_wrong_pin; /* see client_believe_wrong_pin(); likewise */
     bool suspended;          /* by client_suspend(); only its caller reads it */
@@ -103,9 +98,7 @@ struct quadhsm {
     atomic_bool timeout_given;              /* by the user; otherwise it may follow the distance */
     atomic_uint deadline_ms;                /* 0: none */
     atomic_bool keep_alive;                 /* see handle_keep_alive() */
-    atomic_uint_least64_t revision;         /* the highest that a node has reported */
     atomic_uint_least64_t objects_revision; /* of the last object that this handle has written */
-    atomic_uint_least64_t lost_revision;    /* the highest that handle_restart_at() has given up */
     atomic_uint_least64_t next_id;
 };
 
@@ -124,17 +117,13 @@ SSL_CTX *handle_context(struct quadhsm *handle);
  * and the path of its configuration to the detail. Thread: without the lock. */
 void handle_name_client(struct quadhsm *handle, enum qh_err err);
 
-/* Note the revision of an answer, or the Pong that @endpoint has just sent. Thread: with the lock.
- */
-void handle_saw_revision(struct quadhsm *handle, uint64_t revision);
-void handle_saw_pong(struct quadhsm *handle, const struct endpoint *endpoint);
 /* Returns true while calls get older data than the handle has seen. Thread: without the lock. */
 bool handle_went_back(struct quadhsm *handle);
 /* Note the revision of an object that a call has written. */
 void handle_changed_object(struct quadhsm *handle, uint64_t revision);
 
-/* The cluster goes on from @revision, and may never reach the handle's. Thread: with the lock. */
-void handle_restart_at(struct quadhsm *handle, uint64_t revision);
+/* The watermark has just fallen from the revision @before for good. Thread: with the lock. */
+void handle_note_loss(struct quadhsm *handle, uint64_t before);
 /* Call this after each Pong. It restarts the handle's revision after a recovery or a restore.
  * Thread: with the lock. */
 void handle_follow_generation(struct quadhsm *handle);
@@ -165,9 +154,17 @@ void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint);
  * Thread: with the lock. */
 void handle_keep_alive(struct quadhsm *handle);
 
-/* One candidate for each endpoint of the set, in the same order, for choice.h.
+/* Drop the aged channels to @endpoint on which no call has ended after @quiet_ms.
+ * Thread: with the lock, which is released meanwhile. */
+void handle_drop_quiet(struct quadhsm *handle, struct endpoint *endpoint, uint64_t quiet_ms);
+/* A node has answered on a new channel while its old one was silent. A firewall has probably
+ * forgotten the idle channels to the other nodes also. Thread: as above. */
+void handle_distrust_idle(struct quadhsm *handle);
+
+/* Give the balancer the endpoints of the set. Its list is valid until the lock is released.
  * Thread: with the lock. */
-void handle_candidates(const struct quadhsm *handle, bool change,
-                       struct choice_candidate ret_candidates[ENDPOINTS_MAX]);
+void handle_update_balancer(struct quadhsm *handle);
+/* Rank the nodes for a read. Thread: with the lock. */
+void handle_rank(struct quadhsm *handle, struct ranking *ret_ranking);
 
 #endif

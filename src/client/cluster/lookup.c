@@ -350,7 +350,7 @@ bool lookup_retry(struct quadhsm *handle, struct probe *probe)
     }
     again = ++probe->addresses_tried < answer.count + (dropped ? 1u : 0u);
     if (again) {
-        health_hurry(&endpoint->health, clock_monotonic_ms());
+        health_probe_by(&endpoint->health, clock_monotonic_ms());
     } else {
         probe->addresses_tried = 0;
     }

@@ -234,8 +234,9 @@ static bool wants_list(struct quadhsm *handle, const struct endpoint *endpoint,
     }
     if ((pong->readiness != QUADHSM__READINESS__READINESS_READY &&
          pong->readiness != QUADHSM__READINESS__READINESS_DRAINING) ||
-        endpoint->health.strayed || pong->endpoints_revision == endpoints->revision ||
-        endpoints_is_superseded(endpoints, endpoint) || endpoints_is_outdone(endpoints, endpoint)) {
+        endpoint->health.diverged || pong->endpoints_revision == endpoints->revision ||
+        endpoints_is_superseded(endpoints, endpoint) ||
+        balancer_is_in_minority(&handle->balancer, &endpoint->health)) {
         return false;
     }
     if (pong->has_leader && endpoints->doubtful) {
@@ -251,10 +252,9 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     struct endpoint *endpoint = probe->endpoint;
     const Quadhsm__Pong *pong = response->pong;
     uint64_t now_ms = clock_monotonic_ms();
+    struct health_load load = health_load_of(pong, now_ms);
     struct health_pong told = {
         .readiness = (enum quadhsm_readiness)pong->readiness,
-        .queued = pong->queued,
-        .workers = pong->workers,
         .has_leader = pong->has_leader,
         .leader_age_ms = pong->view_age_ms,
         .revision = response->revision,
@@ -270,14 +270,14 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     health_pong(&endpoint->health, now_ms, round_trip_ms(&handle->prober, probe), &told,
                 interval_ms(handle, now_ms), some_number());
     handle_follow_generation(handle);
-    endpoints_take_pong(&handle->endpoints, endpoint);
-    handle_saw_pong(handle, endpoint);
+    health_take_load(&endpoint->health, &load);
+    handle_update_balancer(handle);
+    balancer_take_pong(&handle->balancer, &endpoint->health);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);
     greeting_take(handle, endpoint, response);
     for (size_t i = 0; i < pong->n_moved; i++) {
         endpoints_take_moved(&handle->endpoints, pong->moved[i]);
     }
-    endpoint->answered_ms = now_ms;
     scout_end(endpoint, now_ms);
     (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",
                    channel_node(probe_channel_channel(probe->channel)));
@@ -295,7 +295,6 @@ static void take_refusal(struct quadhsm *handle, struct probe *probe)
 
     health_pong(&probe->endpoint->health, now_ms, round_trip_ms(&handle->prober, probe), &told,
                 interval_ms(handle, now_ms), some_number());
-    probe->endpoint->answered_ms = now_ms;
     scout_end(probe->endpoint, now_ms);
 }
 
@@ -419,7 +418,7 @@ static void take_answer(struct quadhsm *handle, struct probe *probe)
 
     handle_lock(handle);
     crowd_answered(&handle->prober.crowd, probe->begun_ms, clock_monotonic_ms());
-    wanted = probe->endpoint->answered_ms == 0;
+    wanted = probe->endpoint->health.pong_ms == 0;
     cold = !handle->prober.running && atomic_load(&handle->deadline_ms) != 0 &&
            probe->endpoint->pool.count == 0;
     handle_unlock(handle);
@@ -436,15 +435,21 @@ static void take_answer(struct quadhsm *handle, struct probe *probe)
 }
 
 /* Calls avoid a node whose handshake is slow. The handshake goes on, because a new one would only
- * add to the load. */
+ * add to the load. A node that still answers calls is only busy, so its probe gets more time. */
 static void time_out(struct quadhsm *handle, struct probe *probe)
 {
     uint64_t now_ms = clock_monotonic_ms();
     unsigned limit_ms;
+    bool serves;
 
     handle_lock(handle);
     limit_ms = handle->prober.crowd.in_line ? CROWD_HANDSHAKE_MS : HEALTH_HANDSHAKE_MS;
+    serves = health_is_serving(&probe->endpoint->health, now_ms);
     handle_unlock(handle);
+    if (serves && now_ms < probe->begun_ms + limit_ms) {
+        probe->deadline_ms = now_ms + HEALTH_PING_MIN_MS;
+        return;
+    }
     if (probe_channel_state(probe->channel) != PROBE_CHANNEL_HANDSHAKE ||
         now_ms >= probe->begun_ms + limit_ms) {
         end_failed(handle, probe);

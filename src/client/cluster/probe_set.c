@@ -80,24 +80,21 @@ static size_t warm_wanted(const struct quadhsm *handle)
 
 void probe_set_keep_warm(struct quadhsm *handle)
 {
-    struct choice_candidate candidates[ENDPOINTS_MAX];
+    struct ranking ranking;
     struct prober *prober = &handle->prober;
     size_t nodes = atomic_load(&handle->deadline_ms) != 0 ? ENDPOINTS_MAX : PROBE_WARM_NODES;
 
     if (prober->measuring > 0 && endpoints_are_many(&handle->endpoints)) {
         return; /* all nodes are watched, but only for a moment */
     }
-    handle_candidates(handle, false, candidates);
-    for (size_t rank = 0; rank < nodes; rank++) {
+    handle_rank(handle, &ranking);
+    for (size_t rank = 0; rank < nodes && rank < ranking.count; rank++) {
         size_t wanted = rank < PROBE_WARM_NODES ? warm_wanted(handle) : 1;
-        size_t best = choice_best(candidates, handle->endpoints.count, CHOICE_NONE);
-        struct endpoint *endpoint;
+        struct endpoint *endpoint = endpoint_of(ranking.entries[rank].node);
 
-        if (best == CHOICE_NONE || candidates[best].class != CHOICE_READY) {
+        if (ranking.entries[rank].state > RANK_BUSY) {
             return;
         }
-        candidates[best].excluded = true;
-        endpoint = handle->endpoints.list[best];
         for (size_t have = endpoint->pool.count + warming(prober, endpoint);
              have < wanted && prober->count < PROBES_MAX; have++) {
             add(prober, endpoint, true);

@@ -202,7 +202,7 @@ void probe_measure(struct quadhsm *handle, uint64_t deadline_ms)
         probe_start(handle);
     }
     for (size_t i = 0; i < handle->endpoints.count; i++) {
-        health_hurry(&handle->endpoints.list[i]->health, now_ms);
+        health_probe_by(&handle->endpoints.list[i]->health, now_ms);
     }
     handle->prober.measuring++;
     prober_wake(&handle->prober);

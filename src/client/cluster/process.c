@@ -71,7 +71,7 @@ static void forget_parent(void)
             struct endpoint *endpoint = handle->endpoints.list[i];
 
             pool_forget(&endpoint->pool);
-            endpoint->in_flight = 0;
+            endpoint->health.in_flight = 0;
         }
     }
     channel_abandon_all();

@@ -66,7 +66,7 @@ static void reconnect(struct quadhsm *handle, uint64_t now_ms)
 
         handle_close_channels(handle, endpoint);
         handle_lock(handle);
-        health_hurry(&endpoint->health, now_ms);
+        health_probe_by(&endpoint->health, now_ms);
         handle_unlock(handle);
     }
 }

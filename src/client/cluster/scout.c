@@ -28,7 +28,7 @@ static bool is_located(const struct health *health)
 
 static double distance_ms(const struct health *health)
 {
-    return health->measured || !health->connected ? health_expected_ms(health) : health->connect_ms;
+    return health->measured || !health->connected ? health_distance_ms(health) : health->connect_ms;
 }
 
 /* Judges the node by its last answer or failure. */
@@ -38,7 +38,7 @@ static enum focus_grade grade_of(const struct quadhsm *handle, const struct endp
     const struct health *health = &endpoint->health;
 
     if (health->state != HEALTH_UP || health->readiness != QUADHSM_READY ||
-        now_ms < health->stuck[0].until_ms ||
+        now_ms < health->ejection[false].until_ms ||
         endpoints_is_superseded(&handle->endpoints, endpoint)) {
         return FOCUS_BAD;
     }
@@ -52,7 +52,7 @@ static void visit(struct endpoint *endpoint, uint64_t now_ms)
     endpoint->attention = ENDPOINT_VISITED;
     endpoint->visited_ms = now_ms;
     endpoint->health.outdated = true;
-    health_hurry(&endpoint->health, now_ms);
+    health_probe_by(&endpoint->health, now_ms);
 }
 
 static void rest(struct endpoint *endpoint, bool good, uint64_t now_ms)
@@ -238,7 +238,7 @@ static void trim(struct quadhsm *handle, struct focus_candidate *candidates, uin
         struct endpoint *endpoint = endpoints->list[i];
 
         if (endpoint->attention == ENDPOINT_WATCHED && !candidates[i].chosen && !homes[i].chosen &&
-            endpoint != handle->current && endpoint->in_flight == 0) {
+            &endpoint->health != handle->balancer.current && endpoint->health.in_flight == 0) {
             rest(endpoint, candidates[i].grade == FOCUS_GOOD, now_ms);
         }
     }
@@ -250,7 +250,7 @@ static void watch_all(const struct endpoints *endpoints, uint64_t now_ms)
     for (size_t i = 0; i < endpoints->count; i++) {
         if (endpoints->list[i]->attention != ENDPOINT_WATCHED) {
             endpoints->list[i]->attention = ENDPOINT_WATCHED;
-            health_hurry(&endpoints->list[i]->health, now_ms);
+            health_probe_by(&endpoints->list[i]->health, now_ms);
         }
     }
 }

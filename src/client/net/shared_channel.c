@@ -29,7 +29,8 @@ struct shared_channel {
     uint64_t put, sent;    /* frames */
     uint64_t id_max;
     uint64_t receives;            /* how often something came */
-    uint64_t heard_ms, pinged_ms; /* see struct shared_channel_signs */
+    uint64_t heard_ms, pinged_ms; /* see struct attempt_signs */
+    struct health_load load;      /* likewise */
     struct spin spin;             /* the reader's */
 };
 
@@ -268,6 +269,8 @@ static void deliver(struct shared_channel *shared, Quadhsm__Response *response)
     }
     if (response->id == 0 || response->id > shared->id_max) {
         channel_fail(shared->channel, QH_EMALFORMED, "a response to another request");
+    } else if (response->result_case == QUADHSM__RESPONSE__RESULT_PONG) {
+        shared->load = health_load_of(response->pong, shared->heard_ms);
     }
     wire_message_free(&response->base);
 }
@@ -576,39 +579,30 @@ bool shared_channel_sent(const struct exchange *exchange)
     return sent;
 }
 
-struct shared_channel_signs shared_channel_signs(const struct exchange *exchange)
+struct attempt_signs shared_channel_signs(const struct exchange *exchange)
 {
     struct shared_channel *shared = exchange->shared;
-    struct shared_channel_signs signs;
+    struct attempt_signs signs;
 
     lock(shared);
-    signs = (struct shared_channel_signs){
+    signs = (struct attempt_signs){
         .sent = exchange->place <= shared->sent,
         .handshake = channel_state(shared->channel) == CHANNEL_HANDSHAKE,
         .heard = exchange->receives != shared->receives,
         .heard_ms = shared->heard_ms,
         .pinged_ms = shared->pinged_ms,
         .progress_ms = channel_progress_ms(shared->channel),
-        .incoming_size = channel_incoming_size(shared->channel),
+        .load = shared->load,
+        .size = exchange->size + channel_incoming_size(shared->channel),
     };
     /* On a busy machine, data may wait for a reader that does not run. */
     if (channel_state(shared->channel) == CHANNEL_OPEN &&
         socket_poll_one(channel_fd(shared->channel), SOCKET_IN, 0)) {
         signs.heard = true;
+        signs.unread = true;
         signs.heard_ms = clock_monotonic_ms();
         signs.pinged_ms = 0;
     }
     unlock(shared);
     return signs;
-}
-
-bool shared_channel_silent(const struct exchange *exchange)
-{
-    struct shared_channel *shared = exchange->shared;
-    bool silent;
-
-    lock(shared);
-    silent = exchange->receives == shared->receives;
-    unlock(shared);
-    return silent;
 }

@@ -26,6 +26,7 @@
 #include "base/err.h"
 #include "base/os/thread.h"
 #include "client/net/channel.h"
+#include "client/policy/attempt.h"
 #include "proto/quadhsm.pb-c.h"
 
 #define SHARED_CHANNEL_WAITS_MAX 8u /* exchanges that one thread waits for at once */
@@ -88,22 +89,11 @@ bool shared_channel_end(struct exchange *exchange);
 
 /* Returns true if the node may have received the request. */
 bool shared_channel_sent(const struct exchange *exchange);
-/* Returns true if nothing has come from the node since the exchange began. */
-bool shared_channel_silent(const struct exchange *exchange);
 
 /* The signs of life on the channel of an exchange. Times are by clock_monotonic_ms(). */
-struct shared_channel_signs {
-    bool sent;            /* as shared_channel_sent() */
-    bool handshake;       /* TCP is connected, and TLS is not yet */
-    bool heard;           /* something has come since the exchange began */
-    uint64_t heard_ms;    /* when something last came; 0: never */
-    uint64_t pinged_ms;   /* when the channel was pinged after that; 0: not yet */
-    uint64_t progress_ms; /* channel_progress_ms() */
-    size_t incoming_size; /* of the response that is arriving, to any exchange */
-};
-struct shared_channel_signs shared_channel_signs(const struct exchange *exchange);
-/* Ask the node for a sign of life, with a request that has this id. The answer is discarded. Does
- * nothing if the channel is not open, or is waiting for such a sign already. */
+struct attempt_signs shared_channel_signs(const struct exchange *exchange);
+/* Ask the node for a sign of life, with a request that has this id. Its load goes into the signs.
+ * Does nothing if the channel is not open, or is waiting for such a sign already. */
 void shared_channel_ping(struct shared_channel *shared, uint64_t id);
 
 /* Only without exchanges. Returns true if the node has not closed the connection. */

@@ -1,6 +1,8 @@
 /* Classifies requests and answers. */
 #include "client/policy/classify.h"
 
+#include <string.h>
+
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/cryptoki.h"
@@ -234,6 +236,27 @@ unsigned kind_work_ms(const Quadhsm__Request *request)
         }
     }
     return KIND_WORK_MAX_MS;
+}
+
+struct kind_traits kind_traits(const Quadhsm__Request *request)
+{
+    enum hedge_kind kind = kind_of(request);
+    uint64_t partition = 0;
+
+    if (request->partition.len >= sizeof partition) {
+        memcpy(&partition, request->partition.data, sizeof partition); /* ids are random */
+    }
+    return (struct kind_traits){
+        .kind = kind,
+        .flow = partition ^ kind,
+        .deduplicated = kind_is_once(request),
+        .changes = kind_changes(request),
+        .uses_keys = kind_uses_keys(request),
+        .bulky = kind_is_bulky(request),
+        .quick = kind == HEDGE_READ || kind == HEDGE_USE || kind == HEDGE_USE_RSA ||
+                 kind == HEDGE_USE_STREAM || kind == HEDGE_USE_MANY,
+        .work_ms = kind_work_ms(request),
+    };
 }
 
 Quadhsm__Level kind_level(const Quadhsm__Request *request, Quadhsm__Level level)

@@ -46,6 +46,19 @@ unsigned kind_work_ms(const Quadhsm__Request *request);
  * requests use the level in the request, or else @level, which is the handle's. */
 Quadhsm__Level kind_level(const Quadhsm__Request *request, Quadhsm__Level level);
 
+/* What the failover policy must know about a request. */
+struct kind_traits {
+    enum hedge_kind kind;
+    uint64_t flow;     /* the same for requests of one kind and partition, which share a queue */
+    bool deduplicated; /* kind_is_once() */
+    bool changes;      /* kind_changes() */
+    bool uses_keys;    /* kind_uses_keys() */
+    bool bulky;        /* kind_is_bulky() */
+    bool quick;        /* A node answers it soon, and without other nodes. */
+    unsigned work_ms;  /* kind_work_ms() */
+};
+struct kind_traits kind_traits(const Quadhsm__Request *request);
+
 enum kind_verdict {                 /* from the best to the worst */
                     KIND_FINAL,     /* the result, because every node would answer the same */
                     KIND_ELSEWHERE, /* another node may succeed, or the same one later */

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "client/policy/choice.h"
+#include "client/policy/rank.h"
 
 static double cost_ms(const struct focus_candidate *candidate)
 {
@@ -74,10 +74,10 @@ void focus_widen(struct focus_candidate *candidates, size_t count)
     }
     for (size_t i = 0; i < count; i++) {
         struct focus_candidate *candidate = &candidates[i];
-        double margin_ms = candidate->untried ? CHOICE_NEAR_MS : FOCUS_MARGIN_MS;
+        double margin_ms = candidate->untried ? RANK_NEAR_MS : FOCUS_MARGIN_MS;
 
         if (candidate->grade == FOCUS_GOOD && candidate->preferred == best->preferred &&
-            candidate->distance_ms <= best->distance_ms * CHOICE_NEAR_RATIO + margin_ms) {
+            candidate->distance_ms <= best->distance_ms * RANK_NEAR_RATIO + margin_ms) {
             candidate->chosen = true;
         }
     }

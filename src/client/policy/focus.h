@@ -37,7 +37,7 @@ struct focus_candidate {
 /* Choose the @nearest best candidates, and then @spares from regions that have no chosen node. */
 void focus_choose(struct focus_candidate *candidates, size_t count, unsigned nearest,
                   unsigned spares);
-/* Also choose all good candidates over which choice_spread() might spread the calls. */
+/* Also choose all good candidates over which rank_nodes() might spread the calls. */
 void focus_widen(struct focus_candidate *candidates, size_t count);
 
 /* A token bucket for handshakes. All zero at the start. */

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "base/err.h"
+#include "base/number.h"
+
 #define GAIN_ROUND_TRIP 0.125
 #define GAIN_JITTER 0.25
 #define HANDSHAKE_MS 5.0 /* assumed for a node that has only accepted a TCP connection */
@@ -15,6 +18,17 @@ void health_init(struct health *health, uint64_t now_ms)
     health->next_probe_ms = now_ms;
 }
 
+void health_reset(struct health *health, uint64_t now_ms)
+{
+    struct health before = *health;
+
+    health_init(health, now_ms);
+    health->listing = before.listing;
+    health->in_flight = before.in_flight;
+}
+
+/* ---- observations ---- */
+
 /* Return @interval_ms with a jitter of up to 20 percent either way. */
 static uint64_t spread(uint64_t interval_ms, uint32_t random)
 {
@@ -23,10 +37,24 @@ static uint64_t spread(uint64_t interval_ms, uint32_t random)
     return interval_ms - fifth + random % (2u * fifth + 1u);
 }
 
+static void measure_base(struct health *health, double round_trip_ms)
+{
+    if (!health->measured || health->outdated) {
+        health->least_ms[0] = health->least_ms[1] = round_trip_ms;
+    } else if (++health->samples == HEALTH_BASE_SAMPLES) {
+        health->samples = 0;
+        health->least_ms[1] = health->least_ms[0];
+        health->least_ms[0] = round_trip_ms;
+    } else if (round_trip_ms < health->least_ms[0]) {
+        health->least_ms[0] = round_trip_ms;
+    }
+}
+
 static void measure(struct health *health, double round_trip_ms)
 {
     double error = round_trip_ms - health->round_trip_ms;
 
+    measure_base(health, round_trip_ms);
     /* A node that comes back may be reached by another route. */
     if (!health->measured || health->outdated || health->state == HEALTH_DOWN) {
         health->outdated = false;
@@ -42,8 +70,6 @@ static void measure(struct health *health, double round_trip_ms)
 void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
                  const struct health_pong *pong, unsigned interval_ms, uint32_t random)
 {
-    uint32_t workers = pong->workers > 0 ? pong->workers : 1u;
-
     if (round_trip_ms >= 0.0) {
         measure(health, round_trip_ms);
     }
@@ -54,18 +80,17 @@ void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
     health->state = HEALTH_UP;
     health->failures = 0;
     health->readiness = pong->readiness;
-    health->queue_ms = HEALTH_QUEUED_COST_MS * (double)pong->queued / (double)workers;
     health->has_leader = pong->has_leader;
-    health->strayed = health->strayed && !pong->has_leader;
+    health->diverged = health->diverged && !pong->has_leader;
     health->leaderless_ms = pong->has_leader ? 0 : pong->leader_age_ms;
     health->pong_ms = now_ms;
     if (pong->generation != health->generation) {
-        health->owed_revision = 0;
+        health->target_revision = 0;
     }
     /* After a restart or a recovery, the node may be at a lower revision. */
     if (pong->generation != health->generation || pong->start != health->start ||
         pong->revision > health->revision) {
-        health->revision = health->strayed ? 0 : pong->revision;
+        health->revision = health->diverged ? 0 : pong->revision;
     }
     health->generation = pong->generation;
     health->start = pong->start;
@@ -90,11 +115,11 @@ void health_failed(struct health *health, uint64_t now_ms, uint32_t random)
     health->state = HEALTH_DOWN;
 }
 
-void health_late(struct health *health, uint64_t now_ms)
+void health_suspect(struct health *health, uint64_t now_ms)
 {
     if (health->state != HEALTH_DOWN) {
         health->state = HEALTH_SUSPECT;
-        health_hurry(health, now_ms);
+        health_probe_by(health, now_ms);
     }
 }
 
@@ -102,57 +127,126 @@ void health_silent(struct health *health, uint64_t now_ms, uint64_t quiet_ms)
 {
     if (health->served_ms + quiet_ms / 2u <= now_ms) {
         health->silent_ms = now_ms;
-        health_late(health, now_ms);
+        health_suspect(health, now_ms);
     }
 }
 
-void health_stuck(struct health *health, bool change, uint64_t now_ms)
+void health_eject(struct health *health, bool change, uint64_t now_ms)
 {
-    struct health_stuck *stuck = &health->stuck[change];
-    uint64_t time_ms = HEALTH_STUCK_MIN_MS;
+    struct health_ejection *ejection = &health->ejection[change];
+    uint64_t time_ms = HEALTH_EJECTION_MIN_MS;
 
-    if (now_ms < stuck->until_ms) {
+    if (now_ms < ejection->until_ms) {
         return; /* many calls see the same fault */
     }
-    if (stuck->until_ms != 0 && now_ms < stuck->until_ms + HEALTH_STUCK_MAX_MS) {
-        time_ms = 2u * (stuck->until_ms - stuck->since_ms);
+    if (ejection->until_ms != 0 && now_ms < ejection->until_ms + HEALTH_EJECTION_MAX_MS) {
+        time_ms = 2u * (ejection->until_ms - ejection->since_ms);
     }
-    stuck->since_ms = now_ms;
-    stuck->until_ms = now_ms + (time_ms < HEALTH_STUCK_MAX_MS ? time_ms : HEALTH_STUCK_MAX_MS);
+    ejection->since_ms = now_ms;
+    ejection->until_ms =
+        now_ms + (time_ms < HEALTH_EJECTION_MAX_MS ? time_ms : HEALTH_EJECTION_MAX_MS);
 }
 
 void health_compare(struct health *health, uint64_t newest)
 {
-    if (health->revision < health->owed_revision && health->revision < newest) {
-        health->owing = true;
-        health->lagging = health->lagging || health->pong_ms >= health->owed_ms + HEALTH_LAG_MS;
+    if (health->revision < health->target_revision && health->revision < newest) {
+        health->target_missed = true;
+        health->lagging = health->lagging || health->pong_ms >= health->target_ms + HEALTH_LAG_MS;
     } else {
         /* A node that has needed several probes for an old revision is still catching up. */
-        health->lagging = health->lagging && health->owing && health->revision < newest;
-        health->owing = false;
-        health->owed_revision = newest;
-        health->owed_ms = health->pong_ms;
+        health->lagging = health->lagging && health->target_missed && health->revision < newest;
+        health->target_missed = false;
+        health->target_revision = newest;
+        health->target_ms = health->pong_ms;
     }
     if (newest > health->revision && newest - health->revision > HEALTH_LAG_REVISIONS) {
         health->lagging = true;
     }
 }
 
-void health_refused(struct health *health, enum quadhsm_readiness readiness, uint64_t now_ms)
+struct health_load health_load_of(const Quadhsm__Pong *pong, uint64_t now_ms)
 {
-    health->readiness = readiness;
-    health_hurry(health, now_ms + HEALTH_BACKOFF_MIN_MS);
+    if (pong->load == NULL) {
+        return (struct health_load){
+            .received_ms = now_ms,
+            .pending = pong->queued,
+            .stalled_ms = HEALTH_STALLED_UNKNOWN,
+            .wait_ms = HEALTH_QUEUED_COST_MS * pong->queued / (double)number_max(pong->workers, 1),
+        };
+    }
+    return (struct health_load){.received_ms = now_ms,
+                                .pending = pong->load->pending,
+                                .stalled_ms = pong->load->stalled_ms,
+                                .wait_ms = pong->load->wait_ms};
 }
 
-void health_behind(struct health *health, uint64_t revision)
+/* Returns when the node has last finished a request, or 0 if @load does not tell. An older node
+ * reports only the length of its queue, so an answer or another length must show its progress. */
+static uint64_t progress_of(const struct health *health, const struct health_load *load)
 {
-    health->revision = health->strayed ? 0 : revision;
+    if (load->stalled_ms != HEALTH_STALLED_UNKNOWN) {
+        return load->received_ms - number_min(load->stalled_ms, load->received_ms);
+    }
+    return load->pending != health->load.pending ? load->received_ms : health->served_ms;
+}
+
+void health_take_load(struct health *health, const struct health_load *load)
+{
+    if (load->received_ms <= health->load.received_ms) {
+        return;
+    }
+    if (load->pending > 0) {
+        health->progress_ms = number_max(health->progress_ms, progress_of(health, load));
+        health->cost_ms = load->wait_ms / load->pending;
+    }
+    health->load = *load;
+    health->load_in_flight = health->in_flight;
+}
+
+/* The @readiness counts until the next Pong. */
+static void set_readiness(struct health *health, enum quadhsm_readiness readiness, uint64_t now_ms)
+{
+    health->readiness = readiness;
+    health_probe_by(health, now_ms + HEALTH_BACKOFF_MIN_MS);
+}
+
+void health_refused(struct health *health, const Quadhsm__Response *response, uint64_t now_ms)
+{
+    switch (response->error) {
+    case QH_ESTALE: /* After a restart, the revision may be lower than before. */
+        health->revision = health->diverged ? 0 : response->revision;
+        health->stale_until_ms =
+            now_ms + HEALTH_REFUSAL_MS + (uint64_t)(8.0 * health->round_trip_ms);
+        break;
+    case QH_ETICKET:
+    case QH_ECLOCK:
+        health->ticket_refused_until_ms = now_ms + HEALTH_REFUSAL_MS;
+        break;
+    case QH_ELOCKED:
+        set_readiness(health, QUADHSM_LOCKED, now_ms);
+        break;
+    case QH_ECANCELED:
+        set_readiness(health, QUADHSM_DRAINING, now_ms);
+        break;
+    case QH_EUNINITIALIZED:
+    case QH_EGENERATION:
+        set_readiness(health, QUADHSM_UNINITIALIZED, now_ms);
+        break;
+    default:
+        break;
+    }
+}
+
+void health_full(struct health *health, uint64_t flow, unsigned retry_after_ms, uint64_t now_ms)
+{
+    health->full_flow = flow;
+    health->full_until_ms = now_ms + number_min(retry_after_ms, HEALTH_REFUSAL_MS);
 }
 
 void health_answered(struct health *health, uint64_t revision, uint64_t now_ms)
 {
     health->served_ms = now_ms;
-    if (revision > health->revision && !health->strayed) {
+    if (revision > health->revision && !health->diverged) {
         health->revision = revision;
     }
     if (health->state == HEALTH_SUSPECT) {
@@ -160,24 +254,45 @@ void health_answered(struct health *health, uint64_t revision, uint64_t now_ms)
     }
     /* The node is back. It may be the only one that can tell where the others are now. */
     if (health->state == HEALTH_DOWN) {
-        health_hurry(health, now_ms + HEALTH_BACKOFF_MIN_MS);
+        health_probe_by(health, now_ms + HEALTH_BACKOFF_MIN_MS);
     }
     health->failures = 0;
 }
 
-void health_hurry(struct health *health, uint64_t now_ms)
+void health_probe_by(struct health *health, uint64_t time_ms)
 {
-    if (health->next_probe_ms > now_ms) {
-        health->next_probe_ms = now_ms;
-    }
+    health->next_probe_ms = number_min(health->next_probe_ms, time_ms);
 }
 
-double health_expected_ms(const struct health *health)
+/* ---- questions ---- */
+
+double health_distance_ms(const struct health *health)
 {
     if (health->measured) {
-        return health->round_trip_ms + health->queue_ms;
+        return health->round_trip_ms;
     }
     return health->connected ? HANDSHAKE_MS + health->connect_ms : HEALTH_UNMEASURED_MS;
+}
+
+double health_base_ms(const struct health *health)
+{
+    if (!health->measured) {
+        return health->connect_ms;
+    }
+    return health->least_ms[0] < health->least_ms[1] ? health->least_ms[0] : health->least_ms[1];
+}
+
+double health_queue_ms(const struct health *health)
+{
+    double added = (double)health->in_flight - (double)health->load_in_flight;
+    double queue_ms = health->load.wait_ms + added * health->cost_ms;
+
+    return queue_ms > 0.0 ? queue_ms : 0.0;
+}
+
+bool health_is_full(const struct health *health, uint64_t flow, uint64_t now_ms)
+{
+    return now_ms < health->full_until_ms && flow == health->full_flow;
 }
 
 unsigned health_ping_ms(const struct health *health)
@@ -204,12 +319,17 @@ uint64_t health_heard_ms(const struct health *health)
     return health->served_ms > health->pong_ms ? health->served_ms : health->pong_ms;
 }
 
+bool health_is_serving(const struct health *health, uint64_t now_ms)
+{
+    return health->served_ms != 0 && now_ms < health->served_ms + HEALTH_PING_MIN_MS;
+}
+
 bool health_is_cut_off(const struct health *health)
 {
     return health->leaderless_ms >= HEALTH_ELECTION_MS;
 }
 
-bool health_is_outdone(const struct health *health, const struct health *other)
+bool health_is_in_minority(const struct health *health, const struct health *other)
 {
     if (!health_is_cut_off(health) || other->state != HEALTH_UP ||
         other->readiness != QUADHSM_READY) {

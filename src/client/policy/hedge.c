@@ -1,8 +1,6 @@
 /* Computes the delays of hedged requests. */
 #include "client/policy/hedge.h"
 
-#include <string.h>
-
 #define GAIN_SERVICE 0.125
 #define GAIN_DEVIATION 0.25
 #define CONNECT_MS 20.0     /* both sides check certificates */
@@ -15,26 +13,22 @@
 struct bounds {
     double first; /* before any measurement */
     double least, most;
+    double work;          /* what a sound node may need, if that is not negligible */
     unsigned limit_parts; /* a delay is at most the call's limit divided by this */
     bool once;            /* the cluster executes it once, however many nodes are asked */
 };
 
 static const struct bounds kind_bounds[HEDGE_KINDS] = {
-    [HEDGE_READ] = {100.0, 20.0, 250.0, 4, false},
-    [HEDGE_USE] = {100.0, 20.0, 250.0, 4, false},
-    [HEDGE_USE_RSA] = {150.0, 20.0, 250.0, 4, false},
-    [HEDGE_USE_SLH_DSA] = {3000.0, 500.0, 5000.0, 2, false},
-    [HEDGE_USE_STREAM] = {1000.0, 500.0, 2500.0, 2, false},
-    [HEDGE_USE_MANY] = {250.0, 20.0, 1000.0, 4, false},
-    [HEDGE_CHANGE] = {500.0, 400.0, 2000.0, 2, true},
-    [HEDGE_LOGIN] = {1500.0, 400.0, 5000.0, 2, true},
-    [HEDGE_GENERATE] = {3000.0, 1000.0, 20000.0, 2, true},
+    [HEDGE_READ] = {100.0, 20.0, 250.0, 0.0, 4, false},
+    [HEDGE_USE] = {100.0, 20.0, 250.0, 0.0, 4, false},
+    [HEDGE_USE_RSA] = {150.0, 20.0, 250.0, 0.0, 4, false},
+    [HEDGE_USE_SLH_DSA] = {3000.0, 500.0, 5000.0, 1000.0, 2, false},
+    [HEDGE_USE_STREAM] = {1000.0, 500.0, 2500.0, 0.0, 2, false},
+    [HEDGE_USE_MANY] = {250.0, 20.0, 1000.0, 50.0, 4, false},
+    [HEDGE_CHANGE] = {500.0, 400.0, 2000.0, 0.0, 2, true},
+    [HEDGE_LOGIN] = {1500.0, 400.0, 5000.0, 0.0, 2, true},
+    [HEDGE_GENERATE] = {3000.0, 1000.0, 20000.0, 0.0, 2, true},
 };
-
-void hedge_init(struct hedge *hedge)
-{
-    memset(hedge, 0, sizeof *hedge);
-}
 
 void hedge_learn(struct hedge *hedge, enum hedge_kind kind, double latency_ms, double round_trip_ms)
 {
@@ -75,6 +69,23 @@ static double network_ms(const struct hedge_route *route)
     return route->connecting ? time_ms + CONNECT_MS : time_ms;
 }
 
+double hedge_node_ms(const struct hedge *hedge, enum hedge_kind kind)
+{
+    const struct hedge_learnt *learnt = &hedge->kinds[kind];
+
+    if (!learnt->measured) {
+        return kind_bounds[kind].first;
+    }
+    return 3.0 * learnt->service_ms + 4.0 * learnt->deviation_ms + 10.0;
+}
+
+unsigned hedge_sound_ms(enum hedge_kind kind, const struct hedge_route *route)
+{
+    size_t round_trips = 1 + route->size / HEDGE_WINDOW_SIZE;
+
+    return (unsigned)(kind_bounds[kind].work + (double)round_trips * route->round_trip_ms);
+}
+
 struct hedge_delays hedge_delays(const struct hedge *hedge, enum hedge_kind kind,
                                  const struct hedge_route *route)
 {
@@ -83,8 +94,7 @@ struct hedge_delays hedge_delays(const struct hedge *hedge, enum hedge_kind kind
     size_t windows = route->size / HEDGE_WINDOW_SIZE;
     double transfer = (double)windows * greater(route->round_trip_ms, WINDOW_MIN_MS);
     double network = network_ms(route);
-    double node = learnt->measured ? 3.0 * learnt->service_ms + 4.0 * learnt->deviation_ms + 10.0
-                                   : bounds->first;
+    double node = hedge_node_ms(hedge, kind);
     double silent = greater(lesser(node, bounds->most) + network, bounds->least);
     double slow =
         bounds->once ? silent : greater(lesser(node, 4.0 * bounds->most), bounds->most) + network;

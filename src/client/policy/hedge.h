@@ -1,4 +1,4 @@
-/* Decides when a request is also sent to a second node (hedging). Pure functions.
+/* Computes how long an answer may take before another node is asked. attempt.h applies the delays.
  *
  * A delay has two parts. The node's part is learnt from the time that such requests usually take,
  * without the round trip, and has bounds. The network's part follows the measured round trip, and
@@ -37,6 +37,7 @@ struct hedge_learnt {
     double deviation_ms;
 };
 
+/* It begins with all zeros. */
 struct hedge {
     struct hedge_learnt kinds[HEDGE_KINDS];
 };
@@ -54,17 +55,21 @@ struct hedge_delays {
     unsigned silent_ms;   /* the connection may be silent for this long */
     unsigned stale_ms;    /* the same for an old connection, until its first sign of life */
     unsigned slow_ms;     /* the answer may take this long, even if the connection is alive */
-    unsigned lost_ms;     /* after this time the answer is no longer expected */
+    unsigned lost_ms;     /* after such a silence the answer is no longer expected */
     unsigned transfer_ms; /* for moving the data */
     bool pings; /* a ping after half of @silent_ms can be answered in time; else silence proves
                    nothing */
 };
 
-void hedge_init(struct hedge *hedge);
 /* Learn from an answer that came @latency_ms after its request was sent, from a node with this
  * round trip time. */
 void hedge_learn(struct hedge *hedge, enum hedge_kind kind, double latency_ms,
                  double round_trip_ms);
+/* The longest time that nodes have lately needed for such requests of this handle, with a margin.
+ * It includes their queues. */
+double hedge_node_ms(const struct hedge *hedge, enum hedge_kind kind);
+/* The time in which an idle node answers over @route, if no packet is lost. */
+unsigned hedge_sound_ms(enum hedge_kind kind, const struct hedge_route *route);
 /* A short limit shortens the delays, so that other nodes can answer within it. They always remain
  * longer than the time that a healthy node takes. */
 struct hedge_delays hedge_delays(const struct hedge *hedge, enum hedge_kind kind,

@@ -79,6 +79,7 @@ enum qh_err portion_judge(const Quadhsm__Request *request, bool behind, Quadhsm_
     if (best != NULL && verdict_of(best->error) != KIND_FINAL) {
         response->error = best->error;
         response->reason = best->reason;
+        response->retry_after_ms = best->retry_after_ms;
         response->detail = best->detail;
         best->detail = detail;
     }

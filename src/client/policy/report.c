@@ -30,6 +30,7 @@ void report_begin_round(struct report *report)
 {
     report->round++;
     report->notes[0] = '\0';
+    report->notes_reasons = 0;
     report->cut_at = 0;
     report->omitted = 0;
 }
@@ -53,8 +54,11 @@ static void add_note(struct report *report, const char *node, const char *text)
     }
 }
 
-void report_add(struct report *report, const char *node, enum qh_err err, const char *text)
+void report_add(struct report *report, const char *node, enum qh_err err, enum detail_reason reason,
+                const char *text)
 {
+    _Static_assert(DETAIL_REASON_COUNT <= 64, "a bit for each reason");
+    report->notes_reasons |= UINT64_C(1) << reason;
     add_note(report, node, text[0] != '\0' ? text : err_message(err));
     if (rank_of(err) >= rank_of(report->worst)) {
         report->worst = err;
@@ -62,5 +66,6 @@ void report_add(struct report *report, const char *node, enum qh_err err, const 
     }
     if (report->worst_round == report->round) {
         (void)snprintf(report->text, sizeof report->text, "%s", report->notes);
+        report->text_reasons = report->notes_reasons;
     }
 }

@@ -6,23 +6,26 @@
 #include <stddef.h>
 
 #include "base/err.h"
+#include "wire/detail.h"
 
 #define REPORT_TEXT_ROOM 384u
 
 struct report {
     enum qh_err worst; /* QH_OK: no node has failed */
     unsigned worst_round;
-    char text[REPORT_TEXT_ROOM];  /* of the round of @worst */
-    unsigned round;               /* from 0 */
-    char notes[REPORT_TEXT_ROOM]; /* of this round: "alpha: refused; beta: ..." */
-    size_t cut_at;                /* where @notes were cut; 0: they are whole */
-    unsigned omitted;             /* the nodes that failed after the cut */
+    char text[REPORT_TEXT_ROOM];          /* of the round of @worst */
+    unsigned round;                       /* from 0 */
+    char notes[REPORT_TEXT_ROOM];         /* of this round: "alpha: refused; beta: ..." */
+    size_t cut_at;                        /* where @notes were cut; 0: they are whole */
+    unsigned omitted;                     /* the nodes that failed after the cut */
+    uint64_t text_reasons, notes_reasons; /* of the errors in them: bits 1 << enum detail_reason */
 };
 
 /* Begin another round of all nodes. A report that is all zeros is in its first round. */
 void report_begin_round(struct report *report);
 
 /* Note that @node has failed with @err. If @text is empty, the error's message is used. */
-void report_add(struct report *report, const char *node, enum qh_err err, const char *text);
+void report_add(struct report *report, const char *node, enum qh_err err, enum detail_reason reason,
+                const char *text);
 
 #endif

@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "gateway/core/absence.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
@@ -164,11 +164,11 @@ static void run(struct work *work)
         /* A request can have two uses, so the library plans each for half of the time. That leaves
          * none to wait for a node that has all that this process has seen, so reads take any. A
          * majority still confirms what they do not find. */
-        haste_set((struct haste){.deadline_ms = request->proxy->deadline_ms / 2,
-                                 .end_ms = request->end_ms,
-                                 .any_revision = true});
+        call_options_set((struct call_options){.deadline_ms = request->proxy->deadline_ms / 2,
+                                               .end_ms = request->end_ms,
+                                               .any_revision = true});
         call->operation->run(call);
-        haste_set((struct haste){0});
+        call_options_set((struct call_options){0});
         quadhsm_set_reference(NULL);
     }
     if (jsonmem_was_short()) {

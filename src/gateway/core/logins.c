@@ -202,7 +202,7 @@ static void log_in(struct work *work)
     uint64_t forsaken_ms = atomic_load(&entry->forsaken_ms);
 
     quadhsm_set_reference(NULL);
-    haste_set((struct haste){.deadline_ms = HEDGE_DEADLINE_MS});
+    call_options_set((struct call_options){.deadline_ms = HEDGE_DEADLINE_MS});
     /* No share limits the logins that nobody waits for, so they must not pile up. */
     if (forsaken_ms != 0 && clock_monotonic_ms() >= forsaken_ms + LATEST_WAIT_MS) {
         entry->err = QUADHSM_ETIMEOUT;
@@ -217,7 +217,7 @@ static void log_in(struct work *work)
                                             (struct bytes){entry->secret, entry->secret_size},
                                             &entry->login.token, who);
     }
-    haste_set((struct haste){0});
+    call_options_set((struct call_options){0});
     chain_close(&entry->chain);
     sodium_memzero(who->session_token, sizeof who->session_token);
     sodium_memzero(entry->secret, sizeof entry->secret);

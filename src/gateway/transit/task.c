@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "client/api/use_many.h"
 
 static void drop(struct field_data *data)
@@ -58,11 +58,11 @@ static size_t collect(struct task *tasks, size_t count, struct quadhsm_item *ret
 static void send_items(const struct call *first, struct quadhsm_item *items, size_t count)
 {
     if (first->with != NULL) {
-        haste_set(
-            (struct haste){.end_ms = clock_monotonic_ms() + first->gateway->config->deadline_ms});
+        call_options_set((struct call_options){.end_ms = clock_monotonic_ms() +
+                                                         first->gateway->config->deadline_ms});
     }
     (void)quadhsm_use_many(first->login->token, items, count);
-    haste_set((struct haste){0});
+    call_options_set((struct call_options){0});
 }
 
 static void advance(struct task *task, const struct quadhsm_item *item, enum detail_reason reason)

@@ -41,7 +41,7 @@ START_TEST(a_partition_that_is_served_is_found_with_two_requests)
 
     open_ready(1);
     peer_set_answer(peers[0], answer);
-    handle_saw_revision(handle, _i == 0 ? 0 : SEEN_REVISION);
+    see_revision(_i == 0 ? 0 : SEEN_REVISION);
     ck_assert_int_eq(serving_check(handle, NULL, &asked), QUADHSM_OK);
     ck_assert_uint_eq(atomic_load(&asked), SLOTS - 1);
     ck_assert_uint_eq(peer_asked(peers[0]), 2);

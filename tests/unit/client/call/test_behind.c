@@ -1,7 +1,7 @@
 /* Tests calls while the nodes have older data than the handle has seen. */
-#include "client/call/call_private.h"
+#include "client/policy/failover.h"
 #include "client/cluster/handle.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "tests/unit/fixture/syslog_fixture.h"
 
@@ -35,8 +35,9 @@ START_TEST(the_handle_goes_back_only_while_no_node_offers_its_revision)
     see_alpha_ahead();
     peer_kill(peers[0]);
     ck_assert_int_eq(call_random(), QH_OK);
-    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, CALL_BEHIND_MS);
+    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, FAILOVER_REVISION_MS);
     SYSLOG_HAS("revision 20", "went back to revision 10 of node beta");
+    SYSLOG_HAS("have left region east");
     asked = peer_asked(peers[1]);
     ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_uint_eq(peer_asked(peers[1]), asked + 1); /* only the first call waits */
@@ -58,7 +59,7 @@ START_TEST(a_read_waits_although_a_use_has_gone_back)
     ck_assert_int_eq(call_use(SEEN), QH_OK);
     SYSLOG_HAS("went back to revision 10");
     ck_assert_int_eq(call_random(), QH_OK);
-    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, CALL_BEHIND_MS);
+    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, FAILOVER_REVISION_MS);
 }
 END_TEST
 
@@ -113,11 +114,11 @@ END_TEST
 
 static void lose_history_of_alpha(void)
 {
-    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    peer_set_leaderless(peers[0], HEALTH_OUTAGE_MS);
     peer_set_revision(peers[0], SEEN);
     peer_set_revision(peers[1], OLD);
     open_ready(2);
-    handle_saw_revision(handle, SEEN);
+    see_revision(SEEN);
     peer_set_answer(peers[1], refuses_newer);
     peer_set_error(peers[0], QH_ENOQUORUM, NULL);
     ck_assert_int_eq(call_destroy(), QH_OK);
@@ -138,7 +139,7 @@ START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
     peer_kill(peers[1]);
     since_ms = clock_monotonic_ms();
     ck_assert_int_eq(call_random(), QH_OK);
-    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, CALL_BEHIND_MS);
+    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, FAILOVER_REVISION_MS);
     ck_assert_uint_eq(quadhsm_revision(handle), OLD);
     peer_set_leaderless(peers[0], 0);
     WAIT_UNTIL(call_random() == QH_OK && quadhsm_revision(handle) == SEEN);
@@ -149,11 +150,11 @@ START_TEST(a_thread_can_do_without_what_the_handle_has_seen)
 {
     peer_set_revision(peers[0], OLD);
     open_ready(1);
-    handle_saw_revision(handle, SEEN);
-    haste_set((struct haste){.any_revision = true});
+    see_revision(SEEN);
+    call_options_set((struct call_options){.any_revision = true});
     ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_uint_eq(peer_last(peers[0]).min_revision, 0);
-    haste_set((struct haste){0});
+    call_options_set((struct call_options){0});
 }
 END_TEST
 
@@ -164,7 +165,7 @@ START_TEST(an_impatient_call_ends_when_the_only_node_has_refused)
     open_ready(1);
     peer_set_error(peers[0], QH_EBUSY, NULL);
     before = peer_requests(peers[0]);
-    haste_set((struct haste){.impatient = true});
+    call_options_set((struct call_options){.fail_fast = true});
     ck_assert_int_eq(call_random(), QH_EBUSY);
     ck_assert_uint_eq(peer_requests(peers[0]), before + 1);
 }
@@ -181,7 +182,7 @@ START_TEST(a_call_waits_for_a_key_while_the_node_that_has_it_restarts)
     unsigned before;
 
     peer_set_revision(peers[0], OLD);
-    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    peer_set_leaderless(peers[0], HEALTH_OUTAGE_MS);
     open_ready(2);
     peer_set_answer(peers[0], lacks_the_key);
     peer_kill(peers[1]);
@@ -197,7 +198,7 @@ END_TEST
 START_TEST(a_call_does_not_wait_for_a_key_at_a_node_that_is_long_cut_off)
 {
     peer_set_revision(peers[0], OLD);
-    peer_set_leaderless(peers[0], CALL_STRANDED_MS - (unsigned)_i);
+    peer_set_leaderless(peers[0], HEALTH_OUTAGE_MS - (unsigned)_i);
     peer_set_answer(peers[0], lacks_the_key);
     open_handle(1);
     ck_assert_int_eq(quadhsm_set_timeout(handle, 1000), QUADHSM_OK);
@@ -221,8 +222,8 @@ START_TEST(in_a_gateway_a_refusal_for_staleness_is_final_if_no_other_node_is_lef
 {
     unsigned before;
 
-    haste_share_threads();
-    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    call_options_share_threads();
+    peer_set_leaderless(peers[0], HEALTH_OUTAGE_MS);
     open_ready(1);
     peer_set_error(peers[0], QH_ESTALE, NULL);
     before = peer_requests(peers[0]);
@@ -242,9 +243,9 @@ static uint32_t is_stale_at_first(unsigned asked, const Quadhsm__Request *reques
 /* In the first turn an application has no other node. In the second, a gateway has just lost it. */
 START_TEST(otherwise_a_call_outlasts_a_refusal_for_staleness)
 {
-    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    peer_set_leaderless(peers[0], HEALTH_OUTAGE_MS);
     if (_i == 1) {
-        haste_share_threads();
+        call_options_share_threads();
     }
     open_ready(1 + (unsigned)_i);
     peer_kill(peers[1]);

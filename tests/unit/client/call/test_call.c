@@ -57,7 +57,7 @@ START_TEST(spreading_uses_all_near_nodes)
     handle_lock(handle); /* set the round trips that an idle machine would measure */
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         handle->endpoints.list[i]->health.round_trip_ms = 20.0;
-        handle->endpoints.list[i]->health.queue_ms = 0.0;
+        handle->endpoints.list[i]->health.load.wait_ms = 0.0;
     }
     handle_unlock(handle);
     far = peer_requests(peers[0]);
@@ -122,7 +122,7 @@ START_TEST(a_frozen_node_is_hedged_and_then_avoided)
     uint64_t begun_ms;
 
     open_ready(PEERS);
-    hedge_init(&handle->hedge);
+    forget_usual_times();
     for (int i = 0; i < 10; i++) {
         ck_assert_int_eq(call_random(), QH_OK);
     }

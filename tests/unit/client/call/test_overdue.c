@@ -146,7 +146,7 @@ START_TEST(a_far_node_is_asked_once)
     peer_set_delay(peers[0], 400);
     peer_set_delay(peers[1], 400);
     open_ready(2);
-    hedge_init(&handle->hedge);
+    forget_usual_times();
     for (unsigned i = 0; i < 2; i++) {
         ck_assert_int_eq(call_use(0), QH_OK);
     }
@@ -245,9 +245,9 @@ START_TEST(a_waiting_call_moves_when_another_finds_the_node_silent)
     ck_assert_int_eq(quadhsm_set_timeout(handle, 600000), QUADHSM_OK);
     peer_set_mode(peers[0], PEER_FROZEN);
     ck_assert_int_eq(pthread_create(&thread, NULL, change, &result), 0);
-    WAIT_UNTIL(LOCKED(endpoint(0)->in_flight) == 1);
-    (void)LOCKED(handle->hedge.kinds[HEDGE_USE].measured = false);
-    (void)LOCKED(handle->hedge.kinds[HEDGE_USE].service_ms = 0.0);
+    WAIT_UNTIL(LOCKED(endpoint(0)->health.in_flight) == 1);
+    (void)LOCKED(handle->balancer.hedge.kinds[HEDGE_USE].measured = false);
+    (void)LOCKED(handle->balancer.hedge.kinds[HEDGE_USE].service_ms = 0.0);
     ck_assert_int_eq(quadhsm_set_timeout(handle, 4000), QUADHSM_OK);
     ck_assert_int_eq(call_use(0), QH_OK);
     ck_assert_int_eq(pthread_join(thread, NULL), 0);
@@ -270,14 +270,14 @@ START_TEST(a_node_that_only_answers_pings_is_avoided)
 
     open_ready(2);
     peer_set_mode(peers[0], PEER_SLOW);
-    WAIT_UNTIL(answers("beta") && LOCKED(endpoint(0)->health.stuck[false].until_ms) != 0);
-    (void)LOCKED(endpoint(0)->health.stuck[false].until_ms += PATIENCE_MS);
+    WAIT_UNTIL(answers("beta") && LOCKED(endpoint(0)->health.ejection[false].until_ms) != 0);
+    (void)LOCKED(endpoint(0)->health.ejection[false].until_ms += PATIENCE_MS);
     asked = peer_requests(peers[0]);
     measure();
     ck_assert(answers("beta"));
     ck_assert_uint_eq(peer_requests(peers[0]), asked);
     peer_set_mode(peers[0], PEER_ANSWERS);
-    (void)LOCKED(endpoint(0)->health.stuck[false].until_ms = 1);
+    (void)LOCKED(endpoint(0)->health.ejection[false].until_ms = 1);
     WAIT_UNTIL(answers("alpha"));
 }
 END_TEST
@@ -461,6 +461,8 @@ START_TEST(a_second_near_node_leaves_a_far_one_its_time)
     for (size_t i = 0; i < PEERS; i++) {
         endpoint(i)->health.state = HEALTH_UP;
         endpoint(i)->health.round_trip_ms = i < 2 ? 1.0 : 4500.0;
+        endpoint(i)->health.least_ms[0] = endpoint(i)->health.round_trip_ms;
+        endpoint(i)->health.least_ms[1] = endpoint(i)->health.round_trip_ms;
         endpoint(i)->health.jitter_ms = 1000.0;
     }
     handle_unlock(handle);

@@ -1,7 +1,7 @@
 /* Tests that a login waits at one node for as long as that node's queue moves. */
 #include <string.h>
 
-#include "client/call/call_private.h"
+#include "client/policy/failover.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
 
@@ -50,7 +50,7 @@ START_TEST(a_login_outlasts_its_time_out_in_a_moving_queue_and_asks_no_other_nod
     ck_assert_int_eq(call_login(), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "alpha");
     ck_assert_uint_eq(peer_asked(peers[0]), 1);
-    ck_assert_uint_eq(peer_last(peers[0]).work_ms, CALL_QUEUE_MS);
+    ck_assert_uint_eq(peer_last(peers[0]).work_ms, FAILOVER_LOGIN_QUEUE_MS);
     ck_assert_uint_eq(peer_last(peers[1]).work_ms, 0);
 }
 END_TEST
@@ -79,46 +79,6 @@ START_TEST(a_login_that_is_repeated_for_lack_of_a_majority_ends)
 }
 END_TEST
 
-/* Make @call wait at a peer that has just reported progress, as it has since @waited_ms ago. */
-static void wait_in_queue(struct call *call, uint64_t waited_ms)
-{
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Login login = QUADHSM__LOGIN__INIT;
-
-    request.op_case = QUADHSM__REQUEST__OP_LOGIN;
-    request.login = &login;
-    call->request = &request;
-    ck_assert(call_begin_next(call));
-    while (!call_is_queued(call, clock_monotonic_ms())) {
-        shared_channel_wait(&call->attempts[0].exchange, 1, clock_monotonic_ms() + 20u);
-    }
-    call->request = NULL;
-    call->attempts[0].begun_ns =
-        (shared_channel_signs(call->attempts[0].exchange).progress_ms - waited_ms) * 1000000u;
-}
-
-START_TEST(the_time_in_queues_is_limited)
-{
-    struct call call = {.kind = HEDGE_LOGIN, .queue_ms = QUEUE_MS};
-    uint64_t deadline_ms = clock_monotonic_ms() + PATIENCE_MS, progress_ms;
-
-    prepare(1, PEER_STALLS, 0, TIMEOUT_MS);
-    call.handle = handle;
-    call.deadline_ms = deadline_ms;
-    wait_in_queue(&call, QUEUE_MS - 1u);
-    progress_ms = shared_channel_signs(call.attempts[0].exchange).progress_ms;
-    call_follow_queue(&call);
-    ck_assert_uint_eq(call.deadline_ms, deadline_ms + QUEUE_MS - 1u);
-    ck_assert(call_is_queued(&call, progress_ms + CALL_QUEUE_SILENT_MS - 1u));
-    ck_assert(!call_is_queued(&call, progress_ms + CALL_QUEUE_SILENT_MS));
-    call.queued_ms -= 2u; /* two more milliseconds in the queue */
-    call_follow_queue(&call);
-    ck_assert_uint_eq(call.deadline_ms, deadline_ms + QUEUE_MS);
-    ck_assert(!call_is_queued(&call, progress_ms));
-    call_abandon(&call, 0, false);
-}
-END_TEST
-
 START_TEST(progress_gives_other_requests_no_more_time)
 {
     prepare(1, PEER_STALLS, 100000u, TIMEOUT_MS);
@@ -137,7 +97,6 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_login_whose_queue_stops_has_time_left_for_another_node);
     tcase_add_test(tcase, a_node_that_only_answers_pings_gets_no_more_time);
     tcase_add_test(tcase, a_login_that_is_repeated_for_lack_of_a_majority_ends);
-    tcase_add_test(tcase, the_time_in_queues_is_limited);
     tcase_add_test(tcase, progress_gives_other_requests_no_more_time);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -22,11 +22,12 @@ START_TEST(a_wrong_configuration_is_named_in_one_line)
 }
 END_TEST
 
-START_TEST(a_failover_is_silent_and_the_loss_of_all_nodes_is_not)
+START_TEST(a_failover_is_no_error_and_the_loss_of_all_nodes_is)
 {
     open_ready(2);
     peer_kill(peers[0]);
     ck_assert_int_eq(call_random(), QH_OK);
+    SYSLOG_HAS("<12>", "have left region east");
     SYSLOG_IS_EMPTY();
     peer_kill(peers[1]);
     ck_assert_int_eq(quadhsm_set_timeout(handle, 200), QUADHSM_OK);
@@ -173,7 +174,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_checked_fixture(tests, syslog_set_up, syslog_tear_down);
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, a_wrong_configuration_is_named_in_one_line);
-    tcase_add_test(tests, a_failover_is_silent_and_the_loss_of_all_nodes_is_not);
+    tcase_add_test(tests, a_failover_is_no_error_and_the_loss_of_all_nodes_is);
     tcase_add_test(tests, a_refusal_has_the_reason_of_the_node);
     tcase_add_test(tests, a_lack_of_descriptors_is_named);
     tcase_add_test(tests, errors_about_data_and_pins_are_not_logged);

@@ -133,7 +133,7 @@ START_TEST(in_a_crowd_the_first_connection_is_the_only_one)
     ck_assert_uint_eq(peer_accepted(peers[0]), 1);
     handle_lock(handle);
     ck_assert_uint_gt(handle->endpoints.list[0]->health.next_probe_ms,
-                      handle->endpoints.list[0]->answered_ms + HEALTH_PROBE_IDLE_MS);
+                      handle->endpoints.list[0]->health.pong_ms + HEALTH_PROBE_IDLE_MS);
     handle_unlock(handle);
 }
 END_TEST

@@ -1,9 +1,10 @@
 /* Tests how a node's answers and silence change its health. */
 #include "client/policy/health.h"
 
+#include "base/err.h"
 #include "tests/lib/test.h"
 
-static const struct health_pong ready = {.readiness = QUADHSM_READY, .workers = 2};
+static const struct health_pong ready = {.readiness = QUADHSM_READY};
 
 START_TEST(a_new_node_is_unknown_and_due)
 {
@@ -13,7 +14,7 @@ START_TEST(a_new_node_is_unknown_and_due)
     ck_assert_int_eq(health.state, HEALTH_NEW);
     ck_assert_uint_eq(health.next_probe_ms, 1000);
     ck_assert_int_eq(health_readiness(&health), QUADHSM_UNREACHABLE);
-    ck_assert_double_eq(health_expected_ms(&health), HEALTH_UNMEASURED_MS);
+    ck_assert_double_eq(health_distance_ms(&health), HEALTH_UNMEASURED_MS);
 }
 END_TEST
 
@@ -47,17 +48,35 @@ START_TEST(later_answers_move_it_by_an_eighth)
 }
 END_TEST
 
-START_TEST(a_queue_adds_to_the_expected_time)
+START_TEST(the_queue_is_the_reported_one_and_the_calls_since)
 {
-    struct health_pong busy = {.readiness = QUADHSM_READY, .queued = 40, .workers = 4};
+    Quadhsm__Pong older = {.queued = 40, .workers = 4};
+    struct health_load load = health_load_of(&older, 10);
     struct health health;
 
     health_init(&health, 0);
-    health_pong(&health, 0, 2.0, &busy, HEALTH_PROBE_MS, 0);
-    ck_assert_double_eq(health_expected_ms(&health), 12.0);
-    busy.workers = 0; /* no node reports this */
-    health_pong(&health, 0, 2.0, &busy, HEALTH_PROBE_MS, 0);
-    ck_assert_double_eq(health_expected_ms(&health), 42.0);
+    health_take_load(&health, &load);
+    ck_assert_double_eq(health_queue_ms(&health), 10.0);
+    health.in_flight = 8;
+    health_take_load(&health, &load); /* each waiting call brings the same report */
+    ck_assert_double_eq(health_queue_ms(&health), 12.0);
+    older.workers = 0; /* no node reports this */
+    ck_assert_double_eq(health_load_of(&older, 10).wait_ms, 40.0);
+}
+END_TEST
+
+START_TEST(the_base_round_trip_ignores_delays_but_follows_a_longer_route)
+{
+    struct health health;
+
+    health_init(&health, 0);
+    health_pong(&health, 0, 70.0, &ready, HEALTH_PROBE_MS, 0);
+    health_failed(&health, 0, 0);
+    for (unsigned i = 0; i < 2 * HEALTH_BASE_SAMPLES; i++) {
+        ck_assert_double_eq(health_base_ms(&health), 70.0);
+        health_pong(&health, 0, 400.0, &ready, HEALTH_PROBE_MS, 0);
+    }
+    ck_assert_double_eq(health_base_ms(&health), 400.0);
 }
 END_TEST
 
@@ -153,7 +172,7 @@ START_TEST(a_late_node_is_suspect_and_probed_at_once)
 
     health_init(&health, 0);
     health_pong(&health, 0, 1.0, &ready, HEALTH_PROBE_MS, 0);
-    health_late(&health, 10);
+    health_suspect(&health, 10);
     ck_assert_int_eq(health.state, HEALTH_SUSPECT);
     ck_assert_uint_eq(health.next_probe_ms, 10);
     health_answered(&health, 7, 11);
@@ -168,7 +187,7 @@ START_TEST(a_node_that_is_down_stays_down_when_it_is_late)
 
     health_init(&health, 0);
     health_failed(&health, 0, 0);
-    health_late(&health, 10);
+    health_suspect(&health, 10);
     ck_assert_int_eq(health.state, HEALTH_DOWN);
     ck_assert_int_eq(health_readiness(&health), QUADHSM_UNREACHABLE);
 }
@@ -180,7 +199,7 @@ START_TEST(a_refusal_is_remembered_until_the_next_answer)
 
     health_init(&health, 0);
     health_pong(&health, 0, 1.0, &ready, HEALTH_PROBE_MS, 0);
-    health_refused(&health, QUADHSM_LOCKED, 100);
+    health_refused(&health, &(Quadhsm__Response){.error = QH_ELOCKED}, 100);
     ck_assert_int_eq(health_readiness(&health), QUADHSM_LOCKED);
     ck_assert_uint_le(health.next_probe_ms, 100 + HEALTH_BACKOFF_MIN_MS);
     health_pong(&health, 200, 1.0, &ready, HEALTH_PROBE_MS, 0);
@@ -259,7 +278,7 @@ START_TEST(a_node_that_serves_other_calls_is_not_silent)
 }
 END_TEST
 
-START_TEST(a_stuck_node_is_avoided_for_longer_after_each_relapse)
+START_TEST(an_ejected_node_is_avoided_for_longer_after_each_relapse)
 {
     static const unsigned times_ms[] = {2000, 4000, 8000, 16000, 32000, 32000};
     struct health health;
@@ -267,15 +286,15 @@ START_TEST(a_stuck_node_is_avoided_for_longer_after_each_relapse)
 
     health_init(&health, 0);
     for (unsigned i = 0; i < sizeof times_ms / sizeof times_ms[0]; i++) {
-        health_stuck(&health, false, now_ms);
-        health_stuck(&health, false, now_ms + 1);
+        health_eject(&health, false, now_ms);
+        health_eject(&health, false, now_ms + 1);
         now_ms += times_ms[i];
-        ck_assert_uint_eq(health.stuck[false].until_ms, now_ms);
+        ck_assert_uint_eq(health.ejection[false].until_ms, now_ms);
     }
-    now_ms += HEALTH_STUCK_MAX_MS;
-    health_stuck(&health, false, now_ms);
-    ck_assert_uint_eq(health.stuck[false].until_ms, now_ms + HEALTH_STUCK_MIN_MS);
-    ck_assert_uint_eq(health.stuck[true].until_ms, 0);
+    now_ms += HEALTH_EJECTION_MAX_MS;
+    health_eject(&health, false, now_ms);
+    ck_assert_uint_eq(health.ejection[false].until_ms, now_ms + HEALTH_EJECTION_MIN_MS);
+    ck_assert_uint_eq(health.ejection[true].until_ms, 0);
 }
 END_TEST
 
@@ -323,7 +342,7 @@ START_TEST(a_node_that_follows_a_busy_leader_does_not_lag)
 }
 END_TEST
 
-START_TEST(only_a_node_that_misses_an_election_is_outdone)
+START_TEST(only_a_node_that_misses_an_election_is_in_minority)
 {
     struct health_pong led = {.readiness = QUADHSM_READY, .has_leader = true};
     struct health_pong alone = {.readiness = QUADHSM_READY};
@@ -334,15 +353,15 @@ START_TEST(only_a_node_that_misses_an_election_is_outdone)
     health_pong(&far, 10000, 1.0, &led, HEALTH_PROBE_MS, 0);
     alone.leader_age_ms = HEALTH_ELECTION_MS - 1;
     health_pong(&near, 10000, 1.0, &alone, HEALTH_PROBE_MS, 0);
-    ck_assert(!health_is_outdone(&near, &far));
+    ck_assert(!health_is_in_minority(&near, &far));
     alone.leader_age_ms++;
     health_pong(&near, 10000, 1.0, &alone, HEALTH_PROBE_MS, 0);
-    ck_assert(health_is_outdone(&near, &far));
+    ck_assert(health_is_in_minority(&near, &far));
     /* The far node's Pong is from before this election. */
     health_pong(&near, 13000, 1.0, &alone, HEALTH_PROBE_MS, 0);
-    ck_assert(!health_is_outdone(&near, &far));
+    ck_assert(!health_is_in_minority(&near, &far));
     health_pong(&far, 13000, 1.0, &alone, HEALTH_PROBE_MS, 0);
-    ck_assert(!health_is_outdone(&near, &far));
+    ck_assert(!health_is_in_minority(&near, &far));
 }
 END_TEST
 
@@ -354,7 +373,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_new_node_is_unknown_and_due);
     tcase_add_test(tcase, the_first_answer_sets_the_round_trip);
     tcase_add_test(tcase, later_answers_move_it_by_an_eighth);
-    tcase_add_test(tcase, a_queue_adds_to_the_expected_time);
+    tcase_add_test(tcase, the_queue_is_the_reported_one_and_the_calls_since);
+    tcase_add_test(tcase, the_base_round_trip_ignores_delays_but_follows_a_longer_route);
     tcase_add_test(tcase, probes_are_spread_by_a_fifth_either_way);
     tcase_add_test(tcase, backing_off_doubles_up_to_its_limit);
     tcase_add_test(tcase, many_threads_that_see_one_failure_count_it_once);
@@ -368,11 +388,11 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_that_has_failed_is_measured_anew);
     tcase_add_test(tcase, a_connection_gets_time_by_the_distance);
     tcase_add_test(tcase, a_node_that_serves_other_calls_is_not_silent);
-    tcase_add_test(tcase, a_stuck_node_is_avoided_for_longer_after_each_relapse);
+    tcase_add_test(tcase, an_ejected_node_is_avoided_for_longer_after_each_relapse);
     tcase_add_test(tcase, a_node_lags_if_it_lacks_a_change_for_long);
     tcase_add_test(tcase, a_node_lags_if_it_lacks_many_changes);
     tcase_add_test(tcase, a_node_that_follows_a_busy_leader_does_not_lag);
-    tcase_add_test(tcase, only_a_node_that_misses_an_election_is_outdone);
+    tcase_add_test(tcase, only_a_node_that_misses_an_election_is_in_minority);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

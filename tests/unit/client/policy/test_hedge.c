@@ -10,7 +10,7 @@ static struct hedge hedge;
 
 static void set_up(void)
 {
-    hedge_init(&hedge);
+    hedge = (struct hedge){0};
 }
 
 static struct hedge_delays within(enum hedge_kind kind, double round_trip_ms, unsigned limit_ms)

@@ -9,8 +9,8 @@ START_TEST(a_round_names_its_nodes_and_their_errors)
 {
     struct report report = {0};
 
-    report_add(&report, "alpha", QH_ECONN, "refused");
-    report_add(&report, "beta", QH_EBUSY, "");
+    report_add(&report, "alpha", QH_ECONN, DETAIL_REASON_NONE, "refused");
+    report_add(&report, "beta", QH_EBUSY, DETAIL_REASON_NONE, "");
     ck_assert_int_eq(report.worst, QH_EBUSY);
     ck_assert_ptr_nonnull(strstr(report.text, "alpha: refused; beta: "));
     ck_assert_ptr_nonnull(strstr(report.text, err_message(QH_EBUSY)));
@@ -21,9 +21,9 @@ START_TEST(the_error_that_says_the_most_outlives_later_rounds)
 {
     struct report report = {0};
 
-    report_add(&report, "alpha", QH_ENOQUORUM, "no majority");
+    report_add(&report, "alpha", QH_ENOQUORUM, DETAIL_REASON_NONE, "no majority");
     report_begin_round(&report);
-    report_add(&report, "beta", QH_ECONN, "refused");
+    report_add(&report, "beta", QH_ECONN, DETAIL_REASON_NONE, "refused");
     ck_assert_int_eq(report.worst, QH_ENOQUORUM);
     ck_assert_str_eq(report.text, "alpha: no majority");
 }
@@ -33,11 +33,11 @@ START_TEST(of_equal_errors_the_latest_round_is_told)
 {
     struct report report = {0};
 
-    report_add(&report, "alpha", QH_ECONN, "refused");
+    report_add(&report, "alpha", QH_ECONN, DETAIL_REASON_NONE, "refused");
     report_begin_round(&report);
-    report_add(&report, "beta", QH_ECONN, "reset");
+    report_add(&report, "beta", QH_ECONN, DETAIL_REASON_NONE, "reset");
     ck_assert_str_eq(report.text, "beta: reset");
-    report_add(&report, "gamma", QH_EIO, "");
+    report_add(&report, "gamma", QH_EIO, DETAIL_REASON_NONE, "");
     ck_assert_int_eq(report.worst, QH_EIO); /* a node's own error outranks silence */
 }
 END_TEST
@@ -47,12 +47,13 @@ START_TEST(many_nodes_do_not_overrun_the_text)
     struct report report = {0};
 
     for (unsigned i = 0; i < 100; i++) {
-        report_add(&report, "a-node-with-a-long-name", QH_ETIMEOUT, "no answer");
+        report_add(&report, "a-node-with-a-long-name", QH_ETIMEOUT, DETAIL_REASON_NONE,
+                   "no answer");
     }
     ck_assert_uint_lt(strlen(report.text), REPORT_TEXT_ROOM);
     ck_assert_str_eq(strstr(report.text, " ..."), " ...; 89 more");
     report_begin_round(&report);
-    report_add(&report, "alpha", QH_ETIMEOUT, "no answer");
+    report_add(&report, "alpha", QH_ETIMEOUT, DETAIL_REASON_NONE, "no answer");
     ck_assert_str_eq(report.text, "alpha: no answer");
 }
 END_TEST

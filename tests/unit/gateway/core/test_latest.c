@@ -39,10 +39,11 @@ END_TEST
 START_TEST(a_missed_short_deadline_limits_only_such_waits)
 {
     latest_insist(0);
-    haste_set((struct haste){.deadline_ms = 100, .end_ms = clock_monotonic_ms() + 200});
+    call_options_set(
+        (struct call_options){.deadline_ms = 100, .end_ms = clock_monotonic_ms() + 200});
     ck_assert_uint_eq(count_waiters(QH_ETIMEOUT), MANY);
     ck_assert_uint_eq(count_waiters(QH_ETIMEOUT), LATEST_WAITERS_MAX);
-    haste_set((struct haste){0});
+    call_options_set((struct call_options){0});
     ck_assert_uint_eq(count_waiters(QH_OK), MANY);
 }
 END_TEST

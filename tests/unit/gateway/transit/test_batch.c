@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "client/core/error.h"
-#include "client/core/haste.h"
+#include "client/core/call_options.h"
 #include "gateway/transit/router.h"
 #include "tests/lib/test.h"
 
@@ -29,7 +29,7 @@ int __wrap_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *it
 {
     (void)token;
     cluster.sends++;
-    cluster.end_ms = haste_of_thread().end_ms;
+    cluster.end_ms = call_options_of_thread().end_ms;
     for (struct quadhsm_item *item = items; item < items + count; item++) {
         bool fits = item->use.mechanism->type == QUADHSM_CKM_RSA_PKCS_OAEP;
 
@@ -83,7 +83,7 @@ static void run_group(const char *target, const char *body, unsigned count)
         retry_after_ms[i] = calls[i].retry_after_ms;
     }
     wipe_clear(&output);
-    ck_assert_uint_eq(haste_of_thread().end_ms, 0);
+    ck_assert_uint_eq(call_options_of_thread().end_ms, 0);
 }
 
 START_TEST(a_group_with_a_wrong_hint_asks_once_and_repeats_each_call_once)

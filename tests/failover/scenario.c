@@ -1,0 +1,122 @@
+/* The table of scenarios. Besides its bounds, each must pass the checks in main.c. */
+#include "tests/failover/scenario.h"
+
+#include "tests/failover/events.h"
+
+#define FIRST 0x3u /* the nodes of a region */
+#define SECOND 0xcu
+#define ALL (FIRST | SECOND)
+#define MIDWAY 15000u, SCENARIO_END_S * 1000u
+#define THROUGHOUT 0u, SCENARIO_END_S * 1000u
+/* A sound line answers within a round trip. 250 ms later a near node is asked, and computes. */
+#define BAD_LINE_MS (SCENARIO_FAR_MS + 250u + 20u)
+
+/* clang-format off */
+#define HOLDS {.useful = 0.9, .work = 1.02}
+#define SHEDS {.may_fail = true, .useful = 0.9, .work = 1.02}
+
+const struct scenario scenarios[] = {
+    {"calm", 4, .clients = 1000, .load = 0.3, .bounds = {.work = 1.001, .longest_ms = 500}},
+
+    /* The waiting work is just under half of the time-out. */
+    {"queue-one", 1, .clients = 1, .callers = 1200, .bounds = HOLDS},
+    {"queue-pair", 2, .clients = 4, .callers = 2400, .bounds = HOLDS},
+    {"queue-quad", 4, .clients = 1000, .callers = 4800, .bounds = HOLDS},
+    {"queue-one-process", 4, .clients = 1, .callers = 1000, .bounds = HOLDS},
+    /* A queue whose length stays the same looks stalled at these nodes. */
+    {"queue-released-nodes", 4, .released = true, .clients = 4, .callers = 2000,
+     .bounds = {.useful = 0.9, .work = 1.1}},
+
+    {"twice-one", 1, .clients = 1000, .load = 2.0, .bounds = SHEDS},
+    {"twice-pair", 2, .clients = 4, .load = 2.0, .bounds = SHEDS},
+    {"twice-quad", 4, .clients = 1000, .load = 2.0, .bounds = SHEDS},
+    {"twice-from-one-region", 4, .clients = 1000, .remote = true, .load = 2.0, .bounds = SHEDS},
+    {"twice-with-deadline", 2, .clients = 10, .deadline_ms = 250, .load = 2.0, .bounds = SHEDS},
+    {"tenfold-quad", 4, .clients = 1000, .load = 10.0, .bounds = SHEDS},
+
+    {"region-dies", 4, .clients = 1000, .load = 0.7,
+     .faults = {{FAULT_DEAD, FIRST, MIDWAY}}, .bounds = SHEDS},
+    {"region-freezes", 4, .clients = 1000, .load = 0.7,
+     .faults = {{FAULT_FROZEN, FIRST, MIDWAY}}, .bounds = {.may_fail = true, .useful = 0.9}},
+    {"one-of-each-dies", 4, .clients = 1000, .load = 0.7,
+     .faults = {{FAULT_DEAD, 0x5, MIDWAY}}, .bounds = SHEDS},
+    /* Far more calls must move than the budget would allow. */
+    {"full-node-freezes", 2, .clients = 1, .callers = 600,
+     .faults = {{FAULT_FROZEN, 0x1, MIDWAY}}, .bounds = {.useful = 0.9, .longest_ms = 5000}},
+    {"full-node-stalls", 2, .clients = 1, .callers = 600,
+     .faults = {{FAULT_STALLED, 0x1, MIDWAY}}, .bounds = {.useful = 0.9, .longest_ms = 5000}},
+    {"node-freezes", 4, .clients = 10, .load = 0.05,
+     .faults = {{FAULT_FROZEN, 0x5, MIDWAY}}, .bounds = {.longest_ms = 150}},
+    {"node-stalls", 4, .clients = 10, .load = 0.05,
+     .faults = {{FAULT_STALLED, 0x5, MIDWAY}}, .bounds = {.longest_ms = 500}},
+    {"all-are-slow", 2, .clients = 1, .load = 0.4,
+     .faults = {{FAULT_SLOW, ALL, MIDWAY}}, .bounds = {.work = 1.2}},
+
+    {"line-flaps", 4, .clients = 10, .remote = true, .load = 0.03,
+     .faults = {{FAULT_FLAPPING, ALL, MIDWAY}, {FAULT_LAGGING, SECOND, THROUGHOUT}},
+     .bounds = {.longest_ms = BAD_LINE_MS}},
+    {"line-loses", 4, .clients = 10, .remote = true, .load = 0.03,
+     .faults = {{FAULT_LOSS, ALL, MIDWAY}, {FAULT_ALONE, SECOND, THROUGHOUT}},
+     .bounds = {.longest_ms = BAD_LINE_MS}},
+    {"line-fails-beside-left-out", 4, .clients = 10, .remote = true, .load = 0.03,
+     .faults = {{FAULT_FLAPPING, ALL, 15000, 19000}, {FAULT_LEFT_OUT, SECOND, THROUGHOUT}},
+     .bounds = {.may_fail = true}},
+
+    {"no-majority-uses", 4, .clients = 10, .remote = true, .load = 0.05,
+     .faults = {{FAULT_FROZEN, FIRST, THROUGHOUT}, {FAULT_ALONE, SECOND, THROUGHOUT}},
+     .bounds = {.work = 1.001, .longest_ms = 50}},
+    {"no-majority-changes", 4, .clients = 10, .remote = true, .changes = true, .load = 0.05,
+     .faults = {{FAULT_FROZEN, FIRST, THROUGHOUT}, {FAULT_ALONE, SECOND, THROUGHOUT}},
+     .bounds = {.may_fail = true, .longest_ms = 1000}},
+
+    {"clients-pause", 2, .clients = 4, .callers = 32,
+     .faults = {{FAULT_PAUSED, ALL, 10000, 22000}}, .bounds = {.work = 1.001}},
+    {"clients-pause-with-deadline", 2, .clients = 4, .deadline_ms = 200, .callers = 8,
+     .faults = {{FAULT_PAUSED, ALL, 10000, 10500}}, .bounds = {.work = 1.001}},
+
+    {"drawn", 4, .clients = 20, .remote = true, .load = 0.1, .drawn = true,
+     .bounds = {.longest_ms = 2500}},
+};
+/* clang-format on */
+
+const size_t scenario_count = sizeof scenarios / sizeof scenarios[0];
+
+static struct fault draw_fault(void)
+{
+    struct fault fault;
+
+    do {
+        fault.kind = (enum fault_kind)events_draw(FAULT_KINDS);
+    } while (fault.kind == FAULT_LEFT_OUT || fault.kind == FAULT_PAUSED);
+    fault.nodes = (unsigned)events_draw(fault.kind <= FAULT_SLOW ? 0x8 : 0x10);
+    fault.from_ms = SCENARIO_BEGIN_S * 1000u + (unsigned)events_draw(20000);
+    fault.until_ms = fault.from_ms + (unsigned)events_draw(10000);
+    return fault;
+}
+
+void scenario_vary(struct scenario *scenario)
+{
+    for (size_t i = 0; i < SCENARIO_FAULTS_MAX; i++) {
+        struct fault *fault = &scenario->faults[i];
+
+        if (scenario->drawn) {
+            *fault = draw_fault();
+        } else if (fault->from_ms != 0) {
+            fault->from_ms -= (unsigned)events_draw(1000);
+        }
+    }
+}
+
+const struct fault *scenario_fault(const struct scenario *scenario, enum fault_kind kind,
+                                   unsigned node, uint64_t at_us)
+{
+    for (size_t i = 0; i < SCENARIO_FAULTS_MAX; i++) {
+        const struct fault *fault = &scenario->faults[i];
+
+        if (fault->kind == kind && (fault->nodes >> node & 1u) != 0 &&
+            at_us >= fault->from_ms * EVENTS_MS && at_us < fault->until_ms * EVENTS_MS) {
+            return fault;
+        }
+    }
+    return NULL;
+}
