@@ -46,7 +46,7 @@ check "so does its check" soon prints 'overloaded' findings_of "$quadhsm" cluste
 check "and the node's status" soon prints 'is overloaded' findings_of node_control status "$busy"
 check "and the status page of its peer" soon prints "$busy is overloaded" page_of "$peer" ''
 check "the metrics count the refusals" prints '^quadhsm_overload_refusals_total [1-9]' page_of "$busy" metrics
-process_stop flood
+process_stop flood TERM
 
 check "the node logs the end of the overload" wait_for 120 grep -q 'no longer overloaded' "$work/$busy.log"
 check "the finding ends" wait_for 120 prints_no 'overloaded' "$quadhsm" cluster status

@@ -13,7 +13,8 @@ enum flow_kind { FLOW_LOGINS, FLOW_USES, FLOW_URGENT_USES, FLOW_OTHER, FLOW_KIND
 
 #define FLOWS_MAX (FLOW_KINDS * (PARTITIONS_MAX + 1u)) /* some requests have no partition */
 #define CLASSES_MAX 64u
-#define REFUSED_CALLS_MAX 8192u
+#define REFUSED_SETS 1024u
+#define REFUSED_WAYS 8u
 #define URGENT_MS 1000u         /* a use with less time does not wait behind those with more */
 #define SHARE_WINDOW_US 500000u /* of each worker's time, over which a flow's share is measured */
 #define SMALL_SIZE 4096u        /* up to here, the size of a request does not affect its cost */
@@ -37,7 +38,7 @@ struct cost_class {
 
 struct refused_call {
     uint64_t id;
-    uint64_t first_ms;
+    uint64_t first_ms, last_ms;
 };
 
 struct backlog {
@@ -58,8 +59,8 @@ struct backlog {
     unsigned class_count;
 
     uint64_t refusals;
-    uint64_t first_refusal_ms, last_refusal_ms;     /* of the latest series */
-    struct refused_call refused[REFUSED_CALLS_MAX]; /* a cache, by request_id */
+    uint64_t first_refusal_ms, last_refusal_ms;              /* of the latest series */
+    struct refused_call refused[REFUSED_SETS][REFUSED_WAYS]; /* a cache, by request_id */
 };
 
 /* ---- The properties of a request. */
@@ -279,11 +280,25 @@ static bool is_overloaded(const struct backlog *backlog, uint64_t now_ms)
            now_ms - backlog->last_refusal_ms < BACKLOG_OVERLOAD_END_MS;
 }
 
-static uint64_t refused_for_ms(const struct backlog *backlog, const struct request *request,
+/* Returns the entry of the call with @id, or else the entry that the call would replace. */
+static struct refused_call *find_refused(struct backlog *backlog, uint64_t id)
+{
+    struct refused_call *set = backlog->refused[id % REFUSED_SETS], *oldest = set;
+
+    for (struct refused_call *call = set; call < set + REFUSED_WAYS; call++) {
+        if (call->id == id) {
+            return call;
+        }
+        oldest = call->last_ms < oldest->last_ms ? call : oldest;
+    }
+    return oldest;
+}
+
+static uint64_t refused_for_ms(struct backlog *backlog, const struct request *request,
                                uint64_t now_ms)
 {
     uint64_t id = short_id(request->message->request_id);
-    const struct refused_call *call = &backlog->refused[id % REFUSED_CALLS_MAX];
+    const struct refused_call *call = find_refused(backlog, id);
 
     return id != 0 && call->id == id ? now_ms - call->first_ms : 0;
 }
@@ -291,11 +306,14 @@ static uint64_t refused_for_ms(const struct backlog *backlog, const struct reque
 static void refuse(struct backlog *backlog, struct request *request,
                    const struct admission_queue *queue, uint64_t now_ms)
 {
-    uint64_t id = short_id(request->message->request_id);
-    struct refused_call *call = &backlog->refused[id % REFUSED_CALLS_MAX];
+    if (!request->queued.terms.waits_in_queue) {
+        uint64_t id = short_id(request->message->request_id);
+        struct refused_call *call = find_refused(backlog, id);
 
-    if (!request->queued.terms.waits_in_queue && call->id != id) {
-        *call = (struct refused_call){.id = id, .first_ms = now_ms};
+        if (call->id != id) {
+            *call = (struct refused_call){.id = id, .first_ms = now_ms};
+        }
+        call->last_ms = now_ms;
     }
     if (!is_overloaded(backlog, now_ms) &&
         now_ms - backlog->last_refusal_ms >= BACKLOG_OVERLOAD_BEGIN_MS) {

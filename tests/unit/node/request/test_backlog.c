@@ -197,7 +197,7 @@ static uint32_t offer_released(uint8_t id, enum request_origin origin)
 
     job->message.waits_in_queue = false;
     job->request.origin = origin;
-    job->id[0] = id;
+    job->id[4] = id; /* all ids fall into one set of the cache */
     return offer(job);
 }
 
