@@ -1,4 +1,4 @@
-/* Tests which clients get their partitions with the answer to a ping. */
+/* Tests the partitions and the load in the answer to a ping. */
 #include "tests/unit/fixture/node_fixture.h"
 
 static void begin(void)
@@ -52,6 +52,28 @@ START_TEST(a_pong_has_the_partitions_only_for_a_client_that_is_served_and_asks)
 }
 END_TEST
 
+START_TEST(a_pong_passes_a_busy_worker_and_reports_it)
+{
+    Quadhsm__Ping ping;
+    struct fixture_client client;
+    Quadhsm__Response *response;
+    FIXTURE_REQUEST(request);
+
+    quadhsm__ping__init(&ping);
+    request.op_case = QUADHSM__REQUEST__OP_PING;
+    request.ping = &ping;
+    fixture_connect(&client, "app");
+    fixture_block_worker();
+    ck_assert(fixture_send(&client, &request));
+    response = fixture_receive(&client);
+    ck_assert_ptr_nonnull(response);
+    ck_assert_uint_eq(response->pong->load->pending, 1);
+    quadhsm__response__free_unpacked(response, NULL);
+    fixture_release_worker();
+    fixture_hang_up(&client);
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("pong");
@@ -60,6 +82,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_checked_fixture(tcase, begin, fixture_end);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_pong_has_the_partitions_only_for_a_client_that_is_served_and_asks);
+    tcase_add_test(tcase, a_pong_passes_a_busy_worker_and_reports_it);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -87,6 +87,7 @@ static void expect_all(size_t count, enum qh_err err)
     for (size_t i = 0; i < count; i++) {
         ck_assert_uint_eq(response->use_results->results[i]->error, err);
         ck_assert((response->use_results->results[i]->output != NULL) == (err == QH_OK));
+        ck_assert(err != QH_EBUSY || response->use_results->results[i]->retry_after_ms > 0);
     }
     quadhsm__response__free_unpacked(response, NULL);
 }
