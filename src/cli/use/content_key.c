@@ -310,10 +310,15 @@ static int fail_no_fit(const struct search *search)
 /* The user must know which version is restricted or needs an approval. */
 static int fail(const struct search *search)
 {
+    const char *detail = search->detail;
     char what[OPTIONS_ERROR_ROOM];
 
     if (search->err == QUADHSM_ECIPHERTEXT) {
         return fail_no_fit(search);
+    }
+    if (search->err == QUADHSM_EKEYUSE && search->version != NULL &&
+        !quadhsm_object_flag(search->version, CKA_DECRYPT)) {
+        detail = "its CKA_DECRYPT is false; `quadhsm key list` shows the uses of each key";
     }
     if (search->version != NULL && search->version != search->key->object) {
         struct bytes name = attribute_bytes(search->version, CKA_QUADHSM_NAME);
@@ -324,7 +329,7 @@ static int fail(const struct search *search)
     } else {
         (void)snprintf(what, sizeof what, "decrypting with key %s", search->key->name);
     }
-    return cli_report(search->key->cli, (enum qh_err)search->err, search->detail, what);
+    return cli_report(search->key->cli, (enum qh_err)search->err, detail, what);
 }
 
 int content_key_unwrap(struct usekey *key, const struct content_key_recipients *recipients,

@@ -76,6 +76,7 @@ static enum qh_err choose(const struct choice *choice, struct scheme *ret_scheme
                                &other_half,
                                &rules,
                                choice->hash != NULL ? scheme_hash_named(choice->hash) : NULL,
+                               false,
                                false};
     char detail[SCHEME_TEXT_ROOM] = "";
     enum qh_err err = scheme_choose(&wish, ret_scheme, detail);
