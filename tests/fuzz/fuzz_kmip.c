@@ -202,7 +202,7 @@ static void check_response(struct envelope *envelope)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct fault fault = {FAULT_AUTHENTICATION, 0, "no", false};
+    static const struct fault fault = {.reason = FAULT_AUTHENTICATION, .message = "no"};
     static struct envelope envelope;
 
     QH_ASSERT(envelope_serve(&envelope, (struct bytes){data, size}, NULL, true));

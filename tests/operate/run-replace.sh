@@ -18,6 +18,7 @@ run nodes_catch_up alpha beta
 app_start
 
 check_refused "a running node is not replaced" 1 "stop it first" replace beta
+check_refused "and a program is told the reason" 1 '"node_running"' officer node replace beta --yes --json
 disk_lose beta
 run soon is_missed beta
 app_tell "the disk of beta is lost"

@@ -76,6 +76,7 @@ run officer node promote alpha --yes
 node_kill alpha
 run soon is_missed alpha
 check_refused "no vote is taken that the majority needs" 1 "not a majority" officer node demote omega --yes
+check_refused "and a program is told the reason" 1 '"quorum_at_risk"' officer node demote omega --yes --json
 check "a dead voter is demoted" officer node demote alpha --yes
 check "keys are made" key generate --type ec:P-256 --label later
 check "it returns as a replica" node_restart alpha

@@ -8,6 +8,7 @@
 #include "cli/status/gather.h"
 #include "cli/status/view.h"
 #include "hsm/formats.h"
+#include "client/core/error.h"
 
 struct limit {
     const char *name; /* in JSON */
@@ -24,6 +25,7 @@ static int require_retention(struct cli *cli)
     int status = cluster_state_get(cli, "the cluster's state", &answer);
 
     if (status == EXIT_DONE && answer->cluster->format < formats_version(FEATURE_AUDIT_RETENTION)) {
+        error_set_reason(DETAIL_REASON_UPGRADE_NEEDED);
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "all nodes must run the new version before the audit trail has limits: "
                            "quadhsm cluster status names those that do not",

@@ -11,6 +11,7 @@
 #include "cli/reach/cluster_state.h"
 #include "cli/reach/unreached.h"
 #include "cli/term/progress.h"
+#include "client/core/error.h"
 
 #define LEADER_WAIT_MS 20000u
 
@@ -195,6 +196,7 @@ int members_run_replace(struct cli *cli)
     node = preview_find(&before, name);
     QH_ASSERT(node != NULL); /* plan_removal() has found it */
     if (node->connected) {
+        error_set_reason(DETAIL_REASON_NODE_RUNNING);
         return output_fail(&cli->output, QH_EREFUSED,
                            "the node is running: stop it first, or give the new node another name",
                            "replacing %s", name);

@@ -6,6 +6,7 @@
 #include "cli/reach/cluster_state.h"
 #include "cli/status/fill.h"
 #include "cli/term/progress.h"
+#include "client/core/error.h"
 
 #define AGAIN_MS 100u
 #define DISK_HANGS_MS 5000u                  /* A disk with a write of this age is not just slow. */
@@ -134,6 +135,7 @@ int preview_check(const struct cli *cli, const char *doing, const char *name,
     }
     /* For the only voter, the cluster's own refusal has the better advice. */
     if (outlook.voters > 0 && !outlook.majority) {
+        error_set_reason(DETAIL_REASON_QUORUM_AT_RISK);
         return output_fail(&cli->output, QH_EREFUSED,
                            "the other nodes that answer are not a majority without it: first start "
                            "or remove the nodes that do not answer or refuse the leader",

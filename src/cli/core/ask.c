@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "cli/core/node_socket.h"
 #include "wire/operation.h"
+#include "client/core/error.h"
 
 struct cli_request cli_request(const char *op, Quadhsm__Request message)
 {
@@ -113,6 +114,7 @@ static int call(struct cli *cli, struct cli_request *request, const char *doing,
     }
     err = send_request(cli, request, ret_answer);
     if (err == QH_EUNSUPPORTED && request->if_unsupported != NULL) {
+        error_set_reason(DETAIL_REASON_UPGRADE_NEEDED);
         return output_fail(&cli->output, err, request->if_unsupported, "%s", doing);
     }
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", doing);

@@ -174,7 +174,7 @@ END_TEST
 
 START_TEST(a_failed_login_within_a_batch_keeps_the_earlier_answers)
 {
-    static const struct fault fault = {FAULT_AUTHENTICATION, 0, "no", false};
+    static const struct fault fault = {.reason = FAULT_AUTHENTICATION, .message = "no"};
     struct bytes batch = batch_of(3, DESTROY);
 
     cluster.ticket_ends_at = 2;
