@@ -366,7 +366,7 @@ static QH_RESULT judge_witness(struct request *request, const char **ret_detail)
         return err;
     }
     if (directory_is_removed(directory, renewal->raft_id)) {
-        *ret_detail = "the cluster has removed this node";
+        *ret_detail = detail_mark(DETAIL_REASON_NODE_REMOVED, "the cluster has removed this node");
         return QH_EREFUSED;
     }
     *ret_detail = "the cluster has no such witness";

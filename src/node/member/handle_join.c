@@ -30,6 +30,7 @@
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
+#include "wire/detail.h"
 
 /* Check the fields in which the joiner describes itself. */
 static QH_RESULT check_join(const Quadhsm__Join *join, const char **ret_detail)
@@ -419,7 +420,9 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
     if (directory_is_removed(directory, announce->raft_id) && announce->generation <= generation) {
         /* A removed node is still needed until it has left the membership. */
         *ret_known = replica_has_member(control_replica(request->node->control), announce->raft_id);
-        *ret_detail = *ret_known ? NULL : "the cluster has removed this node";
+        *ret_detail = *ret_known ? NULL
+                                 : detail_mark(DETAIL_REASON_NODE_REMOVED,
+                                               "the cluster has removed this node");
         return *ret_known ? QH_OK : is_in_step(request->node) ? QH_EREFUSED : QH_ESTALE;
     }
     if (announce->generation != 0 && announce->generation < generation) {

@@ -11,7 +11,7 @@
  * QH_EPIN (the key is not that of this node's cluster). Thread: control. */
 void member_ask_run(struct request *request);
 
-/* The asking node recognises these reasons by their texts, so they must not change. */
+/* An older node recognises these reasons by their texts, so they must not change. */
 #define HANDLE_NODE_KEY_LEFT_OUT "the cluster was recovered without this node"
 #define HANDLE_NODE_KEY_REMOVED "the cluster has removed this node"
 /* Hash what the signature of a NodeKey covers. @exporter is the connection's. Errors: QH_ENOMEM.
