@@ -70,6 +70,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/outfile.c src/cli/core/outfile.h \
 	src/cli/core/parallel.c src/cli/core/parallel.h \
 	src/cli/core/pemfile.c src/cli/core/pemfile.h \
+	src/cli/core/question.c \
 	src/cli/core/target.c src/cli/core/target.h \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
