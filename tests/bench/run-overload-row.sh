@@ -11,7 +11,7 @@ module=$bin/.libs/libquadhsm-pkcs11.so
 declare -A command_type=([rsa-2048]=rsa:2048 [rsa-4096]=rsa:4096 [ecdsa-p384]=ec:P-384)
 declare -A memory_kb=()
 memory_goal_mb=256
-transit_callers_max=4000 # below the gateway's limit of connections
+transit_callers_max=2000 # each needs a TLS handshake before the phase
 ratio_goal=0.9
 best=0
 factors=(2)

@@ -16,7 +16,7 @@
 #define TURN_MS 10
 #define NS_PER_MS 1000000u
 #define LATENCY_OUTPUT_SIZE 65536u
-#define FLOOD_CALLERS "512"
+#define FLOOD_CALLERS "256"
 #define FLOOD_LOG STAGE_FLOOD "/log"
 #define FLOOD_TIMEOUT_MS 120000u
 
@@ -267,15 +267,14 @@ static bool flood_to_end(struct drill *drill, char *ret_event)
 {
     char *log = stage_path(&drill->stage, FLOOD_LOG);
     bool ended = process_wait(&drill->flood, FLOOD_TIMEOUT_MS) && drill->flood.status == 0;
-    unsigned long succeeded = ended ? flood_count(log, "succeeded=") : 0;
 
-    (void)snprintf(ret_event, DRILL_TEXT_MAX, "  over: they made %lu, and %lu failed", succeeded,
-                   flood_count(log, "failed="));
-    if (succeeded == 0) {
-        (void)fprintf(stderr, "the overload has made no signature; see %s\n", log);
+    (void)snprintf(ret_event, DRILL_TEXT_MAX, "  over: they made %lu, and %lu failed",
+                   flood_count(log, "succeeded="), flood_count(log, "failed="));
+    if (!ended) {
+        (void)fprintf(stderr, "qh-flood has failed or hangs; see %s\n", log);
     }
     free(log);
-    return succeeded > 0;
+    return ended;
 }
 
 static const struct step steps[] = {

@@ -78,9 +78,12 @@ static void *new_caller(void)
     return link;
 }
 
+/* The gateway closes idle connections, so a request without an answer is repeated on a new one. */
 static bool sign(void *caller)
 {
-    return ask(caller, sign_request);
+    struct link *link = caller;
+
+    return ask(link, sign_request) || (!link->answered && ask(link, sign_request));
 }
 
 const struct flood_target flood_transit = {open_transit, new_caller, sign};
