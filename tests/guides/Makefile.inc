@@ -5,7 +5,7 @@ TESTS += $(GUIDES_BASICS) $(GUIDES_APPLICATIONS) $(GUIDES_OPERATIONS)
 # The basics: clients, keys and backups.
 GUIDES_BASICS = tests/guides/run-applications.sh tests/guides/run-deploy-file.sh \
 	tests/guides/run-developing.sh tests/guides/run-import.sh tests/guides/run-keys.sh \
-	tests/guides/run-rules.sh
+	tests/guides/run-library.sh tests/guides/run-rules.sh
 EXTRA_DIST += tests/guides/lib.sh
 
 # Other people's applications on the PKCS#11 module.
@@ -31,5 +31,5 @@ EXTRA_DIST += tests/guides/TokenServer.java tests/guides/interop.sh tests/guides
 # Operations, and the gateway.
 GUIDES_OPERATIONS = tests/guides/run-approvals.sh tests/guides/run-chaos.sh tests/guides/run-clouds.sh \
 	tests/guides/run-gateway.sh tests/guides/run-kubernetes.sh tests/guides/run-layouts.sh tests/guides/run-monitoring.sh \
-	tests/guides/run-operating.sh tests/guides/run-people.sh tests/guides/run-unlock.sh
+	tests/guides/run-operating.sh tests/guides/run-people.sh tests/guides/run-tutorial.sh tests/guides/run-unlock.sh
 EXTRA_DIST += tests/guides/machines.sh tests/guides/operator.sh tests/guides/typist.py

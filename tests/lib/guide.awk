@@ -1,7 +1,7 @@
 # Lists what a Markdown document tells its reader to run or to write. tests/lib/guide.sh describes the rules.
 #
-# Prints "LINE<tab>KIND<tab>PLACE<tab>SECTION<tab>TEXT" for each. PLACE is the nearest heading, or the first cell of a table's
-# row. SECTION is the nearest "##" heading, or "-". These are the kinds:
+# Prints "LINE<tab>KIND<tab>PLACE<tab>SECTION<tab>TEXT" for each. PLACE is the nearest heading.
+# SECTION is the nearest "##" heading, or "-". These are the kinds:
 #
 #   command   TEXT is the command, in one line
 #   block     a block with a language. TEXT has the language and the lines, each followed by \001.
@@ -17,10 +17,10 @@ function add(line, kind, place, text) {
     rests[count] = place OFS section OFS text
 }
 
-function spans(text, kind, place,    parts, part, i) {
+function mentions_add(text,    parts, part, i) {
     parts = split(text, part, "`")
     for (i = 2; i < parts; i += 2)
-        if (part[i] ~ /^quadhsm /) add(NR, kind, place, part[i])
+        if (part[i] ~ /^quadhsm /) add(NR, "mention", heading, part[i])
 }
 
 function quote_is_open(text) {
@@ -74,10 +74,7 @@ fenced { block[NR] = $0; sub(/^ +/, ""); if ($0 ~ prompt) prompts = 1; next }
 }
 /^ *\*Not tested/ { mark() }
 /[^ ]/ && !/^#+ / { after = "" }
-!/^[|]/ { table = 0 }
-table { split($0, cell, / *[|] */); spans($0, "command", cell[2]); next }
-/^[|].*[|] commands [|]$/ { table = 1 }
 # A span may continue in the next line.
 { prose = prose $0 " " }
-gsub(/`/, "`", prose) % 2 == 0 { spans(prose, "mention", heading); prose = "" }
+gsub(/`/, "`", prose) % 2 == 0 { mentions_add(prose); prose = "" }
 END { for (i = 1; i <= count; i++) print lines[i], kinds[i], rests[i] }

@@ -11,20 +11,20 @@
 # A document has:
 #
 #   * commands: the lines of a fenced block without a language. If the block has prompts such as "ops$", its other lines are
-#     output. The code spans that begin with "quadhsm" in a table whose last column is "commands" also count.
+#     output.
 #   * blocks: the fenced blocks with a language, such as "ini", "conf", or "sh" for a whole script. "text" is for output and
 #     drawings, and does not count.
 #   * marks: the line "*Not tested: REASON.*". After a fenced block, it takes that block out of the test. After a heading, it
 #     takes out the section with its subsections.
 #
-# Other code spans only mention a command. guide_close checks that this command and its options exist.
+# Code spans only mention a command. guide_close checks that this command and its options exist.
 #
 # A scenario may append options, but only in place of typed answers (--yes, a password's file) and of a machine's default
 # paths (--config, --control). Any other option could hide a fault of the document.
 # shellcheck shell=bash disable=SC2154
 
 declare -A guide_value=()
-guide_place= # if set, only what is under this heading, or in the table row with this first cell, is chosen
+guide_place= # if set, only what is under this heading is chosen
 guide_awk=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)/guide.awk
 
 # Prints the records that guide.awk describes.

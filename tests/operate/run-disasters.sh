@@ -1,8 +1,8 @@
 #!/bin/bash
-# Each row of the table in doc/guides/disasters.md: the thing is lost, and the commands of the row bring it back. They are
-# taken from the guide. A row fails if it has no function here, or if that function does not run each of its commands. After
-# each row an application signs and an officer makes a change that needs an approval. Ends with "N passed, N failed".
-# shellcheck disable=SC2317 # the rows call the functions
+# Each procedure of doc/guides/disasters.md: the thing is lost, and the guide's commands bring it back. A procedure fails if
+# it has no function here, or if that function does not run each of its commands. After each one, an application signs and an
+# officer makes a change that needs an approval. Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # try_procedure calls the functions
 set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
@@ -36,7 +36,7 @@ signing_at() ( # NODE COMMAND...
     "${@:2}"
 )
 
-# ---- commands that several rows have
+# ---- commands that several procedures have
 
 on_node() { # NODE WORDS [WORD=VALUE...] [OPTION...]
     guide "$quadhsm" "${@:2}" --config "$work/$1.yaml"
@@ -44,7 +44,7 @@ on_node() { # NODE WORDS [WORD=VALUE...] [OPTION...]
 
 administrator_make() { # NODE CLIENT
     rm -rf "$work/admin" &&
-        signing_at "$1" guide officer 'client enroll' NEW="$2" DIR="$work/admin" SOCKET="$(socket "$1")" &&
+        signing_at "$1" guide officer 'client enroll' NEW="$2" DIR="$work/admin" /run/quadhsm/control.sock="$(socket "$1")" &&
         echo "timeout_ms: 60000" >>"$work/admin/client.yaml"
 }
 
@@ -86,7 +86,7 @@ alpha_restore() {
     on_node alpha 'backup restore' --yes --daemon "$bin/quadhsmd" && node_start alpha && shares_pass alpha
 }
 
-# ---- the rows
+# ---- the procedures
 
 lost_the_pin_of_co_or_cu() {
     new_secret "$pins/cu" && guide with_approval 'role init' --pin-file "$pins/po" --new-pin-file "$pins/cu" --overlap 1h
@@ -161,7 +161,7 @@ lost_a_key() {
         guide with_approval 'key undelete' --pin-file "$pins/po"
 }
 
-lost_a_key_after_that_period() {
+lost_a_key_that_is_not_in_the_trash() {
     backup_make && key destroy key --yes &&
         approved "$quadhsm" key purge key --partition apps --pin-file "$pins/po" --yes &&
         guide officer restore-key
@@ -171,7 +171,7 @@ lost_a_partition() {
     officer partition delete apps --force --yes && guide officer 'partition undelete'
 }
 
-lost_a_partition_after_that_period() {
+lost_a_partition_that_is_not_in_the_trash() {
     backup_make && officer partition delete apps --force --yes && officer partition purge apps --yes &&
         guide officer restore-partition --yes
 }
@@ -210,8 +210,8 @@ lost_the_majority_and_the_shares() {
     machine_lose beta
     machine_lose gamma
     machine_lose delta
-    rm -r "$unlock_shares" && on_node alpha 'node rekey' FILE="$(node_key_file alpha)" && node_stop alpha &&
-        node_unlock_configure alpha file && alpha_recover && node_restart alpha &&
+    rm -r "$unlock_shares" && on_node alpha 'node rekey' /etc/quadhsm/node-keys/unlock.key="$(node_key_file alpha)" &&
+        node_stop alpha && node_unlock_configure alpha file && alpha_recover && node_restart alpha &&
         soon officer_alone user list && guide officer unlock-shares DIR="$unlock_shares"
 }
 
@@ -222,11 +222,10 @@ lost_everything() {
         guide officer 'cluster token' TOKEN=last.token && on_node beta 'node join' TOKEN=last.token && soon voters 2
 }
 
-# ---- running the table
+# ---- running the procedures
 
-rows() { # prints the first cell of each row
-    awk -F ' [|] ' '/^[|] lost [|]/ { on = 1; next } !/^[|]/ { on = 0 } on && !/^[|] ---/ { print substr($1, 3) }' \
-        "$top_srcdir/$guide_file"
+losses() {
+    sed -n 's/^### Lost: //p' "$top_srcdir/$guide_file"
 }
 
 application_signs() {
@@ -234,7 +233,7 @@ application_signs() {
         --label key --once
 }
 
-# The next row begins with all nodes at the same state.
+# The next procedure begins with all nodes at the same state.
 all_catch_up() {
     local name
     local -a running=()
@@ -249,11 +248,11 @@ officers_approve() {
     fails_with 1 "must approve" officer_alone cluster token && officer cluster token
 }
 
-try_row() { # LOST
+try_procedure() { # LOST
     local function=lost_${1//[^[:alpha:]]/_}
 
     function=${function//__/_}
-    guide_place=$1
+    guide_place="Lost: $1"
     check "lost: $1" "${function,,}"
     check "    by the commands of the guide" guide_is_done
     check "    all nodes catch up" all_catch_up
@@ -268,10 +267,10 @@ run app_prepare
 run client_make shop apps
 run all_catch_up
 guide_open doc/guides/disasters.md
-mapfile -t table < <(rows)
-check "the guide has a row for each function" test "${#table[@]}" = "$(declare -F | grep -c ' lost_')"
-for row in "${table[@]}"; do
-    try_row "$row"
+mapfile -t procedures < <(losses)
+check "the guide has a procedure for each function" test "${#procedures[@]}" = "$(declare -F | grep -c ' lost_')"
+for procedure in "${procedures[@]}"; do
+    try_procedure "$procedure"
 done
 guide_close
 finish
