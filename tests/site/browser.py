@@ -72,7 +72,8 @@ class Browser:
     def copy(self, text: str) -> str:
         block = f"[...document.querySelectorAll('pre')].find(pre => pre.textContent.includes({json.dumps(text)}))"
         self.wait_for("addEventListener('copy', event => window.copied = event.target.value) || true")
-        self.wait_for(f"{block}.scrollIntoView(), {block}.querySelector('button') != null")
+        # The theme adds the button once the whole block is visible. At the window's edge, a part of a pixel may be hidden.
+        self.wait_for(f"{block}.scrollIntoView({{block: 'center'}}), {block}.querySelector('button') != null")
         self.call("Runtime.evaluate", expression=f"{block}.querySelector('button').click()", userGesture=True)
         return str(self.wait_for("window.copied"))
 
