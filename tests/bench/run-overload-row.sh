@@ -1,12 +1,12 @@
 #!/bin/bash
 # Measures one row of run-overload.sh, on a cluster of its own.
 #
-#   run-overload-row.sh ROW SECONDS TIMEOUT-MS CALLERS RELEASED-BUILD
+#   run-overload-row.sh ROW SECONDS TIMEOUT-MS CALLERS RELEASED-BUILD apart|shared
 # shellcheck source=tests/gateway/lib.sh
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/gateway/lib.sh"
 
 IFS=, read -r layout key_type client <<<"$1"
-seconds=$2 timeout_ms=$3 callers_max=$4 released=$5
+seconds=$2 timeout_ms=$3 callers_max=$4 released=$5 processors=$6
 module=$bin/.libs/libquadhsm-pkcs11.so
 declare -A command_type=([rsa-2048]=rsa:2048 [rsa-4096]=rsa:4096 [ecdsa-p384]=ec:P-384)
 declare -A memory_kb=()
@@ -16,6 +16,19 @@ ratio_goal=0.9
 best=0
 factors=(2)
 [ "$key_type" != rsa-4096 ] || factors+=(10)
+
+# ---- processors
+
+mapfile -t allowed < <(python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)), sep="\n")')
+half=$((${#allowed[@]} / 2))
+[ "$half" -gt 0 ] || processors=shared
+
+# Applies to the programs that are started from now on.
+pin() { # PROCESSOR...
+    local IFS=,
+
+    [ "$processors" = shared ] || taskset -cp "$*" $$ >/dev/null
+}
 
 # ---- the clients
 
@@ -36,9 +49,8 @@ prepare_released() {
 prepare_transit() {
     target=(--gateway "$host:8200" --secret-file "$work/shop.token")
     callers_max=$((callers_max < transit_callers_max ? callers_max : transit_callers_max))
-    gateway_make && gateway_user shop co &&
-        gateway_answers 200 "$key_type" shop POST transit/keys/flood "{\"type\": \"$key_type\"}" &&
-        process_stop gateway && timeout_set gateway && gateway_start
+    gateway_make "deadline_ms: $timeout_ms" && gateway_user shop co &&
+        gateway_answers 200 "$key_type" shop POST transit/keys/flood "{\"type\": \"$key_type\"}"
 }
 
 start_quiet() {
@@ -127,8 +139,10 @@ report_flood() { # FACTOR
 }
 
 ulimit -n "$(ulimit -Hn)"
-echo "$layout, $key_type, $client; time-out $timeout_ms ms"
+echo "$layout, $key_type, $client; time-out $timeout_ms ms; processors $processors"
+run pin "${allowed[@]:half}"
 run "cluster_$layout"
+run pin "${allowed[@]:0:half}"
 run partition_make apps
 run "prepare_$client"
 run start_quiet

@@ -13,6 +13,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 
 #include "base/clock.h"
 #include "base/os/file.h"
@@ -23,6 +24,10 @@
 #define TICK_US 2000u
 #define RECOVERY_US 2000000u
 #define LATENCY_CALLS 20u
+#ifndef PR_FUTEX_HASH
+#define PR_FUTEX_HASH 78
+#define PR_FUTEX_HASH_SET_SLOTS 1
+#endif
 
 static const char usage[] =
     "usage: qh-flood --module FILE --partition NAME | --gateway HOST:PORT\n"
@@ -82,6 +87,10 @@ static void start_callers(void)
 {
     pthread_attr_t attributes;
 
+    /* Recent kernels size a process's table of futexes by the processors. With thousands of
+     * sleeping threads, each wake-up would then search a long list. Older kernels refuse the call.
+     */
+    (void)prctl(PR_FUTEX_HASH, PR_FUTEX_HASH_SET_SLOTS, (unsigned long)CALLERS_MAX, 0ul, 0ul);
     flood_require(sem_init(&due, 0, 0) == 0 && pthread_attr_init(&attributes) == 0 &&
                       pthread_attr_setstacksize(&attributes, STACK_SIZE) == 0,
                   "out of memory");
