@@ -415,6 +415,27 @@ static void start(struct backlog *backlog, struct flow *flow, struct request *re
     batch->charges[batch->count++] = (struct backlog_charge){flow, class_index, cost_us};
 }
 
+/* The flow that may add to @batch, or NULL. A batch ends together, so it takes no other kind of
+ * work from another flow. Every flow waits for a running batch, so costly work gets a small one. */
+static struct flow *flow_for(const struct backlog *backlog, const struct backlog_batch *batch,
+                             uint64_t now_ms)
+{
+    const struct backlog_charge *first = &batch->charges[0];
+    struct flow *flow = next_flow(backlog);
+
+    if (flow == NULL || batch->count == 0) {
+        return flow;
+    }
+    if (batch->count >= BACKLOG_BATCH_FEW && first->cost_us > BACKLOG_COSTLY_US) {
+        return NULL;
+    }
+    if (flow == first->flow ||
+        next_request(backlog, flow, now_ms)->queued.class_index == first->class_index) {
+        return flow;
+    }
+    return first->flow->lanes.count > 0 ? first->flow : NULL;
+}
+
 void backlog_take(struct backlog *backlog, uint64_t now_ms, struct backlog_batch *ret_batch)
 {
     bool is_long = backlog->waiting >= BACKLOG_BATCH_MAX * backlog->threads;
@@ -423,7 +444,7 @@ void backlog_take(struct backlog *backlog, uint64_t now_ms, struct backlog_batch
 
     *ret_batch = (struct backlog_batch){0};
     for (struct flow *flow = next_flow(backlog); flow != NULL && ret_batch->count < most;
-         flow = next_flow(backlog)) {
+         flow = flow_for(backlog, ret_batch, now_ms)) {
         struct request *request = next_request(backlog, flow, now_ms);
 
         if (!request->must_run && atomic_load(&request->caller->gone)) {

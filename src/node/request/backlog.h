@@ -27,9 +27,11 @@
 #define BACKLOG_ITEMS_MAX (BACKLOG_COUNT_MAX / 4u)
 
 /* How many requests that gather a worker takes at once. A small batch gives most of the gain and
- * leaves work for the other workers. It takes the larger number only if the queue is long. */
+ * leaves work for the other workers. It takes the larger number only if the queue is long, and each
+ * request costs at most BACKLOG_COSTLY_US. */
 #define BACKLOG_BATCH_FEW 4u
 #define BACKLOG_BATCH_MAX 8u
+#define BACKLOG_COSTLY_US 6000u
 
 /* A node is overloaded once it has kept refusing requests for the first time span, and until it has
  * refused none for the second. A single burst is thus no overload. */

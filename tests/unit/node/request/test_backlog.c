@@ -137,6 +137,44 @@ START_TEST(admitted_work_ends_in_time_although_other_connections_take_turns)
 }
 END_TEST
 
+static void offer_for_batches(uint8_t partition, uint32_t cost_ms, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        struct job *job = job_new(partition, cost_ms);
+
+        job->request.gathers = true;
+        ck_assert_uint_eq(offer(job), 0);
+    }
+}
+
+/* Returns the time that the next batch takes. */
+static uint64_t work_on_batch(void)
+{
+    struct backlog_batch batch;
+    uint64_t took_ms = 0;
+
+    backlog_take(backlog, now_ms, &batch);
+    for (struct request *request = batch.run, *next; request != NULL; request = next) {
+        next = request->next;
+        took_ms += request->cost_class;
+        free(request);
+    }
+    now_ms += took_ms;
+    backlog_finish(backlog, &batch, 1000u * took_ms, now_ms);
+    return took_ms;
+}
+
+START_TEST(a_cheap_request_waits_for_one_small_batch_of_a_costly_flood)
+{
+    offer_for_batches(1, 10, 100);
+    ck_assert_uint_eq(work_on_batch(), 10 * BACKLOG_BATCH_FEW);
+    offer_for_batches(2, 1, 1);
+    ck_assert_uint_eq(work_on_batch(), 1);
+    offer_for_batches(2, 1, 100);
+    ck_assert_uint_eq(work_on_batch(), BACKLOG_BATCH_MAX);
+}
+END_TEST
+
 START_TEST(two_floods_on_one_connection_get_equal_time)
 {
     for (unsigned i = 0; i < 20000; i++) {
@@ -269,6 +307,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(group, begin, end);
     tcase_add_test(group, a_flood_is_admitted_up_to_three_quarters_of_its_time);
     tcase_add_test(group, admitted_work_ends_in_time_although_other_connections_take_turns);
+    tcase_add_test(group, a_cheap_request_waits_for_one_small_batch_of_a_costly_flood);
     tcase_add_test(group, two_floods_on_one_connection_get_equal_time);
     tcase_add_loop_test(group, a_flood_delays_no_other_partition_no_login_and_no_urgent_use, 0, 5);
     tcase_add_test(group, a_first_burst_fills_half_of_the_queue_and_is_cut_once_its_cost_is_known);
