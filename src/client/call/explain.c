@@ -100,8 +100,8 @@ static void explain_failure(const struct call *call)
     } else if (policy->result == QH_ETICKET) {
         add_reasons(policy->report.notes_reasons);
         error_set_detail("%s", policy->report.notes); /* from the nodes that refused the ticket */
-    } else if (policy->result == QH_EBUSY && policy->round.retry_after_ms != 0) {
-        error_set_retry_after(policy->round.retry_after_ms);
+    } else if (policy->result == QH_EBUSY && policy->retry_after_ms != 0) {
+        error_set_retry_after(policy->retry_after_ms);
         error_set_detail("no node has room for the request (%s)", policy->report.notes);
     } else if (policy->pin_wrong || policy->credential_unknown) {
         explain_errors(call);

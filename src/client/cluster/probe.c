@@ -214,9 +214,9 @@ static double round_trip_ms(const struct prober *prober, const struct probe *pro
         return unread || now_ns / 1000000u >= probe->deadline_ms ? health->round_trip_ms
                                                                  : sample_ms;
     }
-    if (unread) {
-        (void)tcp_round_trip(channel_fd(probe_channel_channel(probe->channel)),
-                             &health->connect_ms);
+    if (unread &&
+        tcp_round_trip(channel_fd(probe_channel_channel(probe->channel)), &health->connect_ms)) {
+        health_bound_base(health, health->connect_ms);
     }
     return unread ? HEALTH_NO_SAMPLE : sample_ms;
 }

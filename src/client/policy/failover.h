@@ -133,6 +133,7 @@ struct failover {
     /* failover_outcome.c: what the nodes have said. */
     struct report report;
     struct refusal refusal;  /* of the ticket that came with the request */
+    unsigned retry_after_ms; /* of the last round that has met overload */
     bool reached;            /* Something has listened at the address of a node. */
     bool pin_wrong;          /* A node without a majority has said so, and the call believes it. */
     bool credential_unknown; /* A node without a leader does not know the program's credential. */

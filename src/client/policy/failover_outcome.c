@@ -42,6 +42,7 @@ static void accept_answer(struct failover *call, const struct attempt *attempt, 
         hedge_learn(&balancer->hedge, call->terms.traits.kind, (double)(now_ms - attempt->begun_ms),
                     attempt->node->round_trip_ms);
     }
+    health_bound_base(attempt->node, (double)(now_ms - attempt->begun_ms + 1u));
     budget_deposit(&balancer->budget);
     failover_cancel(call, err);
     call->answered = true;
@@ -95,6 +96,7 @@ static void take_refusal(struct failover *call, const struct attempt *attempt, c
         if (round->retry_after_ms == 0 || response->retry_after_ms < round->retry_after_ms) {
             round->retry_after_ms = response->retry_after_ms;
         }
+        call->retry_after_ms = round->retry_after_ms;
     }
     if (catching_up && response->error == QH_ESTALE && round->behind == NULL) {
         round->behind = attempt->node;

@@ -9,6 +9,7 @@
 #define GAIN_ROUND_TRIP 0.125
 #define GAIN_JITTER 0.25
 #define HANDSHAKE_MS 5.0 /* assumed for a node that has only accepted a TCP connection */
+#define NO_BASE_MS 1e9
 
 void health_init(struct health *health, uint64_t now_ms)
 {
@@ -16,6 +17,7 @@ void health_init(struct health *health, uint64_t now_ms)
     health->state = HEALTH_NEW;
     health->readiness = QUADHSM_UNREACHABLE;
     health->next_probe_ms = now_ms;
+    health->least_ms[0] = health->least_ms[1] = NO_BASE_MS;
 }
 
 void health_reset(struct health *health, uint64_t now_ms)
@@ -37,17 +39,22 @@ static uint64_t spread(uint64_t interval_ms, uint32_t random)
     return interval_ms - fifth + random % (2u * fifth + 1u);
 }
 
-static void measure_base(struct health *health, double round_trip_ms)
+void health_bound_base(struct health *health, double round_trip_ms)
 {
-    if (!health->measured || health->outdated) {
-        health->least_ms[0] = health->least_ms[1] = round_trip_ms;
-    } else if (++health->samples == HEALTH_BASE_SAMPLES) {
-        health->samples = 0;
-        health->least_ms[1] = health->least_ms[0];
-        health->least_ms[0] = round_trip_ms;
-    } else if (round_trip_ms < health->least_ms[0]) {
+    if (round_trip_ms < health->least_ms[0]) {
         health->least_ms[0] = round_trip_ms;
     }
+}
+
+static void measure_base(struct health *health, double round_trip_ms)
+{
+    if (health->outdated || health->samples == HEALTH_BASE_SAMPLES) {
+        health->samples = 0;
+        health->least_ms[1] = health->outdated ? NO_BASE_MS : health->least_ms[0];
+        health->least_ms[0] = NO_BASE_MS;
+    }
+    health->samples++;
+    health_bound_base(health, round_trip_ms);
 }
 
 static void measure(struct health *health, double round_trip_ms)
@@ -276,10 +283,10 @@ double health_distance_ms(const struct health *health)
 
 double health_base_ms(const struct health *health)
 {
-    if (!health->measured) {
-        return health->connect_ms;
-    }
-    return health->least_ms[0] < health->least_ms[1] ? health->least_ms[0] : health->least_ms[1];
+    double base_ms =
+        health->least_ms[0] < health->least_ms[1] ? health->least_ms[0] : health->least_ms[1];
+
+    return base_ms < NO_BASE_MS ? base_ms : health->connect_ms;
 }
 
 double health_queue_ms(const struct health *health)

@@ -136,6 +136,9 @@ void health_reset(struct health *health, uint64_t now_ms);
  * HEALTH_NO_SAMPLE. */
 void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
                  const struct health_pong *pong, unsigned interval_ms, uint32_t random);
+/* Something other than a probe has shown that the round trip is at most this long. A handle without
+ * a thread seldom has the time to measure a far node. */
+void health_bound_base(struct health *health, double round_trip_ms);
 /* After a Pong, compare the node's revision with the @newest that other nodes had before. */
 void health_compare(struct health *health, uint64_t newest);
 struct health_load health_load_of(const Quadhsm__Pong *pong, uint64_t now_ms);

@@ -276,6 +276,20 @@ START_TEST(a_use_asks_a_near_node_for_old_data_soon_after_a_sound_line_would_hav
 }
 END_TEST
 
+START_TEST(answers_show_the_base_round_trip_of_a_node_that_no_probe_has_measured)
+{
+    NODES_AT(1.0, 70.0);
+    nodes[0].lagging = true;
+    health_init(&nodes[1], now_ms);
+    ck_assert_int_eq(begin_use(), 1);
+    now_ms += 69;
+    answer(QH_OK, 0);
+    nodes[1].connect_ms = 1500.0;
+    ck_assert_int_eq(begin_use(), 1);
+    ck_assert_int_eq(run(SILENT, 70 + FAILOVER_FALLBACK_MS), 0);
+}
+END_TEST
+
 START_TEST(a_use_does_not_fall_back_to_an_obsolete_node)
 {
     spoil_line();
@@ -426,6 +440,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_backoff_for_overload_ends_with_the_last_attempt);
     tcase_add_loop_test(tcase, nodes_without_a_majority_can_end_a_login, 0, 3);
     tcase_add_loop_test(tcase, a_person_does_not_wait_long_while_nothing_listens, 0, 4);
+    tcase_add_test(tcase, answers_show_the_base_round_trip_of_a_node_that_no_probe_has_measured);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
