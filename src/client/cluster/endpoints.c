@@ -286,7 +286,8 @@ uint64_t endpoints_newest_generation(const struct endpoints *endpoints)
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct health *health = &endpoints->list[i]->health;
 
-        if (health->state == HEALTH_UP && health->generation > newest) {
+        if ((health->state == HEALTH_UP || health->state == HEALTH_SUSPECT) &&
+            health->generation > newest) {
             newest = health->generation;
         }
     }

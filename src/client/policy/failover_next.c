@@ -47,8 +47,7 @@ static bool has_room(const struct failover *call, const struct rank_entry *entry
 {
     double queue_ms = balancer_queue_ms(call->terms.balancer, entry->node, call->terms.traits.kind);
 
-    return entry->state <= RANK_STALE &&
-           !health_is_full(entry->node, call->terms.traits.flow, now_ms) &&
+    return rank_may_serve(entry) && !health_is_full(entry->node, call->terms.traits.flow, now_ms) &&
            2.0 * queue_ms <= (double)failover_time_left_ms(call, now_ms);
 }
 
@@ -57,7 +56,7 @@ static bool is_fallback(const struct failover *call, const struct rank_entry *en
                         const struct health *far)
 {
     return (call->terms.traits.uses_keys || call->terms.has_deadline) &&
-           call->options.only == NULL && entry->state <= RANK_STALE && entry->node->measured &&
+           call->options.only == NULL && rank_may_serve(entry) && entry->node->measured &&
            rank_is_nearer(entry->node, far) && !rank_is_obsolete(entry->node, far);
 }
 

@@ -50,6 +50,11 @@ enum rank_state rank_state_of(const struct balancer *balancer, const struct rank
     return RANK_READY;
 }
 
+bool rank_may_serve(const struct rank_entry *entry)
+{
+    return entry->state <= RANK_STALE || health_readiness(entry->node) == QUADHSM_STARTING;
+}
+
 /* ---- nodes that are left out ---- */
 
 bool rank_is_obsolete(const struct health *node, const struct health *other)

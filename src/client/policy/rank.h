@@ -60,6 +60,9 @@ void rank_nodes(const struct balancer *balancer, const struct rank_query *query,
 enum rank_state rank_state_of(const struct balancer *balancer, const struct rank_query *query,
                               const struct health *node, uint64_t now_ms);
 
+/* Returns true if the node is worth a request while others are still open. A node that catches up
+ * calls itself starting, so that calls prefer other nodes, but it serves. */
+bool rank_may_serve(const struct rank_entry *entry);
 /* Returns true if @node is clearly nearer than @other. The configured region counts first. */
 bool rank_is_nearer(const struct health *node, const struct health *other);
 /* Returns true if @node has a history that the cluster of @other has left behind. */

@@ -14,7 +14,7 @@
 static const char behind[] =
     "this node has no leader, and may not know the login yet: ask another node";
 /* Clients assume that a refusal without a detail comes from a node of the first release
- * (client/call/outcome.c). */
+ * (client/policy/failover_freshness.c). */
 static const char ended[] =
     "the PIN was changed since, or the login is not this client's, or its credential has ended";
 static const char expired[] = "it has expired by this node's clock";

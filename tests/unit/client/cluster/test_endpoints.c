@@ -284,6 +284,8 @@ START_TEST(an_older_generation_is_avoided_while_a_newer_one_answers)
     old->health.generation = 1;
     ck_assert(endpoints_is_superseded(&endpoints, old));
     ck_assert(!endpoints_is_superseded(&endpoints, recovered));
+    recovered->health.state = HEALTH_SUSPECT;
+    ck_assert(endpoints_is_superseded(&endpoints, old));
     recovered->health.state = HEALTH_DOWN;
     ck_assert(!endpoints_is_superseded(&endpoints, old));
 }

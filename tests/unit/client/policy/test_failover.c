@@ -290,6 +290,15 @@ START_TEST(answers_show_the_base_round_trip_of_a_node_that_no_probe_has_measured
 }
 END_TEST
 
+START_TEST(a_use_falls_back_to_a_node_that_catches_up)
+{
+    spoil_line();
+    nodes[0].readiness = QUADHSM_STARTING;
+    ck_assert_int_eq(begin_use(), 1);
+    ck_assert_int_eq(run(SILENT, 70 + FAILOVER_FALLBACK_MS), 0);
+}
+END_TEST
+
 START_TEST(a_use_does_not_fall_back_to_an_obsolete_node)
 {
     spoil_line();
@@ -441,6 +450,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, nodes_without_a_majority_can_end_a_login, 0, 3);
     tcase_add_loop_test(tcase, a_person_does_not_wait_long_while_nothing_listens, 0, 4);
     tcase_add_test(tcase, answers_show_the_base_round_trip_of_a_node_that_no_probe_has_measured);
+    tcase_add_test(tcase, a_use_falls_back_to_a_node_that_catches_up);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
