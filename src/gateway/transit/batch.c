@@ -220,6 +220,7 @@ static size_t run_items(struct batch *batch, const json_t *items, json_t *result
         batch->count = 0;
         while (goes_on && batch->count < tasks_max && next < json_array_size(items)) {
             goes_on = add_item(batch, json_array_get(items, next++), blank, results);
+            batch->tasks[batch->count - 1].persists = succeeded > 0;
         }
         run_tasks(batch);
         for (size_t i = 0; i < batch->count && !batch->call->failed; i++) {

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "client/core/call_options.h"
+#include "base/number.h"
+#include "base/os/thread.h"
 #include "client/api/use_many.h"
+#include "client/core/call_options.h"
 
 static void drop(struct field_data *data)
 {
@@ -78,24 +80,53 @@ static void advance(struct task *task, const struct quadhsm_item *item, enum det
     next(task);
 }
 
+/* Returns how many tasks have advanced. With @may_wait, refused tasks that persist keep their use.
+ */
+static size_t advance_all(struct task *tasks, size_t count, const struct quadhsm_item *items,
+                          const enum detail_reason *reasons, bool may_wait)
+{
+    size_t index = 0, advanced = 0;
+
+    for (struct task *task = tasks; task < tasks + count; task++) {
+        if (task->next == NULL) {
+            continue;
+        }
+        if (!(may_wait && task->persists && items[index].error == QUADHSM_EBUSY)) {
+            advance(task, &items[index], reasons[index]);
+            advanced++;
+        }
+        index++;
+    }
+    return advanced;
+}
+
+static bool has_caller_left(const struct call *call)
+{
+    return call->gone != NULL && *call->gone;
+}
+
 void task_finish_all(struct task *tasks, size_t count)
 {
     struct quadhsm_item *items = malloc(count * sizeof *items);
     enum detail_reason *reasons = malloc(count * sizeof *reasons);
+    unsigned refusals = 0; /* in a row */
     size_t waiting;
 
     while (items != NULL && reasons != NULL && (waiting = collect(tasks, count, items)) > 0) {
-        size_t index = 0;
+        unsigned retry_after_ms;
+        size_t advanced;
 
         memset(reasons, 0, count * sizeof *reasons);
         use_many_keep_reasons(reasons);
         send_items(&tasks->call, items, waiting);
         use_many_keep_reasons(NULL);
-        for (struct task *task = tasks; task < tasks + count; task++) {
-            if (task->next != NULL) {
-                advance(task, &items[index], reasons[index]);
-                index++;
-            }
+        retry_after_ms = quadhsm_error_retry_after_ms();
+        advanced = advance_all(tasks, count, items, reasons,
+                               retry_after_ms != 0 && refusals < TASK_RETRIES_MAX &&
+                                   !has_caller_left(&tasks->call));
+        refusals = advanced > 0 ? 0 : refusals + 1;
+        if (advanced < waiting) {
+            thread_sleep_us(1000u * number_min(retry_after_ms / 2u, TASK_BACKOFF_MAX_MS));
         }
     }
     for (struct task *task = tasks; task < tasks + count; task++) {

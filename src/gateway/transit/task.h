@@ -9,12 +9,18 @@
 #include "gateway/transit/field.h"
 #include "gateway/transit/kind.h"
 
+/* One failed item fails its batch, and wastes the work for the others. The later items of a batch
+ * therefore wait for overloaded nodes, until so many retries in a row have brought no result. */
+#define TASK_RETRIES_MAX 10u
+#define TASK_BACKOFF_MAX_MS 1000u
+
 /* Begin with zeros. */
 struct task {
     struct call call; /* a copy that keeps this item's failure, and owns no JSON */
     const json_t *item;
     json_t *result;
     const struct kind *kind; /* NULL if it does not matter */
+    bool persists;           /* Earlier items of its batch have succeeded. */
 
     /* The steps set these. @use may point into the others, and the task owns all field_data. */
     struct quadhsm_use use;

@@ -14,6 +14,7 @@
 static struct {
     int ask_error;
     bool busy;
+    unsigned refusals; /* of sends with several items */
     unsigned asks, sends, uses;
     uint64_t end_ms; /* of the last send */
     _Atomic bool gone;
@@ -27,14 +28,19 @@ TEST_WRAPS(kind_ask);
 /* The key is one of RSA, and only encrypts. */
 int __wrap_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count)
 {
+    bool refuses = count > 1 && cluster.refusals > 0;
+
     (void)token;
+    cluster.refusals -= refuses;
     cluster.sends++;
     cluster.end_ms = call_options_of_thread().end_ms;
     for (struct quadhsm_item *item = items; item < items + count; item++) {
         bool fits = item->use.mechanism->type == QUADHSM_CKM_RSA_PKCS_OAEP;
 
         cluster.uses++;
-        item->error = cluster.busy ? QUADHSM_EBUSY : fits ? QUADHSM_OK : QUADHSM_EKEYTYPE;
+        item->error = cluster.busy || refuses ? QUADHSM_EBUSY
+                      : fits                  ? QUADHSM_OK
+                                              : QUADHSM_EKEYTYPE;
         item->used = (struct quadhsm_used){.version = 1};
     }
     return items->error;
@@ -123,6 +129,18 @@ START_TEST(overload_gives_503_with_a_time_and_a_rate_limit_gives_429)
 }
 END_TEST
 
+/* The second turn has one refusal too many. */
+START_TEST(a_batch_that_has_begun_waits_for_overloaded_nodes)
+{
+    cluster.refusals = TASK_RETRIES_MAX + (unsigned)_i;
+    error_set_retry_after(1);
+    run_group("/v1/transit/encrypt/app",
+              "{\"batch_input\":[{\"plaintext\":\"\"},{\"plaintext\":\"\"},{\"plaintext\":\"\"}]}",
+              1);
+    ck_assert_uint_eq(statuses[0], _i == 0 ? 200 : 503);
+}
+END_TEST
+
 START_TEST(only_a_group_ends_at_one_deadline)
 {
     run_group("/v1/transit/encrypt/app", "{\"plaintext\":\"\"}", CALLS);
@@ -158,6 +176,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, overload_gives_503_with_a_time_and_a_rate_limit_gives_429, 0, 2);
     tcase_add_test(tcase, only_a_group_ends_at_one_deadline);
     tcase_add_test(tcase, a_batch_ends_when_its_caller_has_left);
+    tcase_add_loop_test(tcase, a_batch_that_has_begun_waits_for_overloaded_nodes, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
