@@ -139,6 +139,35 @@ START_TEST(a_node_that_stays_behind_is_left_until_it_has_caught_up)
 }
 END_TEST
 
+START_TEST(the_list_of_a_node_in_a_minority_is_ignored)
+{
+    peer_set_list(peers[1], 5, peers, 2);
+    peer_set_leaderless(peers[0], 60000);
+    open_ready(2);
+    WAIT_UNTIL(LOCKED(handle->endpoints.revision) == 5);
+    measure();
+    peer_set_list(peers[0], 9, peers, PEERS);
+    measure();
+    ck_assert_uint_eq(LOCKED(handle->endpoints.revision), 5);
+    ck_assert_uint_eq(peer_accepted(peers[2]), 0);
+}
+END_TEST
+
+START_TEST(only_a_newer_proof_of_a_revision_replaces_the_one_that_is_kept)
+{
+    static const uint8_t steps[][3] = {{1, 7, 7}, {1, 6, 7}, {1, 8, 8}, {2, 3, 3}, {1, 9, 3}};
+    struct client_revision_proof proof = {0};
+
+    /* A step has a generation, a revision, and the revision that is kept then. */
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        uint8_t offered[CLIENT_REVISION_PROOF_SIZE] = {[0] = steps[i][0], [8] = steps[i][1]};
+
+        client_revision_proof_take(&proof, (ProtobufCBinaryData){sizeof offered, offered});
+        ck_assert_uint_eq(client_revision_proof_show(&proof).data[8], steps[i][2]);
+    }
+}
+END_TEST
+
 /* ---- distance ---- */
 
 START_TEST(a_far_node_is_asked_once)
@@ -587,6 +616,25 @@ START_TEST(a_deadline_allows_for_the_transfer_to_a_far_node)
 }
 END_TEST
 
+START_TEST(calls_without_time_for_a_new_connection_share_an_open_one)
+{
+    struct pool *pool;
+    bool fresh;
+
+    open_ready(1);
+    stop_probing();
+    pool = &endpoint(0)->pool;
+    ck_assert_uint_gt(pool->count, 0);
+    for (size_t i = 0; i < pool->count * POOL_CROWD_MAX; i++) {
+        ck_assert_ptr_nonnull(pool_take(pool, &(struct pool_wish){.crowd = true}, 0, &fresh));
+    }
+    ck_assert_ptr_null(pool_take(pool, &(struct pool_wish){.crowd = true}, 0, &fresh));
+    for (size_t i = 0; i < pool->count * POOL_CROWD_MAX; i++) {
+        ck_assert_ptr_null(pool_leave(pool->list[i % pool->count], 0));
+    }
+}
+END_TEST
+
 START_TEST(deadlines_have_limits)
 {
     open_handle(1);
@@ -634,6 +682,9 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_source_that_this_machine_lacks_is_named);
     tcase_add_test(tcase, a_call_does_not_repeat_a_slow_handshake);
     tcase_add_test(tcase, a_probe_reports_a_slow_handshake_and_goes_on_with_it);
+    tcase_add_test(tcase, calls_without_time_for_a_new_connection_share_an_open_one);
+    tcase_add_test(tcase, the_list_of_a_node_in_a_minority_is_ignored);
+    tcase_add_test(tcase, only_a_newer_proof_of_a_revision_replaces_the_one_that_is_kept);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
