@@ -23,9 +23,7 @@ const struct scenario scenarios[] = {
     {"queue-pair", 2, .clients = 4, .callers = 2400, .bounds = HOLDS},
     {"queue-quad", 4, .clients = 1000, .callers = 4800, .bounds = HOLDS},
     {"queue-one-process", 4, .clients = 1, .callers = 1000, .bounds = HOLDS},
-    /* A queue whose length stays the same looks stalled at these nodes. */
-    {"queue-released-nodes", 4, .released = true, .clients = 4, .callers = 2000,
-     .bounds = {.useful = 0.9, .work = 1.1}},
+    {"queue-released-nodes", 4, .released = true, .clients = 4, .callers = 2000, .bounds = HOLDS},
 
     {"twice-one", 1, .clients = 1000, .load = 2.0, .bounds = SHEDS},
     {"twice-pair", 2, .clients = 4, .load = 2.0, .bounds = SHEDS},

@@ -171,13 +171,13 @@ void health_compare(struct health *health, uint64_t newest)
     }
 }
 
+/* An older node reports only the length of its queue, which is then assumed to move. */
 struct health_load health_load_of(const Quadhsm__Pong *pong, uint64_t now_ms)
 {
     if (pong->load == NULL) {
         return (struct health_load){
             .received_ms = now_ms,
             .pending = pong->queued,
-            .stalled_ms = HEALTH_STALLED_UNKNOWN,
             .wait_ms = HEALTH_QUEUED_COST_MS * pong->queued / (double)number_max(pong->workers, 1),
         };
     }
@@ -187,23 +187,13 @@ struct health_load health_load_of(const Quadhsm__Pong *pong, uint64_t now_ms)
                                 .wait_ms = pong->load->wait_ms};
 }
 
-/* Returns when the node has last finished a request, or 0 if @load does not tell. An older node
- * reports only the length of its queue, so an answer or another length must show its progress. */
-static uint64_t progress_of(const struct health *health, const struct health_load *load)
-{
-    if (load->stalled_ms != HEALTH_STALLED_UNKNOWN) {
-        return load->received_ms - number_min(load->stalled_ms, load->received_ms);
-    }
-    return load->pending != health->load.pending ? load->received_ms : health->served_ms;
-}
-
 void health_take_load(struct health *health, const struct health_load *load)
 {
     if (load->received_ms <= health->load.received_ms) {
         return;
     }
     if (load->pending > 0) {
-        health->progress_ms = number_max(health->progress_ms, progress_of(health, load));
+        health->progress_ms = load->received_ms - number_min(load->stalled_ms, load->received_ms);
         health->cost_ms = load->wait_ms / load->pending;
     }
     health->load = *load;

@@ -56,10 +56,9 @@ struct health_listing {
 struct health_load {
     uint64_t received_ms; /* 0: there is no report */
     uint32_t pending;
-    uint32_t stalled_ms; /* HEALTH_STALLED_UNKNOWN: an older node */
+    uint32_t stalled_ms;
     double wait_ms;
 };
-#define HEALTH_STALLED_UNKNOWN UINT32_MAX
 
 /* Pings cannot show the recovery of a node that answers pings but not calls. Such a node is
  * therefore avoided for a fixed time (outlier ejection). */
