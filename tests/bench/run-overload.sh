@@ -6,7 +6,7 @@
 # A row is LAYOUT,KEY,CLIENT. The layout is single, pair or quad. The key is rsa-2048, rsa-4096 or ecdsa-p384. The client is
 # module, transit, or released for the module of ccef57a9.
 #
-#   --seconds     of each measurement (6). A flood first runs for one time-out, so that the queues are full.
+#   --seconds     of each measurement (10). A flood first runs for one time-out, so that the queues are full.
 #   --timeout-ms  of the clients (4000). Each waiting call needs a thread, and the product's default would need too many.
 #   --callers     the most threads (10000)
 #   --released    a build directory of ccef57a9. By default its module is built from git, without optimisation.
@@ -14,7 +14,7 @@
 #                 shared: all compete, so the useful rate also pays for the threads that offer the load.
 set -u
 here=$(dirname "$0")
-seconds=6 timeout_ms=4000 callers=10000 released='' processors=apart status=0
+seconds=10 timeout_ms=4000 callers=10000 released='' processors=apart status=0
 
 usage() {
     sed -n '2,/^set -u/s/^# \{0,1\}//p' "$0" >&2
