@@ -55,6 +55,11 @@ bool balancer_is_in_minority(const struct balancer *balancer, const struct healt
     return false;
 }
 
+bool balancer_lacks_restriction(const struct balancer *balancer, const struct health *node)
+{
+    return node->revision < balancer->watermark.restriction;
+}
+
 uint64_t balancer_leaderless_ms(const struct balancer *balancer)
 {
     uint64_t least_ms = UINT64_MAX;

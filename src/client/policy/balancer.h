@@ -46,6 +46,8 @@ void balancer_take_majority(struct balancer *balancer, uint64_t revision);
 
 /* Returns true if @node is cut off, and another node has a leader. */
 bool balancer_is_in_minority(const struct balancer *balancer, const struct health *node);
+/* Returns true if @node may still allow what this handle has itself forbidden. */
+bool balancer_lacks_restriction(const struct balancer *balancer, const struct health *node);
 /* Returns for how long all nodes in reach have been without a leader; 0 if none is in reach. */
 uint64_t balancer_leaderless_ms(const struct balancer *balancer);
 /* The round trip for time limits. A node that was never measured counts as the farthest one. */

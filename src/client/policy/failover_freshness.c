@@ -242,6 +242,22 @@ static bool is_of_majority(const struct failover *call, const struct health *nod
            (response->error == QH_OK || response->error == QH_ENOTFOUND);
 }
 
+/* Returns true if a use has taken older data only because a node with the wanted data was late. */
+static bool has_only_bypassed(const struct failover *call)
+{
+    const struct balancer *balancer = call->terms.balancer;
+
+    for (size_t i = 0; i < balancer->count && call->terms.traits.uses_keys; i++) {
+        const struct health *node = balancer->nodes[i];
+
+        if (!node->listing.excluded && health_readiness(node) == QUADHSM_READY &&
+            node->revision >= call->freshness.wanted) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void failover_freshness_learn(struct failover *call, const struct attempt *attempt,
                               const Quadhsm__Response *response, struct failover_news *news)
 {
@@ -265,7 +281,11 @@ void failover_freshness_learn(struct failover *call, const struct attempt *attem
         }
     }
     watermark_raise(watermark, revision);
-    if (call->answered && stale && revision < call->freshness.wanted && !watermark->went_back) {
+    if (news->err == QH_OK && call->terms.traits.changes && kind_restricts(call->request)) {
+        watermark->restriction = number_max(watermark->restriction, revision);
+    }
+    if (call->answered && stale && revision < call->freshness.wanted && !watermark->went_back &&
+        !has_only_bypassed(call)) {
         watermark->went_back = true;
         news->went_back = true;
     }

@@ -55,9 +55,16 @@ static bool has_room(const struct failover *call, const struct rank_entry *entry
 static bool is_fallback(const struct failover *call, const struct rank_entry *entry,
                         const struct health *far)
 {
-    return (call->terms.traits.uses_keys || call->terms.has_deadline) &&
-           call->options.only == NULL && rank_may_serve(entry) && entry->node->measured &&
-           rank_is_nearer(entry->node, far) && !rank_is_obsolete(entry->node, far);
+    const struct attempt_terms *terms = &call->terms;
+
+    if (!(terms->traits.uses_keys || terms->has_deadline) || call->options.only != NULL) {
+        return false;
+    }
+    if (rank_is_obsolete(entry->node, far) ||
+        balancer_lacks_restriction(terms->balancer, entry->node)) {
+        return false;
+    }
+    return rank_may_serve(entry) && entry->node->measured && rank_is_nearer(entry->node, far);
 }
 
 /* ---- nodes that are due by their distance ---- */

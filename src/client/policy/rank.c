@@ -38,7 +38,8 @@ enum rank_state rank_state_of(const struct balancer *balancer, const struct rank
         return RANK_UNAVAILABLE;
     }
     if (node->lagging || balancer_is_in_minority(balancer, node)) {
-        return RANK_STALE;
+        return query->uses_keys && balancer_lacks_restriction(balancer, node) ? RANK_UNAVAILABLE
+                                                                              : RANK_STALE;
     }
     if (is_suspect(query, node, now_ms)) {
         return RANK_SUSPECT;

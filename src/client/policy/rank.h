@@ -30,7 +30,7 @@ enum rank_state {
     RANK_BUSY,        /* It works, but its queue is long or full. */
     RANK_SUSPECT,     /* It has lately failed a call, or has never answered. It is worth a try. */
     RANK_STALE,       /* It serves, but another node has newer data or a leader. */
-    RANK_UNAVAILABLE, /* It says that it cannot serve, or is too far away for the deadline. */
+    RANK_UNAVAILABLE, /* It cannot serve, or is too far away or too stale for this request. */
     RANK_DOWN,
 };
 

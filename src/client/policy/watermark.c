@@ -27,6 +27,7 @@ uint64_t watermark_restart(struct watermark *watermark, uint64_t revision)
     if (before > revision) {
         watermark->lost_revision = number_max(watermark->lost_revision, before);
     }
+    watermark->restriction = number_min(watermark->restriction, revision);
     watermark_offered(watermark, revision);
     return before;
 }

@@ -17,6 +17,7 @@ struct watermark {
     atomic_uint_least64_t revision;
     uint64_t generation;    /* to which @revision belongs; 0: not known yet */
     uint64_t lost_revision; /* the highest that watermark_restart() has given up */
+    uint64_t restriction;   /* of the handle's last change that has taken a use away */
 
     /* These fields return to zero when a node offers @revision again. */
     uint64_t lacking_ms; /* since when no node offers it */

@@ -294,8 +294,29 @@ START_TEST(a_use_falls_back_to_a_node_that_catches_up)
 {
     spoil_line();
     nodes[0].readiness = QUADHSM_STARTING;
-    ck_assert_int_eq(begin_use(), 1);
+    begin(QUADHSM__REQUEST__OP_USE);
+    request.min_revision = 5;
+    ck_assert_int_eq(run(SILENT, 0), 1);
     ck_assert_int_eq(run(SILENT, 70 + FAILOVER_FALLBACK_MS), 0);
+    answer(QH_OK, 0);
+    ck_assert(call.answered && !balancer.watermark.went_back);
+}
+END_TEST
+
+/* In the second turn, the near node has the restriction. */
+START_TEST(a_use_does_not_fall_back_behind_a_restriction_of_its_own_handle)
+{
+    spoil_line();
+    begin(QUADHSM__REQUEST__OP_KEY_ROTATE);
+    ck_assert_int_eq(run(SILENT, 0), 1);
+    now_ms += 70;
+    answer(QH_OK, 0);
+    nodes[0].revision = 4 + (unsigned)_i;
+    ck_assert_int_eq(begin_use(), 1);
+    ck_assert_int_eq(run(SILENT, 1000), _i == 0 ? NOBODY : 0);
+    health_suspect(&nodes[1], now_ms);
+    health_suspect(&nodes[2], now_ms);
+    ck_assert_int_eq(begin_use(), _i == 0 ? 1 : 0);
 }
 END_TEST
 
@@ -451,6 +472,8 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_person_does_not_wait_long_while_nothing_listens, 0, 4);
     tcase_add_test(tcase, answers_show_the_base_round_trip_of_a_node_that_no_probe_has_measured);
     tcase_add_test(tcase, a_use_falls_back_to_a_node_that_catches_up);
+    tcase_add_loop_test(tcase, a_use_does_not_fall_back_behind_a_restriction_of_its_own_handle, 0,
+                        2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
