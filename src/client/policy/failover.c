@@ -132,23 +132,23 @@ void failover_observe(struct failover *call, size_t slot, const struct attempt_s
     failover_next_plan(call, attempt);
 }
 
-/* Free a slot before it is needed. The attempt in the worst state goes, and of those the oldest. */
+/* If all slots are in use, the oldest silent attempt goes. The others stay, because a request that
+ * takes long at every node would otherwise never get its answer. */
 static void make_room(struct failover *call)
 {
-    struct attempt *worst = &call->attempts[0];
+    struct attempt *oldest = NULL;
 
-    if (call->open < FAILOVER_ATTEMPTS_MAX) {
-        return;
-    }
-    for (size_t i = 1; i < FAILOVER_ATTEMPTS_MAX; i++) {
+    for (size_t i = 0; i < FAILOVER_ATTEMPTS_MAX && call->open == FAILOVER_ATTEMPTS_MAX; i++) {
         struct attempt *attempt = &call->attempts[i];
 
-        if (attempt->state != worst->state ? attempt->state > worst->state
-                                           : attempt->begun_ms < worst->begun_ms) {
-            worst = attempt;
+        if (attempt->state == ATTEMPT_SILENT &&
+            (oldest == NULL || attempt->begun_ms < oldest->begun_ms)) {
+            oldest = attempt;
         }
     }
-    worst->need = ATTEMPT_NEEDS_END;
+    if (oldest != NULL) {
+        oldest->need = ATTEMPT_NEEDS_END;
+    }
 }
 
 /* Returns the slot of an open attempt with @need, or FAILOVER_ATTEMPTS_MAX. */
@@ -163,7 +163,7 @@ static size_t take_need(struct failover *call, enum attempt_need need)
     return FAILOVER_ATTEMPTS_MAX;
 }
 
-/* Returns false if no attempt needs anything. A slot is free then. */
+/* Returns false if no attempt needs anything. */
 static bool serve_attempts(struct failover *call, struct failover_action *ret_action)
 {
     size_t slot;
@@ -173,7 +173,8 @@ static bool serve_attempts(struct failover *call, struct failover_action *ret_ac
         *ret_action = (struct failover_action){.verb = FAILOVER_ABANDON, .slot = slot};
     } else if ((slot = take_need(call, ATTEMPT_NEEDS_PING)) < FAILOVER_ATTEMPTS_MAX) {
         *ret_action = (struct failover_action){.verb = FAILOVER_PING, .slot = slot};
-    } else if ((slot = take_need(call, ATTEMPT_NEEDS_REDIAL)) < FAILOVER_ATTEMPTS_MAX) {
+    } else if (call->open < FAILOVER_ATTEMPTS_MAX &&
+               (slot = take_need(call, ATTEMPT_NEEDS_REDIAL)) < FAILOVER_ATTEMPTS_MAX) {
         *ret_action = open_attempt(call, &(struct failover_next){.node = call->attempts[slot].node,
                                                                  .cause = ATTEMPT_REDIAL});
     }
@@ -322,6 +323,9 @@ struct failover_action failover_step(struct failover *call, uint64_t now_ms)
     }
     if (serve_attempts(call, &action)) {
         return action;
+    }
+    if (call->open == FAILOVER_ATTEMPTS_MAX) {
+        return plan_wait(call, ATTEMPT_NEVER, now_ms);
     }
     next = failover_next(call, now_ms);
     if (next.node != NULL) {

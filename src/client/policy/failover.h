@@ -24,7 +24,7 @@
  *
  *   - An attempt that is on time, queued or working is not duplicated. The only exception is a node
  *     whose distance does not let it wait (failover_next.c).
- *   - An attempt on a live connection is not abandoned for being late, unless all slots are in use.
+ *   - An attempt on a live connection is not abandoned for being late.
  *   - A hedge, and a new round after overload, need the budget. Leaving a node that is down, silent
  *     or stalled does not.
  *   - Time in which the process stood still counts neither against the call nor against a node.

@@ -194,6 +194,18 @@ START_TEST(a_call_that_no_node_can_serve_in_time_fails_early)
 }
 END_TEST
 
+START_TEST(live_attempts_are_kept_when_all_slots_are_in_use)
+{
+    NODES_AT(1.0, 1.1, 1.2, 1.3, 1.4, 1.5, 1.6, 1.7);
+    begin(QUADHSM__REQUEST__OP_DESTROY);
+    for (int node = 0; node < (int)FAILOVER_ATTEMPTS_MAX; node++) {
+        ck_assert_int_eq(run(STALLED, 1000), node);
+    }
+    ck_assert_int_eq(run(STALLED, 3000), NOBODY);
+    ck_assert_uint_eq(nodes[0].in_flight, 1);
+}
+END_TEST
+
 START_TEST(more_silent_nodes_than_slots_are_all_asked)
 {
     NODES_AT(1.0, 1.1, 1.2, 1.3, 1.4, 1.5, 1.6, 1.7);
@@ -474,6 +486,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_use_falls_back_to_a_node_that_catches_up);
     tcase_add_loop_test(tcase, a_use_does_not_fall_back_behind_a_restriction_of_its_own_handle, 0,
                         2);
+    tcase_add_test(tcase, live_attempts_are_kept_when_all_slots_are_in_use);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
