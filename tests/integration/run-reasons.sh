@@ -109,9 +109,12 @@ seeds "$host:1"
 finds "an address without a node" 3 "CRITICAL +node +$host port 1: .*"
 advises 'check "endpoints:"'
 copy
+seeds "$alpha, $host:1"
 run soon sh -c "'$quadhsm' cluster status --config '$yaml' && test -s '$work/try/endpoints.cache'"
 seeds "$host:1"
 finds "the cache still leads to the nodes" 0 "node +alpha at"
+seeds "$host:2"
+finds "but not once all of its endpoints are replaced" 3 "CRITICAL +node +$host port 2: .*"
 copy
 cp "$work/web/client.crt" "$work/try/ca.crt"
 finds "the authority of another cluster" 1 'CRITICAL +node .*verify failed'
