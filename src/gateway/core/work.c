@@ -113,16 +113,17 @@ static void end(struct work_pool *pool, struct lane *lane, struct work *work)
     pool->done_last = work;
 }
 
-static bool has_waited(const struct work *work, unsigned time_ms, uint64_t now_ms)
+/* The last quarter of a deadline is for the work itself. */
+static bool is_late(const struct work *work, unsigned deadline_ms, uint64_t now_ms)
 {
-    return now_ms >= work->submitted_ms + number_max(time_ms, WORK_SHED_MIN_MS);
+    return now_ms >= work->submitted_ms + number_max(deadline_ms / 4u * 3u, WORK_SHED_MIN_MS);
 }
 
 static bool is_wanted(const struct work *work, uint64_t now_ms)
 {
     bool gone = work->gone != NULL && *work->gone;
 
-    return work->deadline_ms == 0 || !has_waited(work, gone ? 0 : work->deadline_ms, now_ms);
+    return work->deadline_ms == 0 || !is_late(work, gone ? 0 : work->deadline_ms, now_ms);
 }
 
 /* A group runs if any of its works is still wanted. */
@@ -292,7 +293,7 @@ static bool join(struct work_pool *pool, struct work *work)
 static bool is_too_far_behind(const struct lane *lane, const struct work *work)
 {
     return work->deadline_ms > 0 && lane->first != NULL &&
-           has_waited(lane->first, work->deadline_ms / 4u * 3u, work->submitted_ms);
+           is_late(lane->first, work->deadline_ms, work->submitted_ms);
 }
 
 QH_RESULT work_submit(struct work_pool *pool, struct work *work)

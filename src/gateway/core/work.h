@@ -7,8 +7,8 @@
  * Work can join alike work that still waits for a thread, and one thread then runs the whole group.
  * Nothing waits for a group to grow, or for another group to end.
  *
- * Under overload, work with a deadline is shed: it does not run if it has waited for that long, or
- * if its caller has left meanwhile. New work is refused while its queue is nearly that far behind.
+ * Under overload, work with a deadline is shed: it does not run if it has waited for three quarters
+ * of that time, or if its caller has left. New work is refused while its queue is that far behind.
  *
  * Thread: the loop's, except for the function @run of a work. */
 #ifndef QH_GATEWAY_CORE_WORK_H
@@ -45,7 +45,7 @@ struct work {
     uint64_t caller;                 /* from work_caller() */
     const char *address;             /* of the caller, for the audit trail; may be NULL */
     bool stranger;
-    unsigned deadline_ms;     /* the longest wait for a thread; 0: the work is never shed */
+    unsigned deadline_ms;     /* its time limit; 0: the work is never shed */
     const _Atomic bool *gone; /* the caller has closed its connection; may be NULL */
     bool shed;                /* the pool sets it for @done if the work has not run */
     /* Work with the same caller and the same bytes in @alike forms groups of up to @group_max. Only

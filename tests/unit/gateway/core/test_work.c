@@ -148,7 +148,7 @@ START_TEST(late_and_abandoned_work_is_shed_and_a_late_queue_takes_no_more)
 
     submit(0, 1, false, WORK_CALLER_THREADS_MAX);
     await(0, WORK_CALLER_THREADS_MAX);
-    ck_assert_int_eq(submit_with_deadline(1, NULL), QH_OK);
+    ck_assert_int_eq(submit_with_deadline(WORK_SHED_MIN_MS / 3u * 4u, NULL), QH_OK);
     ck_assert_int_eq(submit_with_deadline(600000, &gone), QH_OK);
     ck_assert_int_eq(submit_with_deadline(600000, NULL), QH_OK);
     late_ms = clock_monotonic_ms() + WORK_SHED_MIN_MS;
