@@ -42,6 +42,7 @@ static void use_init(struct use *use, CK_MECHANISM_TYPE mechanism, uint8_t id)
     quadhsm__object_ref__init(&use->ref);
     quadhsm__mechanism__init(&use->mechanism);
     use->request.id = 1;
+    use->request.waits_in_queue = true;
     use->request.partition = hsm_id(use->partition, sizeof use->partition, 7);
     use->request.ticket = fixture_ticket(HSM_ROLE_CO, false, use->ticket);
     use->request.op_case = QUADHSM__REQUEST__OP_USE;
