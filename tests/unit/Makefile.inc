@@ -271,6 +271,7 @@ tests_unit_client_net_unit_LDFLAGS = $(AM_LDFLAGS) \
 UNIT_TESTS += tests/unit/client/policy/unit
 tests_unit_client_policy_unit_SOURCES = \
 	tests/unit/client/policy/test_budget.c \
+	tests/unit/client/policy/test_classify.c \
 	tests/unit/client/policy/test_crowd.c \
 	tests/unit/client/policy/test_failover.c \
 	tests/unit/client/policy/test_focus.c \

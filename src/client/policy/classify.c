@@ -32,40 +32,41 @@ bool kind_changes(const Quadhsm__Request *request)
     return operation_of(request)->access == OPERATION_CHANGES;
 }
 
-static bool has_any(Quadhsm__Attribute *const *template, size_t count, const uint64_t *types)
+static bool has_version(Quadhsm__Attribute *const *attributes, size_t count)
 {
-    for (; *types != CKA_CLASS; types++) {
-        for (size_t i = 0; i < count; i++) {
-            if (template[i] -> type == *types) {
-                return true;
-            }
+    for (size_t i = 0; i < count; i++) {
+        if (attributes[i]->type == CKA_QUADHSM_VERSION) {
+            return true;
         }
     }
     return false;
 }
 
-/* An imported version can be the newest one, as after a rotation. CKA_CLASS ends each list. */
+/* This lists the exceptions, so that a new attribute counts as a restriction. */
+static bool only_describes(const Quadhsm__SetAttributes *change)
+{
+    for (size_t i = 0; i < change->n_template_; i++) {
+        uint64_t type = change->template_[i]->type;
+
+        if (type != CKA_LABEL && type != CKA_ID && type != CKA_QUADHSM_TAGS &&
+            type != CKA_QUADHSM_IF_REVISION) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* An imported version can be the newest one, as after a rotation. */
 bool kind_restricts(const Quadhsm__Request *request)
 {
-    static const uint64_t version[] = {CKA_QUADHSM_VERSION, CKA_CLASS};
-    static const uint64_t state[] = {CKA_QUADHSM_STATE,
-                                     CKA_QUADHSM_DISABLED,
-                                     CKA_QUADHSM_MIN_DECRYPT_VERSION,
-                                     CKA_QUADHSM_MIN_ENCRYPT_VERSION,
-                                     CKA_QUADHSM_APPROVAL,
-                                     CKA_START_DATE,
-                                     CKA_END_DATE,
-                                     CKA_CLASS};
-
     switch ((int)request->op_case) {
     case QUADHSM__REQUEST__OP_SET_ATTRIBUTES:
         return request->set_attributes->ref->session.len == 0 &&
-               has_any(request->set_attributes->template_, request->set_attributes->n_template_,
-                       state);
+               !only_describes(request->set_attributes);
     case QUADHSM__REQUEST__OP_CREATE:
-        return has_any(request->create->template_, request->create->n_template_, version);
+        return has_version(request->create->template_, request->create->n_template_);
     case QUADHSM__REQUEST__OP_UNWRAP:
-        return has_any(request->unwrap->template_, request->unwrap->n_template_, version);
+        return has_version(request->unwrap->template_, request->unwrap->n_template_);
     default:
         return operation_of(request)->restricts;
     }
