@@ -3,6 +3,8 @@
 noinst_LIBRARIES += libqh-node.a
 libqh_node_a_SOURCES = \
 	src/node/descriptors.h \
+	src/node/authorize.c src/node/authorize.h \
+	src/node/confirmation.c src/node/confirmation.h \
 	src/node/dispatch.c src/node/dispatch.h \
 	src/node/harden.c src/node/harden.h \
 	src/node/syscalls.c src/node/syscalls.h \
@@ -34,6 +36,7 @@ libqh_node_a_SOURCES = \
 	src/node/change/change.c src/node/change/change.h \
 	src/node/change/duties.c src/node/change/duties.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
+	src/node/change/rights.c src/node/change/rights.h \
 	src/node/change/room.c src/node/change/room.h \
 	src/node/change/stored_values.c src/node/change/stored_values.h \
 	src/node/change/turns.c src/node/change/turns.h \

@@ -1,6 +1,6 @@
-/* Takes each request through the same steps: origin, shape, rights, rate, and then its handler,
- * which passes the approval and the record. wire/operation.h and request/descriptor.h have the
- * rules for each operation. Thread: that of the request's caller. */
+/* Takes each request through the same steps: origin, shape, confirmation, rights, rate, and then
+ * its handler, which passes the approval and the record. wire/operation.h and request/descriptor.h
+ * have the rules for each operation. Thread: that of the request's caller. */
 #ifndef QH_NODE_DISPATCH_H
 #define QH_NODE_DISPATCH_H
 

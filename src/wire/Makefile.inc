@@ -1,5 +1,6 @@
 noinst_LTLIBRARIES += libqh-wire.la
 libqh_wire_la_SOURCES = \
+	src/wire/basis.c src/wire/basis.h \
 	src/wire/buffer.c src/wire/buffer.h \
 	src/wire/detail.c src/wire/detail.h \
 	src/wire/effect.c src/wire/effect.h \

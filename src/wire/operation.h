@@ -47,6 +47,29 @@ enum operation_pace {
     OPERATION_ARGON2, /* a PIN or a passphrase is hashed with Argon2id */
 };
 
+/* When a majority confirms the node's answer (basis.h). Except for NEVER, the operation also obeys
+ * the request's level and min_revision. */
+enum operation_confirm {
+    OPERATION_CONFIRM_FIRST, /* The node waits for a barrier, and then authorizes the request. */
+    /* The node runs the request at once. It holds back a "no", waits for a barrier, and runs the
+     * request once more. This is for what applications need in order to use keys. */
+    OPERATION_CONFIRM_IF_NO,
+    OPERATION_CONFIRM_NEVER, /* The answer concerns only this node, or must not wait. */
+};
+
+/* Whom a node serves although it sends clients away. */
+enum operation_drained {
+    OPERATION_DRAINED_NOBODY,
+    /* A drained node serves administrators. They may reach no other node, and must be able to end
+     * the drain. A node that is only stopping does not. */
+    OPERATION_DRAINED_ADMINS,
+    /* A drained or stopping node serves all callers. Clients must learn where the other nodes are,
+     * and a restarted member may need its key. */
+    OPERATION_DRAINED_ANYBODY,
+    /* So does a node that is starting, because no other node has the data. */
+    OPERATION_DRAINED_ALWAYS,
+};
+
 /* The bit of a role in operation.roles: OPERATION_ROLE(CO). */
 #define OPERATION_ROLE(role) (1u << QUADHSM__ROLE__ROLE_##role)
 
@@ -57,6 +80,8 @@ struct operation {
     unsigned roles; /* a ticket of one of these roles is needed; 0: none */
     enum operation_access access;
     enum operation_pace pace;
+    enum operation_confirm confirm;
+    enum operation_drained drained;
     /* A change needs an approval if the policy guards one of its effects. A row with only @harmless
      * never needs one. In a row with both, @harmless describes the harmless cases, and a judge
      * (node/approval/judge.h) recognizes them. A row with neither counts as having all effects. */
@@ -67,7 +92,6 @@ struct operation {
     bool objects;                   /* it reads or changes the objects of the named partition */
     bool monitors;                  /* clients that only monitor may ask for it */
     bool admin;                     /* the client must be enrolled as administrator */
-    bool waits;                     /* it waits until the node has the request's min_revision */
     bool restricts;                 /* the client waits until all data nodes have the change */
     bool locked; /* works without the cluster key, and on a node that is stopping or stale */
 };

@@ -687,7 +687,7 @@ tests_unit_node_change_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=replica_propose \
 	-Wl,--wrap=replica_abandon \
 	-Wl,--wrap=control_is_alone \
-	-Wl,--wrap=control_wait_begin_barrier \
+	-Wl,--wrap=control_wait_paced_barrier \
 	-Wl,--wrap=control_wait_barrier_done
 
 UNIT_TESTS += tests/unit/node/control/unit

@@ -238,7 +238,7 @@ static bool is_of_majority(const struct failover *call, const struct health *nod
         return response->error == QH_OK && node->has_leader && !has_session_object(response);
     }
     return call->freshness.level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE &&
-           operation_find((unsigned)call->request->op_case)->waits &&
+           operation_find((unsigned)call->request->op_case)->confirm != OPERATION_CONFIRM_NEVER &&
            (response->error == QH_OK || response->error == QH_ENOTFOUND);
 }
 

@@ -17,6 +17,7 @@
 #include "node/audit/event.h"
 #include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
+#include "node/change/rights.h"
 #include "node/change/room.h"
 #include "node/change/stored_values.h"
 #include "node/change/turns.h"
@@ -159,6 +160,7 @@ static void answer_duplicate(struct change *change)
 {
     enum qh_err err = load_answer(change);
 
+    change->request->basis = QUADHSM__BASIS__BASIS_CONFIRMED;
     if (err == QH_OK) {
         answer_response(change);
     } else {
@@ -304,6 +306,9 @@ static bool waits_for_turn(struct change *change)
 
 static void take_result(struct change *change, const struct propose_result *result)
 {
+    if (result->outcome != PROPOSE_FAILED) {
+        change->request->basis = QUADHSM__BASIS__BASIS_CONFIRMED;
+    }
     switch (result->outcome) {
     case PROPOSE_APPLIED:
         set_revision(change->request->response, result->answer.revision);
@@ -400,23 +405,30 @@ static void propose_or_park(struct change *change, const struct change_list *lis
 }
 
 /* Delay an answer that no transaction confirms: a refusal with @err, or a success with nothing to
- * write. This node may lag behind, so either can be wrong. The node therefore applies everything
- * that is committed by now, and then builds the change again. It also does so during an election.
- * Returns false if the answer is final. */
+ * write. This node may lag behind or be a deposed leader, so either can be wrong. This is the rule
+ * of node/confirmation.h for a request that cannot run again from its beginning: the node waits for
+ * a barrier, and then builds the change again. Returns false if the answer is final. */
 static bool retry_after_barrier(struct change *change, enum qh_err err)
 {
-    struct control *control = change->request->node->control;
+    struct request *request = change->request;
+    struct control *control = request->node->control;
     struct delayed *delayed;
 
-    if (change->barrier != 0 || err == QH_ENOMEM || err == QH_ESYSTEM ||
-        !control_is_started(control) || control_is_leader(control) ||
-        (err != QH_OK && control_is_alone(change->request->node))) {
+    if (control_is_sole_voter(control)) {
+        request->basis = QUADHSM__BASIS__BASIS_CONFIRMED;
+    }
+    if (request->basis == QUADHSM__BASIS__BASIS_CONFIRMED || err == QH_ENOMEM ||
+        err == QH_ESYSTEM) {
+        return false;
+    }
+    if (!control_is_started(control) || (err != QH_OK && control_is_alone(request->node))) {
+        request->basis = QUADHSM__BASIS__BASIS_UNCONFIRMED;
         return false;
     }
     delayed = job_state(control, &change_job);
     change->next = delayed->after_barrier;
     delayed->after_barrier = change;
-    change->barrier = control_wait_begin_barrier(control);
+    change->barrier = control_wait_paced_barrier(control);
     return true;
 }
 
@@ -428,8 +440,11 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
     struct request *request = change->request;
     const struct control *control = request->node->control;
     const struct store *store = control_store(control);
-    enum qh_err err = change->build(request, store, list, ret_detail);
+    enum qh_err err = rights_check(request, ret_detail);
 
+    if (err == QH_OK) {
+        err = change->build(request, store, list, ret_detail);
+    }
     if (err == QH_OK && list->err == QH_OK) {
         err = room_gate(request, store, list, ret_detail);
     }
@@ -459,6 +474,7 @@ static void attempt(struct change *change)
     struct change_list list = {.err = QH_OK};
     const char *detail = NULL;
     enum qh_err err, refusal;
+    bool compared;
 
     if (was_done(change)) {
         answer_duplicate(change);
@@ -480,7 +496,8 @@ static void attempt(struct change *change)
     refusal = err == QH_OK && (list.count == 0 || request->response->error == QH_EAPPROVAL)
                   ? (enum qh_err)request->response->error
                   : err;
-    if ((refusal == QH_OK && list.count > 0) || !retry_after_barrier(change, refusal)) {
+    compared = err == QH_OK && list.count > 0 && rights_compare(request, &list);
+    if ((refusal == QH_OK && compared) || !retry_after_barrier(change, refusal)) {
         if (err != QH_OK) {
             answer(change, err, detail);
         } else if (list.count == 0) {
@@ -571,6 +588,9 @@ static void run(struct request *request, const struct change *what)
     change->request = request;
     change->turn.data = change;
     request->change = change;
+    if (what->work == NULL) {
+        request_forbid_repeat(request);
+    }
     request_run_on(request, REQUEST_CONTROL, begin);
 }
 
@@ -635,6 +655,7 @@ static void look_again(const struct job *job)
 
         after_barrier = change->next;
         if (was_done(change) || control_wait_barrier_done(control, change->barrier)) {
+            change->request->basis = QUADHSM__BASIS__BASIS_CONFIRMED;
             attempt(change);
         } else if (is_withdrawn(change) || control_is_stopping(control)) {
             answer_failure(change, QH_EBUSY);

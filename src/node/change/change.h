@@ -24,7 +24,7 @@
  * to a static text.
  *
  * The function is called inside view_enter(). It is called again with a fresh response if the
- * transaction was refused because another change was faster, or if a follower would refuse the
+ * transaction was refused because another change was faster, or if the node would refuse the
  * change: it first catches up with the cluster. */
 typedef enum qh_err (*change_build)(struct request *request, const struct store *store,
                                     struct change_list *list, const char **ret_detail);

@@ -66,6 +66,18 @@ bool control_is_leader(const struct control *control)
     return control_status(control).ready;
 }
 
+bool control_is_sole_voter(const struct control *control)
+{
+    struct replica_status status = control_status(control);
+
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        if (status.peers[i].voter && status.peers[i].id != status.id) {
+            return false;
+        }
+    }
+    return status.ready;
+}
+
 uint64_t control_raft_id(const struct control *control)
 {
     return control_status(control).id;

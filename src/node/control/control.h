@@ -31,6 +31,9 @@ bool control_is_started(const struct control *control);
 bool control_is_stopping(const struct control *control);
 /* Does this node lead, and has it applied all committed changes? Only after init or join. */
 bool control_is_leader(const struct control *control);
+/* Returns true if this node leads, and no other one votes. It cannot have been deposed, so it has
+ * all that is committed. */
+bool control_is_sole_voter(const struct control *control);
 
 /* This node's id in the membership. Only after init or join. */
 uint64_t control_raft_id(const struct control *control);

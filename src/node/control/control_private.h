@@ -60,6 +60,9 @@ struct control {
     struct control_wait *waits;
     unsigned wait_count;
     uint64_t barrier_wanted, barrier_running, barrier_done; /* numbers */
+    uint64_t barrier_urgent;   /* the number of the last one that is not paced */
+    uint64_t barrier_since_ms; /* since when one is under way, and none was done; 0: none is */
+    unsigned barriers_paced;   /* the part of the burst that is spent */
 
     struct job *jobs;
     struct control_socket *socket;

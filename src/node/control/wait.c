@@ -17,6 +17,7 @@
 #define BARRIER_TIMEOUT_MS 5000u
 _Static_assert(BARRIER_TIMEOUT_MS >= DISTANCE_FARTHEST_MS(2),
                "too short for a change over the longest distance");
+_Static_assert(CONTROL_WAIT_PACE_MS == CONTROL_TICK_MS, "each tick allows one paced barrier");
 
 struct control_wait {
     struct control_wait *next;
@@ -24,6 +25,7 @@ struct control_wait {
     uint64_t revision; /* the revision that the view must reach */
     uint64_t barrier;  /* number of the barrier that must complete; 0: none */
     bool linearizable;
+    uint64_t until_ms; /* not 0: the request then runs without its barrier */
     void (*run)(struct request *request);
 };
 
@@ -39,9 +41,14 @@ static void finish(struct control_wait *wait, enum qh_err err)
     struct request *request = wait->request;
     void (*run)(struct request * request) = wait->run;
     bool linearizable = wait->linearizable;
+    bool optional = wait->until_ms != 0;
 
     free(wait);
-    if (err == QH_OK) {
+    if (linearizable || optional) {
+        request->basis =
+            err == QH_OK ? QUADHSM__BASIS__BASIS_CONFIRMED : QUADHSM__BASIS__BASIS_UNCONFIRMED;
+    }
+    if (err == QH_OK || optional) {
         request_run_on(request, REQUEST_CALLER, run);
     } else if (atomic_load(&request->node->withdrawn)) {
         refuse_stalled(request, linearizable);
@@ -56,19 +63,26 @@ static void finish(struct control_wait *wait, enum qh_err err)
     }
 }
 
+static bool is_through(const struct control *control, const struct control_wait *wait)
+{
+    return wait->barrier <= control->barrier_done &&
+           wait->revision <= view_revision(control->node->view);
+}
+
 /* Finish each wait that is satisfied, has timed out or is hopeless. The other waits keep their
  * order. */
 void control_wait_check(struct control *control, uint64_t now_ms)
 {
-    uint64_t revision = view_revision(control->node->view);
     bool hopeless = atomic_load(&control->node->withdrawn);
+    bool alone = control_is_alone(control->node);
     struct control_wait **link = &control->waits;
 
     while (*link != NULL) {
         struct control_wait *wait = *link;
-        bool through = wait->barrier <= control->barrier_done && wait->revision <= revision;
+        bool through = is_through(control, wait);
+        bool given_up = wait->until_ms != 0 && (alone || now_ms >= wait->until_ms);
 
-        if (through || hopeless || now_ms >= wait->request->deadline_ms) {
+        if (through || hopeless || given_up || now_ms >= wait->request->deadline_ms) {
             *link = wait->next;
             control->wait_count--;
             finish(wait, through ? QH_OK : wait->barrier > 0 ? QH_ENOQUORUM : QH_ESTALE);
@@ -84,6 +98,7 @@ static void on_barrier(void *data, const struct propose_result *result)
 
     if (result->outcome == PROPOSE_APPLIED || result->outcome == PROPOSE_DUPLICATE) {
         control->barrier_done = control->barrier_running;
+        control->barrier_since_ms = 0;
     }
     control->barrier_running = 0;
     control_wait_check(control, clock_monotonic_ms());
@@ -98,6 +113,15 @@ static void start_barrier(struct control *control)
         control->replica == NULL) {
         return;
     }
+    if (control->barrier_urgent <= control->barrier_done) {
+        if (control->barriers_paced == CONTROL_WAIT_BURST) {
+            return;
+        }
+        control->barriers_paced++;
+    }
+    if (control->barrier_since_ms == 0) {
+        control->barrier_since_ms = clock_monotonic_ms();
+    }
     control->barrier_running = control->barrier_wanted;
     if (change_list_propose(&nothing, control->replica, BARRIER_TIMEOUT_MS, on_barrier, control) !=
         QH_OK) {
@@ -105,7 +129,7 @@ static void start_barrier(struct control *control)
     }
 }
 
-uint64_t control_wait_begin_barrier(struct control *control)
+static uint64_t want_barrier(struct control *control)
 {
     /* A running barrier is not enough, because it may have begun before a change that the caller
      * must see. */
@@ -113,13 +137,38 @@ uint64_t control_wait_begin_barrier(struct control *control)
         control->barrier_wanted == control->barrier_done) {
         control->barrier_wanted++;
     }
-    start_barrier(control);
     return control->barrier_wanted;
+}
+
+uint64_t control_wait_begin_barrier(struct control *control)
+{
+    control->barrier_urgent = want_barrier(control);
+    start_barrier(control);
+    return control->barrier_urgent;
+}
+
+uint64_t control_wait_paced_barrier(struct control *control)
+{
+    uint64_t number = want_barrier(control);
+
+    start_barrier(control);
+    return number;
 }
 
 bool control_wait_barrier_done(const struct control *control, uint64_t number)
 {
     return control->barrier_done >= number;
+}
+
+/* A barrier that has been under way for longer than the request may wait shows that the next one
+ * would come too late. Refusals then do not pile up in front of a client's other requests. */
+static bool is_in_vain(const struct control *control, const struct control_wait *wait)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    return control->replica == NULL || control->wait_count >= CONTROL_WAITING_MAX ||
+           (control->barrier_since_ms != 0 &&
+            now_ms + (now_ms - control->barrier_since_ms) > wait->until_ms);
 }
 
 static void begin_wait(struct request *request)
@@ -129,6 +178,10 @@ static void begin_wait(struct request *request)
 
     request->state = NULL;
     request->state_free = NULL;
+    if (wait->until_ms != 0 && is_in_vain(control, wait)) {
+        finish(wait, QH_ENOQUORUM);
+        return;
+    }
     if (control->wait_count >= CONTROL_WAITING_MAX) {
         free(wait);
         request_answer(request, QH_EBUSY,
@@ -139,36 +192,52 @@ static void begin_wait(struct request *request)
     }
     if (wait->linearizable) {
         wait->barrier = control_wait_begin_barrier(control);
+    } else if (wait->until_ms != 0 && !control_is_sole_voter(control)) {
+        wait->barrier = control_wait_paced_barrier(control);
+    }
+    if (is_through(control, wait)) {
+        finish(wait, QH_OK);
+        return;
     }
     wait->next = control->waits;
     control->waits = wait;
     control->wait_count++;
-    control_wait_check(control, clock_monotonic_ms());
+}
+
+static void post_wait(const struct control_wait *wanted)
+{
+    struct control_wait *wait = request_state_new(wanted->request, sizeof *wait, free);
+
+    if (wait == NULL) {
+        request_answer(wanted->request, QH_ENOMEM, NULL);
+        return;
+    }
+    *wait = *wanted;
+    request_run_on(wanted->request, REQUEST_CONTROL, begin_wait);
 }
 
 void control_wait(struct request *request, uint64_t revision, bool linearizable,
                   void (*run)(struct request *request))
 {
-    struct control_wait *wait;
-
     if (node_is_stalled(request->node)) {
         refuse_stalled(request, linearizable);
         return;
     }
-    wait = calloc(1, sizeof *wait);
-    if (wait == NULL) {
-        request_answer(request, QH_ENOMEM, NULL);
-        return;
-    }
-    *wait = (struct control_wait){
-        .request = request, .revision = revision, .linearizable = linearizable, .run = run};
-    request->state = wait;
-    request->state_free = free;
-    request_run_on(request, REQUEST_CONTROL, begin_wait);
+    post_wait(&(struct control_wait){
+        .request = request, .revision = revision, .linearizable = linearizable, .run = run});
+}
+
+void control_wait_confirm(struct request *request, uint64_t until_ms,
+                          void (*run)(struct request *request))
+{
+    post_wait(&(struct control_wait){.request = request, .until_ms = until_ms, .run = run});
 }
 
 void control_wait_tick(struct control *control, uint64_t now_ms)
 {
+    if (control->barriers_paced > 0) {
+        control->barriers_paced--;
+    }
     start_barrier(control);
     control_wait_check(control, now_ms);
 }

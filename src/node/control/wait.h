@@ -15,6 +15,11 @@
 void control_wait(struct request *request, uint64_t revision, bool linearizable,
                   void (*run)(struct request *request));
 
+/* Call @run on the request's service thread after a paced barrier, or at @until_ms without it.
+ * request->basis then says which it was. Thread: any that owns the request. */
+void control_wait_confirm(struct request *request, uint64_t until_ms,
+                          void (*run)(struct request *request));
+
 /* The functions below are for the control thread. */
 /* Continue the requests whose revision was reached or whose deadline has passed. */
 void control_wait_check(struct control *control, uint64_t now_ms);
@@ -25,6 +30,11 @@ void control_wait_cancel(struct control *control);
 /* Ask for a barrier that begins now or later. Several waits share one. Returns its number. When it
  * is done, the view has everything that was committed before this call. */
 uint64_t control_wait_begin_barrier(struct control *control);
+/* The same for a barrier that a mere refusal can cause. These are paced, so that a flood of bad
+ * requests does not fill the log: after a burst, one begins in each CONTROL_WAIT_PACE_MS. */
+#define CONTROL_WAIT_PACE_MS 20u
+#define CONTROL_WAIT_BURST 8u
+uint64_t control_wait_paced_barrier(struct control *control);
 bool control_wait_barrier_done(const struct control *control, uint64_t number);
 
 #endif

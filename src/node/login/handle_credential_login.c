@@ -1,10 +1,8 @@
 /* Logs a client in with the credential of a program. A login waits for no change and counts no
  * failure, because nobody can guess a credential.
  *
- * A node that would refuse a login may only be behind, so it first catches up with a barrier. A
- * barrier is an entry in the log, and anybody can send wrong tokens to a gateway. The node
- * therefore relies on its last barrier for CATCH_UP_MS. A node without a leader sends the client to
- * the other nodes. */
+ * A gateway passes a refusal on to its caller, who would give up a good credential. So only a
+ * majority refuses one, and a node that reaches none sends the client to the other nodes. */
 #include <sodium.h>
 #include <string.h>
 
@@ -14,13 +12,11 @@
 #include "hsm/bearer.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
-#include "node/control/wait.h"
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/detail.h"
 
-#define CATCH_UP_MS 500u
 #define SESSION_SPREAD_MS 60000u
 
 /* A gateway tells these to a caller with a token or a certificate, so they name no user. */
@@ -528,30 +524,13 @@ static QH_RESULT log_in(struct request *request, const char **ret_detail)
     return err;
 }
 
-static void handle_credential_login(struct request *request);
-
-static void caught_up(struct request *request)
-{
-    uint64_t began_ms = request->began_ns / 1000000u;
-
-    if (began_ms > atomic_load(&request->node->credentials_known_ms)) {
-        atomic_store(&request->node->credentials_known_ms, began_ms);
-    }
-    request->confirmed = true;
-    request->user_name[0] = '\0';
-    request->ticket = (struct ticket){.role = HSM_ROLE_NONE};
-    handle_credential_login(request);
-}
-
 static bool may_be_behind(const struct request *request)
 {
-    uint64_t known_ms = atomic_load(&request->node->credentials_known_ms);
     struct bytes token = wire_span(request->message->credential_login->token);
     bool malformed =
         token.size > 0 && token.size != BEARER_SESSION_LENGTH && !bearer_is_token(token);
 
-    return !request->confirmed && !malformed &&
-           (known_ms == 0 || request->began_ns / 1000000u >= known_ms + CATCH_UP_MS);
+    return request->basis != QUADHSM__BASIS__BASIS_CONFIRMED && !malformed;
 }
 
 static void run(struct request *request)
@@ -561,9 +540,8 @@ static void run(struct request *request)
 
     if ((err != QH_EPIN && err != QH_EPERM) || !may_be_behind(request)) {
         request_answer(request, err, detail);
-    } else if (atomic_load(&request->node->has_leader)) {
-        control_wait(request, 0, true, caught_up);
     } else {
+        request->needs_majority = true;
         request_answer(request, QH_ENOQUORUM,
                        detail_mark(DETAIL_REASON_CREDENTIAL_UNKNOWN, DETAIL_CREDENTIAL_UNKNOWN));
     }

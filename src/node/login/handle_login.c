@@ -224,9 +224,6 @@ static void handle_login(struct request *request)
 
     if (request->message->ticket.len > 0) {
         err = build_on_login(request, user, &context, &renewed, &detail);
-        if (err == QH_ESTALE && ticket_judge_again(request, handle_login)) {
-            return;
-        }
     }
     if (err == QH_OK && !renewed) {
         err = login_begin_user(request, (enum hsm_role)message->role, user, &message->pin, &detail);
@@ -293,7 +290,10 @@ static enum qh_err check_renews(const Quadhsm__Request *message, const char **re
                : shape_fail(QH_EINVAL, "this role is not known", ret_detail);
 }
 
-const struct descriptor descriptor_slots = {.read = fill_slots};
+const struct descriptor descriptor_slots = {
+    .shape = SHAPE(FIELD(Slots, wanted, LIMIT_FRAME)),
+    .read = fill_slots,
+};
 
 const struct descriptor descriptor_login = {
     .shape = SHAPE(FIELD(Login, role, LIMIT_ROLE(MONITOR)), SHAPE_CHECK(check_renews),

@@ -294,6 +294,7 @@ static QH_RESULT fill_who(struct request *request, struct login *login, Protobuf
     if (login->role != HSM_ROLE_SO) {
         memcpy(login->who.client, request->client, CLIENT_ID_SIZE);
     }
+    request_forbid_repeat(request);
     err = login_take_pin(pin, &login->pin);
     if (err == QH_OK) {
         err = bind_id(request, login);

@@ -6,10 +6,10 @@
 #include "base/explain.h"
 #include "base/number.h"
 #include "hsm/directory_credential.h"
-#include "node/control/wait.h"
 #include "node/disk/quorum_contact.h"
 #include "node/request/node.h"
 #include "wire/detail.h"
+#include "wire/frame.h"
 
 static const char behind[] =
     "this node has no leader, and may not know the login yet: ask another node";
@@ -56,8 +56,8 @@ QH_RESULT ticket_judge_as_is(struct request *request, struct bytes sealed, uint6
     enum qh_err err = ticket_open(view_keyring(view), view_directory(view), sealed,
                                   request->fingerprint, now_unix_ms, ret_ticket);
 
-    request->retry_after_barrier = err == QH_ESTALE && !request->confirmed;
-    if (request->retry_after_barrier) {
+    if (err == QH_ESTALE && request->basis != QUADHSM__BASIS__BASIS_CONFIRMED) {
+        request->needs_majority = true;
         *ret_detail = behind;
         return QH_ESTALE;
     }
@@ -94,14 +94,20 @@ QH_RESULT ticket_judge(struct request *request, struct bytes sealed, uint64_t no
     return QH_OK;
 }
 
-bool ticket_judge_again(struct request *request, void (*run)(struct request *request))
+QH_RESULT ticket_judge_again(const struct request *request, const char **ret_detail)
 {
-    if (!request->retry_after_barrier || !atomic_load(&request->node->has_leader)) {
-        return false;
+    const struct view *view = request->node->view;
+    uint64_t at_unix_ms =
+        number_min(node_unix_ms(request->node), request->ticket.expires_unix_ms - 1);
+    struct ticket ticket;
+
+    /* The records once knew the ticket, so QH_ESTALE can only mean that something is gone. */
+    if (ticket_open(view_keyring(view), view_directory(view), wire_span(request->message->ticket),
+                    request->fingerprint, at_unix_ms, &ticket) != QH_OK) {
+        *ret_detail = detail_mark(DETAIL_REASON_CLIENT, ended);
+        return QH_ETICKET;
     }
-    request->confirmed = true;
-    control_wait(request, 0, true, run);
-    return true;
+    return QH_OK;
 }
 
 const char *ticket_judge_staleness(const struct node *node,

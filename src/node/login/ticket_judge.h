@@ -20,7 +20,7 @@
 /* Open @sealed, a ticket that came with @request. Inside view_enter(). While two PINs are valid, a
  * ticket of the old PIN gets the epoch of the new one, and expires with the old one.
  * Errors (with a detail): QH_ETICKET: the login has ended.
- *         QH_ESTALE: another node has to judge the ticket, unless ticket_judge_again() helps.
+ *         QH_ESTALE: newer records or another node must judge the ticket.
  *         QH_ECLOCK: the ticket has expired by this node's clock, but not by the client's. */
 QH_RESULT ticket_judge(struct request *request, struct bytes sealed, uint64_t now_unix_ms,
                        struct ticket *ret_ticket, const char **ret_detail);
@@ -30,11 +30,9 @@ QH_RESULT ticket_judge(struct request *request, struct bytes sealed, uint64_t no
 QH_RESULT ticket_judge_as_is(struct request *request, struct bytes sealed, uint64_t now_unix_ms,
                              struct ticket *ret_ticket, const char **ret_detail);
 
-/* After QH_ESTALE: if the records may be too old, call @run once this node is up to date, and
- * return true. The caller must then leave the request alone. Returns false if waiting does not
- * help, or if there is no leader. The caller then answers with the error. Outside view_enter(), on
- * the service thread. */
-bool ticket_judge_again(struct request *request, void (*run)(struct request *request));
+/* Check that no change has ended the login that was accepted as request->ticket. Its expiry does
+ * not count again. Inside view_enter(), on any thread. Errors (with a detail): QH_ETICKET. */
+QH_RESULT ticket_judge_again(const struct request *request, const char **ret_detail);
 
 /* A revoked client, an old PIN or a destroyed key must not work for longer than the partition's
  * owner allows. Returns the detail for QH_ESTALE, as explain_text() does, or NULL. */

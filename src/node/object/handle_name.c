@@ -247,21 +247,6 @@ static enum qh_err build_rotate(struct request *request, const struct store *sto
                         : err;
 }
 
-/* This change never rotates. It makes a follower catch up before it says that the name is
- * missing. If the name has appeared, the client repeats its request. */
-static enum qh_err build_missing(struct request *request, const struct store *store,
-                                 struct change_list *changes, const char **ret_detail)
-{
-    struct model model = {NULL, NULL};
-    enum qh_err err = find_model(request, &model, ret_detail);
-
-    (void)store;
-    (void)changes;
-    object_free(model.key);
-    object_free(model.public);
-    return err != QH_OK ? err : QH_EBUSY;
-}
-
 static void run_rotate(struct request *request)
 {
     struct new_objects *made = new_objects_new(request);
@@ -290,8 +275,6 @@ static void run_rotate(struct request *request)
     request_end_work(request);
     if (err == QH_OK) {
         change_run_contended(request, build_rotate);
-    } else if (err == QH_ENOTFOUND) {
-        change_run(request, build_missing);
     } else {
         /* Another node may have the OpenSSL that a post-quantum key needs. */
         request_answer(request, err == QH_EUNSUPPORTED ? QH_EVERSION : err, detail);

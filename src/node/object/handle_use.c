@@ -429,6 +429,7 @@ static void hand_back(struct request *item)
 {
     rates_take_back(item->message->partition.data, clock_monotonic_ms());
     item->uncounted = true;
+    request_forbid_repeat(item);
     request_answer(item, QH_EAPPROVAL, NULL);
 }
 

@@ -50,6 +50,7 @@ static void report(struct request *request)
 
         result->error = response->error;
         result->reason = response->reason;
+        result->basis = response->basis;
         result->detail = response->detail;
         response->detail = none;
         result->retry_after_ms = response->retry_after_ms;
@@ -61,7 +62,7 @@ static void report(struct request *request)
     stop_running(request->whole);
 }
 
-/* The whole request has waited for its revision, so the item's level is local. */
+/* The whole request has waited for its revision or its barrier, and the item builds on that. */
 static void submit(struct request *whole, const Quadhsm__UseItem *given, struct item *item)
 {
     struct request *request;
@@ -70,7 +71,6 @@ static void submit(struct request *whole, const Quadhsm__UseItem *given, struct 
     item->message.op_case = QUADHSM__REQUEST__OP_USE;
     item->message.use = given->use;
     item->message.request_id = given->request_id;
-    item->message.level = QUADHSM__LEVEL__LEVEL_LOCAL;
     item->message.work_ms = 0;
     if (given->reference.len > 0) {
         item->message.reference = given->reference;
@@ -83,6 +83,7 @@ static void submit(struct request *whole, const Quadhsm__UseItem *given, struct 
         return;
     }
     request->deadline_ms = whole->deadline_ms;
+    request->basis = whole->basis;
     request->whole = whole;
     request->report = report;
     request_submit(request);

@@ -218,7 +218,7 @@ static void run_by_user(struct request *request)
     view_leave();
     if (err == QH_OK) {
         change_run_then(request, build_by_user, wipe_run);
-    } else if (err != QH_ESTALE || !ticket_judge_again(request, run_by_user)) {
+    } else {
         request_answer(request, err, detail);
     }
 }

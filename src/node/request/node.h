@@ -41,8 +41,6 @@ struct node {
     _Atomic uint64_t generation;
     _Atomic uint64_t seen_revision; /* of this generation, the newest that a client has proved */
     _Atomic int64_t clock_error_ms; /* to add to this node's clock; jobs/clocks.c */
-    /* By clock_monotonic_ms(): the view has all credentials that are older; 0: not known. */
-    _Atomic uint64_t credentials_known_ms;
     /* "ready", or why the node is not; NULL until the first tick */
     _Atomic(const char *) probe_word;
     _Atomic uint64_t tick_ms; /* clock_monotonic_ms() of the control thread's last tick */

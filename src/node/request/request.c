@@ -24,9 +24,17 @@ static unsigned timeout_of(const struct node *node, const Quadhsm__Request *mess
     return (unsigned)number_min(message->timeout_ms, REQUEST_TIMEOUT_MS_MAX);
 }
 
+static void copy_principal(struct request *request)
+{
+    const struct principal *principal = &request->caller->principal;
+
+    request->origin = principal->origin;
+    memcpy(request->fingerprint, principal->fingerprint, sizeof request->fingerprint);
+    memcpy(request->client, principal->client, sizeof request->client);
+}
+
 struct request *request_new(struct caller *caller, Quadhsm__Request *message)
 {
-    const struct principal *principal = &caller->principal;
     struct request *request = calloc(1, sizeof *request);
 
     if (request == NULL) {
@@ -39,9 +47,7 @@ struct request *request_new(struct caller *caller, Quadhsm__Request *message)
     }
     request->node = caller->node;
     request->caller = caller;
-    request->origin = principal->origin;
-    memcpy(request->fingerprint, principal->fingerprint, sizeof request->fingerprint);
-    memcpy(request->client, principal->client, sizeof request->client);
+    copy_principal(request);
     request->message = message;
     request->began_ns = clock_monotonic_ns();
     request->deadline_ms = request->began_ns / 1000000u + timeout_of(caller->node, message);
@@ -76,14 +82,8 @@ void request_end_work(struct request *request)
     request->deadline_ms = number_min(request->deadline_ms, latest_ms);
 }
 
-void request_free(struct request *request)
+static void drop_work(struct request *request)
 {
-    if (request == NULL) {
-        return;
-    }
-    if (request->answered && request->node->count != NULL) {
-        request->node->count(request);
-    }
     if (request->state_free != NULL) {
         request->state_free(request->state);
     }
@@ -94,6 +94,40 @@ void request_free(struct request *request)
     if (request->named.id.len > 0) {
         request->message->use->ref = NULL;
     }
+}
+
+QH_RESULT request_rewind(struct request *request)
+{
+    struct request fresh = {.node = request->node,
+                            .caller = request->caller,
+                            .message = request->message,
+                            .deadline_ms = request->deadline_ms,
+                            .began_ns = request->began_ns,
+                            .rate_counted = request->rate_counted,
+                            .basis = request->basis,
+                            .whole = request->whole,
+                            .report = request->report,
+                            .size = request->size};
+
+    if (request_reset_response(&fresh) != QH_OK) {
+        return QH_ENOMEM;
+    }
+    drop_work(request);
+    wire_message_free(request->response != NULL ? &request->response->base : NULL);
+    *request = fresh;
+    copy_principal(request);
+    return QH_OK;
+}
+
+void request_free(struct request *request)
+{
+    if (request == NULL) {
+        return;
+    }
+    if (request->answered && request->node->count != NULL) {
+        request->node->count(request);
+    }
+    drop_work(request);
     if (request->whole != NULL) {
         request->report(request);
     } else {
@@ -160,6 +194,7 @@ static void set_error(struct request *request, enum qh_err err)
 
     response->id = request->message->id;
     response->error = (uint32_t)err;
+    response->basis = request->basis;
     if (err != QH_OK && response->reason == DETAIL_REASON_UNSET) {
         response->reason = DETAIL_REASON_NONE;
     }
@@ -172,10 +207,13 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
     bool locked;
 
     QH_ASSERT(!request->answered);
-    request->answered = true;
     if (err == QH_ELIMIT && detail == NULL) {
         detail = explain_take_limit();
     }
+    if (request->hold_back != NULL && request->hold_back(request, err)) {
+        return;
+    }
+    request->answered = true;
     /* A detail that the handler has put into the response gives way to @detail. */
     if (err != QH_OK && request->response != NULL &&
         (request->response->result_case != QUADHSM__RESPONSE__RESULT__NOT_SET ||

@@ -53,8 +53,18 @@ struct request {
     bool has_partition; /* the partition in @message exists, and the client may use it */
     char user_name[USER_NAME_LENGTH_MAX + 1]; /* of the login; "": the role's own PIN */
     struct ticket ticket;                     /* role HSM_ROLE_NONE: there is no ticket */
-    bool retry_after_barrier;                 /* the ticket may be newer than the view */
-    bool confirmed; /* the view has everything that was committed when the ticket was checked */
+    bool rate_counted;                        /* against the partition's rule "operations" */
+    /* Check that the caller still has these rights, inside view_enter() on any thread. NULL: the
+     * request has needed none. */
+    enum qh_err (*authorize_again)(const struct request *request, const char **ret_detail);
+
+    /* For the confirmation of answers (node/confirmation.h). */
+    Quadhsm__Basis basis;
+    /* A handler sets this with a refusal that only sends the client to another node, because the
+     * real one must not be given unconfirmed. The node then waits for as long as it may. */
+    bool needs_majority;
+    /* Returns true if the request will run again in place of the answer @err. */
+    bool (*hold_back)(struct request *request, enum qh_err err);
 
     bool wrong_pin; /* a PIN, password or signature of a login was checked, and is wrong */
     bool gathers;   /* a worker does it faster together with similar requests */
@@ -134,6 +144,17 @@ void request_end_work(struct request *request);
  * in, otherwise only the error and @detail. @detail says what the user can do, or is NULL. It is
  * copied. */
 void request_answer(struct request *request, enum qh_err err, const char *detail);
+
+/* Call this before a step that cannot be repeated, such as taking a PIN out of the message. The
+ * request then never runs again. */
+static inline void request_forbid_repeat(struct request *request)
+{
+    request->hold_back = NULL;
+}
+
+/* Drop all that authorization and a handler have put into the request, so that it can run again.
+ * Errors: QH_ENOMEM; nothing is dropped then. */
+QH_RESULT request_rewind(struct request *request);
 
 /* Set the detail of the coming error. It stays unless request_answer() gets another one, or drops
  * a result. Without memory the response keeps its detail. */

@@ -8,7 +8,6 @@
 #include "crypto/recovery/shamir.h"
 #include "node/approval/phrase.h"
 #include "node/change/change.h"
-#include "node/control/wait.h"
 #include "node/control/control.h"
 #include "wire/frame.h"
 
@@ -145,12 +144,6 @@ static void show_policy(struct request *request)
                    err == QH_OK ? tell_policy(request, policy.settings, policy.shares) : err, NULL);
 }
 
-static void begin_show(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, show_policy);
-}
-
-/* The dispatcher takes this operation for a change, so it has not obeyed the level of a read. */
 static void handle_unlock_policy(struct request *request)
 {
     const Quadhsm__UnlockPolicy *message = request->message->unlock_policy;
@@ -158,10 +151,8 @@ static void handle_unlock_policy(struct request *request)
     if (message->share_key.len > 0 || message->drop_shares ||
         message->members != QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_KEEP) {
         change_run(request, build_policy);
-    } else if (request->message->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
-        control_wait(request, 0, true, begin_show);
     } else {
-        begin_show(request);
+        request_run_on(request, REQUEST_CONTROL, show_policy);
     }
 }
 

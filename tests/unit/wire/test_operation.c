@@ -68,7 +68,7 @@ static void check_who(const struct operation *operation)
 {
     const char *name = operation->name;
     bool asks_who = operation->partition != OPERATION_PARTITION_IGNORED || operation->roles != 0 ||
-                    operation->admin || operation->waits;
+                    operation->admin || operation->confirm != OPERATION_CONFIRM_NEVER;
 
     ck_assert_msg(operation->from != 0 && (operation->from & ~(unsigned)ORIGINS) == 0, "%s", name);
     ck_assert_msg((operation->roles & ~ROLES) == 0, "%s", name);
@@ -91,7 +91,7 @@ static void check_work(const struct operation *operation)
                   "%s", name);
     ck_assert_msg(!operation_is_once(operation) || slow, "%s: counting is a commit", name);
     ck_assert_msg(!operation_is_once(operation) || (operation->from & AUTHORIZED) == 0 ||
-                      operation->waits,
+                      operation->confirm != OPERATION_CONFIRM_NEVER,
                   "%s: a change must know what its client knows", name);
 }
 

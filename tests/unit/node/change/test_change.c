@@ -36,7 +36,7 @@ __typeof__(replica_status) __wrap_replica_status;
 __typeof__(replica_propose) __wrap_replica_propose;
 __typeof__(replica_abandon) __wrap_replica_abandon;
 bool __wrap_control_is_alone(const struct node *asker);
-uint64_t __wrap_control_wait_begin_barrier(struct control *asker);
+uint64_t __wrap_control_wait_paced_barrier(struct control *asker);
 bool __wrap_control_wait_barrier_done(const struct control *asker, uint64_t number);
 
 const struct store *__wrap_replica_store(const struct replica *replica)
@@ -88,7 +88,7 @@ bool __wrap_control_is_alone(const struct node *asker)
     return alone;
 }
 
-uint64_t __wrap_control_wait_begin_barrier(struct control *asker)
+uint64_t __wrap_control_wait_paced_barrier(struct control *asker)
 {
     (void)asker;
     return 1;
