@@ -8,7 +8,6 @@ libqh_client_la_SOURCES = \
 	src/client/api/credential.c src/client/api/credential.h \
 	src/client/api/encapsulate.c \
 	src/client/api/entry.c src/client/api/functions.h \
-	src/client/api/latest.c src/client/api/latest.h \
 	src/client/api/lifecycle.c \
 	src/client/api/login_user.c src/client/api/login_user.h \
 	src/client/api/mechanism.c \
@@ -27,6 +26,7 @@ libqh_client_la_SOURCES = \
 	src/client/call/confirm.c src/client/call/confirm.h \
 	src/client/call/call_private.h \
 	src/client/call/explain.c \
+	src/client/call/latest.c src/client/call/latest.h \
 	src/client/call/receive.c \
 	src/client/call/send.c \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \

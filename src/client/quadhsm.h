@@ -139,7 +139,8 @@ QUADHSM_API void quadhsm_close(struct quadhsm *handle);
  *   QUADHSM_LOCAL          the state of the node that answers, which may be behind
  *   QUADHSM_SESSION        never older than what this handle has seen, while a node offers that;
  *                          otherwise the newest state that one offers, after 3 s; the default
- *   QUADHSM_LINEARIZABLE   everything that was acknowledged before the call; needs a majority */
+ *   QUADHSM_LINEARIZABLE   everything that was acknowledged before the call; needs a majority
+ * At QUADHSM_SESSION a majority, if there is one, also confirms a refusal or a missing key. */
 enum quadhsm_level { QUADHSM_LOCAL = 0, QUADHSM_SESSION = 1, QUADHSM_LINEARIZABLE = 2 };
 QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level level);
 /* The time limit of each call, 100 to 600,000 ms. The default is timeout_ms of the configuration,

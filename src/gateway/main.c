@@ -13,7 +13,7 @@
 #include "base/os/log_relay.h"
 #include "base/secret.h"
 #include "base/version.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "client/core/call_options.h"
 #include "client/core/notice.h"
 #include "gateway/core/identity.h"
@@ -135,6 +135,7 @@ static QH_RESULT open_handle(void)
     err = quadhsm_open(gateway.config->client, &gateway.handle);
     call_options_share_threads();
     latest_insist(gateway.config->deadline_ms);
+    latest_keep_key_refusals();
     if (err == QUADHSM_OK) {
         err = quadhsm_set_deadline(gateway.handle, gateway.config->deadline_ms);
     }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "client/api/token.h"
 #include "client/call/call.h"
 #include "client/core/error.h"

@@ -6,7 +6,7 @@
 #include "base/cryptoki.h"
 #include "base/key_name.h"
 #include "client/api/functions.h"
-#include "client/api/latest.h"
+#include "client/api/token.h"
 #include "client/api/object.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
@@ -55,9 +55,10 @@ static QH_RESULT find_name(struct quadhsm_token *token, const char *name,
                                            quadhsm_text(QUADHSM_CKA_LABEL, label),
                                            quadhsm_text(QUADHSM_CKA_NAME, name)},
         3, &template);
+    request.confirm = QUADHSM__CONFIRM__CONFIRM_ANY_SEARCH; /* at each level of the handle */
     find.template_ = template.list;
     find.n_template_ = template.count;
-    return err == QH_OK ? latest_call_if_absent(token, &request, ret_response) : err;
+    return err == QH_OK ? token_call(token, &request, ret_response) : err;
 }
 
 int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
@@ -75,7 +76,8 @@ int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
     if (err != QH_OK) {
         return error_public(err);
     }
-    if (latest_is_absent(err, response)) {
+    if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS &&
+        response->objects->n_objects == 0) {
         error_set_detail(KEY_NAME_ABSENT, name);
         error_set_reason(DETAIL_REASON_NAME_ABSENT);
         err = QH_ENOTFOUND;

@@ -8,7 +8,6 @@
 #include "base/array.h"
 #include "base/cryptoki.h"
 #include "client/api/functions.h"
-#include "client/api/latest.h"
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
@@ -140,7 +139,7 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
         find.after = message_bytes(after->id, OBJECT_ID_SIZE);
         find.after_created = after->created;
     }
-    err = latest_call(token, &request, &response);
+    err = token_call(token, &request, &response);
     if (err != QH_OK) {
         return err;
     }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "client/call/call.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/renewal.h"
@@ -20,6 +20,7 @@ static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
     enum qh_err err;
 
     request->level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
+    request->confirm = QUADHSM__CONFIRM__CONFIRM_NOTHING;
     call_options_set((struct call_options){
         .end_ms = latest_end_ms(), .any_revision = true, .fail_fast = fail_fast});
     err = client_call(handle, request, ret_response);

@@ -254,13 +254,17 @@ bool token_has_approvals(const struct quadhsm_token *token)
            response->cluster->audit != NULL && response->cluster->audit->held;
 }
 
-int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, size_t *ret_count)
+/* A majority confirms a list that lacks the partition @wanted, which may be "". */
+static int list_partitions(struct quadhsm *handle, const char *wanted,
+                           struct token_partition **ret_list, size_t *ret_count)
 {
     Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(SLOTS, slots, &slots);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
-    enum qh_err err = client_call(handle, &request, &response);
+    enum qh_err err;
 
+    slots.wanted = message_bytes(wanted, strnlen(wanted, PARTITION_NAME_LENGTH_MAX + 1));
+    err = client_call(handle, &request, &response);
     if (err != QH_OK) {
         return error_public(err);
     }
@@ -268,6 +272,11 @@ int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, 
               ? describe_all(response->slots, ret_list, ret_count)
               : QH_EMALFORMED;
     return error_public(err);
+}
+
+int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, size_t *ret_count)
+{
+    return list_partitions(handle, "", ret_list, ret_count);
 }
 
 int impl_quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **ret_list,
@@ -296,17 +305,17 @@ int impl_quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **r
 int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
                                  struct quadhsm_token **ret_token)
 {
-    MEMORY_SCOPED struct quadhsm_partition *list = NULL;
+    MEMORY_SCOPED struct token_partition *list = NULL;
     size_t count;
-    int error = quadhsm_partitions(handle, &list, &count);
+    int error = list_partitions(handle, name, &list, &count);
 
     if (error != QUADHSM_OK) {
         return error;
     }
     error = QUADHSM_ENOTFOUND;
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(list[i].name, name) == 0) {
-            error = quadhsm_token_open(handle, list[i].id, ret_token);
+        if (strcmp(list[i].public.name, name) == 0) {
+            error = quadhsm_token_open(handle, list[i].public.id, ret_token);
             break;
         }
     }

@@ -6,7 +6,6 @@
 
 #include "base/key_name.h"
 #include "client/api/functions.h"
-#include "client/api/latest.h"
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
@@ -162,7 +161,7 @@ int use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, vo
     message.use.context_ticket = message_bytes(context.ticket, context.ticket_size);
     message.use.receipt = receipt;
     request.min_revision = use_item_revision(token, &item);
-    err = latest_call_if_absent(token, &request, &response);
+    err = token_call(token, &request, &response);
     sodium_memzero(&context, sizeof context);
     if (err != QH_OK) {
         return error_public(err);

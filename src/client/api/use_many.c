@@ -1,7 +1,6 @@
 /* Many uses of keys in one call. The items go to the cluster in portions (policy/portion.h):
  *
- *   fill --> send --> items without a result? --> send them again --> names not found? --> next
- *                                                                     send them to a majority
+ *   fill --> send --> items without a result? --> send them again --> next
  *
  * Each answer that a portion gets settles at least one item. Otherwise the request counts as
  * failed, and call.c asks another node. An item keeps its request id in all requests, so it spends
@@ -17,7 +16,7 @@
 #include <string.h>
 
 #include "client/api/functions.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "client/api/token.h"
 #include "client/api/use_item.h"
 #include "client/call/call.h"
@@ -49,8 +48,7 @@ struct list {
 struct load {
     struct slot *slots;
     struct list open;               /* its items without a result */
-    struct list absent;             /* its names that a node has not found */
-    struct quadhsm_item *long_item; /* in place of both: an item that needs several requests */
+    struct quadhsm_item *long_item; /* in place of those: an item that needs several requests */
     uint64_t revision;              /* that its items need */
     bool light;                     /* it may be sent ahead */
     bool singly;                    /* a node has handed back some of its items */
@@ -122,17 +120,9 @@ static void settle_all(struct many *many, struct list *list, enum qh_err err)
 }
 
 /* Take a node's final answer to one item. This thread's detail is that of @err. */
-static void take(struct many *many, struct load *load, Quadhsm__Level level, struct slot *slot,
-                 enum qh_err err, const Quadhsm__Output *output)
+static void take(struct many *many, struct slot *slot, enum qh_err err,
+                 const Quadhsm__Output *output)
 {
-    if (err == QH_ENOTFOUND && slot->item->key == NULL &&
-        level != QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
-        if (!many->no_majority) {
-            load->absent.items[load->absent.count++] = &slot->wire;
-            return;
-        }
-        err = latest_doubt(err);
-    }
     if (err == QH_OK && (err = use_item_take(output, slot->item)) != QH_OK) {
         error_set_detail("%s", "");
     }
@@ -175,12 +165,14 @@ static QH_RESULT send_one(struct many *many, struct load *load, Quadhsm__Request
     request->use = slot->wire.use;
     request->request_id = slot->wire.request_id;
     borrow_reference(slot->item, &before);
+    (void)latest_take_doubt();
     err = token_call(many->token, request, &response);
     return_reference(&before);
-    if (portion_is_open(err) && err != QH_EVERSION) {
+    /* A "no" that is withheld concerns only this item. */
+    if (portion_is_open(err) && err != QH_EVERSION && !latest_take_doubt()) {
         return err;
     }
-    take(many, load, request->level, slot, err, err == QH_OK ? output_of(response) : NULL);
+    take(many, slot, err, err == QH_OK ? output_of(response) : NULL);
     wire_message_free(err == QH_OK ? &response->base : NULL);
     load->open.count--;
     memmove(load->open.items, load->open.items + 1, load->open.count * sizeof(Quadhsm__UseItem *));
@@ -196,11 +188,10 @@ static void ask_for_all(struct load *load, Quadhsm__Request *request)
     request->use_many = &load->message;
 }
 
-static Quadhsm__Request request_for(const struct load *load, Quadhsm__Level level)
+static Quadhsm__Request request_for(const struct load *load)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
 
-    request.level = level;
     request.min_revision = load->revision;
     return request;
 }
@@ -209,7 +200,7 @@ static Quadhsm__Request request_for(const struct load *load, Quadhsm__Level leve
 static bool send_ahead(struct many *many, struct load *load)
 {
     if (load->ahead.call == NULL && load->light && !many->one_by_one) {
-        load->ahead.request = request_for(load, QUADHSM__LEVEL__LEVEL_LOCAL);
+        load->ahead.request = request_for(load);
         ask_for_all(load, &load->ahead.request);
         token_call_ahead(many->token, &load->ahead);
     }
@@ -244,6 +235,10 @@ static QH_RESULT send_all(struct many *many, struct load *load, Quadhsm__Request
             settle(many, slot_of(load->message.items[i])->item, error_public(QH_ENOQUORUM));
             continue;
         }
+        if (err == QH_ENOQUORUM && result->basis == QUADHSM__BASIS__BASIS_UNCONFIRMED) {
+            take(many, slot_of(load->message.items[i]), latest_doubt(err), NULL);
+            continue;
+        }
         if (err == QH_EAPPROVAL ||
             (portion_is_open(err) && !(err == QH_ENOQUORUM && many->no_majority))) {
             load->open.items[load->open.count++] = load->message.items[i];
@@ -254,20 +249,19 @@ static QH_RESULT send_all(struct many *many, struct load *load, Quadhsm__Request
             error_set_reason(detail_reason_of(result->error, result->reason, result->detail));
             handle_name_client(token_handle(many->token), err);
         }
-        take(many, load, request->level, slot_of(load->message.items[i]), err, result->output);
+        take(many, slot_of(load->message.items[i]), err, result->output);
     }
     wire_message_free(&response->base);
     return QH_OK;
 }
 
-/* Send the open items until each has a result. After an error, some are still open. The level
- * local stands for the usual one. */
-static QH_RESULT send_open(struct many *many, struct load *load, Quadhsm__Level level)
+/* Send the open items until each has a result. After an error, some are still open. */
+static QH_RESULT send_open(struct many *many, struct load *load)
 {
     enum qh_err err = QH_OK;
 
     while (err == QH_OK && load->open.count > 0) {
-        Quadhsm__Request request = request_for(load, level);
+        Quadhsm__Request request = request_for(load);
         bool singly =
             load->ahead.call == NULL && (load->open.count == 1 || load->singly || many->one_by_one);
 
@@ -276,48 +270,16 @@ static QH_RESULT send_open(struct many *many, struct load *load, Quadhsm__Level 
     return err;
 }
 
-struct question {
-    struct many *many;
-    struct load *load;
-};
-
-static enum qh_err send_to_majority(void *data)
-{
-    const struct question *question = data;
-
-    return send_open(question->many, question->load, QUADHSM__LEVEL__LEVEL_LINEARIZABLE);
-}
-
-/* A node that is a little behind may not know a new name (latest.h). */
-static QH_RESULT ask_majority(struct many *many, struct load *load)
-{
-    enum qh_err err;
-
-    load->open = load->absent;
-    load->absent.count = 0;
-    err = latest_ask(send_to_majority, &(struct question){many, load});
-    if (err != QH_ENOQUORUM) {
-        return err;
-    }
-    many->no_majority = true;
-    return send_open(many, load, QUADHSM__LEVEL__LEVEL_LOCAL);
-}
-
 /* Returns an error if it also ends the call. A portion that fails after some results, or because
  * nodes cannot use its keys, says nothing about the next one. */
 static QH_RESULT run_portion(struct many *many, struct load *load)
 {
     size_t count = load->open.count;
-    enum qh_err err = send_open(many, load, QUADHSM__LEVEL__LEVEL_LOCAL);
+    enum qh_err err = send_open(many, load);
     bool ends = load->open.count == count && err != QH_EVERSION;
 
     many->no_majority = many->no_majority || err == QH_ENOQUORUM;
-    if (err != QH_ETICKET && load->absent.count > 0) {
-        settle_all(many, &load->open, err);
-        err = ask_majority(many, load);
-    }
     settle_all(many, &load->open, err);
-    settle_all(many, &load->absent, err);
     return ends || err == QH_ETICKET ? err : QH_OK;
 }
 

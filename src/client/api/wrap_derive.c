@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "client/api/functions.h"
-#include "client/api/latest.h"
 #include "client/api/object.h"
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
@@ -123,7 +122,7 @@ int impl_quadhsm_hand_out(struct quadhsm_token *token, const uint8_t id[QUADHSM_
     message.key = &key;
     message.room = room < UINT32_MAX ? (uint32_t)room : UINT32_MAX;
     request.min_revision = atomic_load(&token_handle(token)->objects_revision);
-    err = latest_call_if_absent(token, &request, &response);
+    err = token_call(token, &request, &response);
     if (err == QH_OK) {
         err = take(response, &(struct output){.base = out, .room = room, .ret_size = ret_size},
                    ret_object);

@@ -141,6 +141,7 @@ static void call_open(struct call *call, struct quadhsm *handle, const char *onl
     request->reference = wire_lend(reference_of_thread());
     request->caller = wire_lend(reference_caller());
     request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
+    call->level = request->level;
     process_enter();
     handle_lock(handle);
     now_ns = clock_monotonic_ns();
@@ -174,35 +175,58 @@ static void call_close(struct call *call)
     call->request->reference = (ProtobufCBinaryData){0};
 }
 
-static QH_RESULT call_finish(struct call *call, Quadhsm__Response **ret_response)
+static struct call_result call_finish(struct call *call)
 {
+    struct call_result result = {.level = call->level};
+
     call_close(call);
     call_explain(call);
-    if (call->policy.result == QH_OK) {
-        *ret_response = call->response;
+    result.err = call->policy.result;
+    result.expiry_ms = call->policy.terms.expiry_ms;
+    if (call->response != NULL) {
+        result.answered = true;
+        result.basis = call->response->basis;
+    }
+    if (result.err == QH_OK) {
+        result.response = call->response;
     } else if (call->response != NULL) {
         wire_message_free(&call->response->base);
     }
-    return call->policy.result;
+    return result;
+}
+
+struct call_result call_once(struct quadhsm *handle, const char *node, Quadhsm__Request *request)
+{
+    struct call call;
+    struct call_result result;
+
+    error_clear();
+    if (handle_is_broken(handle)) {
+        guest_explain();
+        return (struct call_result){.err = QH_ESYSTEM};
+    }
+    call_open(&call, handle, node, request);
+    result = call_finish(&call);
+    if (result.err == QH_OK && call.policy.terms.traits.changes) {
+        confirm_change(handle, request, result.response->revision, result.expiry_ms);
+    }
+    return result;
+}
+
+static QH_RESULT hand_over(const struct call_result *result, Quadhsm__Response **ret_response)
+{
+    if (result->err == QH_OK) {
+        *ret_response = result->response;
+    }
+    return result->err;
 }
 
 QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Request *request,
                            Quadhsm__Response **ret_response)
 {
-    struct call call;
-    enum qh_err err;
+    struct call_result result = latest_call(handle, node, request);
 
-    error_clear();
-    if (handle_is_broken(handle)) {
-        guest_explain();
-        return QH_ESYSTEM;
-    }
-    call_open(&call, handle, node, request);
-    err = call_finish(&call, ret_response);
-    if (err == QH_OK && call.policy.terms.traits.changes) {
-        confirm_change(handle, request, (*ret_response)->revision, call.policy.terms.expiry_ms);
-    }
-    return err;
+    return hand_over(&result, ret_response);
 }
 
 QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
@@ -250,13 +274,14 @@ bool client_call_is_sent(const struct call *call)
 
 QH_RESULT client_call_collect(struct call *call, Quadhsm__Response **ret_response)
 {
-    enum qh_err err;
+    struct call_result result;
 
     error_clear();
     resume(call);
-    err = call_finish(call, ret_response);
+    result = call_finish(call);
+    latest_judge(call->handle, NULL, call->request, &result);
     free(call);
-    return err;
+    return hand_over(&result, ret_response);
 }
 
 void client_call_cancel(struct call *call)

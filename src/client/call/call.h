@@ -14,6 +14,7 @@
  * fills in the id, min_revision and timeout of the request. A change (see kind_is_once()) and the
  * use of a key also get a request_id, which is the same in all attempts. For a Use, the caller sets
  * min_revision to that of the key and of the login. A restriction waits for all nodes (confirm.h).
+ * A majority confirms a "no" (latest.h).
  *
  * An error that a node answers is returned as the result. Its detail is in quadhsm_error_detail().
  * Errors: the response's, QH_ECONN, QH_ETIMEOUT, QH_EUNKNOWN, QH_ETLS, QH_EMALFORMED, QH_ENOMEM.

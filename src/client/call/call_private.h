@@ -27,6 +27,7 @@ struct call_link {
 struct call {
     struct quadhsm *handle;
     Quadhsm__Request *request;
+    Quadhsm__Level level; /* of the call; a single attempt may ask for less */
     struct failover policy;
     struct call_link links[FAILOVER_ATTEMPTS_MAX]; /* by the slots of the attempts */
     Quadhsm__Response *response;                   /* the final answer, or NULL */
@@ -45,6 +46,27 @@ struct call {
     uint64_t refund_ms;     /* what the call has got back for lookups that blocked */
     uint64_t probed_ms;     /* when long work last gave the probes a turn */
 };
+
+/* The outcome of a call, before its mark is read. */
+struct call_result {
+    enum qh_err err;
+    Quadhsm__Response *response; /* owned; NULL after an error */
+    bool answered;               /* @err is the final answer of a node */
+    Quadhsm__Basis basis;
+    Quadhsm__Level level; /* that the call has asked for */
+    uint64_t expiry_ms;
+};
+
+/* ---- call.c and latest.c. Thread: without the lock. ---- */
+
+/* Get one node's final answer. @node is as for client_call_node(). */
+struct call_result call_once(struct quadhsm *handle, const char *node, Quadhsm__Request *request);
+/* call_once() and latest_judge(), in this thread's mode. */
+struct call_result latest_call(struct quadhsm *handle, const char *node, Quadhsm__Request *request);
+/* Read the mark, and replace @result as latest.h says. A withheld item of a UseMany has the error
+ * QH_ENOQUORUM and the basis "unconfirmed". */
+void latest_judge(struct quadhsm *handle, const char *node, const Quadhsm__Request *request,
+                  struct call_result *result);
 
 /* ---- send.c ---- */
 

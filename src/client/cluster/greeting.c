@@ -58,6 +58,9 @@ void greeting_take(struct quadhsm *handle, struct endpoint *endpoint,
         return;
     }
     answer.revision = response->revision;
+    if (!response->pong->has_leader && response->pong->view_age_ms >= HEALTH_ELECTION_MS) {
+        answer.basis = QUADHSM__BASIS__BASIS_UNCONFIRMED;
+    }
     answer.result_case = QUADHSM__RESPONSE__RESULT_SLOTS;
     answer.slots = response->pong->slots;
     if (wire_copy(&answer.base, &copy) == QH_OK) {

@@ -238,7 +238,7 @@ static struct timer progress_timer(const struct attempt *attempt)
 /* Returns true if another call has been answered elsewhere while this node only answered pings. */
 static bool is_reported_stalled(const struct attempt *attempt, const struct attempt_terms *terms)
 {
-    return attempt->node->ejection[terms->traits.deduplicated].since_ms > attempt->since_ms &&
+    return attempt->node->ejection[terms->traits.needs_leader].since_ms > attempt->since_ms &&
            terms->traits.kind != HEDGE_LOGIN;
 }
 

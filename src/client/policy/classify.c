@@ -166,6 +166,15 @@ bool kind_is_bulky(const Quadhsm__Request *request)
     }
 }
 
+/* Returns true if the node waits for a barrier before it runs the request. */
+static bool waits_for_barrier(const Quadhsm__Request *request)
+{
+    return request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE ||
+           (request->level == QUADHSM__LEVEL__LEVEL_SESSION &&
+            operation_of(request)->confirm == OPERATION_CONFIRM_FIRST &&
+            request->confirm != QUADHSM__CONFIRM__CONFIRM_NOTHING);
+}
+
 enum hedge_kind kind_of(const Quadhsm__Request *request)
 {
     enum kind_family family = family_of(request);
@@ -176,11 +185,14 @@ enum hedge_kind kind_of(const Quadhsm__Request *request)
         if (request->op_case == QUADHSM__REQUEST__OP_USE_LONG) {
             return HEDGE_USE_STREAM;
         }
-        if (request->op_case == QUADHSM__REQUEST__OP_USE_MANY) {
-            return HEDGE_USE_MANY;
-        }
         if (family == KIND_SLH_DSA) {
             return HEDGE_USE_SLH_DSA;
+        }
+        if (request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
+            return HEDGE_CHANGE;
+        }
+        if (request->op_case == QUADHSM__REQUEST__OP_USE_MANY) {
+            return HEDGE_USE_MANY;
         }
         return rsa ? HEDGE_USE_RSA : HEDGE_USE;
     case OPERATION_COMMIT:
@@ -191,7 +203,7 @@ enum hedge_kind kind_of(const Quadhsm__Request *request)
     case OPERATION_QUICK:
         break;
     }
-    return request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE ? HEDGE_CHANGE : HEDGE_READ;
+    return waits_for_barrier(request) ? HEDGE_CHANGE : HEDGE_READ;
 }
 
 static unsigned modulus_bits(const Quadhsm__Generate *generate)
@@ -251,6 +263,7 @@ struct kind_traits kind_traits(const Quadhsm__Request *request)
         .kind = kind,
         .flow = partition ^ kind,
         .deduplicated = kind_is_once(request),
+        .needs_leader = kind == HEDGE_CHANGE || kind == HEDGE_LOGIN || kind == HEDGE_GENERATE,
         .changes = kind_changes(request),
         .uses_keys = kind_uses_keys(request),
         .bulky = kind_is_bulky(request),

@@ -51,6 +51,7 @@ struct kind_traits {
     enum hedge_kind kind;
     uint64_t flow;     /* the same for requests of one kind and partition, which share a queue */
     bool deduplicated; /* kind_is_once() */
+    bool needs_leader; /* It may wait for a commit. */
     bool changes;      /* kind_changes() */
     bool uses_keys;    /* kind_uses_keys() */
     bool bulky;        /* kind_is_bulky() */

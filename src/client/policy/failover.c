@@ -118,6 +118,7 @@ void failover_prepare(struct failover *call, size_t slot, enum attempt_connectio
     request->waits_in_queue = true;
     request->work_ms = call->terms.traits.work_ms + call->terms.login_queue_ms;
     request->timeout_ms = failover_time_for_node_ms(call, now_ms);
+    request->confirm_ms = failover_time_confirm_ms(call, attempt);
     failover_freshness_demand(call, attempt, request, now_ms);
 }
 

@@ -256,7 +256,7 @@ struct failover_next failover_next(struct failover *call, uint64_t now_ms)
     const struct attempt_terms *terms = &call->terms;
     const struct rank_query query = {.kind = terms->traits.kind,
                                      .flow = terms->traits.flow,
-                                     .needs_leader = terms->traits.deduplicated,
+                                     .needs_leader = terms->traits.needs_leader,
                                      .uses_keys = terms->traits.uses_keys,
                                      .deadline_ms = terms->has_deadline ? terms->limit_ms : 0};
     bool falls_back = now_ms >= call->fallback_ms;

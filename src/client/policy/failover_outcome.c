@@ -2,6 +2,7 @@
  * tells something about the node, and something about the call. */
 #include "base/number.h"
 #include "client/policy/failover_private.h"
+#include "wire/basis.h"
 #include "wire/detail.h"
 
 static void note_failure(struct failover *call, const char *node,
@@ -31,14 +32,22 @@ static bool is_final(const struct failover *call, enum qh_err err)
     return kind_verdict(call->request, err) == KIND_FINAL;
 }
 
-static void accept_answer(struct failover *call, const struct attempt *attempt, enum qh_err err,
-                          uint64_t now_ms)
+/* Returns true if a request that is usually quick may have waited for a majority. */
+static bool was_held_back(const struct failover *call, const Quadhsm__Response *response)
+{
+    return response->basis != QUADHSM__BASIS__BASIS_UNSTATED && call->terms.traits.quick &&
+           (response->basis == QUADHSM__BASIS__BASIS_CONFIRMED ||
+            basis_is_no(call->request, (enum qh_err)response->error, response));
+}
+
+static void accept_answer(struct failover *call, const struct attempt *attempt,
+                          const Quadhsm__Response *response, enum qh_err err, uint64_t now_ms)
 {
     struct balancer *balancer = call->terms.balancer;
 
-    /* Otherwise the time includes a handshake or a pause. */
+    /* Otherwise the time includes a handshake, a pause or a barrier. */
     if (attempt->connection != ATTEMPT_NEW && attempt->cause != ATTEMPT_REDIAL &&
-        attempt->since_ms == attempt->begun_ms) {
+        attempt->since_ms == attempt->begun_ms && !was_held_back(call, response)) {
         hedge_learn(&balancer->hedge, call->terms.traits.kind, (double)(now_ms - attempt->begun_ms),
                     attempt->node->round_trip_ms);
     }
@@ -118,7 +127,7 @@ struct failover_news failover_answered(struct failover *call, size_t slot, const
     health_answered(attempt.node, response->revision, now_ms);
     attempt.node->calls++;
     if (is_final(call, news.err)) {
-        accept_answer(call, &attempt, news.err, now_ms);
+        accept_answer(call, &attempt, response, news.err, now_ms);
     } else {
         take_refusal(call, &attempt, node, response, news.err, now_ms);
     }
@@ -163,7 +172,7 @@ static void blame_node(const struct failover *call, const struct attempt *attemp
         health_probe_by(attempt->node, now_ms);
     }
     if (only_pings && call->answered && traits->kind != HEDGE_LOGIN) {
-        health_eject(attempt->node, traits->deduplicated, now_ms);
+        health_eject(attempt->node, traits->needs_leader, now_ms);
     }
 }
 

@@ -41,6 +41,8 @@ uint64_t failover_time_end_ms(struct failover *call, uint64_t now_ms);
 uint64_t failover_time_left_ms(const struct failover *call, uint64_t now_ms);
 /* The time that a node gets for an attempt that begins now. */
 uint32_t failover_time_for_node_ms(const struct failover *call, uint64_t now_ms);
+/* The time for which that node may wait for a majority to confirm its answer. */
+uint32_t failover_time_confirm_ms(const struct failover *call, const struct attempt *attempt);
 
 /* ---- failover_freshness.c: How old may the answer be? ---- */
 

@@ -15,6 +15,9 @@
 #define FAR_ROUND_TRIPS 25u /* to detect a fault, to connect, and for an election */
 #define RENEWALS_MAX 2u     /* at most two of five nodes are in a minority */
 #define UNREAD_MS 2u        /* an expired call waits in such steps for data that has arrived */
+#define CONFIRM_MS \
+    2000u /* for a barrier before a request that needs a leader; covers an election */
+#define CONFIRM_QUICK_MS 200u /* for a barrier before the refusal of another request */
 
 /* The application's deadline does not apply to work that is slow by its nature. It does not end the
  * first call of a process either, because that call must connect. */
@@ -47,12 +50,10 @@ static void apply_deadline(struct failover *call, uint64_t now_ms)
 void failover_time_begin(struct failover *call, uint64_t now_ms)
 {
     struct attempt_terms *terms = &call->terms;
-    bool needs_leader =
-        terms->traits.deduplicated || call->request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
 
     call->time.begun_ms = call->time.seen_ms = call->time.wake_ms = now_ms;
     call->time.margin_ms = MARGIN_MS;
-    call->time.follows_distance = needs_leader && !call->options.timeout_given;
+    call->time.follows_distance = terms->traits.needs_leader && !call->options.timeout_given;
     terms->limit_ms = call->options.timeout_ms;
     terms->expiry_ms = now_ms + terms->limit_ms;
     terms->login_queue_ms = terms->traits.kind == HEDGE_LOGIN ? FAILOVER_LOGIN_QUEUE_MS : 0;
@@ -201,4 +202,16 @@ uint32_t failover_time_for_node_ms(const struct failover *call, uint64_t now_ms)
     uint64_t left_ms = number_max(failover_time_left_ms(call, now_ms), 1);
 
     return (uint32_t)(left_ms - number_min(call->time.margin_ms, left_ms / 4u));
+}
+
+/* The client cannot tell a node that holds back a "no" from one that is stuck. So the node must
+ * answer before the attempt is overdue, and call/latest.c then asks again with more patience. */
+uint32_t failover_time_confirm_ms(const struct failover *call, const struct attempt *attempt)
+{
+    double node_ms = (double)attempt->delays.slow_ms - attempt->node->round_trip_ms;
+
+    if (call->terms.traits.needs_leader) {
+        return CONFIRM_MS + call->time.distance_ms;
+    }
+    return node_ms < 2.0 ? 1u : (uint32_t)number_min((uint64_t)(0.8 * node_ms), CONFIRM_QUICK_MS);
 }

@@ -6,7 +6,7 @@
 
 #include "base/key_name.h"
 #include "client/api/attribute.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 
 bool proxy_key_name(struct proxy_call *call, struct bytes part)
 {

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/scoped.h"
 #include "base/text.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "gateway/core/chain.h"
 #include "gateway/core/wipe.h"
 #include "gateway/core/work.h"

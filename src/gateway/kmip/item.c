@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 
 #define ID_PLACEHOLDER 1
 

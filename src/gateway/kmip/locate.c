@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/number.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "gateway/kmip/verbs.h"
 
 #define TAGS_MAX 8u /* that the nodes compare */

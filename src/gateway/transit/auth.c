@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/os/scoped_linux.h"
 #include "base/text.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "gateway/core/chain.h"
 #include "gateway/core/work.h"
 #include "gateway/transit/field.h"

@@ -6,7 +6,7 @@
 #include "base/number.h"
 #include "base/tags.h"
 #include "client/api/conditional.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "client/call/confirm.h"
 #include "gateway/transit/kind.h"
 #include "gateway/transit/operations.h"

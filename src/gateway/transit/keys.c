@@ -7,7 +7,7 @@
 #include "base/key_name.h"
 #include "base/limits.h"
 #include "base/number.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "client/call/confirm.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/kind.h"
@@ -238,6 +238,15 @@ static bool read_finds_nothing(struct call *call, void (*fill)(struct call *call
     return lacks_keys(call) && call_check(call, latest_check());
 }
 
+static void warn_of_doubt(struct call *call)
+{
+    if (latest_take_doubt() && !call->failed &&
+        !warn(call, json_string(
+                        "no majority has confirmed this answer, so it may lack a newer change"))) {
+        (void)call_fail_with(call, QUADHSM_ENOMEM, "");
+    }
+}
+
 static void read_key(struct call *call)
 {
     struct quadhsm_object *name;
@@ -250,6 +259,7 @@ static void read_key(struct call *call)
 
 void keys_read(struct call *call)
 {
+    (void)latest_take_doubt();
     if (strcmp(call->route->operation, "export") != 0) {
         read_key(call);
     } else if (read_finds_nothing(call, read_key)) {
@@ -258,6 +268,7 @@ void keys_read(struct call *call)
     if (call->err == QUADHSM_ENOTFOUND) {
         answer_nothing(call);
     }
+    warn_of_doubt(call);
 }
 
 static int by_name(const void *left, const void *right)
@@ -292,9 +303,11 @@ static void read_names(struct call *call)
 
 void keys_list(struct call *call)
 {
+    (void)latest_take_doubt();
     if (read_finds_nothing(call, read_names)) {
         answer_nothing(call);
     }
+    warn_of_doubt(call);
 }
 
 /* ---- making ---- */

@@ -1,6 +1,6 @@
 /* Tests how many threads of a gateway wait for a majority that is missing. Nested waits stand for
  * the threads. */
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 
 #include "base/clock.h"
 #include "tests/lib/test.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/api/conditional.h"
-#include "client/api/latest.h"
+#include "client/call/latest.h"
 #include "gateway/kmip/verbs.h"
 #include "tests/lib/test.h"
 
