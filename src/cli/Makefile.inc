@@ -66,6 +66,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/control.c src/cli/core/control.h \
 	src/cli/core/defaults.c \
 	src/cli/core/early.c src/cli/core/early.h \
+	src/cli/core/freshness.c src/cli/core/freshness.h \
 	src/cli/core/node_socket.c src/cli/core/node_socket.h \
 	src/cli/core/outfile.c src/cli/core/outfile.h \
 	src/cli/core/parallel.c src/cli/core/parallel.h \

@@ -14,6 +14,7 @@ INTEGRATION = \
 	tests/integration/run-forged.sh \
 	tests/integration/run-formats.sh \
 	tests/integration/run-founding.sh \
+	tests/integration/run-freshness.sh \
 	tests/integration/run-frozen.sh \
 	tests/integration/run-import.sh \
 	tests/integration/run-init-request.sh \

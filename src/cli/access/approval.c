@@ -53,8 +53,6 @@ static int ask_list(struct cli *cli, Quadhsm__Response **ret_answer)
     struct cli_request request = CLI_OP(approval_list, &list);
     int status = node_socket_open_or_client(cli);
 
-    /* A request that another command has just made may not have reached every node yet. */
-    request.message.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
     return status == EXIT_DONE ? ask(cli, request, "listing the approvals", ret_answer) : status;
 }
 
@@ -92,11 +90,11 @@ static int find(struct cli *cli, Quadhsm__Response **ret_response,
     if (count == 1) {
         return EXIT_DONE;
     }
-    (void)output_fail(&cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
-                      count == 0 ? "there is no such approval: `quadhsm approval list` shows which "
-                                   "exist; it may have been used or cancelled, or it has expired"
-                                 : "several approvals begin like this: write more digits of its id",
-                      "approval %s", wanted);
+    (void)cli_refuse(cli, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
+                     count == 0 ? "there is no such approval: `quadhsm approval list` shows which "
+                                  "exist; it may have been used or cancelled, or it has expired"
+                                : "several approvals begin like this: write more digits of its id",
+                     "approval %s", wanted);
     return EXIT_FAILED;
 }
 
@@ -547,7 +545,6 @@ static int run_ask(struct cli *cli)
         status = cli_open_logged_in(
             cli, role != NULL && strcmp(role, "cu") == 0 ? QUADHSM_CU : QUADHSM_CO, &token);
     }
-    status = status == EXIT_DONE ? keyfind_catch_up(cli, token) : status;
     if (status == EXIT_DONE) {
         status = keyfind_open(cli, token, name, &found);
     }

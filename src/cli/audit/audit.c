@@ -10,7 +10,7 @@ static int run_key(struct cli *cli)
 {
     char hex[2 * AUDIT_PUBLIC_SIZE + 1];
     struct audit_source source;
-    int status = audit_source_open(cli, AUDIT_NEED_KEY, &source);
+    int status = audit_source_open(cli, AUDIT_NEED_TRAIL, &source);
 
     if (status != EXIT_DONE) {
         return status;

@@ -8,14 +8,12 @@
 #include "base/distance.h"
 #include "base/explain.h"
 #include "base/os/thread.h"
-#include "client/core/call_options.h"
 
 /* For events that are in no block yet. The leader looks for them once a second, and a block takes
  * three round trips from there to this command. */
 #define PATIENCE_MS 5000u
 _Static_assert(PATIENCE_MS >= 1000 + DISTANCE_FARTHEST_MS(3), "too short for far nodes");
 #define POLL_MS 100u
-#define MAJORITY_WAIT_MS 4000u /* for a majority across the longest distance */
 
 #define AFTER_ALL_USES ((uint64_t)INT64_MAX) /* A node adds 1 to this number. */
 #define READING_TRAIL "reading the audit trail"
@@ -37,30 +35,6 @@ static int ask_end(struct cli *cli, const char *doing, Quadhsm__Response **ret_a
     int status = cli_ask(cli, CLI_OP(audit_read, &read), CLI_RESULT(AUDIT), doing, ret_answer);
 
     return status == EXIT_DONE ? check_end(cli, doing, (*ret_answer)->audit) : status;
-}
-
-/* A node that is cut off signs the end of its old trail with the present time, so a majority must
- * confirm the state. Later reads of the handle see at least that state. */
-static int ask_newest_end(struct cli *cli, const char *doing, Quadhsm__Response **ret_answer)
-{
-    Quadhsm__AuditRead read = {.after = UINT64_MAX, .jumps = true, .with_members = true};
-    struct cli_request request = CLI_OP(audit_read, &read);
-    enum qh_err err;
-    int status;
-
-    request.message.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    call_options_set((struct call_options){.end_ms = clock_monotonic_ms() + MAJORITY_WAIT_MS});
-    err = cli_try(cli, request, CLI_RESULT(AUDIT), ret_answer);
-    call_options_set((struct call_options){0});
-    if (err == QH_OK) {
-        return check_end(cli, doing, (*ret_answer)->audit);
-    }
-    status = ask_end(cli, doing, ret_answer);
-    if (status == EXIT_DONE) {
-        (void)fprintf(cli->output.err, "quadhsm: warning: no majority of the voters has answered "
-                                       "in time, so the latest changes may be missing\n");
-    }
-    return status;
 }
 
 static QH_RESULT try_uses(struct cli *cli, const char *node, Quadhsm__UsesRead *read,
@@ -166,8 +140,7 @@ int audit_source_open(struct cli *cli, enum audit_need need, struct audit_source
     int status = cli_login_auditor(cli);
 
     if (status == EXIT_DONE) {
-        status = need == AUDIT_NEED_KEY ? ask_end(cli, ASKING_KEY, &answer)
-                                        : ask_newest_end(cli, ASKING_KEY, &answer);
+        status = ask_end(cli, ASKING_KEY, &answer);
     }
     if (status != EXIT_DONE) {
         return status;

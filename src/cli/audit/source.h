@@ -18,9 +18,8 @@ struct audit_source {
     char nodes[NODES_MAX][NODE_NAME_LENGTH_MAX + 1]; /* those that answer */
     size_t node_count;
 };
-enum audit_need { AUDIT_NEED_KEY, AUDIT_NEED_TRAIL, AUDIT_NEED_USES };
-/* Log in and ask for the public key. For the trail, also warn if no majority confirms its end. For
- * the uses, do that and find the nodes that answer. */
+enum audit_need { AUDIT_NEED_TRAIL, AUDIT_NEED_USES };
+/* Log in and ask for the public key. For the uses, also find the nodes that answer. */
 int audit_source_open(struct cli *cli, enum audit_need need, struct audit_source *ret_source);
 
 struct audit_feed {

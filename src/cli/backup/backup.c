@@ -13,14 +13,11 @@
 /* ---- the recovery secret ---- */
 
 /* Owns: wire_message_free() of *ret_response, whose result has the settings. */
-static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Level level,
-                              Quadhsm__Response **ret_response)
+static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Response **ret_response)
 {
     Quadhsm__KeptList list = {0};
-    struct cli_request request = CLI_OP(kept_list, &list);
 
-    request.message.level = level;
-    return backup_ask_newer(cli, request, CLI_RESULT(KEPT), ret_response);
+    return backup_ask_newer(cli, CLI_OP(kept_list, &list), CLI_RESULT(KEPT), ret_response);
 }
 
 /* Return true if an earlier call has stored the key. Sending it again would need a new approval. */
@@ -28,7 +25,7 @@ static bool has_key(struct cli *cli, const uint8_t id[RECOVERY_ID_SIZE])
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
 
-    return ask_settings(cli, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, &response) == QH_OK &&
+    return ask_settings(cli, &response) == QH_OK &&
            response->kept->backup_key_id.len == RECOVERY_ID_SIZE &&
            sodium_memcmp(response->kept->backup_key_id.data, id, RECOVERY_ID_SIZE) == 0;
 }
@@ -178,7 +175,7 @@ static int run_show(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = ask_settings(cli, QUADHSM__LEVEL__LEVEL_LOCAL, &response);
+    err = ask_settings(cli, &response);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for the settings");
     }
@@ -210,7 +207,7 @@ static int tell_period(struct cli *cli, uint32_t asked_s)
     char period[DURATION_TEXT_ROOM];
     uint32_t keep_s;
     json_t *result;
-    enum qh_err err = ask_settings(cli, QUADHSM__LEVEL__LEVEL_LOCAL, &response);
+    enum qh_err err = ask_settings(cli, &response);
 
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "the period is changed, but asking for its effect failed");

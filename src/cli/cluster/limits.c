@@ -139,6 +139,9 @@ int cluster_run_limits(struct cli *cli)
         return status;
     }
     err = status_gather(cli->handle, (ProtobufCBinaryData){0}, &view);
+    if (err == QH_OK && freshness_catch_up(cli)) {
+        err = status_gather(cli->handle, (ProtobufCBinaryData){0}, &view);
+    }
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for the cluster's state");
     }

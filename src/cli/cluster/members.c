@@ -60,12 +60,15 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     if (status == EXIT_DONE) {
         status = preview_await_disks(cli, before);
     }
+    if (status == EXIT_DONE && preview_find(before, name) == NULL) {
+        status = preview_confirm(cli, before);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
     node = preview_find(before, name);
     if (node == NULL) {
-        return output_fail(&cli->output, QH_ENOTFOUND, if_missing, "%s %s", doing, name);
+        return cli_refuse(cli, QH_ENOTFOUND, if_missing, "%s %s", doing, name);
     }
     preview_tell_node(cli, doing, node);
     *after = *before;

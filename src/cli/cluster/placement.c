@@ -145,7 +145,6 @@ static int catch_up(struct cli *cli, struct facts *view)
     uint64_t until_ms;
     int status;
 
-    request.message.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
     status = cli_ask(cli, request, CLI_RESULT(SLOTS), "asking for the cluster's state", &newest);
     until_ms = clock_monotonic_ms() + PREVIEW_CHANGE_MS;
     while (status == EXIT_DONE && view->revision < newest->revision) {
@@ -173,7 +172,7 @@ static int run_vote(struct cli *cli, bool votes)
         status = preview_await_disks(cli, &before);
     }
     node = preview_find(&before, name);
-    if (status == EXIT_DONE && node != NULL && node_kind_votes(node->kind) == votes) {
+    if (status == EXIT_DONE && (node == NULL || node_kind_votes(node->kind) == votes)) {
         status = catch_up(cli, &before); /* No change would reveal that the state is old. */
         node = preview_find(&before, name);
     }
@@ -251,6 +250,9 @@ int placement_run_repair(struct cli *cli)
                              REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S / 86400u);
     }
     status = preview_ask(cli, &view);
+    if (status == EXIT_DONE && after == NULL && !off) {
+        status = preview_confirm(cli, &view);
+    }
     if (status != EXIT_DONE || (after == NULL && !off)) {
         return status == EXIT_DONE ? show_repair(cli, view.repair_after_s) : status;
     }
@@ -288,7 +290,7 @@ static int show_preference(const struct cli *cli, const struct facts *view, char
     return EXIT_DONE;
 }
 
-static int check_region(const struct cli *cli, const struct facts *view, const char *region)
+static int check_region(struct cli *cli, const struct facts *view, const char *region)
 {
     uint64_t nodes = facts_region(view, region);
     struct roster known = {0};
@@ -302,11 +304,11 @@ static int check_region(const struct cli *cli, const struct facts *view, const c
         }
     }
     if (nodes == 0) {
-        return output_fail(&cli->output, QH_ENOTFOUND,
-                           explain_text("no node is in this region: name some of %s, with blanks "
-                                        "between them",
-                                        known.text),
-                           "preferring %s", region);
+        return cli_refuse(cli, QH_ENOTFOUND,
+                          explain_text("no node is in this region: name some of %s, with blanks "
+                                       "between them",
+                                       known.text),
+                          "preferring %s", region);
     }
     cli_notice(cli, "no node in %s can lead until you promote a replica or join an hsm node there",
                region);
@@ -341,6 +343,9 @@ int placement_run_prefer(struct cli *cli)
         return output_misuse(&cli->output, "give regions or --none, not both");
     }
     status = preview_ask(cli, &view);
+    if (status == EXIT_DONE) {
+        status = preview_confirm(cli, &view);
+    }
     if (status != EXIT_DONE) {
         return status;
     }

@@ -44,6 +44,11 @@ int preview_ask(struct cli *cli, struct facts *ret_view)
     return status;
 }
 
+int preview_confirm(struct cli *cli, struct facts *view)
+{
+    return freshness_catch_up(cli) ? preview_ask_again(cli, view) : EXIT_DONE;
+}
+
 /* Return the longest wait of a voter for its disk, or 0 if a majority can store changes. */
 static uint32_t majority_wait_ms(const struct facts *view)
 {

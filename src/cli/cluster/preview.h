@@ -11,6 +11,8 @@
 
 /* Open the client, and ask for the cluster's state. */
 int preview_ask(struct cli *cli, struct facts *ret_view);
+/* A node tells the state however far it lags. Renew @view after the command's barrier. */
+int preview_confirm(struct cli *cli, struct facts *view);
 /* Ask again, at once or after a short pause. */
 int preview_ask_again(struct cli *cli, struct facts *ret_view);
 int preview_ask_later(struct cli *cli, struct facts *ret_view);

@@ -46,7 +46,7 @@ static void print_state(const struct cli *cli, const Quadhsm__UnlockState *state
 
 /* Send @policy as the security officer. The answer replaces *ret_state, which is NULL at first.
  * Owns: wire_message_free(). */
-static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quadhsm__Level level,
+static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy,
                             Quadhsm__UnlockState **ret_state)
 {
     struct cli_request request = CLI_OP(unlock_policy, policy);
@@ -54,7 +54,6 @@ static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quad
     ProtobufCMessage *message = NULL;
     enum qh_err err;
 
-    request.message.level = level;
     err = cli_try(cli, request, CLI_RESULT(OUTPUT), &response);
     if (err == QH_OK) {
         err = wire_unpack(&quadhsm__unlock_state__descriptor, wire_span(response->output->data),
@@ -96,7 +95,7 @@ int cluster_run_unlock_policy(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, &state);
+    err = ask_policy(cli, &policy, &state);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "%s",
                         policy.members != QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_KEEP ||
@@ -123,7 +122,8 @@ static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZ
     uint8_t id[RECOVERY_ID_SIZE];
 
     recovery_id(public, id);
-    return ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LINEARIZABLE, ret_state) == QH_OK &&
+    (void)freshness_catch_up(cli);
+    return freshness_is_confirmed(cli) && ask_policy(cli, &policy, ret_state) == QH_OK &&
            (*ret_state)->shares_id.len == sizeof id &&
            sodium_memcmp((*ret_state)->shares_id.data, id, sizeof id) == 0;
 }
@@ -146,7 +146,7 @@ static int send_shares(struct cli *cli, const struct secret *secret, Quadhsm__Un
         policy.share_key = (ProtobufCBinaryData){sizeof public, public};
         policy.replace = options_flag(&cli->options, "replace");
     }
-    err = ask_policy(cli, &policy, QUADHSM__LEVEL__LEVEL_LOCAL, ret_state);
+    err = ask_policy(cli, &policy, ret_state);
     return err == QH_OK ? EXIT_DONE
                         : share_sheets_fail(cli, err, "giving the cluster's key to the shares");
 }

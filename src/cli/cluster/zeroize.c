@@ -410,7 +410,6 @@ static int run_key(struct cli *cli)
 
     if (status == EXIT_DONE) {
         (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
-        status = keyfind_catch_up(cli, zeroizing.token);
     }
     status = status == EXIT_DONE ? find_keys(&zeroizing) : status;
     status = status == EXIT_DONE ? find_whole(&zeroizing) : status;
@@ -446,10 +445,9 @@ static int find_partition(struct cli *cli, const char *name, uint8_t ret_id[PART
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__PartitionList list = {.name = wire_borrow(name)};
     struct cli_request request = CLI_OP(partition_list, &list);
-    int status;
+    int status =
+        cli_ask(cli, request, CLI_RESULT(PARTITIONS), "looking for the partition", &response);
 
-    request.message.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    status = cli_ask(cli, request, CLI_RESULT(PARTITIONS), "looking for the partition", &response);
     if (status != EXIT_DONE) {
         return status;
     }

@@ -32,8 +32,8 @@ void cli_answer_cleanup(Quadhsm__Response **answer)
     }
 }
 
-static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
-                              Quadhsm__Response **ret_answer)
+static QH_RESULT deliver(struct cli *cli, struct cli_request *request,
+                         Quadhsm__Response **ret_answer)
 {
     Quadhsm__Request copy = request->message; /* It may borrow from @ticket. */
     Quadhsm__Request *message = &copy;
@@ -62,6 +62,26 @@ static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
     }
     return request->node != NULL ? client_call_node(cli->handle, request->node, message, ret_answer)
                                  : client_call(cli->handle, message, ret_answer);
+}
+
+static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
+                              Quadhsm__Response **ret_answer)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    enum qh_err err = deliver(cli, request, &answer);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    freshness_note(cli, &request->message, answer);
+    if (!operation_is_once(operation_find((unsigned)request->message.op_case))) {
+        err = freshness_check(cli);
+    }
+    if (err == QH_OK) {
+        *ret_answer = answer;
+        answer = NULL;
+    }
+    return err;
 }
 
 QH_RESULT cli_take_answer(Quadhsm__Response *answer, Quadhsm__Response__ResultCase result,

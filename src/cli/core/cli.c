@@ -46,7 +46,7 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
     for (const struct cli_advice *at = cli->advice; at != NULL && at->err != QH_OK; at++) {
         if (at->err == err) {
             (void)snprintf(text, sizeof(text), "%.1500s%s%s", detail, "\n", at->text);
-            return output_fail(&cli->output, err, text, "%s", what);
+            return cli_refuse(cli, err, text, "%s", what);
         }
     }
     if (err == QH_ECONN && cli->handle != NULL && !cli->at_socket &&
@@ -56,7 +56,7 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
                        detail, cli->handle->config->path);
         detail = text;
     }
-    return output_fail(&cli->output, err, detail, "%s", what);
+    return cli_refuse(cli, err, detail, "%s", what);
 }
 
 int cli_fail(struct cli *cli, int err, const char *format, ...)
@@ -68,49 +68,18 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
                       cli->at_socket ? cli->socket.detail : quadhsm_error_detail(), what);
 }
 
-/* A node that lags may have given a name to another partition, key, user or client, or may say that
- * there is nothing to do. Every command therefore reads through a majority, except these groups and
- * commands. They change nothing that they have looked up, and must work without a majority. */
-/* clang-format off */
-static const char *const any_node[] = {
-    "audit", "bench", "deploy", "dev", "doctor", "login", "logout", "random", "status", "support",
-    "approval list", "approval show", "backup contents", "backup create", "backup restore",
-    "backup show", "backup verify", "client check", "client list", "cluster backup",
-    "cluster check", "cluster nodes", "cluster status", "cluster transfer", "credential list",
-    "key decrypt", "key deleted", "key encrypt", "key export", "key list", "key public",
-    "key request", "key show", "key sign", "key verify", "key versions", "node list", "node unlock",
-    "partition deleted", "partition list", "partition show", "user list", NULL};
-/* clang-format on */
-/* These commands only show a setting, unless they get more than the options of a login. */
-static const char *const show_or_set[] = {
-    "approval policy",       "cluster limits",   "cluster prefer",  "cluster repair",
-    "cluster unlock-policy", "partition policy", "partition rules", NULL};
-static const char *const login_options[] = {
-    "config", "json", "password-file", "pin-file", "role", "user", "user-key", "user-module", NULL};
-
-/* Does @list have @word alone, or followed by @second? */
-static bool is_listed(const char *const *list, const char *word, const char *second)
+int cli_refuse(struct cli *cli, enum qh_err err, const char *detail, const char *format, ...)
 {
-    char both[OPTIONS_ERROR_ROOM];
+    char what[OPTIONS_ERROR_ROOM];
 
-    (void)snprintf(both, sizeof both, "%s %s", word, second);
-    while (*list != NULL && strcmp(*list, word) != 0 && strcmp(*list, both) != 0) {
-        list++;
+    TEXT_FORMAT(what, sizeof(what), format);
+    if (freshness_defer(cli, err)) {
+        return EXIT_FAILED;
     }
-    return *list != NULL;
-}
-
-static bool needs_majority(const struct options *options)
-{
-    const struct command *command = options->command;
-    bool sets = options->argument_count > command->arguments_min;
-
-    for (unsigned i = 0; i < options->value_count; i++) {
-        sets = sets || !is_listed(login_options, options->values[i].spec->name, "");
+    if (freshness_is_denial(err) && freshness_has_doubts(cli)) {
+        return freshness_fail(cli, what);
     }
-    return !is_listed(any_node, command->group, command->name) &&
-           (sets || !is_listed(show_or_set, command->group, command->name)) &&
-           !options_maybe_given(options, "dry-run");
+    return output_fail(&cli->output, err, detail, "%s", what);
 }
 
 int cli_open(struct cli *cli)
@@ -125,9 +94,7 @@ int cli_open(struct cli *cli)
         return cli_fail(cli, err, "opening the client's configuration");
     }
     client_set_interactive(cli->handle);
-    if (needs_majority(&cli->options)) {
-        quadhsm_set_level(cli->handle, QUADHSM_LINEARIZABLE);
-    }
+    freshness_begin(cli);
     variables_note_client(cli->handle);
     return EXIT_DONE;
 }
@@ -227,7 +194,7 @@ int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
         return status;
     }
     name = options_text(&cli->options, "partition");
-    err = quadhsm_token_open_name(cli->handle, name, ret_token);
+    err = freshness_open_token(cli, name, ret_token);
     if (err == QUADHSM_ENOTFOUND) {
         char detail[REPORT_ROOM];
 
@@ -235,7 +202,7 @@ int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
                        "%s\nit may not exist, which `quadhsm partition list` shows, or the client "
                        "needs `quadhsm client grant`",
                        quadhsm_error_detail());
-        return output_fail(&cli->output, QH_ENOTFOUND, detail, "opening partition \"%s\"", name);
+        return cli_refuse(cli, QH_ENOTFOUND, detail, "opening partition \"%s\"", name);
     }
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "opening partition \"%s\"", name);
 }

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/secret.h"
 #include "cli/core/control.h"
+#include "cli/core/freshness.h"
 #include "cli/term/options.h"
 #include "cli/term/output.h"
 #include "cli/term/scoped.h"
@@ -27,6 +28,7 @@ struct cli {
     struct quadhsm *handle; /* NULL until cli_open() */
     bool at_socket;         /* requests go to @socket, and there is no handle: node_socket_open() */
     struct control_link socket;
+    struct freshness freshness;
     uint8_t so_ticket[CLIENT_TICKET_ROOM];
     size_t so_ticket_size; /* 0: not logged in */
     uint64_t so_ticket_left_ms;
@@ -111,6 +113,10 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
 /* The same with the library's detail of the last call. */
 int cli_fail(struct cli *cli, int err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Like output_fail(), for an error that rests on a node's answers. If these may be outdated, the
+ * command says that it cannot tell (freshness.h). */
+int cli_refuse(struct cli *cli, enum qh_err err, const char *detail, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 /* Read a PIN or password from the file of @option, or ask for it. Owns: secret_free(). */
 int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
                  size_t size_min, struct secret **ret_password);

@@ -80,14 +80,19 @@ static int find_only_partition(struct cli *cli)
 {
     MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
-    int err = quadhsm_partitions(cli->handle, &list, &count);
+    int err = freshness_partitions(cli, &list, &count);
 
+    if (err == QUADHSM_OK && count == 0 && freshness_catch_up(cli)) {
+        free(list);
+        list = NULL;
+        err = freshness_partitions(cli, &list, &count);
+    }
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "looking for this client's partition");
     }
     if (count == 0) {
-        return output_fail(
-            &cli->output, QH_ENOTFOUND,
+        return cli_refuse(
+            cli, QH_ENOTFOUND,
             client_refusal(cli->handle,
                            "this client may use no partition; make one with `quadhsm partition "
                            "create`, or give access with `quadhsm client grant`"),

@@ -7,9 +7,7 @@
 
 int importer_open(struct importer *importer)
 {
-    int status = cli_open_logged_in(importer->cli, QUADHSM_CO, &importer->token);
-
-    return status == EXIT_DONE ? keyfind_catch_up(importer->cli, importer->token) : status;
+    return cli_open_logged_in(importer->cli, QUADHSM_CO, &importer->token);
 }
 
 void importer_close(struct importer *importer)

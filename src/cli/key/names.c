@@ -453,7 +453,6 @@ int keynames_run_set(struct cli *cli)
     if (status == EXIT_DONE) {
         status = usekey_login(cli, &token);
     }
-    status = status == EXIT_DONE ? keyfind_catch_up(cli, token) : status;
     if (status == EXIT_DONE) {
         status = find_head(cli, token, name, &head);
     }

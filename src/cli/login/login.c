@@ -239,12 +239,12 @@ static int refuse_co(struct cli *cli)
 
     (void)snprintf(detail, sizeof(detail), "%s", quadhsm_error_detail());
     is_cu = login_user_role(cli) == LOGIN_ROLE(CU);
-    return output_fail(&cli->output, QH_EPERM,
-                       is_cu ? client_refusal(cli->handle,
-                                              "this client may not log in to the partition as this "
-                                              "role, but as cu: give --role cu and the PIN of cu")
-                             : detail,
-                       "%s", describe_shared(cli, QUADHSM_CO, "pin-file", what));
+    return cli_refuse(cli, QH_EPERM,
+                      is_cu ? client_refusal(cli->handle,
+                                             "this client may not log in to the partition as this "
+                                             "role, but as cu: give --role cu and the PIN of cu")
+                            : detail,
+                      "%s", describe_shared(cli, QUADHSM_CO, "pin-file", what));
 }
 
 /* The configuration has named @user, which the command line does not show. */
@@ -254,27 +254,29 @@ static int fail_configured(struct cli *cli, const char *user)
 
     (void)snprintf(detail, sizeof(detail), "%.500s\nthe name comes from \"user:\" in %.400s",
                    quadhsm_error_detail(), cli->handle->config->path);
-    (void)output_fail(&cli->output, QH_ENOTFOUND, detail, "logging in as %s", user);
+    (void)cli_refuse(cli, QH_ENOTFOUND, detail, "logging in as %s", user);
     return EXIT_LOGIN;
 }
 
-static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
-{
-    SECRET_SCOPED struct secret *pin = NULL;
-    const char *user = role != QUADHSM_PO ? token_configured_user(token) : NULL;
-    char prompt[32], doing[DOING_ROOM];
-    int status;
-    int err;
+struct pin_login {
+    struct quadhsm_token *token;
+    enum quadhsm_role role;
+    const char *user; /* of the configuration, or NULL */
+    const struct secret *pin;
+};
 
-    (void)snprintf(prompt, sizeof(prompt), "PIN of %s", cli_role_name((int)role));
-    status = cli_role_password(cli, (int)role, "pin-file", prompt, &pin);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
+static int send_pin(struct cli *cli, void *data)
+{
+    const struct pin_login *login = data;
+    const struct secret *pin = login->pin;
+    const char *user = login->user;
+    enum quadhsm_role role = login->role;
+    char doing[DOING_ROOM];
+    int err = quadhsm_login(login->token, role, secret_view(pin), secret_size(pin));
+
     if (err == QUADHSM_ENOTFOUND && role == QUADHSM_CO && lacks_role(cli) && user != NULL) {
         role = QUADHSM_CU; /* the user of the configuration may be a cu */
-        err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
+        err = quadhsm_login(login->token, role, secret_view(pin), secret_size(pin));
     } else if (err == QUADHSM_EPERM && role == QUADHSM_CO && lacks_role(cli)) {
         return refuse_co(cli);
     }
@@ -284,6 +286,24 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
     return err == QUADHSM_OK
                ? EXIT_DONE
                : cli_fail(cli, err, "%s", describe_shared(cli, (int)role, "pin-file", doing));
+}
+
+static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
+{
+    SECRET_SCOPED struct secret *pin = NULL;
+    struct pin_login login = {.token = token, .role = role};
+    char prompt[32];
+    int status;
+
+    (void)snprintf(prompt, sizeof(prompt), "PIN of %s", cli_role_name((int)role));
+    status = cli_role_password(cli, (int)role, "pin-file", prompt, &pin);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    login.pin = pin;
+    login.user = role != QUADHSM_PO ? token_configured_user(token) : NULL;
+    /* The role of a configured user is a guess. */
+    return login.user != NULL ? freshness_try(cli, send_pin, &login) : send_pin(cli, &login);
 }
 
 /* ---- any role ---- */
@@ -304,21 +324,30 @@ static int fail_unknown(struct cli *cli, const char *name, const Quadhsm__Role *
         !of_partition && strcmp(cli->options.command->group, "login") == 0
             ? "\nfor a user of a partition, give --partition P"
             : "");
-    (void)output_fail(&cli->output, QH_ENOTFOUND, detail, "logging in as %s", name);
+    (void)cli_refuse(cli, QH_ENOTFOUND, detail, "logging in as %s", name);
     return EXIT_LOGIN;
 }
 
-static int log_in_person(struct cli *cli, const struct person *person, const Quadhsm__Role *roles,
-                         struct quadhsm_token *token, Quadhsm__Role *ret_role)
+struct person_login {
+    const struct person *person;
+    const Quadhsm__Role *roles;
+    struct quadhsm_token *token;
+    Quadhsm__Role role; /* the last one that was tried */
+};
+
+static int log_in_person(struct cli *cli, void *data)
 {
+    struct person_login *login = data;
+    const struct person *person = login->person;
+    const Quadhsm__Role *roles = login->roles;
     enum qh_err err = QH_ENOTFOUND;
     int status = EXIT_DONE;
     size_t i = 0;
 
     for (; status == EXIT_DONE && err == QH_ENOTFOUND && roles[i] != LOGIN_ROLE(NONE); i++) {
-        *ret_role = roles[i];
+        login->role = roles[i];
         status = cli_role_is_of_partition(roles[i])
-                     ? ask_token_login(cli, person, roles[i], token, &err)
+                     ? ask_token_login(cli, person, roles[i], login->token, &err)
                      : ask_login(cli, person, roles[i], &err);
     }
     if (status != EXIT_DONE || err == QH_OK) {
@@ -340,7 +369,11 @@ int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token
 
     *ret_role = roles[0];
     if (status == EXIT_DONE && person.name != NULL) {
-        status = log_in_person(cli, &person, roles, token, ret_role);
+        struct person_login login = {&person, roles, token, roles[0]};
+
+        status = roles[1] != LOGIN_ROLE(NONE) ? freshness_try(cli, log_in_person, &login)
+                                              : log_in_person(cli, &login);
+        *ret_role = login.role;
     } else if (status == EXIT_DONE && cli_role_is_of_partition(roles[0])) {
         status = log_in_token_shared(cli, token, (enum quadhsm_role)roles[0]);
         if (status == EXIT_DONE) {

@@ -125,11 +125,6 @@ static int run_opened(struct migration *migration)
     if (status == EXIT_DONE) {
         status = cli_open_logged_in(migration->cli, QUADHSM_CO, &migration->token);
     }
-    /* A stale answer would copy an object twice. A majority for each lookup would be slow. */
-    if (status == EXIT_DONE && !migration->dry_run) {
-        status = keyfind_catch_up(migration->cli, migration->token);
-        quadhsm_set_level(migration->cli->handle, QUADHSM_SESSION);
-    }
     if (status == EXIT_DONE) {
         status = prepare(migration);
     }

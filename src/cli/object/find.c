@@ -7,16 +7,9 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
-#include "base/distance.h"
 #include "base/explain.h"
 #include "base/key_name.h"
 #include "cli/object/describe.h"
-#include "client/api/client.h"
-#include "client/cluster/handle.h"
-
-/* For the request and a barrier, which take three round trips. It is constant, because the command
- * does not know how far its node is from the leader. */
-#define CATCH_UP_MS DISTANCE_FARTHEST_MS(3)
 
 /* ---- asking ---- */
 
@@ -26,6 +19,9 @@ int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct att
     int err = quadhsm_find(token, query->list, query->count, KEYFIND_MAX, &ret_found->list,
                            &ret_found->count);
 
+    if (err == QUADHSM_OK) {
+        err = (int)freshness_check(cli);
+    }
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
 }
 
@@ -179,11 +175,14 @@ static QH_RESULT add_described(struct keyfind *found, struct quadhsm_object *obj
     return keyref_add(&found->set, &described);
 }
 
-static void choose(struct search *search)
+static void choose(const struct cli *cli, struct search *search)
 {
     struct keyfind *found = search->found;
     const struct keyref_object *member;
 
+    if (search->err == QUADHSM_OK) {
+        search->err = (int)freshness_check(cli);
+    }
     keyref_close(&found->set);
     for (size_t i = 0; search->err == QUADHSM_OK && i < found->pool_count; i++) {
         search->err = (int)add_described(found, found->pool[i]);
@@ -247,51 +246,20 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
     if (parts) {
         read_rest(&search);
     }
-    choose(&search);
+    choose(cli, &search);
     return search.err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, search.err, "looking for %s", name);
-}
-
-static int catch_up(struct cli *cli, struct quadhsm_token *token)
-{
-    OBJECTS_SCOPED struct objects found = {0};
-    enum quadhsm_level level = atomic_load(&cli->handle->level);
-    int err;
-
-    quadhsm_set_level(cli->handle, QUADHSM_LINEARIZABLE);
-    err = quadhsm_find(token, NULL, 0, 1, &found.list, &found.count);
-    quadhsm_set_level(cli->handle, level);
-    return err;
-}
-
-int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token)
-{
-    int err = catch_up(cli, token);
-
-    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "reading the partition");
 }
 
 int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
                          const char *name, struct keyfind *found)
 {
-    struct search search = {.token = token, .found = found, .err = catch_up(cli, token)};
+    struct search search = {.token = token, .found = found};
 
     keyref_read(name, &search.ref);
     read_with(&search, ATTRLIST(quadhsm_bytes(CKA_QUADHSM_NAME, key_name.base, key_name.size)), 0);
-    choose(&search);
+    choose(cli, &search);
     return search.err == QUADHSM_OK ? EXIT_DONE
                                     : cli_fail(cli, search.err, "listing the versions of %s", name);
-}
-
-/* Returns false if no majority answers soon. The first answer then stands. */
-static bool catch_up_briefly(struct cli *cli, struct quadhsm_token *token)
-{
-    struct client_timeout timeout = client_timeout(cli->handle);
-    int err;
-
-    (void)quadhsm_set_timeout(cli->handle, timeout.ms < CATCH_UP_MS ? timeout.ms : CATCH_UP_MS);
-    err = catch_up(cli, token);
-    client_restore_timeout(cli->handle, timeout);
-    return err == QUADHSM_OK;
 }
 
 /* The gateway follows a name, and PKCS#11 applications follow a label. If these are different keys,
@@ -311,7 +279,7 @@ static int refuse_lost_name(struct cli *cli, struct keyref_set *set, const char 
         object->hits &=
             keyref_is_head(object) || object->part == KEY_NAME_HMAC ? 0 : ~KEYREF_BY_SERIES;
     }
-    return lost ? output_fail(&cli->output, QH_EINVAL, keyref_explain(set, detail), "key %s", name)
+    return lost ? cli_refuse(cli, QH_EINVAL, keyref_explain(set, detail), "key %s", name)
                 : EXIT_DONE;
 }
 
@@ -320,10 +288,6 @@ static int open_named(struct cli *cli, struct quadhsm_token *token, const char *
 {
     int status = find_named(cli, token, name, parts, ret_found);
 
-    if (status == EXIT_DONE && ret_found->count == 0 && catch_up_briefly(cli, token)) {
-        keyfind_close(ret_found);
-        status = find_named(cli, token, name, parts, ret_found);
-    }
     return status == EXIT_DONE ? refuse_lost_name(cli, &ret_found->set, name, parts) : status;
 }
 
@@ -408,11 +372,11 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
     struct keyinfo info;
 
     if (found->more) {
-        return output_fail(&cli->output, QH_EINVAL,
-                           explain_text("too many keys have this name; the limit is %u objects: "
-                                        "give an object's id from `quadhsm key list --json`",
-                                        KEYFIND_MAX),
-                           "key %s", name);
+        return cli_refuse(cli, QH_EINVAL,
+                          explain_text("too many keys have this name; the limit is %u objects: "
+                                       "give an object's id from `quadhsm key list --json`",
+                                       KEYFIND_MAX),
+                          "key %s", name);
     }
     if (found->count > 0 && attrlist_class_is(found->objects[0], CKO_DATA) &&
         attribute_bytes(found->objects[0], CKA_QUADHSM_NAME).size > 0) {
@@ -425,7 +389,7 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
                               "command can use; `quadhsm key list` shows the keys",
                               info.type);
     }
-    return output_fail(&cli->output, QH_ENOTFOUND, detail, "key %s", name);
+    return cli_refuse(cli, QH_ENOTFOUND, detail, "key %s", name);
 }
 
 struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found, unsigned classes,

@@ -24,9 +24,7 @@ struct keyfind {
 /* Find the objects of any class with this name. Finding none is not an error. A name is refused if
  * only another key has it as its label. Returns an exit status.
  *
- * Each command is a new client, so a node that has just come back may lack the key that the
- * previous command made. If there is none, the search is therefore repeated after
- * keyfind_catch_up().
+ * Some searches are in vain, so a command that only uses the key calls this in freshness_try().
  * Owns: keyfind_close(), whatever was returned. */
 int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
                  struct keyfind *ret_found);
@@ -34,7 +32,7 @@ int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
  * name object. */
 int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
                        struct keyfind *ret_found);
-/* Also read all objects of @key_name after keyfind_catch_up(), and choose again for @name. */
+/* Also read all objects of @key_name, and choose again for @name. */
 int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
                          const char *name, struct keyfind *found);
 void keyfind_close(struct keyfind *found);
@@ -43,10 +41,6 @@ void keyfind_close(struct keyfind *found);
  * an exit status. */
 int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
                   const char *name, struct objects *ret_found);
-
-/* Make one linearizable read. Afterwards no node gives this client an older answer, which could
- * lack the keys of the previous command. Returns an exit status. */
-int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token);
 
 /* For commands that cannot be undone. These two return an exit status. The first one refuses the
  * label of a name with several versions, and may choose again as keyfind_add_versions() does. */

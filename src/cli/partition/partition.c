@@ -218,9 +218,8 @@ static int run_show(struct cli *cli)
         return status;
     }
     if (response->partitions->n_partitions != 1) {
-        status =
-            output_fail(&cli->output, QH_ENOTFOUND, "\n`quadhsm partition list` shows which exist",
-                        "partition \"%s\"", name);
+        status = cli_refuse(cli, QH_ENOTFOUND, "\n`quadhsm partition list` shows which exist",
+                            "partition \"%s\"", name);
     } else if (cli->output.json) {
         output_json(&cli->output, partition_json(response->partitions->partitions[0]));
     } else {
@@ -275,7 +274,7 @@ static int read_state(struct cli *cli, const char *name, bool *ret_unclaimed)
 {
     MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
-    int err = quadhsm_partitions(cli->handle, &list, &count);
+    int err = freshness_partitions(cli, &list, &count);
 
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "asking for partition %s", name);
@@ -320,7 +319,7 @@ static int init_token(struct cli *cli, const char *name, bool unclaimed)
 {
     const char *label = options_text(&cli->options, "name");
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    int err = quadhsm_token_open_name(cli->handle, name, &token);
+    int err = freshness_open_token(cli, name, &token);
     int status = err == QUADHSM_OK ? send_init(cli, token, name, unclaimed)
                                    : cli_fail(cli, err, "initializing partition %s", name);
 

@@ -209,14 +209,16 @@ void unreached_finish(struct cli *cli)
 }
 
 /* A node that is behind would confirm its own revision, so a majority must tell the newest one. */
-static QH_RESULT note_newest(struct quadhsm *handle)
+static QH_RESULT note_newest(const struct cli *cli, struct quadhsm *handle)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__Slots slots = {0};
     Quadhsm__Request request = CLI_OP(slots, &slots).message;
     enum qh_err err;
 
-    request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    if (handle != cli->handle || !freshness_is_confirmed(cli)) {
+        request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    }
     call_options_set((struct call_options){.end_ms = clock_monotonic_ms() + NEWEST_WAIT_MS});
     err = client_call(handle, &request, &response);
     call_options_set((struct call_options){0});
@@ -233,7 +235,7 @@ static void warn(const struct cli *cli, struct quadhsm *handle, const char *dang
     struct unreached unreached;
     char names[NAMES_ROOM];
 
-    if (note_newest(handle) != QH_OK) {
+    if (note_newest(cli, handle) != QH_OK) {
         if (cluster_state_ask_node(handle, (ProtobufCBinaryData){0}, NULL, &response) == QH_OK) {
             cli_notice(cli,
                        "%s may lack the latest changes, because no majority has answered in time. "

@@ -59,7 +59,10 @@ static QH_RESULT read_versions(struct search *search)
 
     /* The key may have got its name only in a recent rotation, so it is also read again. */
     if (search->source == SOURCE_MAJORITY) {
-        quadhsm_set_level(key->cli->handle, QUADHSM_LINEARIZABLE);
+        (void)freshness_catch_up(key->cli);
+        if (freshness_has_doubts(key->cli)) {
+            return QH_ENOTFOUND; /* cli_report() admits the doubt. */
+        }
         err = quadhsm_read(key->token, key->object->id, &fresh);
         if (err != QUADHSM_OK) {
             return (enum qh_err)err;
@@ -332,15 +335,34 @@ static int fail(const struct search *search)
     return cli_report(search->key->cli, (enum qh_err)search->err, detail, what);
 }
 
+static void close_search(struct search *search)
+{
+    for (size_t i = 0; i < SOURCE_COUNT; i++) {
+        attrlist_objects_cleanup(&search->versions[i]);
+    }
+}
+
+/* Has no version had the id of a recipient, so that the name may have gone to another key? */
+static bool may_be_other_key(const struct search *search)
+{
+    for (size_t i = 0; i < search->tried; i++) {
+        if (search->list[i].rank == RANK_NAMED || search->list[i].rank == RANK_NAMED_MARKED) {
+            return false;
+        }
+    }
+    return search->err == QUADHSM_ECIPHERTEXT || search->err == QUADHSM_ENOTFOUND;
+}
+
 int content_key_unwrap(struct usekey *key, const struct content_key_recipients *recipients,
                        size_t size, struct secret *content_key)
 {
-    struct search search = {.key = key,
-                            .recipients = recipients,
-                            .size = size,
-                            .content_key = content_key,
-                            .err = QUADHSM_ECIPHERTEXT};
-    int status = EXIT_DONE;
+    const struct search start = {.key = key,
+                                 .recipients = recipients,
+                                 .size = size,
+                                 .content_key = content_key,
+                                 .err = QUADHSM_ECIPHERTEXT};
+    SCOPED(close_search) struct search search = start;
+    bool changed = false;
 
     if (recipients->count > CONTENT_KEY_RECIPIENTS_MAX) {
         return usekey_fail(
@@ -349,13 +371,22 @@ int content_key_unwrap(struct usekey *key, const struct content_key_recipients *
                          CONTENT_KEY_RECIPIENTS_MAX));
     }
     run(&search);
-    if (search.err == QUADHSM_OK) {
-        keyinfo_of(search.version, &key->info);
-    } else {
-        status = fail(&search);
+    if (may_be_other_key(&search)) {
+        int status = usekey_confirm(key, &changed);
+
+        if (status != EXIT_DONE) {
+            return status;
+        }
+        search.version = NULL; /* It may have been an object of @key. */
     }
-    for (size_t i = 0; i < SOURCE_COUNT; i++) {
-        attrlist_objects_cleanup(&search.versions[i]);
+    if (changed) {
+        close_search(&search);
+        search = start;
+        run(&search);
     }
-    return status;
+    if (search.err != QUADHSM_OK) {
+        return fail(&search);
+    }
+    keyinfo_of(search.version, &key->info);
+    return EXIT_DONE;
 }

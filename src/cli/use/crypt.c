@@ -67,7 +67,10 @@ static int crypt_rsa(struct usekey *key, struct data_in *in, struct data_out *ou
         return status;
     }
     if (key->use == CKF_DECRYPT && size != key->scheme.size_max) {
-        return usekey_fail(key, QH_ECIPHERTEXT, invalid);
+        bool changed;
+
+        status = usekey_confirm(key, &changed);
+        return status == EXIT_DONE ? usekey_fail(key, QH_ECIPHERTEXT, invalid) : status;
     }
     if (size > key->scheme.size_max) {
         return usekey_fail_size(key, in);

@@ -26,17 +26,20 @@ int usekey_login(struct cli *cli, struct quadhsm_token **ret_token)
     return cli_open_logged_in(cli, role, ret_token);
 }
 
+static const char *verb_of(const struct usekey *key)
+{
+    return key->use == CKF_SIGN      ? "signing with"
+           : key->use == CKF_VERIFY  ? "verifying with"
+           : key->use == CKF_ENCRYPT ? "encrypting with"
+           : key->use == CKF_DECRYPT ? "decrypting with"
+                                     : "reading";
+}
+
 int usekey_fail(const struct usekey *key, int err, const char *detail)
 {
-    const char *verb = key->use == CKF_SIGN      ? "signing with"
-                       : key->use == CKF_VERIFY  ? "verifying with"
-                       : key->use == CKF_ENCRYPT ? "encrypting with"
-                       : key->use == CKF_DECRYPT ? "decrypting with"
-                                                 : "reading";
-
-    return detail != NULL ? output_fail(&key->cli->output, (enum qh_err)err, detail, "%s key %s",
-                                        verb, key->name)
-                          : cli_fail(key->cli, err, "%s key %s", verb, key->name);
+    return detail != NULL ? cli_refuse(key->cli, (enum qh_err)err, detail, "%s key %s",
+                                       verb_of(key), key->name)
+                          : cli_fail(key->cli, err, "%s key %s", verb_of(key), key->name);
 }
 
 int usekey_fail_size(const struct usekey *key, const struct data_in *in)
@@ -180,8 +183,6 @@ int usekey_open_parts(struct cli *cli, struct usekey *ret_key)
 
     *ret_key = (struct usekey){.cli = cli, .name = options_argument(&cli->options, 0)};
     status = usekey_login(cli, &ret_key->token);
-    /* At a node that is behind, a label may still stand for another key. */
-    status = status == EXIT_DONE ? keyfind_catch_up(cli, ret_key->token) : status;
     return status == EXIT_DONE
                ? keyfind_open_parts(cli, ret_key->token, ret_key->name, &ret_key->found)
                : status;
@@ -285,8 +286,9 @@ static bool may_use_other_version(const struct usekey *key)
            !usekey_has_version_suffix(key);
 }
 
-static int choose(struct usekey *key, const struct scheme_hash *hash)
+static int choose(struct usekey *key)
 {
+    const struct scheme_hash *hash = key->given_hash;
     struct allowed rules = {.mechanism_count = 0};
     struct scheme_wish wish = {.use = key->use, .rules = &rules, .hash = hash};
     char detail[SCHEME_TEXT_ROOM];
@@ -303,6 +305,9 @@ static int choose(struct usekey *key, const struct scheme_hash *hash)
     wish.any_version = may_use_other_version(key);
     wish.pss = (key->use & (CKF_SIGN | CKF_VERIFY)) != 0 && options_flag(&key->cli->options, "pss");
     err = scheme_choose(&wish, &key->scheme, detail);
+    if (freshness_defer(key->cli, err)) {
+        return EXIT_FAILED;
+    }
     if (err != QH_OK) {
         return err == QH_EINVAL ? output_misuse(&key->cli->output, "%s", detail)
                                 : usekey_fail(key, (int)err, detail);
@@ -335,29 +340,81 @@ static int replace_missing_newest(struct usekey *key)
     return status;
 }
 
-int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
+/* A node would confirm that it refuses this key, but not that the name still means this key. */
+static bool is_out_of_service(const struct usekey *key)
 {
-    const char *hash_name = options_maybe_text(&cli->options, "hash");
-    const struct scheme_hash *hash = hash_name != NULL ? scheme_hash_named(hash_name) : NULL;
+    bool protects = key->use == CKF_SIGN || key->use == CKF_ENCRYPT;
+
+    return quadhsm_object_flag(key->first, CKA_QUADHSM_DISABLED) ||
+           (protects &&
+            attribute_number(key->first, CKA_QUADHSM_STATE, QUADHSM_ACTIVE) != QUADHSM_ACTIVE);
+}
+
+/* Find the key and its scheme, in place of those of an earlier call. */
+static int look_up(struct cli *cli, void *data)
+{
+    struct usekey *key = data;
     int status;
 
-    *key = (struct usekey){.cli = cli, .name = options_argument(&cli->options, 0), .use = use};
-    if (hash_name != NULL && hash == NULL) {
-        return output_misuse(&cli->output,
-                             "the hash \"%s\" is not known; write one of " SCHEME_HASH_NAMES,
-                             hash_name);
-    }
-    status = usekey_login(cli, &key->token);
-    if (status == EXIT_DONE) {
-        status = keyfind_open(cli, key->token, key->name, &key->found);
-    }
+    quadhsm_object_free(key->made);
+    keyfind_close(&key->found);
+    key->hidden = key->public = key->first = key->object = key->made = NULL;
+    status = keyfind_open(cli, key->token, key->name, &key->found);
     if (status == EXIT_DONE) {
         status = replace_missing_newest(key);
     }
     if (status == EXIT_DONE) {
         status = usekey_pick(key);
     }
-    return status == EXIT_DONE && use != 0 ? choose(key, hash) : status;
+    if (status != EXIT_DONE || key->use == 0) {
+        return status;
+    }
+    return is_out_of_service(key) && freshness_defer(cli, QH_EKEYUSE) ? EXIT_FAILED : choose(key);
+}
+
+int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
+{
+    const char *hash_name = options_maybe_text(&cli->options, "hash");
+    const struct scheme_hash *hash = hash_name != NULL ? scheme_hash_named(hash_name) : NULL;
+    int status;
+
+    *key = (struct usekey){
+        .cli = cli, .name = options_argument(&cli->options, 0), .use = use, .given_hash = hash};
+    if (hash_name != NULL && hash == NULL) {
+        return output_misuse(&cli->output,
+                             "the hash \"%s\" is not known; write one of " SCHEME_HASH_NAMES,
+                             hash_name);
+    }
+    status = usekey_login(cli, &key->token);
+    return status == EXIT_DONE ? freshness_try(cli, look_up, key) : status;
+}
+
+/* The input has been consumed, so another key must take it in the same form. */
+static bool takes_same_input(const struct scheme *one, const struct scheme *other)
+{
+    return one->type == other->type && one->hash == other->hash &&
+           one->prehashed == other->prehashed && one->size_max == other->size_max;
+}
+
+int usekey_confirm(struct usekey *key, bool *ret_changed)
+{
+    const struct scheme scheme = key->scheme;
+    uint8_t id[QUADHSM_OBJECT_ID_SIZE];
+    char what[OPTIONS_ERROR_ROOM];
+    int status;
+
+    memcpy(id, key->first->id, sizeof id);
+    (void)freshness_catch_up(key->cli);
+    status = freshness_is_confirmed(key->cli) ? look_up(key->cli, key) : EXIT_DONE;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (freshness_has_doubts(key->cli) || !takes_same_input(&scheme, &key->scheme)) {
+        (void)snprintf(what, sizeof what, "%s key %s", verb_of(key), key->name);
+        return freshness_fail(key->cli, what);
+    }
+    *ret_changed = memcmp(id, key->first->id, sizeof id) != 0;
+    return EXIT_DONE;
 }
 
 void usekey_close(struct usekey *key)
@@ -498,6 +555,15 @@ static int verify(struct usekey *key, const struct use_source *source, struct bu
     return err == QUADHSM_ESIGNATURESIZE ? QUADHSM_ESIGNATURE : err;
 }
 
+static int verify_encoded(struct usekey *key, const struct use_source *source,
+                          struct bytes signature)
+{
+    SCOPED(buffer_free) struct buffer raw = {0};
+    enum qh_err err = scheme_from_openssl(&key->scheme, signature, &raw);
+
+    return err == QH_OK ? verify(key, source, raw) : (int)err;
+}
+
 static int fail_signature(const struct usekey *key)
 {
     char detail[DETAIL_ROOM];
@@ -517,16 +583,39 @@ int usekey_verify(struct usekey *key, struct data_in *in, struct bytes signature
 {
     struct use_source source = {.size = 0};
     SCOPED(buffer_free) struct buffer hash = {0};
-    SCOPED(buffer_free) struct buffer raw = {0};
     int status = prepare(key, in, &hash, &source);
+    bool changed = false;
     int err;
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = verify_encoded(key, &source, signature);
+    if (err == QUADHSM_ESIGNATURE && in->status == EXIT_DONE) {
+        status = usekey_confirm(key, &changed);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (changed) {
+        err = verify_encoded(key, &source, signature);
+    }
+    if (in->status != EXIT_DONE || err == QUADHSM_OK) {
+        return in->status;
+    }
+    return err == QUADHSM_ESIGNATURE ? fail_signature(key) : usekey_fail(key, err, NULL);
+}
+
+/* Returns an exit status. *ret_err is the node's answer, which has not been reported. */
+static int crypt_once(struct usekey *key, struct bytes data, struct secret *result,
+                      size_t *ret_size, int *ret_err)
+{
+    int status = authenticate(key);
+
     if (status == EXIT_DONE) {
-        err = (int)scheme_from_openssl(&key->scheme, signature, &raw);
-        err = err == QH_OK ? verify(key, &source, raw) : err;
-        status = in->status != EXIT_DONE || err == QUADHSM_OK ? in->status
-                 : err == QUADHSM_ESIGNATURE                  ? fail_signature(key)
-                                                              : usekey_fail(key, err, NULL);
+        *ret_err = (key->use == CKF_ENCRYPT ? quadhsm_encrypt : quadhsm_decrypt)(
+            key->token, key->object, &key->scheme.mechanism, data.base, data.size,
+            secret_bytes(result), secret_size(result), ret_size);
     }
     return status;
 }
@@ -534,15 +623,19 @@ int usekey_verify(struct usekey *key, struct data_in *in, struct bytes signature
 int usekey_crypt(struct usekey *key, struct bytes data, const char *invalid, struct secret *result,
                  size_t *ret_size)
 {
-    int status = authenticate(key);
-    int err;
+    bool changed = false;
+    int err = QUADHSM_OK;
+    int status = crypt_once(key, data, result, ret_size, &err);
 
+    if (err == QUADHSM_ECIPHERTEXT || err == QUADHSM_ECIPHERTEXTSIZE) {
+        status = usekey_confirm(key, &changed);
+    }
+    if (changed) {
+        status = crypt_once(key, data, result, ret_size, &err);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    err = (key->use == CKF_ENCRYPT ? quadhsm_encrypt : quadhsm_decrypt)(
-        key->token, key->object, &key->scheme.mechanism, data.base, data.size, secret_bytes(result),
-        secret_size(result), ret_size);
     if (err == QUADHSM_ECIPHERTEXT || err == QUADHSM_ECIPHERTEXTSIZE) {
         return usekey_fail(key, QH_ECIPHERTEXT, invalid);
     }

@@ -23,7 +23,8 @@ struct usekey { /* all zero at first */
     struct keyinfo info;
     /* If usekey_open() got a use: */
     CK_FLAGS use;
-    const struct quadhsm_object *object; /* the half for @use */
+    const struct scheme_hash *given_hash; /* by --hash, or NULL */
+    const struct quadhsm_object *object;  /* the half for @use */
     struct scheme scheme;
     char algorithm[USEKEY_ALGORITHM_ROOM]; /* "ECDSA with sha256" */
 };
@@ -35,6 +36,10 @@ int usekey_login(struct cli *cli, struct quadhsm_token **ret_token);
  * and --pss. Owns: usekey_close(), whatever was returned. */
 int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key);
 void usekey_close(struct usekey *key);
+/* Call this if a signature or a ciphertext does not fit the key, because the node may have missed a
+ * rotation. It looks the name up again after the command's barrier, and fails without a majority.
+ * All objects of @key are replaced. *ret_changed says whether the name means another key now. */
+int usekey_confirm(struct usekey *key, bool *ret_changed);
 /* Log in and call keyfind_open_parts(). Owns: usekey_close(), whatever was returned. */
 int usekey_open_parts(struct cli *cli, struct usekey *ret_key);
 /* Then set the halves and the description, or fail unless the named objects are one key. */

@@ -368,8 +368,9 @@ struct call_result latest_call(struct quadhsm *handle, const char *node, Quadhsm
         request->confirm = given;
         return result;
     }
-    if (given == QUADHSM__CONFIRM__CONFIRM_USUAL && mine.mode == LATEST_NEAREST &&
-        operation_find((unsigned)request->op_case)->access == OPERATION_READS) {
+    if (mine.mode == LATEST_NOTHING ||
+        (given == QUADHSM__CONFIRM__CONFIRM_USUAL && mine.mode == LATEST_NEAREST &&
+         operation_find((unsigned)request->op_case)->access == OPERATION_READS)) {
         request->confirm = QUADHSM__CONFIRM__CONFIRM_NOTHING;
     } else if (given == QUADHSM__CONFIRM__CONFIRM_USUAL && searches && insisted_ms != 0) {
         request->confirm = QUADHSM__CONFIRM__CONFIRM_ANY_SEARCH;

@@ -32,10 +32,11 @@ void latest_keep_key_refusals(void);
 /* The end of such a wait that begins now, for struct call_options. */
 uint64_t latest_end_ms(void);
 
-/* How this thread reads. Uses, logins and changes always follow the usual rule. */
+/* How this thread reads. Only LATEST_NOTHING also concerns uses, logins and changes. */
 enum latest_mode {
     LATEST_USUAL,
     LATEST_NEAREST, /* One node answers, and the caller concludes nothing from a "no". */
+    LATEST_NOTHING, /* The same for all requests. The caller asks for its own barrier. */
     /* A majority answers searches if there is one, and otherwise one node. This is for a caller
      * that derives a refusal or the target of a change from what it finds. */
     LATEST_MAJORITY

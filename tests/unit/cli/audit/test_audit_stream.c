@@ -292,17 +292,6 @@ START_TEST(a_node_that_is_down_from_the_beginning_is_named_and_left_out)
 }
 END_TEST
 
-START_TEST(a_trail_that_no_majority_confirms_comes_with_a_warning)
-{
-    take_turns(2, 3, "");
-    served.alone = true;
-    ck_assert_int_eq(SERVED_RUN("list"), EXIT_DONE);
-    assert_has(served.said, "the latest changes may be missing");
-    ck_assert_int_eq(SERVED_RUN("export", "file"), EXIT_DONE);
-    assert_has(served.said, "the latest changes may be missing");
-}
-END_TEST
-
 /* ---- anchors ---- */
 
 /* With different clocks, an anchor has its turn long before or after its use. */
@@ -389,7 +378,6 @@ static Suite *make_suite(void)
     tcase_add_loop_test(tcase, an_export_that_fails_in_the_middle_leaves_no_file, 0, fault_count);
     tcase_add_test(tcase, a_login_that_ends_is_not_blamed_on_a_node);
     tcase_add_test(tcase, a_node_that_is_down_from_the_beginning_is_named_and_left_out);
-    tcase_add_test(tcase, a_trail_that_no_majority_confirms_comes_with_a_warning);
     tcase_add_loop_test(tcase, list_accepts_true_anchors_with_any_clock, 0, 3);
     tcase_add_loop_test(tcase, list_finds_uses_that_were_signed_again_with_any_clock, 0, 3);
     tcase_add_loop_test(tcase, list_finds_uses_that_were_cut_off_with_any_clock, 0, 3);

@@ -15,6 +15,7 @@ static void set_up_command(void)
     open_ready(1);
     ck_assert_int_eq(quadhsm_token_open(handle, partition, &token), QUADHSM_OK);
     cli = (struct cli){.handle = handle, .output = {.out = stdout, .err = stderr}};
+    cli.freshness.kind = FRESHNESS_USE;
 }
 
 static void tear_down_command(void)
@@ -78,10 +79,27 @@ static uint32_t without_majority(unsigned asked, const Quadhsm__Request *request
                                                                 : give_list(response, false);
 }
 
+static uint32_t set_back(unsigned asked, const Quadhsm__Request *request,
+                         Quadhsm__Response *response)
+{
+    return request->min_revision > 50 ? QH_ESTALE : up_to_date(asked, request, response);
+}
+
+static int look_up(struct cli *command, void *data)
+{
+    int status;
+
+    (void)data;
+    keyfind_close(&found);
+    status = keyfind_open(command, token, "web", &found);
+    return status == EXIT_DONE && found.count == 0 ? keyfind_fail_none(command, &found, "web")
+                                                   : status;
+}
+
 START_TEST(a_label_takes_a_search_for_it_and_one_for_the_name)
 {
     peer_set_answer(peers[0], up_to_date);
-    ck_assert_int_eq(keyfind_open(&cli, token, "web", &found), EXIT_DONE);
+    ck_assert_int_eq(freshness_try(&cli, look_up, NULL), EXIT_DONE);
     ck_assert_uint_eq(found.count, 1);
     ck_assert_uint_eq(peer_asked(peers[0]), 2);
 }
@@ -90,20 +108,31 @@ END_TEST
 START_TEST(a_node_that_is_behind_catches_up_before_a_key_counts_as_missing)
 {
     peer_set_answer(peers[0], behind);
-    ck_assert_int_eq(keyfind_open(&cli, token, "web", &found), EXIT_DONE);
+    ck_assert_int_eq(freshness_try(&cli, look_up, NULL), EXIT_DONE);
     ck_assert_uint_eq(found.count, 1);
     ck_assert_int_eq(peer_last(peers[0]).level, QUADHSM__LEVEL__LEVEL_SESSION);
 }
 END_TEST
 
-START_TEST(without_a_majority_the_first_answer_stands)
+START_TEST(without_a_majority_a_key_does_not_count_as_missing)
 {
     ck_assert_int_eq(quadhsm_set_timeout(handle, 30000), QUADHSM_OK);
     peer_set_answer(peers[0], without_majority);
-    ck_assert_int_eq(keyfind_open(&cli, token, "web", &found), EXIT_DONE);
-    ck_assert_uint_eq(found.count, 0);
-    ck_assert_uint_le(peer_last(peers[0]).timeout_ms, 2000);
+    ck_assert_int_eq(freshness_try(&cli, look_up, NULL), EXIT_NO_QUORUM);
     ck_assert_uint_eq(client_timeout(handle).ms, 30000);
+}
+END_TEST
+
+START_TEST(a_change_chooses_no_key_from_data_before_its_barrier)
+{
+    peer_set_answer(peers[0], up_to_date);
+    peer_set_revision(peers[0], 100);
+    cli.freshness.kind = FRESHNESS_CHANGE;
+    ck_assert(freshness_catch_up(&cli));
+    ck_assert_int_eq(look_up(&cli, NULL), EXIT_DONE);
+    peer_set_revision(peers[0], 50);
+    peer_set_answer(peers[0], set_back);
+    ck_assert_int_eq(look_up(&cli, NULL), EXIT_NO_QUORUM);
 }
 END_TEST
 
@@ -116,7 +145,8 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_label_takes_a_search_for_it_and_one_for_the_name);
     tcase_add_test(tcase, a_node_that_is_behind_catches_up_before_a_key_counts_as_missing);
-    tcase_add_test(tcase, without_a_majority_the_first_answer_stands);
+    tcase_add_test(tcase, without_a_majority_a_key_does_not_count_as_missing);
+    tcase_add_test(tcase, a_change_chooses_no_key_from_data_before_its_barrier);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
