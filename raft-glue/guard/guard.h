@@ -110,7 +110,9 @@ struct guard_counters {
 struct guard_told {
     raft_id server; /* 0: free */
     raft_index commit_index;
-    raft_index wanted_index; /* to be sent as soon as the server has the entries; 0: none */
+    raft_index wanted_index; /* to be sent right behind the entries; 0: none */
+    raft_index early_index;  /* sent before the server had acknowledged the entries; 0: none */
+    bool must_repeat;        /* the server may have got early_index before it had stored them */
 };
 
 /* A server that this node knows as a standby has acted as leader or candidate. */
@@ -159,8 +161,11 @@ struct guard {
     /* R3: a request to take over (TimeoutNow) that waits for the disk. Type 0: none. */
     struct raft_message takeover;
     raft_time takeover_time;
+    /* commit.c: the leader of notice_term has committed entries that were not yet stored here. */
+    raft_index notice_index;
+    raft_term notice_term;
     /* committed.c: */
-    bool replaying;          /* applying again what was applied before the restart */
+    bool replaying;          /* libraft gets a heartbeat that the guard has made; also commit.c */
     raft_index applied_told; /* the last index that was reported by applied() */
     raft_id
         contradicted_by; /* R20: this server leads without entries that are committed; 0: none */
@@ -238,7 +243,7 @@ bool guard_has_uncovered_change(const struct guard *guard);
  * entry, which must have room for ENTRY_MAC_SIZE more bytes. Returns the new size. */
 size_t guard_prove(struct guard *guard, void *entry, size_t size);
 
-/* As leader: send the present commit index to @server (0: to all followers) as soon as it has the
+/* As leader: send the present commit index to @server (0: to all followers) right behind the
  * entries, in place of waiting for the next heartbeat (commit.c). */
 void guard_tell_commit(struct guard *guard, raft_id server);
 

@@ -33,6 +33,12 @@ static inline bool guard_has(const struct guard *guard, enum guard_rule rule)
     return (guard->rules & (unsigned)rule) != 0;
 }
 
+static inline bool guard_may_receive(const struct guard *guard)
+{
+    return !guard->closing && !guard->withdrawn && !guard->restart_wanted &&
+           guard->contradicted_by == 0;
+}
+
 /* Call these before an event makes libraft run, and after it has returned. Leaving the outermost
  * call submits the barrier and makes the callbacks that are due. */
 void guard_enter(struct guard *guard);
@@ -80,11 +86,19 @@ void guard_entries_free(struct raft_entry *entries, unsigned count);
 /* Send a message that libraft has not asked for, under the rules. Returns false if that fails. */
 bool guard_send_own(struct guard *guard, const struct raft_message *message);
 
-/* Send the commit index to the followers that wait for it and now have the entries. */
+/* Send the commit index to the followers that wait for it, if their entries have been sent. */
 void guard_tell_wanted(struct guard *guard);
 
 /* Note the commit index in an AppendEntries that was sent. */
 void guard_note_told(struct guard *guard, const struct raft_message *message);
+/* Note how much @server had stored when it answered. */
+void guard_note_stored(struct guard *guard, raft_id server,
+                       const struct raft_append_entries_result *result);
+
+/* Keep the commit index of @args, which has passed all rules, if its entries are being written. */
+void guard_keep_notice(struct guard *guard, const struct raft_append_entries *args);
+/* Apply the stored entries up to that index. Call this after a write, before guard_leave(). */
+void guard_repeat_notice(struct guard *guard);
 
 /* libraft's record of @server; NULL unless this node leads and @server is a member. */
 struct raft_progress *guard_progress_of(const struct raft *raft, raft_id server);

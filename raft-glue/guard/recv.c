@@ -148,6 +148,7 @@ static bool message_append_entries(struct guard *guard, raft_id leader,
     }
     guard->pending_term = args->term;
     guard->pending_match = last_compared;
+    guard_keep_notice(guard, args);
     return true;
 }
 
@@ -338,8 +339,7 @@ static bool is_pre_vote(const struct raft_message *message)
 
 static bool message_passes(struct guard *guard, struct raft_message *message)
 {
-    if (guard->closing || guard->withdrawn || guard->restart_wanted ||
-        guard->contradicted_by != 0 || guard_is_refused(guard, message)) {
+    if (!guard_may_receive(guard) || guard_is_refused(guard, message)) {
         return false;
     }
     if (is_pre_vote(message) && guard->pre_vote_filter != NULL &&
@@ -381,6 +381,7 @@ void guard_recv(struct raft_io *inner, struct raft_message *message)
     }
     if (message->type == RAFT_IO_APPEND_ENTRIES_RESULT) {
         guard_note_result(guard, message->server_id, &message->append_entries_result);
+        guard_note_stored(guard, message->server_id, &message->append_entries_result);
         index = index_to_test(guard, message->server_id, &message->append_entries_result);
     }
     guard_enter(guard);

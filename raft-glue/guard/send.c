@@ -422,6 +422,7 @@ static void append_done(struct raft_io_append *request, int status)
     guard->written_pending = guard->written_pending || status == 0;
     guard_enter(guard);
     append.original->cb(append.original, status);
+    guard_repeat_notice(guard);
     guard_leave(guard);
     guard_recv_takeover(guard);
 }

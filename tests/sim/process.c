@@ -236,6 +236,7 @@ static void deliver(struct node *node, void *data)
 {
     (void)data;
     node->process->deliver_due = false;
+    guard_tell_commit(&node->process->guard, 0);
     propose_deliver(node->process->propose);
 }
 

@@ -879,6 +879,7 @@ tests_unit_raft_glue_entry_unit_LDADD = $(NODE_TEST_LIBS)
 UNIT_TESTS += tests/unit/raft-glue/guard/unit
 tests_unit_raft_glue_guard_unit_SOURCES = \
 	tests/unit/raft-glue/guard/test_guard.c \
+	tests/unit/raft-glue/guard/test_guard_commit.c \
 	tests/unit/raft-glue/guard/test_guard_committed.c \
 	tests/unit/raft-glue/guard/test_guard_flow.c \
 	tests/unit/raft-glue/guard/test_guard_mac.c \

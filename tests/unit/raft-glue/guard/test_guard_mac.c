@@ -258,6 +258,23 @@ START_TEST(r21_a_witness_does_not_say_what_is_committed)
 }
 END_TEST
 
+START_TEST(r21_only_the_commit_notice_of_a_data_node_is_kept)
+{
+    const struct scripted_entry entry = proven(2, 3, 2, 1, "three");
+    const struct raft_append_entries append = {.term = 5, .prev_log_index = 2, .prev_log_term = 1};
+    const struct raft_append_entries notice = {
+        .term = 5, .prev_log_index = 3, .prev_log_term = 2, .leader_commit = 3};
+
+    for (raft_id from = LEADER; from <= WITNESS; from++) {
+        start(GUARD_RULES_ALL, key);
+        scripted_append_entries(&a, from, append, &entry, 1);
+        scripted_append_entries(&a, from, notice, NULL, 0);
+        scripted_disk_all(&a);
+        ck_assert_int_eq(a.raft.commit_index == 3, from == LEADER);
+    }
+}
+END_TEST
+
 START_TEST(r21_a_locked_server_takes_entries_from_data_nodes_only)
 {
     const struct scripted_entry entry = proven(2, 3, 2, 1, "three");
@@ -396,6 +413,7 @@ TEST_MAIN()
     tcase_add_test(tcase, r21_a_witness_passes_on_no_membership_alone);
     tcase_add_test(tcase, r21_a_witness_does_not_say_that_the_cluster_went_back);
     tcase_add_test(tcase, r21_a_witness_does_not_say_what_is_committed);
+    tcase_add_test(tcase, r21_only_the_commit_notice_of_a_data_node_is_kept);
     tcase_add_test(tcase, r21_a_locked_server_takes_entries_from_data_nodes_only);
     tcase_add_test(tcase, r21_a_snapshot_of_a_witness_needs_a_store_digest);
     tcase_add_test(tcase, r21_a_snapshot_of_a_witness_that_brings_nothing_is_answered);
