@@ -12,6 +12,7 @@
 #include "client/core/error.h"
 #include "client/core/call_options.h"
 #include "client/core/message.h"
+#include "client/core/notice.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -103,6 +104,16 @@ static QH_RESULT wait_for_nodes(struct quadhsm *handle, uint64_t first_end_ms,
     return *response != NULL ? QH_OK : err;
 }
 
+static void name_missing(const Quadhsm__ClusterState *state, char *ret_names, size_t room)
+{
+    ret_names[0] = '\0';
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        if (confirm_is_missing(state, state->nodes[i], last.place)) {
+            (void)text_join(ret_names, room, ", ", "%s", state->nodes[i]->node);
+        }
+    }
+}
+
 void confirm_note(uint64_t revision)
 {
     (void)snprintf(last.node, sizeof last.node, "%s", quadhsm_last_node());
@@ -110,10 +121,12 @@ void confirm_note(uint64_t revision)
     last.end_ms = 0;
 }
 
+/* The results of PKCS#11 and KMIP have no room for a warning, so the log gets one. */
 void confirm_change(struct quadhsm *handle, const Quadhsm__Request *request, uint64_t revision,
                     uint64_t deadline_ms)
 {
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
+    char names[NOTICE_LENGTH_MAX / 2];
 
     confirm_note(revision);
     if (!kind_restricts(request)) {
@@ -122,8 +135,17 @@ void confirm_change(struct quadhsm *handle, const Quadhsm__Request *request, uin
     last.has_restricted = true;
     last.end_ms = clock_monotonic_ms() + CONFIRM_WAIT_MS;
     last.end_ms = deadline_ms < last.end_ms ? deadline_ms : last.end_ms;
-    if (wait_for_nodes(handle, last.end_ms, &response) == QH_OK) {
-        wire_message_free(&response->base);
+    if (wait_for_nodes(handle, last.end_ms, &response) != QH_OK) {
+        notice_warning("the change %s was made, but it is unknown whether all nodes have it; run "
+                       "`quadhsm cluster status`",
+                       kind_name(request));
+        return;
+    }
+    name_missing(response->cluster, names, sizeof names);
+    if (names[0] != '\0') {
+        notice_warning("the change %s was made, but these nodes have not confirmed it, and may "
+                       "still allow what it forbids: %s; run `quadhsm cluster status`",
+                       kind_name(request), names);
     }
 }
 
@@ -157,13 +179,6 @@ QH_RESULT confirm_wait_names(struct quadhsm *handle, char *ret_names, size_t roo
     if (err != QH_OK) {
         return err;
     }
-    ret_names[0] = '\0';
-    for (size_t i = 0; i < response->cluster->n_nodes; i++) {
-        const Quadhsm__ClusterNode *node = response->cluster->nodes[i];
-
-        if (confirm_is_missing(response->cluster, node, place)) {
-            (void)text_join(ret_names, room, ", ", "%s", node->node);
-        }
-    }
+    name_missing(response->cluster, ret_names, room);
     return QH_OK;
 }

@@ -3,9 +3,11 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "client/core/message.h"
 #include "client/core/reason.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "tests/unit/fixture/syslog_fixture.h"
+#include "wire/frame.h"
 
 START_TEST(a_wrong_configuration_is_named_in_one_line)
 {
@@ -42,6 +44,50 @@ START_TEST(a_refusal_has_the_reason_of_the_node)
     peer_set_error(peers[0], QH_EREFUSED, "rule 7\nforbids it");
     ck_assert_int_eq(call_use(0), QH_EREFUSED);
     SYSLOG_HAS("request use: rule 7; forbids it");
+}
+END_TEST
+
+/* The node has the first change, lacks the second, and is not reported after the third. */
+static uint32_t answer_restrictions(unsigned asked, const Quadhsm__Request *request,
+                                    Quadhsm__Response *response)
+{
+    Quadhsm__ClusterState *state;
+
+    response->revision = 100 + asked / 2;
+    if (request->op_case != QUADHSM__REQUEST__OP_CLUSTER_STATUS) {
+        return QH_OK;
+    }
+    state = wire_message_new(&quadhsm__cluster_state__descriptor);
+    state->nodes = wire_zalloc(sizeof *state->nodes);
+    state->nodes[state->n_nodes++] = wire_message_new(&quadhsm__cluster_node__descriptor);
+    state->nodes[0]->node = wire_string("far");
+    state->nodes[0]->confirmed = 100;
+    response->result_case = QUADHSM__RESPONSE__RESULT_CLUSTER;
+    response->cluster = state;
+    return asked < 4 ? QH_OK : QH_EREFUSED;
+}
+
+static void revoke_client(void)
+{
+    Quadhsm__ClientRevoke message = QUADHSM__CLIENT_REVOKE__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(CLIENT_REVOKE, client_revoke, &message);
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
+
+    ck_assert_int_eq(client_call(handle, &request, &response), QH_OK);
+}
+
+START_TEST(a_restriction_logs_the_nodes_that_lack_it)
+{
+    open_ready(1);
+    peer_set_revision(peers[0], 200);
+    peer_set_answer(peers[0], answer_restrictions);
+    revoke_client();
+    SYSLOG_IS_EMPTY();
+    revoke_client();
+    SYSLOG_HAS("<12>", "client_revoke was made", "forbids: far;");
+    revoke_client();
+    SYSLOG_HAS("request cluster_status");
+    SYSLOG_HAS("<12>", "unknown whether all nodes have it");
 }
 END_TEST
 
@@ -177,6 +223,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tests, a_failover_is_no_error_and_the_loss_of_all_nodes_is);
     tcase_add_test(tests, a_refusal_has_the_reason_of_the_node);
     tcase_add_test(tests, a_lack_of_descriptors_is_named);
+    tcase_add_test(tests, a_restriction_logs_the_nodes_that_lack_it);
     tcase_add_test(tests, errors_about_data_and_pins_are_not_logged);
     tcase_add_test(tests, the_module_keeps_only_a_reason_that_still_counts);
     tcase_add_test(tests, a_client_that_no_node_knows_hears_that_it_was_revoked);
