@@ -230,6 +230,11 @@ static int request_showing(struct quadhsm_token *token, void *data)
                                   !attribute_flag(object, CKA_MODIFIABLE, true), &showing->shown);
 }
 
+static bool may_show_secret(const struct quadhsm_object *key)
+{
+    return attribute_flag(key, CKA_EXTRACTABLE, false) && !attribute_flag(key, CKA_SENSITIVE, true);
+}
+
 /* Let a node show a session copy again, with or without its bytes. *ret_shown is NULL if @value
  * stays. Returns false if the nodes are too busy to tell. */
 static bool show_again(struct session *session, struct objects_value *value,
@@ -239,8 +244,7 @@ static bool show_again(struct session *session, struct objects_value *value,
     struct verdict *verdict = &value->verdicts[0]; /* A key with hidden parts has no other use. */
     bool busy = false;
 
-    if (value->is_copy && attribute_flag(value->object, CKA_EXTRACTABLE, false) &&
-        !attribute_flag(value->object, CKA_SENSITIVE, true) &&
+    if (value->is_copy && may_show_secret(value->object) &&
         clock_monotonic_ms() - value->read_at_ms >= ACCESS_FRESH_MS && verdict_is_due(verdict)) {
         ask_node(session, verdict, request_showing, &showing);
         busy = showing.shown == NULL && verdict_refusal(verdict) == QUADHSM_EBUSY;
@@ -295,6 +299,29 @@ CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum 
     return CKR_OK;
 }
 
+CKR_RESULT access_refresh(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
+                          struct objects_value **value)
+{
+    struct objects_value *cached = *value;
+    CK_RV rv;
+
+    if (cached->object->session_size > 0) {
+        return CKR_OK;
+    }
+    rv = read_again(session, handle, cached->object->id, about, value);
+    if (rv == CKR_OK) {
+        objects_value_unref(cached);
+    }
+    return rv;
+}
+
+CKR_RESULT access_refresh_withheld(struct session *session, CK_OBJECT_HANDLE handle,
+                                   enum ckr_about about, struct objects_value **value)
+{
+    return may_show_secret((*value)->object) ? access_refresh(session, handle, about, value)
+                                             : CKR_OK;
+}
+
 CKR_RESULT access_key(struct session *session, CK_OBJECT_HANDLE handle,
                       const struct mechanism *mechanism, CK_FLAGS use,
                       struct objects_value **ret_key)
@@ -304,6 +331,14 @@ CKR_RESULT access_key(struct session *session, CK_OBJECT_HANDLE handle,
                                                                          : ABOUT_KEY;
     CK_RV rv = access_object(session, handle, about, false, ret_key);
 
+    if (rv != CKR_OK) {
+        return rv;
+    }
+    rv = mechanism_fits(mechanism, use, (*ret_key)->object);
+    if (rv != CKR_KEY_FUNCTION_NOT_PERMITTED) {
+        return ckr_about(rv, about);
+    }
+    rv = access_refresh(session, handle, about, ret_key);
     return rv == CKR_OK ? ckr_about(mechanism_fits(mechanism, use, (*ret_key)->object), about) : rv;
 }
 

@@ -1,5 +1,11 @@
 /* Gets the attributes of an object by its handle, and updates the module's state after failed
- * calls. */
+ * calls.
+ *
+ * Cached attributes may allow a use, because a node checks it again. They may refuse a use only if
+ * no change can lift the refusal, as with a key's type, its mechanisms, CKA_DESTROYABLE,
+ * CKA_MODIFIABLE, or a false CKA_COPYABLE or CKA_EXTRACTABLE. Any other refusal needs
+ * access_refresh() first. That read needs no majority, because a change of such an attribute waits
+ * for all nodes (kind_restricts()). */
 #ifndef QH_PKCS11_ACCESS_H
 #define QH_PKCS11_ACCESS_H
 
@@ -18,7 +24,17 @@
 CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
                          bool fresh, struct objects_value **ret_value);
 
-/* Get a key, of any age, and check that it fits @mechanism for @use.
+/* Replace *@value by what a node has now. A session object stays, because only this process can
+ * change it. Errors: those of access_object(). Owns: the caller keeps *@value, also after an error.
+ */
+CKR_RESULT access_refresh(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
+                          struct objects_value **value);
+/* For a *@value without its secret parts: access_refresh(), unless the key's flags hide them for
+ * good. A node also withholds them while the key is disabled, for example. */
+CKR_RESULT access_refresh_withheld(struct session *session, CK_OBJECT_HANDLE handle,
+                                   enum ckr_about about, struct objects_value **value);
+
+/* Get a key that fits @mechanism for @use. The key may be of any age.
  * Errors: those of access_object() and mechanism_fits(), in the words for a key of this use.
  * Owns: *ret_key starts as NULL. Release it with objects_value_unref(), also after an error. */
 CKR_RESULT access_key(struct session *session, CK_OBJECT_HANDLE handle,

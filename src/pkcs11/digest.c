@@ -76,7 +76,11 @@ CK_RV impl_C_DigestKey(struct session *session, CK_OBJECT_HANDLE key)
         return CKR_OPERATION_NOT_INITIALIZED;
     }
     rv = access_object(session, key, ABOUT_KEY, true, &value);
+    if (rv == CKR_OK && quadhsm_object_attribute(value->object, CKA_VALUE) == NULL) {
+        rv = access_refresh_withheld(session, key, ABOUT_KEY, &value);
+    }
     if (rv != CKR_OK) {
+        objects_value_unref(value);
         return rv;
     }
     if (attribute_number(value->object, CKA_CLASS, CKO_DATA) == CKO_SECRET_KEY) {

@@ -142,6 +142,9 @@ CK_RV impl_C_GetAttributeValue(struct session *session, CK_OBJECT_HANDLE handle,
         return CKR_ARGUMENTS_BAD;
     }
     rv = access_object(session, handle, ABOUT_OBJECT, true, &value);
+    if (rv == CKR_OK && template_asks_hidden(value->object, list, count)) {
+        rv = access_refresh_withheld(session, handle, ABOUT_OBJECT, &value);
+    }
     if (rv == CKR_OK && count > 0) {
         rv = template_read(value->object, list, count);
     }

@@ -621,6 +621,19 @@ CKR_RESULT template_read(const struct quadhsm_object *object, CK_ATTRIBUTE *list
     return result;
 }
 
+bool template_asks_hidden(const struct quadhsm_object *object, const CK_ATTRIBUTE *list,
+                          CK_ULONG count)
+{
+    for (CK_ULONG i = 0; i < count && count <= TEMPLATE_READ_MAX; i++) {
+        CK_ATTRIBUTE_TYPE type = aligned(list, i).type;
+
+        if (quadhsm_object_attribute(object, type) == NULL && is_sensitive(object, type)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 CK_ULONG template_object_size(const struct quadhsm_object *object)
 {
     CK_ULONG size = 0;

@@ -53,6 +53,9 @@ bool template_matches(const struct template *template, const struct quadhsm_obje
  * Errors: CKR_ARGUMENTS_BAD (none, or more than TEMPLATE_READ_MAX), CKR_ATTRIBUTE_SENSITIVE,
  *   CKR_ATTRIBUTE_TYPE_INVALID, CKR_BUFFER_TOO_SMALL. */
 CKR_RESULT template_read(const struct quadhsm_object *object, CK_ATTRIBUTE *list, CK_ULONG count);
+/* Would template_read() call one of the attributes sensitive? */
+bool template_asks_hidden(const struct quadhsm_object *object, const CK_ATTRIBUTE *list,
+                          CK_ULONG count);
 
 /* The result of C_GetObjectSize. */
 CK_ULONG template_object_size(const struct quadhsm_object *object);

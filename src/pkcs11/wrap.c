@@ -74,6 +74,12 @@ static CKR_RESULT wrap_in_cluster(struct session *session, const struct mechanis
     }
 }
 
+static bool lacks_trust(const struct objects_value *wrapping, const struct objects_value *key)
+{
+    return attribute_flag(key->object, CKA_WRAP_WITH_TRUSTED, false) &&
+           !attribute_flag(wrapping->object, CKA_TRUSTED, false);
+}
+
 /* Check the cached attributes for whether the key may be wrapped. The node checks again. */
 static CKR_RESULT check_key(const struct objects_value *wrapping, const struct objects_value *key)
 {
@@ -89,11 +95,7 @@ static CKR_RESULT check_key(const struct objects_value *wrapping, const struct o
     if (!attribute_flag(object, CKA_EXTRACTABLE, false)) {
         return CKR_KEY_UNEXTRACTABLE;
     }
-    if (attribute_flag(object, CKA_WRAP_WITH_TRUSTED, false) &&
-        !attribute_flag(wrapping->object, CKA_TRUSTED, false)) {
-        return CKR_KEY_NOT_WRAPPABLE;
-    }
-    return CKR_OK;
+    return lacks_trust(wrapping, key) ? CKR_KEY_NOT_WRAPPABLE : CKR_OK;
 }
 
 /* Refuse counters, because each call is independent and would repeat the same IVs. */
@@ -134,6 +136,9 @@ static CKR_RESULT wrap_with(struct session *session, struct mechanism *mechanism
     }
     if (rv == CKR_OK) {
         rv = access_object(session, what->handle, ABOUT_KEY, true, &what->key);
+    }
+    if (rv == CKR_OK && lacks_trust(what->wrapping, what->key)) {
+        rv = access_refresh(session, what->wrapping_handle, ABOUT_WRAPPING_KEY, &what->wrapping);
     }
     if (rv == CKR_OK) {
         rv = check_key(what->wrapping, what->key);

@@ -471,6 +471,7 @@ tests_unit_lib_unit_LDADD = $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/pkcs11/unit
 tests_unit_pkcs11_unit_SOURCES = \
+	tests/unit/pkcs11/test_access.c \
 	tests/unit/pkcs11/test_between.c \
 	tests/unit/pkcs11/test_call_log.c \
 	tests/unit/pkcs11/test_cipher.c \

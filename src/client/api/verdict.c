@@ -19,7 +19,7 @@ bool verdict_is_due(struct verdict *verdict)
 {
     uint64_t now_ms = clock_monotonic_ms(), until_ms = atomic_load(&verdict->until_ms);
 
-    return now_ms >= until_ms ||
+    return now_ms >= until_ms || (atomic_load(&verdict->refusal) & ~WAS_BUSY) != QUADHSM_OK ||
            (now_ms + EARLY_MS >= until_ms && !atomic_exchange(&verdict->renewing, true));
 }
 

@@ -26,7 +26,8 @@ struct verdict {               /* all zero at first */
     atomic_int refusal;
 };
 
-/* Must the caller call verdict_ask() now? One thread gets true shortly before the others would. */
+/* Must the caller call verdict_ask() now? One thread gets true shortly before the others would.
+ * A refusal is always due, because the key may have been enabled since. */
 bool verdict_is_due(struct verdict *verdict);
 /* Run @request, which calls the library and returns its error, and keep what that error says about
  * the key. Returns QUADHSM_ETICKET if the token's login has ended meanwhile, and otherwise 0. */

@@ -630,8 +630,10 @@ START_TEST(public_key_obeys_the_last_verdict_of_a_node)
     fake_clock_advance(VERDICT_PAUSE_MS);
     pocket_fail(QUADHSM_EKEYUSE, 1);
     GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
-    GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
+    OK(use_public(way, key, signature)); /* A refusal stays only while no node answers. */
     fake_clock_advance(VERDICT_VALID_MS);
+    pocket_fail(QUADHSM_EKEYUSE, 1);
+    GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
     pocket_fail(QUADHSM_ECONN, 1);
     GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
     fake_clock_advance(VERDICT_PAUSE_MS);
