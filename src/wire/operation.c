@@ -220,7 +220,7 @@ OP(CREDENTIAL_REMOVE) = {"credential_remove", CLIENT, MUST, PO,     CHANGES, COM
 OP(CREDENTIAL_LIST)  = {"credential_list",  CLIENT,  MUST, SO | PO | AUDITOR, READS,   QUICK,  DRAINED(ADMINS)},
 OP(CREDENTIAL_LOGIN) = {"credential_login", CLIENT,  NONE, 0,       READS,   QUICK,  IF_NO, DRAINED(ADMINS)},
 
-OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
+OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
     LEADS_TO(ALL, OFFICERS)},
 OP(APPROVAL_LIST)    = {"approval_list",    CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  DRAINED(ADMINS), .admin = true},
 OP(APPROVAL_SIGN)    = {"approval_sign",    CLIENT | LOCAL, NONE, 0,       CHANGES, COMMIT, DRAINED(ADMINS), .admin = true, .ticket_optional = true,

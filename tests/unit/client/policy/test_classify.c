@@ -35,6 +35,14 @@ START_TEST(a_change_of_a_stored_key_restricts_by_default)
 }
 END_TEST
 
+START_TEST(an_approval_policy_restricts)
+{
+    Quadhsm__Request request = MESSAGE_REQUEST(APPROVAL_POLICY, approval_policy, NULL);
+
+    ck_assert(kind_restricts(&request));
+}
+END_TEST
+
 START_TEST(label_id_and_tags_do_not_restrict_even_with_a_condition)
 {
     ck_assert(!change_restricts(CKA_ID, true));
@@ -49,6 +57,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("restrictions");
 
     tcase_add_test(tcase, a_change_of_a_stored_key_restricts_by_default);
+    tcase_add_test(tcase, an_approval_policy_restricts);
     tcase_add_test(tcase, label_id_and_tags_do_not_restrict_even_with_a_condition);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
