@@ -5,8 +5,9 @@
  * group's first use. The newest file ends with zeroes, which the next groups overwrite.
  *
  * A group counts once it is on the disk. If the node is killed or the power fails during a write,
- * the next start cuts the partial group off. No client had an answer for its uses. The oldest files
- * are removed when the usage log exceeds the configured size.
+ * the next start cuts the partial group off. usage.h says which uses are answered before
+ * they are on the disk. The oldest files are removed when the usage log exceeds the configured
+ * size.
  *
  * Thread: one writer; usage_file_read() any, at the same time. */
 #ifndef QH_NODE_USAGE_FILE_H
