@@ -141,6 +141,19 @@ def warnings() -> None:
         report(len(said) == 1 and said[0].endswith(": rho"), f"{path} names the node that has not confirmed it: {said}")
 
 
+def doubts() -> None:
+    """The node has no majority."""
+    door = doors.Transit()
+
+    def warns(path: str) -> bool:
+        door.link.request("GET", f"/v1/transit/{path}", None, door.headers)
+        with door.link.getresponse() as response:
+            return "no majority has confirmed" in str(json.load(response)["warnings"])
+
+    wait_for(lambda: warns("keys/data"))
+    report(warns("keys?list=true"), "a key's description and the list of keys warn that they may be old")
+
+
 def readiness() -> None:
     wait_for(lambda: status("/ready?partition=strict") == 503)
     report(strict_login() == 503, "nobody logs in to a partition after its maximum staleness")
@@ -205,6 +218,7 @@ def main() -> None:
         report(strict_login() == 200, "a certificate logs in to a partition with a maximum staleness")
         warnings()
         answers(gateway, nodes[1])
+        doubts()
         changes(nodes[1])
         gateway.stop()
         late_login(build, nodes)

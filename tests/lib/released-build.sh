@@ -6,7 +6,7 @@
 #   released-build.sh [f3f6a33]   quadhsmd, quadhsm, .libs/*.so, tests/integration/qh-client and qh-keys
 #   released-build.sh 4bab16c     quadhsmd and quadhsm
 #   released-build.sh f284199a    quadhsmd, quadhsm, quadhsm-gateway and .libs/libquadhsm-pkcs11.so
-#   released-build.sh ccef57a9    .libs/libquadhsm-pkcs11.so
+#   released-build.sh ccef57a9    the same
 #
 # Exit status 77 if this tree cannot make them, for example because it has no history; 1 if the
 # build failed. Either way the last line says why.
@@ -28,11 +28,10 @@ f3f6a33) paths=(src raft-glue proto tests/integration/client.c tests/integration
     paths=(src/{base,cli,client,config,crypto,hsm,node,store,wire} raft-glue proto)
     packages+=' libgfshare libmicrohttpd'
     ;;
-f284199a)
+f284199a | ccef57a9)
     paths=(src/{base,cli,client,config,crypto,gateway,health,hsm,node,pkcs11,store,wire} raft-glue proto)
     packages+=' libgfshare libmicrohttpd libnghttp2'
     ;;
-ccef57a9) paths=(src/{base,client,config,crypto,pkcs11,wire} proto) ;;
 *) echo "$commit is no release" && exit 1 ;;
 esac
 
@@ -56,6 +55,7 @@ compile_all() {
     rm -rf src/base/os/windows src/cli/login/kept_none.c src/cli/table/groups_client.c
     # make writes the completion scripts into a source file, and no test asks a release for them.
     [ ! -e src/cli/table/shells.h ] || printf 'const char shells_%s[] = "";\n' bash zsh fish >src/cli/table/shell_scripts.c
+    [ ! -e src/node/descriptors.awk ] || awk -f src/node/descriptors.awk proto/quadhsm.pb-c.h >src/node/descriptors.c || return
     # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
     flags=(-std=gnu11 -D_GNU_SOURCE -O0 -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
     find src raft-glue proto tests -name '*.c' -print0 |
@@ -63,13 +63,7 @@ compile_all() {
 }
 
 link_ccef57a9() {
-    local -a libraries
-
-    # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
-    libraries=(common.a '-Wl,--as-needed' $(pkg-config --libs $packages) -pthread -lm)
-    find src/{base,client,config,crypto,wire} proto -name '*.o' -exec ar qcs common.a {} + &&
-        "${CC:-gcc}" -shared -o .libs/libquadhsm-pkcs11.so -Wl,-z,nodelete,--no-undefined \
-            -Wl,--version-script=src/pkcs11/quadhsm-pkcs11.map src/pkcs11/*.o src/pkcs11/*/*.o "${libraries[@]}" && rm common.a
+    link_f284199a
 }
 
 link_f284199a() {

@@ -223,6 +223,7 @@ tests_unit_client_call_unit_SOURCES = \
 	tests/unit/client/call/test_behind.c \
 	tests/unit/client/call/test_call.c \
 	tests/unit/client/call/test_call_slow.c \
+	tests/unit/client/call/test_mark.c \
 	tests/unit/client/call/test_overdue.c \
 	tests/unit/client/call/test_overload.c \
 	tests/unit/client/call/test_queue.c \
@@ -693,8 +694,12 @@ tests_unit_node_change_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/node/control/unit
 tests_unit_node_control_unit_SOURCES = \
-	tests/unit/node/control/test_job.c
+	tests/unit/node/control/test_job.c \
+	tests/unit/node/control/test_wait.c
 tests_unit_node_control_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_control_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=change_list_propose \
+	-Wl,--wrap=control_is_sole_voter
 
 UNIT_TESTS += tests/unit/node/disk/unit
 tests_unit_node_disk_unit_SOURCES = \
@@ -964,6 +969,7 @@ tests_unit_gateway_xks_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 
 UNIT_TESTS += tests/unit/wire/unit
 tests_unit_wire_unit_SOURCES = \
+	tests/unit/wire/test_basis.c \
 	tests/unit/wire/test_buffer.c \
 	tests/unit/wire/test_detail.c \
 	tests/unit/wire/test_effect.c \

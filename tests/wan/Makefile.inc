@@ -4,6 +4,7 @@ WAN = \
 	tests/wan/run-many.sh \
 	tests/wan/run-prefer.sh \
 	tests/wan/run-replicas.sh \
+	tests/wan/run-news.sh \
 	tests/wan/run-half-broken.sh \
 	tests/wan/run-names.sh \
 	tests/wan/run-disk.sh \
@@ -18,6 +19,10 @@ EXTRA_DIST += tests/lib/wan.sh tests/wan/distance.sh tests/wan/world.sh tests/wa
 
 check_PROGRAMS += tests/wan/qh-router
 tests_wan_qh_router_SOURCES = tests/wan/router.c
+
+check_PROGRAMS += tests/wan/qh-news
+tests_wan_qh_news_SOURCES = tests/wan/news.c
+tests_wan_qh_news_LDADD = $(CLIENT_LIBS)
 
 # A module for LD_PRELOAD, also in processes that have no sanitizer.
 check_LTLIBRARIES += tests/wan/stall.la
