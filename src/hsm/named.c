@@ -465,6 +465,44 @@ static struct attributes attributes_of(const struct draft *template)
     return (struct attributes){template->list, template->count};
 }
 
+static void inherit_public(struct draft *template, const struct object *key,
+                           const struct object *public)
+{
+    describe_public(template, key);
+    if (public != NULL) {
+        inherit(template, public);
+    }
+    /* An imported key may have an exponent that new keys must not have. */
+    draft_remove(template, CKA_PUBLIC_EXPONENT);
+}
+
+static void hash_template(crypto_generichash_state *state, const struct draft *template)
+{
+    for (unsigned i = 0; i < template->count; i++) {
+        const struct attribute *attribute = &template->list[i];
+        const uint64_t head[] = {i, attribute->type, attribute->value.size};
+
+        (void)crypto_generichash_update(state, (const uint8_t *)head, sizeof head);
+        (void)crypto_generichash_update(state, attribute->value.base, attribute->value.size);
+    }
+}
+
+void named_next_hash(const struct object *key, const struct object *public,
+                     uint8_t ret_hash[NAMED_NEXT_HASH_SIZE])
+{
+    struct draft template = {.count = 0}, other = {.count = 0};
+    crypto_generichash_state state;
+
+    inherit(&template, key);
+    if (key->object_class != CKO_SECRET_KEY) {
+        inherit_public(&other, key, public);
+    }
+    (void)crypto_generichash_init(&state, NULL, 0, NAMED_NEXT_HASH_SIZE);
+    hash_template(&state, &template);
+    hash_template(&state, &other);
+    (void)crypto_generichash_final(&state, ret_hash, NAMED_NEXT_HASH_SIZE);
+}
+
 QH_RESULT named_next_generate(const struct object *key, const struct object *public,
                               struct object **ret_key, struct object **ret_public)
 {
@@ -483,12 +521,7 @@ QH_RESULT named_next_generate(const struct object *key, const struct object *pub
         return object_generate(&mechanism, attributes_of(&template), attributes_of(&other), ret_key,
                                NULL);
     }
-    describe_public(&other, key);
-    if (public != NULL) {
-        inherit(&other, public);
-    }
-    /* An imported key may have an exponent that new keys must not have. */
-    draft_remove(&other, CKA_PUBLIC_EXPONENT);
+    inherit_public(&other, key, public);
     return object_generate(&mechanism, attributes_of(&other), attributes_of(&template), ret_public,
                            ret_key);
 }

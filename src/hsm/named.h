@@ -107,6 +107,10 @@ QH_RESULT named_next_mechanism(const struct object *key, CK_MECHANISM_TYPE *ret_
  * object_free(). */
 QH_RESULT named_next_generate(const struct object *key, const struct object *public,
                               struct object **ret_key, struct object **ret_public);
+/* A hash of all that named_next_generate() takes from these keys. It is not for storing. */
+#define NAMED_NEXT_HASH_SIZE 32u
+void named_next_hash(const struct object *key, const struct object *public,
+                     uint8_t ret_hash[NAMED_NEXT_HASH_SIZE]);
 
 /* Generate the HMAC key for the version of @key. It never leaves the cluster.
  * Errors and Owns: as above. */

@@ -38,6 +38,7 @@ libqh_node_a_SOURCES = \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
 	src/node/change/rights.c src/node/change/rights.h \
 	src/node/change/room.c src/node/change/room.h \
+	src/node/change/sources.c src/node/change/sources.h \
 	src/node/change/stored_values.c src/node/change/stored_values.h \
 	src/node/change/turns.c src/node/change/turns.h \
 	src/node/cluster/handle_backup.c \

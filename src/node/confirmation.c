@@ -24,9 +24,14 @@ static bool is_wanted(const struct request *request)
 /* The request keeps half of its remaining time for its work. */
 static uint64_t wait_end_ms(const struct request *request)
 {
+    const struct operation *operation = operation_find(request->message->op_case);
     uint64_t now_ms = clock_monotonic_ms();
     uint64_t left_ms = request->deadline_ms - number_min(request->deadline_ms, now_ms);
 
+    /* Without a majority this change fails anyway, so an early end of the wait gains nothing. */
+    if (operation->access == OPERATION_CHANGES && operation->confirm == OPERATION_CONFIRM_FIRST) {
+        return now_ms + left_ms / 2u;
+    }
     if (request->message->confirm_ms == 0) {
         return now_ms + number_min(CONFIRMATION_DEFAULT_MS, left_ms / 5u);
     }

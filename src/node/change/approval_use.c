@@ -8,7 +8,8 @@
 #include "node/approval/judge.h"
 #include "node/approval/legacy.h"
 #include "node/approval/record.h"
-#include "node/change/change.h"
+#include "node/change/sources.h"
+#include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -23,6 +24,7 @@ struct taking { /* stored in request->state */
     struct approval_export *export; /* NULL for a use of the key */
     uint8_t key[OBJECT_ID_SIZE];
     const struct request *request;
+    struct sources sources;
 };
 
 static void free_taking(void *state)
@@ -149,8 +151,8 @@ static QH_RESULT refuse_use(struct request *request)
                        "approval ask LABEL --partition P --uses N`, and officers sign that");
 }
 
-static enum qh_err build_take(struct request *request, const struct store *store,
-                              struct change_list *list, const char **ret_detail)
+static QH_RESULT take_or_propose(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
 {
     const struct taking *taking = request->state;
     struct approval_officers officers;
@@ -171,6 +173,23 @@ static enum qh_err build_take(struct request *request, const struct store *store
     }
     err = take_one(request, store, &record, &officers, list);
     return err == QH_OK ? name_key(request, taking) : err;
+}
+
+/* No approval is spent or proposed for a use that newer records refuse, or allow without one. */
+static enum qh_err build_take(struct request *request, const struct store *store,
+                              struct change_list *list, const char **ret_detail)
+{
+    const struct taking *taking = request->state;
+    enum qh_err err = take_or_propose(request, store, list, ret_detail);
+    bool writes = list->count > 0 || list->err != QH_OK;
+
+    if (!sources_compare(&taking->sources, request, store, list)) {
+        return change_restart(request);
+    }
+    if (!writes) {
+        change_list_clear(list); /* A mere refusal needs no transaction. */
+    }
+    return err;
 }
 
 /* The approval was spent, either now or by an earlier copy of the request. */
@@ -207,6 +226,12 @@ static void take(struct request *request, const uint8_t *key, struct approval_ex
     taking->export = export;
     memcpy(taking->key, key, sizeof taking->key);
     taking->request = request;
+    taking->sources = (struct sources){view_revision(request->node->view), {taking->key}};
+    if (request->message->op_case == QUADHSM__REQUEST__OP_WRAP) {
+        const Quadhsm__Wrap *wrap = request->message->wrap;
+
+        taking->sources.ids[1] = sources_id(export != NULL ? wrap->wrapping : wrap->key);
+    }
     if (request->message->request_id.len != ONCE_ID_SIZE) {
         request_answer(request, QH_EAPPROVAL,
                        "a key that needs approvals needs this version of the client library");

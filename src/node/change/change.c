@@ -32,6 +32,7 @@ struct change {
     change_build build;
     void (*then)(struct request *request); /* NULL: answer the request */
     void (*work)(struct request *request); /* for change_precheck(); otherwise NULL */
+    void (*redo)(struct request *request); /* from change_redo(); otherwise NULL */
     uint8_t id[ONCE_ID_SIZE];              /* from bind_id(), or next_id() after a fence */
     unsigned attempts, attempts_max;
     bool before;      /* started by change_run_before() */
@@ -205,6 +206,8 @@ static const char not_subtracted[] =
 
 static const char not_waited_for[] =
     "the node stopped before the change was confirmed, so it may still happen: ask another one";
+
+static const char contended[] = "others keep changing the same thing: try again";
 
 static bool is_withdrawn(const struct change *change)
 {
@@ -466,6 +469,38 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
     return err == QH_OK ? list->err : err;
 }
 
+QH_RESULT change_redo(struct request *request, void (*redo)(struct request *request))
+{
+    request->change->redo = redo;
+    return QH_ECONFLICT;
+}
+
+/* The request keeps its id, so it spends no second approval. */
+static void restart(struct request *request)
+{
+    if (request_rewind(request) == QH_OK) {
+        request_run_on(request, REQUEST_CALLER, request->node->begin);
+    } else {
+        request_answer(request, QH_ENOMEM, NULL);
+    }
+}
+
+QH_RESULT change_restart(struct request *request)
+{
+    return change_redo(request, restart);
+}
+
+static void hand_back(struct change *change)
+{
+    void (*redo)(struct request * request) = change->redo;
+
+    if (clock_monotonic_ms() >= change->request->deadline_ms) {
+        answer(change, QH_ECONFLICT, contended);
+    } else {
+        redo(end(change));
+    }
+}
+
 /* Another node's copy of the request may have been applied since the last look, even in the batch
  * that refused this one. Built again, the change would be refused for its own effect. */
 static void attempt(struct change *change)
@@ -484,19 +519,27 @@ static void attempt(struct change *change)
         return;
     }
     if (change->attempts++ == change->attempts_max) {
-        answer(change, QH_ECONFLICT, "others keep changing the same thing: try again");
+        answer(change, QH_ECONFLICT, contended);
         return;
     }
     err = request_reset_response(request);
     if (err == QH_OK) {
         err = build_list(change, &list, &detail);
     }
+    if (change->redo != NULL) {
+        change_list_clear(&list);
+        hand_back(change);
+        return;
+    }
     /* A refusal with a text of its own is in the response. One that proposes an approval counts
      * too, because the cluster may have that approval, already signed. */
     refusal = err == QH_OK && (list.count == 0 || request->response->error == QH_EAPPROVAL)
                   ? (enum qh_err)request->response->error
                   : err;
-    compared = err == QH_OK && list.count > 0 && rights_compare(request, &list);
+    /* An administrative change does not compare all that it reads. If its first barrier has come
+     * too late, it therefore needs another one. */
+    compared = err == QH_OK && list.count > 0 && rights_compare(request, &list) &&
+               request->basis != QUADHSM__BASIS__BASIS_UNCONFIRMED;
     if ((refusal == QH_OK && compared) || !retry_after_barrier(change, refusal)) {
         if (err != QH_OK) {
             answer(change, err, detail);

@@ -59,6 +59,13 @@ void change_precheck(struct request *request, void (*work)(struct request *reque
  * slow machine. Errors: QH_ENOMEM. */
 QH_RESULT change_begin_local(struct request *request);
 
+/* A change_build returns the result of these functions if the handler's earlier work rests on
+ * records that have changed since. Nothing is proposed then. change_redo() calls @redo on the
+ * control thread, and change_restart() runs the request again from its authorization. After the
+ * deadline, the answer is QH_ECONFLICT. */
+QH_RESULT change_redo(struct request *request, void (*redo)(struct request *request));
+QH_RESULT change_restart(struct request *request);
+
 /* Continues the changes that wait for an earlier copy of their request, for their turn, or for this
  * node to catch up. When the node stops, it answers them. */
 extern const struct job_type change_job;

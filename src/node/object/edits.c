@@ -251,6 +251,11 @@ static bool changes_name(const struct edits *edits)
     return false;
 }
 
+static struct record_key returned_guard(const struct edits *edits)
+{
+    return record_key_name_guard((const uint8_t[]){0xff, edits->context.partition->id[0]});
+}
+
 /* The changes of a name take turns, because each writes the name object. A restore has no room to
  * write that of each version. It therefore conflicts with the changes of all names of its
  * partition, which still do not conflict with each other. The two records for this are above those
@@ -259,7 +264,7 @@ static void write_guards(const struct edits *edits, struct change_list *changes)
 {
     uint8_t partition = edits->context.partition->id[0];
     struct record_key changed = record_key_name_guard((const uint8_t[]){0xfe, partition});
-    struct record_key returned = record_key_name_guard((const uint8_t[]){0xff, partition});
+    struct record_key returned = returned_guard(edits);
 
     change_compare_unchanged(changes, edits->store, edits->returns_names ? &changed : &returned);
     change_put(changes, record_key_bytes(&changed), (struct bytes){NULL, 0});
@@ -279,4 +284,37 @@ QH_RESULT edits_commit(const struct edits *edits, struct change_list *changes)
         write_guards(edits, changes);
     }
     return err;
+}
+
+static void compare_object(const struct edits *edits, const struct object *object,
+                           struct change_list *changes)
+{
+    uint8_t id[OBJECT_ID_SIZE];
+    struct record_key key;
+
+    if (object != NULL) {
+        object_id(object, id);
+        key = record_key_object(edits->context.partition->id, id);
+        change_compare_unchanged(changes, edits->store, &key);
+    }
+}
+
+/* A restored part writes the guard, and an imported public half writes the name object. That object
+ * is compared only where the half is missing, because rotations must not hold up a restriction. */
+void edits_compare_version(const struct edits *edits, const struct object *part,
+                           struct change_list *changes)
+{
+    struct record_key returned = returned_guard(edits);
+
+    if (named_part(part) == KEY_NAME_PARTS) {
+        return;
+    }
+    change_compare_unchanged(changes, edits->store, &returned);
+    if (part->object_class == CKO_PRIVATE_KEY &&
+        edits_part(edits, named_beside(part, KEY_NAME_PUBLIC)) == NULL) {
+        compare_object(edits, edits_head_of(edits, part), changes);
+    }
+    for (enum key_name_part other = KEY_NAME_KEY; other < KEY_NAME_PARTS; other++) {
+        compare_object(edits, edits_part(edits, named_beside(part, other)), changes);
+    }
 }

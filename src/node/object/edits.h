@@ -57,5 +57,9 @@ unsigned edits_count_new(const struct edits *edits);
 /* Add the writes in the order of their first steps, on condition that the records are unchanged.
  * Errors: those of object_seal(). */
 QH_RESULT edits_commit(const struct edits *edits, struct change_list *changes);
+/* Refuse the change if the version of @part has gained a part, or if one of its parts has changed.
+ * This does nothing for an object without a name. */
+void edits_compare_version(const struct edits *edits, const struct object *part,
+                           struct change_list *changes);
 
 #endif

@@ -160,7 +160,7 @@ static enum qh_err build_refused(struct request *request, const struct store *st
 
     (void)store;
     (void)changes;
-    return err != QH_OK ? err : QH_ECONFLICT;
+    return err != QH_OK ? err : change_restart(request);
 }
 
 static bool keeps_any(const Quadhsm__Generate *generate)
@@ -263,11 +263,9 @@ static QH_RESULT copy(struct request *request)
         new_objects->once = object_answer_flag(message->template_, message->n_template_, CKA_TOKEN,
                                                message->ref->id.len > 0) &&
                             object_context_may_change(request, true, true) == QH_OK;
+        new_objects->sources =
+            (struct sources){view_revision(request->node->view), {sources_id(message->ref)}};
         err = key_use_value(request, message->ref, OBJECT_COPY, NULL, &source);
-    }
-    if (err == QH_OK && source.revision != 0) {
-        memcpy(new_objects->source, message->ref->id.data, OBJECT_ID_SIZE);
-        new_objects->source_revision = source.revision;
     }
     if (err == QH_OK) {
         err = object_copy(source.object, template, &new_objects->objects[0]);

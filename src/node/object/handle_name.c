@@ -1,5 +1,6 @@
 /* Gives stored keys a name, and rotates names. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "base/key_name.h"
 #include "base/text.h"
@@ -226,6 +227,33 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     return err == QH_OK ? choose_label(&context, model, head->object) : err;
 }
 
+/* The new key was made outside the change, from a model that may have changed since. Another
+ * rotation leaves an equal model, so rotations that compete keep their keys. */
+static QH_RESULT compare_model(const struct versions *versions)
+{
+    struct request *request = versions->request;
+    const struct new_objects *made = request->state;
+    uint8_t hash[NAMED_NEXT_HASH_SIZE], id[OBJECT_ID_SIZE];
+    struct model model = {NULL, NULL};
+    enum qh_err err = find_model(request, &model, versions->detail);
+
+    if (err == QH_OK) {
+        named_next_hash(model.key, model.public, hash);
+        err = memcmp(hash, made->template_hash, sizeof hash) == 0 ? QH_OK : change_restart(request);
+    }
+    /* versions_add() compares the name and its last key. */
+    if (err == QH_OK && model.public != NULL) {
+        struct record_key key;
+
+        object_id(model.public, id);
+        key = record_key_object(versions->context->partition->id, id);
+        change_compare_unchanged(versions->changes, versions->store, &key);
+    }
+    object_free(model.key);
+    object_free(model.public);
+    return err;
+}
+
 static enum qh_err build_rotate(struct request *request, const struct store *store,
                                 struct change_list *changes, const char **ret_detail)
 {
@@ -235,6 +263,9 @@ static enum qh_err build_rotate(struct request *request, const struct store *sto
     const struct versions versions = {request, &context, store, changes, &answer, ret_detail};
     enum qh_err err = object_context_open(request, &context);
 
+    if (err == QH_OK) {
+        err = compare_model(&versions);
+    }
     if (err == QH_OK) {
         err = new_objects_check(request, &context, ret_detail);
     }
@@ -261,6 +292,7 @@ static void run_rotate(struct request *request)
         view_leave();
     }
     if (err == QH_OK) {
+        named_next_hash(model.key, model.public, made->template_hash);
         err = named_next_generate(model.key, model.public, &made->objects[0], &made->objects[1]);
     }
     if (err == QH_OK) {

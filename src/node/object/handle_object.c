@@ -228,6 +228,7 @@ static QH_RESULT change_others(const struct object_context *context, const struc
     enum qh_err err = object_answer_template(set->template_, set->n_template_, room, &template);
 
     edits_init(&edits, request, context, store);
+    edits_compare_version(&edits, after, changes);
     if (err == QH_OK) {
         err = parts_share(&edits, after, template);
     }

@@ -438,6 +438,10 @@ static QH_RESULT make(struct request *request, const struct making *making, stru
     if (made == NULL) {
         return QH_ENOMEM;
     }
+    made->sources = (struct sources){view_revision(request->node->view), {sources_id(making->ref)}};
+    if (making->use == OBJECT_DERIVE) {
+        made->sources.ids[1] = sources_id(making->mechanism->salt_key);
+    }
     made->once = object_answer_flag(making->template, making->count, CKA_TOKEN, false);
     err = open_source(request, making, what);
     if (err == QH_OK && making->use == OBJECT_UNWRAP) {

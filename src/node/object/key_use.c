@@ -158,7 +158,6 @@ static QH_RESULT open_material(const struct request *request, const struct objec
     if (err != QH_OK) {
         return err;
     }
-    value->revision = target.stored->mod_revision;
     return object_context_unseal(context, target.stored->id, target.stored->sealed, true,
                                  &value->object);
 }

@@ -29,7 +29,6 @@ void key_use_choose_rejection(const struct request *request, struct mech_params 
 struct key_value {
     struct object *object; /* with the marks of its origins. Owns: object_free() */
     struct bytes bytes;    /* its key material; empty: it has none */
-    uint64_t revision;     /* of its record; 0: a session object */
 };
 
 /* Open an object for OBJECT_JOIN with @params, or for OBJECT_READ, OBJECT_COPY or OBJECT_HAND_OUT

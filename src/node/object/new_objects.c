@@ -228,21 +228,14 @@ static QH_RESULT replaced_put(const struct versions *work, const struct object *
 
 /* ---- the change and the answer ---- */
 
-/* A copy is made only if its source still exists and has not changed since it was read. */
-static QH_RESULT compare_source(const struct object_context *context, const struct store *store,
-                                const struct new_objects *new_objects, struct change_list *changes)
+/* The rules may have changed while the key was generated. check_kinds() judges its size. */
+static QH_RESULT check_generator(const struct object_context *context, const char **ret_detail)
 {
-    struct record_key key = record_key_object(context->partition->id, new_objects->source);
-    struct store_record record;
+    const struct mech_info *info = mech_find(context->request->message->generate->mechanism->type);
 
-    if (!store_get(store, record_key_bytes(&key), &record)) {
-        return QH_ENOTFOUND;
-    }
-    if (record.mod_revision != new_objects->source_revision) {
-        return QH_ECONFLICT;
-    }
-    change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), new_objects->source_revision);
-    return QH_OK;
+    return rules_judge_generate(&context->partition->rules, info->type,
+                                info->flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR), 0,
+                                ret_detail);
 }
 
 static QH_RESULT put_made(const struct new_objects *new_objects,
@@ -301,22 +294,10 @@ static unsigned count_token(const struct new_objects *new_objects)
     return count;
 }
 
-/* Since the request was authorized, the PIN may have changed or the partition may have been
- * initialized. */
-static bool has_ended(const struct request *request)
-{
-    const struct directory_role *role =
-        ticket_credential(view_directory(request->node->view), &request->ticket);
-
-    return request->ticket.role != HSM_ROLE_NONE &&
-           (role == NULL || role->epoch != request->ticket.epoch);
-}
-
 QH_RESULT new_objects_check(const struct request *request, const struct object_context *context,
                             const char **ret_detail)
 {
-    return has_ended(request) ? QH_ETICKET
-                              : check_kinds(request, context, request->state, ret_detail);
+    return check_kinds(request, context, request->state, ret_detail);
 }
 
 /* The private key of a pair comes last, and has the name for both halves. */
@@ -367,15 +348,18 @@ static enum qh_err build_made(struct request *request, const struct store *store
     bool is_named = named_name(last_of(new_objects)).size > 0;
     enum qh_err err = object_context_open(request, &context);
 
+    if (err == QH_OK && !sources_compare(&new_objects->sources, request, store, changes)) {
+        return change_restart(request);
+    }
+    if (err == QH_OK && request->message->op_case == QUADHSM__REQUEST__OP_GENERATE) {
+        err = check_generator(&context, ret_detail);
+    }
     if (err == QH_OK) {
         err = new_objects_check(request, &context, ret_detail);
     }
     if (err == QH_OK && !is_named) {
         err =
             room_for_objects(request, store, context.partition, count_token(new_objects), changes);
-    }
-    if (err == QH_OK && new_objects->source_revision != 0) {
-        err = compare_source(&context, store, new_objects, changes);
     }
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, NEW_OBJECTS_MAX);
@@ -413,16 +397,10 @@ static QH_RESULT answer_session(struct request *request, const struct new_object
     return err;
 }
 
-/* This change always fails, because the source key is gone. It runs so that a retry of a request
- * that succeeded earlier gets its original answer. */
-static enum qh_err build_gone(struct request *request, const struct store *store,
-                              struct change_list *changes, const char **ret_detail)
+/* The source key is gone, and the request is no retry of one that has succeeded. */
+static void refuse_gone(struct request *request)
 {
-    (void)request;
-    (void)store;
-    (void)changes;
-    (void)ret_detail;
-    return QH_ENOTFOUND;
+    request_answer(request, QH_ENOTFOUND, NULL);
 }
 
 static QH_RESULT check_naming(const struct request *request, const struct new_objects *new_objects,
@@ -451,7 +429,7 @@ void new_objects_finish(struct request *request, enum qh_err err)
 
     if (err == QH_ENOTFOUND && new_objects->once &&
         request->message->request_id.len == ONCE_ID_SIZE) {
-        change_run(request, build_gone);
+        change_precheck(request, refuse_gone);
         return;
     }
     for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {

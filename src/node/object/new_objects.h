@@ -4,7 +4,8 @@
 #ifndef QH_NODE_OBJECT_NEW_OBJECTS_H
 #define QH_NODE_OBJECT_NEW_OBJECTS_H
 
-#include "hsm/object.h"
+#include "hsm/named.h"
+#include "node/change/sources.h"
 #include "node/object/object_context.h"
 
 #define NEW_OBJECTS_MAX 2u /* a key pair */
@@ -12,9 +13,8 @@
 struct new_objects { /* request->state */
     unsigned count;
     struct object *objects[NEW_OBJECTS_MAX];
-    /* The object that was copied, if it is in the store. It must not have changed. */
-    uint8_t source[OBJECT_ID_SIZE];
-    uint64_t source_revision; /* 0: there is none */
+    struct sources sources;
+    uint8_t template_hash[NAMED_NEXT_HASH_SIZE]; /* only of a rotation */
     /* Of an encapsulated secret, for the answer; the size is 0 for other objects. */
     size_t ciphertext_size;
     uint8_t ciphertext[MECH_KEM_CIPHERTEXT_SIZE_MAX];
@@ -27,8 +27,8 @@ struct new_objects { /* request->state */
 /* NULL without memory. Owns: the request frees it. */
 struct new_objects *new_objects_new(struct request *request);
 
-/* Check that the login still holds, and that the partition's rules and all nodes allow the objects
- * of request->state. Inside view_enter(). Errors: QH_ETICKET, and those named below. */
+/* Check that the partition's rules and all nodes allow the objects of request->state. Inside
+ * view_enter(). Errors: those named below. */
 QH_RESULT new_objects_check(const struct request *request, const struct object_context *context,
                             const char **ret_detail);
 

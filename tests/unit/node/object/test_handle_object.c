@@ -228,8 +228,9 @@ START_TEST(an_object_destroyed_meanwhile_is_not_brought_back)
     ck_assert_uint_eq(stored(), 0);
     overtaken_id = make_token_key(&kept, "label", false);
     before_proposal = relabel_it;
-    run_copy(HSM_ROLE_CO, overtaken_id, none, &template, QH_ECONFLICT);
-    ck_assert_uint_eq(stored(), 1);
+    run_copy(HSM_ROLE_CO, overtaken_id, none, &template, QH_OK);
+    ck_assert_uint_eq(change_count, 2);
+    ck_assert_uint_eq(stored(), 2);
 }
 END_TEST
 

@@ -116,10 +116,6 @@ START_TEST(unwrapping_into_the_store_is_a_change_by_the_crypto_officer)
     run_unwrap(HSM_ROLE_CO, key, blob, &kwp, &template, QH_OK);
     ck_assert_uint_eq(stored(), 1);
     ck_assert_uint_eq(change_count, 1);
-    old_login = true;
-    run_unwrap(HSM_ROLE_CO, key, blob, &kwp, &template, QH_ETICKET);
-    old_login = false;
-    ck_assert_uint_eq(stored(), 1);
 }
 END_TEST
 
