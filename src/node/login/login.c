@@ -23,7 +23,7 @@ const char login_no_secret_memory[] =
 static const char not_this_role[] =
     "this client may not log in to the partition as this role; an administrator can change that: "
     "quadhsm client grant";
-static const char changed_meanwhile[] = "the PIN was changed at the same time: log in again";
+const char login_pin_changed[] = "the PIN was changed at the same time: log in again";
 static const char user_gone[] = "the role has no such user: see quadhsm user list";
 
 static bool is_user(const struct login *login)
@@ -414,6 +414,23 @@ void login_accept_old(struct request *request)
     }
 }
 
+void login_refresh(struct request *request)
+{
+    struct login *login = request->state;
+    struct credential credential;
+    const char *detail;
+    VIEW_SCOPED;
+
+    login->was_right = login->was_right || login->right;
+    request->wrong_pin = login->right = login->with_old = false;
+    login->old_verifier[0] = '\0';
+    if (find_role(request, login, &credential, &detail) == QH_OK) {
+        login->epoch = credential.role->epoch;
+        memcpy(login->verifier, credential.role->verifier, sizeof login->verifier);
+        login_accept_old(request);
+    }
+}
+
 QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
                             const char **ret_detail)
 {
@@ -446,7 +463,7 @@ QH_RESULT login_check_again(struct request *request, uint32_t *ret_tries, const 
     enum qh_err err = check_role(request, login, &credential, ret_tries, ret_detail);
 
     if (err == QH_OK && credential.role->epoch != login->epoch) {
-        *ret_detail = changed_meanwhile;
+        *ret_detail = login_pin_changed;
         err = QH_ECONFLICT;
     }
     return err;
@@ -559,8 +576,8 @@ QH_RESULT login_build(struct request *request, const struct keyring *keyring,
         return err;
     }
     if (ret_record->epoch != login->epoch) {
-        *ret_detail = changed_meanwhile;
-        return QH_ECONFLICT;
+        *ret_detail = login_pin_changed;
+        return login->waiting_pin.size > 0 ? change_redo(request, login_resubmit) : QH_ECONFLICT;
     }
     err = load_failures(request, keyring, store, &failed);
     if (err != QH_OK) {

@@ -28,20 +28,23 @@ struct login { /* request->state */
     struct login_who who;
     enum hsm_role role;
     bool context;
-    bool by_key;   /* the user has signed a challenge and gives no password */
-    bool right;    /* the result of login_verify() */
-    bool claim;    /* the partition has no PIN yet, and this is the first */
-    bool pending;  /* a try that may not be counted yet */
-    bool with_old; /* the PIN was the previous one, which is still valid during an overlap */
+    bool by_key;    /* the user has signed a challenge and gives no password */
+    bool right;     /* the result of login_verify() */
+    bool was_right; /* by a verifier that has been replaced since the request arrived */
+    bool claim;     /* the partition has no PIN yet, and this is the first */
+    bool pending;   /* a try that may not be counted yet */
+    bool with_old;  /* the PIN was the previous one, which is still valid during an overlap */
     uint64_t epoch;
     char verifier[PASSWORD_VERIFIER_SIZE];
     uint64_t old_epoch;
     char old_verifier[PASSWORD_VERIFIER_SIZE]; /* "": no previous PIN is valid */
     char new_verifier[PASSWORD_VERIFIER_SIZE]; /* of a claim, or of @new_pin */
     struct secret *pin;
-    struct sealed_pin waiting_pin; /* replaces @pin while the login waits for the slow worker */
-    struct secret *new_pin;        /* for login_change_pin(), like the next field */
-    uint32_t overlap_s;            /* how long the replaced PIN stays valid */
+    struct sealed_pin
+        waiting_pin; /* replaces @pin while the login waits for a worker or a commit */
+    void (*run)(struct request *request); /* from login_submit(); otherwise NULL */
+    struct secret *new_pin;               /* for login_change_pin(), like the next field */
+    uint32_t overlap_s;                   /* how long the replaced PIN stays valid */
 };
 
 /* Move a PIN out of a message. Errors: QH_EPINRANGE (empty), QH_ENOMEM, QH_ESYSTEM. */
@@ -91,10 +94,12 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
                             const char **ret_detail);
 
 /* After login_begin(): hand the request to a worker, which calls @run. That is a quick worker if
- * the PIN is in the cache, and the slow one otherwise. @run must call login_verify(). */
+ * the PIN is in the cache, and the slow one otherwise. @run must call login_verify(). If the role
+ * gets another PIN before the result is recorded, the slow worker calls @run again for the same
+ * try. */
 void login_submit(struct request *request, void (*run)(struct request *request));
 
-/* Check the PIN and set login->right. Returns false if the request was answered. */
+/* Check the PIN and set login->right. Returns false if the request was answered or handed on. */
 bool login_verify(struct request *request);
 
 /* Make the verifier of a new PIN, and free the PIN. Returns false if the request was answered.

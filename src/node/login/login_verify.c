@@ -67,18 +67,28 @@ void login_submit(struct request *request, void (*run)(struct request *request))
 {
     struct login *login = request->state;
 
+    login->run = run;
     if (!login->by_key) {
         look_early(request);
+    }
+    if (sealed_pin_init(&login->waiting_pin, login->pin) == QH_OK) {
+        secret_cleanup(&login->pin);
     }
     if (login->right) {
         request_run_on(request, REQUEST_WORKER, run);
         return;
     }
-    if (sealed_pin_init(&login->waiting_pin, login->pin) == QH_OK) {
-        secret_cleanup(&login->pin);
-    }
     request->must_run = login->pending;
     request_run_on(request, REQUEST_SLOW, run);
+}
+
+void login_resubmit(struct request *request)
+{
+    const struct login *login = request->state;
+
+    login_refresh(request);
+    request->must_run = login->pending;
+    request_run_on(request, REQUEST_SLOW, login->run);
 }
 
 /* ---- on a worker ---- */
@@ -174,17 +184,27 @@ bool login_verify(struct request *request)
 {
     struct login *login = request->state;
     const char *detail = NULL;
-    uint32_t tries;
+    uint32_t tries = 0;
     enum qh_err err = login_check_again(request, &tries, &detail);
+    bool outdated = err == QH_ECONFLICT && login->waiting_pin.size > 0;
 
-    if (err != QH_OK) {
+    if (err != QH_OK && !outdated) {
         end_try(request); /* the PIN was changed, or the client may no longer try it */
-    } else if (!login->right) {
-        err = try_pin(request, tries, &detail);
+    } else {
+        err = login->right ? QH_OK : try_pin(request, tries, &detail);
+    }
+    secret_cleanup(&login->pin);
+    if (err == QH_OK && outdated) {
+        login_resubmit(request);
+        return false;
+    }
+    /* This is no guess. A fleet that waits with the previous PIN must not lock its role. */
+    if (err == QH_OK && !login->right && login->was_right) {
+        end_try(request);
+        detail = login_pin_changed;
+        err = QH_ECONFLICT;
     }
     request->wrong_pin = err == QH_OK && !login->right;
-    sealed_pin_close(&login->waiting_pin);
-    secret_cleanup(&login->pin);
     if (err != QH_OK) {
         request_answer(request, err, detail);
     }

@@ -203,6 +203,20 @@ START_TEST(a_client_of_another_partition_gets_nothing_from_the_cache)
 }
 END_TEST
 
+START_TEST(a_login_is_checked_again_by_a_pin_that_was_set_during_the_wait)
+{
+    fixture.slow_waits = true;
+    begin(USER, "new-pin");
+    begin(USER, "a-guess");
+    fixture.slow_waits = false;
+    fixture_init_role(HSM_ROLE_CO, "new-pin");
+    ck_assert_int_eq(run_slow(), QH_OK);
+    ck_assert_uint_eq(failures(), 0);
+    ck_assert_int_eq(run_slow(), QH_EPIN);
+    ck_assert_uint_eq(failures(), 1);
+}
+END_TEST
+
 START_TEST(a_pin_that_is_changed_during_the_wait_costs_no_try)
 {
     fixture.slow_waits = true;
@@ -263,6 +277,7 @@ TEST_MAIN()
     tcase_add_test(tcase, parallel_guesses_lock_the_client_before_its_right_pin_is_tried);
     tcase_add_test(tcase, without_a_majority_the_cache_answers_no_client_whose_tries_are_pending);
     tcase_add_test(tcase, a_client_of_another_partition_gets_nothing_from_the_cache);
+    tcase_add_test(tcase, a_login_is_checked_again_by_a_pin_that_was_set_during_the_wait);
     tcase_add_test(tcase, a_pin_that_is_changed_during_the_wait_costs_no_try);
     tcase_add_test(tcase, a_fleet_clears_its_failures_at_the_same_time);
     suite_add_tcase(suite, tcase);
