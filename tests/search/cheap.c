@@ -205,6 +205,18 @@ QH_RESULT __wrap_pki_cert_life(struct bytes cert, struct pki_life *ret_life)
     return memo->err;
 }
 
+WRAPS(pki_cert_valid);
+bool __wrap_pki_cert_valid(struct bytes cert)
+{
+    struct memo *memo = memo_of(__func__, cert, "", 0);
+
+    if (!memo->known) {
+        memo->err = __real_pki_cert_valid(cert) ? QH_OK : QH_EINVAL;
+        memo->known = true;
+    }
+    return memo->err == QH_OK;
+}
+
 WRAPS(pki_fingerprint);
 QH_RESULT __wrap_pki_fingerprint(struct bytes cert, uint8_t ret_fingerprint[FINGERPRINT_SIZE])
 {

@@ -13,11 +13,6 @@
 #include "tests/search/search.h"
 #include "tests/search/unfix.h"
 
-#define KIND(name) (1u << QUADHSM__APPROVAL_KIND__APPROVAL_##name)
-#define ALL                                                                                     \
-    (KIND(DELETE) | KIND(LOOSEN) | KIND(EXPORT) | KIND(RESTORE) | KIND(RECOVER) | KIND(NODES) | \
-     KIND(OFFICERS))
-
 static const struct start_role roles[] = {
     {"so", {.request = "user_set role=SO name=anna change=1 password=" START_PIN}, START_CLUSTER},
     {"po", {.partition = "apps", .request = "role_init role=PO pin=" START_PIN}, START_CLUSTER},
@@ -33,16 +28,16 @@ static const struct start_role roles[] = {
 
 /* With approvals off, she can make nearly all moves, so the search sees their events. */
 static const struct start_policy policies[] = {
-    {"all", ALL, false, false},
-    {"all-2", ALL, true, false},
-    {"delete", KIND(DELETE), false, true},
-    {"delete-2", KIND(DELETE), true, false},
-    {"export", KIND(EXPORT), false, true},
-    {"loosen", KIND(LOOSEN), false, false},
-    {"restore", KIND(RESTORE), false, false},
-    {"recover", KIND(RECOVER), false, false},
-    {"nodes", KIND(NODES), false, false},
-    {"officers", KIND(OFFICERS), false, false},
+    {"all", START_ALL_KINDS, false, false},
+    {"all-2", START_ALL_KINDS, true, false},
+    {"delete", START_KIND(DELETE), false, true},
+    {"delete-2", START_KIND(DELETE), true, false},
+    {"export", START_KIND(EXPORT), false, true},
+    {"loosen", START_KIND(LOOSEN), false, false},
+    {"restore", START_KIND(RESTORE), false, false},
+    {"recover", START_KIND(RECOVER), false, false},
+    {"nodes", START_KIND(NODES), false, false},
+    {"officers", START_KIND(OFFICERS), false, false},
     {"off", 0, false, true},
     {"off-2", 0, true, false},
 };

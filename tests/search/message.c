@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "tests/search/cheap.h"
 #include "tests/search/must.h"
 #include "wire/frame.h"
 
@@ -38,6 +39,7 @@ static const struct {
     NAMED(CKA_PRIVATE),
     NAMED(CKA_QUADHSM_APPROVAL),
     NAMED(CKA_QUADHSM_DISABLED),
+    NAMED(CKA_QUADHSM_HAND_OUT),
     NAMED(CKA_QUADHSM_MIN_DECRYPT_VERSION),
     NAMED(CKA_QUADHSM_MIN_ENCRYPT_VERSION),
     NAMED(CKA_QUADHSM_NAME),
@@ -180,7 +182,8 @@ static void set_field(struct making *making, ProtobufCMessage *message,
         set_ref((Quadhsm__ObjectRef *)nested_of(message, field, false), bytes_of(making, value));
         break;
     case PROTOBUF_C_TYPE_STRING:
-        *(char **)place_of(message, field, sizeof(char *), false) = wire_string(value);
+        *(char **)place_of(message, field, sizeof(char *), false) =
+            wire_string((const char *)bytes_of(making, value).base);
         break;
     case PROTOBUF_C_TYPE_BYTES:
         *(ProtobufCBinaryData *)place_of(message, field, sizeof(ProtobufCBinaryData), false) =
@@ -286,4 +289,15 @@ unsigned message_operation(const char *text)
 
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(text, " "), text);
     return field_of(&quadhsm__request__descriptor, name)->id;
+}
+
+uint64_t message_digest(const ProtobufCMessage *message)
+{
+    struct buffer frame;
+    uint64_t digest;
+
+    MUST(wire_pack(message, &frame));
+    digest = cheap_hash(0, frame.base, frame.size);
+    wire_frame_free(&frame);
+    return digest;
 }

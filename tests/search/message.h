@@ -22,8 +22,8 @@
 #include "base/bytes.h"
 #include "proto/quadhsm.pb-c.h"
 
-/* Returns false if there is no such thing now. A number has 8 bytes. An ObjectRef takes an id or a
- * session object. */
+/* Returns false if there is no such thing now. A number has 8 bytes, and a text ends with a zero
+ * byte. An ObjectRef takes an id or a session object. */
 typedef bool (*message_look_up)(void *data, const char *name, struct bytes *ret_value);
 
 /* Returns NULL if a name is not known. Owns: wire_message_free(). */
@@ -31,5 +31,8 @@ Quadhsm__Request *message_make(const char *text, message_look_up look_up, void *
 
 /* The operation of @text, as Quadhsm__Request.op_case. */
 unsigned message_operation(const char *text);
+
+/* Equal for equal messages. */
+uint64_t message_digest(const ProtobufCMessage *message);
 
 #endif

@@ -267,6 +267,10 @@ static bool look_up(void *data, const char *name, struct bytes *ret_value)
     } else if (strcmp(name, "approval") == 0) {
         *ret_value = (struct bytes){naming->survey->approval, sizeof naming->survey->approval};
         return naming->survey->has_approval;
+    } else if (strcmp(name, "credential") == 0) {
+        *ret_value = (struct bytes){(const uint8_t *)naming->survey->credential,
+                                    sizeof naming->survey->credential};
+        return naming->survey->credential_count > 0;
     } else if (strcmp(name, "random") == 0) {
         randombytes_buf(naming->random, sizeof naming->random);
         *ret_value = (struct bytes){naming->random, sizeof naming->random};
@@ -373,11 +377,35 @@ static void send_as_each(struct person *person, const struct survey *survey,
     }
 }
 
+static Quadhsm__Request *make_request(const struct person *person, const struct survey *survey,
+                                      const struct move *move, struct outcome *outcome)
+{
+    struct naming naming = {.person = person, .survey = survey, .outcome = outcome};
+    const struct thing *partition = move->partition ? survey_find(survey, move->partition) : NULL;
+    Quadhsm__Request *message;
+
+    if ((move->partition != NULL && partition == NULL) ||
+        survey->thing_count + KEY_NAME_PARTS + 1 > SURVEY_THINGS_MAX) {
+        return NULL;
+    }
+    message = message_make(move->request, look_up, &naming);
+    if (message != NULL && partition != NULL) {
+        message->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
+    }
+    return message;
+}
+
+Quadhsm__Request *person_request(const struct person *person, const struct survey *survey,
+                                 const struct move *move)
+{
+    struct outcome unused = {.err = QH_OK};
+
+    return make_request(person, survey, move, &unused);
+}
+
 bool person_move(struct person *person, const struct survey *survey, const struct move *move,
                  bool insists, struct outcome *ret_outcome)
 {
-    struct naming naming = {.person = person, .survey = survey, .outcome = ret_outcome};
-    const struct thing *partition = move->partition ? survey_find(survey, move->partition) : NULL;
     Quadhsm__Request *message;
 
     *ret_outcome = (struct outcome){.err = QH_OK};
@@ -386,13 +414,9 @@ bool person_move(struct person *person, const struct survey *survey, const struc
         rig_wait(MONTH_S);
         return true;
     }
-    if ((move->partition != NULL && partition == NULL) ||
-        survey->thing_count + KEY_NAME_PARTS + 1 > SURVEY_THINGS_MAX ||
-        (message = message_make(move->request, look_up, &naming)) == NULL) {
+    message = make_request(person, survey, move, ret_outcome);
+    if (message == NULL) {
         return false;
-    }
-    if (partition != NULL) {
-        message->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     }
     ret_outcome->operation = message->op_case;
     send_as_each(person, survey, message, ret_outcome);

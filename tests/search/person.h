@@ -7,6 +7,7 @@
 #define QH_TESTS_SEARCH_PERSON_H
 
 #include "hsm/ticket.h"
+#include "proto/quadhsm.pb-c.h"
 #include "tests/search/survey.h"
 
 #define PERSON_LOGINS_MAX 24u
@@ -80,6 +81,11 @@ struct outcome {
  * no room for what it makes. She then sends nothing. */
 bool person_move(struct person *person, const struct survey *survey, const struct move *move,
                  bool insists, struct outcome *ret_outcome);
+
+/* The request of @move without a login, or NULL where person_move() returns false.
+ * Owns: wire_message_free(). */
+Quadhsm__Request *person_request(const struct person *person, const struct survey *survey,
+                                 const struct move *move);
 
 /* Log in with everything that she knows. */
 void person_log_in(struct person *person);

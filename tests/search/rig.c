@@ -12,10 +12,12 @@
 #include "node/audit/retention.h"
 #include "node/change/change.h"
 #include "node/control/control_private.h"
+#include "node/control/wait.h"
 #include "node/descriptors.h"
 #include "node/dispatch.h"
 #include "node/jobs/sweep.h"
 #include "node/life/zeroize.h"
+#include "node/login/login_pending.h"
 #include "node/recovery/backup.h"
 #include "node/request/streams.h"
 #include "node/usage/queue.h"
@@ -27,7 +29,10 @@
 #include "wire/frame.h"
 
 #define FIRST_UNIX_S 1800000000u
-#define TASKS_MAX 256u
+#define TASKS_MAX 1024u
+#define HELD_MAX 8u
+#define TICKS_MAX 12u
+#define SLOW_MS 4000u
 
 /* Work that another thread would do. It runs when the present call has returned. */
 struct task {
@@ -50,7 +55,16 @@ static struct {
     unsigned task_first, task_end;
     struct rig_log log;
     struct rig_answer answer;
-} rig;
+    uint64_t now_ms;
+    /* The node uses @view, or @old_view while it lags. No transaction is applied to @old_view. */
+    struct view *view, *old_view;
+    uint64_t old_version;
+    const struct store *old_store;
+    enum rig_lag lag;
+    bool follows;
+    struct task held[HELD_MAX]; /* proposals that are slow, or lost and without a transaction */
+    unsigned held_count;
+} rig = {.now_ms = 1000000};
 
 /* ---- in place of threads ---- */
 
@@ -111,6 +125,7 @@ static void deliver(struct request *request)
     QH_ASSERT(rig.answer.response == NULL);
     if (response->result_case == QUADHSM__RESPONSE__RESULT_USE_RESULTS) {
         response->error = response->use_results->results[0]->error; /* a move has one item */
+        response->basis = response->use_results->results[0]->basis;
     }
     rig.answer = (struct rig_answer){.response = response,
                                      .logged_in = request->ticket.role != HSM_ROLE_NONE,
@@ -143,16 +158,27 @@ WRAPS(replica_store);
 const struct store *__wrap_replica_store(const struct replica *replica)
 {
     (void)replica;
-    return rig.store;
+    return rig.lag == RIG_CURRENT ? rig.store : rig.old_store;
 }
 
 WRAPS(replica_propose);
 QH_RESULT __wrap_replica_propose(struct replica *replica, struct bytes transaction,
                                  unsigned timeout_ms, propose_cb cb, void *data)
 {
+    struct task task = {.applied = cb, .data = data};
+
     (void)replica;
     (void)timeout_ms;
-    later((struct task){.transaction = copy_of(transaction), .applied = cb, .data = data});
+    rig.log.proposed = true;
+    if (rig.lag < RIG_UNANSWERED) {
+        task.transaction = copy_of(transaction);
+    }
+    if (rig.lag < RIG_SLOW) {
+        later(task);
+    } else {
+        QH_ASSERT(rig.held_count < HELD_MAX);
+        rig.held[rig.held_count++] = task;
+    }
     return QH_OK;
 }
 
@@ -181,9 +207,10 @@ WRAPS(replica_status);
 void __wrap_replica_status(const struct replica *replica, struct replica_status *ret_status)
 {
     const struct directory *directory = rig_directory();
+    bool leads = !rig.follows || rig.lag == RIG_DEPOSED;
 
     *ret_status = (struct replica_status){
-        .id = 1, .generation = 1, .leader = 1, .leading = true, .ready = true};
+        .id = 1, .generation = 1, .leader = 1, .leading = leads, .ready = leads};
     for (unsigned i = 0; i < directory->node_count; i++) {
         struct replica_peer_status *peer = &ret_status->peers[ret_status->peer_count++];
 
@@ -221,15 +248,37 @@ static void note_writes(struct bytes transaction)
     }
 }
 
-/* Nothing happens concurrently, so the store accepts each transaction. */
+static void catch_up(void)
+{
+    rig.lag = RIG_CURRENT;
+    rig.node.view = rig.view;
+    rig.node.has_leader = true;
+}
+
+/* Nothing happens concurrently, so the store refuses only a transaction of a node that lags. */
 static struct store_answer apply(struct bytes transaction)
 {
     struct store_answer answer = store_apply(rig.store, transaction);
 
-    QH_ASSERT(answer.status == STORE_APPLIED);
-    note_writes(transaction);
-    view_applied(rig.node.view, rig.store, transaction, answer.revision);
+    QH_ASSERT(answer.status == STORE_APPLIED || rig.follows);
+    catch_up();
+    if (answer.status == STORE_APPLIED) {
+        note_writes(transaction);
+        view_applied(rig.view, rig.store, transaction, answer.revision);
+    }
     return answer;
+}
+
+static void end_proposal(struct task *task)
+{
+    struct propose_result result = {.outcome = PROPOSE_FAILED, .err = QH_EUNKNOWN};
+
+    if (task->transaction.size > 0) {
+        result = (struct propose_result){.answer = apply(buffer_bytes(task->transaction))};
+        result.outcome = result.answer.status == STORE_APPLIED ? PROPOSE_APPLIED : PROPOSE_REFUSED;
+        buffer_free(&task->transaction);
+    }
+    task->applied(task->data, &result);
 }
 
 static void run_tasks(void)
@@ -242,11 +291,7 @@ static void run_tasks(void)
         } else if (task.garbage != NULL) {
             task.release(task.garbage);
         } else {
-            struct propose_result result = {.outcome = PROPOSE_APPLIED,
-                                            .answer = apply(buffer_bytes(task.transaction))};
-
-            buffer_free(&task.transaction);
-            task.applied(task.data, &result);
+            end_proposal(&task);
         }
     }
 }
@@ -259,11 +304,11 @@ uint64_t __wrap_clock_unix_ms(void)
     return rig.unix_s * 1000;
 }
 
-/* No deadline passes, however slow the machine is. */
+/* This time passes only in tick(), so no deadline depends on the speed of the machine. */
 WRAPS(clock_monotonic_ms);
 uint64_t __wrap_clock_monotonic_ms(void)
 {
-    return 1000000;
+    return rig.now_ms;
 }
 
 WRAPS(clock_monotonic_ns);
@@ -319,7 +364,9 @@ void rig_open(void)
     randombytes_buf(secret_bytes(rig.control.cmk), KEYRING_CMK_SIZE);
     randombytes_buf(rig.control.cluster, sizeof rig.control.cluster);
     MUST(keyring_new(rig.control.cmk, rig.control.cluster, &rig.control.keyring));
-    MUST(view_new(&rig.node.view));
+    MUST(view_new(&rig.view));
+    MUST(view_new(&rig.old_view));
+    rig.node.view = rig.view;
     MUST(streams_new(&rig.node.streams));
     MUST(usage_start(&rig.node));
     MUST(job_add(&rig.control, &change_job));
@@ -343,6 +390,14 @@ static void load_view(void)
     keycache_clear(keycache_mine()); /* revisions repeat */
 }
 
+/* Give @view the revision of @store, whose records it shows already. */
+static void show_revision(struct view *view, const struct store *store)
+{
+    static const uint8_t nothing[TXN_HEADER_SIZE] = {TXN_VERSION};
+
+    view_applied(view, store, (struct bytes){nothing, sizeof nothing}, store_revision(store));
+}
+
 void rig_reset(void)
 {
     store_free(rig.store);
@@ -362,7 +417,7 @@ void rig_put(struct record_key key, const ProtobufCMessage *message)
     txn_build_plain(&builder, id, 0);
     txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(value), 0);
     MUST(txn_build_end(&builder, &encoded));
-    (void)apply(buffer_bytes(encoded));
+    QH_ASSERT(apply(buffer_bytes(encoded)).status == STORE_APPLIED);
     run_tasks();
     buffer_free(&encoded);
     buffer_free(&value);
@@ -383,6 +438,49 @@ static void wait_for_sweep(const Quadhsm__Request *message)
     }
 }
 
+/* Let time pass for the requests that wait. Slow proposals arrive, and lost ones time out. */
+static void tick(uint64_t passed_ms)
+{
+    rig.now_ms += passed_ms;
+    if (passed_ms >= SLOW_MS) {
+        for (unsigned i = 0; i < rig.held_count; i++) {
+            later(rig.held[i]);
+        }
+        rig.held_count = 0;
+    }
+    control_wait_tick(&rig.control, rig.now_ms);
+    run_tasks();
+    job_run_now(job_find(&rig.control, &change_job));
+    run_tasks();
+}
+
+void rig_lag(enum rig_lag lag, const struct rig_saved *old)
+{
+    if (lag == RIG_CURRENT) {
+        return;
+    }
+    if (rig.old_version != old->version) {
+        rig.old_version = old->version;
+        MUST(view_load(rig.old_view, rig.control.keyring, old->store));
+    }
+    show_revision(rig.old_view, old->store);
+    rig.old_store = old->store;
+    rig.node.view = rig.old_view;
+    rig.node.has_leader = lag != RIG_ALONE;
+    rig.lag = lag;
+    rig.follows = true;
+}
+
+/* A node that was cut off remembers the wrong PINs that it could not count, until they expire. */
+static void end_lag(void)
+{
+    uint64_t passed_ms = rig.lag == RIG_CURRENT ? 0 : LOGIN_PENDING_MS;
+
+    catch_up();
+    rig.follows = false;
+    tick(passed_ms);
+}
+
 struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint)
 {
     struct caller caller = {.node = &rig.node, .resume = resume, .deliver = deliver};
@@ -391,7 +489,9 @@ struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint)
 
     wire_message_free(rig.answer.response != NULL ? &rig.answer.response->base : NULL);
     rig.answer.response = NULL;
-    wait_for_sweep(message);
+    if (rig.lag == RIG_CURRENT) {
+        wait_for_sweep(message);
+    }
     caller.principal.origin = fingerprint != NULL ? REQUEST_FROM_CLIENT : REQUEST_FROM_JOINER;
     if (fingerprint != NULL) {
         memcpy(caller.principal.fingerprint, fingerprint, FINGERPRINT_SIZE);
@@ -403,8 +503,13 @@ struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint)
     QH_ASSERT(request != NULL);
     request_submit(request);
     run_tasks();
-    QH_ASSERT(rig.answer.response != NULL);
-    if (rig.answer.response->error == QH_EBUSY) {
+    for (unsigned i = 0; rig.answer.response == NULL; i++) {
+        QH_ASSERT(i < TICKS_MAX);
+        tick((UINT64_C(1) << 2 * i) - 1);
+    }
+    if (rig.follows) {
+        end_lag();
+    } else if (rig.answer.response->error == QH_EBUSY) {
         DIE("an earlier request has left something in the node: %s", rig.answer.response->detail);
     }
     return rig.answer;
@@ -431,7 +536,7 @@ void rig_forget(void)
         buffer_free(&rig.log.uses[--rig.log.use_count]);
     }
     rig.log.event_count = 0;
-    rig.log.changed = false;
+    rig.log.changed = rig.log.proposed = false;
 }
 
 const struct store *rig_store(void)
@@ -487,6 +592,7 @@ void rig_restore(const struct rig_saved *saved)
         rig.version = saved->version;
         load_view();
     }
+    show_revision(rig.view, rig.store);
 }
 
 void rig_saved_close(struct rig_saved *saved)

@@ -15,7 +15,8 @@
 
 /* What the node has done since rig_forget(). */
 struct rig_log {
-    bool changed; /* a record was written that is not an event, an answer or an approval */
+    bool changed;  /* a record was written that is not an event, an answer or an approval */
+    bool proposed; /* a change or a barrier */
     unsigned event_count, use_count;
     struct record_key events[RIG_EVENTS_MAX]; /* of the audit trail, in the store */
     struct buffer uses[RIG_EVENTS_MAX];       /* packed events of the usage log */
@@ -59,5 +60,19 @@ struct rig_saved {
 struct rig_saved rig_save(void);
 void rig_restore(const struct rig_saved *saved);
 void rig_saved_close(struct rig_saved *saved);
+
+enum rig_lag {
+    RIG_CURRENT,
+    RIG_FOLLOWER,   /* The node gets the newer records before its first proposal is applied. */
+    RIG_DEPOSED,    /* The same, but until then the node believes that it leads. */
+    RIG_SLOW,       /* A follower whose first proposal takes several seconds. */
+    RIG_UNANSWERED, /* The node is cut off, and does not know that yet. */
+    RIG_ALONE,      /* The node knows that it is cut off. */
+    RIG_LAGS
+};
+
+/* The node begins the next request with the records of @old, while the cluster has the present
+ * ones. @old must outlast that request. */
+void rig_lag(enum rig_lag lag, const struct rig_saved *old);
 
 #endif

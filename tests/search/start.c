@@ -29,7 +29,7 @@
 #include "tests/search/must.h"
 #include "wire/frame.h"
 
-#define THEIRS "the-others-pin"
+#define THEIRS START_OTHERS_PIN
 #define AES "CKA_CLASS:CKO_SECRET_KEY CKA_KEY_TYPE:CKK_AES +CKA_PRIVATE"
 #define USABLE "+CKA_ENCRYPT +CKA_DECRYPT +CKA_WRAP +CKA_UNWRAP +CKA_DERIVE"
 #define KEY(label, flags) \

@@ -7,6 +7,12 @@
 
 #define START_PIN "annas-first-pin"   /* of her role */
 #define START_OWN_PIN "annas-own-pin" /* that she sets where she can */
+#define START_OTHERS_PIN "the-others-pin"
+
+#define START_KIND(name) (1u << QUADHSM__APPROVAL_KIND__APPROVAL_##name)
+#define START_ALL_KINDS                                                                   \
+    (START_KIND(DELETE) | START_KIND(LOOSEN) | START_KIND(EXPORT) | START_KIND(RESTORE) | \
+     START_KIND(RECOVER) | START_KIND(NODES) | START_KIND(OFFICERS))
 
 /* The moves about names would multiply all others, so they have a small cluster of their own. */
 enum start_world { START_CLUSTER, START_NAMES, START_WORLDS };

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "crypto/recovery/recovery.h"
+#include "hsm/directory_credential.h"
 #include "node/life/zeroize.h"
 #include "tests/search/cheap.h"
 #include "tests/search/must.h"
@@ -32,10 +33,10 @@ static bool same_id(const uint8_t *left, const uint8_t *right)
 static bool is_noise(const ProtobufCFieldDescriptor *field)
 {
     static const char *const names[] = {
-        "attempt_hash",    "certificate", "client",     "epoch",
-        "fingerprint",     "id",          "init",       "old_epoch",
-        "old_fingerprint", "revision",    "sealed_key", "secret",
-        "serial",          "used_by",     "user",       "wrapped_key"};
+        "attempt_hash", "certificate",   "client",    "epoch",           "fingerprint",
+        "id",           "init",          "old_epoch", "old_fingerprint", "revision",
+        "sealed_key",   "sealed_secret", "secret",    "serial",          "used_by",
+        "user",         "wrapped_key"};
 
     for (size_t i = 0; i < COUNT(names); i++) {
         if (strcmp(field->name, names[i]) == 0) {
@@ -473,8 +474,12 @@ void survey_take(struct survey *ret_survey)
         ret_survey->rules = apps->rules;
     }
     for (unsigned i = 0; thing != NULL && i < directory->user_count; i++) {
-        if (same_id(directory->users[i].partition, thing->id)) {
-            ret_survey->credential_count += directory->users[i].credential_count;
+        const struct directory_user *user = &directory->users[i];
+
+        if (same_id(user->partition, thing->id) && user->credential_count > 0) {
+            ret_survey->credential_count += user->credential_count;
+            sodium_bin2hex(ret_survey->credential, sizeof ret_survey->credential,
+                           user->credentials[0].id, CREDENTIAL_ID_SIZE);
         }
     }
 }

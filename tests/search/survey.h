@@ -58,7 +58,8 @@ struct survey {
     bool zeroized; /* the nodes have the order to destroy the cluster */
     /* The limits of the audit trail, and the number of its oldest block. */
     uint64_t events_max, officer_events_max, oldest_block;
-    unsigned credential_count; /* of the users of apps */
+    unsigned credential_count;                   /* of the users of apps */
+    char credential[2 * CREDENTIAL_ID_SIZE + 1]; /* the id of one of them */
     bool has_rules;
     struct rules rules;               /* of the partition "apps" */
     uint8_t approval[OBJECT_ID_SIZE]; /* of uses, which others have signed */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "client/policy/classify.h"
 #include "hsm/lifecycle.h"
 #include "hsm/object_inherit.h"
 #include "node/approval/gate.h"
@@ -10,6 +11,8 @@
 #include "node/audit/event.h"
 #include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
+#include "node/change/rights.h"
+#include "node/change/sources.h"
 #include "node/control/trash.h"
 #include "node/control/trash_index.h"
 #include "node/control/witnesses.h"
@@ -19,6 +22,7 @@
 #include "node/view/view_origin.h"
 #include "tests/search/must.h"
 #include "tests/search/rig.h"
+#include "wire/basis.h"
 
 #define OP(name) QUADHSM__REQUEST__OP_##name
 
@@ -40,16 +44,25 @@ enum guard {
     GUARD_PARTS,     /* the parts of a version share their state, and obey their key */
     GUARD_NAME,      /* a name object that has keys cannot be zeroized */
     GUARD_ZEROIZE,   /* zeroizing a marked key in the trash needs an approval */
+    /* The twin test has the following ones. */
+    GUARD_RIGHTS,    /* a change checks and compares the rights of its caller */
+    GUARD_LEADER,    /* a leader also confirms its refusals */
+    GUARD_SOURCES,   /* a new key compares the keys that it was made from */
+    GUARD_NO,        /* the dispatcher holds back each "no" */
+    GUARD_ALONE,     /* a node that is alone marks its answers */
+    GUARD_RESTRICTS, /* a client waits until all nodes have a restriction */
     GUARD_COUNT
 };
 
 static const char *const names[GUARD_COUNT] = {
-    [GUARD_ORIGIN] = "origin",   [GUARD_MARK] = "mark",       [GUARD_RETENTION] = "retention",
-    [GUARD_DESTROY] = "destroy", [GUARD_CLIENTS] = "clients", [GUARD_RECOVERY] = "recovery",
-    [GUARD_ASKER] = "asker",     [GUARD_DUTIES] = "duties",   [GUARD_WITNESSES] = "witnesses",
-    [GUARD_EVENTS] = "events",   [GUARD_USES] = "uses",       [GUARD_IDS] = "ids",
-    [GUARD_TRASH] = "trash",     [GUARD_PARTS] = "parts",     [GUARD_NAME] = "name",
-    [GUARD_ZEROIZE] = "zeroize"};
+    [GUARD_ORIGIN] = "origin",      [GUARD_MARK] = "mark",       [GUARD_RETENTION] = "retention",
+    [GUARD_DESTROY] = "destroy",    [GUARD_CLIENTS] = "clients", [GUARD_RECOVERY] = "recovery",
+    [GUARD_ASKER] = "asker",        [GUARD_DUTIES] = "duties",   [GUARD_WITNESSES] = "witnesses",
+    [GUARD_EVENTS] = "events",      [GUARD_USES] = "uses",       [GUARD_IDS] = "ids",
+    [GUARD_TRASH] = "trash",        [GUARD_PARTS] = "parts",     [GUARD_NAME] = "name",
+    [GUARD_ZEROIZE] = "zeroize",    [GUARD_RIGHTS] = "rights",   [GUARD_LEADER] = "leader",
+    [GUARD_SOURCES] = "sources",    [GUARD_NO] = "no",           [GUARD_ALONE] = "alone",
+    [GUARD_RESTRICTS] = "restricts"};
 
 static enum guard chosen, out;
 
@@ -267,4 +280,50 @@ bool __wrap_usage_event_describe(const struct request *request, struct use *ret_
 
     return !(out == GUARD_USES && message->op_case == OP(USE) && message->use->ref->id.len == 0) &&
            __real_usage_event_describe(request, ret_use);
+}
+
+/* ---- a node that lags ---- */
+
+WRAPS(rights_check);
+QH_RESULT __wrap_rights_check(const struct request *request, const char **ret_detail)
+{
+    return out == GUARD_RIGHTS ? QH_OK : __real_rights_check(request, ret_detail);
+}
+
+WRAPS(rights_compare);
+bool __wrap_rights_compare(const struct request *request, struct change_list *list)
+{
+    return out == GUARD_RIGHTS || __real_rights_compare(request, list);
+}
+
+WRAPS(control_is_sole_voter);
+bool __wrap_control_is_sole_voter(const struct control *control)
+{
+    return out == GUARD_LEADER ? control_is_leader(control) : __real_control_is_sole_voter(control);
+}
+
+WRAPS(sources_compare);
+bool __wrap_sources_compare(const struct sources *sources, const struct request *request,
+                            const struct store *store, struct change_list *list)
+{
+    return out == GUARD_SOURCES || __real_sources_compare(sources, request, store, list);
+}
+
+WRAPS(basis_is_no);
+bool __wrap_basis_is_no(const Quadhsm__Request *request, enum qh_err err,
+                        const Quadhsm__Response *response)
+{
+    return out != GUARD_NO && __real_basis_is_no(request, err, response);
+}
+
+WRAPS(control_is_alone);
+bool __wrap_control_is_alone(const struct node *node)
+{
+    return out != GUARD_ALONE && __real_control_is_alone(node);
+}
+
+WRAPS(kind_restricts);
+bool __wrap_kind_restricts(const Quadhsm__Request *request)
+{
+    return out != GUARD_RESTRICTS && __real_kind_restricts(request);
 }
