@@ -72,7 +72,7 @@ for round in 1 2 3; do
         with_reasons hastily sign "last$round" "$pins/old"
     check_refused "round $round: as a wrong PIN, long before the time-out" 1 CKR_PIN_INCORRECT \
         endlessly sign "last$round" "$pins/old"
-    check_refused "round $round: the destroyed key is gone" 1 "not found" key show "doomed$round"
+    check_refused "round $round: the destroyed key is gone" 5 "not found" key show "doomed$round"
     check_refused "round $round: the revoked client is refused" 1 "the client was revoked" \
         as_leaver "$round" with_reasons hastily sign "last$round"
     check_refused "round $round: changes are refused with a reason" 5 majority \

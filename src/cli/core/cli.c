@@ -77,7 +77,7 @@ int cli_refuse(struct cli *cli, enum qh_err err, const char *detail, const char 
         return EXIT_FAILED;
     }
     if (freshness_is_denial(err) && freshness_has_doubts(cli)) {
-        return freshness_fail(cli, what);
+        return freshness_fail(cli, err_message(err), what);
     }
     return output_fail(&cli->output, err, detail, "%s", what);
 }

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/distance.h"
+#include "base/explain.h"
 #include "cli/core/ask.h"
 #include "client/api/client.h"
 #include "client/call/latest.h"
@@ -299,12 +300,13 @@ bool freshness_has_doubts(const struct cli *cli)
                                                      : !freshness_is_confirmed(cli);
 }
 
-int freshness_fail(struct cli *cli, const char *what)
+int freshness_fail(struct cli *cli, const char *answer, const char *what)
 {
     cli->freshness.undecided = true;
     return output_fail(&cli->output, QH_ENOQUORUM,
-                       "the node that has answered may lack a newer change, so its refusal is not "
-                       "certain: run the command again later",
+                       explain_text("%s, but the node that has answered may lack a newer change: "
+                                    "run the command again later",
+                                    answer),
                        "%s", what);
 }
 

@@ -69,7 +69,7 @@ bool freshness_has_doubts(const struct cli *cli);
 /* Does @err deny something that a newer change may have made or allowed? A key's own refusal, such
  * as "disabled", does not count. */
 bool freshness_is_denial(enum qh_err err);
-/* Report that the command cannot tell, in place of a "no". Returns EXIT_NO_QUORUM. */
-int freshness_fail(struct cli *cli, const char *what);
+/* Report that no majority has confirmed the @answer, which is a "no". Returns EXIT_NO_QUORUM. */
+int freshness_fail(struct cli *cli, const char *answer, const char *what);
 
 #endif

@@ -411,7 +411,7 @@ int usekey_confirm(struct usekey *key, bool *ret_changed)
     }
     if (freshness_has_doubts(key->cli) || !takes_same_input(&scheme, &key->scheme)) {
         (void)snprintf(what, sizeof what, "%s key %s", verb_of(key), key->name);
-        return freshness_fail(key->cli, what);
+        return freshness_fail(key->cli, "the input does not fit the key", what);
     }
     *ret_changed = memcmp(id, key->first->id, sizeof id) != 0;
     return EXIT_DONE;

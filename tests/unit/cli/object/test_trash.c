@@ -135,6 +135,7 @@ static uint32_t tells_count(unsigned asked, const Quadhsm__Request *request,
     list->partitions[list->n_partitions++] = info;
     response->result_case = QUADHSM__RESPONSE__RESULT_PARTITIONS;
     response->partitions = list;
+    response->basis = QUADHSM__BASIS__BASIS_CONFIRMED;
     return 0;
 }
 
