@@ -112,7 +112,7 @@ row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
 row detours all,long wait in_gcc cluster,clouds,kmip,grpc \
     "ways around a key's restrictions through copies and derivations" tests/gateway/run-detours.sh
 row lagging long wait in_gcc cluster,clouds,kmip,grpc \
-    'each changing command at a node with old data' tests/gateway/run-lagging{,-approvals}.sh
+    'each command at a node with old data' tests/gateway/run-lagging{,-approvals,-reads}.sh
 row lagging-table all wait in_gcc cluster \
     'no command is missing from the part lagging' tests/gateway/run-lagging-table.sh
 row minority all wait in_gcc cluster,clouds,kmip,grpc \

@@ -8,6 +8,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-cosign.sh \
 	tests/gateway/run-lagging.sh \
 	tests/gateway/run-lagging-approvals.sh \
+	tests/gateway/run-lagging-reads.sh \
 	tests/gateway/run-lagging-table.sh \
 	tests/gateway/run-limits.sh \
 	tests/gateway/run-opentofu.sh \

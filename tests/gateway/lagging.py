@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Iterator
 
 import wire
-from lagging_table import DOCUMENTED, ROUNDS, Case, History, cases, command_of
+from lagging_table import DOCUMENTED, ROUNDS, USES, Case, History, cases, command_of
 from native import Library, Value, read
 
 BUILD, ROUND = sys.argv[1:3]
@@ -143,6 +143,10 @@ def meanwhile() -> None:
 
 # ---- the cases
 
+def only_reads(case: Case) -> bool:
+    return ROUND == "reads" or command_of(case) in ("approval list", "approval show")
+
+
 def waits(case: Case) -> bool:
     """The client's trace has each request that a node has turned away."""
     output = f"{case.name}.lagging.out"
@@ -162,7 +166,8 @@ def act(run: str, batch: str = "0", batches: str = "1", leader: str = "") -> Non
         results = {case: pool.submit(attempt, words_of(case.line, case, run), f"{case.name}.{run}.out") for case in chosen}
         if leader:
             try:
-                wire.wait_for(lambda: all(result.done() or waits(case) for case, result in results.items()))
+                wire.wait_for(lambda: all(result.done() or not only_reads(case) and waits(case)
+                                          for case, result in results.items()))
                 outlast_brief_waits()
             finally:
                 os.kill(int(leader), signal.SIGCONT)
@@ -231,19 +236,32 @@ def faults_of(mark: str, worked: bool, states: list[set[str]]) -> list[str]:
     return [*[f"it lacks {line}" for line in sorted(needed - lagging)], *[f"it has {line}" for line in sorted(lagging - allowed)]]
 
 
+def judge_read(case: Case, current: tuple[bool, str], lagging: tuple[bool, str]) -> None:
+    (works, right), (worked, words) = current, lagging
+    same = (works, right) == (worked, words.replace(".lagging", ".current")) or worked and command_of(case) in USES
+    doubts = "warning: no majority" in words if worked else "no majority of the voters can be reached" in words
+    faults = [] if same or doubts else [f"it says: {words}", f"a current node says: {right}"]
+    report(f"{command_of(case)}, when {case.history.title}: {'a doubt' if doubts else 'no doubt'}",
+           faults + ["it also doubts a current node"] * ("no majority" in right))
+
+
 def judge() -> None:
     states = [set(load(run)) for run in ("start", "current", "lagging")]
     effective = set()
     current, lagging = load("current-results"), load("lagging-results")
     for case in CASES:
         (works, _), (worked, words) = current[case.name], lagging[case.name]
+        if only_reads(case):
+            judge_read(case, current[case.name], lagging[case.name])
+            effective.update([command_of(case)] * works)
+            continue
         faults = faults_of(case.mark, worked, states) + ["a current node refuses it"] * (worked and not works)
         known = (command_of(case), case.history.title) in DOCUMENTED
         report(f"{command_of(case)}, when {case.history.title}: {'done' if worked else 'refused'}",
                [*faults, f"it says: {words}"] if faults else [], "a documented limit:" if known else "FAILED:")
         if works and any(case.mark in line for line in states[0] ^ states[1]):
             effective.add(command_of(case))
-    report("each command changes something at a current node", sorted({command_of(case) for case in CASES} - effective))
+    report("each command reads or changes something at a current node", sorted({command_of(case) for case in CASES} - effective))
     report("nothing else differs", [line for line in states[1] ^ states[2] if not any(case.mark in line for case in CASES)])
 
 

@@ -1,4 +1,4 @@
-"""The cases of run-lagging.sh: each command that changes something, after each history of what it acts on.
+"""The cases of run-lagging.sh: each command, after each history of what it acts on.
 
 A line is a command of `quadhsm`, unless lagging.py has a step with its first word. In a line, {x} is a name that only this case
 has, {p} is its partition, and {co}, {po} and {so} log in. No row says what must happen, because a current node shows that.
@@ -147,27 +147,62 @@ APPROVALS: list[tuple[list[str], list[History], str]] = [
              History("a second key has got the label", MARKED, MARKED),
              History("the key is new", "", MARKED)], ""),
     (["approval sign {approval} --key anna.pem --yes", "approval refuse {approval} --key anna.pem --yes",
-      "approval cancel {approval} {so}"], [History("the request is new", MARKED, ASK)], ""),
+      "approval cancel {approval} {so}", "approval list", "approval show {approval}"],
+     [History("the request is new", MARKED, ASK)], ""),
     (["approval policy --need 1 --for nodes {so}"],
      [History("the policy has got a kind", "", "approval policy --need 1 --for nodes --for restore {so}")], "approval policy")]
+
+# ---- commands that change nothing, in a round of their own, because other cases would change their lists
+
+
+def of_uses(kind: str, last: str = "") -> list[History]:
+    """The line LAST makes the command's input with the newest key."""
+    make = f"key generate --type {kind} --name {{x}} {{co}}"
+    return [History(f"the {kind} key is new", "", f"{make}; {last}"),
+            History(f"the {kind} key was rotated", make, f"key rotate {{x}} {{co}}; {last}"),
+            History(f"the name has gone to another {kind} key", make, f"{DESTROY}; {make}; {last}")]
+
+
+ENCRYPT = "key encrypt {x} --in secret --out {x}.{run} {co}"
+SIGN = ENCRYPT.replace("encrypt", "sign")
+READS: list[tuple[list[str], list[History], str]] = [
+    (["key show {x} {co}"], OF_KEYS, ""),
+    (["key versions {x} {co}", "key public {x} {co}", SIGN, "key request {x} --subject /CN=x --out {x}.{run} {co}",
+      "key export {x} --public --out {x}.{run} {co}"], of_uses("ec:P-256"), ""),
+    (["key verify {x} --in secret --signature {x}.meanwhile {co}"], of_uses("ec:P-256", SIGN), ""),
+    ([ENCRYPT], of_uses("aes:256"), ""),
+    (["key decrypt {x} --in {x}.meanwhile --out {x}.{run} {co}"], of_uses("aes:256", ENCRYPT) + of_uses("rsa:2048", ENCRYPT), ""),
+    (["key list {co}", "key deleted {po}"],
+     [History("a key was destroyed", "make LABEL", DESTROY)], ""),
+    (["partition show {x}", "partition rules {x}", "partition list", "key list {co}"],
+     [History("the partition is new", "", made("{x}"), "{x}")], ""),
+    (["partition deleted"], [History("a partition was deleted", FILLED, DELETE, "{x}")], ""),
+    (["user list {po}", "key list --partition {p} --user {x} --pin-file pins/cu"], of_users(USER), ""),
+    (["credential list {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
+    (["client list", "audit list --operation client_revoke {so}"], [History("a client was revoked", CLIENT, REVOKE)], ""),
+    (["backup show"], [History("the setting was changed", "", "backup keep 30d {so}")], ""),
+    (["cluster limits"], [History("the setting was changed", "", "cluster limits --store-mib 900 {so}")], ""),
+    (["cluster prefer"], [History("the setting was changed", "", "cluster prefer east {so}")], ""),
+    (["cluster repair"], [History("the setting was changed", "", "cluster repair --after 30d --yes {so}")], "")]
+# A successful use asks no other node, so it may have taken an older key.
+USES = {"key encrypt", "key request", "key sign"}
 
 # For each round: its rows, and the lines that precede the two parts of the histories.
 ROUNDS = {
     "plain": (PLAIN, f"{made('store')}; partition create spare {{so}}", f"{renamed('store')}; {made('store')}"),
     "approvals": (APPROVALS, "user add anna --role so --key anna.pem {so}; user add ben --role so --key ben.pem {so};"
                   "approval policy --need 1 --for nodes {so}", "")}
+ROUNDS["reads"] = (READS, *ROUNDS["plain"][1:])
 
 # Limits that the manual states. They are printed, and do not fail the test.
 DOCUMENTED = {("Transit POST keys/{x}", "the key was destroyed")}  # doc/guides/transit.md
 
 NO_CASE = {
-    "it changes nothing in a cluster": """
-        approval list, approval show, audit export, audit key, audit list, audit receipt, audit verify, backup contents,
-        backup show, backup verify, client check, client list, client request, cluster check, cluster status, completion,
-        credential list, deploy plan, deploy status, doctor, key decrypt, key deleted, key encrypt, key export, key list,
-        key public, key request, key show, key sign, key verify, key versions, login, logout, node check, node list,
-        node show-admin, node status, partition deleted, partition list, partition show, random, status, support, user list,
+    "it reads nothing that a change could outdate": """
+        audit key, backup contents, backup verify, client request, completion, logout, node check, node show-admin, random,
         version""",
+    "it describes the nodes, and so says itself that one is cut off": """
+        client check, cluster check, cluster status, deploy status, doctor, node list, node status, status, support""",
     "it warns that it has only this node's data, which tests/integration/run-alone.sh checks": "backup create",
     "it acts on one machine, or on a stopped node": """
         backup restore, cluster prepare, cluster recover, dev, node init, node join, node rekey, node unlock, zeroize node""",
@@ -176,7 +211,8 @@ NO_CASE = {
     "it would change the nodes, secrets or clients that the other cases depend on": """
         client renew, cluster transfer, cluster unlock-policy, node demote, node drain, node promote, node remove, node replace""",
     "it combines the requests of commands that have cases": """
-        deploy apply, deploy relay, deploy upgrade, gateway connect, gateway create, migrate softhsm"""}
+        audit export, audit receipt, audit verify, deploy apply, deploy plan, deploy relay, deploy upgrade, gateway connect,
+        gateway create, login, migrate softhsm"""}
 
 
 def cases(round_name: str) -> Iterator[Case]:

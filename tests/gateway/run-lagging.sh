@@ -1,6 +1,7 @@
 #!/bin/bash
 # A change that begins at a node with old data either fails, or does what it does at a current node. lagging_table.py has the
 # commands and calls, and what the node has missed. Each round runs them twice from the same disks, and compares the results.
+# A command that only reads gives the same answer, or admits its doubt.
 # The argument may name another round. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check and run call the functions
 set -u
@@ -8,7 +9,7 @@ set -u
 . "$(dirname "$0")/doors.sh"
 disks=({alpha,rho,beta}{,.counters})
 # All commands of a batch wait at once, and too many would overload the node. It gets its old disk again for each batch.
-declare -A batches=([plain]=6 [approvals]=1)
+declare -A batches=([plain]=6 [approvals]=1 [reads]=4)
 round=${1:-plain}
 
 step() { # STEP [ARGUMENT...]
