@@ -364,7 +364,7 @@ static void kmip_use(struct access *access, union access_object object, const vo
     call->public_size = BLOCK_SIZE;
     transform(kmip_of(access), ENCRYPT, object.id, call, plain, again);
     if (call->error == FAULT_PERMISSION_DENIED) {
-        call->outcome = LINE_OK;
+        call->outcome = LINE_OK; /* The error stays, so the checker can look for the Revoke. */
     } else if (call->outcome == LINE_OK && memcmp(again, block, BLOCK_SIZE) != 0) {
         call->public_size += BLOCK_SIZE;
     }

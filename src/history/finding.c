@@ -30,8 +30,10 @@ static const struct {
                             "Two calls have read different public keys of one "
                             "key."},
     [FINDING_NOT_FOUND] = {"false not found",
-                           "A gateway said that an acknowledged key does not exist."},
+                           "A client was told that an acknowledged key does not exist."},
     [FINDING_INVALID] = {"false invalid", "A gateway called good data invalid."},
+    [FINDING_DENIED] = {"false denial",
+                        "A gateway denied the use of a key that nobody had revoked."},
     [FINDING_STUCK] = {"stuck client",
                        "A running client kept failing while a new one at the same place worked."},
 };

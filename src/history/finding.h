@@ -25,6 +25,7 @@ enum finding_kind {
     FINDING_NOT_FOUND,
     FINDING_INVALID,
     FINDING_STUCK,
+    FINDING_DENIED,
     FINDING_KINDS
 };
 

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/number.h"
 #include "history/stats.h"
 
@@ -19,7 +20,14 @@ struct known_state {
     struct known_seen seen;
 };
 
-enum scope { SCOPE_CLIENT, SCOPE_NODE, SCOPE_LIMIT };
+/* A time in which a handle of the library may take older data than it has seen. */
+struct known_fallback {
+    uint32_t handle; /* see handle_of() */
+    uint64_t from_us, to_us;
+};
+
+/* SCOPE_CACHE is SCOPE_LIMIT for the reads of a module, which get KNOWN_CACHE_US more. */
+enum scope { SCOPE_CLIENT, SCOPE_NODE, SCOPE_LIMIT, SCOPE_CACHE };
 
 struct sweep {
     struct known *known;
@@ -28,32 +36,66 @@ struct sweep {
     struct findings *findings;
 };
 
-static void find_waits(struct known *known)
+static bool is_through_gateway(const struct trace *trace, const struct trace_call *call)
 {
-    const struct faults *faults = known->faults;
+    return trace_through(trace, call) >= LINE_KMIP;
+}
 
-    for (size_t k = 0; k < faults->count; k++) {
-        known->waited_us[k] = TRACE_NEVER;
+/* All connections to a gateway share its handle, and a history does not name the gateway. */
+static uint32_t handle_of(const struct trace *trace, const struct trace_call *call)
+{
+    return is_through_gateway(trace, call) ? UINT32_MAX : call->client;
+}
+
+static QH_RESULT add_fallback(struct known *known, struct known_fallback fallback)
+{
+    for (size_t i = 0; i < known->fallback_count; i++) {
+        struct known_fallback *same = &known->fallbacks[i];
+
+        if (same->handle == fallback.handle && same->to_us == fallback.to_us) {
+            same->from_us = number_min(same->from_us, fallback.from_us);
+            return QH_OK;
+        }
     }
+    if (!ARRAY_GROW(known->fallbacks, known->fallback_count)) {
+        return QH_ENOMEM;
+    }
+    known->fallbacks[known->fallback_count++] = fallback;
+    return QH_OK;
+}
+
+/* A handle takes older data after one of its calls has waited in vain for the revision that the
+ * handle has seen. Its later calls do not wait again until a node has caught up. See
+ * patience_end_ms() in client/policy/failover_freshness.c, and doc/guarantees.md. */
+static QH_RESULT find_fallbacks(struct known *known)
+{
     for (uint32_t i = 0; i < known->trace->call_count; i++) {
         const struct trace_call *call = &known->trace->calls[i];
         uint64_t waited_us = call->start_us + KNOWN_WAIT_US;
 
-        for (size_t k = 0; call->end_us >= waited_us && k < faults->count; k++) {
-            if (call->end_us >= faults->list[k].start_us &&
-                call->start_us <= faults->list[k].end_us && waited_us < known->waited_us[k]) {
-                known->waited_us[k] = waited_us;
+        for (size_t k = 0; call->end_us >= waited_us && k < known->faults->count; k++) {
+            const struct fault *fault = &known->faults->list[k];
+            struct known_fallback fallback = {handle_of(known->trace, call), waited_us,
+                                              fault->end_us + KNOWN_CATCH_UP_US};
+
+            if (call->end_us >= fault->start_us && call->start_us <= fault->end_us &&
+                add_fallback(known, fallback) != QH_OK) {
+                return QH_ENOMEM;
             }
         }
     }
+    return QH_OK;
 }
 
-/* A gateway may have waited for another caller, so the wait of any client counts. */
 static bool may_go_back(const struct known *known, const struct trace_call *call)
 {
-    for (size_t k = 0; k < known->faults->count; k++) {
-        if (call->end_us >= known->waited_us[k] &&
-            call->start_us <= known->faults->list[k].end_us + KNOWN_CATCH_UP_US) {
+    uint32_t handle = handle_of(known->trace, call);
+
+    for (size_t i = 0; i < known->fallback_count; i++) {
+        const struct known_fallback *fallback = &known->fallbacks[i];
+
+        if (fallback->handle == handle && call->end_us >= fallback->from_us &&
+            call->start_us <= fallback->to_us) {
             return true;
         }
     }
@@ -67,13 +109,10 @@ QH_RESULT known_open(struct known *known, uint32_t subject_room)
     known->states = calloc(states + 1, sizeof *known->states);
     known->seen = malloc(((size_t)subject_room + 1) * sizeof *known->seen);
     known->ends = malloc(((size_t)subject_room + 1) * sizeof *known->ends);
-    known->waited_us = malloc((known->faults->count + 1) * sizeof *known->waited_us);
-    if (known->waited_us == NULL || known->states == NULL || known->seen == NULL ||
-        known->ends == NULL) {
+    if (known->states == NULL || known->seen == NULL || known->ends == NULL) {
         return QH_ENOMEM;
     }
-    find_waits(known);
-    return QH_OK;
+    return find_fallbacks(known);
 }
 
 void known_close(struct known *known)
@@ -81,7 +120,7 @@ void known_close(struct known *known)
     free(known->states);
     free(known->seen);
     free(known->ends);
-    free(known->waited_us);
+    free(known->fallbacks);
     *known = (struct known){0};
 }
 
@@ -120,7 +159,7 @@ static struct known_state *state_of(const struct sweep *sweep, const struct trac
 
     if (sweep->scope == SCOPE_CLIENT) {
         state = &known->states[call->client];
-    } else if (sweep->scope == SCOPE_LIMIT) {
+    } else if (sweep->scope >= SCOPE_LIMIT) {
         state = &known->states[0];
     } else if (call->node != 0) {
         state = &known->states[call->node];
@@ -150,7 +189,7 @@ static void learn(const struct sweep *sweep, const struct trace_call *call,
     } else if (call->outcome == LINE_OK && seen->present == NULL) {
         seen->present = call;
     } else if (call->outcome == LINE_ABSENT && before->present != NULL && seen->gone == NULL &&
-               sweep->scope != SCOPE_LIMIT) {
+               sweep->scope < SCOPE_LIMIT) {
         seen->gone = call; /* the key existed before, so it was destroyed */
     }
     seen->since_us = number_min(seen->since_us, call->end_us);
@@ -178,16 +217,18 @@ static void judge(const struct sweep *sweep, const struct trace_call *call,
 {
     const struct trace_call *destroyed = sweep->subject->destroyed;
     uint64_t slack_us = 2 * sweep->known->trace->slack_us;
+    bool cached =
+        call->operation == LINE_READ && trace_through(sweep->known->trace, call) == LINE_PKCS11;
 
-    /* A PKCS#11 module may answer a read from its cache for some seconds. */
-    if (sweep->scope == SCOPE_LIMIT && call->operation == LINE_READ &&
-        trace_through(sweep->known->trace, call) == LINE_PKCS11) {
+    if (sweep->scope == (cached ? SCOPE_LIMIT : SCOPE_CACHE)) {
         return;
     }
     if (shows_value(call)) {
         judge_value(sweep, call, seen);
     } else if (is_ok(call, LINE_SIGN) && sweep->scope != SCOPE_CLIENT && seen->gone != NULL) {
-        /* The client's scope is exempt, because keys must stay usable at nodes that are behind. */
+        /* The client's scope is exempt, because keys must stay usable at nodes that are behind.
+         * A use demands only the revision of its key and login (failover_freshness.c), and
+         * doc/guarantees.md limits the age of a node's records only by max_staleness. */
         findings_add(sweep->findings, FINDING_DESTROYED_KEY, call->key, call, seen->gone, NULL);
     } else if (call->outcome == LINE_ABSENT && seen->present != NULL &&
                (destroyed == NULL || destroyed->start_us > call->end_us + slack_us)) {
@@ -205,6 +246,7 @@ static uint64_t delay_us(const struct sweep *sweep)
 
     return sweep->scope == SCOPE_CLIENT  ? 0
            : sweep->scope == SCOPE_LIMIT ? slack_us + sweep->known->limit_us
+           : sweep->scope == SCOPE_CACHE ? slack_us + sweep->known->limit_us + KNOWN_CACHE_US
                                          : slack_us;
 }
 
@@ -280,13 +322,12 @@ void known_check(struct known *known, const struct subject *subject, struct find
     if (known->limit_us != TRACE_NEVER) {
         sweep.scope = SCOPE_LIMIT;
         run(&sweep);
+        sweep.scope = SCOPE_CACHE;
+        run(&sweep);
     }
 }
 
 /* ---- losses ---- */
-
-/* A PKCS#11 module may answer from its cache for some seconds. */
-#define MODULE_CACHE_US 10000000u
 
 static bool overlaps(const struct trace *trace, const struct trace_call *call,
                      const struct fault *fault, uint64_t longer_us)
@@ -323,7 +364,7 @@ void truth_allow_losses(const struct trace *trace, const struct faults *faults,
             bool cached =
                 !line_is_write(call->operation) && trace_through(trace, call) == LINE_PKCS11;
 
-            if (overlaps(trace, call, fault, cached ? MODULE_CACHE_US : 0)) {
+            if (overlaps(trace, call, fault, cached ? KNOWN_CACHE_US : 0)) {
                 call->outcome = may_lose(trace, call, fault) ? LINE_UNKNOWN : LINE_REFUSED;
             }
         }
@@ -331,6 +372,34 @@ void truth_allow_losses(const struct trace *trace, const struct faults *faults,
 }
 
 /* ---- "not found" and "invalid" ---- */
+
+/* A node confirms an absence with a majority (node/confirmation.h). If none answers in time, a
+ * gateway asks for a retry, but the library and the module pass the absence on, because programs
+ * must start. The node has then waited in vain, or a fault has cut it off. */
+static bool may_be_unconfirmed(const struct known *known, const struct trace_call *call)
+{
+    if (is_through_gateway(known->trace, call)) {
+        return false;
+    }
+    for (size_t i = 0; i < known->faults->count; i++) {
+        if (overlaps(known->trace, call, &known->faults->list[i], KNOWN_CATCH_UP_US)) {
+            return true;
+        }
+    }
+    return call->end_us >= call->start_us + TRUTH_CONFIRM_US;
+}
+
+/* KMIP denies Encrypt with a revoked key, and only a destroy call revokes. The outcome of that call
+ * does not matter, because it is the outcome of the Destroy that follows the Revoke. */
+static bool may_be_revoked(const struct subject *subject, uint64_t time_us)
+{
+    for (uint32_t i = 0; i < subject->count && subject->calls[i].start_us <= time_us; i++) {
+        if (subject->calls[i].operation == LINE_DESTROY) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static void check_refusal(const struct known *known, const struct trace_call *call,
                           const struct subject *subject, const struct trace_call *created,
@@ -343,9 +412,12 @@ static void check_refusal(const struct known *known, const struct trace_call *ca
         return;
     }
     if (call->outcome == LINE_ABSENT && created != NULL &&
-        created->end_us + slack_us < call->start_us &&
-        trace_through(known->trace, call) >= LINE_KMIP) {
+        created->end_us + slack_us < call->start_us && !may_be_unconfirmed(known, call)) {
         findings_add(findings, FINDING_NOT_FOUND, call->key, call, created, NULL);
+    }
+    if (call->outcome == LINE_OK && call->denied &&
+        !may_be_revoked(subject, call->end_us + slack_us)) {
+        findings_add(findings, FINDING_DENIED, call->key, call, created, NULL);
     }
     /* A verification always follows its rotation. Other uses have no data from elsewhere. */
     if (call->outcome == LINE_INVALID &&

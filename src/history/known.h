@@ -17,6 +17,9 @@
 
 #define KNOWN_WAIT_US 2000000u     /* the library waits longer before it takes an older node */
 #define KNOWN_CATCH_UP_US 5000000u /* a node may still be behind for this long after a fault */
+/* A module shows attributes for 3 s after they have arrived (pkcs11/access.h), and by default keeps
+ * a search for less. The rest of this time is for an answer that a fault has delayed. */
+#define KNOWN_CACHE_US 10000000u
 
 /* A key or PIN with all of its calls. */
 struct subject {
@@ -34,7 +37,8 @@ struct known {
     struct known_state *states;              /* by client or node */
     struct known_seen *seen;                 /* by call of the subject */
     uint32_t *ends;                          /* the calls in the order of their ends */
-    uint64_t *waited_us; /* by fault: from when a call had waited; TRACE_NEVER: none has */
+    struct known_fallback *fallbacks;
+    size_t fallback_count;
     uint32_t generation;
 };
 
@@ -50,6 +54,9 @@ void known_check(struct known *known, const struct subject *subject, struct find
 
 /* A running client may fail for this long while a new one works. */
 #define TRUTH_PATIENCE_US 3000000u
+/* A node waits this long for a majority if the client is of an older release. A newer client
+ * waits longer (client/call/latest.h). */
+#define TRUTH_CONFIRM_US 200000u
 
 /* Weaken the @count calls of one key or PIN in place. A change that a recovery or a restore may
  * have lost gets an unknown outcome. The answers that may have shown it count as refused. */

@@ -103,6 +103,14 @@ struct tag record_new_tag(struct record *record)
     return (struct tag){record->run, atomic_fetch_add(&record->names, 1) + 1};
 }
 
+struct tag record_new_key(struct record *record)
+{
+    uint64_t process = atomic_load(&record->names) / RECORD_NAMES_PER_PROCESS;
+    uint64_t last = (process + 1) * RECORD_NAMES_PER_PROCESS - 1;
+
+    return (struct tag){record->run, last - atomic_fetch_add(&record->keys, 1)};
+}
+
 static uint64_t now_us(const struct record *record)
 {
     return (uint64_t)((int64_t)(clock_monotonic_ns() / 1000) + record->clock_offset_us);

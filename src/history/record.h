@@ -17,7 +17,7 @@ struct record {
     int file;
     int64_t clock_offset_us; /* from the monotonic clock to the time in the file */
     uint64_t run;
-    atomic_uint_least64_t calls, names;
+    atomic_uint_least64_t calls, names, keys;
     _Atomic bool failed; /* the file cannot be written; standard error says why */
 };
 
@@ -31,6 +31,9 @@ void record_close(struct record *record);
 void record_enter_process(struct record *record, unsigned process);
 /* Return a tag that has never been used. */
 struct tag record_new_tag(struct record *record);
+/* The same for a key. These numbers count down from the end of the process's range, without gaps,
+ * so that other processes can predict the next one. */
+struct tag record_new_key(struct record *record);
 /* The key by which a run recognizes its partition at a gateway. No workload uses it. */
 static inline struct tag record_marker(const struct record *record)
 {

@@ -236,6 +236,7 @@ static QH_RESULT add_call(struct trace *trace, const struct line_call *line, uin
         .outcome = (uint8_t)(line->outcome == LINE_BEGUN ? LINE_UNKNOWN : line->outcome),
         .count = (uint8_t)(line->count < 255 ? line->count : 255),
         .linearizable = line->linearizable,
+        .denied = line->operation == LINE_SIGN && line->outcome == LINE_OK && line->error != 0,
     };
     enum qh_err err = put_client(trace, line->client, &call.client, ret_why);
 

@@ -26,6 +26,7 @@ struct trace_call {
     uint8_t operation, outcome;
     uint8_t count; /* objects that a read found, capped at 255 */
     bool linearizable;
+    bool denied; /* a use through KMIP has decrypted, but was not allowed to encrypt */
     bool listed; /* a read derived from one key of a list call, which has its own entry */
 };
 

@@ -131,6 +131,37 @@ static void note_absence(struct known_key *known, const struct line_call *call)
     }
 }
 
+static void look_for(struct work *work, struct tag key)
+{
+    union access_object object;
+    struct line_call call;
+
+    begin(work, &call, LINE_READ, key);
+    work->access->methods->read(work->access, &call, &object);
+    end(work, &call);
+    if (call.outcome == LINE_OK) {
+        learn(work, key, object);
+    }
+}
+
+/* Choose a process that has keys in @listing, and return the key that follows them. If that key
+ * exists already, the node is behind, and must find the key nevertheless. News could not test this,
+ * because the threads of a program share one handle, and runs in other regions hear no news. */
+static struct tag predict_key(struct work *work, const struct line_call *listing)
+{
+    struct tag newest = listing->found[below(work, listing->found_count)].key;
+
+    for (unsigned i = 0; i < listing->found_count; i++) {
+        struct tag key = listing->found[i].key;
+
+        if (key.run == newest.run && key.number < newest.number &&
+            key.number / RECORD_NAMES_PER_PROCESS == newest.number / RECORD_NAMES_PER_PROCESS) {
+            newest = key;
+        }
+    }
+    return (struct tag){newest.run, newest.number - 1};
+}
+
 static void list(struct work *work)
 {
     union access_object objects[LINE_FOUND_MAX];
@@ -145,6 +176,10 @@ static void list(struct work *work)
     if (call.outcome == LINE_OK) {
         work->alive = call.found_count;
     }
+    /* An absence waits for a majority, which a thread that measures the pauses of uses must not. */
+    if (call.found_count > 0 && work->options->news == NULL && !work->options->only_uses) {
+        look_for(work, predict_key(work, &call));
+    }
 }
 
 static void create(struct work *work)
@@ -152,7 +187,7 @@ static void create(struct work *work)
     union access_object object;
     struct line_call call;
 
-    begin(work, &call, LINE_CREATE, record_new_tag(work->record));
+    begin(work, &call, LINE_CREATE, record_new_key(work->record));
     work->access->methods->create(work->access, &call, &object);
     end(work, &call);
     if (call.outcome == LINE_OK) {
@@ -257,19 +292,13 @@ static void rotate(struct work *work, struct work_news *news)
 static void follow_news(struct work *work, struct work_news *news)
 {
     const struct work_latest before = work->heard;
-    union access_object object;
     struct line_call call;
 
     (void)pthread_mutex_lock(&news->lock);
     work->heard = news->latest;
     (void)pthread_mutex_unlock(&news->lock);
     if (!tag_equal(work->heard.created, before.created)) {
-        begin(work, &call, LINE_READ, work->heard.created);
-        work->access->methods->read(work->access, &call, &object);
-        end(work, &call);
-        if (call.outcome == LINE_OK) {
-            learn(work, call.key, object);
-        }
+        look_for(work, work->heard.created);
     }
     if (!tag_equal(work->heard.rotated.value, before.rotated.value)) {
         begin(work, &call, LINE_VERIFY, work->heard.rotated.key);

@@ -116,6 +116,7 @@ for recorder in kmip transit; do
 done
 check_refused "a key that decrypts differently is found" 1 '^changed public key' plant kmip '0~2s/"public":"../"public":"/'
 check_refused "good data that is refused is found" 1 '^false invalid' plant transit '/"op":"verify"/s/"ok"/"invalid"/'
+check_refused "so is a denial without a revocation" 1 '^false denial' plant kmip '/"op":"sign"/{/"error"/!s/"ok"/"ok","error":12/}'
 check_refused "a wrong signature is found" 1 '^wrong signature' plant transit 's/"signature":"..../"signature":"0000/'
 
 # --- a game day, with a client of the library beside them, and one gateway still dead

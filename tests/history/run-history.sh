@@ -39,7 +39,7 @@ fault() { # FAULT COMMAND...
         >>"$work/faults.jsonl"
 }
 
-judge() { "$history" check "$work"/*.jsonl "$@" 2>&1; }
+judge() { "$history" check "$work"/*.jsonl --faults "$work/faults/faults.jsonl" "$@" 2>&1; }
 # The history with the pattern replaced in all lines, because a single signature may be one that cannot be checked.
 plant() { # SED-PATTERN SED-REPLACEMENT
     sed "s/$1/$2/" "$work/library.jsonl" >"$work/planted"
@@ -88,15 +88,16 @@ mkdir "$work/faults"
 mv "$work/faults.jsonl" "$work/faults/"
 
 # --- the verdict
-check "one HSM could have given all answers" prints '^correct: ' judge --faults "$work/faults/faults.jsonl"
+check "one HSM could have given all answers" prints '^correct: ' judge
 sed -n 's/^/    /p' "$work/printed"
 check "programs can read the verdict" prints '"verdict": "correct"' judge --json
 check_refused "a wrong PIN of po ends the run" 1 'logging in as po: wrong PIN' \
     "$history" run "${own[@]}" --po-pin-file "$pins/co" --cu-pin-file "$pins/cu" --out "$work/none"
-check "the report shows the faults" eval "judge --faults '$work/faults/faults.jsonl' --report '$work/report.html' &&
+check "the report shows the faults" eval "judge --report '$work/report.html' &&
     grep -q '<strong>Correct</strong>' '$work/report.html' && grep -q '<td>freeze</td>' '$work/report.html'"
 check "a last line that is cut off does no harm" \
-    eval "head -c -20 '$work/module.jsonl' >'$work/cut' && '$history' check '$work/library.jsonl' '$work/cut'"
+    eval "head -c -20 '$work/module.jsonl' >'$work/cut' &&
+    '$history' check '$work/library.jsonl' '$work/cut' --faults '$work/faults/faults.jsonl'"
 check_refused "a second object of one creation is found" 1 '^change made twice' plant '"count":1,' '"count":2,'
 check_refused "a wrong signature is found" 1 '^wrong signature' plant '"signature":"....' '"signature":"0000'
 check_refused "a lost key is found" 1 '^lost key' plant_call lost

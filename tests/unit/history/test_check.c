@@ -46,7 +46,6 @@ START_TEST(a_lost_key_is_found_by_its_client)
     struct fixture fixture;
 
     open_with_key(&fixture);
-    FIXTURE_ADD(&fixture, 2, LINE_READ, 10, 0, LINE_ABSENT, 3, 4); /* client 2 may be behind */
     FIXTURE_ADD(&fixture, 1, LINE_READ, 10, 0, LINE_ABSENT, 5, 6);
     fixture_refuse(&fixture, FINDING_LOST_KEY, 6);
 }

@@ -54,6 +54,104 @@ START_TEST(a_gateway_never_misses_an_acknowledged_key)
 }
 END_TEST
 
+START_TEST(a_program_misses_a_key_only_in_a_fault_or_after_a_wait)
+{
+    static const struct {
+        uint64_t start, length;
+        bool wrong;
+    } rows[] = {
+        {2, 1, false},
+        {3, TRUTH_CONFIRM_US - 1, true},
+        {3, TRUTH_CONFIRM_US, false},
+        {9 * S - 2, 1, true},
+        {9 * S - 1, 1, false},
+        {10 * S + KNOWN_CATCH_UP_US, 1, false},
+        {10 * S + KNOWN_CATCH_UP_US + 1, 1, true},
+    };
+    struct fixture fixture;
+
+    for (enum line_through through = LINE_LIBRARY; through <= LINE_PKCS11; through++) {
+        for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+            uint64_t end = rows[i].start + rows[i].length;
+
+            open_with(&fixture, through, "cut", 9 * S, 10 * S);
+            FIXTURE_ADD(&fixture, 2, LINE_READ, 10, 0, LINE_ABSENT, rows[i].start, end);
+            expect(&fixture, rows[i].wrong, FINDING_NOT_FOUND, end);
+        }
+    }
+}
+END_TEST
+
+START_TEST(kmip_denies_an_encryption_only_after_a_revocation_has_begun)
+{
+    struct line_call use = fixture_call(2, LINE_SIGN, 10, 0, OK, 3, 4);
+    struct fixture fixture;
+
+    use.error = 12; /* Permission Denied */
+    for (unsigned late = 0; late < 2; late++) {
+        open_with(&fixture, LINE_KMIP, NULL, 0, 0);
+        fixture_add(&fixture, &use);
+        FIXTURE_ADD(&fixture, 1, LINE_DESTROY, 10, 0, LINE_REFUSED, 4 + late, 9);
+        expect(&fixture, late, FINDING_DENIED, 4);
+    }
+}
+END_TEST
+
+START_TEST(a_module_reads_beyond_the_limit_only_for_the_time_of_its_cache)
+{
+    struct fixture fixture;
+
+    for (unsigned late = 0; late < 2; late++) {
+        open_with(&fixture, LINE_PKCS11, NULL, 0, 0);
+        fixture.limit_us = S;
+        FIXTURE_ADD(&fixture, 1, LINE_CHANGE, 10, 21, OK, 3, 4);
+        FIXTURE_ADD(&fixture, 2, LINE_READ, 10, 20, OK, 4 + S + KNOWN_CACHE_US + late, 20 * S);
+        expect(&fixture, late, FINDING_STALE_READ, 20 * S);
+    }
+}
+END_TEST
+
+START_TEST(a_module_shows_a_lost_key_only_for_the_time_of_its_cache)
+{
+    struct fixture fixture;
+
+    for (unsigned late = 0; late < 2; late++) {
+        open_with(&fixture, LINE_PKCS11, "restore", 1, 6);
+        FIXTURE_ADD(&fixture, 1, LINE_READ, 10, 20, OK, 6 + KNOWN_CACHE_US + late, 20 * S);
+        FIXTURE_ADD(&fixture, 1, LINE_READ, 10, 0, LINE_ABSENT, 21 * S, 22 * S);
+        expect(&fixture, late, FINDING_LOST_KEY, 22 * S);
+    }
+}
+END_TEST
+
+START_TEST(only_a_limit_ends_the_use_of_a_destroyed_key_at_an_unknown_node)
+{
+    struct fixture fixture;
+
+    for (unsigned limited = 0; limited < 2; limited++) {
+        open_with(&fixture, LINE_PKCS11, NULL, 0, 0);
+        fixture.limit_us = limited ? S : TRACE_NEVER;
+        FIXTURE_ADD(&fixture, 1, LINE_DESTROY, 10, 0, OK, 3, 4);
+        FIXTURE_ADD(&fixture, 1, LINE_SIGN, 10, 0, OK, 5 + S, 2 * S);
+        expect(&fixture, limited, FINDING_DESTROYED_KEY, 2 * S);
+    }
+}
+END_TEST
+
+START_TEST(the_wait_of_another_client_counts_only_at_a_gateway)
+{
+    struct fixture fixture;
+
+    for (enum line_through through = LINE_LIBRARY; through < LINE_THROUGHS; through++) {
+        open_with(&fixture, through, "fade", 5, 9 * S);
+        FIXTURE_ADD(&fixture, 1, LINE_CHANGE, 10, 21, OK, 3, 4);
+        FIXTURE_ADD(&fixture, 2, LINE_LIST, 0, 0, OK, 5, 5 + KNOWN_WAIT_US);
+        FIXTURE_ADD(&fixture, 1, LINE_READ, 10, 20, OK, 5 * S, 6 * S);
+        expect(&fixture, through < LINE_KMIP, FINDING_STALE_READ, 6 * S);
+    }
+}
+END_TEST
+
 START_TEST(good_data_is_invalid_only_if_its_version_was_lost)
 {
     struct fixture fixture;
@@ -133,6 +231,12 @@ TEST_MAIN_WITH_THREADS()
     TCase *tcase = tcase_create("truth");
 
     tcase_add_test(tcase, a_gateway_never_misses_an_acknowledged_key);
+    tcase_add_test(tcase, a_program_misses_a_key_only_in_a_fault_or_after_a_wait);
+    tcase_add_test(tcase, kmip_denies_an_encryption_only_after_a_revocation_has_begun);
+    tcase_add_test(tcase, a_module_reads_beyond_the_limit_only_for_the_time_of_its_cache);
+    tcase_add_test(tcase, a_module_shows_a_lost_key_only_for_the_time_of_its_cache);
+    tcase_add_test(tcase, only_a_limit_ends_the_use_of_a_destroyed_key_at_an_unknown_node);
+    tcase_add_test(tcase, the_wait_of_another_client_counts_only_at_a_gateway);
     tcase_add_test(tcase, good_data_is_invalid_only_if_its_version_was_lost);
     tcase_add_test(tcase, a_client_may_fail_only_briefly_while_probes_work);
     tcase_add_loop_test(tcase, a_new_generation_loses_only_the_changes_of_its_fault, 0, 4);

@@ -23,6 +23,8 @@ struct fake {
     enum defect defect;
     unsigned calls, count, open; /* @open: objects that are not forgotten */
     struct fake_key keys[KEYS_MAX];
+    struct tag missed;  /* by the last search for a key that was never made */
+    unsigned predicted; /* keys that were made after such a search */
     EVP_PKEY *pair, *other;
     _Atomic bool stopping;
 };
@@ -32,6 +34,7 @@ static struct fake fake; /* forget() has no argument for it */
 static void finish_call(struct line_call *call, enum line_outcome outcome)
 {
     call->outcome = outcome;
+    fake_clock_advance(5); /* so that the thread also lists keys */
     if (++fake.calls == CALLS) {
         atomic_store(&fake.stopping, true);
     }
@@ -55,6 +58,7 @@ static void fake_create(struct access *access, struct line_call *call,
     (void)access;
     ck_assert_uint_lt(fake.count, KEYS_MAX);
     fake.keys[fake.count] = (struct fake_key){call->key, call->value, true};
+    fake.predicted += tag_equal(call->key, fake.missed);
     ret_object->module = fake.count++;
     fake.open++;
     signer_give_public(fake.pair, call);
@@ -98,6 +102,9 @@ static void fake_read(struct access *access, struct line_call *call,
             finish_call(call, LINE_OK);
             return;
         }
+    }
+    if (call->key.number < fake.keys[fake.count - 1].key.number) {
+        fake.missed = call->key;
     }
     finish_call(call, LINE_ABSENT);
 }
@@ -197,6 +204,13 @@ START_TEST(the_history_of_a_correct_hsm_is_correct)
 }
 END_TEST
 
+START_TEST(a_thread_looks_for_the_key_that_is_made_next)
+{
+    expect(NO_FAULT, CHECK_CORRECT, FINDING_KINDS);
+    ck_assert_uint_gt(fake.predicted, 0);
+}
+END_TEST
+
 START_TEST(an_hsm_that_forgets_changes_is_found)
 {
     expect(FORGETS_CHANGES, CHECK_WRONG, FINDING_STALE_READ);
@@ -222,6 +236,7 @@ TEST_MAIN_WITH_THREADS()
 
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, the_history_of_a_correct_hsm_is_correct);
+    tcase_add_test(tcase, a_thread_looks_for_the_key_that_is_made_next);
     tcase_add_test(tcase, an_hsm_that_forgets_changes_is_found);
     tcase_add_test(tcase, an_hsm_that_loses_keys_is_found);
     tcase_add_test(tcase, signatures_by_another_key_are_found);
