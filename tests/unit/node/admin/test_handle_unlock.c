@@ -201,7 +201,8 @@ START_TEST(a_node_that_cannot_catch_up_refuses_a_linearizable_read_of_the_policy
     ck_assert_int_eq(ask_policy(begin_policy()), QH_OK);
     message = begin_policy();
     message->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    ck_assert_int_eq(ask_policy(message), QH_EBUSY);
+    atomic_store(&fixture.node.readiness, QUADHSM__READINESS__READINESS_READY);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_begin), QH_EBUSY);
     atomic_store(&fixture.node.control_blocked, false);
 }
 END_TEST

@@ -450,6 +450,22 @@ START_TEST(renewal_gives_nothing_that_was_not_had)
 }
 END_TEST
 
+/* The dispatcher authorizes the request again after its barrier, by the caller's certificate. */
+static void begin_as_caller(struct request *request)
+{
+    memcpy(request->caller->principal.fingerprint, request->fingerprint, FINGERPRINT_SIZE);
+    dispatch_begin(request);
+}
+
+static enum qh_err dispatch_renewal(struct bytes ticket)
+{
+    Quadhsm__Request *message = fixture_login(HSM_ROLE_CO, "");
+
+    message->ticket = wire_bytes(ticket);
+    atomic_store(&fixture.node.readiness, QUADHSM__READINESS__READINESS_READY);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, begin_as_caller);
+}
+
 START_TEST(a_ticket_that_is_newer_than_the_records_waits_for_a_majority)
 {
     uint64_t later_ms = clock_unix_ms() + 60000;
@@ -462,9 +478,9 @@ START_TEST(a_ticket_that_is_newer_than_the_records_waits_for_a_majority)
     ticket.epoch = fixture_partition(3)->roles[HSM_ROLE_CO].epoch + 1;
     ck_assert_int_eq(ticket_seal(fixture.keyring, &ticket, sealed, &size), QH_OK);
     atomic_store(&fixture.node.has_leader, false);
-    ck_assert_int_eq(renew(HSM_ROLE_CO, wire_bytes((struct bytes){sealed, size})), QH_ESTALE);
+    ck_assert_int_eq(dispatch_renewal((struct bytes){sealed, size}), QH_ESTALE);
     atomic_store(&fixture.node.has_leader, true);
-    ck_assert_int_eq(renew(HSM_ROLE_CO, wire_bytes((struct bytes){sealed, size})), QH_ETICKET);
+    ck_assert_int_eq(dispatch_renewal((struct bytes){sealed, size}), QH_ETICKET);
 }
 END_TEST
 
