@@ -237,7 +237,7 @@ static int run_command(const struct command *command, const struct old_command *
     }
     unreached_finish(&cli);
     kept_forget_revoked(&cli);
-    status = freshness_end(&cli, status);
+    status = freshness_end(&cli.freshness, &cli.output, status);
     cli_close(&cli);
     if (output_foreign.was_named) {
         output_aside(output, "", "%s", groups_others);

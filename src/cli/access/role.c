@@ -223,7 +223,8 @@ static bool has_pin(struct cli *cli, int role)
     MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
 
-    if (cli_open(cli) != EXIT_DONE || freshness_partitions(cli, &list, &count) != QUADHSM_OK) {
+    if (cli_open(cli) != EXIT_DONE ||
+        freshness_partitions(&cli->freshness, &list, &count) != QUADHSM_OK) {
         return false; /* setting the PIN will report the error */
     }
     for (size_t i = 0; i < count; i++) {

@@ -139,7 +139,7 @@ int cluster_run_limits(struct cli *cli)
         return status;
     }
     err = status_gather(cli->handle, (ProtobufCBinaryData){0}, &view);
-    if (err == QH_OK && freshness_catch_up(cli)) {
+    if (err == QH_OK && freshness_catch_up(&cli->freshness)) {
         err = status_gather(cli->handle, (ProtobufCBinaryData){0}, &view);
     }
     if (err != QH_OK) {

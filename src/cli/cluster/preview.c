@@ -46,7 +46,7 @@ int preview_ask(struct cli *cli, struct facts *ret_view)
 
 int preview_confirm(struct cli *cli, struct facts *view)
 {
-    return freshness_catch_up(cli) ? preview_ask_again(cli, view) : EXIT_DONE;
+    return freshness_catch_up(&cli->freshness) ? preview_ask_again(cli, view) : EXIT_DONE;
 }
 
 /* Return the longest wait of a voter for its disk, or 0 if a majority can store changes. */

@@ -122,8 +122,9 @@ static bool has_shares(struct cli *cli, const uint8_t public[RECOVERY_PUBLIC_SIZ
     uint8_t id[RECOVERY_ID_SIZE];
 
     recovery_id(public, id);
-    (void)freshness_catch_up(cli);
-    return freshness_is_confirmed(cli) && ask_policy(cli, &policy, ret_state) == QH_OK &&
+    (void)freshness_catch_up(&cli->freshness);
+    return freshness_is_confirmed(&cli->freshness) &&
+           ask_policy(cli, &policy, ret_state) == QH_OK &&
            (*ret_state)->shares_id.len == sizeof id &&
            sodium_memcmp((*ret_state)->shares_id.data, id, sizeof id) == 0;
 }

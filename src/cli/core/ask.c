@@ -73,9 +73,9 @@ static QH_RESULT send_request(struct cli *cli, struct cli_request *request,
     if (err != QH_OK) {
         return err;
     }
-    freshness_note(cli, &request->message, answer);
+    freshness_note(&cli->freshness, &request->message, answer);
     if (!operation_is_once(operation_find((unsigned)request->message.op_case))) {
-        err = freshness_check(cli);
+        err = freshness_check(&cli->freshness);
     }
     if (err == QH_OK) {
         *ret_answer = answer;

@@ -73,13 +73,22 @@ int cli_refuse(struct cli *cli, enum qh_err err, const char *detail, const char 
     char what[OPTIONS_ERROR_ROOM];
 
     TEXT_FORMAT(what, sizeof(what), format);
-    if (freshness_defer(cli, err)) {
+    if (freshness_defer(&cli->freshness, err)) {
         return EXIT_FAILED;
     }
-    if (freshness_is_denial(err) && freshness_has_doubts(cli)) {
-        return freshness_fail(cli, err_message(err), what);
+    if (freshness_is_denial(err) && freshness_has_doubts(&cli->freshness)) {
+        return freshness_fail(&cli->freshness, &cli->output, err_message(err), what);
     }
     return output_fail(&cli->output, err, detail, "%s", what);
+}
+
+int cli_guess(struct cli *cli, int (*step)(struct cli *cli, void *data), void *data)
+{
+    int status;
+
+    freshness_begin_guess(&cli->freshness);
+    status = step(cli, data);
+    return freshness_end_guess(&cli->freshness) ? step(cli, data) : status;
 }
 
 int cli_open(struct cli *cli)
@@ -94,7 +103,7 @@ int cli_open(struct cli *cli)
         return cli_fail(cli, err, "opening the client's configuration");
     }
     client_set_interactive(cli->handle);
-    freshness_begin(cli);
+    freshness_begin(&cli->freshness, cli->handle, &cli->options);
     variables_note_client(cli->handle);
     return EXIT_DONE;
 }
@@ -105,7 +114,7 @@ void cli_close(struct cli *cli)
     secret_cleanup(&cli->recovery);
     if (cli->handle != NULL) {
         quadhsm_close(cli->handle);
-        cli->handle = NULL;
+        cli->handle = cli->freshness.handle = NULL;
     }
     if (cli->at_socket) {
         control_close(&cli->socket);
@@ -194,7 +203,7 @@ int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
         return status;
     }
     name = options_text(&cli->options, "partition");
-    err = freshness_open_token(cli, name, ret_token);
+    err = freshness_open_token(&cli->freshness, name, ret_token);
     if (err == QUADHSM_ENOTFOUND) {
         char detail[REPORT_ROOM];
 

@@ -117,6 +117,10 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
  * command says that it cannot tell (freshness.h). */
 int cli_refuse(struct cli *cli, enum qh_err err, const char *detail, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* Run @step, whose requests may be in vain even if it succeeds, without any confirmation. If it
+ * ends with a refusal, catch up and run it again. @step reports refusals with cli_report() or
+ * cli_refuse(), which print nothing in the first run. Returns the exit status of @step. */
+int cli_guess(struct cli *cli, int (*step)(struct cli *cli, void *data), void *data);
 /* Read a PIN or password from the file of @option, or ask for it. Owns: secret_free(). */
 int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
                  size_t size_min, struct secret **ret_password);

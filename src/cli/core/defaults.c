@@ -80,12 +80,12 @@ static int find_only_partition(struct cli *cli)
 {
     MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
-    int err = freshness_partitions(cli, &list, &count);
+    int err = freshness_partitions(&cli->freshness, &list, &count);
 
-    if (err == QUADHSM_OK && count == 0 && freshness_catch_up(cli)) {
+    if (err == QUADHSM_OK && count == 0 && freshness_catch_up(&cli->freshness)) {
         free(list);
         list = NULL;
-        err = freshness_partitions(cli, &list, &count);
+        err = freshness_partitions(&cli->freshness, &list, &count);
     }
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "looking for this client's partition");

@@ -8,11 +8,15 @@
 #include "base/clock.h"
 #include "base/distance.h"
 #include "base/explain.h"
-#include "cli/core/ask.h"
+#include "base/explain.h"
 #include "client/api/client.h"
+#include "client/api/token.h"
+#include "client/call/call.h"
 #include "client/call/latest.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
+#include "client/core/message.h"
+#include "wire/frame.h"
 #include "wire/operation.h"
 
 /* For the request and a barrier, which take three round trips. It is constant, because the command
@@ -81,31 +85,31 @@ static enum freshness_kind kind_of_command(const struct options *options)
 /* ---- the barrier ---- */
 
 /* Tell the library how to send the next requests. */
-static void configure(const struct cli *cli)
+static void configure(const struct freshness *freshness)
 {
-    const struct freshness *freshness = &cli->freshness;
     bool requires_barrier =
         freshness->kind == FRESHNESS_CHANGE && freshness->state != FRESHNESS_CONFIRMED;
     bool wants_barrier = requires_barrier || freshness->state == FRESHNESS_UNASKED;
 
-    quadhsm_set_level(cli->handle, requires_barrier ? QUADHSM_LINEARIZABLE : QUADHSM_SESSION);
+    quadhsm_set_level(freshness->handle, requires_barrier ? QUADHSM_LINEARIZABLE : QUADHSM_SESSION);
     latest_for_thread(wants_barrier && !freshness->guessing ? LATEST_USUAL : LATEST_NOTHING);
 }
 
-static void settle(struct cli *cli, bool confirmed)
+static void settle(struct freshness *freshness, bool confirmed)
 {
-    cli->freshness.state = confirmed ? FRESHNESS_CONFIRMED : FRESHNESS_UNCONFIRMED;
-    configure(cli);
+    freshness->state = confirmed ? FRESHNESS_CONFIRMED : FRESHNESS_UNCONFIRMED;
+    configure(freshness);
 }
 
-void freshness_begin(struct cli *cli)
+void freshness_begin(struct freshness *freshness, struct quadhsm *handle,
+                     const struct options *options)
 {
-    cli->freshness = (struct freshness){.kind = kind_of_command(&cli->options)};
-    if (cli->freshness.kind != FRESHNESS_STATUS) {
+    *freshness = (struct freshness){.handle = handle, .kind = kind_of_command(options)};
+    if (freshness->kind != FRESHNESS_STATUS) {
         latest_insist(CATCH_UP_MS);
         latest_keep_key_refusals();
     }
-    configure(cli);
+    configure(freshness);
 }
 
 /* Have all nodes that answer been without a leader for longer than an election takes? */
@@ -132,101 +136,104 @@ static bool has_moved(const struct freshness *freshness, const Quadhsm__SlotList
 }
 
 /* Nodes of all releases serve this request, and it needs no login. */
-static QH_RESULT ask_barrier(struct cli *cli)
+static QH_RESULT ask_barrier(struct freshness *freshness)
 {
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    Quadhsm__Slots slots = {0};
-    Quadhsm__Request request = CLI_OP(slots, &slots).message;
+    MESSAGE_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(SLOTS, slots, &slots);
     struct call_options usual = call_options_of_thread();
     enum qh_err err;
 
     request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
     call_options_set((struct call_options){.end_ms = clock_monotonic_ms() + CATCH_UP_MS});
-    err = client_call(cli->handle, &request, &answer);
+    err = client_call(freshness->handle, &request, &answer);
     call_options_set(usual);
-    if (err == QH_OK && answer->result_case == CLI_RESULT(SLOTS)) {
-        cli->freshness.partition_moved = has_moved(&cli->freshness, answer->slots);
+    if (err == QH_OK && answer->result_case == QUADHSM__RESPONSE__RESULT_SLOTS) {
+        freshness->partition_moved = has_moved(freshness, answer->slots);
     }
     return err;
 }
 
-bool freshness_catch_up(struct cli *cli)
+bool freshness_catch_up(struct freshness *freshness)
 {
     enum qh_err err;
 
-    if (cli->handle == NULL || cli->freshness.state != FRESHNESS_UNASKED) {
+    if (freshness->handle == NULL || freshness->state != FRESHNESS_UNASKED) {
         return false;
     }
-    err = is_cut_off(cli->handle) ? QH_ENOQUORUM : ask_barrier(cli);
+    err = is_cut_off(freshness->handle) ? QH_ENOQUORUM : ask_barrier(freshness);
     /* A monitoring or revoked client gets no barrier, which says nothing about the majority. */
     if (err != QH_EPERM && err != QH_ENOTENROLLED) {
-        settle(cli, err == QH_OK);
+        settle(freshness, err == QH_OK);
     }
     return err == QH_OK;
 }
 
-void freshness_note(struct cli *cli, const Quadhsm__Request *request,
+void freshness_note(struct freshness *freshness, const Quadhsm__Request *request,
                     const Quadhsm__Response *answer)
 {
     const struct operation *operation = operation_find((unsigned)request->op_case);
     bool reads = operation->access == OPERATION_READS;
 
-    if (operation->confirm == OPERATION_CONFIRM_NEVER || cli->handle == NULL ||
-        cli->freshness.guessing) {
+    if (operation->confirm == OPERATION_CONFIRM_NEVER || freshness->handle == NULL ||
+        freshness->guessing) {
         return;
     }
     if (answer->basis == QUADHSM__BASIS__BASIS_CONFIRMED ||
-        (reads && cli->freshness.kind == FRESHNESS_CHANGE)) {
-        settle(cli, true);
+        (reads && freshness->kind == FRESHNESS_CHANGE)) {
+        settle(freshness, true);
     } else if (reads && operation->confirm == OPERATION_CONFIRM_FIRST &&
-               cli->freshness.state == FRESHNESS_UNASKED) {
-        settle(cli,
+               freshness->state == FRESHNESS_UNASKED) {
+        settle(freshness,
                !latest_has_doubts()); /* For an older node, the library has asked a majority. */
     }
 }
 
 /* ---- partitions ---- */
 
-int freshness_partitions(struct cli *cli, struct quadhsm_partition **ret_list, size_t *ret_count)
+int freshness_partitions(struct freshness *freshness, struct quadhsm_partition **ret_list,
+                         size_t *ret_count)
 {
-    int err = quadhsm_partitions(cli->handle, ret_list, ret_count);
+    int err = quadhsm_partitions(freshness->handle, ret_list, ret_count);
 
-    if (err == QUADHSM_OK && cli->freshness.kind == FRESHNESS_CHANGE) {
-        settle(cli, true);
+    if (err == QUADHSM_OK && freshness->kind == FRESHNESS_CHANGE) {
+        settle(freshness, true);
     }
     return err;
 }
 
-static int open_token(struct cli *cli, const char *name, struct quadhsm_token **ret_token)
+static int open_token(struct freshness *freshness, const char *name,
+                      struct quadhsm_token **ret_token)
 {
     struct client_ticket ticket;
-    int err = quadhsm_token_open_name(cli->handle, name, ret_token);
+    int err = quadhsm_token_open_name(freshness->handle, name, ret_token);
 
-    cli->freshness.partition_moved = false;
+    freshness->partition_moved = false;
     if (err == QUADHSM_OK) {
         client_token_ticket(*ret_token, &ticket);
-        memcpy(cli->freshness.partition, ticket.partition, sizeof cli->freshness.partition);
-        cli->freshness.partition_name = name;
+        memcpy(freshness->partition, ticket.partition, sizeof freshness->partition);
+        freshness->partition_name = name;
     }
     return err;
 }
 
-int freshness_open_token(struct cli *cli, const char *name, struct quadhsm_token **ret_token)
+int freshness_open_token(struct freshness *freshness, const char *name,
+                         struct quadhsm_token **ret_token)
 {
     struct quadhsm_token *token = NULL;
-    int err = open_token(cli, name, &token);
+    int err = open_token(freshness, name, &token);
 
     if (err != QUADHSM_OK) {
         return err;
     }
-    if (cli->freshness.kind == FRESHNESS_CHANGE) {
-        settle(cli, true);
-    } else if (cli->freshness.kind == FRESHNESS_READ) {
-        (void)freshness_catch_up(cli);
+    if (freshness->kind == FRESHNESS_CHANGE) {
+        settle(freshness, true);
+    } else if (freshness->kind == FRESHNESS_READ) {
+        (void)freshness_catch_up(freshness);
     }
-    if (cli->freshness.partition_moved) {
+    if (freshness->partition_moved) {
         quadhsm_token_close(token);
-        return open_token(cli, name, ret_token);
+        return open_token(freshness, name, ret_token);
     }
     *ret_token = token;
     return QUADHSM_OK;
@@ -234,37 +241,38 @@ int freshness_open_token(struct cli *cli, const char *name, struct quadhsm_token
 
 /* ---- guesses ---- */
 
-int freshness_try(struct cli *cli, int (*step)(struct cli *cli, void *data), void *data)
+void freshness_begin_guess(struct freshness *freshness)
 {
-    struct freshness *freshness = &cli->freshness;
-    int status;
-
     QH_ASSERT(!freshness->guessing);
-    if (cli->handle == NULL || freshness->state != FRESHNESS_UNASKED) {
-        return step(cli, data);
+    if (freshness->handle != NULL && freshness->state == FRESHNESS_UNASKED) {
+        freshness->guessing = true;
+        freshness->deferred = false;
+        configure(freshness);
     }
-    freshness->guessing = true;
-    freshness->deferred = false;
-    configure(cli);
-    status = step(cli, data);
+}
+
+bool freshness_end_guess(struct freshness *freshness)
+{
+    if (!freshness->guessing) {
+        return false;
+    }
     freshness->guessing = false;
-    configure(cli);
-    if (!freshness->deferred) {
-        return status;
+    configure(freshness);
+    if (freshness->deferred) {
+        (void)freshness_catch_up(freshness);
     }
-    (void)freshness_catch_up(cli);
-    return step(cli, data);
+    return freshness->deferred;
 }
 
 /* A wrong PIN is never among these errors, because a second run would count it twice. */
-bool freshness_defer(struct cli *cli, enum qh_err err)
+bool freshness_defer(struct freshness *freshness, enum qh_err err)
 {
     bool defers =
-        cli->freshness.guessing &&
+        freshness->guessing &&
         (freshness_is_denial(err) || err == QH_EINVAL || err == QH_EKEYTYPE || err == QH_EKEYUSE ||
          err == QH_EMECHANISM || err == QH_EPOLICY || err == QH_EPINLOCKED);
 
-    cli->freshness.deferred = cli->freshness.deferred || defers;
+    freshness->deferred = freshness->deferred || defers;
     return defers;
 }
 
@@ -275,35 +283,36 @@ bool freshness_is_denial(enum qh_err err)
     return err == QH_ENOTFOUND || err == QH_ENOPIN || err == QH_EPERM;
 }
 
-bool freshness_is_confirmed(const struct cli *cli)
+bool freshness_is_confirmed(const struct freshness *freshness)
 {
-    return cli->freshness.state == FRESHNESS_CONFIRMED && !cli->freshness.partition_moved &&
-           (cli->handle == NULL || !handle_went_back(cli->handle));
+    return freshness->state == FRESHNESS_CONFIRMED && !freshness->partition_moved &&
+           (freshness->handle == NULL || !handle_went_back(freshness->handle));
 }
 
-QH_RESULT freshness_check(const struct cli *cli)
+QH_RESULT freshness_check(const struct freshness *freshness)
 {
-    if (cli->freshness.kind != FRESHNESS_CHANGE || cli->freshness.state != FRESHNESS_CONFIRMED ||
-        freshness_is_confirmed(cli)) {
+    if (freshness->kind != FRESHNESS_CHANGE || freshness->state != FRESHNESS_CONFIRMED ||
+        freshness_is_confirmed(freshness)) {
         return QH_OK;
     }
     error_set_detail("the nodes that still answer lack the latest changes");
     return QH_ENOQUORUM;
 }
 
-bool freshness_has_doubts(const struct cli *cli)
+bool freshness_has_doubts(const struct freshness *freshness)
 {
-    if (cli->freshness.kind == FRESHNESS_STATUS) {
+    if (freshness->kind == FRESHNESS_STATUS) {
         return false;
     }
-    return cli->freshness.state == FRESHNESS_UNASKED ? latest_has_doubts()
-                                                     : !freshness_is_confirmed(cli);
+    return freshness->state == FRESHNESS_UNASKED ? latest_has_doubts()
+                                                 : !freshness_is_confirmed(freshness);
 }
 
-int freshness_fail(struct cli *cli, const char *answer, const char *what)
+int freshness_fail(struct freshness *freshness, const struct output *output, const char *answer,
+                   const char *what)
 {
-    cli->freshness.undecided = true;
-    return output_fail(&cli->output, QH_ENOQUORUM,
+    freshness->undecided = true;
+    return output_fail(output, QH_ENOQUORUM,
                        explain_text("%s, but the node that has answered may lack a newer change: "
                                     "run the command again later",
                                     answer),
@@ -311,20 +320,19 @@ int freshness_fail(struct cli *cli, const char *answer, const char *what)
 }
 
 /* After a failure with --json, standard error must hold only the error's object. */
-int freshness_end(const struct cli *cli, int status)
+int freshness_end(const struct freshness *freshness, const struct output *output, int status)
 {
-    const struct freshness *freshness = &cli->freshness;
     bool warns = freshness->kind == FRESHNESS_USE || freshness->kind == FRESHNESS_READ;
 
     if (freshness->undecided && status != EXIT_DONE) {
         return EXIT_NO_QUORUM;
     }
-    if (warns && status != EXIT_NO_QUORUM && (status == EXIT_DONE || !cli->output.json) &&
-        freshness_has_doubts(cli)) {
-        (void)fflush(cli->output.out);
+    if (warns && status != EXIT_NO_QUORUM && (status == EXIT_DONE || !output->json) &&
+        freshness_has_doubts(freshness)) {
+        (void)fflush(output->out);
         (void)fputs("quadhsm: warning: no majority of the voters has answered in time, so the "
                     "latest changes may be missing\n",
-                    cli->output.err);
+                    output->err);
     }
     return status;
 }

@@ -303,7 +303,7 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
     login.pin = pin;
     login.user = role != QUADHSM_PO ? token_configured_user(token) : NULL;
     /* The role of a configured user is a guess. */
-    return login.user != NULL ? freshness_try(cli, send_pin, &login) : send_pin(cli, &login);
+    return login.user != NULL ? cli_guess(cli, send_pin, &login) : send_pin(cli, &login);
 }
 
 /* ---- any role ---- */
@@ -371,7 +371,7 @@ int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token
     if (status == EXIT_DONE && person.name != NULL) {
         struct person_login login = {&person, roles, token, roles[0]};
 
-        status = roles[1] != LOGIN_ROLE(NONE) ? freshness_try(cli, log_in_person, &login)
+        status = roles[1] != LOGIN_ROLE(NONE) ? cli_guess(cli, log_in_person, &login)
                                               : log_in_person(cli, &login);
         *ret_role = login.role;
     } else if (status == EXIT_DONE && cli_role_is_of_partition(roles[0])) {

@@ -20,7 +20,7 @@ int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct att
                            &ret_found->count);
 
     if (err == QUADHSM_OK) {
-        err = (int)freshness_check(cli);
+        err = (int)freshness_check(&cli->freshness);
     }
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
 }
@@ -181,7 +181,7 @@ static void choose(const struct cli *cli, struct search *search)
     const struct keyref_object *member;
 
     if (search->err == QUADHSM_OK) {
-        search->err = (int)freshness_check(cli);
+        search->err = (int)freshness_check(&cli->freshness);
     }
     keyref_close(&found->set);
     for (size_t i = 0; search->err == QUADHSM_OK && i < found->pool_count; i++) {

@@ -24,7 +24,7 @@ struct keyfind {
 /* Find the objects of any class with this name. Finding none is not an error. A name is refused if
  * only another key has it as its label. Returns an exit status.
  *
- * Some searches are in vain, so a command that only uses the key calls this in freshness_try().
+ * Some searches are in vain, so a command that only uses the key calls this in cli_guess().
  * Owns: keyfind_close(), whatever was returned. */
 int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
                  struct keyfind *ret_found);

@@ -274,7 +274,7 @@ static int read_state(struct cli *cli, const char *name, bool *ret_unclaimed)
 {
     MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
-    int err = freshness_partitions(cli, &list, &count);
+    int err = freshness_partitions(&cli->freshness, &list, &count);
 
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "asking for partition %s", name);
@@ -319,7 +319,7 @@ static int init_token(struct cli *cli, const char *name, bool unclaimed)
 {
     const char *label = options_text(&cli->options, "name");
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    int err = freshness_open_token(cli, name, &token);
+    int err = freshness_open_token(&cli->freshness, name, &token);
     int status = err == QUADHSM_OK ? send_init(cli, token, name, unclaimed)
                                    : cli_fail(cli, err, "initializing partition %s", name);
 

@@ -134,7 +134,7 @@ static int change_rules(struct cli *cli, struct quadhsm_token *token,
 
 static int log_in_po(struct cli *cli, const char *name, struct quadhsm_token **ret_token)
 {
-    int err = freshness_open_token(cli, name, ret_token);
+    int err = freshness_open_token(&cli->freshness, name, ret_token);
 
     return err == QUADHSM_OK ? cli_login_token(cli, *ret_token, QUADHSM_PO)
                              : cli_fail(cli, err, "opening partition \"%s\"", name);

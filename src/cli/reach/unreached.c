@@ -216,7 +216,7 @@ static QH_RESULT note_newest(const struct cli *cli, struct quadhsm *handle)
     Quadhsm__Request request = CLI_OP(slots, &slots).message;
     enum qh_err err;
 
-    if (handle != cli->handle || !freshness_is_confirmed(cli)) {
+    if (handle != cli->handle || !freshness_is_confirmed(&cli->freshness)) {
         request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
     }
     call_options_set((struct call_options){.end_ms = clock_monotonic_ms() + NEWEST_WAIT_MS});

@@ -59,8 +59,8 @@ static QH_RESULT read_versions(struct search *search)
 
     /* The key may have got its name only in a recent rotation, so it is also read again. */
     if (search->source == SOURCE_MAJORITY) {
-        (void)freshness_catch_up(key->cli);
-        if (freshness_has_doubts(key->cli)) {
+        (void)freshness_catch_up(&key->cli->freshness);
+        if (freshness_has_doubts(&key->cli->freshness)) {
             return QH_ENOTFOUND; /* cli_report() admits the doubt. */
         }
         err = quadhsm_read(key->token, key->object->id, &fresh);

@@ -305,7 +305,7 @@ static int choose(struct usekey *key)
     wish.any_version = may_use_other_version(key);
     wish.pss = (key->use & (CKF_SIGN | CKF_VERIFY)) != 0 && options_flag(&key->cli->options, "pss");
     err = scheme_choose(&wish, &key->scheme, detail);
-    if (freshness_defer(key->cli, err)) {
+    if (freshness_defer(&key->cli->freshness, err)) {
         return EXIT_FAILED;
     }
     if (err != QH_OK) {
@@ -369,7 +369,8 @@ static int look_up(struct cli *cli, void *data)
     if (status != EXIT_DONE || key->use == 0) {
         return status;
     }
-    return is_out_of_service(key) && freshness_defer(cli, QH_EKEYUSE) ? EXIT_FAILED : choose(key);
+    return is_out_of_service(key) && freshness_defer(&cli->freshness, QH_EKEYUSE) ? EXIT_FAILED
+                                                                                  : choose(key);
 }
 
 int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
@@ -386,7 +387,7 @@ int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
                              hash_name);
     }
     status = usekey_login(cli, &key->token);
-    return status == EXIT_DONE ? freshness_try(cli, look_up, key) : status;
+    return status == EXIT_DONE ? cli_guess(cli, look_up, key) : status;
 }
 
 /* The input has been consumed, so another key must take it in the same form. */
@@ -404,14 +405,15 @@ int usekey_confirm(struct usekey *key, bool *ret_changed)
     int status;
 
     memcpy(id, key->first->id, sizeof id);
-    (void)freshness_catch_up(key->cli);
-    status = freshness_is_confirmed(key->cli) ? look_up(key->cli, key) : EXIT_DONE;
+    (void)freshness_catch_up(&key->cli->freshness);
+    status = freshness_is_confirmed(&key->cli->freshness) ? look_up(key->cli, key) : EXIT_DONE;
     if (status != EXIT_DONE) {
         return status;
     }
-    if (freshness_has_doubts(key->cli) || !takes_same_input(&scheme, &key->scheme)) {
+    if (freshness_has_doubts(&key->cli->freshness) || !takes_same_input(&scheme, &key->scheme)) {
         (void)snprintf(what, sizeof what, "%s key %s", verb_of(key), key->name);
-        return freshness_fail(key->cli, "the input does not fit the key", what);
+        return freshness_fail(&key->cli->freshness, &key->cli->output,
+                              "the input does not fit the key", what);
     }
     *ret_changed = memcmp(id, key->first->id, sizeof id) != 0;
     return EXIT_DONE;

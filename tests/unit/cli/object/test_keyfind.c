@@ -15,7 +15,7 @@ static void set_up_command(void)
     open_ready(1);
     ck_assert_int_eq(quadhsm_token_open(handle, partition, &token), QUADHSM_OK);
     cli = (struct cli){.handle = handle, .output = {.out = stdout, .err = stderr}};
-    cli.freshness.kind = FRESHNESS_USE;
+    cli.freshness = (struct freshness){.handle = handle, .kind = FRESHNESS_USE};
 }
 
 static void tear_down_command(void)
@@ -99,7 +99,7 @@ static int look_up(struct cli *command, void *data)
 START_TEST(a_label_takes_a_search_for_it_and_one_for_the_name)
 {
     peer_set_answer(peers[0], up_to_date);
-    ck_assert_int_eq(freshness_try(&cli, look_up, NULL), EXIT_DONE);
+    ck_assert_int_eq(cli_guess(&cli, look_up, NULL), EXIT_DONE);
     ck_assert_uint_eq(found.count, 1);
     ck_assert_uint_eq(peer_asked(peers[0]), 2);
 }
@@ -108,7 +108,7 @@ END_TEST
 START_TEST(a_node_that_is_behind_catches_up_before_a_key_counts_as_missing)
 {
     peer_set_answer(peers[0], behind);
-    ck_assert_int_eq(freshness_try(&cli, look_up, NULL), EXIT_DONE);
+    ck_assert_int_eq(cli_guess(&cli, look_up, NULL), EXIT_DONE);
     ck_assert_uint_eq(found.count, 1);
     ck_assert_int_eq(peer_last(peers[0]).level, QUADHSM__LEVEL__LEVEL_SESSION);
 }
@@ -118,7 +118,7 @@ START_TEST(without_a_majority_a_key_does_not_count_as_missing)
 {
     ck_assert_int_eq(quadhsm_set_timeout(handle, 30000), QUADHSM_OK);
     peer_set_answer(peers[0], without_majority);
-    ck_assert_int_eq(freshness_try(&cli, look_up, NULL), EXIT_NO_QUORUM);
+    ck_assert_int_eq(cli_guess(&cli, look_up, NULL), EXIT_NO_QUORUM);
     ck_assert_uint_eq(client_timeout(handle).ms, 30000);
 }
 END_TEST
@@ -128,7 +128,7 @@ START_TEST(a_change_chooses_no_key_from_data_before_its_barrier)
     peer_set_answer(peers[0], up_to_date);
     peer_set_revision(peers[0], 100);
     cli.freshness.kind = FRESHNESS_CHANGE;
-    ck_assert(freshness_catch_up(&cli));
+    ck_assert(freshness_catch_up(&cli.freshness));
     ck_assert_int_eq(look_up(&cli, NULL), EXIT_DONE);
     peer_set_revision(peers[0], 50);
     peer_set_answer(peers[0], set_back);
