@@ -14,11 +14,21 @@ static bool is_cut_off(const struct node *node)
     return node_is_stalled(node) || (!atomic_load(&node->has_leader) && control_is_alone(node));
 }
 
+static bool is_administrative_change(const struct operation *operation)
+{
+    return operation->access == OPERATION_CHANGES && operation->confirm == OPERATION_CONFIRM_FIRST;
+}
+
+/* An administrative change does not compare all that it reads, so an earlier barrier of its client
+ * is not enough. */
 static bool is_wanted(const struct request *request)
 {
+    const Quadhsm__Request *message = request->message;
+
     return request->basis == QUADHSM__BASIS__BASIS_UNSTATED &&
-           request->message->level != QUADHSM__LEVEL__LEVEL_LOCAL &&
-           request->message->confirm != QUADHSM__CONFIRM__CONFIRM_NOTHING;
+           message->level != QUADHSM__LEVEL__LEVEL_LOCAL &&
+           (message->confirm != QUADHSM__CONFIRM__CONFIRM_NOTHING ||
+            is_administrative_change(operation_find(message->op_case)));
 }
 
 /* The request keeps half of its remaining time for its work. */
@@ -29,7 +39,7 @@ static uint64_t wait_end_ms(const struct request *request)
     uint64_t left_ms = request->deadline_ms - number_min(request->deadline_ms, now_ms);
 
     /* Without a majority this change fails anyway, so an early end of the wait gains nothing. */
-    if (operation->access == OPERATION_CHANGES && operation->confirm == OPERATION_CONFIRM_FIRST) {
+    if (is_administrative_change(operation)) {
         return now_ms + left_ms / 2u;
     }
     if (request->message->confirm_ms == 0) {
