@@ -24,9 +24,9 @@ NODE(serves_alone, UNCONFIRMED, QH_OK, QH_ENOQUORUM)
 
 static void open_with(peer_answer answer, bool has_leader)
 {
-    peer_set_answer(peers[0], answer);
     peer_set_leaderless(peers[0], has_leader ? 0 : HEALTH_OUTAGE_MS);
     open_ready(1);
+    peer_set_answer(peers[0], answer);
 }
 
 START_TEST(a_confirmed_no_is_final)
