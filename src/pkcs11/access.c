@@ -299,7 +299,7 @@ CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum 
     return CKR_OK;
 }
 
-CKR_RESULT access_refresh(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
+static CKR_RESULT refresh(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
                           struct objects_value **value)
 {
     struct objects_value *cached = *value;
@@ -315,11 +315,41 @@ CKR_RESULT access_refresh(struct session *session, CK_OBJECT_HANDLE handle, enum
     return rv;
 }
 
+/* Reading the object would succeed even at a node that lags. A search for the object with the flag
+ * finds nothing there, and a majority confirms such an answer. */
+static bool has_flag_now(struct session *session, const struct quadhsm_object *object,
+                         CK_ATTRIBUTE_TYPE flag)
+{
+    const struct quadhsm_attribute *id = quadhsm_object_attribute(object, CKA_UNIQUE_ID);
+    struct quadhsm_object **list;
+    size_t count;
+
+    if (id == NULL || object->session_size > 0 ||
+        quadhsm_find(session->slot->token,
+                     (const struct quadhsm_attribute[]){*id, quadhsm_flag(flag, true)}, 2, 1, &list,
+                     &count) != QUADHSM_OK) {
+        return false;
+    }
+    quadhsm_objects_free(list, count);
+    return count > 0;
+}
+
+CKR_RESULT access_refresh(struct session *session, CK_OBJECT_HANDLE handle, CK_ATTRIBUTE_TYPE flag,
+                          enum ckr_about about, struct objects_value **value)
+{
+    CK_RV rv = refresh(session, handle, about, value);
+
+    if (rv == CKR_OK && !attribute_flag((*value)->object, flag, false) &&
+        has_flag_now(session, (*value)->object, flag)) {
+        rv = refresh(session, handle, about, value);
+    }
+    return rv;
+}
+
 CKR_RESULT access_refresh_withheld(struct session *session, CK_OBJECT_HANDLE handle,
                                    enum ckr_about about, struct objects_value **value)
 {
-    return may_show_secret((*value)->object) ? access_refresh(session, handle, about, value)
-                                             : CKR_OK;
+    return may_show_secret((*value)->object) ? refresh(session, handle, about, value) : CKR_OK;
 }
 
 CKR_RESULT access_key(struct session *session, CK_OBJECT_HANDLE handle,
@@ -338,7 +368,7 @@ CKR_RESULT access_key(struct session *session, CK_OBJECT_HANDLE handle,
     if (rv != CKR_KEY_FUNCTION_NOT_PERMITTED) {
         return ckr_about(rv, about);
     }
-    rv = access_refresh(session, handle, about, ret_key);
+    rv = access_refresh(session, handle, mechanism_attribute_of(use), about, ret_key);
     return rv == CKR_OK ? ckr_about(mechanism_fits(mechanism, use, (*ret_key)->object), about) : rv;
 }
 

@@ -4,8 +4,7 @@
  * Cached attributes may allow a use, because a node checks it again. They may refuse a use only if
  * no change can lift the refusal, as with a key's type, its mechanisms, CKA_DESTROYABLE,
  * CKA_MODIFIABLE, or a false CKA_COPYABLE or CKA_EXTRACTABLE. Any other refusal needs
- * access_refresh() first. That read needs no majority, because a change of such an attribute waits
- * for all nodes (kind_restricts()). */
+ * access_refresh() first. */
 #ifndef QH_PKCS11_ACCESS_H
 #define QH_PKCS11_ACCESS_H
 
@@ -24,12 +23,12 @@
 CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
                          bool fresh, struct objects_value **ret_value);
 
-/* Replace *@value by what a node has now. A session object stays, because only this process can
- * change it. Errors: those of access_object(). Owns: the caller keeps *@value, also after an error.
- */
-CKR_RESULT access_refresh(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
-                          struct objects_value **value);
-/* For a *@value without its secret parts: access_refresh(), unless the key's flags hide them for
+/* Replace *@value, which lacks @flag, by what a node has now. If there is a majority, it confirms
+ * that the flag is still false. A session object stays, because only this process can change it.
+ * Errors: those of access_object(). Owns: the caller keeps *@value, also after an error. */
+CKR_RESULT access_refresh(struct session *session, CK_OBJECT_HANDLE handle, CK_ATTRIBUTE_TYPE flag,
+                          enum ckr_about about, struct objects_value **value);
+/* For a *@value without its secret parts: read it again, unless the key's flags hide them for
  * good. A node also withholds them while the key is disabled, for example. */
 CKR_RESULT access_refresh_withheld(struct session *session, CK_OBJECT_HANDLE handle,
                                    enum ckr_about about, struct objects_value **value);

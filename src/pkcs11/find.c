@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/cryptoki_search.h"
+#include "client/call/latest.h"
 #include "pkcs11/access.h"
 #include "pkcs11/client/cluster.h"
 #include "pkcs11/login.h"
@@ -268,11 +269,15 @@ static CKR_RESULT search_new(struct session *session, const struct template *tem
     search->login = login_current(session->slot);
     search->everything = everything;
     /* CKA_TOKEN decides whether token objects, session objects or both can match. */
-    if (template_flag(template, CKA_TOKEN, true) && !profile_is_asked_for(template)) {
-        rv = find_token_objects(session, search);
-    }
-    if (rv == CKR_OK && !template_flag(template, CKA_TOKEN, false)) {
+    if (!template_flag(template, CKA_TOKEN, false)) {
         rv = find_session_objects(session, template, search);
+    }
+    if (rv == CKR_OK && template_flag(template, CKA_TOKEN, true) &&
+        !profile_is_asked_for(template)) {
+        /* With a session object the search succeeds, so it must not wait for a majority. */
+        latest_for_thread(search->session.count > 0 ? LATEST_NEAREST : LATEST_USUAL);
+        rv = find_token_objects(session, search);
+        latest_for_thread(LATEST_USUAL);
     }
     if (rv != CKR_OK) {
         search_free(search);

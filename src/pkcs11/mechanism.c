@@ -193,6 +193,16 @@ static const struct {
     {CKF_DECAPSULATE, CKA_DECAPSULATE, CKO_PRIVATE_KEY},
 };
 
+CK_ATTRIBUTE_TYPE mechanism_attribute_of(CK_FLAGS use)
+{
+    for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
+        if (uses[i].use == use) {
+            return uses[i].attribute;
+        }
+    }
+    return CK_UNAVAILABLE_INFORMATION;
+}
+
 static CKR_RESULT may_use(const struct quadhsm_object *key, uint64_t object_class, CK_FLAGS use)
 {
     for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {

@@ -43,6 +43,8 @@ struct mech_params mechanism_local(const struct quadhsm_mechanism *params);
  *   its CKA_ALLOWED_MECHANISMS), CKR_MECHANISM_PARAM_INVALID (no room for the salt). */
 CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
                           const struct quadhsm_object *key);
+/* The flag of a key that allows @use, such as CKA_SIGN for CKF_SIGN. */
+CK_ATTRIBUTE_TYPE mechanism_attribute_of(CK_FLAGS use);
 
 /* Get the mechanism that gives the same result from a hash of the data. For CKM_RSA_PKCS the input
  * is the DigestInfo. Returns false if there is none, as for HMAC, EdDSA and mechanisms that do not

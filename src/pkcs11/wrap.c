@@ -138,7 +138,8 @@ static CKR_RESULT wrap_with(struct session *session, struct mechanism *mechanism
         rv = access_object(session, what->handle, ABOUT_KEY, true, &what->key);
     }
     if (rv == CKR_OK && lacks_trust(what->wrapping, what->key)) {
-        rv = access_refresh(session, what->wrapping_handle, ABOUT_WRAPPING_KEY, &what->wrapping);
+        rv = access_refresh(session, what->wrapping_handle, CKA_TRUSTED, ABOUT_WRAPPING_KEY,
+                            &what->wrapping);
     }
     if (rv == CKR_OK) {
         rv = check_key(what->wrapping, what->key);

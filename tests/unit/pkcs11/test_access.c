@@ -38,7 +38,7 @@ START_TEST(a_use_works_as_soon_as_another_client_allows_it)
     pocket_set_flag(CKA_ENCRYPT, true);
     OK(C_EncryptInit(session, &ecb, key));
     OK(C_EncryptInit(open_session(0), &ecb, key));
-    ck_assert_uint_eq(pocket_calls(), calls + 2);
+    ck_assert_uint_eq(pocket_calls(), calls + 3); /* a read and a search, then a read */
 }
 END_TEST
 
@@ -94,12 +94,37 @@ START_TEST(a_refusal_that_no_other_client_can_lift_asks_no_node)
 }
 END_TEST
 
+START_TEST(a_use_that_the_node_has_not_heard_of_is_allowed)
+{
+    CK_OBJECT_HANDLE key = make_key(CK_TRUE, CK_FALSE);
+
+    pocket_miss_flag(CKA_ENCRYPT);
+    OK(C_EncryptInit(session, &ecb, key));
+}
+END_TEST
+
+START_TEST(a_search_that_finds_a_session_key_waits_for_no_majority)
+{
+    CK_ATTRIBUTE wanted = {CKA_WRAP, &yes, 1};
+    unsigned before = pocket_confirmed_finds();
+
+    for (unsigned i = 0; i < 2; i++) {
+        OK(C_FindObjectsInit(session, &wanted, 1));
+        OK(C_FindObjectsFinal(session));
+        ck_assert_uint_eq(pocket_confirmed_finds(), before + 1);
+        (void)make_key(CK_FALSE, CK_FALSE);
+    }
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("pkcs11_access");
     TCase *tcase = tcase_create("refusals");
 
     tcase_add_checked_fixture(tcase, fixture_log_in, fixture_stop);
+    tcase_add_test(tcase, a_use_that_the_node_has_not_heard_of_is_allowed);
+    tcase_add_test(tcase, a_search_that_finds_a_session_key_waits_for_no_majority);
     tcase_add_test(tcase, a_use_works_as_soon_as_another_client_allows_it);
     tcase_add_test(tcase, a_failed_read_gives_its_own_error);
     tcase_add_test(tcase, a_key_wraps_as_soon_as_it_is_trusted);
