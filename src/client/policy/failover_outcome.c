@@ -165,6 +165,13 @@ static void blame_node(const struct failover *call, const struct attempt *attemp
     bool only_pings = attempt->state != ATTEMPT_SILENT && attempt->signs.heard &&
                       now_ms >= attempt->progress_ms + attempt->delays.slow_ms;
 
+    /* A node refuses a credential only after a barrier, however long that takes. Strangers can send
+     * wrong ones to a gateway, and must not drive its other calls away from a sound node. */
+    if (call->request->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN &&
+        attempt->state != ATTEMPT_SILENT) {
+        health_probe_by(attempt->node, now_ms);
+        return;
+    }
     /* The delay of a request that is not quick may be the fault of other nodes. */
     if (traits->quick) {
         health_suspect(attempt->node, now_ms);

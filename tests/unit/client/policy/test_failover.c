@@ -137,6 +137,18 @@ START_TEST(a_node_that_stops_is_left_without_the_budget)
 }
 END_TEST
 
+START_TEST(a_node_that_confirms_a_wrong_credential_stays_in_use)
+{
+    NODES_AT(1.0, 140.0);
+    begin(QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN);
+    ck_assert_int_eq(run(SILENT, 0), 0);
+    ck_assert_int_eq(run(SERVES_OTHERS, 1000), 1);
+    answer(QH_EPIN, 0);
+    ck_assert_int_eq(run(SERVES_OTHERS, 0), NOBODY);
+    ck_assert_int_eq(begin_use(), 0);
+}
+END_TEST
+
 START_TEST(a_hedge_waits_for_the_budget)
 {
     NODES_AT(1.0, 2.0);
@@ -462,6 +474,7 @@ TEST_MAIN()
 
     tcase_add_test(tcase, a_queued_request_is_neither_abandoned_nor_sent_again);
     tcase_add_loop_test(tcase, a_node_that_stops_is_left_without_the_budget, 0, 2);
+    tcase_add_test(tcase, a_node_that_confirms_a_wrong_credential_stays_in_use);
     tcase_add_test(tcase, a_hedge_waits_for_the_budget);
     tcase_add_test(tcase, a_hedge_goes_only_to_a_node_with_room);
     tcase_add_test(tcase, a_call_returns_when_the_node_has_said_and_the_budget_allows);
