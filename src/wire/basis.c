@@ -73,12 +73,15 @@ static bool means_newest_version(const Quadhsm__Request *request)
            request->use->version == 0;
 }
 
-/* Gateways of all releases try the longest salt of RSA-PSS first, and a short one if a rule forbids
- * that. Such a signature succeeds in the end, so it must wait for no other node. */
-static bool tries_long_salt(const Quadhsm__Request *request)
+/* Gateways of all releases first take a key for AES, and try the longest salt of RSA-PSS before a
+ * short one. Their request succeeds after such a refusal, so it must wait for no other node. */
+static bool refuses_guess(const Quadhsm__Request *request, enum qh_err err)
 {
-    return request->op_case == QUADHSM__REQUEST__OP_USE && request->use->name.len > 0 &&
-           request->use->mechanism->salt_size > HASH_SIZE_MAX;
+    if (request->op_case != QUADHSM__REQUEST__OP_USE || request->use->name.len == 0) {
+        return false;
+    }
+    return (err == QH_EKEYTYPE && request->use->mechanism->type == CKM_AES_GCM) ||
+           (err == QH_EMECHANISM && request->use->mechanism->salt_size > HASH_SIZE_MAX);
 }
 
 /* A refused part has ended its stream, so it cannot run again. */
@@ -156,8 +159,6 @@ bool basis_is_no(const Quadhsm__Request *request, enum qh_err err,
     if (err == QH_ESIGNATURE || err == QH_ECIPHERTEXT) {
         return means_newest_version(request);
     }
-    if (err == QH_EMECHANISM && tries_long_salt(request)) {
-        return false;
-    }
-    return !is_of_node(err) && !is_of_caller(err) && !continues_stream(request);
+    return !is_of_node(err) && !is_of_caller(err) && !continues_stream(request) &&
+           !refuses_guess(request, err);
 }

@@ -18,6 +18,7 @@ static bool attempt(struct item *item, const struct item_operation *operation)
     item->object = NULL;
     item->template.count = 0;
     attrs_init(&item->given);
+    (void)latest_take_doubt();
     latest_for_thread(item->latest ? LATEST_MAJORITY : LATEST_NEAREST);
     done = (operation->fields == NULL ||
             schema_check(item->payload, operation->fields, &item->fault)) &&
@@ -40,8 +41,12 @@ static bool may_be_outdated(const struct item *item)
     return err == QUADHSM_OK || err == QUADHSM_ENOTFOUND || err == QUADHSM_EKEYUSE;
 }
 
+/* A use that a majority has refused is not repeated, because the trail would have it twice. */
 static bool should_repeat(const struct item *item, bool done)
 {
+    if (item->fault.err == QUADHSM_EKEYUSE && !latest_take_doubt()) {
+        return false;
+    }
     return item->fault.err == QUADHSM_ECONFLICT ||
            (!done && !item->latest && may_be_outdated(item));
 }

@@ -61,6 +61,9 @@ START_TEST(an_error_is_a_no_unless_it_concerns_the_node_or_the_data)
     use.version = 1;
     ck_assert(!basis_is_no(&request, QH_ESIGNATURE, NULL));
     ck_assert(basis_is_no(&request, QH_EMECHANISM, NULL));
+    ck_assert(basis_is_no(&request, QH_EKEYTYPE, NULL));
+    mechanism.type = CKM_AES_GCM;
+    ck_assert(!basis_is_no(&request, QH_EKEYTYPE, NULL));
     mechanism.salt_size++;
     ck_assert(!basis_is_no(&request, QH_EMECHANISM, NULL));
 }

@@ -14,7 +14,7 @@ enum { LOCATE = 0x08, ACTIVATE = 0x12, DESTROY = 0x14 };
 
 static struct {
     bool latest, behind, logged_out;
-    unsigned changes, ticket_ends_at, conflicts;
+    unsigned changes, ticket_ends_at, conflicts, refusals;
     size_t objects, size_max;
 } cluster;
 static struct envelope envelope;
@@ -100,6 +100,10 @@ int __wrap_conditional_destroy(struct quadhsm_token *token, const struct quadhsm
 {
     (void)token;
     (void)object;
+    if (cluster.refusals > 0) {
+        cluster.refusals--;
+        return QUADHSM_EKEYUSE;
+    }
     if (cluster.conflicts > 0) {
         cluster.conflicts--;
         return QUADHSM_ECONFLICT;
@@ -157,6 +161,14 @@ static enum fault_reason serve(unsigned count, uint32_t operation)
     ck_assert(!cluster.latest);
     return envelope.results[envelope.count - 1].reason;
 }
+
+START_TEST(a_refusal_that_a_majority_has_confirmed_is_not_repeated)
+{
+    cluster.refusals = 2;
+    ck_assert_int_eq(serve(1, DESTROY), FAULT_PERMISSION_DENIED);
+    ck_assert_uint_eq(cluster.refusals, 1);
+}
+END_TEST
 
 START_TEST(a_batch_goes_on_after_a_new_login_and_repeats_no_change)
 {
@@ -234,6 +246,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("envelope");
 
     tcase_add_checked_fixture(tcase, NULL, tear_down);
+    tcase_add_test(tcase, a_refusal_that_a_majority_has_confirmed_is_not_repeated);
     tcase_add_test(tcase, a_batch_goes_on_after_a_new_login_and_repeats_no_change);
     tcase_add_test(tcase, a_failed_login_within_a_batch_keeps_the_earlier_answers);
     tcase_add_test(tcase, a_refusal_by_state_is_checked_with_a_majority);
