@@ -42,7 +42,7 @@ WITHOUT_TEXT = {
 NO_REFUSALS = ("too many wrong P", "too many wrong p", "too short or too long", "too much is under way", "offline for too long",
                "the version is too long", "damaged: its point", "its list of partitions is too long", "an ACL that is",
                "one argument too many", "took too long", "too long for this key and hash", "too long to be known", "the maximum number of keys and other")
-UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "second": 1, "minute": 60, "hour": 3600, "day": 86400}
+UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "ms": 1, "second": 1, "minute": 60, "hour": 3600, "day": 86400}
 STRING = r'"(?:[^"\\\n]|\\.)*"'
 # See src/node/request/shape.h.
 SHAPE_LIMIT = rf"\b(?:AT_MOST\(([^,()]+),|(?:ZERO_OR_)?BETWEEN\([^,()]+,[^,()]+,)\s*(\w+),\s*((?:\w+\s*)?{STRING})([^()]*)\)"
@@ -125,7 +125,8 @@ def check_limits(tree: Tree) -> Iterator[str]:
         for (name, path), (figure, unit) in zip(names, figures):
             listed.add(name)
             written = int(figure.replace(",", "")) * UNITS.get(unit, 1)
-            written = written * 1000 if name.upper().endswith("_MS") else written >> 20 if name.endswith("_MIB") else written
+            in_seconds = name.upper().endswith("_MS") and unit != "ms"
+            written = written * 1000 if in_seconds else written >> 20 if name.endswith("_MIB") else written
             try:
                 if value_of(defined, name, path) != written:
                     yield f"{LIMITS}: {cells[0]}: {name} is {value_of(defined, name, path)}, not {written}"
