@@ -181,7 +181,7 @@ static void say_replaced(struct cli *cli)
     }
     output_say(&cli->output,
                "%s the earlier shares: they unlock no node any more, but with an old copy of a "
-               "node's disk or a backup they still give the cluster's key",
+               "node's disk they still give the cluster's key",
                unreached.count > 0 ? "then destroy" : "destroy");
 }
 
