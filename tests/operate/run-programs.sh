@@ -86,11 +86,11 @@ last_index() { # NODE
     node_status "$1" | sed -n 's/.*"last_index": *\([0-9]*\).*/\1/p' | grep .
 }
 
-flood_is_cheap() { # a node may write two entries in each second, and a few for other reasons
+flood_is_cheap() { # each of the two nodes may write 50 barriers in a second, and a few entries for other reasons
     local before after began=$SECONDS
 
     before=$(last_index alpha) && fails_with 1 ^EPIN at gw --times 2000 token wrong.token && after=$(last_index alpha) &&
-        echo "$((after - before)) entries" && [ $((after - before)) -le $((10 + 8 * (SECONDS - began + 1))) ]
+        echo "$((after - before)) entries" && [ $((after - before)) -le $((30 + 100 * (SECONDS - began + 1))) ]
 }
 
 cd "$work" || exit 1
