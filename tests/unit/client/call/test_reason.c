@@ -69,10 +69,11 @@ static uint32_t answer_restrictions(unsigned asked, const Quadhsm__Request *requ
 
 static void revoke_client(void)
 {
-    Quadhsm__ClientRevoke message = QUADHSM__CLIENT_REVOKE__INIT;
+    Quadhsm__ClientRevoke message;
     Quadhsm__Request request = MESSAGE_REQUEST(CLIENT_REVOKE, client_revoke, &message);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
 
+    quadhsm__client_revoke__init(&message);
     ck_assert_int_eq(client_call(handle, &request, &response), QH_OK);
 }
 
