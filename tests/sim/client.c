@@ -220,6 +220,7 @@ static void note_refused(struct submission *submission, const struct propose_res
     request->fenced = request->fenced || result->fenced;
     submission->state = SUBMISSION_NEVER;
     world.result->refused++;
+    stall_acked();
     world.result->fenced += result->fenced;
 }
 

@@ -16,7 +16,7 @@ void stall_attach(struct node *node);
 /* For struct failover_ops. @data is the node. */
 bool stall_must_not_lead(void *data, const struct raft_server *server);
 
-/* For the bound on pauses: a change was acknowledged. */
+/* For the bound on pauses: a change was committed and answered, even if a compare refused it. */
 void stall_acked(void);
 
 #endif
