@@ -292,7 +292,7 @@ static const struct scenario table[] = {
         TIMES(500, 50),
         NETWORK(1, 3, 0),
         DISK(4, 0.002, 200),
-        WORK(40, 200),
+        WORK(10, 200), /* so dense that a gap between requests never counts as a pause */
         .stall = 0.5,
         .notice = 1,
         .pause_max_ms = 1500,
