@@ -74,6 +74,15 @@ wan_unlink() { # PLACE PLACE
         wan_ask unlink "${wan_place[$2]}" "${wan_place[$1]}" >/dev/null
 }
 
+# Larger packets vanish without an ICMP message, as in a tunnel with a wrong MTU. 0 ends it, and a place may be "all".
+wan_narrow_one_way() { # FROM TO BYTES
+    wan_ask narrow "${wan_place[$1]}" "${wan_place[$2]}" "$3" >/dev/null
+}
+
+wan_narrow() { # PLACE PLACE BYTES
+    wan_narrow_one_way "$1" "$2" "$3" && wan_narrow_one_way "$2" "$1" "$3"
+}
+
 # All connections of this moment lose their packets for ever, as behind a firewall that was restarted.
 wan_forget() {
     wan_ask forget >/dev/null

@@ -9,6 +9,7 @@
  *
  *   FILE link FROM TO MS LOSS_PERCENT KBIT   sets one direction; 0 kbit/s is no limit
  *   FILE unlink FROM TO                      removes that setting
+ *   FILE narrow FROM TO BYTES                drops larger packets in one direction; 0 ends it
  *   FILE forget                              drops all packets of the present TCP connections
  *   FILE bar FROM TO PORT                    drops what FROM sends to this port of TO; 0 ends it
  *   FILE sent FROM TO                        prints the bytes so far; 0.0 is every place
@@ -62,6 +63,7 @@ struct link {
     bool set;
     uint64_t delay_us, kbit, free_us;
     double loss;
+    size_t size_max;             /* 0: no limit; it also applies while the link is not set */
     struct packet *first, *last; /* in flight, in the order of sending */
 };
 
@@ -179,6 +181,19 @@ static bool is_barred(const uint8_t *tcp, unsigned from, unsigned to)
            ((unsigned)tcp[2] << 8 | tcp[3]) == router.bar.port;
 }
 
+static bool is_too_large(size_t size, unsigned from, unsigned to)
+{
+    for (unsigned i = 0; i < router.link_count; i++) {
+        const struct link *link = &router.links[i];
+
+        if (link->size_max != 0 && size > link->size_max && covers(link->from, from) &&
+            covers(link->to, to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void deliver(const uint8_t *bytes, size_t size)
 {
     if (write(router.tun, bytes, size) < 0 && errno != EAGAIN && errno != EIO) {
@@ -239,6 +254,9 @@ static void route(uint8_t *ip, size_t size)
         ip[9] == IPPROTO_TCP && !is_barred(ip + 20, from, to) ? find_flow(ip + 20, from, to) : NULL;
     count(from, to, size, flow != NULL && note_segment(&flow->next[from < to], ip + 20, size - 20));
     if (ip[9] == IPPROTO_TCP && (flow == NULL || flow->era != router.era)) {
+        return;
+    }
+    if (is_too_large(size, from, to)) {
         return;
     }
     link = find_link(from, to);
@@ -315,6 +333,8 @@ static uint64_t obey_for_places(const char *verb, char *line)
         link->kbit = strtoull(next_word(&line), NULL, 10);
     } else if (strcmp(verb, "unlink") == 0) {
         make_link(from, to)->set = false;
+    } else if (strcmp(verb, "narrow") == 0) {
+        make_link(from, to)->size_max = strtoul(next_word(&line), NULL, 10);
     } else if (strcmp(verb, "forget") == 0) {
         router.era++;
     } else if (strcmp(verb, "bar") == 0) {

@@ -48,6 +48,10 @@ check_refused "a node's setting wins over its region's" 1 'timed out' transfer 0
 run wan_unlink alpha west
 check_refused "a forgotten connection carries nothing" 1 'timed out' transfer 0.5 1 forget
 check "a new connection works" transfer 60 1
+run wan_narrow east west 1400
+check "a narrow path carries small packets" transfer 60 1000
+check_refused "and drops large ones" 1 'timed out' transfer 0.5 2000
+run wan_narrow east west 0
 run wan_link east west 0 99.9
 run wan_ask spare 600000
 check "losses can be spread, so that the next packet arrives" transfer 60 1
