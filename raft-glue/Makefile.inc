@@ -10,7 +10,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
 	raft-glue/replica_net.c \
-	raft-glue/replica_pins.c \
+	raft-glue/replica_pins.c raft-glue/replica_progress.c \
 	raft-glue/replica_private.h \
 	raft-glue/replica_relay.c \
 	raft-glue/replica_reports.c \

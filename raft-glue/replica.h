@@ -224,6 +224,11 @@ bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
 /* The same, but also false for a peer that is catching up or reports condition.unrecorded. */
 bool replica_hears_serving(const struct replica *replica, uint64_t id);
 
+/* Returns true if the member @id, which may be this node, makes progress. For a voter this means
+ * that its vote counts now, and for a standby that it keeps up. Nobody makes progress while this
+ * node knows no leader that commits. */
+bool replica_makes_progress(const struct replica *replica, uint64_t id);
+
 /* The longest time that can have passed since the leader that this node knows heard from a
  * majority. */
 unsigned replica_leader_doubt_ms(const struct replica *replica);

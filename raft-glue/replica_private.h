@@ -251,6 +251,9 @@ void replica_disk_start(struct replica *replica);
 void replica_disk_tick(struct replica *replica, uint64_t now_ms);
 bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* by its report */
 
+/* replica_progress.c */
+uint32_t replica_progress_faults(const struct replica *replica, uint64_t peer);
+
 /* replica_digest.c */
 void replica_digest_count(struct replica *replica); /* the store was replaced */
 enum qh_err replica_digest_propose(void *data, struct buffer *ret_transaction);

@@ -259,6 +259,35 @@ static bool note_unheard(struct replica *replica)
     return changed;
 }
 
+/* Each module adds the faults that it knows. */
+static uint32_t find_faults(const struct replica *replica, uint64_t peer)
+{
+    uint32_t faults = 0;
+
+    faults |= replica_progress_faults(replica, peer);
+    return faults;
+}
+
+/* Returns true if the faults have changed. */
+static bool note_faults(struct replica *replica)
+{
+    struct condition_faults faults = {0};
+    bool changed = false;
+
+    for (unsigned i = 0; i < replica->peers_count; i++) {
+        uint64_t id = replica->peers[i];
+        uint32_t set = find_faults(replica, id);
+
+        changed = changed || set != condition_faults_of(&replica->condition.faults, id);
+        if (set != 0) {
+            faults.ids[faults.count] = id;
+            faults.sets[faults.count++] = set;
+        }
+    }
+    replica->condition.faults = faults;
+    return changed;
+}
+
 static void note_forgotten(struct replica *replica, uint64_t now_ms)
 {
     struct condition_members *forgotten = &replica->condition.forgotten;
@@ -295,8 +324,9 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
 {
     uint64_t offset_ms = replica_reports_offset_ms();
     uint64_t confirmed = applied_up_to(replica, replica->to_confirm);
+    bool new_faults = note_faults(replica);
     /* An old list would make a node that has just died or started look like a cut link. */
-    bool due = note_unheard(replica) || now_ms >= replica->report_due_ms ||
+    bool due = note_unheard(replica) || new_faults || now_ms >= replica->report_due_ms ||
                (!replica->told_patient && is_patient(replica)) ||
                is_step(offset_ms, replica->told_offset_ms) || confirmed > replica->confirmed;
     uint8_t frame[REPORT_HEAD_SIZE + REPORT_SIZE_MAX];

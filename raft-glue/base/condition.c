@@ -13,6 +13,44 @@ bool condition_has_member(const struct condition_members *members, uint64_t id)
     return false;
 }
 
+uint32_t condition_faults_of(const struct condition_faults *faults, uint64_t id)
+{
+    for (unsigned i = 0; i < faults->count; i++) {
+        if (faults->ids[i] == id) {
+            return faults->sets[i];
+        }
+    }
+    return 0;
+}
+
+bool condition_has_fault(const struct condition_faults *faults, uint64_t id, enum peer_fault fault)
+{
+    return (condition_faults_of(faults, id) & PEER_FAULT_BIT(fault)) != 0;
+}
+
+void condition_encode_faults(const struct condition_faults *faults, struct bytes_writer *writer)
+{
+    QH_ASSERT(faults->count <= NODES_MAX);
+    bytes_write_u8(writer, (uint8_t)faults->count);
+    for (unsigned i = 0; i < faults->count; i++) {
+        bytes_write_u64(writer, faults->ids[i]);
+        bytes_write_u32(writer, faults->sets[i]);
+    }
+}
+
+bool condition_decode_faults(struct bytes_reader *reader, struct condition_faults *faults)
+{
+    faults->count = bytes_read_u8(reader);
+    if (faults->count > NODES_MAX) {
+        return false;
+    }
+    for (unsigned i = 0; i < faults->count; i++) {
+        faults->ids[i] = bytes_read_u64(reader);
+        faults->sets[i] = bytes_read_u32(reader);
+    }
+    return !reader->failed;
+}
+
 void condition_encode_members(const struct condition_members *members, struct bytes_writer *writer)
 {
     QH_ASSERT(members->count <= NODES_MAX);

@@ -2,7 +2,8 @@
  * This module does not judge them. Thread: any.
  *
  *   u32 disk_wait_ms, u8 catching_up, u8 catch_up_percent, u32 catch_up_left_s, unheard, unresolved
- *   a list: u8 count, u64 id of each member */
+ *   a list: u8 count, u64 id of each member
+ *   the peers' faults: u8 count, and for each peer u64 id, u32 its set of faults */
 #ifndef QH_GLUE_BASE_CONDITION_H
 #define QH_GLUE_BASE_CONDITION_H
 
@@ -11,12 +12,21 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "base/peer_fault.h"
 
 #define CONDITION_MEMBERS_SIZE_MAX (1u + 8u * NODES_MAX) /* bytes */
 #define CONDITION_SIZE_MAX (10u + 2u * CONDITION_MEMBERS_SIZE_MAX)
+#define CONDITION_FAULTS_SIZE_MAX (1u + 12u * NODES_MAX)
 
 struct condition_members {
     unsigned count;
+    uint64_t ids[NODES_MAX];
+};
+
+/* Only the peers that have a fault are listed. */
+struct condition_faults {
+    unsigned count;
+    uint32_t sets[NODES_MAX];
     uint64_t ids[NODES_MAX];
 };
 
@@ -37,9 +47,14 @@ struct replica_condition {
     char version[VERSION_LENGTH_MAX + 1]; /* of its build, unless @timing is 0 */
     bool unrecorded;                      /* Writes to its usage log fail. */
     bool overloaded;                      /* It has lately refused requests for lack of time. */
+    struct condition_faults faults;       /* that it finds with its peers */
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);
+
+/* Returns the set of the faults of the peer @id. */
+uint32_t condition_faults_of(const struct condition_faults *faults, uint64_t id);
+bool condition_has_fault(const struct condition_faults *faults, uint64_t id, enum peer_fault fault);
 
 void condition_encode(const struct replica_condition *condition, struct bytes_writer *writer);
 
@@ -49,5 +64,7 @@ bool condition_decode(struct bytes_reader *reader, struct replica_condition *ret
 /* The same for one list. */
 void condition_encode_members(const struct condition_members *members, struct bytes_writer *writer);
 bool condition_decode_members(struct bytes_reader *reader, struct condition_members *members);
+void condition_encode_faults(const struct condition_faults *faults, struct bytes_writer *writer);
+bool condition_decode_faults(struct bytes_reader *reader, struct condition_faults *faults);
 
 #endif

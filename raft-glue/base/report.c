@@ -36,6 +36,9 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         bytes_write_span(writer, report->condition.version, strlen(report->condition.version) + 1);
         bytes_write_u8(writer, report->condition.unrecorded ? 1 : 0);
         bytes_write_u8(writer, report->condition.overloaded ? 1 : 0);
+        if (report->condition.faults.count > 0) {
+            condition_encode_faults(&report->condition.faults, writer);
+        }
     }
 }
 
@@ -74,6 +77,9 @@ bool report_decode(struct bytes body, struct report *ret_report)
     }
     report.condition.unrecorded = reader.left > 0 && bytes_read_u8(&reader) != 0;
     report.condition.overloaded = reader.left > 0 && bytes_read_u8(&reader) != 0;
+    if (reader.left > 0 && !condition_decode_faults(&reader, &report.condition.faults)) {
+        return false;
+    }
     *ret_report = report;
     return true;
 }

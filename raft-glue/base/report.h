@@ -3,7 +3,7 @@
  *
  *   a report: u8 flags, u64 compacted, the condition (condition.h), the list condition.forgotten,
  *             u64 confirmed, u32 failed_tests, u32 wrong_results, u8 timing, version, a zero byte,
- *             u8 unrecorded, u8 overloaded
+ *             u8 unrecorded, u8 overloaded, condition.faults unless there are none
  *   flags:    1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient, 32 wants_digest,
  *             64 newly_marked, 128 still_votes
  *   a row:    u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64 clock_ms,
@@ -19,7 +19,9 @@
 #include "base/bytes.h"
 #include "raft-glue/base/condition.h"
 
-#define REPORT_SIZE_MAX (29u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX + VERSION_LENGTH_MAX)
+#define REPORT_SIZE_MAX                                                           \
+    (29u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX + VERSION_LENGTH_MAX + \
+     CONDITION_FAULTS_SIZE_MAX)
 #define REPORT_ROW_SIZE_MAX (24u + REPORT_SIZE_MAX)
 
 struct report {

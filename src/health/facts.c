@@ -9,6 +9,13 @@
 #include "base/text.h"
 #include "health/roster.h"
 
+void facts_add_faults(struct facts_condition *condition, uint64_t nodes, uint32_t faults)
+{
+    for (unsigned fault = 0; fault < PEER_FAULT_COUNT; fault++) {
+        condition->peers[fault] |= (faults & PEER_FAULT_BIT(fault)) != 0 ? nodes : 0;
+    }
+}
+
 bool facts_answered(const struct facts_node *node)
 {
     return node->state != FACTS_UNASKED && node->state != FACTS_UNREACHABLE;

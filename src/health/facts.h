@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "base/node_kind.h"
+#include "base/peer_fault.h"
 
 #define FACTS_TEXT_ROOM 400u
 
@@ -44,6 +45,7 @@ struct facts_condition {
     bool unrecorded;        /* Writes to its usage log fail. */
     bool overloaded;        /* It has lately refused requests for lack of time. */
     enum facts_timing timing;
+    uint64_t peers[PEER_FAULT_COUNT]; /* the nodes with which it finds each fault */
 };
 
 struct facts_node {
@@ -61,6 +63,7 @@ struct facts_node {
     bool hangs;       /* Its control thread does not answer. */
     bool disk_blocks; /* Its control thread waits for the disk, so it cannot report. */
     bool drained;     /* Clients use the other nodes. */
+    bool vote_moved;  /* It has no vote until the drain ends. */
     bool disk_full;   /* or almost full */
     bool leaving;     /* It was removed, and counts until it has left the membership. */
     bool left_out;    /* The cluster was recovered without it. */
@@ -175,6 +178,10 @@ struct facts {
     unsigned partition_count;
     struct facts_partition partitions[PARTITIONS_MAX];
 };
+
+/* Note a set of faults (base/peer_fault.h) for each of the @nodes. Those of later builds are
+ * ignored. */
+void facts_add_faults(struct facts_condition *condition, uint64_t nodes, uint32_t faults);
 
 /* Returns true if the node has told the observer its state. */
 bool facts_answered(const struct facts_node *node);

@@ -17,6 +17,9 @@
     X(HISTORY_LOST, "history_lost", true)          \
     X(FORGED, "forged", true)                      \
     X(HISTORY_DAMAGED, "history_damaged", true)    \
+    X(DUPLICATE, "duplicate", true)                \
+    X(REFUSED, "refused", true)                    \
+    X(REGION_LOST, "region_lost", true)            \
     X(DOWN, "down", true)                          \
     X(SILENT, "silent", true)                      \
     X(HANGS, "hangs", true)                        \
@@ -24,6 +27,8 @@
     X(DEAF, "deaf", true)                          \
     X(LINK_CUT, "link_cut", true)                  \
     X(LINK_ONE_WAY, "link_one_way", true)          \
+    X(NARROW_PATH, "narrow_path", true)            \
+    X(NO_PROGRESS, "no_progress", true)            \
     X(UNRESOLVED, "unresolved", true)              \
     X(UNREACHABLE_HERE, "unreachable_here", true)  \
     X(UNRESOLVED_HERE, "unresolved_here", true)    \
@@ -77,9 +82,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also seventeen for each node, one for each partition and gateway, and 45 for the cluster. */
+/* Also 22 for each node, one for each partition and gateway, and 45 for the cluster. */
 #define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 17u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 45u)
+    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 45u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

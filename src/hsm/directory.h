@@ -96,7 +96,8 @@ struct directory_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char region[REGION_NAME_LENGTH_MAX + 1];
     enum node_kind kind;
-    bool drained; /* clients use the other nodes */
+    bool drained;    /* clients use the other nodes */
+    bool vote_moved; /* it has no vote until the drain ends */
     char peer_host[256], client_host[256];
     uint16_t peer_port, client_port;
     unsigned format;                  /* the newest format version that it reads (formats.h) */

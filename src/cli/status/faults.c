@@ -77,6 +77,24 @@ static json_t *families_json(uint32_t families)
     return list;
 }
 
+static json_t *peer_faults_json(const struct facts *facts, const struct facts_condition *condition)
+{
+    static const char *const names[] = {
+#define X(fault, name) name,
+        PEER_FAULTS(X)
+#undef X
+    };
+    json_t *object = json_object();
+
+    for (unsigned fault = 0; fault < PEER_FAULT_COUNT; fault++) {
+        if (condition->peers[fault] != 0) {
+            (void)json_object_set_new(object, names[fault],
+                                      names_json(facts, condition->peers[fault]));
+        }
+    }
+    return object;
+}
+
 json_t *faults_condition_json(const struct facts *facts, const struct facts_node *node)
 {
     const struct facts_condition *condition = &node->condition;
@@ -85,7 +103,7 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         return json_null();
     }
     return json_pack(
-        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b}", "disk_wait_ms",
+        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b, s:o}", "disk_wait_ms",
         cli_json_nonzero(condition->disk_wait_ms), "catching_up", (int)condition->catching_up,
         "catch_up_percent",
         condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
@@ -93,7 +111,8 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         names_json(facts, node->unheard), "unresolved", names_json(facts, condition->unresolved),
         "forgotten", names_json(facts, condition->forgotten), "failed_tests",
         families_json(condition->failed_tests), "wrong_results",
-        (json_int_t)condition->wrong_results, "overloaded", (int)condition->overloaded);
+        (json_int_t)condition->wrong_results, "overloaded", (int)condition->overloaded,
+        "peer_faults", peer_faults_json(facts, condition));
 }
 
 /* ---- one node ---- */
@@ -142,6 +161,9 @@ static const struct own *judge_own(const Quadhsm__NodeState *state)
         add_names(&own.facts, condition->unheard, condition->n_unheard);
         add_names(&own.facts, condition->unresolved, condition->n_unresolved);
         add_names(&own.facts, condition->forgotten, condition->n_forgotten);
+        for (size_t i = 0; i < condition->n_faults; i++) {
+            add_names(&own.facts, &condition->faults[i]->node, 1);
+        }
         fill_condition(condition, &own.facts, 0);
     }
     own.facts.nodes[0].condition.failed_tests = state->failed_tests; /* also before it joins */

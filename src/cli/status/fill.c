@@ -144,6 +144,10 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
         .forgotten = find_all(facts, from->forgotten, from->n_forgotten),
     };
+    for (size_t i = 0; i < from->n_faults; i++) {
+        facts_add_faults(&node->condition, find_all(facts, &from->faults[i]->node, 1),
+                         from->faults[i]->faults);
+    }
     node->unheard = find_all(facts, from->unheard, from->n_unheard);
     node->unheard_known = node->connected; /* The last report of a silent node is old. */
 }

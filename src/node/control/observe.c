@@ -80,6 +80,10 @@ static void add_condition(const struct replica_status *status, const struct repl
         .unresolved = find_all(status, &from->unresolved),
         .forgotten = find_all(status, &from->forgotten),
     };
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        facts_add_faults(&member->condition, FACTS_BIT(i),
+                         condition_faults_of(&from->faults, status->peers[i].id));
+    }
     member->unheard = find_all(status, &from->unheard);
     member->unheard_known = member->connected; /* The last report of a silent node is old. */
 }

@@ -56,6 +56,28 @@ static bool name_members(const struct replica_status *status,
     return true;
 }
 
+/* Returns false without memory. */
+static bool name_faults(const struct replica_status *status, const struct condition_faults *faults,
+                        Quadhsm__NodeCondition *to)
+{
+    for (unsigned i = 0; i < faults->count; i++) {
+        const struct replica_peer_status *peer = replica_status_peer(status, faults->ids[i]);
+        Quadhsm__PeerFaults *named;
+
+        if (peer == NULL) {
+            continue;
+        }
+        named =
+            request_append_message(&to->faults, &to->n_faults, &quadhsm__peer_faults__descriptor);
+        if (named == NULL) {
+            return false;
+        }
+        named->node = wire_string(peer->name);
+        named->faults = faults->sets[i];
+    }
+    return true;
+}
+
 Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status,
                                              const struct replica_peer_status *peer)
 {
@@ -77,7 +99,8 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     to->timing = from->timing;
     if (!name_members(status, &from->unheard, &to->unheard, &to->n_unheard) ||
         !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved) ||
-        !name_members(status, &from->forgotten, &to->forgotten, &to->n_forgotten)) {
+        !name_members(status, &from->forgotten, &to->forgotten, &to->n_forgotten) ||
+        !name_faults(status, &from->faults, to)) {
         wire_message_free(&to->base);
         return NULL;
     }

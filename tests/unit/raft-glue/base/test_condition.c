@@ -90,7 +90,7 @@ END_TEST
 START_TEST(the_fields_at_the_end_of_a_report_are_optional)
 {
     struct report report = {.condition_known = true, .confirmed = 9}, read;
-    uint8_t bytes[REPORT_SIZE_MAX];
+    uint8_t bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX];
     struct bytes_writer writer;
 
     report.condition = (struct replica_condition){.unheard.count = NODES_MAX,
@@ -126,6 +126,26 @@ START_TEST(the_fields_at_the_end_of_a_report_are_optional)
 }
 END_TEST
 
+START_TEST(a_report_has_the_faults_of_all_peers)
+{
+    struct report report = {.condition_known = true, .condition.faults.count = NODES_MAX}, read;
+    uint8_t bytes[REPORT_SIZE_MAX] = {0};
+    struct bytes_writer writer;
+
+    report.condition.faults.ids[NODES_MAX - 1] = 7;
+    report.condition.faults.sets[NODES_MAX - 1] = PEER_FAULT_BIT(PEER_FAULT_NARROW);
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    report_encode(&report, &writer);
+    ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
+    ck_assert(condition_has_fault(&read.condition.faults, 7, PEER_FAULT_NARROW));
+    ck_assert(!condition_has_fault(&read.condition.faults, 7, PEER_FAULT_LATE));
+    ck_assert(!condition_has_fault(&read.condition.faults, 8, PEER_FAULT_NARROW));
+    ck_assert(!report_decode((struct bytes){bytes, writer.size - 1}, &read));
+    bytes[writer.size - CONDITION_FAULTS_SIZE_MAX]++;
+    ck_assert(!report_decode((struct bytes){bytes, sizeof bytes}, &read));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("condition");
@@ -136,6 +156,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_truncated_list_is_refused);
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
     tcase_add_test(tcase, the_fields_at_the_end_of_a_report_are_optional);
+    tcase_add_test(tcase, a_report_has_the_faults_of_all_peers);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
