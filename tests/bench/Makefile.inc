@@ -155,6 +155,13 @@ bench-faults: all tests/drill/qh-load tests/wan/qh-router tests/wan/stall.la
 		$(srcdir)/tests/bench/run-faults.sh $(BENCH_FAULTS_FLAGS)
 .PHONY: bench-faults
 
+# The elections that loss, busy processors and slow disks cause.
+dist_check_SCRIPTS += tests/bench/run-stability.sh
+bench-stability: all tests/drill/qh-load tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-stability.sh $(BENCH_STABILITY_FLAGS)
+.PHONY: bench-stability
+
 # The goals, each beside what is measured now.
 dist_check_SCRIPTS += tests/bench/run-goals.sh
 bench-goals: all $(BENCHES) tests/torture/qh-node tests/bench/qh-bench-service tests/bench/qh-bench-pkcs11 \
