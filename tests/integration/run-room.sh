@@ -64,7 +64,8 @@ run fill_to 1700
 check_refused "the check warns before the limit" 1 "the store has 8. % of its limit" "$quadhsm" cluster check
 check "so does the status, although the cluster is healthy" prints "the store has 8. % of its limit" "$quadhsm" cluster status
 check_refused "the limit cannot be lowered below the use" 1 "larger than this" officer cluster limits --store-mib 1
-run fill_to 2008
+# The filling ends up to one object beyond its aim. The key fits into the rest in any case, and 32,000 bytes never do.
+run fill_to 2024
 check "keys are made just below the limit" key generate --type ec:P-256 --label below
 check "so is the object that crosses it" data_make 1 32000
 check "the store has reached the limit" not store_below $((2 << 20))
