@@ -107,6 +107,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/voters.c src/node/jobs/voters.h \
 	src/node/jobs/watch.c src/node/jobs/watch.h \
 	src/node/life/founding.c src/node/life/founding.h \
+	src/node/life/liveness.c src/node/life/liveness.h \
 	src/node/life/probes.c src/node/life/probes.h \
 	src/node/life/readiness.c src/node/life/readiness.h \
 	src/node/life/socket.c src/node/life/socket.h \

@@ -30,6 +30,7 @@
 #define SLOW_WORKERS 2u /* one for Argon2id, one for RSA key generation */
 /* The main thread, libuv's pool, userspace RCU, the usage log, the watchdog and its log relay. */
 #define PROCESS_THREADS 10u
+#define PROBE_THREADS 2u /* life/probes.h and life/liveness.h */
 
 /* Locked memory: a secret takes a page, and four mappings with its guard pages. */
 #define SECRET_MAPPINGS 4u
@@ -59,9 +60,14 @@ static uint64_t count_caches(const struct node_config *config)
                : SLOW_WORKERS + config->worker_threads;
 }
 
+static unsigned count_process_threads(const struct node_config *config)
+{
+    return PROCESS_THREADS + (config->probe_listen.host[0] != '\0' ? PROBE_THREADS : 0);
+}
+
 static uint64_t count_threads(const struct node_config *config)
 {
-    return count_caches(config) + PROCESS_THREADS;
+    return count_caches(config) + count_process_threads(config);
 }
 
 static uint64_t count_own_descriptors(const struct node_config *config)
@@ -498,7 +504,7 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
              config->memory_unlocked ? 0 : ret_plan->locked_size >> 10, ret_plan->heap_size >> 10,
              ret_plan->cached_secrets, count_threads(config),
              node_kind_serves(config->kind) ? config->service_threads : 0, config->worker_threads,
-             SLOW_WORKERS + PROCESS_THREADS);
+             SLOW_WORKERS + count_process_threads(config));
     log_descriptors(wanted.descriptors, allowed.descriptors);
     if (!config->memory_unlocked) {
         log_lock(config, ret_plan->lock, &allowed);

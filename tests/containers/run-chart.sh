@@ -44,6 +44,9 @@ sed -n '/^  node\.yaml: |/,/^---/s/^    //p' printed >node.yaml
 check "and the daemon accepts that" daemon_accepts node.yaml POD=hsm-0 ROLE_hsm-0=hsm REGION_hsm-0=east
 check "a node serves on before it stops" prints 'sleep: .seconds' render --kube-version 1.30.0-eks-1
 check "but not where Kubernetes would refuse that hook" prints_no preStop render --kube-version 1.29.9
+check "a pod is ready only while its vote counts" prints 'path: /readyz\?strict$' render
+check "clients also find the unready pods" prints 'publishNotReadyAddresses: true' render --show-only templates/nodes.yaml
+check "no probe is content with a connection" prints_no tcpSocket render --values all.yaml
 check "a parent chart may set its condition" render --set enabled=true
 check_refused "a long name is refused" 1 'at most 45' helm template "$(printf 'h%045d' 0)" "$chart" --set image=quadhsm
 check_refused "an image is required" 1 image helm template hsm "$chart"

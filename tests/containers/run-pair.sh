@@ -1,6 +1,6 @@
 #!/bin/bash
-# A pair with a witness on Kubernetes, under two applications: Prometheus, an upgrade, evictions, a new certificate for the
-# gateways, the loss of all pods, and that of two machines. Ends with "N passed, N failed".
+# A pair with a witness on Kubernetes, under two applications: Prometheus, an upgrade, evictions, a cut, a new certificate for
+# the gateways, the loss of all pods, and that of two machines. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/containers/release.sh
 . "$(dirname "$0")/release.sh"
@@ -66,6 +66,20 @@ gateways_show() { # CERTIFICATE
 
 some_node_is_ready() { [ "$(ready_count "$nodes")" -gt 0 ]; }
 
+# Cuts a node off from its peers, or ends that. Clients and the kubelet still reach it.
+peer_rules() { # add|delete POD
+    local pid direction
+
+    for pid in $(pgrep -x quadhsmd); do
+        grep -qzx "POD=$2" "/proc/$pid/environ" || continue
+        for direction in sport dport; do
+            nsenter --target "$pid" --net ip rule "$1" ipproto tcp "$direction" 7601 blackhole || return
+        done
+    done
+}
+
+evictions_allowed() { prints "^$1\$" kubectl get poddisruptionbudget hsm --output 'jsonpath={.status.disruptionsAllowed}'; } # COUNT
+
 kubernetes_start a b c
 release_install 3
 applications_start
@@ -85,6 +99,18 @@ check "no call has failed" no_call_failed
 
 check "each node is evicted" nodes_evict
 check "no call has failed" no_call_failed
+
+run wait_for 60 evictions_allowed 1
+run peer_rules add hsm-1
+check "a node that is cut off uses up the budget" soon evictions_allowed 0
+check_refused "the other data node cannot be evicted" 1 'disruption budget' evict hsm-0
+run peer_rules add hsm-2
+check "without a majority no node is ready" soon are_ready 0 "$nodes"
+check "but no call has failed" no_call_failed
+run peer_rules delete hsm-1
+run peer_rules delete hsm-2
+check "all nodes become ready again" wait_for 60 all_are_ready
+
 check "each gateway is evicted" gateways_evict
 check "no call has failed" no_call_failed
 

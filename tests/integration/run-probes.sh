@@ -18,6 +18,7 @@ answers() { # NAME PATH WORD STATUS
 }
 
 is_ready() { answers "$1" readyz ready 200 && node_control status "$1" --ready; }
+counts() { answers "$1" 'readyz?strict' ready 200; }
 is_unready() { answers "$1" readyz "$2" 503 && fails_with 1 "^$2" node_control status "$1" --ready; }
 
 # Strangers keep connections open, with half a request or with none.
@@ -55,6 +56,7 @@ run node_stop alpha
 run cluster_make alpha beta omega
 for node in alpha beta omega; do
     check "$node is ready as a member" soon is_ready "$node"
+    check "and its vote counts" soon counts "$node"
 done
 run officer node drain beta
 check "a drained node is not ready" soon is_unready beta drained
@@ -66,7 +68,8 @@ check "until that is undone" soon is_ready beta
 node_kill beta
 node_kill omega
 run soon prints '"alone": true' node_status alpha
-check "a node stays ready without a majority" is_ready alpha
+check "no vote counts without a majority" soon answers alpha 'readyz?strict' noprogress 503
+check "but the node stays ready" soon is_ready alpha
 node_kill alpha
 run node_restart alpha
 check "but not after a restart" soon is_unready alpha starting
@@ -74,4 +77,15 @@ check "although it lives" answers alpha livez alive 200
 run node_start omega
 check "it is ready when there is a leader" soon is_ready alpha
 check "and so is the witness" soon is_ready omega
+check "a vote counts again, although a node is missing" soon counts alpha
+
+run node_restart beta
+run soon counts beta
+run officer node remove omega --yes
+for node in beta alpha; do
+    run node_stop "$node"
+    run node_start "$node"
+    check "after $node of a plain pair has restarted, alpha counts" soon counts alpha
+    check "and so does beta" soon counts beta
+done
 finish

@@ -54,7 +54,9 @@ run nodes_catch_up alpha beta
 
 check "the sound node shows that its tests have passed" prints 'self-test +[0-9]+ families passed in [0-9]+ ms' node_control status beta
 check "the other one names the family" prints 'self-test +failed: rsa$' node_control status alpha
-check "also in its metrics" prints 'quadhsm_self_test_failed\{family="rsa"\} 1' metrics
+check "that node is not ready" soon fails_with 1 '^faulty' node_control status alpha --ready
+check "the sound node is" soon node_control status beta --ready
+check "the metrics name the family" prints 'quadhsm_self_test_failed\{family="rsa"\} 1' metrics
 status_names_alpha() {
     { "$quadhsm" cluster status || true; } | grep -q 'alpha has failed the self-test of rsa'
 }

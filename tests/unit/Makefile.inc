@@ -738,7 +738,7 @@ tests_unit_node_life_unit_SOURCES = \
 	tests/unit/node/life/test_readiness.c
 tests_unit_node_life_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_life_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_status -Wl,--wrap=replica_lag \
-	-Wl,--wrap=control_wait_begin_barrier
+	-Wl,--wrap=control_wait_begin_barrier -Wl,--wrap=replica_makes_progress
 
 UNIT_TESTS += tests/unit/node/login/unit
 tests_unit_node_login_unit_SOURCES = \

@@ -8,6 +8,7 @@ WAN = \
 	tests/wan/run-half-broken.sh \
 	tests/wan/run-names.sh \
 	tests/wan/run-disk.sh \
+	tests/wan/run-probes.sh \
 	tests/wan/run-catch-up.sh \
 	tests/wan/run-status-replicas.sh \
 	tests/wan/run-status.sh \

@@ -76,9 +76,10 @@ spec:
             - {name: {{ $protocol }}, containerPort: {{ $port }}}
             {{- end }}
             - {name: metrics, containerPort: 8202}
-          # The health paths fail when the nodes do, and a restart would not help then.
+          # The health paths fail when the nodes do, and a restart would not help then. A mere connection would also succeed
+          # while the gateway hangs, because the kernel accepts it.
           livenessProbe:
-            tcpSocket: {port: metrics}
+            httpGet: {path: /metrics, port: metrics}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:

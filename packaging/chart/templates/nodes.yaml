@@ -13,7 +13,8 @@ data:
   node.yaml: |
     {{- include "quadhsm.nodeConfig" . | nindent 4 }}
 ---
-# A node is ready only after it has reached its peers, so their names must exist before that.
+# A node is ready only after it has reached its peers, so their names must exist before that. Without a majority no node is
+# ready, and clients must still find them all.
 apiVersion: v1
 kind: Service
 metadata:
@@ -94,10 +95,14 @@ spec:
             httpGet: {path: /livez, port: probe}
             timeoutSeconds: 5
             failureThreshold: 6
+          # The disruption budget counts ready pods, so a pod is ready only while its vote counts. An older image ignores the query.
           readinessProbe:
-            httpGet: {path: /readyz, port: probe}
+            httpGet:
+              path: /readyz?strict
+              port: probe
             periodSeconds: 2
             timeoutSeconds: 5
+            failureThreshold: 2
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             {{- include "quadhsm.nodeMounts" . | nindent 12 }}

@@ -34,11 +34,12 @@ struct control {
     struct node *node;
     uv_loop_t *loop;
     enum control_state state;
-    struct replica *replica; /* NULL before init or join */
-    uint64_t log_end;        /* the last index on the disk when the replica started */
-    bool log_read;           /* all entries up to @log_end are applied again */
-    uint64_t first_commit;   /* the first commit index that a leader has told since the start */
-    bool caught_up;          /* the node has led, or has applied @first_commit */
+    struct replica *replica;    /* NULL before init or join */
+    uint64_t log_end;           /* the last index on the disk when the replica started */
+    bool log_read;              /* all entries up to @log_end are applied again */
+    uint64_t first_commit;      /* the first commit index that a leader has told since the start */
+    bool caught_up;             /* the node has led, or has applied @first_commit */
+    uint64_t progress_until_ms; /* when its last progress stops counting for probes */
     bool joining; /* The node catches up for the first time, so its records are old states. */
     bool alone;   /* the last state that was logged */
     uint64_t lost_revision; /* control_lost_revision() */

@@ -2,7 +2,6 @@
 #include "node/disk/pulse.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,15 +22,19 @@ void pulse_rest(struct pulse *pulse)
 }
 
 /* The state follows the thread's name, which is in parentheses (proc(5)). */
-static bool is_sleeping(int thread)
+static bool is_in_state(int thread, const char *states)
 {
     char path[64], line[1024];
     const char *name_end;
 
     (void)snprintf(path, sizeof path, "/proc/self/task/%d/stat", thread);
     name_end = file_read_line(path, line, sizeof line) ? strrchr(line, ')') : NULL;
-    return name_end != NULL &&
-           (strncmp(name_end, ") S", 3) == 0 || strncmp(name_end, ") D", 3) == 0);
+    return name_end != NULL && name_end[1] == ' ' && strspn(name_end + 2, states) > 0;
+}
+
+bool pulse_is_uninterruptible(int thread)
+{
+    return is_in_state(thread, "D");
 }
 
 unsigned pulse_look(struct pulse *pulse, unsigned interval_ms)
@@ -41,7 +44,7 @@ unsigned pulse_look(struct pulse *pulse, unsigned interval_ms)
     if (beat == 0 || beat != pulse->seen_beat) {
         pulse->wait_ms = 0;
     } else if (pulse->wait_ms <= UINT_MAX - interval_ms &&
-               is_sleeping(atomic_load(&pulse->thread))) {
+               is_in_state(atomic_load(&pulse->thread), "SD")) {
         pulse->wait_ms += interval_ms;
     }
     pulse->seen_beat = beat;

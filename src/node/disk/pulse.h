@@ -7,6 +7,7 @@
 #define QH_NODE_DISK_PULSE_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct pulse {
@@ -24,5 +25,8 @@ void pulse_rest(struct pulse *pulse);
 /* Call this every @interval_ms. Returns how long the thread has slept since its last beat.
  * Thread: the watching one. */
 unsigned pulse_look(struct pulse *pulse, unsigned interval_ms);
+
+/* Is the thread with this kernel id in an uninterruptible sleep, as for a disk? Thread: any. */
+bool pulse_is_uninterruptible(int thread);
 
 #endif

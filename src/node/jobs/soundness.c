@@ -37,6 +37,11 @@ unsigned soundness_tests_ms(void)
     return tests_ms;
 }
 
+bool soundness_has_failed(void)
+{
+    return tests.failed != 0 || mech_check_wrong_results() > 0;
+}
+
 bool soundness_forbids_batches(void)
 {
     return (tests.failed & FAMILY_BIT(FAMILY_BATCHES)) != 0 || mech_check_wrong_results() > 0;

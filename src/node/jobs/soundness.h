@@ -15,6 +15,9 @@ void soundness_start(bool with_batches);
 struct self_test soundness_tests(void);
 unsigned soundness_tests_ms(void);
 
+/* Has any self-test failed, or has any result been wrong? */
+bool soundness_has_failed(void);
+
 /* Have batches failed their self-test, or has any result been wrong? OpenSSL then does their work.
  */
 bool soundness_forbids_batches(void);

@@ -17,6 +17,7 @@
 #include "base/os/thread.h"
 #include "base/resolver.h"
 #include "node/life/founding.h"
+#include "node/life/liveness.h"
 
 #define BACKLOG 1024
 #define STACK_SIZE (1u << 20)
@@ -29,25 +30,32 @@ struct probe {
     int listener;
 };
 
-/* A node that still loads its data is not stuck, because a restart would only repeat that work. */
-static bool is_stuck(const struct node *node, uint64_t now_ms)
+const char *probes_strict_readiness(const struct node *node, uint64_t now_ms)
 {
-    uint64_t tick_ms = atomic_load(&node->tick_ms);
+    const char *word = atomic_load(&node->probe_word);
 
-    return tick_ms != 0 && now_ms >= tick_ms + PROBES_STUCK_MS;
+    if (word == NULL) {
+        return "starting";
+    }
+    if (liveness_is_stuck(node, now_ms)) {
+        return "stuck";
+    }
+    return atomic_load(&node->control_blocked) ? "stalled" : word;
 }
 
 const char *probes_readiness(const struct node *node, uint64_t now_ms)
 {
-    const char *word = atomic_load(&node->probe_word);
+    const char *word = probes_strict_readiness(node, now_ms);
 
-    return word == NULL ? "starting" : is_stuck(node, now_ms) ? "stuck" : word;
+    return strcmp(word, PROBES_NO_PROGRESS) == 0 ? "ready" : word;
 }
 
-/* @target is the request after its method. A query is ignored. */
+/* @target is the request after its method. A query beyond that of @path is ignored. */
 static bool asks_for(const char *target, const char *path)
 {
-    return strcspn(target, " ?") == strlen(path) && strncmp(target, path, strlen(path)) == 0;
+    size_t length = strlen(path);
+
+    return strncmp(target, path, length) == 0 && strcspn(target + length, " ?&") == 0;
 }
 
 static void answer(const struct node *node, int fd, const char *request)
@@ -60,7 +68,9 @@ static void answer(const struct node *node, int fd, const char *request)
     int length;
 
     if (asks_for(target, "/livez")) {
-        word = is_stuck(node, clock_monotonic_ms()) ? "stuck" : "alive";
+        word = liveness_needs_restart(node, clock_monotonic_ms()) ? "stuck" : "alive";
+    } else if (asks_for(target, "/readyz?strict")) {
+        word = probes_strict_readiness(node, clock_monotonic_ms());
     } else if (asks_for(target, "/readyz")) {
         word = probes_readiness(node, clock_monotonic_ms());
     } else if (strncmp(target, "/empty?", 7) == 0) {
@@ -110,6 +120,7 @@ QH_RESULT probes_start(const struct node *node)
     struct socket_address local;
     struct thread thread;
     const char *problem;
+    enum qh_err err;
 
     if (address->host[0] == '\0') {
         return QH_OK;
@@ -127,5 +138,9 @@ QH_RESULT probes_start(const struct node *node)
     (void)setsockopt(probe.listener, IPPROTO_TCP, TCP_DEFER_ACCEPT, &(int){SILENCE_S}, sizeof(int));
     probe.node = node;
     log_info("serving probes: host=%s port=%u", address->host, (unsigned)address->port);
+    err = liveness_start(node);
+    if (err != QH_OK) {
+        return err;
+    }
     return thread_start(run, &probe, STACK_SIZE, &thread);
 }

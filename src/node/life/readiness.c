@@ -6,6 +6,8 @@
 #include "node/control/wait.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/membership.h"
+#include "node/jobs/soundness.h"
+#include "node/life/probes.h"
 
 /* After a start, a node normally has everything that it had applied before
  * (raft-glue/disk/applied_index.h) and is ready at once. A directory of format version 1 does not
@@ -83,9 +85,24 @@ void readiness_publish(struct control *control)
     atomic_store(&control->node->readiness, (int)readiness);
 }
 
+static const char *fitness_word(struct control *control, const struct replica_status *status,
+                                uint64_t now_ms)
+{
+    if (soundness_has_failed()) {
+        return "faulty";
+    }
+    if (status->disk_wait_ms != 0) {
+        return "stalled";
+    }
+    if (replica_makes_progress(control->replica, status->id)) {
+        control->progress_until_ms = now_ms + READINESS_GAP_MS;
+    }
+    return now_ms < control->progress_until_ms ? "ready" : PROBES_NO_PROGRESS;
+}
+
 /* Clients may use a node that has heard no leader since its start, but a rolling restart must wait
- * for it. A later loss of the majority changes nothing, because keys still work. */
-static const char *membership_word(struct control *control)
+ * for it. A later loss of the majority fails only the strict test, because keys still work. */
+static const char *membership_word(struct control *control, uint64_t now_ms)
 {
     struct replica_status status = control_status(control);
     const struct replica_peer_status *self = replica_status_peer(&status, status.id);
@@ -100,14 +117,14 @@ static const char *membership_word(struct control *control)
     if (self == NULL || !(self->voter || self->standby)) {
         return "nonmember";
     }
-    return control->caught_up ? "ready" : "starting";
+    return control->caught_up ? fitness_word(control, &status, now_ms) : "starting";
 }
 
-static const char *probe_word(struct control *control)
+static const char *probe_word(struct control *control, uint64_t now_ms)
 {
     switch (atomic_load(&control->node->readiness)) {
     case QUADHSM__READINESS__READINESS_READY:
-        return membership_word(control);
+        return membership_word(control, now_ms);
     case QUADHSM__READINESS__READINESS_UNINITIALIZED:
         return "uninitialized";
     case QUADHSM__READINESS__READINESS_LOCKED:
@@ -124,7 +141,7 @@ static const char *probe_word(struct control *control)
 void readiness_tell_probes(struct control *control, uint64_t now_ms)
 {
     atomic_store(&control->node->tick_ms, now_ms);
-    atomic_store(&control->node->probe_word, probe_word(control));
+    atomic_store(&control->node->probe_word, probe_word(control, now_ms));
 }
 
 static void tell_alone(struct control *control, const struct replica_status *status)

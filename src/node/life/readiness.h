@@ -7,6 +7,9 @@
 
 #include "node/control/control.h"
 
+/* No node makes progress during an election, so the strict probe accepts a gap of this length. */
+#define READINESS_GAP_MS 3000u
+
 /* Call this when the replica has just started. */
 void readiness_started(struct control *control, uint64_t now_ms);
 

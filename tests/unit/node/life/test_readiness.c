@@ -5,6 +5,7 @@
 #include "config/node_config.h"
 #include "node/control/control_private.h"
 #include "node/control/wait.h"
+#include "node/life/liveness.h"
 #include "node/life/probes.h"
 #include "tests/lib/test.h"
 
@@ -12,6 +13,7 @@
 
 static struct replica_status status;
 static struct replica_lag lag;
+static bool progress;
 static struct node_config config;
 static struct node node = {.config = &config};
 static struct control control;
@@ -30,6 +32,13 @@ struct replica_lag __wrap_replica_lag(const struct replica *replica)
     return lag;
 }
 
+TEST_WRAPS(replica_makes_progress);
+bool __wrap_replica_makes_progress(const struct replica *replica, uint64_t id)
+{
+    (void)replica;
+    return progress && id == status.id;
+}
+
 TEST_WRAPS(control_wait_begin_barrier);
 uint64_t __wrap_control_wait_begin_barrier(struct control *waiting)
 {
@@ -42,6 +51,7 @@ static void setup(void)
     status = (struct replica_status){
         .leader = 2, .revision = 10, .applied_index = 20, .last_index = LOG_END};
     lag = (struct replica_lag){0};
+    progress = false;
     control = (struct control){
         .node = &node,
         .state = CONTROL_STARTED,
@@ -78,12 +88,41 @@ START_TEST(probes_wait_for_a_role_and_for_the_first_commit_of_a_leader)
     lag.leader_commit++;
     status.applied_index++;
     ck_assert_str_eq(probed(), "ready");
-    ck_assert_str_eq(probes_readiness(&node, PROBES_STUCK_MS), "ready");
-    ck_assert_str_eq(probes_readiness(&node, PROBES_STUCK_MS + 1), "stuck");
+    ck_assert_str_eq(probes_readiness(&node, LIVENESS_STUCK_MS), "ready");
+    ck_assert_str_eq(probes_readiness(&node, LIVENESS_STUCK_MS + 1), "stuck");
     lag.behind = true;
     ck_assert_str_eq(probed(), "starting");
     control.left_out = true;
     ck_assert_str_eq(probed(), "stale");
+}
+END_TEST
+
+static const char *probed_strictly(uint64_t now_ms)
+{
+    readiness_publish(&control);
+    readiness_tell_probes(&control, now_ms);
+    return probes_strict_readiness(&node, now_ms);
+}
+
+START_TEST(the_strict_probe_needs_progress_and_outlasts_an_election_but_no_stall)
+{
+    status.reapplied = control.caught_up = true;
+    status.peer_count = 1;
+    status.peers[0].id = status.id = 1;
+    status.peers[0].voter = true;
+    ck_assert_str_eq(probed_strictly(1), "noprogress");
+    ck_assert_str_eq(probed(), "ready");
+    progress = true;
+    ck_assert_str_eq(probed_strictly(1), "ready");
+    progress = false;
+    status.disk_wait_ms = REPLICA_DISK_LIMIT_MS;
+    ck_assert_str_eq(probed_strictly(2), "stalled");
+    status.disk_wait_ms = 0;
+    atomic_store(&node.control_blocked, true);
+    ck_assert_str_eq(probed_strictly(3), "stalled");
+    atomic_store(&node.control_blocked, false);
+    ck_assert_str_eq(probed_strictly(READINESS_GAP_MS), "ready");
+    ck_assert_str_eq(probed_strictly(READINESS_GAP_MS + 1), "noprogress");
 }
 END_TEST
 
@@ -169,6 +208,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, probes_wait_for_a_role_and_for_the_first_commit_of_a_leader);
+    tcase_add_test(tcase, the_strict_probe_needs_progress_and_outlasts_an_election_but_no_stall);
     tcase_add_test(tcase, a_node_that_applied_again_what_it_had_applied_is_ready_at_once);
     tcase_add_test(tcase, a_node_that_does_not_know_what_it_had_applied_first_reads_its_whole_log);
     tcase_add_test(tcase, without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one);
