@@ -63,6 +63,8 @@ static void log_failure(enum qh_err err, const char *detail)
         log_error("locked: the key that another node gave is not that of this node's cluster, or "
                   "unlock.method was changed without `quadhsm node rekey`; use the earlier unlock "
                   "section again");
+    } else if (err == QH_ESTALE) {
+        log_warning("locked: %s", detail);
     } else if (err != QH_OK) {
         log_warning("locked: no running node gives the cluster's key: %s; asking again until one "
                     "does, or until this node is unlocked with shares: quadhsm node unlock --share "

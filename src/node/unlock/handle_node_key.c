@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "node/admin/admin.h"
 #include "node/jobs/member_key.h"
+#include "node/login/ticket_judge.h"
 #include "node/member/witness_signature.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
@@ -39,6 +40,22 @@ static QH_RESULT check_proof(struct request *request)
     enum qh_err err = handle_node_key_hash(ask, request->caller->principal.exporter, hash);
 
     return err == QH_OK ? witness_signature_check(request->node, &proof, hash) : err;
+}
+
+/* A stale node may have missed the caller's removal. The master key opens all partitions, so the
+ * strictest limit counts. */
+static QH_RESULT check_staleness(const struct node *node, const char **ret_detail)
+{
+    const struct directory *directory = view_directory(node->view);
+
+    for (unsigned i = 0; i < directory->partition_count; i++) {
+        if (ticket_judge_staleness(node, &directory->partitions[i]) != NULL) {
+            *ret_detail =
+                "this node has not heard from a majority within a partition's max-staleness";
+            return QH_ESTALE;
+        }
+    }
+    return QH_OK;
 }
 
 static QH_RESULT judge(struct request *request, const char **ret_detail)
@@ -76,7 +93,7 @@ static QH_RESULT judge(struct request *request, const char **ret_detail)
         *ret_detail = "the unlock method of this node was not member when it was last unlocked";
         return QH_EPERM;
     }
-    return QH_OK;
+    return check_staleness(request->node, ret_detail);
 }
 
 static void run(struct request *request)
