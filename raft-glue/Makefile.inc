@@ -7,11 +7,13 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_differ.c \
 	raft-glue/replica_digest.c \
 	raft-glue/replica_disk.c \
+	raft-glue/replica_hello.c \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
 	raft-glue/replica_net.c \
 	raft-glue/replica_pins.c raft-glue/replica_progress.c \
 	raft-glue/replica_private.h \
+	raft-glue/replica_refusals.c \
 	raft-glue/replica_relay.c \
 	raft-glue/replica_reports.c \
 	raft-glue/version.c raft-glue/version.h \
@@ -20,6 +22,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/base/crc32.c raft-glue/base/crc32.h \
 	raft-glue/base/heap.c raft-glue/base/heap.h \
 	raft-glue/base/report.c raft-glue/base/report.h \
+	raft-glue/base/rivals.c raft-glue/base/rivals.h \
 	raft-glue/disk/applied_index.c raft-glue/disk/applied_index.h \
 	raft-glue/disk/closed_index.c raft-glue/disk/closed_index.h \
 	raft-glue/disk/copy.c raft-glue/disk/copy.h \

@@ -8,6 +8,7 @@
 #include <uv.h>
 
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "base/os/fd.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/applied_index.h"
@@ -225,6 +226,9 @@ QH_RESULT replica_recover(const char *dir, const struct replica_member *members,
         identity.generation < generation_min ? generation_min : identity.generation + 1;
     identity.member = true;
     err = identity_store(dir, &identity);
+    if (err == QH_OK) {
+        err = folder_remove(dir, IDENTITY_COPY_FILE);
+    }
     if (err == QH_OK) {
         *ret_generation = identity.generation;
     }

@@ -95,6 +95,7 @@ static QH_RESULT copy_config(struct replica *replica, const struct replica_confi
         return QH_ENOMEM;
     }
     replica->self = config->self;
+    replica->admission.left_out = config->left_out;
     memcpy(replica->nodes, config->nodes, config->node_count * sizeof config->nodes[0]);
     replica->node_count = config->node_count;
     replica->timing = replica_timing(config->preset, config->self.kind);
@@ -143,9 +144,10 @@ static QH_RESULT compare_counters(const struct replica *replica, const char *pat
     }
     log_error(
         "node cannot start: its data directory is older than the node: %s dir=%s counters=%s; "
-        "bring the newest directory back, or remove the node from the cluster and add it again "
-        "under a new id; if no other node has the data, run `quadhsm cluster recover`, and what "
-        "came after this copy is lost",
+        "bring the newest directory back, or let the node join under a new id with `quadhsm node "
+        "replace`; if the other voters are no majority, first run `quadhsm cluster recover` on one "
+        "of them; if no other node has the data, run it here, and what came after this copy is "
+        "lost",
         lack, replica->dir, path);
     return QH_EROLLEDBACK;
 }
@@ -191,6 +193,7 @@ static QH_RESULT open_directory(struct replica *replica, const char *counters)
                   replica->dir, replica->identity.name, replica->self.name);
         return QH_EINVAL;
     }
+    replica_refusals_load(replica);
     err = datadir_check_summary(replica->dir, replica->identity.member, &summary);
     if (err == QH_OK && counters != NULL) {
         err = compare_counters(replica, counters, &summary);
@@ -368,6 +371,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
         replica_compact_load(replica);
         replica_disk_start(replica);
         open_counters(replica, config->counters);
+        replica_refusals_start(replica);
         err = transport_listen(replica->transport);
     }
     if (err != QH_OK) {
@@ -512,6 +516,8 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     ret_status->newer_generation =
         replica->newer_generation || (replica->transport != NULL && replica_has_pin(replica, 0) &&
                                       transport_met_other_generation(replica->transport));
+    ret_status->superseded = replica->admission.superseded;
+    ret_status->on_trial = replica_refusals_on_trial(replica);
     ret_status->round_trip_ms =
         replica->transport != NULL ? transport_round_trip_ms(replica->transport) : 0;
     ret_status->applied_index = raft->last_applied;

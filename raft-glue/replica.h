@@ -53,6 +53,7 @@ struct replica_config {
     struct transport_tls tls;
     unsigned mac_format; /* from this format version on, log entries must have a MAC */
     const char *source;  /* numeric local address for connections to peers; NULL: any */
+    bool left_out;       /* see replica_set_left_out() */
 };
 
 struct replica_callbacks {
@@ -158,6 +159,8 @@ struct replica_status {
     uint64_t forged_by;       /* this server sent forged log entries since the start; 0: none */
     bool differs;             /* this node's store differs from the leader's digest */
     bool newer_generation;    /* a peer has hinted at a newer generation */
+    bool superseded;          /* a data node's hello, which proves no master key, says so */
+    bool on_trial;            /* the peers may yet find that this node is a copy (base/rivals.h) */
     uint64_t record_count, data_size; /* of the store; size in bytes */
     uint64_t snapshots;               /* begun since the start */
     bool snapshotting;                /* a snapshot is being encoded or written */
@@ -309,5 +312,9 @@ void replica_set_unresolved(struct replica *replica, const struct condition_memb
 void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results,
                            bool unrecorded);
 void replica_set_overloaded(struct replica *replica, bool overloaded);
+
+/* A node that a recovery has left out closes its connections, and refuses all peers with
+ * QH_EGENERATION. It therefore neither votes nor stores their entries. */
+void replica_set_left_out(struct replica *replica, bool left_out);
 
 #endif

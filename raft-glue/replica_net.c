@@ -1,5 +1,5 @@
-/* The peers of this node: their identities, whether they may connect, and the frames that are not
- * Raft's own:
+/* The peers of this node: their addresses, their connections, and the frames that are not Raft's
+ * own:
  *
  *   u8 RPC_FORWARD, transaction    to the leader: propose this
  *   u8 RPC_REJECT, 16 bytes id     answer: this node does not lead
@@ -102,7 +102,7 @@ unsigned replica_net_round_trip_ms(void *data)
     return longest_ms;
 }
 
-static bool remember_peer(struct replica *replica, uint64_t id, const char *name)
+bool replica_net_remember_peer(struct replica *replica, uint64_t id, const char *name)
 {
     const struct replica_node *node = find_address(replica, id, name);
     unsigned place = 0;
@@ -151,32 +151,9 @@ static void note_membership(struct replica *replica)
 
 /* A node that joins has no configuration at first. It then passes through old ones, which may lack
  * its leader, until it has the configuration that added it. */
-static bool is_newcomer(const struct replica *replica)
+bool replica_net_is_newcomer(const struct replica *replica)
 {
     return members_find(&replica->raft, replica->raft.id) == NULL;
-}
-
-/* Returns true if this node may talk to a server with this id and name. A newcomer accepts all
- * configured nodes. */
-static bool may_be_member(const struct replica *replica, const struct transport_hello *hello)
-{
-    const struct raft_server *server = members_find(&replica->raft, hello->id);
-
-    if (server != NULL) {
-        return strcmp(server->address, hello->name) == 0;
-    }
-    if (hello->id == replica->guest.id) {
-        return strcmp(replica->guest.node.name, hello->name) == 0;
-    }
-    if (is_newcomer(replica)) {
-        return replica_net_find_node(replica, hello->name) != NULL;
-    }
-    return false;
-}
-
-static bool is_admitted(void *data, const struct transport_hello *hello)
-{
-    return may_be_member(data, hello) && replica_pins_check(data, hello) == QH_OK;
 }
 
 /* The links of a standby also change while its configuration stays. */
@@ -190,7 +167,7 @@ static void sync_standbys(struct replica *replica)
 
         if (server->role == RAFT_STANDBY && server->id != replica->raft.id &&
             guard_needs_link(&replica->guard, server->id)) {
-            (void)remember_peer(replica, server->id, server->address);
+            (void)replica_net_remember_peer(replica, server->id, server->address);
         }
     }
 }
@@ -205,7 +182,7 @@ QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,
         return QH_EBUSY;
     }
     replica->guest = (struct replica_guest){id, *node, uv_now(replica->loop) + REPLICA_GUEST_MS};
-    if (id == replica->raft.id || !remember_peer(replica, id, node->name)) {
+    if (id == replica->raft.id || !replica_net_remember_peer(replica, id, node->name)) {
         replica->guest = before;
         return QH_EINVAL;
     }
@@ -252,99 +229,22 @@ void replica_net_sync_peers(struct replica *replica)
     }
     replica->peers_index = index;
     note_membership(replica);
-    if (is_newcomer(replica)) {
+    if (replica_net_is_newcomer(replica)) {
         return;
     }
-    transport_close_unless(replica->transport, is_admitted);
+    transport_close_unless(replica->transport, replica_hello_is_admitted);
     forget_unneeded(replica); /* first, because a full cluster needs their places */
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
 
         if (server->id != replica->raft.id && guard_needs_link(&replica->guard, server->id) &&
-            !remember_peer(replica, server->id, server->address)) {
+            !replica_net_remember_peer(replica, server->id, server->address)) {
             log_error("member has no address: node=%s; add it to the nodes of the configuration",
                       server->address);
         }
         /* No commit waits for a standby, so the voters get each entry first. */
         transport_peer_defer(replica->transport, server->id, server->role == RAFT_STANDBY);
     }
-}
-
-static void fill_hello(void *data, struct transport_hello *ret_hello)
-{
-    const struct replica *replica = data;
-    const struct identity *identity = &replica->identity;
-    struct transport_hello hello = {.generation = identity->generation,
-                                    .id = identity->id,
-                                    .start_count = identity->start_count,
-                                    .nonce = identity->nonce,
-                                    .term = replica->guard.term};
-
-    memcpy(hello.cluster, identity->cluster, sizeof hello.cluster);
-    memcpy(hello.name, identity->name, sizeof hello.name);
-    *ret_hello = hello;
-}
-
-/* A node that was never a member has no history that could contradict the cluster's. If it is about
- * to join a recovered cluster, it takes over the cluster's generation. The peer may have refused
- * this connection because of the old generation, but the next attempt sends the new one. */
-static enum qh_err check_generation(struct replica *replica, const struct transport_hello *hello)
-{
-    if (hello->generation == replica->identity.generation) {
-        return QH_OK;
-    }
-    if (hello->generation < replica->identity.generation || replica->identity.member ||
-        replica->raft.configuration.n != 0 || !is_admitted(replica, hello)) {
-        replica->newer_generation |= hello->generation > replica->identity.generation;
-        return QH_EGENERATION;
-    }
-    replica->identity.generation = hello->generation;
-    return identity_store(replica->dir, &replica->identity);
-}
-
-static bool is_connected(const struct replica *replica, uint64_t id)
-{
-    return transport_peer_present(replica->transport, id) ||
-           transport_connected(replica->transport, TRANSPORT_RAFT, id) ||
-           transport_connected(replica->transport, TRANSPORT_RPC, id);
-}
-
-static enum qh_err check_rollback(struct replica *replica, const struct transport_hello *hello)
-{
-    struct identity_peer peer = {.id = hello->id,
-                                 .start_count = hello->start_count,
-                                 .nonce = hello->nonce,
-                                 .term = hello->term,
-                                 .began_ms = hello->began_ms,
-                                 .seen_ms = uv_now(replica->loop)};
-
-    return identity_admit_peer(replica->dir, &replica->identity, &peer,
-                               is_connected(replica, hello->id));
-}
-
-static enum qh_err check_hello(void *data, const struct transport_hello *hello)
-{
-    struct replica *replica = data;
-    enum qh_err err;
-
-    if (memcmp(hello->cluster, replica->identity.cluster, sizeof hello->cluster) != 0) {
-        return QH_EPEER;
-    }
-    err = check_generation(replica, hello);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = may_be_member(replica, hello) ? replica_pins_check(replica, hello) : QH_EPEER;
-    if (err != QH_OK) {
-        return err;
-    }
-    if (hello->format < replica->identity.format) {
-        return QH_EVERSION;
-    }
-    if (is_newcomer(replica)) {
-        (void)remember_peer(replica, hello->id, hello->name);
-    }
-    return check_rollback(replica, hello);
 }
 
 static enum qh_err receive_rpc(struct replica *replica, uint64_t peer, struct bytes body)
@@ -401,6 +301,7 @@ static enum qh_err receive_frame(void *data, enum transport_channel channel, uin
 
 static void note_connected(struct replica *replica, enum transport_channel channel, uint64_t peer)
 {
+    replica_refusals_connected(replica, peer);
     if (channel == TRANSPORT_RAFT && replica->propose != NULL && !replica->stopping &&
         transport_connected(replica->transport, channel, peer) &&
         transport_heard_ms(replica->transport, channel, peer) != 0) {
@@ -473,11 +374,12 @@ struct transport_callbacks replica_net_callbacks(struct replica *replica)
 {
     return (struct transport_callbacks){
         .data = replica,
-        .hello = fill_hello,
-        .check = check_hello,
+        .hello = replica_hello_fill,
+        .check = replica_hello_check,
         .frame = receive_frame,
         .outbound = on_outbound,
         .inbound = on_inbound,
+        .ended = replica_refusals_ended,
     };
 }
 

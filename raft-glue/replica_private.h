@@ -9,6 +9,7 @@
 #include <uv.h>
 
 #include "raft-glue/base/report.h"
+#include "raft-glue/base/rivals.h"
 #include "raft-glue/disk/applied_index.h"
 #include "raft-glue/disk/counters.h"
 #include "raft-glue/disk/identity.h"
@@ -111,6 +112,24 @@ struct replica_guest {
     uint64_t end_ms;
 };
 
+/* replica_hello.c and replica_refusals.c. The times are the loop's. */
+struct replica_admission {
+    struct rivals rivals;
+    struct peer_note {
+        uint64_t id;
+        bool ended;                 /* as in struct rivals_incumbent */
+        uint32_t causes;            /* of the present series of refusals, as a set of faults */
+        uint64_t first_ms, last_ms; /* of that series */
+        uint64_t duplicate_until_ms;
+    } notes[NODES_MAX];
+    uint64_t started_ms;
+    uint64_t contested_ms; /* when a peer last took this node for a rival, or @started_ms */
+    uint64_t adopted_ms;   /* when this node took over the cluster's generation */
+    bool admitted;         /* A peer has accepted this start. */
+    bool superseded;       /* as in struct replica_status */
+    bool left_out;         /* see replica_set_left_out() */
+};
+
 /* replica_compact.c */
 struct replica_compact {
     uint64_t wanted; /* the revision of the record s/compact; 0: no such record */
@@ -185,6 +204,7 @@ struct replica {
     unsigned peers_count;
     uint64_t peers[NODES_MAX];
     struct replica_guest guest;
+    struct replica_admission admission;
     struct change change;
     uint64_t reporters[NODES_MAX]; /* the sender of each report; 0: free */
     struct peer_report reports[NODES_MAX];
@@ -221,6 +241,8 @@ struct fsm_callbacks replica_log_fsm_callbacks(struct replica *replica);
 /* replica_net.c */
 struct transport_callbacks replica_net_callbacks(struct replica *replica);
 void replica_net_sync_peers(struct replica *replica);
+bool replica_net_is_newcomer(const struct replica *replica);
+bool replica_net_remember_peer(struct replica *replica, uint64_t id, const char *name);
 const struct replica_node *replica_net_find_node(const struct replica *replica, const char *name);
 enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server);
 bool replica_net_is_present(void *data, raft_id server);
@@ -236,6 +258,23 @@ bool replica_net_may_propose(void *data, uint64_t peer);
 bool replica_net_cannot_lead(void *data, const struct raft_server *server);
 /* The same, but also true for a peer with a stalled disk, if the others can do without it. */
 bool replica_net_must_not_lead(void *data, const struct raft_server *server);
+
+/* replica_hello.c */
+void replica_hello_fill(void *data, struct transport_hello *ret_hello);
+enum qh_err replica_hello_check(void *data, const struct transport_hello *hello);
+bool replica_hello_is_admitted(void *data, const struct transport_hello *hello);
+/* Returns true if @hello has the id, name and key of a member that is no witness. */
+bool replica_hello_is_data_member(const struct replica *replica,
+                                  const struct transport_hello *hello);
+
+/* replica_refusals.c */
+void replica_refusals_load(struct replica *replica); /* Ends the process in a marked copy. */
+void replica_refusals_start(struct replica *replica);
+void replica_refusals_connected(struct replica *replica, uint64_t peer);
+void replica_refusals_ended(void *data, const struct transport_end *end);
+bool replica_refusals_saw_end(const struct replica *replica, uint64_t peer);
+bool replica_refusals_on_trial(const struct replica *replica);
+uint32_t replica_refusals_faults(const struct replica *replica, uint64_t peer);
 
 /* replica_pins.c */
 void replica_pins_load(struct replica *replica);

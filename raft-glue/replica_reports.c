@@ -264,6 +264,7 @@ static uint32_t find_faults(const struct replica *replica, uint64_t peer)
 {
     uint32_t faults = 0;
 
+    faults |= replica_refusals_faults(replica, peer);
     faults |= replica_progress_faults(replica, peer);
     return faults;
 }

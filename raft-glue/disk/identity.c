@@ -296,6 +296,20 @@ static unsigned find_peer(const struct identity *identity, uint64_t id)
     return i;
 }
 
+uint64_t identity_peer_nonce(const struct identity *identity, uint64_t id)
+{
+    unsigned index = find_peer(identity, id);
+
+    return index < identity->peer_count ? identity->peers[index].nonce : 0;
+}
+
+/* Returns true if the last admitted start still runs, so the refused directory was a copy. */
+static bool disproves_rollback(const struct identity_peer *known, const struct identity_peer *peer)
+{
+    return known->start_count == IDENTITY_REFUSED && known->nonce != 0 &&
+           peer->nonce == known->nonce && peer->term >= known->term;
+}
+
 /* Remove peer @index, and put @peer at the end, because the table is in the order of the last new
  * starts. */
 static void renew_peer(struct identity *identity, unsigned index, const struct identity_peer *peer)
@@ -320,7 +334,7 @@ QH_RESULT identity_check_peer(struct identity *identity, const struct identity_p
     if (peer->id == identity->id) {
         return QH_EROLLEDBACK;
     }
-    if (index == identity->peer_count) {
+    if (index == identity->peer_count || disproves_rollback(&identity->peers[index], peer)) {
         renew_peer(identity, index, peer);
         *ret_changed = true;
         return QH_OK;
@@ -385,9 +399,11 @@ QH_RESULT identity_admit_peer(const char *dir, struct identity *identity,
         return QH_ECONN;
     }
     if (verdict == QH_EROLLEDBACK && !connected && proves_rollback(&next, peer)) {
-        struct identity_peer refused = {.id = peer->id, .start_count = IDENTITY_REFUSED};
+        unsigned index = find_peer(&next, peer->id);
+        struct identity_peer refused = next.peers[index];
 
-        renew_peer(&next, find_peer(&next, peer->id), &refused);
+        refused.start_count = IDENTITY_REFUSED;
+        renew_peer(&next, index, &refused);
         changed = true;
     }
     if (changed) {

@@ -16,6 +16,9 @@
  * that do not know its meaning refuse the peer as well. */
 #define IDENTITY_REFUSED UINT64_MAX
 
+/* This file marks a directory as the copy of a running node. Only a recovery removes it. */
+#define IDENTITY_COPY_FILE "duplicate"
+
 struct identity_peer { /* the newest start of a peer that this node knows */
     uint64_t id;
     uint64_t start_count;
@@ -82,7 +85,7 @@ QH_RESULT identity_start(const char *dir, struct identity *identity);
  * raise its count above the remembered one. This needs proof, because a hello can also arrive late.
  * The proof is that the old start began this connection after the newer start was seen. If the
  * newer start is still connected, somebody has started a copy of its directory. Then only the
- * copy's hello is refused.
+ * copy's hello is refused. If the newer start was only cut off, its next hello ends the refusal.
  *
  * Nodes open several connections at once. If the peer's term rises meanwhile, its hellos can arrive
  * in the wrong order. The older one is refused with QH_ECONN, and the peer connects again.
@@ -100,6 +103,9 @@ QH_RESULT identity_admit_peer(const char *dir, struct identity *identity,
  *   for good. */
 QH_RESULT identity_check_peer(struct identity *identity, const struct identity_peer *peer,
                               bool *ret_changed);
+
+/* Returns the nonce of the last start of the peer @id that was admitted, or 0. */
+uint64_t identity_peer_nonce(const struct identity *identity, uint64_t id);
 
 /* A valid name has 1 to NODE_NAME_LENGTH_MAX letters, digits, '-' and '.', and begins and ends with
  * a letter or digit. */

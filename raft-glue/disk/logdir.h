@@ -74,8 +74,10 @@ QH_RESULT logdir_check(struct logdir *logdir, bool repair);
 /* Log a refusal with the file, the problem and the remedy. Returns @err. */
 enum qh_err logdir_refuse(const struct logdir *logdir, enum qh_err err, const char *name,
                           const char *problem, const char *remedy);
-#define LOGDIR_REJOIN \
-    "do not start this node on it: remove it from the cluster and add it again under a new id"
+#define LOGDIR_REJOIN                                                                              \
+    "do not start this node on it: move its data away, and let the node join under a new id with " \
+    "`quadhsm node replace`; if the other voters are no majority, as in a pair, first run "        \
+    "`quadhsm cluster recover` on one of them; if there is no other data node, restore a backup"
 
 /* Read a file of the directory, and log errors.
  * Owns: release *ret_content with buffer_free(). */

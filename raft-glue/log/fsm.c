@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "raft-glue/base/aside.h"
 #include "raft-glue/base/heap.h"
+#include "raft-glue/disk/logdir.h"
 #include "raft-glue/entry/entry.h"
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/members.h"
@@ -303,9 +304,7 @@ static int fsm_restore(struct raft_fsm *raft_fsm, struct raft_buffer *buf)
     if (err != QH_OK) {
         log_event(LOG_LEVEL_ERROR, LOG_EVENT_SNAPSHOT_FAILED,
                   LOG_FIELDS(LOG_TEXT("error", err_name(err))),
-                  "snapshot refused: %s size=%zu; remove the node from the cluster and add it "
-                  "under a new id",
-                  err_message(err), buf->len);
+                  "snapshot refused: %s size=%zu; " LOGDIR_REJOIN, err_message(err), buf->len);
         if (fsm->raft->state != RAFT_UNAVAILABLE) {
             /* This happens during an install, not at the start. libraft has already dropped its
              * log, and would continue without one. */

@@ -73,6 +73,8 @@ static const char *advice(const struct conn *conn)
         return conn->told ? "its peers will not let it in again: stop it, move its data directory "
                             "away and join as a new node under another name"
                           : "that node must join again as a new node under another name";
+    case QH_EEXIST:
+        return "one of them runs on a copy of the other's machine or disk: delete the copy";
     case QH_EVERSION:
         return "both nodes must run versions that understand each other";
     case QH_ETLS:
@@ -97,6 +99,7 @@ static enum log_level level_of(const struct conn *conn)
     case QH_EPERM:
     case QH_EGENERATION:
     case QH_EROLLEDBACK:
+    case QH_EEXIST:
     case QH_EVERSION:
         return LOG_LEVEL_ERROR;
     case QH_ETLS:
@@ -130,6 +133,9 @@ static const char *cause(const struct transport *transport, const struct conn *c
     if (conn->displaced) {
         return explain_text("the port for peers has %u connections, which is the limit",
                             inbound_limit(transport));
+    }
+    if (conn->status == QH_EEXIST) {
+        return "two nodes have one identity";
     }
     return conn->status == QH_ELIMIT ? "a message is larger than the protocol allows"
                                      : err_message(conn->status);
@@ -239,8 +245,29 @@ static enum qh_err handle_frame(struct conn *conn, struct bytes body)
                                       conn->name, body);
 }
 
+/* A guessed address at which the peer does not answer says nothing about the peer. */
+static void tell_end(const struct transport *transport, const struct conn *conn)
+{
+    const struct dial *dial = conn->dialled ? conn->owner : NULL;
+    bool bad_certificate = conn->status == QH_ETLS && SSL_get_verify_result(conn->ssl) != X509_V_OK;
+    const struct transport_end end = {.peer = dial != NULL ? dial->peer->id : conn->hello.id,
+                                      .hello = &conn->hello,
+                                      .status = conn->status,
+                                      .dialled = conn->dialled,
+                                      .was_up = conn->was_up,
+                                      .refused = conn->refused || bad_certificate,
+                                      .told = conn->told,
+                                      .gone = conn->gone};
+
+    if (!transport->closing && transport->callbacks.ended != NULL &&
+        (conn->expected == NULL || conn->hello.id != 0)) {
+        transport->callbacks.ended(transport->callbacks.data, &end);
+    }
+}
+
 static void handle_closed(struct conn *conn)
 {
+    tell_end(conn->env->data, conn);
     if (conn->dialled) {
         dial_closed(conn);
     } else {

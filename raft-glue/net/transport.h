@@ -38,14 +38,26 @@
 #define TRANSPORT_HANDSHAKE_MS 3000u
 _Static_assert(TRANSPORT_HANDSHAKE_MS >= DISTANCE_FARTHEST_MS(3), "too short for far peers");
 
+/* How a connection, or an attempt at one, has ended. */
+struct transport_end {
+    uint64_t peer; /* the id that was dialled, or else the one that @hello claims */
+    const struct transport_hello *hello; /* the peer's, unchecked; all zeroes if none came */
+    enum qh_err status;
+    bool dialled, was_up;
+    bool refused; /* This node has refused the peer's hello or certificate with @status. */
+    bool told;    /* The peer has refused this node with @status. */
+    bool gone;    /* The peer's process has ended. */
+};
+
 struct transport_callbacks {
     void *data;
     /* Fill in this node's own hello. */
     void (*hello)(void *data, struct transport_hello *ret_hello);
     /* Decide whether this peer may connect. Its certificate is valid and names @hello->name. This
      * function checks cluster, generation, id, key and roll-back.
-     * Errors: QH_EPEER, QH_EPERM (another key), QH_EGENERATION, QH_EROLLEDBACK. The connection is
-     *   then closed, and the peer gets the reason. */
+     * Errors: QH_EPEER, QH_EPERM (another key), QH_EGENERATION, QH_EROLLEDBACK, QH_EEXIST (a
+     *   duplicate), QH_ECANCELED (not yet; neither side logs it). The connection is then closed,
+     *   and the peer gets the reason. */
     enum qh_err (*check)(void *data, const struct transport_hello *hello);
     /* A frame from @peer, valid during the call. An error closes the connection. */
     enum qh_err (*frame)(void *data, enum transport_channel channel, uint64_t peer,
@@ -57,6 +69,7 @@ struct transport_callbacks {
      * a time-out closed it. It is also false if a live peer closed it to dial again, which it
      * announces with a TLS close_notify. */
     void (*inbound)(void *data, enum transport_channel channel, uint64_t peer, bool up, bool gone);
+    void (*ended)(void *data, const struct transport_end *end); /* may be NULL */
 };
 
 struct transport_config {

@@ -286,6 +286,9 @@ static bool is_admin_at_drained_node(const struct request *request)
 static bool serves_anyway(const struct request *request, const struct operation *operation,
                           enum qh_err err)
 {
+    if (err == QH_ESTALE) { /* A left-out node tells its old peers. */
+        return request->message->op_case == QUADHSM__REQUEST__OP_ANNOUNCE;
+    }
     switch (operation->drained) {
     case OPERATION_DRAINED_NOBODY:
         break;

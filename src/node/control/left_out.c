@@ -7,12 +7,19 @@
 #include "wire/frame.h"
 
 #define MARK_FILE "left-out"
+#define ABSTAIN_FILE "left-out-unconfirmed"
+#define CONFIRM_MS 15000u /* An abstention lasts this long after the unlock. */
+
+struct abstention {
+    bool active;
+    uint64_t end_ms; /* 0 while the node is locked */
+};
 
 static void enter(struct control *control)
 {
     control->left_out = true;
     log_error("this node is left out: the cluster was recovered without it and has a newer "
-              "generation, so it serves no clients; " LEFT_OUT_ADVICE);
+              "generation, so it serves no clients and does not vote; " LEFT_OUT_ADVICE);
 }
 
 bool left_out_is_marked(const char *dir)
@@ -20,27 +27,48 @@ bool left_out_is_marked(const char *dir)
     return folder_has(dir, MARK_FILE);
 }
 
-void left_out_load(struct control *control)
+static void abstain(const struct control *control)
 {
-    if (left_out_is_marked(control->node->config->data)) {
+    struct abstention *abstention = job_state(control, &left_out_job);
+
+    abstention->active = true;
+    log_error("a peer says that this node is left out by a recovery, so it does not vote; if the "
+              "cluster was not recovered, unlock this node; otherwise " LEFT_OUT_ADVICE);
+}
+
+bool left_out_load(struct control *control)
+{
+    const char *dir = control->node->config->data;
+
+    if (left_out_is_marked(dir)) {
         enter(control);
+        return true;
     }
+    if (folder_has(dir, ABSTAIN_FILE)) {
+        abstain(control);
+        return true;
+    }
+    return false;
+}
+
+static void leave_peers(const struct control *control, const char *file)
+{
+    static const uint8_t note[] = "the cluster was recovered without this node\n";
+    const char *dir = control->node->config->data;
+    enum qh_err err = folder_replace(dir, file, (struct bytes){note, sizeof note - 1});
+
+    if (err != QH_OK) {
+        log_error("cannot write that this node is left out: %s dir=%s; do not start it again",
+                  err_message(err), dir);
+    }
+    replica_set_left_out(control->replica, true);
 }
 
 void left_out_note(struct control *control)
 {
-    static const uint8_t note[] = "the cluster was recovered without this node\n";
-    const char *dir = control->node->config->data;
-    enum qh_err err;
-
-    if (control->left_out) {
-        return;
-    }
-    enter(control);
-    err = folder_replace(dir, MARK_FILE, (struct bytes){note, sizeof note - 1});
-    if (err != QH_OK) {
-        log_error("cannot write that this node is left out: %s dir=%s; do not start it again",
-                  err_message(err), dir);
+    if (!control->left_out) {
+        leave_peers(control, MARK_FILE);
+        enter(control);
     }
 }
 
@@ -51,7 +79,9 @@ bool left_out_is(const struct control *control)
 
 QH_RESULT left_out_clear(const char *dir)
 {
-    return folder_remove(dir, MARK_FILE);
+    enum qh_err err = folder_remove(dir, ABSTAIN_FILE);
+
+    return err == QH_OK ? folder_remove(dir, MARK_FILE) : err;
 }
 
 static bool is_voter(const struct control *control, uint64_t raft_id)
@@ -84,7 +114,7 @@ bool left_out_seems(const struct control *control, uint64_t raft_id, uint64_t ge
            left_out_joined_earlier(control, raft_id, generation);
 }
 
-/* ---- telling the rest of the old cluster ---- */
+/* ---- the job ---- */
 
 /* The record is a Node that has only the generation which was left out. */
 static const struct record_key notice_key = {.base = "c/left-out", .size = sizeof "c/left-out" - 1};
@@ -97,21 +127,50 @@ static bool has_notice(const struct control *control, uint64_t generation)
            notice->generation == generation;
 }
 
-static enum qh_err build(struct job *job, struct change_list *list)
+/* A witness can never check more than a data node's TLS key. */
+static bool is_told(const struct control *control)
 {
-    Qhrec__Node notice;
-
-    qhrec__node__init(&notice);
-    notice.generation = atomic_load(&job->node->generation);
-    if (has_notice(job->control, notice.generation)) {
-        left_out_note(job->control);
-        return QH_ENOTFOUND;
+    if (control_keyring(control) == NULL) {
+        return control_status(control).superseded;
     }
-    if (!left_out_is(job->control) || !atomic_load(&job->node->has_leader) ||
-        !view_allows(job->node->view, FEATURE_REPLICAS)) {
-        return QH_ENOTFOUND;
-    }
-    return change_update_record(list, job->control, &notice_key, &notice.base);
+    return !control->joining && has_notice(control, atomic_load(&control->node->generation));
 }
 
-const struct job_type left_out_job = {.every_ms = 500, .needs = JOB_UNLOCKED, .build = build};
+static void end_abstention(const struct job *job)
+{
+    struct abstention *abstention = job->state;
+
+    if (abstention->end_ms == 0) {
+        abstention->end_ms = job->now_ms + CONFIRM_MS;
+    }
+    if (job->now_ms >= abstention->end_ms &&
+        folder_remove(job->node->config->data, ABSTAIN_FILE) == QH_OK) {
+        *abstention = (struct abstention){0};
+        log_warning("no unlocked node confirms a recovery, so this node votes again; stop it if "
+                    "the cluster was recovered");
+        replica_set_left_out(job->control->replica, false);
+    }
+}
+
+static void run(struct job *job)
+{
+    const struct abstention *abstention = job->state;
+    struct control *control = job->control;
+
+    if (control->left_out) {
+        return;
+    }
+    if (control_is_locked(control)) {
+        if (!abstention->active && control_status(control).superseded) {
+            leave_peers(control, ABSTAIN_FILE);
+            abstain(control);
+        }
+    } else if (is_told(control)) {
+        left_out_note(control);
+    } else if (abstention->active) {
+        end_abstention(job);
+    }
+}
+
+const struct job_type left_out_job = {
+    .every_ms = 100, .state_size = sizeof(struct abstention), .run = run};

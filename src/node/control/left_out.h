@@ -1,6 +1,11 @@
 /* Remembers that the cluster was recovered without this node. Such a node has the old state and can
- * never be a member again, so it refuses clients, also after a restart. The mark is a file in the
- * data directory.
+ * never be a member again, so it refuses clients and peers, also after a restart. The mark is a
+ * file in the data directory. Its old peers ask why they are refused (jobs/announce.h), and learn
+ * that they are left out as well.
+ *
+ * A locked node cannot check such an answer. It believes a data node's hello instead, but only
+ * *abstains*: it refuses its peers until it is unlocked and has had time to ask. Root on another
+ * locked node therefore cannot shut it out for good.
  *
  * Thread: control, or the only one of a command on a stopped node. */
 #ifndef QH_NODE_LEFT_OUT_H
@@ -16,13 +21,12 @@
     "stop it, move its data directory away, and let it join with a token of `quadhsm node " \
     "replace`"
 
-/* The old cluster may still have a leader. Its replicas then have no reason to ask anybody, and no
- * connection to a survivor that was a replica. So a node that learns that it is left out tells the
- * others in the record c/left-out. This job writes and obeys the record. */
+/* Begins and ends an abstention. It also obeys the record c/left-out, with which left-out nodes of
+ * older builds tell their peers. */
 extern const struct job_type left_out_job;
 
-/* Read the mark at the start. */
-void left_out_load(struct control *control);
+/* Read the mark at the start. Returns true if the node must refuse its peers. */
+bool left_out_load(struct control *control);
 /* A member has answered that it belongs to a newer generation. */
 void left_out_note(struct control *control);
 bool left_out_is(const struct control *control);

@@ -174,6 +174,9 @@ static void run(struct job *job)
     if (removed && !replica_has_member(replica, status.id)) {
         end_removed(job->node);
     }
+    if (status.on_trial && !status.newer_generation) {
+        return; /* A copy would draw the peers away from its original. */
+    }
     if ((announce->moved || control_is_alone(job->node) || status.newer_generation) &&
         job->now_ms >= announce->again_ms) {
         ask(job);

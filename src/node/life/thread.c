@@ -317,7 +317,7 @@ static QH_RESULT open_cluster(struct control *control)
     (void)snprintf(replica.self.host, sizeof replica.self.host, "%s", config->peer_listen.host);
     err = addresses_load(&replica);
     if (err == QH_OK) {
-        left_out_load(control);
+        replica.left_out = left_out_load(control);
         err = start_replica(control, &replica);
     }
     if (err == QH_OK) {

@@ -23,6 +23,7 @@
 #include "node/member/witness_signature.h"
 #include "node/change/change.h"
 #include "node/control/control.h"
+#include "node/control/left_out.h"
 #include "node/control/votes.h"
 #include "node/jobs/member_key.h"
 #include "node/login/role_record.h"
@@ -416,6 +417,12 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
         *ret_detail = "the proof is wrong: the node is not of this cluster";
         return err;
     }
+    /* The records of a left-out node are outdated. It knows only that its generation has ended. */
+    if (left_out_is(request->node->control)) {
+        *ret_detail = "the cluster was recovered without this node";
+        return announce->generation != 0 && announce->generation <= generation ? QH_EGENERATION
+                                                                               : QH_ESTALE;
+    }
     /* A removal does not hold for a node that has been recovered since. */
     if (directory_is_removed(directory, announce->raft_id) && announce->generation <= generation) {
         /* A removed node is still needed until it has left the membership. */
@@ -454,7 +461,7 @@ static void run_announce(struct request *request)
         request_answer(request, QH_ELOCKED, NULL);
         return;
     }
-    if (introduce_receive(request)) {
+    if (!left_out_is(request->node->control) && introduce_receive(request)) {
         return;
     }
     view_enter();

@@ -597,6 +597,21 @@ START_TEST(a_copy_does_not_shut_out_a_node_that_is_connected)
 }
 END_TEST
 
+START_TEST(a_copy_does_not_shut_out_a_node_that_was_cut_off)
+{
+    struct identity identity;
+
+    create(&identity);
+    ck_assert_int_eq(admit(&identity, 10, 77, 1000, false), QH_OK);
+    ck_assert_int_eq(admit(&identity, 9, 88, 2000, false), QH_EROLLEDBACK);
+    ck_assert_int_eq(identity_load(dir, &identity), QH_OK);
+    ck_assert_int_eq(admit(&identity, 11, 89, 3000, false), QH_EROLLEDBACK);
+    ck_assert_int_eq(admit(&identity, 10, 77, 4000, false), QH_OK);
+    ck_assert_int_eq(identity_load(dir, &identity), QH_OK);
+    ck_assert_int_eq(admit(&identity, 11, 78, 5000, false), QH_OK);
+}
+END_TEST
+
 START_TEST(a_peer_is_not_admitted_before_its_start_is_on_disk)
 {
     struct identity identity;
@@ -648,6 +663,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_hello_that_is_late_does_not_shut_its_node_out);
     tcase_add_test(tcase, a_hello_that_was_overtaken_is_no_rollback);
     tcase_add_test(tcase, a_copy_does_not_shut_out_a_node_that_is_connected);
+    tcase_add_test(tcase, a_copy_does_not_shut_out_a_node_that_was_cut_off);
     tcase_add_test(tcase, a_peer_is_not_admitted_before_its_start_is_on_disk);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
