@@ -123,6 +123,15 @@ groups:
             , although its connections are open{{ end }}
           action: Look whether quadhsmd runs there and is not frozen, then at the network. Replace the node if its machine is lost.
 
+      - alert: QuadhsmPeerRefused
+        expr: quadhsm:finding{finding=~"refused|duplicate"}
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ if eq $labels.finding "duplicate" }}A copy of node{{ else }}Node{{ end }} {{ $labels.member }} is refused by its peers
+          action: Run quadhsm cluster status, which names the cause and the remedy.
+
       - alert: QuadhsmLinkCut
         expr: quadhsm:finding{finding=~"link_cut|link_one_way|deaf"}
         for: 30s

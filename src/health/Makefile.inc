@@ -7,6 +7,7 @@ libqh_health_a_SOURCES = \
 	src/health/judge_links.c \
 	src/health/judge_nodes.c \
 	src/health/judge_placement.c \
+	src/health/judge_refusals.c \
 	src/health/judge_upkeep.c \
 	src/health/links.c src/health/links.h \
 	src/health/outlook.c src/health/outlook.h \

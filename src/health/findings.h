@@ -17,7 +17,7 @@
     X(HISTORY_LOST, "history_lost", true)          \
     X(FORGED, "forged", true)                      \
     X(HISTORY_DAMAGED, "history_damaged", true)    \
-    X(DUPLICATE, "duplicate", true)                \
+    X(DUPLICATE, "duplicate", false)               \
     X(REFUSED, "refused", true)                    \
     X(REGION_LOST, "region_lost", true)            \
     X(DOWN, "down", true)                          \

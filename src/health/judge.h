@@ -23,6 +23,10 @@ void judge_links(const struct judge *judge);
 void judge_upkeep(const struct judge *judge);    /* certificates, clocks, room, backups, trail */
 void judge_placement(const struct judge *judge); /* only while changes work */
 
+void judge_refusals(const struct facts *facts, bool no_quorum, struct findings *findings);
+/* Returns true if a node of either set refuses a node of the other one. */
+bool judge_refusals_between(const struct facts *facts, uint64_t some, uint64_t others);
+
 /* Returns a replica among @nodes that could become a voter now, or NULL. */
 const struct facts_node *judge_placement_successor(const struct judge *judge, uint64_t nodes);
 

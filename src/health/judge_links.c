@@ -9,7 +9,8 @@
 
 static bool misses(const struct judge *judge, int node, int peer)
 {
-    return (judge->links.unheard[node] & FACTS_BIT(peer)) != 0;
+    return (judge->links.unheard[node] & FACTS_BIT(peer)) != 0 &&
+           !judge_refusals_between(judge->facts, FACTS_BIT(node), FACTS_BIT(peer));
 }
 
 /* @node does not hear @peer. The opposite direction works, is cut, or is not known. */
@@ -115,7 +116,7 @@ static void judge_feed(const struct judge *judge, int index, uint64_t voters)
     } else if (leaders != 0 && misses(judge, leader, index)) {
         cut = leaders;
     }
-    if (cut != 0) {
+    if (cut != 0 && !judge_refusals_between(judge->facts, FACTS_BIT(index), cut)) {
         add_feed(judge, index, (cut & leaders) != 0 ? leader : __builtin_ctzll(cut), cut);
     }
 }

@@ -122,7 +122,8 @@ static void judge_contact(const struct judge *judge, int index)
     if (node->disk_blocks) {
         return; /* This explains its silence. */
     }
-    if (!heard && !hidden) {
+    if (!heard && !hidden &&
+        !judge_refusals_between(judge->facts, FACTS_BIT(index), judge->links.heard)) {
         judge_unheard(judge, index);
     }
     if (node->unresolved_here) {

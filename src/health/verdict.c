@@ -112,6 +112,10 @@ static void add_split(const struct judge *judge)
         "no quorum, the voters are split: at most %u of %u reach each other, and changes wait",
         facts_count(judge->side), judge->outlook->voters);
 
+    if (judge_refusals_between(judge->facts, judge->side, find_alive(judge) & ~judge->side)) {
+        findings_advise(finding, "follow the advice for the node that is refused");
+        return;
+    }
     facts_names(judge->facts, judge->side, side);
     facts_names(judge->facts, find_alive(judge) & ~judge->side, rest);
     findings_advise(finding,
@@ -336,6 +340,7 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     findings->count = 0;
     judge_service(&judge, verdict->health, alive);
     judge_history(&judge);
+    judge_refusals(facts, judge.no_quorum, findings);
     judge_nodes(&judge);
     judge_links(&judge);
     if (!verdict_changes_wait(verdict)) {
@@ -361,6 +366,7 @@ void verdict_judge_node(const struct facts *facts, unsigned index, bool no_quoru
     for (int i = 0; i < (int)facts->node_count; i++) {
         judge_nodes_condition(facts, i, no_quorum, ret_findings);
     }
+    judge_refusals(facts, no_quorum, ret_findings);
     facts_names(facts, node->unheard, names);
     if (names[0] != '\0') {
         findings_advise(findings_add(ret_findings, FINDING_DEAF, FINDING_WARNING, (int)index,

@@ -21,6 +21,8 @@ INTEGRATION = \
 	tests/integration/run-join.sh \
 	tests/integration/run-keys.sh \
 	tests/integration/run-kinds.sh \
+	tests/integration/run-copies.sh \
+	tests/integration/run-left-out-votes.sh \
 	tests/integration/run-left-out.sh \
 	tests/integration/run-library.sh \
 	tests/integration/run-long-lists.sh \

@@ -207,6 +207,8 @@ JUDGED = [
       **finding("g", "no_leader")}, "The link between alpha and gamma is cut"),
     ("one direction of a link", "LinkCut", finding("a", "link_one_way", "beta", "gamma"),
      "Node beta is heard, but does not hear gamma"),
+    ("a disk that was rolled back", "PeerRefused", finding("a", "refused", "beta"), "Node beta is refused by its peers"),
+    ("a copy of a machine", "PeerRefused", finding("a", "duplicate", "beta"), "A copy of node beta is refused by its peers"),
     ("a closed peer port", "LinkCut", finding("a", "deaf", "beta"), "Node beta is heard, but does not hear any other node"),
     ("a stalled disk, which also stops the node's metrics", "DiskStalled",
      {**unread("b"), **finding("a", "disk_stalled", "beta"), **finding("a", "behind", "beta"),
@@ -330,6 +332,7 @@ def with_summary(test, rule, summary):
 # The labels that say where the fault is.
 LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "member", "peer"),
           "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"), "RefusesRequests": ("member",),
+          "PeerRefused": ("finding", "member"),
           "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
           **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NodeLocked")}}
 

@@ -409,6 +409,7 @@ tests_unit_crypto_stream_unit_LDADD = $(CLIENT_TEST_LIBS)
 UNIT_TESTS += tests/unit/health/unit
 tests_unit_health_unit_SOURCES = \
 	tests/unit/health/test_outlook.c \
+	tests/unit/health/test_refusals.c \
 	tests/unit/health/test_roster.c \
 	tests/unit/health/test_verdict.c
 tests_unit_health_unit_LDADD = libqh-health.a $(CLIENT_TEST_LIBS)
@@ -856,7 +857,8 @@ tests_unit_raft_glue_base_unit_SOURCES = \
 	tests/unit/raft-glue/base/test_aside.c \
 	tests/unit/raft-glue/base/test_condition.c \
 	tests/unit/raft-glue/base/test_crc32.c \
-	tests/unit/raft-glue/base/test_heap.c
+	tests/unit/raft-glue/base/test_heap.c \
+	tests/unit/raft-glue/base/test_rivals.c
 tests_unit_raft_glue_base_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=thread_start,--wrap=thread_detach
 tests_unit_raft_glue_base_unit_LDADD = $(NODE_TEST_LIBS)
 

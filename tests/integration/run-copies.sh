@@ -1,0 +1,76 @@
+#!/bin/bash
+# Copies of running nodes are started at other addresses. Each copy stops, and its original stays a member. A disk that was
+# really rolled back is refused, and the status says why. Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+
+# The copy is called NODE2. It advertises its own address, so it would also draw the peers to itself.
+copy() { # NODE
+    mkdir -p "$work/copies"
+    node_freeze "$1"
+    cp -a "$work/$1" "$work/${1}2"
+    cp -a "$work/$1".* "$work/copies"
+    node_thaw "$1"
+    sed "s|^data: .*|&2\nstate: $work/copies|; s|$net\.|&10|" "$work/$1.yaml" >"$work/${1}2.yaml"
+}
+boot() { process_start "$1" "$bin/quadhsmd" --config "$work/$1.yaml"; }
+stops() { # NAME
+    soon not process_runs "$1" || return 1
+    process_wait "$1"
+    [ $? = 70 ] && grep 'its data directory is a copy' "$work/$1.log"
+}
+status_says() { "$quadhsm" cluster status 2>&1 | tee "$work/status" | grep -E "$1"; }
+
+run cluster_pair --witness
+node_config rho east replica
+run node_join rho
+run soon status_says 'healthy: 3 of 3.*1 of 1'
+for node in alpha omega rho; do
+    run copy $node
+    boot ${node}2
+done
+for node in alpha omega rho; do
+    check "a copy of $node stops" stops ${node}2
+    check "the status names it" soon status_says "two nodes had the identity of $node"
+done
+check "the log has the address" grep "two nodes have one identity.* peer=alpha address=" "$work/beta.log"
+check "the cluster is healthy" soon status_says 'healthy: 3 of 3'
+check "no address has changed" not grep "the address of a node changed" "$work"/{alpha,beta,rho}.log
+
+run node_stop alpha
+boot alpha2
+check "the copy does not start again while the original is down" stops alpha2
+run node_restart alpha
+check "the original comes back" soon status_says 'healthy: 3 of 3'
+
+# ---- the peers start while both run
+run copy beta
+cp -a "$work/beta2" "$work/beta.old"
+for node in alpha omega rho; do
+    node_kill $node
+done
+sed -i "s|^  listen: .*:\(760.\)|&\n  advertise: $net.${node_number[beta]}:\1|" "$work/beta2.yaml"
+run node_start beta2
+for node in alpha omega rho; do
+    boot $node
+done
+check "peers that start beside a copy stop it" stops beta2
+check "and admit the original" soon status_says 'healthy: 3 of 3'
+
+# ---- a real rollback
+run node_stop beta
+run node_restart beta
+run soon status_says 'healthy: 3 of 3'
+run node_stop beta
+rm -r "$work/beta" "$work/beta.counters"
+mv "$work/beta.old" "$work/beta"
+run node_start beta
+check "the status names a rollback" soon status_says "beta is refused by .*rolled back.*node replace beta"
+run node_stop omega
+check "and a recovery if there is no majority" soon status_says "beta is refused by .*rolled back.*cluster recover"
+check "it does not blame the network" not grep -E "network|firewall" "$work/status"
+check "a copy can be recovered" "$quadhsm" cluster recover --config "$work/alpha2.yaml" --daemon "$bin/quadhsmd" --yes
+check "and then starts" node_restart alpha2
+finish
