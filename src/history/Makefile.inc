@@ -9,6 +9,7 @@ libqh_history_a_SOURCES = \
 	src/history/check.c src/history/check.h \
 	src/history/faults.c src/history/faults.h \
 	src/history/finding.c src/history/finding.h \
+	src/history/goals.h \
 	src/history/judge.c src/history/judge.h \
 	src/history/known.c src/history/known.h \
 	src/history/limits.h \

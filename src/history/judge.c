@@ -63,6 +63,12 @@ static void print(const struct check *check, const struct pauses *pauses)
         (void)printf("  %u keys or PINs have more calls at the same time than can be checked\n",
                      check->undecided);
     }
+    for (uint32_t i = 0; i < pauses->miss_count; i++) {
+        const struct pauses_miss *miss = &pauses->misses[i];
+
+        (void)printf("limit exceeded: %s had %" PRIu64 " %s, and the limit is %u\n",
+                     miss->application, miss->value, miss->what, miss->max);
+    }
 }
 
 /* ---- JSON ---- */
@@ -103,6 +109,21 @@ static json_t *clients_json(const struct pauses *pauses)
     return list;
 }
 
+static json_t *misses_json(const struct pauses *pauses)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < pauses->miss_count; i++) {
+        const struct pauses_miss *miss = &pauses->misses[i];
+
+        (void)json_array_append_new(list,
+                                    json_pack("{s:s, s:s, s:I, s:I}", "client", miss->application,
+                                              "limit", miss->option, "max", (json_int_t)miss->max,
+                                              "value", (json_int_t)miss->value));
+    }
+    return list;
+}
+
 static void print_json(const struct check *check, const struct pauses *pauses)
 {
     static const char *const names[] = {
@@ -114,14 +135,14 @@ static void print_json(const struct check *check, const struct pauses *pauses)
         (void)json_array_append_new(list, finding_json(check->trace, &check->findings.list[i]));
     }
     object = json_pack(
-        "{s:s, s:I, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:I, s:o}", "verdict",
+        "{s:s, s:I, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:o, s:I, s:o, s:o}", "verdict",
         names[check->verdict], "calls", (json_int_t)trace_count_calls(check->trace), "runs",
         (int)check->trace->run_count, "keys", (json_int_t)check->keys, "undecided",
         (json_int_t)check->undecided, "unchecked_keys", (json_int_t)check->foreign, "signatures",
         (json_int_t)(check->signatures.right + check->signatures.wrong), "clock_error_us",
         (json_int_t)check->trace->slack_us, "violations", (json_int_t)check->findings.total,
         "found", list, "failed_signatures", (json_int_t)pauses_count_failures(pauses, STATS_USES),
-        "clients", clients_json(pauses));
+        "clients", clients_json(pauses), "exceeded", misses_json(pauses));
     if (object != NULL) {
         (void)json_dumpf(object, stdout, JSON_INDENT(2));
         (void)fputc('\n', stdout);
@@ -161,14 +182,16 @@ int judge_run(const struct judge_options *options)
         return JUDGE_FAILED;
     }
     trace_finish(&trace, options->clock_error_us);
-    if (check_run(&check) != QH_OK || pauses_open(&trace, &pauses) != QH_OK) {
+    if (check_run(&check) != QH_OK || pauses_open(&trace, &pauses) != QH_OK ||
+        pauses_check_goals(&pauses, options->goals) != QH_OK) {
         return lack_memory();
     }
     (options->json ? print_json : print)(&check, &pauses);
     if (options->report != NULL && stats_open(&trace, &stats) != QH_OK) {
         return lack_memory();
     }
-    return options->report == NULL || report_write(&report, options->report) == QH_OK
-               ? exits[check.verdict]
-               : JUDGE_FAILED;
+    if (options->report != NULL && report_write(&report, options->report) != QH_OK) {
+        return JUDGE_FAILED;
+    }
+    return pauses.miss_count > 0 ? JUDGE_WRONG : exits[check.verdict];
 }

@@ -53,7 +53,9 @@ static const char usage[] =
     "  --faults FILE         what quadhsm-chaos did meanwhile; may be repeated\n"
     "  --report FILE         write the verdict, a time line and the proofs as a page in HTML\n"
     "  --json                print the verdict and the proofs as JSON\n"
-    "It ends with 0: correct, 1: wrong, 2: it could not check, 3: undecided.\n"
+    "  --max-signature-pause-ms N, --max-change-pause-ms N, --max-failed-signatures N,\n"
+    "  --max-failed-changes N, --max-failed-reads N    limits for each file (default: none)\n"
+    "It ends with 0: correct, 1: wrong or over a limit, 2: it could not check, 3: undecided.\n"
     "\n"
     "quadhsm-history(1) has examples.\n";
 
@@ -211,6 +213,12 @@ static bool take_check_option(struct judge_options *options, int option)
     uint32_t seconds;
     unsigned number;
 
+    if (option >= OPTION_FIRST) {
+        struct goal *goal = &options->goals[option - OPTION_FIRST];
+
+        goal->set = true;
+        return parse_number(optarg, 0, UINT32_MAX, &goal->max);
+    }
     switch (option) {
     case 'l':
         if (!duration_parse(optarg, &seconds) || seconds == 0) {
@@ -244,6 +252,9 @@ static bool take_check_option(struct judge_options *options, int option)
     }
 }
 
+#define GOAL_OPTION(kind, key, option, ...) \
+    {option, required_argument, NULL, OPTION_FIRST + GOAL_##kind},
+
 static int check(int argc, char **argv)
 {
     static const struct option table[] = {
@@ -252,6 +263,7 @@ static int check(int argc, char **argv)
         {"faults", required_argument, NULL, 'f'},
         {"report", required_argument, NULL, 'r'},
         {"json", no_argument, NULL, 'j'},
+        GOAL_TABLE(GOAL_OPTION) /* the limits */
         {NULL, 0, NULL, 0},
     };
     struct judge_options options = {.limit_us = TRACE_NEVER, .clock_error_us = TRACE_NEVER};

@@ -151,6 +151,20 @@ static void print_limits(const struct check *check, FILE *file)
     }
 }
 
+static void print_misses(const struct pauses *pauses, FILE *file)
+{
+    char value[NUMBER_ROOM], max[NUMBER_ROOM];
+
+    for (uint32_t i = 0; i < pauses->miss_count; i++) {
+        const struct pauses_miss *miss = &pauses->misses[i];
+
+        (void)fputs("<p><b>", file);
+        html_text(file, miss->application);
+        (void)fprintf(file, "</b> had %s %s, and the limit is %s.</p>",
+                      report_number(miss->value, value), miss->what, report_number(miss->max, max));
+    }
+}
+
 static void print_verdict(const struct report *report, FILE *file)
 {
     static const struct {
@@ -162,11 +176,15 @@ static void print_verdict(const struct report *report, FILE *file)
                              "Too many calls overlap to decide it, or there are none."},
     };
     const struct check *check = report->check;
+    bool missed = report->pauses->miss_count > 0 && check->verdict != CHECK_WRONG;
     char text[TIME_ROOM];
 
-    (void)fprintf(file, "<div class=\"card verdict %s\"><strong>%s</strong><p>%s</p><dl>",
-                  verdicts[check->verdict].class, verdicts[check->verdict].title,
+    (void)fprintf(file, "<div class=\"card verdict %s\"><strong>%s</strong><p>%s</p>",
+                  missed ? "wrong" : verdicts[check->verdict].class,
+                  missed ? "Limits exceeded" : verdicts[check->verdict].title,
                   verdicts[check->verdict].text);
+    print_misses(report->pauses, file);
+    (void)fputs("<dl>", file);
     print_figure(file, "Calls", trace_count_calls(report->trace));
     print_figure(file, "Clients", report->pauses->count);
     print_figure(file, "Keys", check->keys);

@@ -262,7 +262,7 @@ static QH_RESULT start_threads(struct recorder *recorder, unsigned number)
         worker->work.probe = &options->access;
         /* One thread only reads and signs. Without a majority, the other threads soon block in a
          * change, which would hide that keys can still be used. */
-        worker->work.only_uses = i == 0 && options->threads > 2;
+        worker->work.only_uses = i == 0 && options->threads > 1;
         if (pthread_create(&worker->thread, NULL, work, worker) != 0) {
             return QH_ESYSTEM;
         }

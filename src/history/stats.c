@@ -188,8 +188,8 @@ static QH_RESULT add_call(struct pauses_calls *calls, const struct trace_call *c
 
 QH_RESULT pauses_open(const struct trace *trace, struct pauses *ret_pauses)
 {
-    struct pauses pauses = {calloc((size_t)trace->file_count + 1, sizeof *pauses.list),
-                            trace->file_count};
+    struct pauses pauses = {.list = calloc((size_t)trace->file_count + 1, sizeof *pauses.list),
+                            .count = trace->file_count};
 
     if (pauses.list == NULL) {
         return QH_ENOMEM;
@@ -226,7 +226,37 @@ void pauses_close(struct pauses *pauses)
         }
     }
     free(pauses->list);
+    free(pauses->misses);
     *pauses = (struct pauses){0};
+}
+
+#define GOAL_ROW(kind, key, option, group, of_pause, what) {option, what, STATS_##group, of_pause},
+
+QH_RESULT pauses_check_goals(struct pauses *pauses, const struct goal goals[GOAL_KINDS])
+{
+    static const struct {
+        const char *option, *what;
+        enum stats_group group;
+        bool of_pause;
+    } rows[GOAL_KINDS] = {GOAL_TABLE(GOAL_ROW)};
+
+    for (unsigned i = 0; i < pauses->count; i++) {
+        for (unsigned kind = 0; kind < GOAL_KINDS; kind++) {
+            const struct pauses_calls *calls = &pauses->list[i].groups[rows[kind].group];
+            uint64_t value =
+                rows[kind].of_pause ? (calls->pause.length_us + 999) / 1000 : calls->failures;
+
+            if (!goals[kind].set || value <= goals[kind].max) {
+                continue;
+            }
+            if (!ARRAY_GROW(pauses->misses, pauses->miss_count)) {
+                return QH_ENOMEM;
+            }
+            pauses->misses[pauses->miss_count++] = (struct pauses_miss){
+                pauses->list[i].name, rows[kind].option, rows[kind].what, value, goals[kind].max};
+        }
+    }
+    return QH_OK;
 }
 
 /* A pause before the first success begins with the first call, and a pause after the last success

@@ -3,6 +3,7 @@
 #ifndef QH_HISTORY_STATS_H
 #define QH_HISTORY_STATS_H
 
+#include "history/goals.h"
 #include "history/trace.h"
 
 #define STATS_BINS 240u /* parts of the time line */
@@ -65,14 +66,27 @@ struct pauses_application {
     struct pauses_calls groups[STATS_GROUPS];
 };
 
+/* A goal that an application has missed. */
+struct pauses_miss {
+    const char *application;
+    const char *option, *what; /* from GOAL_TABLE */
+    uint64_t value;
+    unsigned max;
+};
+
 struct pauses {
     struct pauses_application *list; /* by file */
     unsigned count;
+    struct pauses_miss *misses; /* found by pauses_check_goals() */
+    uint32_t miss_count;
 };
 
 /* Errors: QH_ENOMEM. Owns: pauses_close(). */
 QH_RESULT pauses_open(const struct trace *trace, struct pauses *ret_pauses);
 void pauses_close(struct pauses *pauses);
+
+/* Compare each application with the goals that are set. Errors: QH_ENOMEM. */
+QH_RESULT pauses_check_goals(struct pauses *pauses, const struct goal goals[GOAL_KINDS]);
 
 /* Find the application with the longest pause of @group that overlaps the time from @from_us to
  * @to_us. Returns NULL if no application made such calls at that time. */

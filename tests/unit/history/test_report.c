@@ -268,11 +268,36 @@ START_TEST(the_time_line_has_the_last_of_many_faults)
 }
 END_TEST
 
+START_TEST(a_goal_is_missed_only_above_its_limit)
+{
+    const struct goal met[GOAL_KINDS] = {
+        [GOAL_SIGNATURE_PAUSE] = {true, 4}, [GOAL_FAILED_SIGNATURES] = {true, 1}};
+    const struct goal missed[GOAL_KINDS] = {[GOAL_SIGNATURE_PAUSE] = {true, 3},
+                                            [GOAL_FAILED_SIGNATURES] = {true, 0},
+                                            [GOAL_FAILED_CHANGES] = {true, 0}};
+    struct fixture fixture;
+    struct pauses pauses;
+
+    open_with_pause(&fixture);
+    (void)fixture_check(&fixture);
+    ck_assert_int_eq(pauses_open(&fixture.trace, &pauses), QH_OK);
+    ck_assert_int_eq(pauses_check_goals(&pauses, met), QH_OK);
+    ck_assert_uint_eq(pauses.miss_count, 0);
+    ck_assert_int_eq(pauses_check_goals(&pauses, missed), QH_OK);
+    ck_assert_uint_eq(pauses.miss_count, 2);
+    ck_assert_uint_eq(pauses.misses[0].value, 4);
+    ck_assert_str_eq(pauses.misses[1].option, "max-failed-signatures");
+    pauses_close(&pauses);
+    fixture_close(&fixture);
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("history_report");
     TCase *tcase = tcase_create("report");
 
+    tcase_add_test(tcase, a_goal_is_missed_only_above_its_limit);
     tcase_add_test(tcase, a_pause_lasts_from_success_to_success);
     tcase_add_test(tcase, the_time_line_has_the_last_of_many_faults);
     tcase_add_test(tcase, calls_are_counted_by_client_and_kind);
