@@ -80,7 +80,7 @@ row torture long wait in_gcc cluster \
 row damage long alone in_gcc cluster \
     'cuts, changes and removes each file of a large log' tests/torture/run-damage.sh
 row rounds long idle in_gcc cluster,host \
-    'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
+    'random faults on each layout; the history and the status are checked' tests/chaos/run-rounds.sh 'tests/chaos/run-layout-*'
 row outages long idle in_gcc cluster,host \
     'failing lines, recoveries and restores under two gateways and their clients; needs root' tests/chaos/run-outages.sh
 row year long idle in_gcc cluster \
@@ -90,7 +90,7 @@ row monitoring long idle in_gcc cluster,host,monitoring,released \
 row wan all idle in_gcc cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
 row chaos all wait in_gcc cluster,host \
-    'quadhsm-chaos and quadhsm-history' tests/chaos/run-{chaos,faults,hosts}.sh 'tests/history/*'
+    'quadhsm-chaos and quadhsm-history' tests/chaos/run-{chaos,faults,hosts,pair}.sh 'tests/history/*'
 row conform default,all wait in_gcc cluster \
     'the PKCS#11 conformance program on real nodes' tests/interop/run-conform.sh
 row main default alone in_gcc cluster '' tests/integration/run-failover.sh
@@ -200,6 +200,7 @@ SIM_EACH_RULE no yes
 FAILOVER_SEEDS 1 8
 TORTURE_ROUNDS 20 300
 CHAOS_ROUNDS - 250
+LAYOUT_ROUNDS - 25
 OUTAGE_ROUNDS - 170
 YEAR_SEEDS - 25
 MIGRATE_SEEDS - 60

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/os/folder.h"
 #include "base/scoped.h"
 #include "base/version.h"
@@ -25,7 +26,6 @@
 #define TURN_MS 20
 #define TOKEN_ROOM 8192u
 #define REPLACE_CONTACT_MS 90000u
-#define FADE_PARTS 3u /* a fading line fails after the first part of its time */
 
 /* Write errors are ignored, because the controller may be gone. */
 static void answer(json_t *json)
@@ -102,6 +102,29 @@ static QH_RESULT end_freeze(struct site *site)
     return signal_if_running(site, SIGCONT);
 }
 
+static QH_RESULT check_pause(struct site *site)
+{
+    enum qh_err err = check_running(site);
+
+    return err == QH_OK ? network_check(site) : err;
+}
+
+/* The node is frozen for as long as the rules exist, so it never sees a cut network. */
+static QH_RESULT begin_pause(struct site *site)
+{
+    enum qh_err err = begin_freeze(site);
+
+    return err == QH_OK ? network_begin(site) : err;
+}
+
+static QH_RESULT end_pause(struct site *site)
+{
+    enum qh_err removed = firewall_remove(site);
+    enum qh_err thawed = end_freeze(site);
+
+    return removed != QH_OK ? removed : thawed;
+}
+
 /* The controller transfers the leadership. No host has to do anything. */
 static QH_RESULT check_nothing(struct site *site)
 {
@@ -137,7 +160,22 @@ static const struct {
     [FAULT_FADE] = {network_check, network_begin, firewall_remove},
     [FAULT_RECOVER] = {check_running, begin_restart, site_start},
     [FAULT_RESTORE] = {replace_check, replace_back_up, replace_end},
+    [FAULT_FLAP] = {network_check, network_begin, firewall_remove},
+    [FAULT_NARROW] = {network_check, network_begin, firewall_remove},
+    [FAULT_PAUSE] = {check_pause, begin_pause, end_pause},
+    [FAULT_OVERLOAD] = {check_running, begin_freeze, end_freeze},
 };
+
+/* An overload uses signals. Busy processes would hardly slow the node down, because the scheduler
+ * gives each control group its share, and they would disturb the other nodes of the machine. */
+static QH_RESULT act_change_phase(struct site *site)
+{
+    site->second_phase = !site->second_phase;
+    if (site->task->fault.kind == FAULT_OVERLOAD) {
+        return signal_if_running(site, site->second_phase ? SIGCONT : SIGSTOP);
+    }
+    return network_change_phase(site);
+}
 
 /* Check that this host can apply a fault of @kind now. This changes nothing. */
 static QH_RESULT act_check(struct site *site, enum fault_kind kind)
@@ -150,18 +188,29 @@ static QH_RESULT act_check(struct site *site, enum fault_kind kind)
 
 /* ---- input from the controller ---- */
 
-/* Return the next byte, or 0 on SIGTERM, on a timeout, or if the controller is gone. */
-static char receive(int signals, unsigned timeout_ms)
+enum input { INPUT_NONE, INPUT_READY, INPUT_STOP };
+
+static enum input wait_for_input(int signals, unsigned timeout_ms)
 {
     struct pollfd polled[2] = {{.fd = STDIN_FILENO, .events = POLLIN},
                                {.fd = signals, .events = POLLIN}};
-    char byte = 0;
     int count;
 
     do {
         count = poll(polled, 2, (int)timeout_ms);
     } while (count < 0 && errno == EINTR);
-    if (count <= 0 || polled[1].revents != 0 || read(STDIN_FILENO, &byte, 1) != 1) {
+    if (count < 0 || polled[1].revents != 0) {
+        return INPUT_STOP;
+    }
+    return count > 0 ? INPUT_READY : INPUT_NONE;
+}
+
+/* Return the next byte, or 0 on SIGTERM, on a timeout, or if the controller is gone. */
+static char receive(int signals, unsigned timeout_ms)
+{
+    char byte = 0;
+
+    if (wait_for_input(signals, timeout_ms) != INPUT_READY || read(STDIN_FILENO, &byte, 1) != 1) {
         return 0;
     }
     return byte;
@@ -206,25 +255,30 @@ static enum qh_err hold(struct site *site, int signals)
     const struct fault *fault = &site->task->fault;
     const bool replaces = fault->kind == FAULT_REPLACE || fault_loses_changes(fault->kind);
     const unsigned contact_ms = replaces ? REPLACE_CONTACT_MS : AGENT_CONTACT_MS;
-    uint64_t now_ms = clock_monotonic_ms();
-    uint64_t length_ms = 1000u * (uint64_t)fault->duration_s;
-    uint64_t end_ms = replaces ? UINT64_MAX : now_ms + length_ms;
-    uint64_t fade_ms = fault->kind == FAULT_FADE ? now_ms + length_ms / FADE_PARTS : UINT64_MAX;
+    const uint64_t begin_ms = clock_monotonic_ms(); /* The other times count from here. */
+    const uint64_t end_ms = replaces ? UINT64_MAX : 1000u * (uint64_t)fault->duration_s;
+    uint64_t lost_ms = contact_ms;
 
-    while (now_ms < end_ms) {
-        uint64_t left_ms = end_ms - now_ms;
-        char byte = receive(signals, left_ms < contact_ms ? (unsigned)left_ms : contact_ms);
+    for (uint64_t now_ms = 0; now_ms < number_min(end_ms, lost_ms);
+         now_ms = clock_monotonic_ms() - begin_ms) {
+        struct fault_phase phase = fault_phase_at(fault, now_ms);
+        uint64_t wake_ms = number_min(phase.until_ms, number_min(end_ms, lost_ms));
+        char byte;
 
-        now_ms = clock_monotonic_ms();
+        if (phase.second != site->second_phase && act_change_phase(site) != QH_OK) {
+            return QH_ESYSTEM;
+        }
+        if (wait_for_input(signals, (unsigned)(wake_ms - now_ms)) == INPUT_NONE) {
+            continue;
+        }
+        byte = receive(signals, 0);
         if (byte == AGENT_TOKEN && replaces) {
             return take_token(site, signals);
         }
-        if (byte == AGENT_END || (byte == 0 && now_ms < end_ms)) {
+        if (byte == AGENT_END || byte == 0) {
             return QH_OK;
         }
-        if (now_ms >= fade_ms && !site->faded && network_fade(site) != QH_OK) {
-            return QH_ESYSTEM;
-        }
+        lost_ms = clock_monotonic_ms() - begin_ms + contact_ms;
     }
     return QH_OK;
 }
@@ -306,8 +360,9 @@ static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UN
 }
 
 struct undo_active {
-    bool same_kind;  /* a fault excludes the task's fault; see fault_excludes() */
-    bool takes_node; /* a fault keeps the cluster from using the node */
+    bool same_kind;     /* a fault excludes the task's fault; see fault_excludes() */
+    bool takes_node;    /* a fault keeps the cluster from using the node */
+    bool stops_service; /* a fault also keeps clients from using the node */
 };
 
 /* Look at the active faults of the node of @task. */
@@ -315,12 +370,13 @@ static struct undo_active undo_find(const struct task *task)
 {
     char folder[RECORD_PATH_ROOM];
     DIR *records = record_folder(folder) == QH_OK ? opendir(folder) : NULL;
-    struct undo_active active = {false, false};
+    struct undo_active active = {false, false, false};
     struct fault fault;
 
     while (next_record(records, task, &fault) != NULL) {
         active.same_kind = active.same_kind || fault_excludes(task->fault.kind, fault.kind);
         active.takes_node = active.takes_node || fault_takes_nodes(&fault);
+        active.stops_service = active.stops_service || fault_stops_service(&fault);
     }
     if (records != NULL) {
         (void)closedir(records);
@@ -406,6 +462,7 @@ static int do_look(struct site *site)
     const struct node_config *config = site->config;
     json_t *cannot = json_object();
     pid_t pid = site_pid(site);
+    struct undo_active active = undo_find(site->task);
 
     for (unsigned kind = 0; site->task->every_kind && kind < FAULT_KINDS; kind++) {
         if (act_check(site, (enum fault_kind)kind) != QH_OK) {
@@ -414,12 +471,12 @@ static int do_look(struct site *site)
         }
     }
     site_network(site, network);
-    answer(json_pack("{s:s, s:s, s:i, s:s, s:s, s:i, s:s, s:s, s:b, s:o, s:s, s:i}", "state",
+    answer(json_pack("{s:s, s:s, s:i, s:s, s:s, s:i, s:s, s:s, s:b, s:b, s:o, s:s, s:i}", "state",
                      "ended", "version", version_text(), "pid", (int)pid, "region", config->region,
                      "host", config->peer_advertise.host, "port", (int)config->peer_advertise.port,
                      "source", config->peer_source, "network", network, "lasts",
-                     (int)undo_find(site->task).takes_node, "cannot", cannot, "client_host",
-                     config->client_advertise.host, "client_port",
+                     (int)active.takes_node, "stops_service", (int)active.stops_service, "cannot",
+                     cannot, "client_host", config->client_advertise.host, "client_port",
                      (int)config->client_advertise.port));
     return EXIT_SUCCESS;
 }
@@ -430,6 +487,7 @@ static int do_undo(const struct task *task)
     char folder[RECORD_PATH_ROOM], error[UNDO_ERROR_ROOM];
     enum qh_err err = record_folder(folder);
     DIR *records = err == QH_OK ? opendir(folder) : NULL;
+    const char *role = task->fault.target;
     struct fault fault;
     int count = 0;
 
@@ -437,7 +495,8 @@ static int do_undo(const struct task *task)
         (void)snprintf(error, sizeof(error), "%s: %s", folder, err_message(err));
     }
     for (const char *name; (name = next_record(records, task, &fault)) != NULL;) {
-        if (task->every_kind || fault.kind == task->fault.kind) {
+        if ((task->every_kind || fault.kind == task->fault.kind) &&
+            (role[0] == '\0' || strcmp(role, fault.target) == 0)) {
             enum qh_err last = end_one(folder, name, error);
 
             count += last == QH_OK ? 1 : 0;

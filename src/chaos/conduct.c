@@ -77,13 +77,24 @@ static void subtract_lasting(const struct plan *plan, const bool lost[NODES_MAX]
     unsigned count, lasting = 0;
 
     for (unsigned i = 0; i < plan->host_count; i++) {
-        asked[i] = !lost[i] && judge_counts(state, plan->hosts[i].node);
+        const char *node = plan->hosts[i].node;
+
+        asked[i] =
+            (!lost[i] && judge_counts(state, node)) || (plan->test && judge_serves(state, node));
     }
     count = open_all(plan, asked, &look, contacts);
     (void)contact_wait(contacts, count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
     for (unsigned i = 0; i < count; i++) {
-        lasting += contacts[i].state != CONTACT_ENDED ||
-                   json_is_true(json_object_get(contacts[i].answer, "lasts"));
+        const struct plan_host *host = contacts[i].host;
+        const json_t *answer = contacts[i].answer;
+
+        if (contacts[i].state == CONTACT_ENDED && !json_is_true(json_object_get(answer, "lasts"))) {
+            continue;
+        }
+        lasting += !lost[host - plan->hosts] && judge_counts(state, host->node);
+        if (!json_is_false(json_object_get(answer, "stops_service"))) {
+            judge_deny_service(state, host->node);
+        }
     }
     close_all(contacts, count);
     if (lasting > 0) {
@@ -94,9 +105,10 @@ static void subtract_lasting(const struct plan *plan, const bool lost[NODES_MAX]
 }
 
 /* On success, @fault has the names of nodes in place of roles. */
-static bool may_begin(const struct plan *plan, struct fault *fault, bool ret_hit[NODES_MAX],
+static bool may_begin(const struct conduct *conduct, struct fault *fault, bool ret_hit[NODES_MAX],
                       struct judge_state *ret_state, char ret_why[JUDGE_WHY_ROOM])
 {
+    const struct plan *plan = conduct->plan;
     struct judge_state state = {.node_count = 0};
     bool answered = judge_ask(plan, &state, ret_why) == QH_OK;
     struct fault named = *fault;
@@ -121,6 +133,7 @@ static bool may_begin(const struct plan *plan, struct fault *fault, bool ret_hit
         judge_find_lost(plan, &state, &named, ret_hit, lost);
         subtract_lasting(plan, lost, &state);
     }
+    state.must_recover = conduct->patience_s > 0 && !state.whole;
     if (answered && !judge_allows(plan, &state, &named, ret_hit, ret_why)) {
         return false;
     }
@@ -134,7 +147,7 @@ static bool wait_until_allowed(const struct conduct *conduct, struct fault *faul
     uint64_t end_ms = clock_monotonic_ms() + 1000u * (uint64_t)conduct->patience_s;
     char why[JUDGE_WHY_ROOM];
 
-    while (!may_begin(conduct->plan, fault, ret_hit, ret_state, why)) {
+    while (!may_begin(conduct, fault, ret_hit, ret_state, why)) {
         if (clock_monotonic_ms() >= end_ms || *conduct->stop != 0) {
             (void)fprintf(stderr, "refused: %s\n", why);
             return false;
@@ -404,6 +417,7 @@ enum conduct_result conduct_fault(const struct conduct *conduct, const struct fa
     bool hit[NODES_MAX] = {false};
     bool anew = fault_loses_changes(fault->kind);
     struct judge_state before;
+    struct fault named;
     unsigned count;
 
     if (anew && (!fault->allow_loss || conduct->background)) {
@@ -426,16 +440,20 @@ enum conduct_result conduct_fault(const struct conduct *conduct, const struct fa
     if (anew) {
         return start_anew(conduct, &task.fault);
     }
-    if ((fault_is_network(fault->kind) || fault_is_dns(fault->kind)) &&
+    if ((fault_is_network(fault->kind) || fault_is_dns(fault->kind) ||
+         fault->kind == FAULT_PAUSE) &&
         !find_peers(conduct->plan, hit, &task)) {
         return CONDUCT_REFUSED;
     }
+    /* The agent records a role as it was given, so that `undo` finds it after an election. */
+    named = task.fault;
+    memcpy(task.fault.target, fault->target, sizeof(task.fault.target));
     count = open_all(conduct->plan, hit, &task, contacts);
     if (!contact_wait(contacts, count, CONTACT_READY, READY_TIMEOUT_MS, conduct->stop)) {
         (void)fprintf(stderr,
                       "refused: not every host is ready; `quadhsm-chaos check` says more\n");
     } else if (!print_failures(contacts, count)) {
-        result = hold(conduct, &task.fault, &before, contacts, count);
+        result = hold(conduct, &named, &before, contacts, count);
     }
     close_all(contacts, count);
     return result;
@@ -536,6 +554,7 @@ bool conduct_check(const struct plan *plan)
                      state.cluster);
         good = false;
     }
+    good = good && !state.changes_wait;
     count = open_all(plan, NULL, &task, contacts);
     (void)contact_wait(contacts, count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
     for (unsigned i = 0; i < count; i++) {
@@ -549,13 +568,16 @@ bool conduct_check(const struct plan *plan)
 bool conduct_undo(const struct plan *plan, const char *target, bool every_kind,
                   enum fault_kind kind)
 {
-    const struct task task = {
-        .action = TASK_UNDO, .fault = {.kind = kind}, .every_kind = every_kind};
+    struct task task = {.action = TASK_UNDO, .fault = {.kind = kind}, .every_kind = every_kind};
     struct contact contacts[NODES_MAX];
     bool hit[NODES_MAX];
     bool good;
     unsigned count, undone = 0;
 
+    if (target != NULL && plan_is_role(plan, target)) {
+        (void)snprintf(task.fault.target, sizeof(task.fault.target), "%s", target);
+        target = NULL;
+    }
     find_hosts(plan, target != NULL ? target : "all", hit);
     count = open_all(plan, hit, &task, contacts);
     good = contact_wait(contacts, count, CONTACT_ENDED, END_TIMEOUT_MS, NULL);

@@ -16,11 +16,12 @@ enum conduct_result conduct_fault(const struct conduct *conduct, const struct fa
 enum conduct_result conduct_plan(const struct conduct *conduct, unsigned seed);
 
 /* Print the state of the cluster and of every host. Returns false if the cluster or a host does not
- * answer, or if the cluster's name differs from the plan. */
+ * answer, if changes wait, or if the cluster's name differs from the plan. */
 bool conduct_check(const struct plan *plan);
 
 /* Undo the faults that remain on @target, or on all hosts if @target is NULL. Only faults of @kind
- * are undone unless @every_kind is set. Returns false if a fault may remain. */
+ * are undone unless @every_kind is set. A role means the faults that were begun with this role as
+ * their target. Returns false if a fault may remain. */
 bool conduct_undo(const struct plan *plan, const char *target, bool every_kind,
                   enum fault_kind kind);
 

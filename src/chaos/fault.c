@@ -22,6 +22,9 @@
 #define DELAY_MILD_MS 20
 #define LOSS_MILD_PERCENT 5
 #define RATE_MILD_KBIT 10000 /* and from this rate on */
+#define PACKET_SIZE_MAX 65535
+#define FADE_PARTS 3u /* a fading line fails after the first part of its time */
+#define OVERLOAD_PERIOD_MS 300u
 
 #define NAME(kind, name, ...) name,
 #define ROW(kind, name, duration_s, unit, amount, summary) \
@@ -119,6 +122,8 @@ bool fault_read_amount(enum fault_kind kind, const char *text, int64_t *ret_amou
     case FAULT_UNIT_KBIT:
         return read_number(text, "kbit", 1, RATE_MAX_KBIT, ret_amount) ||
                read_number(text, "Mbit", 1000, RATE_MAX_KBIT, ret_amount);
+    case FAULT_UNIT_BYTES:
+        return read_number(text, "", 1, PACKET_SIZE_MAX, ret_amount);
     case FAULT_UNIT_NONE:
     default:
         return false;
@@ -133,6 +138,7 @@ const char *fault_amount_help(enum fault_kind kind)
         [FAULT_UNIT_PERCENT] = "1% to 100%",
         [FAULT_UNIT_S] = "1h to be ahead, or -1h to be behind",
         [FAULT_UNIT_KBIT] = "1kbit to 1000Mbit",
+        [FAULT_UNIT_BYTES] = "1 to 65535, the bytes of the largest packet that passes",
     };
 
     QH_ASSERT(kind < FAULT_KINDS);
@@ -143,12 +149,12 @@ bool fault_is_network(enum fault_kind kind)
 {
     return kind == FAULT_CUT || kind == FAULT_CUT_LINK || kind == FAULT_DELAY ||
            kind == FAULT_LOSS || kind == FAULT_BANDWIDTH || kind == FAULT_FORGET ||
-           kind == FAULT_FADE;
+           kind == FAULT_FADE || kind == FAULT_FLAP || kind == FAULT_NARROW;
 }
 
 bool fault_holds_packets(enum fault_kind kind)
 {
-    return kind == FAULT_DELAY || kind == FAULT_BANDWIDTH;
+    return kind == FAULT_DELAY || kind == FAULT_BANDWIDTH || kind == FAULT_NARROW;
 }
 
 bool fault_is_dns(enum fault_kind kind)
@@ -166,9 +172,15 @@ static bool limits_disk(enum fault_kind kind)
     return kind == FAULT_SLOW_DISK || kind == FAULT_HUNG_DISK;
 }
 
+static bool suspends_process(enum fault_kind kind)
+{
+    return kind == FAULT_FREEZE || kind == FAULT_PAUSE || kind == FAULT_OVERLOAD;
+}
+
 bool fault_excludes(enum fault_kind one, enum fault_kind other)
 {
     return one == other || (limits_disk(one) && limits_disk(other)) ||
+           (suspends_process(one) && suspends_process(other)) ||
            (fault_is_dns(one) && fault_is_dns(other)) ||
            (fault_holds_packets(one) && fault_holds_packets(other));
 }
@@ -180,6 +192,36 @@ bool fault_takes_nodes(const struct fault *fault)
              (fault->kind == FAULT_DELAY && fault->amount <= DELAY_MILD_MS) ||
              (fault->kind == FAULT_LOSS && fault->amount <= LOSS_MILD_PERCENT) ||
              (fault->kind == FAULT_BANDWIDTH && fault->amount >= RATE_MILD_KBIT));
+}
+
+bool fault_stops_service(const struct fault *fault)
+{
+    return fault_takes_nodes(fault) && (!fault_is_network(fault->kind) || fault->clients);
+}
+
+/* Each period begins with @first_ms of the first phase. */
+static struct fault_phase alternate(uint64_t first_ms, uint64_t period_ms, uint64_t elapsed_ms)
+{
+    uint64_t within_ms = elapsed_ms % number_max(period_ms, 1);
+    bool second = within_ms >= first_ms;
+
+    return (struct fault_phase){second, elapsed_ms - within_ms + (second ? period_ms : first_ms)};
+}
+
+struct fault_phase fault_phase_at(const struct fault *fault, uint64_t elapsed_ms)
+{
+    uint64_t amount = (uint64_t)fault->amount;
+
+    if (fault->kind == FAULT_FADE) {
+        return alternate(1000u * (uint64_t)fault->duration_s / FADE_PARTS, UINT64_MAX, elapsed_ms);
+    }
+    if (fault->kind == FAULT_FLAP) {
+        return alternate(amount, amount + amount / 2, elapsed_ms);
+    }
+    if (fault->kind == FAULT_OVERLOAD) {
+        return alternate(OVERLOAD_PERIOD_MS * amount / 100, OVERLOAD_PERIOD_MS, elapsed_ms);
+    }
+    return (struct fault_phase){false, UINT64_MAX};
 }
 
 /* Each line is written with one write(), so that the lines of several programs do not mix. */

@@ -37,7 +37,11 @@
       "the line of the target's hosts loses packets, and then fails")                              \
     X(RECOVER, "recover", 5, NONE, 0, "stop the node, then lose all others and recover from it")   \
     X(RESTORE, "restore", 5, NONE, 0,                                                              \
-      "make a backup, then lose all nodes and restore it on this one")
+      "make a backup, then lose all nodes and restore it on this one")                             \
+    X(FLAP, "flap", 30, MS, 3000, "cut the target off again and again, with short breaks")         \
+    X(NARROW, "narrow", 30, BYTES, 1400, "drop large packets between the target and the others")   \
+    X(PAUSE, "pause", 30, NONE, 0, "freeze the node, and let its kernel answer nothing either")    \
+    X(OVERLOAD, "overload", 30, PERCENT, 90, "keep the node from running for most of the time")
 
 #define FAULT_CONSTANT(kind, ...) FAULT_##kind,
 enum fault_kind { FAULT_TABLE(FAULT_CONSTANT) FAULT_KINDS };
@@ -48,7 +52,8 @@ enum fault_unit {
     FAULT_UNIT_MS,
     FAULT_UNIT_PERCENT,
     FAULT_UNIT_S,
-    FAULT_UNIT_KBIT
+    FAULT_UNIT_KBIT,
+    FAULT_UNIT_BYTES
 };
 
 /* The direction of the affected packets, as the target sees them. */
@@ -78,15 +83,15 @@ const char *const *fault_names(void);
 /* Return the description of @kind for the help text. */
 const char *fault_summary(enum fault_kind kind);
 
-/* Parse an amount in the unit of @kind: "50ms" or "2s", "20%", "1h" or "-1h", "64kbit" or "2Mbit".
- * Returns false if @text is malformed or out of range, or if the kind has no amount. */
+/* Parse an amount in the unit of @kind: "50ms" or "2s", "20%", "1h" or "-1h", "64kbit" or "2Mbit",
+ * "1400". Returns false if @text is malformed or out of range, or if the kind has no amount. */
 bool fault_read_amount(enum fault_kind kind, const char *text, int64_t *ret_amount);
 /* Describe the amounts that fault_read_amount() accepts. Returns "" if the kind has no amount. */
 const char *fault_amount_help(enum fault_kind kind);
 
 /* Does the fault change the traffic between nodes? */
 bool fault_is_network(enum fault_kind kind);
-/* Does the fault make packets between nodes wait? */
+/* Does the fault pass the packets between nodes through a queue? */
 bool fault_holds_packets(enum fault_kind kind);
 bool fault_is_dns(enum fault_kind kind);
 /* Does the cluster begin a new generation, which lacks acknowledged changes? */
@@ -96,6 +101,18 @@ bool fault_excludes(enum fault_kind one, enum fault_kind other);
 /* Must the cluster expect to lose the targets while the fault lasts? A short delay, for example,
  * takes no node away. */
 bool fault_takes_nodes(const struct fault *fault);
+/* Must clients also expect to lose the targets? A node that only lacks its peers still uses keys.
+ */
+bool fault_stops_service(const struct fault *fault);
+
+/* Some faults have a second phase: a fading line has failed, a flapping line works, and an
+ * overloaded node runs. */
+struct fault_phase {
+    bool second;
+    uint64_t until_ms; /* since the fault began; UINT64_MAX: until its end */
+};
+
+struct fault_phase fault_phase_at(const struct fault *fault, uint64_t elapsed_ms);
 
 /* The names are "both", "in" and "out", terminated by NULL. */
 extern const char *const fault_directions[];

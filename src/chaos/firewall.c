@@ -141,7 +141,7 @@ static QH_RESULT write_change(struct site *site, int family, firewall_writer wri
         write_chains(site, ":", " - [0:0]", rules); /* also empties a chain that exists */
         err = writer(site, family, rules);
         /* A packet that leaves a queue skips the rest of the table, so the queues come last. */
-        if (!site->faded) {
+        if (!site->has_chains) {
             write_jumps(site, fault_holds_packets(site->task->fault.kind) ? 'A' : 'I', rules);
         }
     } else {
@@ -204,6 +204,7 @@ QH_RESULT firewall_add(struct site *site, firewall_writer writer)
     for (unsigned i = 0; err == QH_OK && i < 2; i++) {
         err = change_rules(site, &families[i], writer);
     }
+    site->has_chains = err == QH_OK;
     return err;
 }
 

@@ -39,7 +39,7 @@ QH_RESULT firewall_start_queue(struct site *site, enum firewall_chain chain,
 /* Finish a rule with the action that puts packets into the queue of @chain. */
 void firewall_write_queue(const struct site *site, enum firewall_chain chain, FILE *rules);
 
-/* Once site->faded is set, the rules take the place of the fault's earlier ones. */
+/* The rules of a further call take the place of the fault's earlier ones. */
 QH_RESULT firewall_add(struct site *site, firewall_writer writer);
 /* Remove the fault's rules, if there are any, and end its child processes. */
 QH_RESULT firewall_remove(struct site *site);

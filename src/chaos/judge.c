@@ -11,6 +11,13 @@
 
 /* ---- the cluster's state ---- */
 
+static const char *text_of(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text != NULL ? text : "";
+}
+
 static bool read_node(const json_t *json, struct judge_node *node)
 {
     const char *name = json_string_value(json_object_get(json, "node"));
@@ -29,6 +36,7 @@ static bool read_node(const json_t *json, struct judge_node *node)
      * status command. A witness is exempt, because it answers only its peers. */
     node->answers = json_is_true(json_object_get(json, "connected")) &&
                     (reached || !node_kind_serves(node->kind));
+    node->serves = strcmp(text_of(json, "state"), "ready") == 0;
     /* The role changes before the vote does. */
     node->counts = node->answers &&
                    (json_is_true(json_object_get(json, "voter")) || node_kind_votes(node->kind));
@@ -39,6 +47,7 @@ static bool read_state(const json_t *json, struct judge_state *state)
 {
     const char *cluster = json_string_value(json_object_get(json, "cluster"));
     const char *verdict = json_string_value(json_object_get(json, "verdict"));
+    const char *health = text_of(json, "health");
     const json_t *can_lose = json_object_get(json, "can_lose");
     const json_t *nodes = json_object_get(json, "nodes");
 
@@ -56,6 +65,9 @@ static bool read_state(const json_t *json, struct judge_state *state)
             return false;
         }
     }
+    state->changes_wait = strcmp(health, "no quorum") == 0 || strcmp(health, "no leader") == 0;
+    state->whole = !state->changes_wait && json_equal(json_object_get(json, "voters"),
+                                                      json_object_get(json, "voters_alive"));
     return true;
 }
 
@@ -78,53 +90,6 @@ const char *judge_command(void)
     return program_find("quadhsm", path);
 }
 
-QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
-                    char ret_why[JUDGE_WHY_ROOM])
-{
-    RUN_SCOPED struct process_run run = {
-        .arguments.list = {judge_command(), "cluster", "status", "--json"}};
-    enum qh_err err;
-
-    arguments_add_option(&run.arguments, "--config", plan->client);
-    err = program_run(&run, STATUS_TIMEOUT_MS);
-    if (err != QH_OK) {
-        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "the cluster was not asked: %.400s: %s",
-                       run.arguments.list[0], err_message(err));
-    } else if (run.status != 0 || judge_read(run.out, run.out_size, ret_state) != QH_OK) {
-        const char *line = program_last_line(run.err);
-
-        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "the cluster does not say how it is: %.400s",
-                       line[0] != '\0' ? line : program_last_line(run.out));
-        err = QH_ESYSTEM;
-    }
-    return err == QH_OK ? QH_OK : QH_ESYSTEM;
-}
-
-const char *judge_leader(const struct judge_state *state)
-{
-    for (unsigned i = 0; i < state->node_count; i++) {
-        if (state->nodes[i].leads) {
-            return state->nodes[i].name;
-        }
-    }
-    return "";
-}
-
-static const char *text_of(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text != NULL ? text : "";
-}
-
-static char *read_token(const struct process_run *run)
-{
-    json_auto_t *json = json_loadb(run->out, run->out_size, 0, NULL);
-    const char *token = text_of(json, "token");
-
-    return token[0] != '\0' ? strdup(token) : NULL;
-}
-
 /* Warnings may surround the error's object. */
 static enum detail_reason read_error(struct process_run *run, char ret_why[JUDGE_WHY_ROOM])
 {
@@ -140,6 +105,48 @@ static enum detail_reason read_error(struct process_run *run, char ret_why[JUDGE
                        detail[0] != '\0' ? detail : text_of(error, "message"));
     }
     return detail_reason_named(text_of(error, "reason"));
+}
+
+QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
+                    char ret_why[JUDGE_WHY_ROOM])
+{
+    RUN_SCOPED struct process_run run = {
+        .arguments.list = {judge_command(), "cluster", "status", "--json"}};
+    enum qh_err err;
+
+    arguments_add_option(&run.arguments, "--config", plan->client);
+    err = program_run(&run, STATUS_TIMEOUT_MS);
+    if (err != QH_OK) {
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM, "the cluster was not asked: %.400s: %s",
+                       run.arguments.list[0], err_message(err));
+    } else if (judge_read(run.out, run.out_size, ret_state) != QH_OK) {
+        char line[JUDGE_WHY_ROOM];
+
+        (void)read_error(&run, line);
+        (void)snprintf(
+            ret_why, JUDGE_WHY_ROOM, "the cluster does not say how it is: %.400s",
+            line[0] != '\0' ? line : "the output of `quadhsm cluster status` is not understood");
+        err = QH_ESYSTEM;
+    }
+    return err == QH_OK ? QH_OK : QH_ESYSTEM;
+}
+
+const char *judge_leader(const struct judge_state *state)
+{
+    for (unsigned i = 0; i < state->node_count; i++) {
+        if (state->nodes[i].leads) {
+            return state->nodes[i].name;
+        }
+    }
+    return "";
+}
+
+static char *read_token(const struct process_run *run)
+{
+    json_auto_t *json = json_loadb(run->out, run->out_size, 0, NULL);
+    const char *token = text_of(json, "token");
+
+    return token[0] != '\0' ? strdup(token) : NULL;
 }
 
 bool judge_run_officer(const struct plan *plan, const char *const *command,
@@ -199,6 +206,22 @@ bool judge_counts(const struct judge_state *state, const char *node)
     const struct judge_node *found = judge_find_node(state, node);
 
     return found != NULL && found->counts;
+}
+
+bool judge_serves(const struct judge_state *state, const char *node)
+{
+    const struct judge_node *found = judge_find_node(state, node);
+
+    return found != NULL && found->serves;
+}
+
+void judge_deny_service(struct judge_state *state, const char *node)
+{
+    const struct judge_node *found = judge_find_node(state, node);
+
+    if (found != NULL) {
+        state->nodes[found - state->nodes].serves = false;
+    }
 }
 
 /* Return the index of the host of @node, or the number of hosts. */
@@ -342,11 +365,42 @@ void judge_find_lost(const struct plan *plan, const struct judge_state *state,
     memcpy(ret_lost, far_is_lost ? far : hit, sizeof(far));
 }
 
+static bool keys_stay_usable(const struct plan *plan, const struct judge_state *state,
+                             const struct fault *fault, const bool hit[NODES_MAX])
+{
+    for (unsigned i = 0; i < state->node_count; i++) {
+        unsigned host = find_host(plan, state->nodes[i].name);
+        bool stopped = host < plan->host_count && hit[host] && fault_stops_service(fault);
+
+        if (state->nodes[i].serves && !stopped) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns why @fault may not take the majority away, or NULL if it may. */
+static const char *why_keep_majority(const struct plan *plan, const struct judge_state *state,
+                                     const struct fault *fault, const bool hit[NODES_MAX])
+{
+    if (fault->kind == FAULT_REPLACE) {
+        return "Only a majority can replace a node";
+    }
+    if (!keys_stay_usable(plan, state, fault, hit)) {
+        return "No node would be left to serve keys";
+    }
+    if (!plan->test) {
+        return "Only a test cluster (test: true) may lose its majority";
+    }
+    return state->must_recover ? "A run takes the majority only while all voters work" : NULL;
+}
+
 bool judge_allows(const struct plan *plan, const struct judge_state *state,
                   const struct fault *fault, const bool hit[NODES_MAX],
                   char ret_why[JUDGE_WHY_ROOM])
 {
     bool lost[NODES_MAX];
+    const char *why;
     unsigned cost;
 
     for (unsigned i = 0; i < plan->host_count; i++) {
@@ -358,15 +412,27 @@ bool judge_allows(const struct plan *plan, const struct judge_state *state,
             return false;
         }
     }
+    if (state->changes_wait && fault_loses_changes(fault->kind)) {
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM,
+                       "%s needs a working cluster (%.200s). Wait until it is healthy",
+                       fault_name(fault->kind), state->verdict);
+        return false;
+    }
     judge_find_lost(plan, state, fault, hit, lost);
     cost = count_voters(plan, state, lost);
-    if (cost <= state->can_lose || fault->allow_loss || !fault_takes_nodes(fault)) {
+    if (fault->allow_loss ||
+        (!state->changes_wait && (cost <= state->can_lose || !fault_takes_nodes(fault)))) {
+        return true;
+    }
+    why = why_keep_majority(plan, state, fault, hit);
+    if (why == NULL) {
         return true;
     }
     (void)snprintf(ret_why, JUDGE_WHY_ROOM,
                    "%s of %s would take %u voting node%s, and the cluster can lose %u (%.200s). "
-                   "Wait until it is healthy, choose fewer nodes, or allow the loss",
+                   "%s. Wait until the cluster is healthy, or choose fewer nodes%s",
                    fault_name(fault->kind), fault->target, cost, cost == 1 ? "" : "s",
-                   state->can_lose, state->verdict);
+                   state->can_lose, state->verdict, why,
+                   fault->draw == 0 ? ", or give --allow-loss" : "");
     return false;
 }

@@ -1,5 +1,6 @@
-/* Decides whether a fault may begin, by asking the cluster how many nodes it can still lose. This
- * module also runs the quadhsm commands that some faults need. Thread: one. */
+/* Decides whether a fault may begin, by asking the cluster how many nodes it can still lose. A test
+ * cluster may also lose its majority, as long as one node still serves keys. This module also runs
+ * the quadhsm commands that some faults need. Thread: one. */
 #ifndef QH_CHAOS_JUDGE_H
 #define QH_CHAOS_JUDGE_H
 
@@ -18,6 +19,7 @@ struct judge_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
     bool counts; /* the node votes or is about to, and answers; its loss counts against can_lose */
     bool answers;
+    bool serves; /* clients can use keys there */
     enum node_kind kind;
     bool leads;
     uint64_t revision; /* 0: not known */
@@ -28,6 +30,11 @@ struct judge_state {
     char cluster[64];
     char verdict[400];
     unsigned can_lose;
+    bool changes_wait; /* there is no majority or no leader */
+    bool whole;        /* changes work, and the votes of all voters count */
+    /* The caller sets this between the faults of a run, so that their effects do not add up. Even a
+     * test cluster must then keep its majority. */
+    bool must_recover;
     unsigned node_count;
     struct judge_node nodes[NODES_MAX];
 };
@@ -35,7 +42,7 @@ struct judge_state {
 /* Read the command's output. Errors: QH_EMALFORMED. */
 QH_RESULT judge_read(const char *text, size_t size, struct judge_state *ret_state);
 
-/* Run the status command. Errors: QH_ESYSTEM if no node answers or the command fails; @ret_why then
+/* Run the status command. Errors: QH_ESYSTEM if the command prints no status; @ret_why then
  * has the reason. */
 QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
                     char ret_why[JUDGE_WHY_ROOM]);
@@ -45,6 +52,11 @@ const struct judge_node *judge_find_node(const struct judge_state *state, const 
 
 /* Does the loss of the node cost the cluster a voter? */
 bool judge_counts(const struct judge_state *state, const char *node);
+
+/* Can clients use keys at the node? */
+bool judge_serves(const struct judge_state *state, const char *node);
+/* Note that they cannot, because of a fault that the status may not show yet. */
+void judge_deny_service(struct judge_state *state, const char *node);
 
 /* Return the name of the leader, or "" if there is no leader. */
 const char *judge_leader(const struct judge_state *state);

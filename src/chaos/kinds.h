@@ -29,8 +29,8 @@ const char *dns_find_daemon(const char *root);
 /* A check also resolves the task's peers, so it must come before network_begin(). */
 QH_RESULT network_check(struct site *site);
 QH_RESULT network_begin(struct site *site);
-/* Let the line of FAULT_FADE fail, which has only lost packets so far. */
-QH_RESULT network_fade(struct site *site);
+/* Rewrite the rules after site->second_phase has changed. */
+QH_RESULT network_change_phase(struct site *site);
 
 /* replace_end() restores the old data if no new node has joined. */
 QH_RESULT replace_check(struct site *site);

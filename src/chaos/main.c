@@ -47,7 +47,8 @@ static void print_help(FILE *file)
         "options:\n"
         "  --for DURATION   of the fault, such as 30s or 10m\n"
         "  --by AMOUNT      of a delay (50ms), a loss (20%), a bandwidth (256kbit, 2Mbit),\n"
-        "                   a clock (1h, -1h), a slow disk (50ms)\n"
+        "                   a clock (1h, -1h), a slow disk (50ms), each cut of a flap (3s),\n"
+        "                   a narrow path in bytes (1400), an overload (90%)\n"
         "  --to TARGET      faults of the network: only traffic with this node or region\n"
         "  --direction in|out   as the target sees it; default: both\n"
         "  --clients        also traffic with clients\n"
@@ -276,7 +277,7 @@ static int do_undo(const struct options *options, const struct plan *plan)
         (options->count > 2 && !fault_find(fault_names(), options->words[2], &kind))) {
         return misuse("undo takes FILE [KIND [TARGET]]", "");
     }
-    if (target != NULL && (!plan_has_target(plan, target) || plan_is_role(plan, target))) {
+    if (target != NULL && !plan_has_target(plan, target)) {
         return misuse("the file has no node or region ", target);
     }
     return conduct_undo(plan, target, options->count == 2, (enum fault_kind)kind) ? EXIT_SUCCESS

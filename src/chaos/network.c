@@ -24,20 +24,22 @@ static void write_verdict(const struct site *site, enum firewall_chain chain, FI
 
     if (fault_holds_packets(fault->kind)) {
         firewall_write_queue(site, chain, rules);
-    } else if (fault->kind == FAULT_LOSS || (fault->kind == FAULT_FADE && !site->faded)) {
+    } else if (fault->kind == FAULT_LOSS || (fault->kind == FAULT_FADE && !site->second_phase)) {
         (void)fprintf(rules, " -m statistic --mode random --probability %.2f -j DROP\n",
                       (double)fault->amount / 100);
     } else if (fault->kind == FAULT_FORGET) {
         firewall_name_chain(site, FIREWALL_OLD, old);
         (void)fprintf(rules, " -j %s\n", old);
+    } else if (fault->kind == FAULT_FLAP && site->second_phase) {
+        (void)fputs(" -j RETURN\n", rules);
     } else {
         (void)fputs(" -j DROP\n", rules);
     }
 }
 
 /* Write the rules of one direction. With an @address, they match this node's connections to that
- * peer, and the peer's connections to this node. Without one, they match the connections of
- * clients. */
+ * peer, and the peer's connections to this node. Without one, they match all connections to
+ * this node's @port. */
 static void write_direction(const struct site *site, enum firewall_chain chain, const char *address,
                             unsigned port, unsigned own_port, FILE *rules)
 {
@@ -138,11 +140,15 @@ static QH_RESULT write_forgotten(struct site *site, int family, FILE *rules)
 static enum qh_err write_rules(struct site *site, int family, FILE *rules)
 {
     const struct fault *fault = &site->task->fault;
+    bool paused = fault->kind == FAULT_PAUSE;
 
     for (unsigned i = 0; i < site->task->peer_count; i++) {
         write_peer(site, i, family, rules);
     }
-    if (fault->clients && node_kind_serves(site->config->kind)) {
+    if (paused) {
+        write_matches(site, NULL, site->config->peer_listen.port, false, rules);
+    }
+    if ((fault->clients || paused) && node_kind_serves(site->config->kind)) {
         write_matches(site, NULL, site->config->client_listen.port, true, rules);
     }
     return fault->kind == FAULT_FORGET ? write_forgotten(site, family, rules) : QH_OK;
@@ -192,14 +198,14 @@ static QH_RESULT start_queue(struct site *site, enum firewall_chain chain)
 {
     const struct fault *fault = &site->task->fault;
     unsigned amount = (unsigned)fault->amount;
+    const struct queue_line line = {.delay_ms = fault->kind == FAULT_DELAY ? amount : 0,
+                                    .rate_kbit = fault->kind == FAULT_BANDWIDTH ? amount : 0,
+                                    .size_max = fault->kind == FAULT_NARROW ? amount : 0};
 
     if (!fault_holds_packets(fault->kind) || !affects(fault, chain)) {
         return QH_OK;
     }
-    return firewall_start_queue(site, chain,
-                                fault->kind == FAULT_DELAY
-                                    ? (struct queue_line){.delay_ms = amount}
-                                    : (struct queue_line){.rate_kbit = amount});
+    return firewall_start_queue(site, chain, line);
 }
 
 QH_RESULT network_begin(struct site *site)
@@ -212,8 +218,7 @@ QH_RESULT network_begin(struct site *site)
     return err == QH_OK ? firewall_add(site, write_rules) : err;
 }
 
-QH_RESULT network_fade(struct site *site)
+QH_RESULT network_change_phase(struct site *site)
 {
-    site->faded = true;
     return firewall_add(site, write_rules);
 }

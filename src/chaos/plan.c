@@ -312,6 +312,26 @@ static void read_staleness(const struct config_value *value)
     }
 }
 
+#define GOAL_NAME(kind, key, ...) key,
+
+static void check_workload(const struct config_value *section)
+{
+    static const char *const keys[GOAL_KINDS] = {GOAL_TABLE(GOAL_NAME)};
+    struct plan_workload *workload = section->field;
+
+    for (unsigned kind = 0; kind < GOAL_KINDS; kind++) {
+        workload->goals[kind].set = config_has(section, keys[kind]);
+    }
+    for (unsigned i = 0; i < workload->client_count; i++) {
+        if (workload->goals[GOAL_SIGNATURE_PAUSE].set && workload->clients[i].threads == 1) {
+            config_complain(section, keys[GOAL_SIGNATURE_PAUSE],
+                            "cannot be measured with one thread, which also waits for changes; "
+                            "give client %s two threads or more",
+                            workload->clients[i].name);
+        }
+    }
+}
+
 static void check_plan(const struct config_value *root)
 {
     struct plan *plan = root->field;
@@ -331,6 +351,8 @@ static void check_plan(const struct config_value *root)
 #define CLIENT(member) CONFIG_FIELD(struct plan_client, member)
 #define CLIENT_PATH(member) read_host_path, CLIENT(member), .inner = value_home_path
 #define WORKLOAD(member) CONFIG_FIELD(struct plan_workload, member)
+#define GOAL_KEY(kind, key, ...) \
+    {key, value_number, WORKLOAD(goals[GOAL_##kind].max), .max = UINT32_MAX, .example = "2000"},
 #define PLAN(member) CONFIG_FIELD(struct plan, member)
 
 static const struct config_key ssh_keys[] = {
@@ -414,6 +436,7 @@ static const struct config_key workload_keys[] = {
     {"max_staleness", read_staleness, WORKLOAD(max_staleness_s), .example = "10s"},
     {"clock_error_ms", value_number, WORKLOAD(clock_error_ms), .max = CLOCK_ERROR_MAX_MS,
      .example = "5"},
+    GOAL_TABLE(GOAL_KEY) /* the limits */
     {"clients", .keys = client_keys, CONFIG_LIST(struct plan_workload, clients, client_count),
      .entries_min = 1, .required = true, .check = check_client},
     {0},
@@ -436,7 +459,7 @@ static const struct config_key plan_keys[] = {
     {"faults", .keys = fault_keys, CONFIG_LIST(struct plan, faults, fault_count),
      .check = check_fault},
     {"random", .keys = random_keys, PLAN(random), .check = check_random},
-    {"workload", .keys = workload_keys, PLAN(workload)},
+    {"workload", .keys = workload_keys, PLAN(workload), .check = check_workload},
     {0},
 };
 

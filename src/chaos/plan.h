@@ -11,6 +11,7 @@
 #include "chaos/fault.h"
 #include "chaos/task.h"
 #include "config/keys.h"
+#include "history/goals.h"
 
 #define PLAN_FAULTS_MAX 64u
 #define PLAN_ROUNDS_MAX 1000000u
@@ -65,6 +66,7 @@ struct plan_workload {
     uint32_t max_staleness_s; /* 0: no limit */
     bool has_clock_error;
     unsigned clock_error_ms;
+    struct goal goals[GOAL_KINDS];
     unsigned client_count; /* 0: there is no workload */
     struct plan_client clients[PLAN_CLIENTS_MAX];
 };

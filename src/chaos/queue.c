@@ -96,9 +96,9 @@ static enum qh_err ask(const struct queue *queue, const union message *message)
 static QH_RESULT bind_queue(const struct queue *queue)
 {
     const struct nfqnl_msg_config_cmd command = {.command = NFQNL_CFG_CMD_BIND};
-    /* A delay needs only the packet's id. A rate needs the packet's size, which the kernel tells if
-     * it copies a part of the payload, and packets of the size that a wire carries. */
-    const bool sized = queue->line.rate_kbit > 0;
+    /* A delay needs only the packet's id. A limit needs the packet's size, which the kernel tells
+     * if it copies a part of the payload, and packets of the size that a wire carries. */
+    const bool sized = queue->line.rate_kbit > 0 || queue->line.size_max > 0;
     const struct nfqnl_msg_config_params params = {
         .copy_range = htonl(1), .copy_mode = sized ? NFQNL_COPY_PACKET : NFQNL_COPY_META};
     const uint32_t length = htonl(QUEUE_PACKETS_MAX);
@@ -162,7 +162,7 @@ bool queue_line_send(struct queue_line *line, uint32_t size, uint64_t now_us, ui
 {
     uint64_t sent_us = line->idle_us > now_us ? line->idle_us : now_us;
 
-    if (sent_us - now_us > QUEUE_BACKLOG_MAX_US) {
+    if (sent_us - now_us > QUEUE_BACKLOG_MAX_US || (line->size_max > 0 && size > line->size_max)) {
         return false;
     }
     if (line->rate_kbit > 0) {

@@ -1,6 +1,6 @@
-/* Delays packets, or limits their rate. A firewall rule puts the packets into a kernel queue
- * (NFQUEUE), and this module releases each packet when it is due. The packets stay in the kernel.
- * If the process dies, the kernel passes later packets without delay. Thread: one. */
+/* Delays packets, or limits their rate or size. A firewall rule puts the packets into a kernel
+ * queue (NFQUEUE), and this module releases each packet when it is due. The packets stay in the
+ * kernel. If the process dies, the kernel passes later packets without delay. Thread: one. */
 #ifndef QH_CHAOS_QUEUE_H
 #define QH_CHAOS_QUEUE_H
 
@@ -17,7 +17,10 @@
 struct queue_line {
     unsigned delay_ms;
     unsigned rate_kbit; /* each second; 0: no limit */
-    uint64_t idle_us;   /* when the line will have sent all packets that it has accepted */
+    /* Larger packets are dropped; 0: no limit. A firewall rule cannot do this, because it sees
+     * packets that the kernel has joined or has yet to split. */
+    unsigned size_max;
+    uint64_t idle_us; /* when the line will have sent all packets that it has accepted */
 };
 
 /* Put a packet of @size bytes on the line, and compute when it arrives. Returns false if the line

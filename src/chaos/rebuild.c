@@ -142,7 +142,7 @@ static bool await_state(const struct plan *plan, const char *node, uint64_t revi
     char why[JUDGE_WHY_ROOM];
 
     do {
-        if (judge_ask(plan, state, why) == QH_OK) {
+        if (judge_ask(plan, state, why) == QH_OK && !state->changes_wait) {
             const struct judge_node *found = judge_find_node(state, node);
             bool good =
                 judge_leader(state)[0] != '\0' && found != NULL && found->revision >= revision;

@@ -21,7 +21,8 @@ struct site {
     struct process helpers[2];              /* hold the packets that come in and that go out */
     struct addrinfo *peers[TASK_PEERS_MAX]; /* the addresses of the task's peers, once resolved */
     uid_t user;                             /* of the node's process; only a check of DNS sets it */
-    bool faded;                             /* the line of FAULT_FADE has failed */
+    bool second_phase;                      /* see fault_phase_at() */
+    bool has_chains;                        /* this process has added the fault's firewall chains */
     bool in_network;                        /* this process is in the node's network namespace */
     bool own_network;            /* that namespace is not the one in which this process began */
     char before[PATH_MAX];       /* the node's control group before the fault; "": unknown */

@@ -41,7 +41,7 @@ struct task_peer {
 struct task {
     enum task_action action;
     struct task_place place;
-    struct fault fault;  /* TASK_FAULT: the fault; TASK_UNDO: the kind to end */
+    struct fault fault;  /* TASK_FAULT: the fault; TASK_UNDO: the kind to end, and a role or "" */
     bool every_kind;     /* TASK_UNDO: end all kinds; TASK_LOOK: check all kinds */
     int pid;             /* the node's process when the fault began; 0: unknown */
     unsigned peer_count; /* network faults: the addresses of the nodes on the other side */

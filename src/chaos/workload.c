@@ -285,8 +285,11 @@ QH_RESULT workload_start(const struct workload_options *options, struct workload
 
 /* ---- the verdict ---- */
 
+#define GOAL_OPTION(kind, key, option, ...) "--" option,
+
 static enum workload_verdict run_checker(const struct workload *workload)
 {
+    static const char *const goal_options[GOAL_KINDS] = {GOAL_TABLE(GOAL_OPTION)};
     /* The index is the exit status of the checker. */
     static const enum workload_verdict verdicts[] = {WORKLOAD_CORRECT, WORKLOAD_WRONG,
                                                      WORKLOAD_UNCHECKED, WORKLOAD_UNDECIDED};
@@ -302,6 +305,12 @@ static enum workload_verdict run_checker(const struct workload *workload)
     }
     if (plan->has_clock_error) {
         arguments_add_format(&checker.arguments, "--clock-error-ms", "%u", plan->clock_error_ms);
+    }
+    for (unsigned kind = 0; kind < GOAL_KINDS; kind++) {
+        if (plan->goals[kind].set) {
+            arguments_add_format(&checker.arguments, goal_options[kind], "%u",
+                                 plan->goals[kind].max);
+        }
     }
     arguments_add(&checker.arguments, "--");
     for (unsigned i = 0; i < workload->count; i++) {

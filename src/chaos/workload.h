@@ -26,7 +26,7 @@ struct workload_options {
 enum workload_verdict {
     WORKLOAD_UNCHECKED, /* the checker failed, or a history is incomplete */
     WORKLOAD_CORRECT,
-    WORKLOAD_WRONG,
+    WORKLOAD_WRONG, /* or a limit of the plan was exceeded */
     WORKLOAD_UNDECIDED,
 };
 

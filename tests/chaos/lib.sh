@@ -1,4 +1,4 @@
-# What the scenarios of this folder share: five or more nodes, each in a network of its own, and the file that describes them
+# What the scenarios of this folder share: several nodes, each in a network of its own, and the file that describes them
 # to quadhsm-chaos. Sourced by bash, not run. Needs root, because an ordinary user may not make several networks.
 # shellcheck shell=bash disable=SC2034,SC2154
 [ "$(id -u)" -eq 0 ] || {
@@ -57,6 +57,16 @@ END
 in_network() { # NAME COMMAND...
     nsenter --net="/proc/${process_pid[net-$1]}/ns/net" "${@:2}"
 }
+
+# The time limit only ends an attempt that must fail, so an attempt that must succeed is repeated.
+connects() { # FROM NODE [PORT]: by default to its peer port
+    in_network "$1" timeout 1 bash -c "exec 3<>/dev/tcp/$net.${node_number[$2]}/${3:-7601}"
+}
+times_out() { # FROM NODE [PORT]
+    connects "$@"
+    [ $? -eq 124 ]
+}
+has_no_rules() { prints_no QHC in_network "$1" iptables-save && prints_no QHC in_network "$1" ip6tables-save; }
 
 # Delays all packets between two regions. The scenario's own packets are not delayed.
 regions_apart() { # REGION REGION ROUND_TRIP_MS
@@ -148,6 +158,12 @@ cluster_apart() { # [REPLICA...]
     run soon is_healthy
 }
 
+# Begins a fault as on a cluster that is not marked as a test cluster, and so must keep its majority.
+production_fault() { # ARGUMENT...
+    sed '/^test: true/d' "$plan" >"$work/production.yaml"
+    "$chaos" fault "$work/production.yaml" "$@" <<<test
+}
+
 # Prints the process id of the agent that holds a fault of this node. Other scenarios also have agents on this machine.
 agent_of() { # NAME
     grep -l "\"config\":\"$work/$1.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||'
@@ -210,4 +226,12 @@ ssh_make() {
 ssh_host_add() { # NAME: of a network
     printf 'Host %s\n  ProxyCommand nsenter --net=/proc/%s/ns/net %s -i -f %s -E %s\n' "$1" "${process_pid[net-$1]}" \
         "$(command -v sshd)" "$work/sshd.conf" "$work/sshd.log" >>"$work/ssh.conf"
+}
+
+client_host_make() { # NAME REGION ADDRESS
+    region_of[$1]=$2
+    network_make "$1" "$3"
+    run client_make "$1" apps
+    echo "region: $2" >>"$work/$1/client.yaml"
+    ssh_host_add "$1"
 }

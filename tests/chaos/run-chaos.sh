@@ -43,7 +43,7 @@ check "a fault continues in the background" on_terminal "$chaos" fault "$plan" f
 check "gamma is frozen meanwhile" soon is_frozen gamma
 check "the cluster notices it" soon status_says 'can lose 1 more'
 check_refused "two more nodes may not be lost" 1 'would take 2 voting nodes.*can lose 1' \
-    "$chaos" fault "$plan" kill east
+    production_fault kill east
 check "undo ends it" prints '1 fault undone' "$chaos" undo "$plan" freeze gamma
 check "gamma goes on" is_awake gamma
 run soon is_free gamma

@@ -20,21 +20,12 @@ sed -i "s|^test: true|&\npassword_file: $so_password|" "$plan"
 run "$chaos" check "$plan"
 sed 's/^/    /' "$work/run.out"
 
-# The time limit only ends an attempt that must fail, so an attempt that must succeed is repeated.
-connects() { # FROM NODE: to its peer port
-    in_network "$1" timeout 1 bash -c "exec 3<>/dev/tcp/$net.${node_number[$2]}/7601"
-}
-times_out() { # FROM NODE
-    connects "$@"
-    [ $? -eq 124 ]
-}
 round_trip() { # NODE, in milliseconds
     "$quadhsm" cluster status --json | python3 -c 'import json, sys
 print(next(int(node["round_trip_ms"] or 0) for node in json.load(sys.stdin)["nodes"] if node["node"] == sys.argv[1]))' "$1"
 }
 is_far() { [ "$(round_trip "$1")" -ge "$2" ]; }
 is_near() { [ "$(round_trip "$1")" -lt 50 ]; }
-has_no_rules() { prints_no QHC in_network "$1" iptables-save && prints_no QHC in_network "$1" ip6tables-save; }
 drops() { # NODE in|out|old: has a rule of this chain dropped packets?
     in_network "$1" iptables -t mangle -nvL >"$work/rules" || return 2
     awk -v chain="-$2 " '
@@ -48,7 +39,7 @@ drops() { # NODE in|out|old: has a rule of this chain dropped packets?
 check "two nodes reach each other" soon connects beta alpha
 check "one node is cut off" "$chaos" fault "$plan" cut omega --for 1h --background
 check "and another one" "$chaos" fault "$plan" cut beta --for 1h --background
-check_refused "a third one is not, even before the cluster notices" 1 'can lose 0' "$chaos" fault "$plan" cut gamma
+check_refused "a third one is not, even before the cluster notices" 1 'can lose 0' production_fault cut gamma
 check "both cuts are healed" prints '2 faults undone' "$chaos" undo "$plan"
 check "the cluster is healthy without cuts" soon is_healthy
 check "alpha is cut off" "$chaos" fault "$plan" cut alpha --for 1h --background
@@ -98,7 +89,7 @@ check "one link is cut" prints '^cut-link beta to gamma' "$chaos" fault "$plan" 
 check "its nodes do not reach each other" times_out gamma beta
 check "beta reaches the rest of that region" soon connects beta delta
 check "and gamma the rest of beta's region" soon connects gamma alpha
-check_refused "the link costs the cluster a node" 1 'kill of west would take' "$chaos" fault "$plan" kill west
+check_refused "the link costs the cluster a node" 1 'kill of west would take' production_fault kill west
 check "a limit is added" "$chaos" fault "$plan" bandwidth beta --by 100Mbit --for 1h --background
 check "it does not let the link's packets through" times_out gamma beta
 check "undo heals the link" "$chaos" undo "$plan"
@@ -165,7 +156,7 @@ check_refused "DNS has one fault at a time" 1 'such a fault lasts already' "$cha
 # Once the nodes notice that their lookups hang, the cluster is degraded and no longer healthy.
 has_all_voters() { status_says '5 of 5 voters.*can lose 2 more'; }
 run soon has_all_voters
-check "the cluster can still lose two nodes" "$chaos" fault "$plan" cut west --to alpha --clients --for 1s
+check "the cluster can still lose two nodes" production_fault cut west --to alpha --clients --for 1s
 run soon has_all_voters
 check "a node without DNS can be cut off" "$chaos" fault "$plan" cut alpha --allow-loss --for 1s
 check "undo brings DNS back" prints '2 faults undone' "$chaos" undo "$plan"
@@ -232,7 +223,7 @@ else
     check "a disk hangs" soon grep 'hung-disk alpha' "$work/hung.log"
     process_start write "${write_as_alpha[@]}" "$(group_of alpha)" "$work/alpha/probe" 1
     check "the writes of other programs finish" dd if=/dev/zero of="$work/alpha/other" bs=4k count=1 oflag=direct
-    check_refused "the node counts as lost" 1 'kill of west would take' "$chaos" fault "$plan" kill west
+    check_refused "the node counts as lost" 1 'kill of west would take' production_fault kill west
     check_refused "a disk has one limit at a time" 1 'such a fault lasts already' "$chaos" fault "$plan" slow-disk alpha
     run officer partition create stalled
     check "the status names the disk" soon status_says 'alpha has (a stalled disk|stalled)'

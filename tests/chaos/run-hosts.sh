@@ -182,6 +182,10 @@ check "the checker gets only this fault, with the region's node" \
     test "$(cut -d, -f3- "$work/day/faults.jsonl")" = '"fault":"power","target":"omega"}'
 check "the report shows it" grep -q 'power omega' "$work/day/report.html"
 check_refused "its files are not overwritten" 1 'name another folder' "$chaos" run "$work/day.yaml" --out "$work/day"
+echo '  max_change_pause_ms: 1' | cat "$work/day.yaml" - >"$work/strict.yaml"
+check_refused "a pause above its limit fails the game day" 1 '^limit exceeded: here had [0-9]+ ms without a change' \
+    "$chaos" run "$work/strict.yaml" --out "$work/strict"
+check "and its report says so" grep -q 'verdict wrong"><strong>Limits exceeded' "$work/strict/report.html"
 run write_forger
 check_refused "a wrong history fails the game day" 1 '^wrong: ' "$chaos" run "$work/forged.yaml"
 

@@ -23,14 +23,6 @@ no_signature_failed() {
     said '^  failed signatures: 0$'
 }
 
-client_host_make() { # NAME REGION ADDRESS
-    region_of[$1]=$2
-    network_make "$1" "$3"
-    run client_make "$1" apps
-    echo "region: $2" >>"$work/$1/client.yaml"
-    ssh_host_add "$1"
-}
-
 # A name matters when a connection is made, so a fault of DNS shows most together with another fault. The name server is
 # therefore also silent for nodes and clients during a third of the time. It always answers the scenario and the agents.
 dns_outages() {

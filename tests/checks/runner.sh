@@ -10,7 +10,7 @@ set -u
 need ccache pkill python3
 tree=$work/tree
 unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS \
-    OUTAGE_ROUNDS YEAR_SEEDS MIGRATE_SEEDS DETOUR_DEPTH
+    LAYOUT_ROUNDS OUTAGE_ROUNDS YEAR_SEEDS MIGRATE_SEEDS DETOUR_DEPTH
 export QH_CACHE=$work/cache
 
 tree_make() {

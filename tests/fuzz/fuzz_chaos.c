@@ -29,6 +29,7 @@ static void read_plan(struct bytes text)
     for (unsigned i = 0; i < plan->fault_count; i++) {
         QH_ASSERT(plan_has_target(plan, plan->faults[i].target));
         QH_ASSERT(plan->faults[i].duration_s <= FAULT_DURATION_MAX_S);
+        QH_ASSERT(fault_phase_at(&plan->faults[i], text.size).until_ms > text.size);
     }
     for (unsigned i = 0; i < plan->random.rounds && i < 10; i++) {
         struct fault fault = plan_round(plan, 1, i);

@@ -14,6 +14,7 @@
 #include "chaos/agent.h"
 #include "chaos/conduct.h"
 #include "chaos/contact.h"
+#include "chaos/judge.h"
 #include "chaos/site.h"
 #include "tests/lib/test.h"
 
@@ -381,6 +382,39 @@ START_TEST(faults_are_conducted_and_written_down)
 }
 END_TEST
 
+START_TEST(overloaded_node_runs_now_and_then_until_it_is_undone)
+{
+    struct contact contact;
+    pid_t pid;
+
+    start_node();
+    pid = node_pid();
+    contact = begin(FAULT_OVERLOAD, 3600);
+    wait_for_state(pid, 'T', true);
+    wait_for_empty_queue();
+    wait_for_state(pid, 'T', true);
+    ck_assert_int_eq(kill(contact.process.pid, SIGKILL), 0);
+    contact_close(&contact);
+    ck_assert(conduct_undo(plan, NULL, false, FAULT_OVERLOAD));
+    wait_for_state(pid, 'T', false);
+}
+END_TEST
+
+START_TEST(unreachable_cluster_is_reported_with_the_reason)
+{
+    struct judge_state state;
+    char why[JUDGE_WHY_ROOM];
+
+    write_file(
+        "quadhsm",
+        "#!/bin/sh\necho '{\n\"error\":{\"what\":\"status\",\"message\":\"no node\"}\n}' >&2\n"
+        "exit 5\n",
+        0700);
+    ck_assert_int_eq(judge_ask(plan, &state, why), QH_ESYSTEM);
+    ck_assert_str_eq(why, "the cluster does not say how it is: status: no node");
+}
+END_TEST
+
 TEST_MAIN()
 {
     ssize_t length = readlink("/proc/self/exe", program, sizeof(program) - 1);
@@ -399,6 +433,8 @@ TEST_MAIN()
     suite_add_tcase(suite, tcase);
     tcase_set_timeout(tcase, 120);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, overloaded_node_runs_now_and_then_until_it_is_undone);
+    tcase_add_test(tcase, unreachable_cluster_is_reported_with_the_reason);
     tcase_add_test(tcase, fault_lasts_until_the_controller_ends_it);
     tcase_add_test(tcase, fault_ends_when_the_controller_is_gone);
     tcase_add_test(tcase, frozen_node_that_was_asked_too_often_is_thawed);

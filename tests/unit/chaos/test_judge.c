@@ -168,6 +168,8 @@ START_TEST(replica_costs_nothing_unless_its_role_is_changing)
 
     ck_assert(allows(&state, "beta", false));
     ck_assert(!allows(&state, "east", false));
+    state.changes_wait = true;
+    ck_assert(!allows(&state, "beta", false));
     state = state_of(
         BESIDE_LEADER(NO_VOTE("beta", "hsm"), NODE("omega", "replica", "true", "1", "false")));
     ck_assert(!allows(&state, "beta", false));
@@ -204,12 +206,54 @@ START_TEST(random_round_takes_a_voter_where_a_replica_does_not_fit)
 }
 END_TEST
 
+#define VOTER(name, state) \
+    "{\"node\":\"" name    \
+    "\",\"role\":\"hsm\",\"connected\":true,\"round_trip_ms\":1,\"state\":\"" state "\"}"
+#define PAIR(beta) STATE("0", VOTER("alpha", "ready") "," VOTER("beta", beta))
+
+static bool test_cluster_allows(const struct judge_state *state, struct fault fault)
+{
+    const bool hit[NODES_MAX] = {true};
+    struct plan marked = plan;
+    char why[JUDGE_WHY_ROOM];
+
+    marked.test = true;
+    return judge_allows(&marked, state, &fault, hit, why);
+}
+
+START_TEST(only_a_test_cluster_may_lose_its_majority)
+{
+    struct judge_state state = state_of(PAIR("ready"));
+
+    ck_assert(!allows(&state, "alpha", false));
+    ck_assert(test_cluster_allows(&state, fault_default(FAULT_KILL)));
+    ck_assert(!test_cluster_allows(&state, fault_default(FAULT_REPLACE)));
+    state.must_recover = true;
+    ck_assert(!test_cluster_allows(&state, fault_default(FAULT_KILL)));
+}
+END_TEST
+
+START_TEST(test_cluster_keeps_a_node_that_serves_keys)
+{
+    struct judge_state state = state_of(PAIR("locked"));
+
+    ck_assert(!test_cluster_allows(&state, fault_default(FAULT_PAUSE)));
+    ck_assert(test_cluster_allows(&state, fault_default(FAULT_CUT)));
+    ck_assert(!test_cluster_allows(&state, (struct fault){.kind = FAULT_CUT, .clients = true}));
+    state = state_of(PAIR("ready"));
+    judge_deny_service(&state, "beta");
+    ck_assert(!test_cluster_allows(&state, fault_default(FAULT_KILL)));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_judge");
     TCase *tcase = tcase_create("judge");
 
     suite_add_tcase(suite, tcase);
+    tcase_add_test(tcase, only_a_test_cluster_may_lose_its_majority);
+    tcase_add_test(tcase, test_cluster_keeps_a_node_that_serves_keys);
     tcase_add_test(tcase, no_more_is_taken_than_the_cluster_may_lose);
     tcase_add_test(tcase, node_that_is_lost_already_costs_nothing);
     tcase_add_test(tcase, host_that_the_cluster_does_not_have_is_never_touched);

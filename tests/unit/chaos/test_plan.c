@@ -160,6 +160,8 @@ START_TEST(amounts_fit_their_kind_and_have_limits)
     ck_assert(reads(FAULT_CLOCK, "3650d", 315360000));
     ck_assert(reads(FAULT_BANDWIDTH, "1kbit", 1));
     ck_assert(reads(FAULT_BANDWIDTH, "1000Mbit", 1000000));
+    ck_assert(reads(FAULT_NARROW, "65535", 65535));
+    ck_assert(!fault_read_amount(FAULT_NARROW, "65536", &amount));
     ck_assert(!fault_read_amount(FAULT_BANDWIDTH, "0kbit", &amount));
     ck_assert(!fault_read_amount(FAULT_BANDWIDTH, "1000001kbit", &amount));
     ck_assert(!fault_read_amount(FAULT_BANDWIDTH, "1MB", &amount));
@@ -413,12 +415,49 @@ START_TEST(plan_has_up_to_64_hosts)
 }
 END_TEST
 
+static bool has_phase(enum fault_kind kind, uint64_t elapsed_ms, bool second, uint64_t until_ms)
+{
+    struct fault fault = fault_default(kind);
+    struct fault_phase phase = fault_phase_at(&fault, elapsed_ms);
+
+    return phase.second == second && phase.until_ms == until_ms;
+}
+
+START_TEST(flap_and_overload_alternate_and_fade_changes_once)
+{
+    ck_assert(has_phase(FAULT_FLAP, 2999, false, 3000));
+    ck_assert(has_phase(FAULT_FLAP, 3000, true, 4500));
+    ck_assert(has_phase(FAULT_FLAP, 4500, false, 7500));
+    ck_assert(has_phase(FAULT_OVERLOAD, 300, false, 570));
+    ck_assert(has_phase(FAULT_OVERLOAD, 570, true, 600));
+    ck_assert(has_phase(FAULT_FADE, 9999, false, 10000));
+    ck_assert(has_phase(FAULT_FADE, 10000, true, UINT64_MAX));
+    ck_assert(has_phase(FAULT_PAUSE, 10000, false, UINT64_MAX));
+}
+END_TEST
+
+START_TEST(workload_has_only_the_limits_that_it_names)
+{
+    struct plan *plan = takes(CLIENTS CLIENT(
+        "a", ", threads: 2") " max_failed_signatures: 0\n max_signature_pause_ms: 500\n");
+    const struct goal *goals = plan->workload.goals;
+
+    ck_assert(goals[GOAL_FAILED_SIGNATURES].set && goals[GOAL_FAILED_SIGNATURES].max == 0);
+    ck_assert(goals[GOAL_SIGNATURE_PAUSE].set && goals[GOAL_SIGNATURE_PAUSE].max == 500);
+    ck_assert(!goals[GOAL_FAILED_CHANGES].set);
+    plan_free(plan);
+    refuses(CLIENTS CLIENT("a", ", threads: 1") " max_signature_pause_ms: 500\n", "two threads");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_plan");
     TCase *tcase = tcase_create("plan");
 
     suite_add_tcase(suite, tcase);
+    tcase_add_test(tcase, flap_and_overload_alternate_and_fade_changes_once);
+    tcase_add_test(tcase, workload_has_only_the_limits_that_it_names);
     tcase_add_test(tcase, hosts_have_defaults_for_this_machine_and_for_ssh);
     tcase_add_test(tcase, faults_have_the_defaults_of_their_kind);
     tcase_add_test(tcase, target_is_a_node_a_region_or_all);

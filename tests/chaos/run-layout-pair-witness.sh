@@ -1,0 +1,7 @@
+#!/bin/bash
+# The random rounds of layout.sh on a pair with a witness. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/chaos/layout.sh
+. "$(dirname "$0")/layout.sh"
+layout_run alpha beta alpha beta omega
+finish

@@ -1,0 +1,93 @@
+"""Compares what `quadhsm cluster status` says during a game day with what a recorded client on the same host gets.
+
+  status.py watch QUADHSM CONFIG STATUSES     asks again and again, and adds each answer to the file STATUSES
+  status.py compare STATUSES HISTORY FAULTS   prints each round, and fails if the two disagree
+
+A status claims that changes work or wait, and that keys are usable or not. No answer counts as the claim that nothing works.
+The nodes need time to notice a fault or its end, so a claim is wrong only if it is repeated after GRACE_S, and in between
+
+* no such call succeeded while calls failed or were stuck, and the claim is that they work; or
+* such calls succeeded all the time, and the claim is that they do not.
+"""
+import itertools
+import json
+import operator
+import subprocess
+import sys
+import time
+from typing import Any, Iterator
+
+Line = dict[str, Any]
+
+INTERVAL_S = 1
+GRACE_S = 6
+STEADY_S = 2.5  # the longest gap between calls that succeed all the time; each cut of a flap is longer
+OPERATIONS = {"changes": ("create", "change", "destroy"), "signatures": ("sign",)}
+
+
+def watch(quadhsm: str, config: str, path: str) -> None:
+    with open(path, "a", buffering=1) as file:
+        while True:
+            start = time.time()
+            run = subprocess.run([quadhsm, "cluster", "status", "--json", "--config", config], capture_output=True, text=True)
+            status = json.loads(run.stdout) if run.stdout else {"health": "no answer", "verdict": run.stderr, "nodes": []}
+            look = {"start": start, "end": time.time(), "health": status["health"], "verdict": status["verdict"],
+                    "changes": status["health"] in ("healthy", "degraded"),
+                    "signatures": any(node["state"] == "ready" for node in status["nodes"])}
+            file.write(json.dumps(look) + "\n")
+            time.sleep(INTERVAL_S)
+
+
+def read(path: str) -> list[Line]:
+    with open(path) as file:
+        return [json.loads(line) for line in file]
+
+
+def contradicts(calls: list[Line], what: str, works: bool, start: float, end: float) -> bool:
+    """Do the calls between these times contradict the claim?"""
+    during = [call for call in calls if call["end"] > start and call["start"] < end]
+    tried = [call for call in during if call["op"] in OPERATIONS[what]]
+    done = sorted(call["end"] for call in tried if call["result"] == "ok" and call["end"] < end)
+    if works:
+        # A thread that is stuck in a read tries no change, so any call counts here.
+        return not done and any(call["result"] in ("refused", "unknown") or
+                                min(call["end"], end) - max(call["start"], start) > GRACE_S / 2 for call in during)
+    return all(after - before <= STEADY_S for before, after in zip([start] + done, done + [end]))
+
+
+def wrong_claims(looks: list[Line], what: str, calls: list[Line]) -> Iterator[tuple[Line, Line]]:
+    """Yields the first and the last look of each wrong claim."""
+    for works, group in itertools.groupby(looks, operator.itemgetter(what)):
+        same = list(group)
+        for first in same:
+            last = next((look for look in same if look["start"] >= first["start"] + GRACE_S), None)
+            if last is not None and contradicts(calls, what, works, first["start"], last["end"]):
+                yield first, last
+
+
+def compare(looks: list[Line], history: list[Line], faults: list[Line]) -> bool:
+    """A round lasts from the beginning of its fault to that of the next."""
+    ended = [dict(call, start=call["start"] / 1e6, end=call["end"] / 1e6) for call in history if "end" in call]
+    finish = max(call["end"] for call in ended)
+    looks = [look for look in looks if look["end"] < finish]
+    changed = [call["end"] for call in ended if call["op"] in OPERATIONS["changes"] and call["result"] == "ok"]
+    wrong = [(what, *claim) for what in OPERATIONS for claim in wrong_claims(looks, what, ended)]
+    good = bool(faults) and not wrong
+    for fault, end in zip(faults, [fault["time"] for fault in faults[1:]] + [finish]):
+        start = fault["time"]
+        said = [look["health"] for look in looks if start <= look["end"] < end]
+        changes = sum(start <= moment < fault["end"] for moment in changed)
+        course = ", ".join(health for health, _ in itertools.groupby(said)) or "WRONG: the status command did not end"
+        print(f"    {fault['fault']} {fault['target']}: {changes} changes; {course}")
+        good = good and bool(said)
+        for what, first, last in wrong:
+            if start <= last["end"] < end:
+                print(f"      WRONG: {what} {'failed' if last[what] else 'worked'} from second {first['start'] - start:.1f} "
+                      f"to {last['end'] - start:.1f}, and the status said: {last['verdict']}")
+    return good
+
+
+if __name__ == "__main__":
+    if sys.argv[1] == "watch":
+        watch(*sys.argv[2:])
+    sys.exit(not compare(*map(read, sys.argv[2:])))
