@@ -70,6 +70,8 @@ libqh_glue_a_SOURCES = \
 	raft-glue/log/fsm.c raft-glue/log/fsm.h \
 	raft-glue/log/lag.c raft-glue/log/lag.h \
 	raft-glue/log/placement.c raft-glue/log/placement.h \
+	raft-glue/log/progress.c raft-glue/log/progress.h \
+	raft-glue/log/resign.c raft-glue/log/resign.h \
 	raft-glue/log/propose.c raft-glue/log/propose.h \
 	raft-glue/log/propose_private.h \
 	raft-glue/log/propose_queue.c \

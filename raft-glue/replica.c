@@ -24,11 +24,17 @@ struct replica_timing replica_timing(enum replica_preset preset, enum node_kind 
     struct replica_timing timing;
 
     if (preset == REPLICA_REGION) {
-        timing = (struct replica_timing){
-            .election_ms = 500, .heartbeat_ms = 50, .install_ms = 30000, .grace_ms = 10};
+        timing = (struct replica_timing){.election_ms = 500,
+                                         .heartbeat_ms = 50,
+                                         .silence_ms = 250,
+                                         .install_ms = 30000,
+                                         .grace_ms = 10};
     } else {
-        timing = (struct replica_timing){
-            .election_ms = 1200, .heartbeat_ms = 120, .install_ms = 120000, .grace_ms = 60};
+        timing = (struct replica_timing){.election_ms = 1200,
+                                         .heartbeat_ms = 50,
+                                         .silence_ms = 400,
+                                         .install_ms = 120000,
+                                         .grace_ms = 60};
     }
     if (!node_kind_has_master_key(kind)) {
         /* A voter refuses its vote until its own timer has fired, so a slow witness would delay
@@ -77,6 +83,7 @@ static void on_tick(uv_timer_t *timer)
     replica_members_tick(replica, now_ms);
     replica_log_tick(replica, now_ms);
     replica_catchup_tick(replica, now_ms);
+    replica_progress_tick(replica, now_ms);
     replica_compact_tick(replica, now_ms);
     replica_relay_tick(replica, now_ms);
     replica_reports_tick(replica, now_ms);
@@ -361,6 +368,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
     }
     if (err == QH_OK) {
         replica_differ_load(replica);
+        replica_progress_start(replica);
         start_timers(replica);
         err = replica_log_init(replica);
     }
@@ -485,14 +493,6 @@ static void fill_peer(const struct replica *replica, const struct raft_server *s
     }
 }
 
-static bool is_leader_cut(const struct replica *replica)
-{
-    uint64_t leader = replica->guard.role.leader;
-
-    return leader != 0 && leader != replica->raft.id && replica->transport != NULL &&
-           !transport_connected(replica->transport, TRANSPORT_RPC, leader);
-}
-
 /* An initializer would also clear the unused peers, which are most of the structure. */
 void replica_status(const struct replica *replica, struct replica_status *ret_status)
 {
@@ -504,7 +504,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     ret_status->leading = raft->state == RAFT_LEADER;
     ret_status->ready = guard_leader_ready(&replica->guard);
     ret_status->leader = replica->guard.role.leader;
-    ret_status->leader_cut = is_leader_cut(replica);
+    ret_status->leader_works = replica_progress_leader_works(replica);
     ret_status->last_index = raft_last_index((struct raft *)(uintptr_t)raft);
     ret_status->commit_index = raft->commit_index;
     ret_status->reapplied = replica->noted.index != 0;

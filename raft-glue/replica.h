@@ -29,6 +29,7 @@ enum replica_preset { REPLICA_REGION, REPLICA_CROSS_REGION };
 struct replica_timing {
     unsigned election_ms;
     unsigned heartbeat_ms;
+    unsigned silence_ms; /* of a leader, until its followers give it up */
     unsigned install_ms; /* a snapshot is given up after this long without progress */
     unsigned grace_ms; /* from a leader's death to the first election, and between two candidates */
 };
@@ -152,7 +153,7 @@ struct replica_peer_status {
 struct replica_status {
     uint64_t id, generation, term, leader;
     bool leading, ready; /* @ready: it leads, and its barrier is applied */
-    bool leader_cut;     /* this node hears its leader, but cannot send proposals to it */
+    bool leader_works;   /* there is a leader, and proposals reach it and commit */
     uint64_t last_index, commit_index, applied_index, revision;
     bool reapplied; /* at the start, everything that had been applied before was applied again */
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
@@ -222,14 +223,18 @@ void replica_tell_ended(struct replica *replica);
 #define REPLICA_SILENCE_MS 2500u
 bool replica_hears(const struct replica *replica, uint64_t id);
 /* The same, but false for a data node that reports that it is locked, and for a peer that reports
- * a stalled disk or another history. Such a node cannot take over clients or leadership. */
+ * a stalled disk or another history. */
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
+/* The same, but also false unless replica_stores(). Only such a node gets leadership or a vote. */
+bool replica_may_take_over(const struct replica *replica, uint64_t id);
 /* The same, but also false for a peer that is catching up or reports condition.unrecorded. */
 bool replica_hears_serving(const struct replica *replica, uint64_t id);
 
-/* Returns true if the member @id, which may be this node, makes progress. For a voter this means
- * that its vote counts now, and for a standby that it keeps up. Nobody makes progress while this
- * node knows no leader that commits. */
+/* Returns true if the member @id, which may be this node, stores entries in time: it responds, its
+ * disk works, it accepts the leader, and the leader does not find it late (log/progress.h). */
+bool replica_stores(const struct replica *replica, uint64_t id);
+/* The same, but it must also have caught up with a leader that works. For a voter this means that
+ * its vote counts now, and for a standby that it keeps up. */
 bool replica_makes_progress(const struct replica *replica, uint64_t id);
 
 /* The longest time that can have passed since the leader that this node knows heard from a

@@ -74,7 +74,7 @@ bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer)
 
 static bool is_sound(void *data, const struct raft_server *server)
 {
-    return replica_hears(data, server->id) && !replica_disk_is_stalled(data, server->id);
+    return replica_stores(data, server->id);
 }
 
 void replica_note_disk_wait(struct replica *replica, unsigned wait_ms)

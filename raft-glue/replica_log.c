@@ -247,7 +247,7 @@ QH_RESULT replica_log_init(struct replica *replica)
 
     failover_init(&replica->failover, &replica->guard, &replica->raft, replica->timing.grace_ms,
                   failover);
-    failover_follow_distance(&replica->failover);
+    failover_follow_distance(&replica->failover, replica->timing.silence_ms);
     return propose_new(ops, replica->timing.election_ms, &replica->propose);
 }
 

@@ -56,7 +56,7 @@ static int submit_change(struct replica *replica, struct change_request *request
     return RAFT_INVALID;
 }
 
-static struct peer_view view_member(const struct replica *replica, uint64_t id)
+struct peer_view replica_members_view(const struct replica *replica, uint64_t id)
 {
     if (id == replica->raft.id) {
         return (struct peer_view){.heard = true};
@@ -67,12 +67,12 @@ static struct peer_view view_member(const struct replica *replica, uint64_t id)
 
 bool replica_hears(const struct replica *replica, uint64_t id)
 {
-    return view_member(replica, id).heard;
+    return replica_members_view(replica, id).heard;
 }
 
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
 {
-    struct peer_view view = view_member(replica, id);
+    struct peer_view view = replica_members_view(replica, id);
 
     return view.heard && (view.says == NULL || (!view.says->locked && !view.says->history_damaged &&
                                                 view.says->condition.disk_wait_ms == 0));
@@ -81,9 +81,9 @@ bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
 /* A peer that is far behind refuses its clients, or lacks their keys. */
 bool replica_hears_serving(const struct replica *replica, uint64_t id)
 {
-    const struct report *says = view_member(replica, id).says;
+    const struct report *says = replica_members_view(replica, id).says;
 
-    return replica_hears_unlocked(replica, id) &&
+    return replica_may_take_over(replica, id) &&
            (says == NULL || !(says->condition.unrecorded || says->condition.catching_up));
 }
 
@@ -112,8 +112,8 @@ static bool may_promote(const struct replica *replica)
     uint64_t id = replica->change.id;
 
     return replica->change.state != CHANGE_PROMOTING ||
-           (replica_hears(replica, id) &&
-            !(members_is_standby(&replica->raft, id) && replica_disk_is_stalled(replica, id)));
+           (members_is_standby(&replica->raft, id) ? replica_stores(replica, id)
+                                                   : replica_hears(replica, id));
 }
 
 /* Move the limits of a promotion with the progress of the server. */

@@ -66,7 +66,7 @@ bool replica_net_must_not_lead(void *data, const struct raft_server *server)
 {
     const struct replica *replica = data;
 
-    return replica_net_cannot_lead(data, server) ||
+    return replica_net_cannot_lead(data, server) || replica_progress_is_late(replica, server->id) ||
            (replica_disk_is_stalled(replica, server->id) &&
             disk_watch_can_spare(&replica->disk_watch, server->id));
 }
@@ -87,11 +87,14 @@ uint64_t replica_net_heard_ms(void *data, raft_id server)
 }
 
 /* Standbys do not count, because no election and no commit waits for them. */
-unsigned replica_net_round_trip_ms(void *data)
+unsigned replica_net_round_trip_ms(void *data, raft_id server)
 {
     const struct replica *replica = data;
     unsigned longest_ms = 0;
 
+    if (server != 0) {
+        return transport_peer_distance_ms(replica->transport, server);
+    }
     for (unsigned i = 0; i < replica->peers_count; i++) {
         if (!members_is_standby(&replica->raft, replica->peers[i])) {
             unsigned ms = transport_peer_distance_ms(replica->transport, replica->peers[i]);
@@ -271,7 +274,7 @@ static enum qh_err receive_rpc(struct replica *replica, uint64_t peer, struct by
         heir = bytes_read_u64(&reader);
         /* The sender has checked the officer's login, which takes the master key. */
         if (!replica_pins_is_keyless(replica, TRANSPORT_RPC, peer) &&
-            replica_hears_unlocked(replica, heir)) {
+            replica_may_take_over(replica, heir)) {
             (void)!replica_transfer(replica, heir, NULL, NULL);
         }
         return QH_OK;

@@ -22,6 +22,7 @@
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
 #include "raft-glue/log/lag.h"
+#include "raft-glue/log/resign.h"
 #include "raft-glue/replica.h"
 
 #define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
@@ -177,6 +178,8 @@ struct replica {
     struct link link;
     struct fsm fsm;
     struct failover failover;
+    struct progress progress;
+    struct resign resign;
     struct propose *propose;
     struct transport *transport;
 
@@ -247,7 +250,7 @@ const struct replica_node *replica_net_find_node(const struct replica *replica, 
 enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server);
 bool replica_net_is_present(void *data, raft_id server);
 uint64_t replica_net_heard_ms(void *data, raft_id server);
-unsigned replica_net_round_trip_ms(void *data);
+unsigned replica_net_round_trip_ms(void *data, raft_id server);
 enum qh_err replica_net_forward(void *data, uint64_t leader, struct bytes transaction);
 void replica_net_reject(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE]);
 /* Call this every REPLICA_TICK_MS, for fail-over. */
@@ -256,7 +259,8 @@ void replica_net_tick(struct replica *replica, uint64_t now_ms);
 bool replica_net_may_propose(void *data, uint64_t peer);
 /* Returns true if @server cannot serve as leader, because of its kind or because it is locked. */
 bool replica_net_cannot_lead(void *data, const struct raft_server *server);
-/* The same, but also true for a peer with a stalled disk, if the others can do without it. */
+/* The same, but also true for a late peer, and for one with a stalled disk if the others can do
+ * without it. */
 bool replica_net_must_not_lead(void *data, const struct raft_server *server);
 
 /* replica_hello.c */
@@ -291,6 +295,10 @@ void replica_disk_tick(struct replica *replica, uint64_t now_ms);
 bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* by its report */
 
 /* replica_progress.c */
+void replica_progress_start(struct replica *replica);
+void replica_progress_tick(struct replica *replica, uint64_t now_ms);
+bool replica_progress_is_late(const struct replica *replica, uint64_t id); /* by the leader */
+bool replica_progress_leader_works(const struct replica *replica);
 uint32_t replica_progress_faults(const struct replica *replica, uint64_t peer);
 
 /* replica_digest.c */
@@ -345,6 +353,8 @@ void replica_compact_load(struct replica *replica);
 void replica_compact_tick(struct replica *replica, uint64_t now_ms);
 
 /* replica_members.c */
+/* The view of any member. This node itself is heard, and has no report. */
+struct peer_view replica_members_view(const struct replica *replica, uint64_t id);
 void replica_members_tick(struct replica *replica, uint64_t now_ms);
 
 #endif

@@ -186,12 +186,20 @@ groups:
           summary: Node {{ $labels.member }} is no working member of the cluster ({{ $labels.finding }})
           action: Run "quadhsm cluster status" and do what it says about this node.
 
+      - alert: QuadhsmNoProgress
+        expr: max by (cluster, member) (quadhsm:finding{finding="no_progress"})
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.member }} answers, but exchanges no changes with the leader
+          action: Check the network between the node and the leader for loss and for a small MTU.
+
       - alert: QuadhsmMemberBehind
         expr: |
           max by (cluster, member) (
             quadhsm_member_behind_entries > 10000
               or (quadhsm_member_behind_entries and on (cluster, member) quadhsm:finding{finding="behind"}))
-            unless on (cluster, member) (quadhsm:finding{finding=~"catching_up|disk_stalled"} or quadhsm:member_up == 0)
+            unless on (cluster, member) (quadhsm:finding{finding=~"catching_up|disk_stalled|no_progress"} or quadhsm:member_up == 0)
         for: 5m
         labels: {severity: warning}
         annotations:

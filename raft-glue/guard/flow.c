@@ -69,6 +69,13 @@ raft_time guard_moved_ms(const struct guard *guard, raft_id server)
     return found < NODES_MAX ? guard->flows[found].moved_ms : 0;
 }
 
+raft_time guard_answered_ms(const struct guard *guard, raft_id server)
+{
+    unsigned found = find_flow(guard, server);
+
+    return found < NODES_MAX ? guard->flows[found].heard_ms : 0;
+}
+
 /* The messages into which one AppendEntries of libraft is divided. */
 struct batch {
     struct raft_io_send *original;
@@ -286,7 +293,9 @@ void guard_note_result(struct guard *guard, raft_id server,
         note_rejection(flow, progress, result);
         return;
     }
-    if (result->last_log_index > progress->match_index) {
+    /* The index 0 is the answer of guard_hear_leader(). */
+    if (result->last_log_index > progress->match_index ||
+        (result->last_log_index == 0 && progress->match_index > 0)) {
         flow->moved_ms = guard_now(guard);
     }
     release_entries(guard, flow, result->last_log_index);

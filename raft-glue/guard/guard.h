@@ -255,9 +255,11 @@ QH_RESULT guard_receive_part(struct guard *guard, raft_id peer, struct bytes bod
  * that message. Treat the bytes as a heartbeat, and answer it. */
 void guard_hear_leader(struct guard *guard);
 
-/* As leader: the time at which @server last confirmed new entries or new bytes of a snapshot; 0 if
- * it has confirmed none in this term. */
+/* As leader: the time at which @server last confirmed new entries, or new bytes of an entry or a
+ * snapshot; 0 if it has confirmed none in this term. */
 raft_time guard_moved_ms(const struct guard *guard, raft_id server);
+/* The same for any answer. Before the first one, this is the time of the first message to it. */
+raft_time guard_answered_ms(const struct guard *guard, raft_id server);
 
 /* Returns false if this node has nothing to send to @server, because both are standbys. A standby
  * may have missed the promotion of @server. It therefore needs the link while it follows @server,
@@ -286,6 +288,9 @@ unsigned guard_write_ms(const struct guard *guard);
 void guard_set_patience(struct guard *guard, unsigned patience_ms);
 
 void guard_filter_pre_votes(struct guard *guard, guard_pre_vote_filter filter, void *data);
+
+/* Receive the request for a pre-vote in @message once more. Raft tolerates duplicates. */
+void guard_repeat_pre_vote(struct guard *guard, struct raft_message message);
 
 /* Start an election now and not only at the time-out, or restart the current one. This does nothing
  * unless this node is a voter without a leader and nothing is being written (R3). Returns true if

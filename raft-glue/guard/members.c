@@ -34,6 +34,28 @@ bool members_match_index(const struct raft *raft, raft_id server, raft_index *re
     return true;
 }
 
+bool members_majority_has(const struct raft *raft, raft_index index)
+{
+    unsigned voter_count = 0, count = 0;
+
+    for (unsigned i = 0; i < raft->configuration.n && raft->state == RAFT_LEADER; i++) {
+        if (raft->configuration.servers[i].role == RAFT_VOTER) {
+            voter_count++;
+            count += raft->configuration.servers[i].id == raft->id
+                         ? raft->last_stored >= index
+                         : raft->leader_state.progress[i].match_index >= index;
+        }
+    }
+    return count > voter_count / 2;
+}
+
+bool members_gets_snapshot(const struct raft *raft, raft_id server)
+{
+    const struct raft_progress *progress = guard_progress_of(raft, server);
+
+    return progress != NULL && progress->state == PROGRESS_SNAPSHOT;
+}
+
 /* Returns true if this server was silent during the current election time-out. libraft clears
  * recent_recv at the beginning of each time-out, so the flag means nothing until the server had
  * time to answer. */

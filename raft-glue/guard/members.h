@@ -33,6 +33,12 @@ QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool remov
  * or if @server is not in the configuration. */
 bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match);
 
+/* Returns true if this node leads, and a majority has stored the entry at @index. */
+bool members_majority_has(const struct raft *raft, raft_index index);
+
+/* Returns true if this node leads, and @server is receiving or installing its snapshot. */
+bool members_gets_snapshot(const struct raft *raft, raft_id server);
+
 /* Let libraft continue the current promotion until @end_ms, by the clock of its raft_io. A time in
  * the past ends the promotion at the next tick. Returns false if no server is catching up for a
  * promotion. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "raft-glue/guard/guard_private.h"
+#include "raft-glue/guard/members.h"
 
 void guard_entries_free(struct raft_entry *entries, unsigned count)
 {
@@ -397,6 +398,16 @@ void guard_recv(struct raft_io *inner, struct raft_message *message)
     }
     guard->receiving = false;
     guard_leave(guard);
+}
+
+void guard_repeat_pre_vote(struct guard *guard, struct raft_message message)
+{
+    const struct raft_server *server = members_find(guard->raft, message.server_id);
+
+    if (server != NULL && guard->depth == 0) {
+        message.server_address = server->address;
+        guard_recv(guard->inner, &message);
+    }
 }
 
 void guard_recv_takeover(struct guard *guard)

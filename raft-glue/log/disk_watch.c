@@ -31,9 +31,11 @@ static uint64_t longest_wait(struct disk_watch *watch, const struct disk_watch_w
 static void judge_disk(struct disk_watch *watch, uint64_t wait_ms, uint64_t step_ms)
 {
     uint64_t unwritten_size = watch->guard->bytes_inflight + watch->guard->install_size;
+    bool overtaken =
+        watch->guard->raft->state == RAFT_LEADER && watch->ahead_ms >= DISK_WATCH_AHEAD_MS;
+    uint64_t limit_ms = overtaken ? DISK_WATCH_AHEAD_MS : DISK_WATCH_LIMIT_MS;
 
-    if (watch->stall_ms == 0 &&
-        wait_ms < DISK_WATCH_LIMIT_MS + unwritten_size / DISK_WATCH_BYTES_PER_MS) {
+    if (watch->stall_ms == 0 && wait_ms < limit_ms + unwritten_size / DISK_WATCH_BYTES_PER_MS) {
         return;
     }
     watch->calm_ms = wait_ms < DISK_WATCH_LIMIT_MS / 2 ? watch->calm_ms + step_ms : 0;
@@ -95,17 +97,9 @@ static bool has_stored(const struct raft *raft, const struct raft_server *server
 static bool majority_is_ahead(const struct guard *guard)
 {
     const struct raft *raft = guard->raft;
-    unsigned count = 0;
 
-    if (raft->state != RAFT_LEADER) {
-        return guard->leader_commit > raft->last_stored;
-    }
-    for (unsigned i = 0; i < raft->configuration.n; i++) {
-        const struct raft_server *server = &raft->configuration.servers[i];
-
-        count += server->role == RAFT_VOTER && has_stored(raft, server, raft->last_stored + 1);
-    }
-    return is_majority(raft, count);
+    return raft->state == RAFT_LEADER ? members_majority_has(raft, raft->last_stored + 1)
+                                      : guard->leader_commit > raft->last_stored;
 }
 
 /* The heir must also have the entries that this leader has sent but not stored. */
@@ -165,8 +159,8 @@ void disk_watch_tick(struct disk_watch *watch, const struct disk_watch_writes *w
 
     step_ms = step_ms < DISK_WATCH_STEP_MS_MAX ? step_ms : DISK_WATCH_STEP_MS_MAX;
     watch->ticked_ms = now_ms;
-    judge_disk(watch, longest_wait(watch, writes, step_ms), step_ms);
     follow_others(watch, step_ms);
+    judge_disk(watch, longest_wait(watch, writes, step_ms), step_ms);
     spare = watch->stall_ms != 0 && watch->leaderless_ms < DISK_WATCH_LEADERLESS_MS &&
             disk_watch_can_spare(watch, guard->raft->id);
     if (spare && !guard->withdrawn) {

@@ -4,7 +4,8 @@
  * A disk is stalled from the moment at which a write has waited for DISK_WATCH_LIMIT_MS, until no
  * write has waited for half of this time during DISK_WATCH_CALM_MS. The caller must therefore keep
  * writing to a stalled disk. Time in which this process did not run does not count, and large
- * writes get more time.
+ * writes get more time. Every change waits for the leader's disk, so that disk is already stalled
+ * when a majority has been ahead of one write for DISK_WATCH_AHEAD_MS.
  *
  * A stalled node withdraws (guard_withdraw()) if the voters with sound disks are a majority, and
  * one of them may lead. A single node, a node of a pair, and nodes whose disks are all slow
@@ -37,7 +38,7 @@
 
 struct disk_watch_ops {
     void *data;
-    /* Returns true if this other server responds, and does not report a stalled disk. */
+    /* Returns true if this other server stores entries in time. */
     members_filter is_sound;
     /* Returns true if the server could not serve as leader even with a sound disk. */
     members_filter must_not_lead;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/distance.h"
+#include "base/number.h"
 
 #define CAMPAIGN_RETRY_MS 2u /* if log writes are still in progress, try again after this time */
 
@@ -21,8 +22,14 @@ void failover_init(struct failover *failover, struct guard *guard, struct raft *
     guard_filter_pre_votes(guard, filter_pre_vote, failover);
 }
 
-void failover_follow_distance(struct failover *failover)
+void failover_hold_back(struct failover *failover, uint64_t end_ms)
 {
+    failover->hold_ms = end_ms;
+}
+
+void failover_follow_distance(struct failover *failover, unsigned silence_ms)
+{
+    failover->near_silence_ms = silence_ms;
     failover->near_election_ms = failover->raft->election_timeout;
 }
 
@@ -62,10 +69,11 @@ static unsigned rank_of_self(const struct failover *failover)
     return rank;
 }
 
-static unsigned measure_round_trip_ms(const struct failover *failover)
+static unsigned measure_round_trip_ms(const struct failover *failover, raft_id server)
 {
-    unsigned ms =
-        failover->ops.round_trip_ms != NULL ? failover->ops.round_trip_ms(failover->ops.data) : 0;
+    unsigned ms = failover->ops.round_trip_ms != NULL
+                      ? failover->ops.round_trip_ms(failover->ops.data, server)
+                      : 0;
 
     return ms < DISTANCE_MAX_MS ? ms : DISTANCE_MAX_MS;
 }
@@ -90,7 +98,7 @@ static void follow_distance(struct failover *failover)
     struct raft *raft = failover->raft;
     unsigned ms;
 
-    failover->round_trip_ms = measure_round_trip_ms(failover);
+    failover->round_trip_ms = measure_round_trip_ms(failover, 0);
     if (failover->near_election_ms == 0) {
         return;
     }
@@ -123,9 +131,19 @@ static void measure_election(struct failover *failover)
     guard_set_patience(failover->guard, FAILOVER_PATIENCE * needed_ms);
 }
 
+static bool self_must_not_lead(const struct failover *failover)
+{
+    const struct raft_server *self = members_find(failover->raft, failover->raft->id);
+
+    return self != NULL && failover->ops.must_not_lead(failover->ops.data, self);
+}
+
 static void plan_election(struct failover *failover, raft_id leader, uint64_t now_ms)
 {
+    uint64_t turn_ms;
+
     failover->gone = leader;
+    failover->lost = leader;
     failover->term = failover->raft->current_term;
     failover->awaits_turn = true;
     failover->yields = 0;
@@ -133,10 +151,39 @@ static void plan_election(struct failover *failover, raft_id leader, uint64_t no
     failover->vote_ms = 0;
     measure_election(failover);
     failover->give_up_ms = now_ms + (uint64_t)failover->space_ms * FAILOVER_GRACES_MAX;
+    turn_ms = self_must_not_lead(failover) ? failover->space_ms : failover->grace_ms / 2;
     /* Even the first candidate waits for half a grace period. The others must also have noticed the
      * loss, because a voter that still has a leader refuses. */
-    failover->campaign_ms =
-        now_ms + failover->grace_ms / 2 + (uint64_t)failover->space_ms * rank_of_self(failover);
+    failover->campaign_ms = now_ms + failover->grace_ms / 2 + turn_ms * rank_of_self(failover);
+}
+
+/* A new candidate takes the place of the oldest request. */
+static void note_refused(struct failover *failover, const struct raft_message *message,
+                         uint64_t now_ms)
+{
+    struct failover_request *place = &failover->refused[0];
+
+    for (unsigned i = 0; i < VOTERS_MAX && place->message.server_id != message->server_id; i++) {
+        struct failover_request *request = &failover->refused[i];
+
+        if (request->message.server_id == message->server_id || request->ms < place->ms) {
+            place = request;
+        }
+    }
+    *place = (struct failover_request){.message = *message, .ms = now_ms};
+}
+
+/* A request from before the leader's last message was about an earlier silence. */
+static void answer_refused(struct failover *failover)
+{
+    for (unsigned i = 0; i < VOTERS_MAX; i++) {
+        struct failover_request request = failover->refused[i];
+
+        failover->refused[i] = (struct failover_request){0};
+        if (request.message.server_id != 0 && request.ms >= failover->silence.heard_ms) {
+            guard_repeat_pre_vote(failover->guard, request.message);
+        }
+    }
 }
 
 void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms)
@@ -145,6 +192,7 @@ void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms
     if (guard_forget_leader(failover->guard, peer) &&
         !members_is_standby(failover->raft, failover->raft->id)) {
         plan_election(failover, peer, now_ms);
+        answer_refused(failover);
     }
 }
 
@@ -193,6 +241,9 @@ static bool filter_pre_vote(void *data, const struct raft_message *message)
     struct failover *failover = data;
     uint64_t now_ms = failover->raft->io->time(failover->raft->io);
 
+    if (has_leader(failover->raft) && message->type == RAFT_IO_REQUEST_VOTE) {
+        note_refused(failover, message, now_ms);
+    }
     if (failover->gone == 0 || has_leader(failover->raft)) {
         return true;
     }
@@ -235,6 +286,8 @@ static void follow_plan(struct failover *failover, uint64_t now_ms)
             now_ms + failover->vote_ms + (uint64_t)failover->space_ms * rank_of_self(failover);
     } else if (now_ms < failover->campaign_ms) {
         return;
+    } else if (now_ms < failover->hold_ms) {
+        failover->campaign_ms = failover->hold_ms;
     } else if (guard_campaign(failover->guard)) {
         failover->campaigns++;
         failover->awaits_turn = false;
@@ -244,12 +297,12 @@ static void follow_plan(struct failover *failover, uint64_t now_ms)
     }
 }
 
-/* All nodes use their longest round trip, and not the one to the leader. They then give up the
- * leader at about the same time, and grant the first candidate's pre-vote. */
-static uint64_t silence_floor(const struct failover *failover)
+static uint64_t silence_floor(const struct failover *failover, unsigned round_trip_ms)
 {
-    return distance_limit_ms(FAILOVER_SILENT_HEARTBEATS * failover->raft->heartbeat_timeout, 0,
-                             failover->near_election_ms != 0 ? failover->round_trip_ms : 0);
+    if (failover->near_election_ms == 0) {
+        return (uint64_t)FAILOVER_SILENT_HEARTBEATS * failover->raft->heartbeat_timeout;
+    }
+    return distance_limit_ms(failover->near_silence_ms, 0, round_trip_ms);
 }
 
 /* libraft gives up a leader after twice the election time-out at the latest. */
@@ -260,7 +313,8 @@ static uint64_t silence_ceiling(const struct failover *failover)
 
 static uint64_t silence_ends(const struct failover *failover)
 {
-    return failure_detector_due(&failover->silence, silence_floor(failover),
+    return failure_detector_due(&failover->silence,
+                                silence_floor(failover, failover->leader_round_trip_ms),
                                 silence_ceiling(failover));
 }
 
@@ -276,31 +330,26 @@ static void listen_to_leader(struct failover *failover, uint64_t now_ms)
     if (failover->silence.peer != 0 && raft->state == RAFT_CANDIDATE &&
         raft->candidate_state.in_pre_vote) { /* libraft's time-out came first */
         plan_election(failover, failover->silence.peer, now_ms);
+        answer_refused(failover);
     }
     if (leader != 0) {
         heard_ms = failover->ops.heard_ms(failover->ops.data, leader);
+        failover->leader_round_trip_ms = measure_round_trip_ms(failover, leader);
     }
     failure_detector_look(&failover->silence, leader, heard_ms, now_ms);
     if (leader == 0 || now_ms < silence_ends(failover)) {
         return;
     }
-    failure_detector_start(&failover->silence, leader, now_ms); /* in case the guard keeps it */
     failover_peer_gone(failover, leader, now_ms);
+    failure_detector_start(&failover->silence, leader, now_ms); /* in case the guard keeps it */
     failover->suspicions += failover->gone == leader;
-}
-
-static bool self_must_not_lead(const struct failover *failover)
-{
-    const struct raft_server *self = members_find(failover->raft, failover->raft->id);
-
-    return self != NULL && failover->ops.must_not_lead(failover->ops.data, self);
 }
 
 void failover_peer_back(struct failover *failover)
 {
     if (failover->led_term != 0 && failover->led_term == failover->raft->current_term &&
         !has_leader(failover->raft) && !self_must_not_lead(failover) &&
-        guard_campaign(failover->guard)) {
+        failover->ticked_ms >= failover->hold_ms && guard_campaign(failover->guard)) {
         failover->campaigns++;
     }
 }
@@ -316,7 +365,8 @@ raft_id failover_heir(const struct failover *failover, members_filter must_not_l
 {
     bool asked = failover->heir_term == failover->raft->current_term;
 
-    return members_heir(failover->raft, must_not_lead, data, asked ? failover->heir : 0);
+    return members_heir(failover->raft, must_not_lead, data,
+                        asked ? failover->heir : failover->lost);
 }
 
 bool failover_hand_over(struct failover *failover, raft_id heir)
@@ -336,6 +386,16 @@ bool failover_hand_over(struct failover *failover, raft_id heir)
     return true;
 }
 
+/* The lost leader may have resigned. The others therefore get the time to catch up, and if no
+ * majority does, this node is behind the same bad path. */
+static bool may_return_to_lost(const struct failover *failover)
+{
+    const struct raft *raft = failover->raft;
+
+    return failover->ticked_ms >= failover->elected_ms + raft->election_timeout &&
+           members_majority_has(raft, raft->last_stored);
+}
+
 /* A witness leads only until a data node can. The same applies to a locked node: without the key it
  * can append no entry, so it is never ready. */
 static void tick_unfit(struct failover *failover)
@@ -347,19 +407,24 @@ static void tick_unfit(struct failover *failover)
         return;
     }
     heir = failover_heir(failover, failover->ops.must_not_lead, failover->ops.data);
+    if (heir == failover->lost && !may_return_to_lost(failover)) {
+        return;
+    }
     if (heir != 0 && failover_hand_over(failover, heir)) {
         failover->handovers++;
     }
 }
 
-/* Check whether this process stood still for longer than the others wait for their leader. */
+/* Check whether this process stood still for longer than all others wait for their leader. */
 static void watch_itself(struct failover *failover, uint64_t now_ms)
 {
     uint64_t still_ms = failover->ticked_ms != 0 ? now_ms - failover->ticked_ms : 0;
+    uint64_t floor_ms = number_max(silence_floor(failover, failover->round_trip_ms),
+                                   failover->near_election_ms / 2);
 
     failover->ticked_ms = now_ms;
     if (failover->raft->state == RAFT_LEADER &&
-        still_ms >= failure_detector_record_limit(&failover->standstill, silence_floor(failover),
+        still_ms >= failure_detector_record_limit(&failover->standstill, floor_ms,
                                                   silence_ceiling(failover))) {
         failover->paused_term = failover->raft->current_term;
     }
@@ -447,11 +512,17 @@ void failover_tick(struct failover *failover, uint64_t now_ms)
     watch_itself(failover, now_ms);
     listen_to_leader(failover, now_ms);
     listen_to_majority(failover, now_ms);
+    if (now_ms < failover->hold_ms && !has_leader(failover->raft)) {
+        failover->raft->election_timer_start = now_ms; /* libraft's own time-out also waits */
+    }
     if (failover->gone != 0) {
         follow_plan(failover, now_ms);
     }
     if (failover->raft->state == RAFT_LEADER) {
-        failover->led_term = failover->raft->current_term;
+        if (failover->led_term != failover->raft->current_term) {
+            failover->led_term = failover->raft->current_term;
+            failover->elected_ms = now_ms;
+        }
         tick_unfit(failover);
         tick_paused(failover);
     }

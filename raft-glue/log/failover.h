@@ -3,16 +3,16 @@
  *
  *          the leader's process is gone, or silent
  *    FOLLOWING ------------------------------> ORPHANED
- *        ^                                       |  after grace_ms x rank: campaign
+ *        ^                                       |  at its turn: campaign
  *        |   a leader is known, or this leads    v
  *        +------------------------------------ CAMPAIGNED
  *
- * The remaining voter of rank 0 starts an election at once. If there is still no leader, the next
- * one follows a grace period later, so that votes do not split. libraft's time-outs remain as a
- * fallback. If an election takes longer than the grace period, by the measured round trips and disk
- * writes, the candidates wait that long for each other.
+ * The remaining voter of rank 0 starts an election at once, and the others follow at intervals of
+ * half a grace period, because that voter may have been lost with the leader. If a vote brings no
+ * leader, each candidate gets the time of a whole election, by the measured round trips and disk
+ * writes. libraft's time-outs remain as a fallback.
  *
- * The nodes do not notice the loss at the same moment, so their turns can still overlap. A node
+ * The turns of the candidates can overlap, and their votes could then split. A node
  * that is asked for its pre-vote by a better candidate therefore yields: it ignores the results of
  * its own pre-vote, and asks again later. The better candidate has the longer log, or else the
  * lower rank. A node that is asked by a candidate with a shorter log does not wait for that one.
@@ -21,7 +21,8 @@
  * leader sends something in each heartbeat interval. The silence that is allowed beyond this
  * follows from earlier silences (failure_detector.h). An election begins with a pre-vote, and nodes
  * that still hear the leader refuse it. Therefore a majority must find the leader silent, and a
- * single node that hears nothing changes nothing.
+ * single node that hears nothing changes nothing. A far node allows a longer silence than a near
+ * one. When it gives up the leader, it answers again the requests that it has refused meanwhile.
  *
  * A leader also watches itself. If its process did not run for longer than the others wait, it
  * hands over leadership as soon as it is certain that it still leads (guard_leader_ready()). If it
@@ -44,31 +45,41 @@ struct failover_ops {
     /* When anything last came from @server, by the clock of failover_tick(). The present time while
      * this node does not read from its peers. If it is NULL, silence is ignored. */
     uint64_t (*heard_ms)(void *data, raft_id server);
-    /* The round trip time to the most distant voter. May be NULL if it is unknown. */
-    unsigned (*round_trip_ms)(void *data);
+    /* The round trip time to @server, or with 0 to the most distant voter. May be NULL. */
+    unsigned (*round_trip_ms)(void *data, raft_id server);
 };
 
 struct failover {
     struct guard *guard;
     struct raft *raft;
     struct failover_ops ops;
-    unsigned near_election_ms;       /* the shortest time-out; 0: it is constant */
-    unsigned round_trip_ms;          /* at the last tick, at most DISTANCE_MAX_MS */
-    unsigned grace_ms;               /* the shortest time between two candidates */
-    unsigned space_ms;               /* the time that was used in the last election */
-    raft_id gone;                    /* the lost leader; 0: FOLLOWING */
-    uint64_t campaign_ms;            /* when to try the next election */
-    uint64_t give_up_ms;             /* when to leave the election to libraft's time-out */
-    raft_term term;                  /* at the last tick, while an election is planned */
-    unsigned vote_ms;                /* the time that the last vote was given */
-    bool awaits_turn;                /* it has not yet asked, voted or yielded */
-    unsigned yields;                 /* in this term */
-    uint64_t yield_ms;               /* until then, this node cannot win a pre-vote */
+    unsigned near_election_ms;     /* the shortest time-out; 0: it is constant */
+    unsigned round_trip_ms;        /* at the last tick, at most DISTANCE_MAX_MS */
+    unsigned leader_round_trip_ms; /* the same, to the leader */
+    unsigned near_silence_ms;      /* the shortest silence after which a leader is given up */
+    unsigned grace_ms;             /* the shortest time between two candidates */
+    unsigned space_ms;             /* the time that was used in the last election */
+    raft_id gone;                  /* the lost leader; 0: FOLLOWING */
+    raft_id lost;                  /* the same, but it stays until the next loss */
+    uint64_t campaign_ms;          /* when to try the next election */
+    uint64_t give_up_ms;           /* when to leave the election to libraft's time-out */
+    raft_term term;                /* at the last tick, while an election is planned */
+    unsigned vote_ms;              /* the time that the last vote was given */
+    bool awaits_turn;              /* it has not yet asked, voted or yielded */
+    unsigned yields;               /* in this term */
+    uint64_t yield_ms;             /* until then, this node cannot win a pre-vote */
+    uint64_t hold_ms;              /* until then, this node does not stand for election */
+    /* The last request for a pre-vote of each candidate that came while this node had a leader. */
+    struct failover_request {
+        struct raft_message message; /* server_id 0: free */
+        uint64_t ms;
+    } refused[VOTERS_MAX];
     struct failure_detector silence; /* of the leader that this node follows */
     struct failure_detector contact; /* of a leader with its majority; the "peer" is the term */
     uint64_t ticked_ms;              /* the last tick; 0: none yet */
     struct failure_detector_record standstill; /* how long this process did not run */
     raft_term led_term;                        /* the last term in which this node led */
+    uint64_t elected_ms;                       /* when it began to lead that term */
     raft_term paused_term; /* the term in which this leader stood still for too long */
     /* libraft 0.15 uses it after its callback. Therefore it is never freed, and never reused while
      * a transfer is pending. */
@@ -95,8 +106,11 @@ void failover_init(struct failover *failover, struct guard *guard, struct raft *
                    unsigned grace_ms, struct failover_ops ops);
 
 /* Let the allowed silence and libraft's election time-out follow the distance (base/distance.h).
- * Their present values are the minimums. */
-void failover_follow_distance(struct failover *failover);
+ * The minimums are @silence_ms and the present time-out. */
+void failover_follow_distance(struct failover *failover, unsigned silence_ms);
+
+/* Do not stand for election before @end_ms, unless a leader asks for it. The node still votes. */
+void failover_hold_back(struct failover *failover, uint64_t end_ms);
 
 /* The process of @peer has ended, because its side closed the connections to this node. */
 void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms);
@@ -113,7 +127,7 @@ void failover_tick(struct failover *failover, uint64_t now_ms);
 uint64_t failover_due(const struct failover *failover);
 
 /* The server that should lead in place of this node: that of members_heir(). If it does not take
- * over, the next one follows. */
+ * over, the next one follows. A leader that was lost comes last. */
 raft_id failover_heir(const struct failover *failover, members_filter must_not_lead, void *data);
 
 /* Hand over leadership to @heir. Returns false if this is not possible now. */

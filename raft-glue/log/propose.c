@@ -172,6 +172,7 @@ static void resolve_proposal(struct propose *propose, struct proposal *proposal,
 {
     bool own = is_present_transaction(proposal, transaction);
 
+    propose->counters.answered += own;
     if (answer->status == STORE_APPLIED && own && !proposal->fence) {
         finish_proposal(propose, proposal,
                         (struct propose_result){.outcome = PROPOSE_APPLIED, .answer = *answer});

@@ -80,6 +80,7 @@ struct propose_ops {
 };
 
 struct propose_counters {
+    uint64_t answered; /* own proposals that have come back in the log */
     uint64_t appended_transactions, duplicates;
 };
 

@@ -6,7 +6,7 @@
 /* X(fault, name). Nodes send the numbers, and the names are in JSON, so only append. */
 #define PEER_FAULTS(X)                                                               \
     X(LATE, "late")     /* The peer does not store this leader's entries in time. */ \
-    X(STUCK, "stuck")   /* The peer leads, but proposals do not reach it. */         \
+    X(STUCK, "stuck")   /* The peer leads, but proposals get no answer. */           \
     X(NARROW, "narrow") /* The path to the peer drops large packets. */              \
     /* The causes for which the peer has lately been refused: */                     \
     X(DUPLICATE, "duplicate")                                                        \
@@ -25,5 +25,9 @@ enum peer_fault {
 };
 
 #define PEER_FAULT_BIT(fault) (1u << (fault)) /* for a set of faults, which has 32 bits */
+
+/* The least time that a member gets to store an entry. By then, a stalled disk or a silent node is
+ * known as such. */
+#define PEER_FAULT_LATE_MS 2500u
 
 #endif

@@ -30,6 +30,7 @@ static const struct plural {
      "stop it, move its data directory away, and run `quadhsm node replace NAME` or `quadhsm node "
      "remove NAME`"},
     {FINDING_CATCHING_UP, "are catching up", NULL},
+    {FINDING_NO_PROGRESS, "make no progress with the leader ", NULL},
     {FINDING_BEHIND, "are far behind", NULL},
     {FINDING_DISK_STALLED, "have stalled disks",
      "check the device of its data directory and the kernel's log there"},

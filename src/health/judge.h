@@ -18,6 +18,7 @@ struct judge {
     struct findings *findings;
 };
 
+void judge_progress(const struct judge *judge);
 void judge_nodes(const struct judge *judge);
 void judge_links(const struct judge *judge);
 void judge_upkeep(const struct judge *judge);    /* certificates, clocks, room, backups, trail */

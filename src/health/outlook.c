@@ -4,21 +4,49 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "health/links.h"
-
 /* What each node contributes. All fields except @majority are sets of nodes. */
 struct parts {
     unsigned majority;
-    uint64_t voting;  /* They can store a change. */
+    uint64_t storing; /* They can store a change. */
+    uint64_t voting;  /* They also vote, and answer. */
     uint64_t leading; /* They can also lead. */
     uint64_t serving; /* They can use keys. */
     uint64_t links[NODES_MAX];
 };
 
-bool outlook_can_store(const struct facts_node *node)
+static bool can_store_slowly(const struct facts_node *node)
 {
     return !node->refuses_leader && !node->hangs && !node->disk_blocks && !node->left_out &&
-           node->condition.disk_wait_ms == 0 && !node->condition.catching_up;
+           node->condition.disk_wait_ms < PEER_FAULT_LATE_MS && !node->condition.catching_up;
+}
+
+bool outlook_can_store(const struct facts_node *node)
+{
+    return can_store_slowly(node) && node->condition.disk_wait_ms == 0;
+}
+
+uint64_t outlook_late(const struct facts *facts, const struct links *links)
+{
+    int leader = facts_leader(facts);
+
+    if (leader < 0 || !facts->nodes[leader].connected) {
+        return 0;
+    }
+    return facts->nodes[leader].condition.peers[PEER_FAULT_LATE] &
+           links_of(links, (unsigned)leader);
+}
+
+uint64_t outlook_storing(const struct facts *facts, const struct links *links)
+{
+    uint64_t in_time = ~outlook_late(facts, links), voters = facts_voters(facts);
+    uint64_t sound = facts_select(facts, outlook_can_store) & in_time;
+    uint64_t slow = facts_select(facts, can_store_slowly) & in_time & voters;
+    unsigned half = facts_count(voters) / 2;
+
+    return facts_count(sound & voters & links->heard) <= half &&
+                   facts_count(slow & links->heard) > half
+               ? sound | slow
+               : sound;
 }
 
 static bool serves(const struct facts_node *node, bool heard)
@@ -77,6 +105,7 @@ static void find_parts(const struct facts *facts, struct outlook *outlook, struc
     struct links links;
 
     links_find(facts, &links);
+    parts.storing = outlook_storing(facts, &links);
     for (unsigned i = 0; i < facts->node_count; i++) {
         const struct facts_node *node = &facts->nodes[i];
         bool heard = (links.heard & FACTS_BIT(i)) != 0;
@@ -85,7 +114,7 @@ static void find_parts(const struct facts *facts, struct outlook *outlook, struc
         parts.serving |= serves(node, heard) ? FACTS_BIT(i) : 0;
         drained |= node->drained && node->state == FACTS_UNASKED ? FACTS_BIT(i) : 0;
         /* A node that has just frozen is still heard, so it must also answer the observer. */
-        if (node->voter && heard && outlook_can_store(node) &&
+        if (node->voter && heard && (parts.storing & FACTS_BIT(i)) != 0 &&
             (node->state != FACTS_UNREACHABLE || by_hearsay)) {
             parts.voting |= FACTS_BIT(i);
             parts.leading |= node_kind_may_lead(node->kind) && node->state != FACTS_LOCKED &&
@@ -183,8 +212,7 @@ static void find_ready(const struct facts *facts, const struct parts *parts,
 
         if (facts_is_replica(node)) {
             outlook->replicas |= FACTS_BIT(i);
-            outlook->replicas_ready |=
-                node->standby && outlook_can_store(node) ? ready & FACTS_BIT(i) : 0;
+            outlook->replicas_ready |= node->standby ? ready & parts->storing & FACTS_BIT(i) : 0;
         }
     }
     outlook->heirs = ready & parts->leading;
@@ -223,7 +251,9 @@ void outlook_judge(const struct facts *facts, struct outlook *ret_outlook)
     outlook.answering = count_answering(facts, &parts);
     outlook.majority = outlook.answering >= parts.majority;
     outlook.now = rest_without(&parts, 0);
-    outlook.spare = count_spare(&parts);
+    /* A cluster that depends on a stalled disk has no reserve. */
+    outlook.spare =
+        (parts.voting & ~facts_select(facts, outlook_can_store)) == 0 ? count_spare(&parts) : 0;
     outlook.spare_keys = parts.serving != 0 ? facts_count(parts.serving) - 1 : 0;
     outlook.next = outlook.spare > 0        ? OUTLOOK_ALL
                    : outlook.spare_keys > 0 ? OUTLOOK_KEYS

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "health/facts.h"
+#include "health/links.h"
 
 /* The operations that still work, from best to worst. */
 enum outlook_rest {
@@ -47,8 +48,16 @@ void outlook_judge(const struct facts *facts, struct outlook *ret_outlook);
 /* Take back every promise about changes, because changes wait already. */
 void outlook_deny_changes(struct outlook *outlook);
 
-/* Returns true if the node can write a new log entry now. */
+/* Returns true if the node knows of no fault that keeps it from writing a log entry now. */
 bool outlook_can_store(const struct facts_node *node);
+
+/* Returns the nodes that do not store the leader's entries in time, although both hear each other.
+ */
+uint64_t outlook_late(const struct facts *facts, const struct links *links);
+
+/* Returns the nodes that can store entries, and are not late. If these are no majority, nodes with
+ * a stalled disk stay in the log. They then count as long as their writes finish in time. */
+uint64_t outlook_storing(const struct facts *facts, const struct links *links);
 
 /* "3 of 4 voters answer, one more failure stops changes". */
 void outlook_text(const struct outlook *outlook, char ret_text[FACTS_TEXT_ROOM]);

@@ -45,12 +45,11 @@ static uint64_t find_alive(const struct judge *judge)
     for (unsigned i = 0; i < judge->facts->node_count; i++) {
         const struct facts_node *node = &judge->facts->nodes[i];
 
-        if (node->voter && outlook_can_store(node) &&
-            ((judge->links.heard & FACTS_BIT(i)) != 0 || facts_answered(node))) {
+        if (node->voter && ((judge->links.heard & FACTS_BIT(i)) != 0 || facts_answered(node))) {
             alive |= FACTS_BIT(i);
         }
     }
-    return alive;
+    return alive & outlook_storing(judge->facts, &judge->links);
 }
 
 /* Returns the most voters of @alive that one leader could reach. Among equals, the side of the node
@@ -71,16 +70,20 @@ static uint64_t find_side(const struct judge *judge, uint64_t alive)
     return best != 0 ? best : alive;
 }
 
-/* A leader that cannot store changes is about to be replaced. No leader appends unless a data node
- * of @alive has the cluster's history. */
-static bool has_leader(const struct facts *facts, uint64_t alive)
+/* A leader that cannot store changes, or reaches no majority, is about to be replaced. No leader
+ * appends unless a data node of @alive has the cluster's history. */
+static bool has_leader(const struct judge *judge, uint64_t alive)
 {
+    const struct facts *facts = judge->facts;
+    uint64_t storing = outlook_storing(facts, &judge->links);
     bool leader = false, sound = false;
 
     for (unsigned i = 0; i < facts->node_count; i++) {
         const struct facts_node *node = &facts->nodes[i];
 
-        leader = leader || (node->leader && outlook_can_store(node));
+        leader = leader || (node->leader && (storing & FACTS_BIT(i)) != 0 &&
+                            facts_count(links_uncut(&judge->links, i, find_alive(judge))) >
+                                judge->outlook->voters / 2);
         sound = sound || ((alive & FACTS_BIT(i)) != 0 && node_kind_has_master_key(node->kind) &&
                           !node->history_damaged);
     }
@@ -141,6 +144,10 @@ static void add_no_quorum(const struct judge *judge, unsigned alive)
     if (behind) {
         findings_advise(finding, "a voter that catches up does not count yet: unlock any locked "
                                  "node, start those that do not answer, and wait");
+    } else if ((outlook_late(judge->facts, &judge->links) & facts_voters(judge->facts) &
+                facts_select(judge->facts, outlook_can_store)) != 0) {
+        findings_advise(finding, "a voter that stores no changes does not count: mend its path to "
+                                 "the leader, and start the nodes that do not answer");
     } else if (replica != NULL && alive == 0 &&
                facts_count(facts_select(judge->facts, is_asked_replica)) > 1) {
         findings_advise(finding, "start the voters, or check the network between them and the "
@@ -325,7 +332,7 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     side = find_side(&judge, find_alive(&judge));
     alive = facts_count(side);
     verdict->health = alive <= verdict->outlook.voters / 2 ? VERDICT_NO_QUORUM
-                      : !has_leader(facts, side)           ? VERDICT_NO_LEADER
+                      : !has_leader(&judge, side)          ? VERDICT_NO_LEADER
                                                            : VERDICT_HEALTHY;
     if (verdict_changes_wait(verdict)) {
         outlook_deny_changes(&verdict->outlook);
@@ -342,6 +349,7 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     judge_history(&judge);
     judge_refusals(facts, judge.no_quorum, findings);
     judge_nodes(&judge);
+    judge_progress(&judge);
     judge_links(&judge);
     if (!verdict_changes_wait(verdict)) {
         judge_placement(&judge);

@@ -227,6 +227,8 @@ JUDGED = [
       'quadhsm_member_catch_up_ratio{instance="a",member="gamma"}': "0.25",
       'quadhsm_member_catch_up_left_seconds{instance="a",member="gamma"}': "90"},
      "Node gamma is catching up (25%, about 1m 30s left)"),
+    ("a node that gets heartbeats, but no entries", "NoProgress", finding("a", "no_progress", "gamma", "alpha"),
+     "Node gamma answers, but exchanges no changes with the leader"),
     ("a node that stays behind", "MemberBehind",
      {**finding("a", "behind", "gamma"), 'quadhsm_member_behind_entries{instance="a",member="gamma"}': "1000"},
      "Node gamma lacks 1000 changes"),
@@ -334,7 +336,7 @@ LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "me
           "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"), "RefusesRequests": ("member",),
           "PeerRefused": ("finding", "member"),
           "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
-          **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NodeLocked")}}
+          **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NoProgress", "NodeLocked")}}
 
 
 def check_complete(rules, guide, header):

@@ -37,6 +37,7 @@ tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=lineage_add,--wrap=lineage_read,--wrap=pki_cert_life,--wrap=pki_fingerprint \
 	-Wl,--wrap=pki_issue_client,--wrap=pki_issue_node,--wrap=pki_issue_witness,--wrap=pki_cert_valid \
 	-Wl,--wrap=pthread_create,--wrap=urcu_memb_call_rcu,--wrap=urcu_memb_synchronize_rcu \
+	-Wl,--wrap=replica_stores,--wrap=replica_may_take_over \
 	-Wl,--wrap=replica_hears,--wrap=replica_hears_unlocked,--wrap=replica_propose \
 	-Wl,--wrap=replica_hears_serving \
 	-Wl,--wrap=replica_status,--wrap=replica_store \

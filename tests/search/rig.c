@@ -197,6 +197,18 @@ bool __wrap_replica_hears_unlocked(const struct replica *replica, uint64_t id)
     return __wrap_replica_hears(replica, id);
 }
 
+WRAPS(replica_stores);
+bool __wrap_replica_stores(const struct replica *replica, uint64_t id)
+{
+    return __wrap_replica_hears(replica, id);
+}
+
+WRAPS(replica_may_take_over);
+bool __wrap_replica_may_take_over(const struct replica *replica, uint64_t id)
+{
+    return __wrap_replica_hears(replica, id);
+}
+
 WRAPS(replica_hears_serving);
 bool __wrap_replica_hears_serving(const struct replica *replica, uint64_t id)
 {

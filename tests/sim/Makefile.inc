@@ -14,6 +14,7 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/note.c tests/sim/note.h tests/sim/node.c tests/sim/node.h \
 	tests/sim/node_types.h \
 	tests/sim/olddisk.c tests/sim/olddisk.h \
+	tests/sim/paths.c tests/sim/paths.h \
 	tests/sim/process.c tests/sim/process.h \
 	tests/sim/entry_mac.c tests/sim/entry_mac.h \
 	tests/sim/majority.c tests/sim/majority.h \

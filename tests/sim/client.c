@@ -10,6 +10,7 @@
 #include "tests/sim/away.h"
 #include "tests/sim/check.h"
 #include "tests/sim/node.h"
+#include "tests/sim/paths.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
@@ -173,6 +174,7 @@ static void note_acked(struct submission *submission, const struct propose_resul
     submission->state = SUBMISSION_ACKED;
     world.result->acked++;
     stall_acked();
+    paths_committed(submission->node->id);
     if (submission->submitted_ms > WARM_UP_MS && !node_began_as_standby(submission->node->id)) {
         latencies = world_grow(latencies, (size_t)(latency_count + 1) * sizeof *latencies);
         latencies[latency_count++] = world.now_ms - submission->submitted_ms;
@@ -221,6 +223,7 @@ static void note_refused(struct submission *submission, const struct propose_res
     submission->state = SUBMISSION_NEVER;
     world.result->refused++;
     stall_acked();
+    paths_committed(submission->node->id);
     world.result->fenced += result->fenced;
 }
 

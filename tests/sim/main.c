@@ -31,7 +31,7 @@ struct options {
     bool trace;
     bool stop; /* at the first failure */
     bool old_disks_start;
-    bool disks_unwatched;
+    bool disks_unwatched, progress_unwatched;
     bool by_kind;
     const char *program;
 };
@@ -74,6 +74,7 @@ static _Noreturn void usage(int status)
                   "--seconds: how long there are faults, at most; a scenario has 60 to 600.\n"
                   "--old-disks-start: nobody looks whether a disk went back.\n"
                   "--disks-unwatched: nobody looks whether a disk has stalled.\n"
+                  "--progress-unwatched: a leader counts as long as it is heard.\n"
                   "--by-kind: a data node is trusted without a proof of its key.\n"
                   "--rules: those of the guard that are on (raft-glue/guard/guard.h); 0: none.\n");
     exit(status);
@@ -129,6 +130,7 @@ static void parse_options(int argc, char **argv)
         {"stop", no_argument, NULL, 'q'},
         {"list", no_argument, NULL, 'l'},
         {"old-disks-start", no_argument, NULL, 'a'},
+        {"progress-unwatched", no_argument, NULL, 'P'},
         {"disks-unwatched", no_argument, NULL, 'w'},
         {"by-kind", no_argument, NULL, 'K'},
         {"help", no_argument, NULL, 'h'},
@@ -169,6 +171,9 @@ static void parse_options(int argc, char **argv)
         case 'a':
             options.old_disks_start = true;
             break;
+        case 'P':
+            options.progress_unwatched = true;
+            break;
         case 'w':
             options.disks_unwatched = true;
             break;
@@ -204,6 +209,7 @@ static _Noreturn void run_seed(const struct job *job)
     (void)alarm(SEED_WALL_SECONDS);
     world.old_disks_start = options.old_disks_start;
     world.by_kind = options.by_kind;
+    world.progress_unwatched = options.progress_unwatched;
     world.disks_unwatched = options.disks_unwatched;
     run_start(&scenario, job->seed, options.rules, options.trace, job->result);
 }

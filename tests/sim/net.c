@@ -46,6 +46,7 @@ struct waiting_send {
 struct link {
     uint64_t free_us; /* when the last queued message has left */
     uint64_t sent_size;
+    size_t size_max; /* of a message that arrives; 0: any */
     unsigned resets;
     uint64_t dialled_ms; /* when it is up after the sender had closed it; UINT64_MAX: closed */
 };
@@ -201,7 +202,9 @@ static void deliver(struct node *nobody, void *data)
     }
     world.result->messages++;
     node_enter(to);
-    to->process->heard_ms[message->from] = world.now_ms;
+    if (message->kind == MESSAGE_RAFT || message->kind == MESSAGE_PART) {
+        to->process->heard_ms[message->from] = world.now_ms;
+    }
     switch (message->kind) {
     case MESSAGE_RAFT:
         deliver_raft(to, message);
@@ -320,6 +323,7 @@ static void transmit(struct message *message)
     message->to_life = node_of_id(message->to)->life;
     /* A process that has just blocked on its disk sends nothing. */
     if (node_is_frozen(node_of_id(message->from)) ||
+        (link->size_max != 0 && HEAD_SIZE + message->payload_size > link->size_max) ||
         (!world.healed && world_chance(world.scenario->drop))) {
         free_message(message);
         return;
@@ -490,11 +494,17 @@ void net_block(raft_id from, raft_id to, bool block)
     blocked[from][to] = block;
 }
 
+void net_narrow(raft_id from, raft_id to, size_t size_max)
+{
+    links[from][to].size_max = size_max;
+}
+
 void net_heal(void)
 {
     for (raft_id from = 1; from <= world.scenario->nodes; from++) {
         for (raft_id to = 1; to <= world.scenario->nodes; to++) {
             net_block(from, to, false);
+            net_narrow(from, to, 0);
         }
     }
 }

@@ -50,6 +50,8 @@ void net_sync_links(const struct node *node);
 
 /* Block or unblock one direction between two servers. */
 void net_block(raft_id from, raft_id to, bool blocked);
+/* Drop the messages above @size_max bytes in one direction; 0: none. */
+void net_narrow(raft_id from, raft_id to, size_t size_max);
 void net_heal(void);
 
 /* Let the peers of @node notice that its process died or started. */

@@ -16,6 +16,7 @@
 #include "raft-glue/log/fsm.h"
 #include "raft-glue/log/placement.h"
 #include "raft-glue/log/propose.h"
+#include "raft-glue/log/resign.h"
 #include "tests/sim/arena.h"
 #include "tests/sim/scenario.h"
 
@@ -95,6 +96,8 @@ struct node_process {
     struct store_digest store_digest;
     struct propose *propose;
     struct failover failover;
+    struct progress progress;
+    struct resign resign;
     struct disk_watch disk_watch;
     uint64_t watched_ms;       /* the last tick of the disk watch */
     uint64_t stalled_since_ms; /* by the disk watch; 0: the disk is sound */

@@ -15,6 +15,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
+#include "tests/sim/paths.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
@@ -298,13 +299,14 @@ static uint64_t ops_heard_ms(void *data, raft_id server)
 }
 
 /* As in replica_net.c, standbys do not count. */
-static unsigned ops_round_trip_ms(void *data)
+static unsigned ops_round_trip_ms(void *data, raft_id server)
 {
     const struct node *node = data;
     unsigned far_ms = 0;
 
     for (raft_id id = 1; world.scenario->far_ms != 0 && id <= world.scenario->nodes; id++) {
-        if (!members_is_standby(&node->process->raft, id) && net_far_ms(node->id, id) > far_ms) {
+        if ((server != 0 ? id == server : !members_is_standby(&node->process->raft, id)) &&
+            net_far_ms(node->id, id) > far_ms) {
             far_ms = net_far_ms(node->id, id);
         }
     }
@@ -351,7 +353,8 @@ static void configure(struct node *node)
                                                                   : scenario->election_ms);
     raft_set_heartbeat_timeout(raft, scenario->heartbeat_ms);
     if (scenario->follows_distance) {
-        failover_follow_distance(&node->process->failover);
+        failover_follow_distance(&node->process->failover,
+                                 FAILOVER_SILENT_HEARTBEATS * scenario->heartbeat_ms);
     }
     raft_set_pre_vote(raft, true);
     raft_set_snapshot_threshold(raft, entries < SNAPSHOT_THRESHOLD ? entries : SNAPSHOT_THRESHOLD);
@@ -452,6 +455,7 @@ static void start(struct node *nobody, void *data)
     world_after(world_between(1, PROPOSE_TICK_MS), node, tick_propose, NULL);
     node_plan_failover(node);
     stall_attach(node);
+    paths_attach(node);
     if (world.started != NULL) {
         world.started(node);
     }

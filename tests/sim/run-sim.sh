@@ -105,6 +105,12 @@ grep -m 1 -A 1 '^[a-z-]* seed ' "$out"
 check "scenario hung-disk fails ($ran seeds)" "$violations" -gt 0
 
 echo
+echo "Links that half work, and nobody looks:"
+run --scenario paths-five --seeds 10 --progress-unwatched --stop
+grep -m 1 -A 1 '^[a-z-]* seed ' "$out"
+check "scenario paths-five fails ($ran seeds)" "$violations" -gt 0
+
+echo
 echo "A locked data node that lies, and is trusted for its kind:"
 run --scenario liar-locked --seeds 5 --by-kind --stop
 grep -m 1 -A 1 '^[a-z-]* seed ' "$out"

@@ -11,6 +11,7 @@
 #include "tests/sim/faults.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
+#include "tests/sim/paths.h"
 #include "tests/sim/process.h"
 #include "tests/sim/roles.h"
 #include "tests/sim/majority.h"
@@ -78,6 +79,7 @@ _Noreturn void run_start(const struct scenario *scenario, uint64_t seed, unsigne
     client_setup();
     faults_setup();
     stall_setup();
+    paths_setup();
     away_setup();
     roles_setup();
     steer_setup();

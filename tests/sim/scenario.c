@@ -5,6 +5,15 @@
 
 #include "tests/sim/scenario_private.h"
 
+/* Each change is too large for a narrow link. */
+#define HALF_BROKEN(title, layout, count, witness_id, pause_ms)                                   \
+    {                                                                                             \
+        .name = (title), .about = layout ": links drop large messages, or flap", SERVERS(count),  \
+        WITNESS(witness_id), LASTS(95), TIMES(500, 50), NETWORK(20, 35, 0), DISK(10, 0.002, 200), \
+        WORK(100, 400), .follows_distance = true, .ballast_size = 1400,                           \
+        .paths_pause_max_ms = (pause_ms)                                                          \
+    }
+
 static const struct scenario table[] = {
     {
         .name = "three",
@@ -684,6 +693,10 @@ static const struct scenario table[] = {
         .ousts = SCENARIO_OUSTS_DEAF,
         .failover_p90_max_ms = 9000,
     },
+    HALF_BROKEN("paths-pair", "a pair", 2, 0, 5000),
+    HALF_BROKEN("paths-three", "a pair and a witness", 3, 3, 15000),
+    HALF_BROKEN("paths-quad", "a quad", 4, 0, 15000),
+    HALF_BROKEN("paths-five", "a quad and a witness", 5, 5, 15000),
 };
 
 #define TABLE_COUNT ((unsigned)(sizeof table / sizeof table[0]))

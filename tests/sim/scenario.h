@@ -86,9 +86,10 @@ struct scenario {
     unsigned latency_max_ms;  /* bound on p99 at the first voters, 0: none */
     unsigned failover_max_ms; /* bound on the median from a leader's end to the next, 0: none */
     unsigned failover_p90_max_ms; /* the same for nine of ten fail-overs */
-    unsigned pause_max_ms;     /* bound on the time without a change while disks stall, 0: none */
-    unsigned leaders_max;      /* bound on the number of terms with a leader, 0: none */
-    unsigned memory_kib_max;   /* bound on the leader's heap while standbys fail */
+    unsigned pause_max_ms;       /* bound on the time without a change while disks stall, 0: none */
+    unsigned paths_pause_max_ms; /* the same while links half work (paths.h); 0: they all work */
+    unsigned leaders_max;        /* bound on the number of terms with a leader, 0: none */
+    unsigned memory_kib_max;     /* bound on the leader's heap while standbys fail */
     unsigned sent_percent_max; /* with away_s: bound on the bytes sent, to those that were missed */
 };
 

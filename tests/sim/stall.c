@@ -35,7 +35,7 @@ static bool reports_stall(const struct node *peer)
            world.now_ms >= peer->process->stalled_since_ms + world.scenario->net_max_ms;
 }
 
-static bool is_sound(void *data, const struct raft_server *server)
+bool stall_is_sound(void *data, const struct raft_server *server)
 {
     const struct node *node = data;
     const struct node *peer = node_of_id(server->id);
@@ -48,7 +48,7 @@ bool stall_must_not_lead(void *data, const struct raft_server *server)
 {
     const struct node *node = data;
 
-    return is_witness(data, server) ||
+    return is_witness(data, server) || progress_is_late(&node->process->progress, server->id) ||
            (server->id != node->id && reports_stall(node_of_id(server->id)) &&
             disk_watch_can_spare(&node->process->disk_watch, server->id));
 }
@@ -102,9 +102,9 @@ void stall_attach(struct node *node)
 {
     struct node_process *process = node->process;
 
-    disk_watch_init(
-        &process->disk_watch, &process->guard,
-        (struct disk_watch_ops){.data = node, .is_sound = is_sound, .must_not_lead = is_witness});
+    disk_watch_init(&process->disk_watch, &process->guard,
+                    (struct disk_watch_ops){
+                        .data = node, .is_sound = stall_is_sound, .must_not_lead = is_witness});
     if (!world.disks_unwatched) {
         world_after(FAILURE_DETECTOR_LOOK_MS, node, watch, NULL);
     }

@@ -19,4 +19,7 @@ bool stall_must_not_lead(void *data, const struct raft_server *server);
 /* For the bound on pauses: a change was committed and answered, even if a compare refused it. */
 void stall_acked(void);
 
+/* Returns true if the node @data hears @server, which reports no stalled disk. */
+bool stall_is_sound(void *data, const struct raft_server *server);
+
 #endif

@@ -38,9 +38,10 @@ struct world {
     uint64_t seed;
     unsigned rules; /* of the guard */
     bool trace;
-    bool old_disks_start; /* skip the check for a rolled-back disk */
-    bool by_kind;         /* trust a data node without a proof of its key */
-    bool disks_unwatched; /* run without the disk watch */
+    bool old_disks_start;    /* skip the check for a rolled-back disk */
+    bool by_kind;            /* trust a data node without a proof of its key */
+    bool progress_unwatched; /* no leader resigns */
+    bool disks_unwatched;    /* run without the disk watch */
     uint64_t now_ms;
     uint64_t heal_ms; /* when the faults stop */
     bool healed;

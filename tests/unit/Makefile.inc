@@ -21,6 +21,7 @@ ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_set_address \
 	-Wl,--wrap=replica_has_member \
 	-Wl,--wrap=replica_status \
+	-Wl,--wrap=replica_stores,--wrap=replica_may_take_over \
 	-Wl,--wrap=replica_hears_unlocked,--wrap=replica_hears_serving \
 	-Wl,--wrap=replica_hears \
 	-Wl,--wrap=replica_compact_key \
@@ -846,6 +847,7 @@ tests_unit_raft_glue_unit_SOURCES = \
 	tests/unit/raft-glue/replicas.h \
 	tests/unit/raft-glue/test_differ.c \
 	tests/unit/raft-glue/test_recover.c \
+	tests/unit/raft-glue/test_resign.c \
 	tests/unit/raft-glue/test_standby.c \
 	tests/unit/raft-glue/test_version.c \
 	tests/lib/raftdir.c
@@ -914,6 +916,7 @@ tests_unit_raft_glue_log_unit_SOURCES = \
 	tests/unit/raft-glue/log/test_failover.c \
 	tests/unit/raft-glue/log/test_failover_pause.c \
 	tests/unit/raft-glue/log/test_fsm.c \
+	tests/unit/raft-glue/log/test_progress.c \
 	tests/unit/raft-glue/log/test_lag.c \
 	tests/unit/raft-glue/log/test_placement.c \
 	tests/unit/raft-glue/log/test_propose.c \

@@ -173,11 +173,12 @@ static void run_transfer(struct request *request)
                              "the reason with `quadhsm cluster status`");
         return;
     }
-    if (!replica_hears_unlocked(control_replica(control), heir)) {
+    if (!replica_may_take_over(control_replica(control), heir)) {
         request_answer(
             request, QH_EREFUSED,
             "that node does not answer or is locked, its disk has stalled, its history differs, or "
-            "its link to the leader is cut: `quadhsm cluster status` shows what to do");
+            "its link to the leader is cut or carries no entries: `quadhsm cluster status` shows "
+            "what to do");
         return;
     }
     err = status.leading ? replica_transfer(control_replica(control), heir, NULL, NULL)

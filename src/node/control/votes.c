@@ -11,8 +11,7 @@
 
 bool votes_can_store(const struct control *control, const struct replica_peer_status *peer)
 {
-    return replica_hears(control_replica(control), peer->id) && peer->condition.disk_wait_ms == 0 &&
-           !peer->refuses_leader;
+    return replica_stores(control_replica(control), peer->id);
 }
 
 /* ---- gaining and losing a vote ---- */
@@ -153,7 +152,7 @@ static bool is_fit(const struct control *control, const struct replica_status *s
                    const struct directory_node *node, const struct replica_peer_status *peer)
 {
     return status->leading && (peer->voter || !node_kind_votes(node->kind)) && !node->drained &&
-           replica_hears_unlocked(control_replica(control), peer->id) &&
+           replica_may_take_over(control_replica(control), peer->id) &&
            (peer->match_index != 0 || peer->id == status->id) && !peer->condition.catching_up &&
            !peer->space_few && !peer->history_damaged && !peer->ended &&
            !has_cut_link(control, status, peer);

@@ -202,7 +202,7 @@ uint64_t membership_heir(const struct control *control, const struct directory *
             peer->id != leader && peer->voter &&
             (leader == status->id ? peer->match_index >= status->last_index
                                   : !peer->condition.catching_up) &&
-            replica_hears_unlocked(control_replica(control), peer->id) && rank < best_rank) {
+            replica_may_take_over(control_replica(control), peer->id) && rank < best_rank) {
             best = node->raft_id;
             best_rank = rank;
         }

@@ -73,7 +73,7 @@ static void count_silence(const struct job *job, const struct directory *directo
         struct placement_member *member = &cluster->members[i];
 
         if (member->voter && member->silent_ms != 0 &&
-            (replica_hears(replica, member->id) || /* its disk has stalled */
+            (replica_hears(replica, member->id) || /* but it stores nothing */
              !is_heard_elsewhere(job->control, directory, status, member->id))) {
             silent[count] = (struct silence){member->id, silence_of(repair, member->id)};
             silent[count].ms += cluster->leader != 0 ? step_ms : 0;

@@ -219,9 +219,9 @@ void readiness_tick(struct control *control, uint64_t now_ms)
     }
     replica_status(control->replica, &status);
     atomic_store(&control->node->round_trip_ms, status.round_trip_ms);
-    atomic_store(&control->node->has_leader, status.leader != 0 && !status.leader_cut);
+    atomic_store(&control->node->has_leader, status.leader_works);
     atomic_store(&control->node->generation, status.generation);
-    if (status.leader != 0 && !status.leader_cut) {
+    if (status.leader_works) {
         atomic_store(&control->node->leader_seen_ms, now_ms);
     }
     atomic_store(&control->node->withdrawn, status.withdrawn);

@@ -114,6 +114,15 @@ static void add_fault(const char *fault)
     case 'D':
         node->condition.disk_wait_ms = 3100;
         break;
+    case 'd':
+        node->condition.disk_wait_ms = PEER_FAULT_LATE_MS - 1;
+        break;
+    case 'l':
+        world.nodes[world.leader].condition.peers[PEER_FAULT_LATE] |= FACTS_BIT(index);
+        break;
+    case 's':
+        node->condition.peers[PEER_FAULT_STUCK] = FACTS_BIT(world.leader);
+        break;
     case 'C':
         node->condition.catching_up = true;
         node->condition.catch_up_percent = 40;
@@ -207,6 +216,27 @@ static const struct row {
      "the disk of b has stalled, and its control thread waits for it"},
     {"hh", "Db", "ab", "no quorum: keys usable, changes wait; 1 of 2 voters, b has a stalled disk",
      "the disk of b has stalled, and a write has waited for 3.1 s"},
+    {"hhhhw", "lc ld", "abcde",
+     "degraded: 3 of 5 voters, c makes no progress, d makes no progress, " NONE,
+     "d answers, but stores no changes of the leader a"},
+    {"hh", "lb sb", "ab",
+     "no quorum: keys usable, changes wait; 1 of 2 voters, b makes no progress",
+     "b answers, but stores no changes of the leader a"},
+    {"hhh", "lc Kc", "ab", "degraded: 2 of 3 voters, c unreachable, " NONE, "c does not answer"},
+    {"hhh", "sb", "abc", "degraded: 3 of 3 voters, b makes no progress, can lose 1 more",
+     "b answers, but its changes get no answer from the leader a"},
+    {"hhhr", "ld", "abcd",
+     "degraded: 3 of 3 voters, d makes no progress, can lose 1 more" READY(0, 1),
+     "d answers, but stores no changes of the leader a"},
+    {"hhhh", "dd", "abcd", "degraded: 3 of 4 voters, d has a stalled disk, " NONE,
+     "the disk of d has stalled, and a write has waited for 2.5 s"},
+    {"hhhh", "dc dd", "abcd",
+     "degraded: 4 of 4 voters, c has a stalled disk, d has a stalled disk, " NONE,
+     "the disk of d has stalled, and a write has waited for 2.5 s"},
+    {"hhh", ">ba >ca", "bc",
+     "no leader: keys usable, changes wait until one is elected; 2 of 3 voters, a hears no other "
+     "node",
+     "a is heard, but hears no other node"},
     {"hhh", "Cc", "abc", "degraded: 2 of 3 voters, c catching up (40 %, about 1m30s left), " NONE,
      "c is catching up (40 %, about 1m30s left)"},
     {"hhh", "La Cc", "abc", "degraded: 2 of 3 voters, a locked, c waits for an unlock, " NONE,

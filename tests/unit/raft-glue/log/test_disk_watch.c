@@ -346,13 +346,13 @@ START_TEST(a_leader_stays_if_the_other_disks_only_recover_a_moment_earlier)
 }
 END_TEST
 
-START_TEST(a_leader_hands_over_at_the_limit_if_a_majority_is_ahead)
+START_TEST(a_leader_hands_over_early_if_a_majority_is_ahead)
 {
     begin_leading(LAST - 1);
     world.unfit[2] = true;
     begin_write(0);
     world.progress[1].match_index = world.progress[2].match_index = LAST;
-    pass(DISK_WATCH_LIMIT_MS - TICK_MS);
+    pass(DISK_WATCH_AHEAD_MS - TICK_MS);
     ck_assert_uint_eq(world.heir, 0);
     pass(TICK_MS);
     ck_assert_uint_eq(world.heir, 3);
@@ -404,7 +404,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_returns_while_the_sound_voters_are_no_majority);
     tcase_add_test(tcase, a_node_stays_if_no_other_may_lead_or_vote);
     tcase_add_test(tcase, a_node_returns_if_the_others_find_no_leader);
-    tcase_add_test(tcase, a_leader_hands_over_at_the_limit_if_a_majority_is_ahead);
+    tcase_add_test(tcase, a_leader_hands_over_early_if_a_majority_is_ahead);
     tcase_add_test(tcase, a_leader_stays_if_the_others_are_hardly_faster);
     tcase_add_loop_test(tcase, an_idle_leader_first_waits_for_the_reports_of_the_others, 0, 2);
     tcase_add_test(tcase, a_follower_withdraws_once_the_others_have_committed_without_it);

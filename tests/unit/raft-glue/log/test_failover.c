@@ -24,7 +24,8 @@ struct world {
     raft_id witness;
     uint64_t heard_ms; /* the leader */
     unsigned round_trip_ms;
-    unsigned elections;
+    unsigned farther_ms; /* than the leader is another voter */
+    unsigned elections, repeated;
     uint64_t now_ms;
 };
 
@@ -41,6 +42,13 @@ static void fake_tick(struct raft_io *io)
 {
     (void)io;
     world.elections++;
+}
+
+static void fake_recv(struct raft_io *io, struct raft_message *message)
+{
+    (void)io;
+    ck_assert(message->request_vote.pre_vote);
+    world.repeated++;
 }
 
 static void fake_fatal(void *data, const char *why)
@@ -68,10 +76,10 @@ static uint64_t heard_ms(void *data, raft_id server)
     return world.heard_ms;
 }
 
-static unsigned round_trip_ms(void *data)
+static unsigned round_trip_ms(void *data, raft_id server)
 {
     (void)data;
-    return world.round_trip_ms;
+    return world.round_trip_ms + (server == 0 ? world.farther_ms : 0);
 }
 
 static void know_leader(void)
@@ -103,13 +111,14 @@ static void begin(raft_id self)
     guard_init(&world.guard, &world.inner, &world.raft, GUARD_RULES_ALL,
                (struct guard_callbacks){.fatal = fake_fatal});
     world.guard.tick_cb = fake_tick;
+    world.guard.recv_cb = fake_recv;
     world.raft.io = &world.guard.io;
     failover_init(&world.failover, &world.guard, &world.raft, GRACE_MS,
                   (struct failover_ops){.must_not_lead = is_witness,
                                         .is_present = is_present,
                                         .heard_ms = heard_ms,
                                         .round_trip_ms = round_trip_ms});
-    failover_follow_distance(&world.failover);
+    failover_follow_distance(&world.failover, FAILOVER_SILENT_HEARTBEATS * HEARTBEAT_MS);
     know_leader();
 }
 
@@ -134,9 +143,10 @@ START_TEST(the_first_survivor_starts_at_once_and_the_others_one_after_the_other)
     begin(1);
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2);
     begin(2);
-    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + GRACE_MS);
+    ck_assert_uint_eq(time_of_election(), GRACE_MS);
     begin(3);
-    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * GRACE_MS);
+    world.round_trip_ms = 150; /* The first two may have been lost with the leader. */
+    ck_assert_uint_eq(time_of_election(), 3 * GRACE_MS / 2);
 }
 END_TEST
 
@@ -153,19 +163,27 @@ START_TEST(a_standby_forgets_its_leader_and_takes_no_turn)
 }
 END_TEST
 
-START_TEST(candidates_leave_each_other_the_time_that_an_election_takes)
+/* This node is a witness, and one data node comes before it. */
+static void begin_as_witness(void)
 {
     begin(2);
+    world.witness = 2;
+    world.present[3] = false;
+}
+
+START_TEST(a_witness_leaves_the_others_the_time_that_an_election_takes)
+{
+    begin_as_witness();
     world.round_trip_ms = 30;
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * 30);
     ck_assert_uint_eq(world.guard.patience_ms, FAILOVER_PATIENCE * 2 * 30);
-    begin(2);
+    begin_as_witness();
     world.guard.write_eighths = 8 * 20; /* ms for a write */
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 4 * 20);
-    begin(2);
+    begin_as_witness();
     world.round_trip_ms = 100000; /* to a barely reachable peer */
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * DISTANCE_MAX_MS);
-    begin(2);
+    begin_as_witness();
     world.guard.write_eighths = 8 * 100000;
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + ELECTION_MS);
     begin(1);
@@ -178,10 +196,10 @@ START_TEST(a_survivor_that_is_not_there_is_not_waited_for)
 {
     begin(3);
     world.present[1] = false;
-    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + GRACE_MS);
+    ck_assert_uint_eq(time_of_election(), GRACE_MS);
     begin(3);
     world.servers[0].role = RAFT_SPARE;
-    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + GRACE_MS);
+    ck_assert_uint_eq(time_of_election(), GRACE_MS);
 }
 END_TEST
 
@@ -498,8 +516,33 @@ END_TEST
 START_TEST(the_turn_of_a_rival_with_a_shorter_log_is_skipped)
 {
     lose_far_leader(3);
+    world.witness = 3;
+    know_leader();
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
     hear_pre_vote(1, LAST_INDEX - 1);
     ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + GRACE_MS / 2 + SPACE_MS);
+}
+END_TEST
+
+START_TEST(a_far_witness_does_not_lengthen_the_silence_of_the_leader)
+{
+    begin(1);
+    world.round_trip_ms = 70;
+    world.farther_ms = 80;
+    run_healthy(5000, HEARTBEAT_MS);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), 410);
+}
+END_TEST
+
+START_TEST(requests_of_this_silence_are_answered_again_when_the_leader_is_given_up)
+{
+    begin(3);
+    hear_pre_vote(1, LAST_INDEX);
+    run_healthy(1000, HEARTBEAT_MS);
+    hear_pre_vote(2, LAST_INDEX);
+    hear_pre_vote(2, LAST_INDEX);
+    (void)time_of_suspicion(FAILURE_DETECTOR_LOOK_MS);
+    ck_assert_uint_eq(world.repeated, 1);
 }
 END_TEST
 
@@ -510,7 +553,7 @@ TEST_MAIN()
 
     tcase_add_test(tcase, the_first_survivor_starts_at_once_and_the_others_one_after_the_other);
     tcase_add_test(tcase, a_standby_forgets_its_leader_and_takes_no_turn);
-    tcase_add_test(tcase, candidates_leave_each_other_the_time_that_an_election_takes);
+    tcase_add_test(tcase, a_witness_leaves_the_others_the_time_that_an_election_takes);
     tcase_add_test(tcase, a_survivor_that_is_not_there_is_not_waited_for);
     tcase_add_test(tcase, a_witness_comes_last);
     tcase_add_test(tcase, the_death_of_another_follower_means_nothing);
@@ -531,6 +574,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_rival_that_never_wins_is_not_waited_for_for_ever);
     tcase_add_test(tcase, the_turn_of_a_rival_with_a_shorter_log_is_skipped);
     tcase_add_test(tcase, votes_that_bring_no_leader_get_more_time_and_a_new_measurement);
+    tcase_add_test(tcase, a_far_witness_does_not_lengthen_the_silence_of_the_leader);
+    tcase_add_test(tcase, requests_of_this_silence_are_answered_again_when_the_leader_is_given_up);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

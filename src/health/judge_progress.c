@@ -1,0 +1,41 @@
+/* Finds the nodes that make no progress, although they answer and know of no fault. */
+#include "health/judge.h"
+
+#define CHECK_PATH \
+    "check the network between it and the leader for loss and for a small MTU, and see its log"
+
+static void add(const struct judge *judge, int index, int leader, const char *what)
+{
+    const char *name = judge->facts->nodes[index].name;
+    struct finding *finding = findings_add(judge->findings, FINDING_NO_PROGRESS, FINDING_WARNING,
+                                           index, "%s answers, but %s the leader %s", name, what,
+                                           judge->facts->nodes[leader].name);
+
+    finding->peer = leader;
+    findings_advise(finding, CHECK_PATH);
+    findings_brief(finding, "%s makes no progress", name);
+}
+
+void judge_progress(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    uint64_t late = outlook_late(facts, &judge->links);
+    int leader = facts_leader(facts);
+
+    for (int i = 0; i < (int)facts->node_count && leader >= 0; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+
+        /* In these cases, another finding names the cause. */
+        if (!outlook_can_store(node) || node->history_damaged || node->leaving ||
+            (links_of(&judge->links, (unsigned)leader) & FACTS_BIT(i)) == 0) {
+            continue;
+        }
+        if ((late & FACTS_BIT(i)) != 0) {
+            add(judge, i, leader, "stores no changes of");
+        } else if (node->connected && !judge->findings->changes_wait &&
+                   node_kind_has_master_key(facts->nodes[leader].kind) &&
+                   (node->condition.peers[PEER_FAULT_STUCK] & FACTS_BIT(leader)) != 0) {
+            add(judge, i, leader, "its changes get no answer from");
+        }
+    }
+}
