@@ -56,6 +56,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/control_private.h \
 	src/node/control/job.c src/node/control/job.h \
 	src/node/control/left_out.c src/node/control/left_out.h \
+	src/node/control/logins_record.c src/node/control/logins_record.h \
 	src/node/control/observe.c src/node/control/observe.h \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
 	src/node/control/recovered.c src/node/control/recovered.h src/node/control/recovered_note.h \
@@ -94,6 +95,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/events.c src/node/jobs/jobs.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
 	src/node/jobs/grace.c src/node/jobs/grace.h \
+	src/node/jobs/login_clear.c src/node/jobs/login_clear.h \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
 	src/node/jobs/membership.c src/node/jobs/membership.h \
 	src/node/jobs/names.c src/node/jobs/names.h \

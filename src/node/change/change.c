@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/explain.h"
+#include "base/number.h"
 #include "crypto/core/seal.h"
 #include "hsm/keyring.h"
 #include "node/approval/gate.h"
@@ -38,6 +39,8 @@ struct change {
     bool before;      /* started by change_run_before() */
     struct turn turn; /* only if @before */
     uint64_t barrier; /* the barrier that retry_after_barrier() began, or 0 */
+    void (*otherwise)(struct request *request); /* from change_run_optional(), or NULL */
+    uint64_t until_ms;                          /* only with @otherwise */
 };
 
 struct delayed {
@@ -61,9 +64,25 @@ static struct request *end(struct change *change)
     return request;
 }
 
+/* Returns when the change stops waiting for a majority. */
+static uint64_t deadline_of(const struct change *change)
+{
+    uint64_t deadline_ms = change->request->deadline_ms;
+
+    return change->otherwise != NULL ? number_min(change->until_ms, deadline_ms) : deadline_ms;
+}
+
 static void answer(struct change *change, enum qh_err err, const char *detail)
 {
-    request_answer(end(change), err, detail);
+    void (*otherwise)(struct request * request) = change->otherwise;
+
+    if (otherwise != NULL &&
+        (err == QH_ENOQUORUM || err == QH_EUNKNOWN || err == QH_ETIMEOUT || err == QH_EBUSY) &&
+        request_reset_response(change->request) == QH_OK) {
+        otherwise(end(change));
+    } else {
+        request_answer(end(change), err, detail);
+    }
 }
 
 /* Answer with the response as it was built, or continue with @then. The response may be a refusal:
@@ -364,7 +383,7 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     SCOPED(buffer_free) struct buffer encoded = {0};
     enum qh_err err;
 
-    if (now_ms >= request->deadline_ms) {
+    if (now_ms >= deadline_of(change)) {
         return QH_ETIMEOUT;
     }
     err = seal_answer(change, &sealed);
@@ -377,7 +396,7 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
         return err;
     }
     return replica_propose(control_replica(control), buffer_bytes(encoded),
-                           (unsigned)(request->deadline_ms - now_ms), on_result, change);
+                           (unsigned)(deadline_of(change) - now_ms), on_result, change);
 }
 
 /* An earlier copy of the request is still in progress on this node, and its client may have
@@ -660,6 +679,15 @@ void change_run_contended(struct request *request, change_build build)
     run(request, &(struct change){.build = build, .attempts_max = CHANGE_CONTENDED_ATTEMPTS_MAX});
 }
 
+void change_run_optional(struct request *request, change_build build, uint64_t until_ms,
+                         void (*otherwise)(struct request *request))
+{
+    run(request, &(struct change){.build = build,
+                                  .attempts_max = CHANGE_CONTENDED_ATTEMPTS_MAX,
+                                  .otherwise = otherwise,
+                                  .until_ms = until_ms});
+}
+
 void change_precheck(struct request *request, void (*work)(struct request *request))
 {
     run(request, &(struct change){.work = work});
@@ -702,7 +730,7 @@ static void look_again(const struct job *job)
             attempt(change);
         } else if (is_withdrawn(change) || control_is_stopping(control)) {
             answer_failure(change, QH_EBUSY);
-        } else if (control_is_alone(job->node) || job->now_ms >= change->request->deadline_ms) {
+        } else if (control_is_alone(job->node) || job->now_ms >= deadline_of(change)) {
             answer_no_majority(change); /* This node's own answer may be wrong. */
         } else {
             change->next = delayed->after_barrier;
@@ -738,8 +766,7 @@ static void continue_delayed(struct job *job)
             answer_duplicate(change);
         } else if (is_withdrawn(change)) {
             answer_failure(change, QH_EUNKNOWN);
-        } else if (control_is_stopping(job->control) ||
-                   job->now_ms >= change->request->deadline_ms) {
+        } else if (control_is_stopping(job->control) || job->now_ms >= deadline_of(change)) {
             answer_unknown(change);
         } else {
             attempt(change);

@@ -38,6 +38,11 @@ typedef enum qh_err (*change_build)(struct request *request, const struct store 
 void change_run(struct request *request, change_build build);
 /* The same, with more attempts, for a record that many clients change at the same time. */
 void change_run_contended(struct request *request, change_build build);
+/* The same for a change that the request can do without. If no majority has confirmed the change by
+ * @until_ms, @otherwise gets an empty response and ends the request on the control thread. The
+ * change may still happen. */
+void change_run_optional(struct request *request, change_build build, uint64_t until_ms,
+                         void (*otherwise)(struct request *request));
 /* Like change_run(), but a successful change does not answer the request, whether it was made now
  * or by an earlier copy of the request. Instead @then continues on the control thread and ends the
  * request. A refusal is answered as usual. */

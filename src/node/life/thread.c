@@ -29,6 +29,7 @@
 #include "node/jobs/jobs.h"
 #include "node/control/client_seen.h"
 #include "node/jobs/formats.h"
+#include "node/jobs/login_clear.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/membership.h"
 #include "node/jobs/names.h"
@@ -60,7 +61,7 @@ static const struct job_type *const jobs[] = {
     &prefer_job,         &rotation_job,        &sweep_expired_job,
     &soundness_job,      &wear_count_job,      &wear_sweep_job,
     &credentials_job,    &concerns_job,        &founding_job,
-    &overload_job,
+    &overload_job,       &login_clear_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

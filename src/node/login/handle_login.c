@@ -1,6 +1,9 @@
 /* Lists slots, and logs users in. */
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/distance.h"
+#include "base/number.h"
 #include "crypto/core/signer.h"
 #include "node/control/control.h"
 #include "node/login/challenge.h"
@@ -10,6 +13,10 @@
 #include "node/request/descriptor.h"
 #include "wire/detail.h"
 #include "wire/frame.h"
+
+/* A login with the right PIN waits this long for a majority to clear earlier failures. */
+#define CLEAR_WAIT_MS 1000u
+#define CLEAR_ROUND_TRIPS 2u
 
 static const char out_of_memory[] = "the node is out of memory: ask another one";
 static const char node_locked[] = "the node was locked: ask another one";
@@ -108,35 +115,79 @@ static enum qh_err build_login(struct request *request, const struct store *stor
     return err == QH_OK && login->right ? fill_ticket(request) : err;
 }
 
-/* This runs on the slow worker, unless the PIN is cached. A client without recorded failures needs
- * no majority to log in. All other clients of a role change the same record. */
-static void verify(struct request *request)
+/* Answer the right PIN from this node's records, and leave any @failures to the job. */
+static void grant(struct request *request, const struct login_clear *failures)
 {
-    const struct login *login = request->state;
     enum qh_err err;
 
-    if (!login_verify(request)) {
-        return;
-    }
-    /* This tells the client nothing new, because the right PIN would have logged it in. After
-     * QH_ENOQUORUM the try stays pending, which limits the guesses (login_pending.h). */
-    if (!login->right && !login->by_key && control_is_alone(request->node) &&
-        login_clean(request)) {
-        request_answer(request, QH_ENOQUORUM,
-                       detail_mark(DETAIL_REASON_PIN_WRONG, DETAIL_PIN_WRONG));
-        return;
-    }
-    if (!login->right || !login_clean(request)) {
-        change_run_contended(request, build_login);
-        return;
-    }
     view_enter();
     err = view_keyring(request->node->view) != NULL ? fill_ticket(request) : QH_ELOCKED;
     view_leave();
+    if (err == QH_OK && failures->failed > 0) {
+        login_clear_add(failures);
+    }
     request_answer(request, err,
                    err == QH_ELOCKED  ? node_locked
                    : err == QH_ENOMEM ? out_of_memory
                                       : NULL);
+}
+
+/* The role may have been locked during the wait. */
+static void grant_after_wait(struct request *request)
+{
+    struct login_clear failures;
+    const char *detail = NULL;
+    enum qh_err err = login_failures(request, &failures, &detail);
+
+    if (err == QH_OK) {
+        grant(request, &failures);
+    } else {
+        request_answer(request, err, detail);
+    }
+}
+
+/* The right PIN needs no majority. While there seems to be one, the login clears the failures
+ * before its answer, so that the client then has all its tries. */
+static void accept_right(struct request *request, const struct login_clear *failures)
+{
+    const struct node *node = request->node;
+    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t left_ms = request->deadline_ms - number_min(request->deadline_ms, now_ms);
+    unsigned wait_ms =
+        distance_limit_ms(CLEAR_WAIT_MS, CLEAR_ROUND_TRIPS, atomic_load(&node->round_trip_ms));
+
+    if (failures->failed == 0 || !atomic_load(&node->has_leader) || node_is_stalled(node) ||
+        login_clear_has(failures)) {
+        grant(request, failures);
+    } else {
+        change_run_optional(request, build_login, now_ms + number_min(wait_ms, left_ms / 2u),
+                            grant_after_wait);
+    }
+}
+
+/* This runs on the slow worker, unless the PIN is cached. All clients of a role change the same
+ * record. */
+static void verify(struct request *request)
+{
+    const struct login *login = request->state;
+    struct login_clear failures;
+    const char *detail;
+    bool current;
+
+    if (!login_verify(request)) {
+        return;
+    }
+    current = login_failures(request, &failures, &detail) == QH_OK;
+    if (current && login->right) {
+        accept_right(request, &failures);
+    } else if (current && !login->by_key && control_is_alone(request->node)) {
+        /* This tells the client nothing new, because the right PIN would have logged it in. After
+         * QH_ENOQUORUM the try stays pending, which limits the guesses (login_pending.h). */
+        request_answer(request, QH_ENOQUORUM,
+                       detail_mark(DETAIL_REASON_PIN_WRONG, DETAIL_PIN_WRONG));
+    } else {
+        change_run_contended(request, build_login);
+    }
 }
 
 /* Open the ticket that came with the request. Inside view_enter(). */

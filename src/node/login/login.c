@@ -455,18 +455,26 @@ QH_RESULT login_begin_claim(struct request *request, ProtobufCBinaryData *pin,
 
 /* ---- the check ---- */
 
-QH_RESULT login_check_again(struct request *request, uint32_t *ret_tries, const char **ret_detail)
+/* Inside view_enter(). */
+static QH_RESULT check_current(const struct request *request, struct credential *ret_credential,
+                               uint32_t *ret_tries, const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct credential credential;
-    VIEW_SCOPED;
-    enum qh_err err = check_role(request, login, &credential, ret_tries, ret_detail);
+    enum qh_err err = check_role(request, login, ret_credential, ret_tries, ret_detail);
 
-    if (err == QH_OK && credential.role->epoch != login->epoch) {
+    if (err == QH_OK && ret_credential->role->epoch != login->epoch) {
         *ret_detail = login_pin_changed;
         err = QH_ECONFLICT;
     }
     return err;
+}
+
+QH_RESULT login_check_again(struct request *request, uint32_t *ret_tries, const char **ret_detail)
+{
+    struct credential credential;
+    VIEW_SCOPED;
+
+    return check_current(request, &credential, ret_tries, ret_detail);
 }
 
 bool login_make_verifier(struct request *request, struct secret **pin,
@@ -490,16 +498,23 @@ bool login_make_verifier(struct request *request, struct secret **pin,
     return err == QH_OK;
 }
 
-bool login_clean(const struct request *request)
+QH_RESULT login_failures(const struct request *request, struct login_clear *ret_failures,
+                         const char **ret_detail)
 {
     const struct login *login = request->state;
     struct credential credential;
-    const char *detail;
+    uint32_t tries;
     VIEW_SCOPED;
+    enum qh_err err = check_current(request, &credential, &tries, ret_detail);
 
-    return find_role(request, login, &credential, &detail) == QH_OK &&
-           credential.role->epoch == login->epoch &&
-           logins_failed(&credential.role->logins, &credential.rule, request->client) == 0;
+    if (err == QH_OK) {
+        memcpy(ret_failures->owner, failures_of(login), sizeof ret_failures->owner);
+        memcpy(ret_failures->client, login->who.client, sizeof ret_failures->client);
+        ret_failures->rule = credential.rule;
+        ret_failures->failed =
+            logins_failed(&credential.role->logins, &credential.rule, request->client);
+    }
+    return err;
 }
 
 /* ---- recording the result ---- */

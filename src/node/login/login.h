@@ -17,6 +17,7 @@
 #define QH_NODE_LOGIN_H
 
 #include "base/secret.h"
+#include "node/jobs/login_clear.h"
 #include "node/login/login_pending.h"
 #include "node/login/role_record.h"
 #include "node/login/sealed_pin.h"
@@ -111,8 +112,10 @@ bool login_make_verifier(struct request *request, struct secret **pin,
  * new PIN, only an overlap is ended. This answers the request. Thread: the slow worker. */
 void login_change_pin(struct request *request);
 
-/* As far as this node knows, does this client have no failures on record? */
-bool login_clean(const struct request *request);
+/* Get the failures that this node has on record for the client. Errors (with a detail): those of
+ * login_begin(), QH_ECONFLICT (the PIN was changed meanwhile). */
+QH_RESULT login_failures(const struct request *request, struct login_clear *ret_failures,
+                         const char **ret_detail);
 
 /* Add the change of the failed logins to @list. If the PIN was right, the caller adds its own
  * changes, and puts or compares the role's record, which is loaded. If it was wrong,

@@ -1,10 +1,10 @@
-/* A role's PIN and its failed logins in the store, for building a change. A record is loaded,
+/* A role's PIN in the store, for building a change. A record is loaded,
  * changed, and put into the list with the compares that make this safe. Thread: control. */
 #ifndef QH_NODE_ROLE_RECORD_H
 #define QH_NODE_ROLE_RECORD_H
 
-#include "hsm/logins.h"
 #include "node/change/change.h"
+#include "node/control/logins_record.h"
 
 /* An epoch modulo this number counts the changes of its PIN. */
 #define ROLE_RECORD_COUNTS (UINT64_C(1) << 20)
@@ -62,25 +62,5 @@ QH_RESULT role_record_write(const struct keyring *keyring, const struct role_rec
  * Errors: those of loading and sealing. */
 QH_RESULT role_record_touch_settings(const struct keyring *keyring, const struct store *store,
                                      struct change_list *list);
-
-/* The record l/<partition>/<role>, or l/<user id>/<role>. Functions that take a partition also take
- * a user's id. */
-struct logins_record {
-    struct record_key key;
-    bool exists;
-    struct store_record record;
-    struct directory_logins logins;
-};
-
-/* Errors: those of record_load() except QH_ENOTFOUND, and QH_ECORRUPT. */
-QH_RESULT logins_record_load(const struct keyring *keyring, const struct store *store,
-                             const uint8_t partition[PARTITION_ID_SIZE], enum hsm_role role,
-                             struct logins_record *ret_record);
-/* Put record->logins as it is now. Errors: those of record_seal(). */
-QH_RESULT logins_record_put(const struct keyring *keyring, const struct logins_record *record,
-                            struct change_list *list);
-/* Remove all failures, whatever the record holds. Does nothing if there is no record. */
-void logins_record_delete(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE],
-                          enum hsm_role role, struct change_list *list);
 
 #endif

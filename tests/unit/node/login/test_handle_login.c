@@ -202,6 +202,72 @@ START_TEST(without_a_majority_there_are_no_more_tries_either)
 }
 END_TEST
 
+static void set_majority(bool present)
+{
+    fixture.no_majority = !present;
+    atomic_store(&fixture.node.has_leader, present);
+}
+
+static void run_clearing(void)
+{
+    job_run_now(job_find(&fixture.control, &login_clear_job));
+    fixture_apply();
+}
+
+/* In the odd turns, the node has not noticed the outage yet. */
+START_TEST(the_right_pin_after_a_wrong_one_needs_no_majority)
+{
+    enum hsm_role role = _i < 2 ? HSM_ROLE_CO : HSM_ROLE_SO;
+    const char *pin = _i < 2 ? "co-pin" : "so-password";
+
+    (void)fixture_add_job(&login_clear_job);
+    fixture_put_officer("so-password");
+    ck_assert_int_eq(fixture_log_in(ADMIN, role, "wrong"), QH_EPIN);
+    fixture.no_majority = true;
+    atomic_store(&fixture.node.has_leader, _i % 2 != 0);
+    ck_assert_int_eq(fixture_log_in(ADMIN, role, pin), QH_OK);
+    ck_assert_uint_gt(fixture.answer->login->ticket.len, 0);
+    run_clearing();
+    set_majority(true);
+    run_clearing();
+    ck_assert_int_eq(fixture_log_in(ADMIN, role, "wrong"), QH_EPIN);
+    ck_assert_str_eq(fixture.answer->detail, "2 more wrong ones and it is locked");
+    run_clearing();
+    ck_assert_int_eq(fixture_log_in(ADMIN, role, "wrong"), QH_EPIN);
+    ck_assert_str_eq(fixture.answer->detail, "1 more wrong one and it is locked");
+}
+END_TEST
+
+START_TEST(recorded_failures_limit_the_guesses_without_a_majority)
+{
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    set_majority(false);
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK);
+        ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_ENOQUORUM);
+    }
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_ENOQUORUM);
+}
+END_TEST
+
+/* The role is locked for this client in the first turn, and for all in the second. */
+START_TEST(late_clearing_unlocks_nothing)
+{
+    (void)fixture_add_job(&login_clear_job);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
+    set_majority(false);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK);
+    set_majority(true);
+    for (unsigned i = 0; i < 3; i++) {
+        ck_assert_int_ne(fixture_log_in(_i == 0 ? USER : ADMIN, HSM_ROLE_CO, "wrong"), QH_OK);
+    }
+    run_clearing();
+    set_majority(false);
+    ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPINLOCKED);
+}
+END_TEST
+
 static void one_more_failure(void)
 {
     struct logins_rule rule = {HSM_ROLE_CO, 3, 5};
@@ -692,6 +758,9 @@ TEST_MAIN()
     tcase_add_test(tcase, another_pin_under_the_same_request_id_is_another_try);
     tcase_add_test(tcase, many_tries_at_once_are_no_more_than_there_are);
     tcase_add_test(tcase, without_a_majority_there_are_no_more_tries_either);
+    tcase_add_loop_test(tcase, the_right_pin_after_a_wrong_one_needs_no_majority, 0, 4);
+    tcase_add_test(tcase, recorded_failures_limit_the_guesses_without_a_majority);
+    tcase_add_loop_test(tcase, late_clearing_unlocks_nothing, 0, 2);
     tcase_add_test(tcase, a_failure_counted_elsewhere_at_the_same_time_is_added_to);
     tcase_add_test(tcase, incomplete_or_forbidden_logins_get_specific_errors);
     tcase_add_test(tcase, with_the_ticket_of_the_login_it_is_for_one_operation);
