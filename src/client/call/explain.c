@@ -47,8 +47,6 @@ static const char *conclusion_of(const struct call *call)
     case QH_EPIN:
         return "only nodes without a majority have checked it, and they do not know a PIN that was "
                "changed elsewhere";
-    case QH_EUNKNOWN:
-        return "the request was sent, and whether it was carried out is not known";
     case QH_ENOTENROLLED: /* the authority has signed it, so it was enrolled once */
         return "the client was revoked, or the nodes are behind or no longer know this certificate";
     default:
@@ -63,7 +61,13 @@ static void explain_errors(const struct call *call)
     bool missed = policy->terms.has_deadline && policy->time.seen_ms >= policy->terms.expiry_ms;
 
     add_reasons(policy->report.text_reasons);
-    if (conclusion != NULL) {
+    if (policy->result == QH_EUNKNOWN) {
+        error_set_detail("the request was sent, and whether it was carried out is not known (%s)%s",
+                         policy->report.unknown,
+                         policy->report.worst == QH_ENOQUORUM
+                             ? "; other attempts found no majority of the voters"
+                             : "");
+    } else if (conclusion != NULL) {
         error_set_detail("%s (%s)", conclusion, errors);
     } else if (missed && policy->options.thread.end_ms != 0) {
         error_set_detail("the deadline has passed (%s)", errors);

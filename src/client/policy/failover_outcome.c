@@ -5,12 +5,21 @@
 #include "wire/basis.h"
 #include "wire/detail.h"
 
+static void note_no_result(struct failover *call, const char *node,
+                           const struct failover_failure *failure)
+{
+    call->maybe_done |= call->terms.traits.deduplicated;
+    report_add_unknown(&call->report, node, failure->err, failure->text);
+}
+
 static void note_failure(struct failover *call, const char *node,
                          const struct failover_failure *failure, enum detail_reason reason)
 {
     report_add(&call->report, node, failure->err, reason, failure->text);
     call->reached |= failure->accepted;
-    call->maybe_done |= failure->sent && call->terms.traits.deduplicated;
+    if (failure->sent) {
+        note_no_result(call, node, failure);
+    }
     call->round.retryable |= kind_verdict(call->request, failure->err) == KIND_ELSEWHERE;
     if (reason == DETAIL_REASON_PIN_WRONG) {
         call->pin_wrong = call->options.believes_wrong_pin;
@@ -200,7 +209,9 @@ bool failover_abandoned(struct failover *call, size_t slot, const char *node, bo
     const struct failover_failure failure = {.err = sent || lost ? QH_ETIMEOUT : QH_ECONN,
                                              .text = text_for_silence(&attempt)};
 
-    call->maybe_done |= sent && call->terms.traits.deduplicated;
+    if (sent) {
+        note_no_result(call, node, &failure);
+    }
     if (expired || lost) {
         note_failure(call, node, &failure, DETAIL_REASON_NONE);
     }

@@ -69,3 +69,11 @@ void report_add(struct report *report, const char *node, enum qh_err err, enum d
         report->text_reasons = report->notes_reasons;
     }
 }
+
+void report_add_unknown(struct report *report, const char *node, enum qh_err err, const char *text)
+{
+    if (report->unknown[0] == '\0' || err == QH_EUNKNOWN) {
+        (void)snprintf(report->unknown, sizeof report->unknown, "%s: %s", node,
+                       text[0] != '\0' ? text : err_message(err));
+    }
+}

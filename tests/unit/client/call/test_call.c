@@ -443,6 +443,27 @@ START_TEST(a_node_that_does_not_know_is_asked_again)
 }
 END_TEST
 
+static uint32_t unknown_then_refused(unsigned asked, const Quadhsm__Request *request,
+                                     Quadhsm__Response *response)
+{
+    static char unknown[] = "it may still happen", refused[] = "the change was not made";
+
+    (void)request;
+    response->detail = asked == 0 ? unknown : refused;
+    return asked == 0 ? QH_EUNKNOWN : QH_ENOQUORUM;
+}
+
+START_TEST(later_refusals_do_not_explain_an_unknown_outcome)
+{
+    peer_set_answer(peers[0], unknown_then_refused);
+    open_handle(1);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 2000), QUADHSM_OK);
+    ck_assert_int_eq(call_destroy(), QH_EUNKNOWN);
+    ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "alpha: it may still happen"));
+    ck_assert_ptr_null(strstr(quadhsm_error_detail(), "not made"));
+}
+END_TEST
+
 START_TEST(a_leader_that_comes_back_is_waited_for)
 {
     for (unsigned i = 0; i < PEERS; i++) {
@@ -702,6 +723,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, a_change_that_was_never_sent_is_not_unknown);
     tcase_add_loop_test(tcase, without_a_majority_all_nodes_are_asked_and_the_reason_is_told, 0, 2);
     tcase_add_test(tcase, a_node_that_does_not_know_is_asked_again);
+    tcase_add_test(tcase, later_refusals_do_not_explain_an_unknown_outcome);
     tcase_add_test(tcase, a_leader_that_comes_back_is_waited_for);
     tcase_add_test(tcase, the_highest_revision_seen_is_sent);
     tcase_add_test(tcase, a_key_is_used_on_a_node_that_is_behind_if_there_is_no_other);
