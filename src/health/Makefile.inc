@@ -8,6 +8,7 @@ libqh_health_a_SOURCES = \
 	src/health/judge_nodes.c src/health/judge_progress.c \
 	src/health/judge_placement.c \
 	src/health/judge_refusals.c \
+	src/health/judge_regions.c \
 	src/health/judge_upkeep.c \
 	src/health/links.c src/health/links.h \
 	src/health/outlook.c src/health/outlook.h \

@@ -79,10 +79,13 @@ bool digest_entry(const struct facts *facts, const struct findings *findings, un
     uint64_t nodes = 0;
     bool first = true;
 
+    if (finding->covered) {
+        return false;
+    }
     for (unsigned i = 0; i < findings->count && plural != NULL; i++) {
         const struct finding *other = &findings->all[i];
 
-        if (other->kind == finding->kind && other->level == finding->level &&
+        if (!other->covered && other->kind == finding->kind && other->level == finding->level &&
             other->peer == finding->peer && is_about_replica(facts, other)) {
             nodes |= FACTS_BIT(other->node);
             first = first && i >= index;

@@ -1,5 +1,6 @@
-/* Shortens a list of findings for people. Replicas with the same fault share one entry, and each
- * voter keeps its own. JSON and metrics have the whole list. Pure. Thread: any. */
+/* Shortens a list of findings for people. A lost region has one entry. Elsewhere, replicas with the
+ * same fault share one entry, and each voter keeps its own. JSON and metrics have the whole list.
+ * Pure. Thread: any. */
 #ifndef QH_HEALTH_DIGEST_H
 #define QH_HEALTH_DIGEST_H
 

@@ -99,6 +99,7 @@ struct finding {
     char advice[FINDING_TEXT_ROOM]; /* an imperative */
     bool changes_wait; /* findings_advise() then marks the commands that cannot work now. */
     char brief[FINDING_BRIEF_ROOM]; /* for the headline: "beta unreachable"; may be empty */
+    bool covered; /* A finding about its region says it, so only programs get this one. */
 };
 
 struct findings {

@@ -23,6 +23,9 @@ void judge_nodes(const struct judge *judge);
 void judge_links(const struct judge *judge);
 void judge_upkeep(const struct judge *judge);    /* certificates, clocks, room, backups, trail */
 void judge_placement(const struct judge *judge); /* only while changes work */
+/* Sum up the findings of judge_nodes() and judge_links() that have a whole region as their cause.
+ */
+void judge_regions_lost(const struct judge *judge);
 
 void judge_refusals(const struct facts *facts, bool no_quorum, struct findings *findings);
 /* Returns true if a node of either set refuses a node of the other one. */

@@ -351,6 +351,7 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     judge_nodes(&judge);
     judge_progress(&judge);
     judge_links(&judge);
+    judge_regions_lost(&judge);
     if (!verdict_changes_wait(verdict)) {
         judge_placement(&judge);
     }

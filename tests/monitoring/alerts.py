@@ -99,7 +99,7 @@ FAULTS = [
       **health("d", "no quorum"), **finding("d", "no_quorum")}),
     ("a dead region", "RegionDown",
      {up("a", "g"): "0", up("a", "d"): "0", **unread("g", "d"), **finding("a", "down", "gamma"),
-      **finding("a", "down", "delta")}),
+      **finding("a", "down", "delta"), **finding("a", "region_lost")}),
     ("no majority", "NoMajority",
      {up("a", "b"): "0", up("a", "g"): "0", up("a", "d"): "0", 'quadhsm_leading{instance="a"}': "0",
       'quadhsm_has_leader{instance="a"}': "0", **unread("b", "g", "d"), **health("a", "no quorum"),

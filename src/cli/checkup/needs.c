@@ -382,7 +382,8 @@ static void judge_health(const struct needs_facts *facts, struct need_result *re
     unsigned count = 0;
 
     for (unsigned i = 0; i < findings->count; i++) {
-        if (findings->all[i].kind != FINDING_BACKUP && findings->all[i].kind != FINDING_TIMING) {
+        if (!findings->all[i].covered && findings->all[i].kind != FINDING_BACKUP &&
+            findings->all[i].kind != FINDING_TIMING) {
             worst = count++ == 0 ? &findings->all[i] : worst;
         }
     }

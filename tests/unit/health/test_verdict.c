@@ -296,11 +296,11 @@ static const struct row {
      "replica d is not a member yet"},
     {"hhh", "Mc", "abc", "degraded: 3 of 3 voters, c still a voter, can lose 1 more",
      "c was demoted and still votes"},
-    {"hrrrhh", "Kb Kc Kf", "a",
-     "degraded: 2 of 3 voters, f unreachable, b unreachable, c unreachable, " NONE READY(1, 3),
-     "replica c does not answer"},
-    {"hrrrhh", "Kb Kc Kd Kf", "a",
-     "degraded: 2 of 3 voters, f unreachable, 3 replicas do not answer, " NONE READY(0, 3),
+    {"hrrrhh", "Kc Kd Ke", "a",
+     "degraded: 2 of 3 voters, e unreachable, c unreachable, d unreachable, " NONE READY(1, 3),
+     "replica d does not answer"},
+    {"hrrrhhrrr", "Kb Kc Kd Kf", "a",
+     "degraded: 2 of 3 voters, f unreachable, 3 replicas do not answer, " NONE READY(3, 6),
      "replica d does not answer"},
     {"hhhrrr", ">bd >be >bf", "a",
      "degraded: 3 of 3 voters, 3 replicas have a cut link to b, can lose 1 more" READY(3, 3),
@@ -454,6 +454,46 @@ START_TEST(a_split_quad_has_no_quorum_although_the_command_reaches_all)
     ck_assert_ptr_nonnull(strstr(verdict.findings.all[0].advice, "between (a, b) and (c, d)"));
     ck_assert_ptr_nonnull(strstr(verdict.findings.all[1].advice, "only when changes work again"));
     ck_assert_ptr_null(strstr(verdict.findings.all[2].advice, "quadhsm"));
+}
+END_TEST
+
+#define LINE_CUT ">ac >ad >bc >bd >ca >da >cb >db"
+
+static const struct {
+    const char *layout, *faults;
+    enum facts_state state; /* of c and d */
+    unsigned entries, findings;
+    const char *what; /* of the last entry */
+} regions[] = {
+    {"hhhh", "Kc Fd", FACTS_UNASKED, 2, 4, "region y (c, d) does not answer"},
+    {"hhhhw", "Kc Kd", FACTS_UNREACHABLE, 1, 3, "region y (c, d) does not answer"},
+    {"hhrr", "Kc Kd", FACTS_UNASKED, 1, 3, "region y (c, d) does not answer"},
+    {"hhhh", LINE_CUT, FACTS_READY, 2, 4, "region y (c, d) answers here, but is cut off"},
+    {"hhhhw", LINE_CUT, FACTS_READY, 1, 5, "region y is cut off from region x and the leader"},
+    {"hhhhw", LINE_CUT, FACTS_UNREACHABLE, 1, 7, "region y is cut off from region x"},
+    {"hhhhw", ">ac >ad >ca >da", FACTS_READY, 2, 2, "the link between a and d"},
+    {"hhhhw", "Kb Kd", FACTS_UNASKED, 2, 2, "d does not answer"},
+    {"hhhhw", "Ke", FACTS_UNASKED, 1, 1, "witness e does not answer"},
+};
+
+START_TEST(a_lost_region_is_one_entry_and_programs_still_get_each_node)
+{
+    struct finding entry = {0};
+    unsigned entries = 0;
+
+    make_world(regions[_i].layout);
+    for (unsigned i = 0; i < world.count; i++) {
+        world.nodes[i].region[0] = (char)('x' + i / 2);
+    }
+    world.nodes[2].state = world.nodes[3].state = regions[_i].state;
+    add_faults(regions[_i].faults);
+    observe(0);
+    for (unsigned i = 0; i < verdict.findings.count; i++) {
+        entries += digest_entry(&facts, &verdict.findings, i, &entry);
+    }
+    ck_assert_pstr_eq(strstr(entry.what, regions[_i].what), entry.what);
+    ck_assert_uint_eq(entries, regions[_i].entries);
+    ck_assert_uint_eq(verdict.findings.count, regions[_i].findings);
 }
 END_TEST
 
@@ -746,6 +786,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_command_that_reaches_only_replicas_counts_the_voters_that_they_hear);
     tcase_add_test(tcase, the_command_says_why_it_does_not_reach_a_node);
     tcase_add_test(tcase, a_split_quad_has_no_quorum_although_the_command_reaches_all);
+    tcase_add_loop_test(tcase, a_lost_region_is_one_entry_and_programs_still_get_each_node, 0,
+                        sizeof regions / sizeof regions[0]);
     tcase_add_loop_test(tcase, keys_that_max_staleness_refuses_are_not_called_usable, 0,
                         (int)(sizeof(stalenesses) / sizeof(stalenesses[0])));
     tcase_add_test(tcase, keys_whose_uses_no_node_can_record_are_not_called_usable);

@@ -188,8 +188,8 @@ START_TEST(three_lost_nodes_are_no_quorum_but_keys_are_usable)
     lose("delta");
     lose("omega");
     ck_assert_int_eq(judge(), VERDICT_NO_QUORUM);
-    ck_assert_str_eq(verdict, "no quorum: keys usable, changes wait; 2 of 5 voters, delta "
-                              "unreachable, gamma unreachable, omega not connected");
+    ck_assert_str_eq(verdict, "no quorum: keys usable, changes wait; 2 of 5 voters, region west "
+                              "unreachable, omega not connected");
 }
 END_TEST
 

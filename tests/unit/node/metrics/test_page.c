@@ -263,7 +263,8 @@ START_TEST(the_last_node_with_keys_is_not_promised_to_be_spare)
     says("Only <b>one node</b> is left that can use keys. If it fails, no key can be used");
     does_not_say("node fails, keys can be used");
     says("beta is left out");
-    says("delta does not answer");
+    says("region west (");
+    does_not_say("delta does not answer");
 }
 END_TEST
 
