@@ -54,7 +54,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/limits.c \
 	src/cli/cluster/members.c \
 	src/cli/cluster/node.c \
-	src/cli/cluster/placement.c \
+	src/cli/cluster/placement.c src/cli/cluster/placement.h \
 	src/cli/cluster/prepare.c \
 	src/cli/cluster/preview.c src/cli/cluster/preview.h \
 	src/cli/cluster/recover.c \

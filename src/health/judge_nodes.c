@@ -145,15 +145,34 @@ static void judge_contact(const struct judge *judge, int index)
 
 /* ---- state ---- */
 
+/* Unlike a plain drain, this also matters while the node is stopped. */
+static void judge_moved_vote(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    bool one_disk = judge->outlook->voters == 1;
+
+    warn(judge, index, FINDING_DRAINED,
+         one_disk ? "is drained and has no vote, so new keys rest on one disk"
+                  : "is drained and has no vote",
+         one_disk ? "drained, new keys on one disk" : "drained",
+         "run `quadhsm node undrain %s` after the maintenance, which gives its vote back",
+         node->name);
+}
+
 static void judge_state(const struct judge *judge, int index)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
 
+    if (node->vote_moved) {
+        judge_moved_vote(judge, index);
+    }
     /* A node with a stalled disk may not know that it is drained. */
     if (node->drained && (node->state == FACTS_DRAINING || node->state == FACTS_UNASKED ||
                           (node->state == FACTS_READY && has_stalled_disk(node)))) {
-        warn(judge, index, FINDING_DRAINED, "is drained", "drained",
-             "run `quadhsm node undrain %s` after the maintenance", node->name);
+        if (!node->vote_moved) {
+            warn(judge, index, FINDING_DRAINED, "is drained", "drained",
+                 "run `quadhsm node undrain %s` after the maintenance", node->name);
+        }
     } else if (node->state == FACTS_DRAINING) {
         warn(judge, index, FINDING_STOPPING, "is stopping", "stopping",
              "start quadhsmd there after the maintenance");

@@ -228,6 +228,8 @@ static enum qh_err add_node(struct build *build, const struct store_record *reco
     node.raft_id = message->raft_id;
     node.kind = wire_kind(&message->base);
     node.drained = message->drained;
+    /* An older build keeps the mark when it promotes the node. */
+    node.vote_moved = message->vote_moved && !node_kind_votes(wire_kind(&message->base));
     node.peer_port = (uint16_t)message->peer_port;
     node.client_port = (uint16_t)message->client_port;
     node.format = message->format > 0 ? message->format : 1;

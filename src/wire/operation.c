@@ -154,8 +154,8 @@ OP(NODE_REMOVE)      = {"node_remove",      CLIENT,  NONE, SO,      CHANGES, COM
 OP(NODE_REPLACE)     = {"node_replace",     CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
     LEADS_TO(ALL, NODES)},
 OP(NODE_DRAIN)       = {"node_drain",       CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
-    .harmless = "The node keeps its data and its vote, another node serves, and each officer can "
-                "undo it."},
+    LEADS_TO(TAKE | LOSE, NODES),
+    .harmless = "No vote moves, another node serves, and each officer can undo it."},
 OP(NODE_PROMOTE)     = {"node_promote",     CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
     LEADS_TO(TAKE | LOSE, NODES)},
 OP(NODE_DEMOTE)      = {"node_demote",      CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,

@@ -26,12 +26,16 @@ check "the status has the line of the guide" soon prints "^$(grep '^test  degrad
 run node_restart delta
 run soon status_says 'healthy: 4 of 4'
 
-check "a node is drained" ops 'node drain'
+check "a node is drained" ops 'quadhsm node drain alpha'
 run node_kill alpha
 run node_start alpha
 check "and stays so after a reboot" soon status_says 'alpha.*drained'
 check "it is undrained" ops 'node undrain'
 check "and the cluster is healthy" soon status_says 'healthy: 4 of 4'
+check "a drain takes the vote" ops 'move-vote'
+check "so three nodes vote" soon status_says '3 of 3 voters'
+check "until the drain ends" ops 'node undrain'
+run soon status_says 'healthy: 4 of 4'
 
 run machine_discard gamma
 run node_start gamma

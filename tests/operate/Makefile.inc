@@ -13,6 +13,7 @@ OPERATE = \
 	tests/operate/run-dev.sh \
 	tests/operate/run-disk.sh \
 	tests/operate/run-drain.sh \
+	tests/operate/run-drain-vote.sh \
 	tests/operate/run-events.sh \
 	tests/operate/run-invariants.sh \
 	tests/operate/run-journal.sh \

@@ -37,6 +37,10 @@ static const struct option_spec show_admin_options[] = {
     OPT_END,
 };
 static const struct option_spec yes_options[] = {OPT_YES, OPT_END};
+static const struct option_spec drain_options[] = {
+    OPT_FLAG("move-vote", "also take its vote until the drain ends"),
+    OPT_END,
+};
 static const struct option_spec replace_options[] = {JOIN_TOKEN_OPTIONS, OPT_YES, OPT_END};
 static const struct option_spec node_check_options[] = {OFFLINE_CONFIG_OPTION,
                                                         OFFLINE_DAEMON_OPTION, OPT_END};
@@ -120,9 +124,13 @@ const struct command node_commands[] = {
     {"node", "drain", "NAME", 1, 1, "Send clients and leadership elsewhere, for maintenance.",
      "Stays in force when the node is stopped and started, until `quadhsm node undrain`. If no "
      "other\n"
-     "node can serve clients, the drained one does.",
-     "quadhsm node drain gamma", NULL, cli_so_options, members_run_drain},
-    {"node", "undrain", "NAME", 1, 1, "Let a drained node serve clients again.", NULL,
+     "node can serve clients, the drained one does.\n\n"
+     "With --move-vote, a pair makes changes while the node is stopped. New keys then rest on one\n"
+     "disk. The option needs the same approval as `quadhsm node demote`.",
+     "quadhsm node drain gamma", drain_options, cli_so_options, members_run_drain},
+    {"node", "undrain", "NAME", 1, 1, "Let a drained node serve clients again.",
+     "Also gives back a vote that `quadhsm node drain --move-vote` has taken. The node must then\n"
+     "be running, and the command needs the same approval as `quadhsm node promote`.",
      "quadhsm node undrain gamma", NULL, cli_so_options, members_run_undrain},
     {"node", "check", "DIR...", 0, OPTIONS_ARGUMENTS_MAX,
      "Check the data of stopped nodes, and compare it.",

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
+#include "cli/cluster/placement.h"
 #include "cli/cluster/preview.h"
 #include "cli/core/ask.h"
 #include "cli/reach/cluster_state.h"
@@ -187,6 +188,7 @@ int members_run_replace(struct cli *cli)
     static struct facts before, after;
     const char *name = options_argument(&cli->options, 0);
     const struct facts_node *node;
+    enum node_kind kind;
     int status = join_token_check(cli);
 
     if (status == EXIT_DONE) {
@@ -208,7 +210,8 @@ int members_run_replace(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    return status == EXIT_DONE ? replace_node(cli, name, node_kind_joining(node->kind)) : status;
+    kind = node->vote_moved ? node_kind_with_vote(node->kind, true) : node_kind_joining(node->kind);
+    return status == EXIT_DONE ? replace_node(cli, name, kind) : status;
 }
 
 /* ---- drain ---- */
@@ -257,33 +260,42 @@ static int await_leader(struct cli *cli, const char *name, struct facts *ret_vie
     return status;
 }
 
-/* Print which losses the cluster still tolerates while the node is stopped. */
-static void tell_stopped(const struct cli *cli, const char *name, const struct facts *view)
+/* Print which losses the cluster still tolerates while @node is stopped. */
+static void tell_stopped(const struct cli *cli, const struct facts *view,
+                         const struct facts_node *node)
 {
     static struct facts stopped;
-    int index = facts_find(view, name);
+    bool stops_changes;
 
-    if (index >= 0) {
-        stopped = *view;
-        facts_stop(&stopped, (unsigned)index);
-        preview_tell(cli, "now", view);
-        preview_tell(cli, "stopped", &stopped);
+    stopped = *view;
+    facts_stop(&stopped, (unsigned)(node - view->nodes));
+    preview_tell(cli, "now", view);
+    preview_tell(cli, "stopped", &stopped);
+    stops_changes = !preview_outlook(&stopped).majority;
+    stopped.nodes[node - view->nodes].voter = false;
+    if (stops_changes && has_heir(view, node->name) && preview_outlook(&stopped).majority) {
+        output_aside(&cli->output, "",
+                     "  %-7s to make changes while it is stopped, first run `quadhsm node drain %s "
+                     "--move-vote`",
+                     "hint", node->name);
     }
 }
 
-static int show_drained(const struct cli *cli, const char *name, bool undo,
-                        const struct facts *view)
+static json_t *drain_json(const char *name, bool drained, const struct facts *view)
 {
+    const struct facts_node *node = preview_find(view, name);
+
+    return json_pack("{s:o, s:b, s:o, s:b}", "node", cli_json_text(name), "drained", (int)drained,
+                     "leader", cli_json_text(find_leader(view)), "vote_moved",
+                     (int)(node != NULL && node->vote_moved));
+}
+
+static int show_drained(const struct cli *cli, const char *name, const struct facts *view)
+{
+    const struct facts_node *node = preview_find(view, name);
     const char *leader = find_leader(view);
-    json_t *result = json_pack("{s:o, s:b, s:o}", "node", cli_json_text(name), "drained",
-                               (int)!undo, "leader", cli_json_text(leader));
+    json_t *result = drain_json(name, true, view);
 
-    if (undo) {
-        const struct facts_node *node = preview_find(view, name);
-
-        return output_result(&cli->output, result, "%s serves clients again%s", name,
-                             node != NULL && facts_is_replica(node) ? "" : ", and may lead");
-    }
     if (strcmp(leader, name) == 0) {
         return output_result(
             &cli->output, result,
@@ -293,40 +305,93 @@ static int show_drained(const struct cli *cli, const char *name, bool undo,
     }
     return output_result(
         &cli->output, result,
-        "%s is drained: clients use the other nodes, and %s leads. It stays so until "
+        "%s is drained%s: clients use the other nodes, and %s leads. It stays so until "
         "`quadhsm node undrain %s`",
-        name, leader, name);
+        name, node != NULL && node->vote_moved ? " and has no vote" : "", leader, name);
 }
 
-static int run_drain(struct cli *cli, bool undo)
+static int await_moved_vote(struct cli *cli, const char *name, struct facts *view)
 {
-    static struct facts view;
-    const char *name = options_argument(&cli->options, 0);
-    Quadhsm__NodeDrain drain = {.node = wire_borrow(name), .undo = undo};
-    int status = preview_ask(cli, &view);
+    int status = placement_follow_drain(cli, "draining", name, false, view);
+    const struct facts_node *node = preview_find(view, name);
 
-    if (status == EXIT_DONE && !undo) {
-        tell_stopped(cli, name, &view);
+    if (status != EXIT_DONE || node == NULL) {
+        return status;
     }
-    if (status == EXIT_DONE) {
-        status = change(cli, CLI_OP(node_drain, &drain), CLI_ANY_RESULT,
-                        undo ? "undraining the node" : "draining the node", NULL);
+    if (facts_count(facts_voters(view)) == 1) {
+        cli_notice(cli,
+                   "new keys rest on one disk until %s votes again: back them up, and keep "
+                   "the maintenance short",
+                   name);
     }
-    if (status == EXIT_DONE && !undo &&
-        (has_heir(&view, name) || strcmp(find_leader(&view), name) != 0)) {
-        status = await_leader(cli, name, &view);
+    if (!node->vote_moved) {
+        cli_notice(cli,
+                   "%s was a replica before, or a node runs an older build: if it should vote "
+                   "after the maintenance, also run `quadhsm node promote %s` then",
+                   name, name);
     }
-    return status == EXIT_DONE ? show_drained(cli, name, undo, &view) : status;
+    return EXIT_DONE;
 }
 
 int members_run_drain(struct cli *cli)
 {
-    return run_drain(cli, false);
+    static struct facts view;
+    const char *name = options_argument(&cli->options, 0);
+    Quadhsm__NodeDrain drain = {.node = wire_borrow(name),
+                                .move_vote = options_flag(&cli->options, "move-vote")};
+    int status = preview_ask(cli, &view);
+    const struct facts_node *node;
+
+    if (status == EXIT_DONE && drain.move_vote) {
+        status = preview_await_disks(cli, &view);
+    }
+    node = status == EXIT_DONE ? preview_find(&view, name) : NULL;
+    if (node != NULL && drain.move_vote) {
+        status = placement_plan_vote(cli, "draining", &view, node, false);
+    } else if (node != NULL) {
+        tell_stopped(cli, &view, node);
+    }
+    if (status == EXIT_DONE) {
+        status = change(cli, CLI_OP(node_drain, &drain), CLI_ANY_RESULT, "draining the node", NULL);
+    }
+    if (status == EXIT_DONE && drain.move_vote) {
+        status = await_moved_vote(cli, name, &view);
+    }
+    if (status == EXIT_DONE && (has_heir(&view, name) || strcmp(find_leader(&view), name) != 0)) {
+        status = await_leader(cli, name, &view);
+    }
+    return status == EXIT_DONE ? show_drained(cli, name, &view) : status;
 }
 
 int members_run_undrain(struct cli *cli)
 {
-    return run_drain(cli, true);
+    static struct facts view;
+    const char *name = options_argument(&cli->options, 0);
+    Quadhsm__NodeDrain drain = {.node = wire_borrow(name), .undo = true};
+    int status = preview_ask(cli, &view);
+    const struct facts_node *node = preview_find(&view, name);
+    bool gets_vote;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    drain.move_vote = node != NULL && node->vote_moved; /* The audit event then shows it. */
+    /* A command that was interrupted finds the record changed, and waits for the vote again. */
+    gets_vote = drain.move_vote ||
+                (node != NULL && node->standby && node->connected && facts_is_joining(node));
+    status = change(cli, CLI_OP(node_drain, &drain), CLI_ANY_RESULT, "undraining the node", NULL);
+    if (status == EXIT_DONE && gets_vote) {
+        status = placement_follow_drain(cli, "undraining", name, true, &view);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    node = preview_find(&view, name);
+    return output_result(&cli->output, drain_json(name, false, &view), "%s serves clients again%s",
+                         name,
+                         gets_vote ? ", has its vote back, and may lead"
+                         : node != NULL && facts_is_replica(node) ? ", as a replica"
+                                                                  : ", and may lead");
 }
 
 /* ---- transfer ---- */

@@ -1,5 +1,7 @@
 /* The commands that decide which nodes vote, and where the leader is: `node promote`, `node
  * demote`, `cluster repair` and `cluster prefer`. */
+#include "cli/cluster/placement.h"
+
 #include <string.h>
 
 #include "base/clock.h"
@@ -10,6 +12,7 @@
 #include "cli/login/manager.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/term/progress.h"
+#include "client/core/error.h"
 #include "health/roster.h"
 
 /* Name the regions whose loss would stop changes, and say if repair will act on that. */
@@ -40,8 +43,8 @@ static bool has_role(const struct facts_node *node, bool votes)
     return node->voter == votes && node_kind_votes(node->kind) == votes;
 }
 
-static int plan_vote(struct cli *cli, const char *doing, const struct facts *before,
-                     const struct facts_node *node, bool votes)
+int placement_plan_vote(struct cli *cli, const char *doing, const struct facts *before,
+                        const struct facts_node *node, bool votes)
 {
     static struct facts after; /* too large for the stack */
     struct facts_node *changed = &after.nodes[node - before->nodes];
@@ -155,6 +158,26 @@ static int catch_up(struct cli *cli, struct facts *view)
     return status;
 }
 
+int placement_follow_drain(struct cli *cli, const char *doing, const char *name, bool votes,
+                           struct facts *view)
+{
+    int status = catch_up(cli, view);
+    const struct facts_node *node = preview_find(view, name);
+
+    if (status == EXIT_DONE && node != NULL && node_kind_votes(node->kind) != votes) {
+        error_set_reason(DETAIL_REASON_UPGRADE_NEEDED);
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           votes
+                               ? "it serves clients again, but a node with an older build has not "
+                                 "given its vote back: run `quadhsm node promote`"
+                               : "it is drained, but a node with an older build has ignored "
+                                 "--move-vote: run `quadhsm node demote` now, and `quadhsm node "
+                                 "promote` after the maintenance",
+                           "%s %s", doing, name);
+    }
+    return status == EXIT_DONE ? await_vote(cli, doing, name, votes, view) : status;
+}
+
 /* A command that was interrupted finds the record changed, and only waits. */
 static int run_vote(struct cli *cli, bool votes)
 {
@@ -182,8 +205,8 @@ static int run_vote(struct cli *cli, bool votes)
     if (node == NULL || node->leaving) {
         return output_fail(&cli->output, QH_ENOTFOUND, PREVIEW_NO_NODE, "%s %s", doing, name);
     }
-    if (node_kind_votes(node->kind) != votes) {
-        status = plan_vote(cli, doing, &before, node, votes);
+    if (node_kind_votes(node->kind) != votes || node->vote_moved) {
+        status = placement_plan_vote(cli, doing, &before, node, votes);
         if (status == EXIT_DONE) {
             status = change_vote(cli, name, votes);
         }

@@ -193,6 +193,10 @@ static void plan_role(const struct view *view, unsigned index, struct deploy_pla
                  "%s: has the role %s, which cannot change to %s; correct role:, or run `quadhsm "
                  "node remove %s` and give the host an empty data directory",
                  host->name, node_kind_name(kind), node_kind_name(host->kind), host->name);
+    } else if (json_is_true(json_object_get(node, "vote_moved"))) {
+        NOTE(plan,
+             "%s has no vote during its maintenance: run `quadhsm node undrain %s` afterwards",
+             host->name, host->name);
     } else if (cli_json_field(view->cluster->status, "repair_after_s") > 0 &&
                (!config->has_repair || config->repair_after_s > 0)) {
         NOTE(plan,

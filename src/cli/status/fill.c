@@ -37,6 +37,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
         .clock_ms = from->clock_ms,
         .leaving = from->leaving,
         .drained = from->drained,
+        .vote_moved = from->vote_moved,
         .left_out = from->left_out,
         .disk_full = from->disk_full,
         .post_quantum = (from->abilities & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0,

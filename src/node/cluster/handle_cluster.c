@@ -45,6 +45,7 @@ static Quadhsm__ClusterNode *add_node(const struct control *control,
     state->region = wire_string(node->region);
     wire_kind_set(&state->base, node->kind);
     state->drained = node->drained;
+    state->vote_moved = node->vote_moved;
     state->raft_id = node->raft_id;
     state->format = node->format;
     state->abilities = node->abilities;

@@ -1,6 +1,7 @@
 /* Removes, replaces and drains nodes, and moves the leadership. */
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
+#include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/control/votes.h"
 #include "node/jobs/membership.h"
@@ -45,6 +46,12 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
 
 /* ---- replacing a node ---- */
 
+/* The new node gets the vote that a drain has taken. */
+static enum node_kind kind_of_successor(const struct directory_node *node)
+{
+    return node->vote_moved ? node_kind_with_vote(node->kind, true) : node_kind_joining(node->kind);
+}
+
 /* The dead node is removed now, before the new node joins, because the smaller membership may need
  * fewer voters for a majority. */
 static enum qh_err build_replace(struct request *request, const struct store *store,
@@ -67,7 +74,7 @@ static enum qh_err build_replace(struct request *request, const struct store *st
     if (err != QH_OK) {
         return err;
     }
-    kind = node_kind_joining(node->kind);
+    kind = kind_of_successor(node);
     err = handle_token_check_room(view_directory(request->node->view), kind, node, ret_detail);
     return err == QH_OK ? handle_token_add(request, store, node->name, kind, replace->lifetime_s,
                                            list, ret_detail)
@@ -102,6 +109,30 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
     return QH_OK;
 }
 
+/* The end of a drain gives the vote back even without @move_vote, which older clients lack. */
+static bool changes_vote(const Quadhsm__NodeDrain *drain, const struct directory_node *node)
+{
+    return drain->undo ? node->vote_moved : drain->move_vote && node_kind_votes(node->kind);
+}
+
+static QH_RESULT change_vote(const struct request *request, const struct directory_node *node,
+                             Qhrec__Node *record, const char **ret_detail)
+{
+    const struct control *control = request->node->control;
+    bool votes = request->message->node_drain->undo;
+    enum qh_err err = view_require(request->node->view, FEATURE_REPLICAS, ret_detail);
+
+    if (err == QH_OK) {
+        err = votes_check_change(control, view_directory(request->node->view), node, votes,
+                                 ret_detail);
+    }
+    if (err == QH_OK) {
+        votes_set(record, control, node->raft_id, votes);
+        record->vote_moved = !votes;
+    }
+    return err;
+}
+
 static enum qh_err build_drain(struct request *request, const struct store *store,
                                struct change_list *list, const char **ret_detail)
 {
@@ -118,6 +149,9 @@ static enum qh_err build_drain(struct request *request, const struct store *stor
     }
     key = record_key_node(node->raft_id);
     err = control_load_record(control, &key, &qhrec__node__descriptor, &record);
+    if (err == QH_OK && changes_vote(drain, node)) {
+        err = change_vote(request, node, record, ret_detail);
+    }
     if (err == QH_OK) {
         record->drained = !drain->undo;
         err = change_update_record(list, control, &key, &record->base);
@@ -207,18 +241,32 @@ static void sentence_node_replace(struct draft *draft)
     node = phrase_node(draft, replace->node);
     if (node != NULL) {
         SAY(draft, " from the cluster for good, and ");
-        phrase_token(draft, node->name, node_kind_joining(node->kind), replace->lifetime_s);
+        phrase_token(draft, node->name, kind_of_successor(node), replace->lifetime_s);
     }
 }
 
 static void sentence_node_drain(struct draft *draft)
 {
     const Quadhsm__NodeDrain *drain = draft->message->node_drain;
+    const struct directory_node *node;
 
     SAY(draft, drain->undo ? "end the drain of " : "drain ");
-    (void)phrase_node(draft, drain->node);
+    node = phrase_node(draft, drain->node);
     SAY(draft,
         drain->undo ? ", so that it serves clients again" : ", so that it serves no clients");
+    if (node != NULL && changes_vote(drain, node)) {
+        SAY(draft, drain->undo
+                       ? ", and give its vote back"
+                       : ", and take its vote meanwhile, so that no change waits for its disk");
+    }
+}
+
+static struct judgment judge_drain(const struct trial *trial)
+{
+    const Quadhsm__NodeDrain *drain = trial->message->node_drain;
+    const struct directory_node *node = directory_node_by_name(trial->directory, drain->node);
+
+    return judge_harmless_if(trial, node != NULL && !changes_vote(drain, node));
 }
 
 const struct descriptor descriptor_node_remove = {
@@ -237,7 +285,8 @@ const struct descriptor descriptor_node_replace = {
 const struct descriptor descriptor_node_drain = {
     .shape = SHAPE(FIELD(NodeDrain, node, LIMIT_NAME)),
     .build = build_drain,
-    .sentence = {sentence_node_drain, .fields = "node undo"},
+    .judge = judge_drain,
+    .sentence = {sentence_node_drain, .fields = "node undo move_vote"},
 };
 
 const struct descriptor descriptor_leader_transfer = {

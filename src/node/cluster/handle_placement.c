@@ -10,39 +10,6 @@
 
 /* ---- promoting and demoting ---- */
 
-static QH_RESULT check_promotion(const struct control *control, const struct directory *directory,
-                                 const struct replica_status *status,
-                                 const struct directory_node *node, const char **ret_detail)
-{
-    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
-
-    if (peer == NULL || !votes_can_store(control, peer)) {
-        *ret_detail = "the node does not answer or its disk has stalled, so its vote would be "
-                      "missing: `quadhsm cluster status` shows what to do";
-        return QH_EREFUSED;
-    }
-    if (peer->history_damaged) {
-        *ret_detail =
-            "the node's history differs from the leader's: remove it, and let it join anew";
-        return QH_EREFUSED;
-    }
-    return votes_check_room(directory, node_kind_with_vote(node->kind, true), node, ret_detail);
-}
-
-static QH_RESULT check_demotion(const struct control *control, const struct directory *directory,
-                                const struct replica_status *status,
-                                const struct directory_node *node, const char **ret_detail)
-{
-    for (unsigned i = 0; i < directory->node_count; i++) {
-        if (&directory->nodes[i] != node && node_kind_may_lead(directory->nodes[i].kind)) {
-            return votes_check_loss(control, directory, status, node, ret_detail);
-        }
-    }
-    *ret_detail = "no other node could lead: first promote a replica with `quadhsm node promote`, "
-                  "or join another hsm node and wait until it votes";
-    return QH_EREFUSED;
-}
-
 /* The invariants keep the witnesses from a majority of the records. */
 static enum qh_err build_vote(struct request *request, const struct store *store,
                               struct change_list *list, const char **ret_detail)
@@ -54,7 +21,6 @@ static enum qh_err build_vote(struct request *request, const struct store *store
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_node *node = directory_node_by_name(directory, name);
     enum qh_err err = view_require(request->node->view, FEATURE_REPLICAS, ret_detail);
-    struct replica_status status = control_status(control);
 
     if (err != QH_OK) {
         return err;
@@ -63,10 +29,7 @@ static enum qh_err build_vote(struct request *request, const struct store *store
         *ret_detail = "the cluster has no node of this name: see quadhsm node list";
         return QH_ENOTFOUND;
     }
-    if (node_kind_votes(node->kind) != votes) {
-        err = votes ? check_promotion(control, directory, &status, node, ret_detail)
-                    : check_demotion(control, directory, &status, node, ret_detail);
-    }
+    err = votes_check_change(control, directory, node, votes, ret_detail);
     if (err == QH_OK) {
         err = votes_put(list, control, node->raft_id, votes);
     }

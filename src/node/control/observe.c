@@ -97,6 +97,7 @@ static void add_record(const struct directory *directory, uint64_t id, struct fa
         (void)snprintf(member->region, sizeof member->region, "%s", record->region);
         member->kind = record->kind;
         member->drained = record->drained;
+        member->vote_moved = record->vote_moved;
         member->certificate_ends_unix_s = record->certificate_ends_unix_s;
     }
 }

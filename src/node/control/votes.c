@@ -97,26 +97,76 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
     return witnesses_check_loss(directory, status, node, ret_detail);
 }
 
+static QH_RESULT check_promotion(const struct control *control, const struct directory *directory,
+                                 const struct replica_status *status,
+                                 const struct directory_node *node, const char **ret_detail)
+{
+    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
+
+    if (peer == NULL || !votes_can_store(control, peer)) {
+        *ret_detail = "the node does not answer or its disk has stalled, so its vote would be "
+                      "missing: `quadhsm cluster status` shows what to do";
+        return QH_EREFUSED;
+    }
+    if (peer->history_damaged) {
+        *ret_detail =
+            "the node's history differs from the leader's: remove it, and let it join anew";
+        return QH_EREFUSED;
+    }
+    return votes_check_room(directory, node_kind_with_vote(node->kind, true), node, ret_detail);
+}
+
+static QH_RESULT check_demotion(const struct control *control, const struct directory *directory,
+                                const struct replica_status *status,
+                                const struct directory_node *node, const char **ret_detail)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        if (&directory->nodes[i] != node && node_kind_may_lead(directory->nodes[i].kind)) {
+            return votes_check_loss(control, directory, status, node, ret_detail);
+        }
+    }
+    *ret_detail = "no other node could lead: first promote a replica with `quadhsm node promote`, "
+                  "or join another hsm node and wait until it votes";
+    return QH_EREFUSED;
+}
+
+QH_RESULT votes_check_change(const struct control *control, const struct directory *directory,
+                             const struct directory_node *node, bool votes, const char **ret_detail)
+{
+    struct replica_status status = control_status(control);
+
+    if (node_kind_votes(node->kind) == votes) {
+        return QH_OK;
+    }
+    return votes ? check_promotion(control, directory, &status, node, ret_detail)
+                 : check_demotion(control, directory, &status, node, ret_detail);
+}
+
+void votes_set(Qhrec__Node *record, const struct control *control, uint64_t raft_id, bool votes)
+{
+    struct replica_status status = control_status(control);
+    const struct replica_peer_status *peer = replica_status_peer(&status, raft_id);
+
+    /* Without its vote, the survivor of a recovery would look like a node that was left out. */
+    if (peer != NULL && peer->voter) {
+        record->generation = status.generation;
+    }
+    record->vote_moved = false;
+    wire_kind_set(&record->base, node_kind_with_vote(wire_kind(&record->base), votes));
+}
+
 QH_RESULT votes_put(struct change_list *list, const struct control *control, uint64_t raft_id,
                     bool votes)
 {
     struct record_key key = record_key_node(raft_id);
-    const struct replica_peer_status *peer;
-    struct replica_status status;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
-    enum qh_err err = control_load_record(control, &key, &qhrec__node__descriptor, &message);
+    MESSAGE_SCOPED Qhrec__Node *record = NULL;
+    enum qh_err err = control_load_record(control, &key, &qhrec__node__descriptor, &record);
 
     if (err != QH_OK) {
         return err;
     }
-    replica_status(control_replica(control), &status);
-    peer = replica_status_peer(&status, raft_id);
-    /* Without its vote, the survivor of a recovery would look like a node that was left out. */
-    if (peer != NULL && peer->voter) {
-        ((Qhrec__Node *)message)->generation = status.generation;
-    }
-    wire_kind_set(message, node_kind_with_vote(wire_kind(message), votes));
-    return change_update_record(list, control, &key, message);
+    votes_set(record, control, raft_id, votes);
+    return change_update_record(list, control, &key, &record->base);
 }
 
 /* ---- the members for the placement ---- */

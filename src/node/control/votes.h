@@ -25,6 +25,15 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
                            const struct replica_status *status, const struct directory_node *node,
                            const char **ret_detail);
 
+/* Check the promotion (@votes) or the demotion of @node. Errors (with a detail): QH_EREFUSED,
+ * QH_ELIMIT. */
+QH_RESULT votes_check_change(const struct control *control, const struct directory *directory,
+                             const struct directory_node *node, bool votes,
+                             const char **ret_detail);
+
+/* Promote or demote the node in its @record. The end of a drain then leaves the vote as it is. */
+void votes_set(Qhrec__Node *record, const struct control *control, uint64_t raft_id, bool votes);
+
 /* Add the promotion (@votes) or the demotion of the node's record to @list.
  * Errors: those of record_load() and record_seal(). */
 QH_RESULT votes_put(struct change_list *list, const struct control *control, uint64_t raft_id,

@@ -190,6 +190,17 @@ START_TEST(roles_stay_while_repair_is_on)
 }
 END_TEST
 
+START_TEST(a_vote_that_a_drain_has_taken_stays_away)
+{
+    describe("hr", "");
+    be_complete();
+    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 1),
+                              "vote_moved", json_true());
+    ck_assert_str_eq(steps_for("hh", ""), "");
+    ck_assert_ptr_nonnull(strstr(plan.notes[0], "`quadhsm node undrain n1`"));
+}
+END_TEST
+
 START_TEST(repair_without_a_replica_gets_a_note)
 {
     describe("hhw", "");
@@ -334,6 +345,7 @@ TEST_MAIN()
     tcase_add_test(tcase, promotions_precede_witnesses_and_demotions);
     tcase_add_test(tcase, demotion_makes_room_for_a_17th_voter);
     tcase_add_test(tcase, roles_stay_while_repair_is_on);
+    tcase_add_test(tcase, a_vote_that_a_drain_has_taken_stays_away);
     tcase_add_test(tcase, repair_without_a_replica_gets_a_note);
     tcase_add_test(tcase, a_first_plan_names_what_would_stop_apply);
     tcase_add_test(tcase, preference_changes_only_if_the_file_has_another);

@@ -146,6 +146,9 @@ static const struct {
     {HSM_ROLE_SO, NULL, "cluster_prefer", "prefer no region for the leader"},
     {HSM_ROLE_SO, NULL, "node_drain node=beta",
      "drain the hsm node \"beta\" (raft id 2), so that it serves no clients"},
+    {HSM_ROLE_SO, NULL, "node_drain node=beta move_vote=1",
+     "drain the hsm node \"beta\" (raft id 2), so that it serves no clients, and take its vote "
+     "meanwhile, so that no change waits for its disk"},
     {HSM_ROLE_SO, "node_drain node=beta", "node_drain node=beta undo=1",
      "end the drain of the hsm node \"beta\" (raft id 2), so that it serves clients again"},
     {HSM_ROLE_SO, NULL, "cluster_limits partitions_max=4 store_max_mib=100",
