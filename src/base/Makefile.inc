@@ -47,6 +47,7 @@ libqh_base_la_SOURCES = \
 	src/base/role.c src/base/role.h \
 	src/base/scoped.h \
 	src/base/secret.c src/base/secret.h \
+	src/base/segment.c src/base/segment.h \
 	src/base/shield.c src/base/shield.h \
 	src/base/spin.c src/base/spin.h \
 	src/base/tags.c src/base/tags.h \

@@ -34,6 +34,7 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/greeting.c src/client/cluster/greeting.h \
 	src/client/cluster/handle.c src/client/cluster/handle.h \
 	src/client/cluster/lookup.c src/client/cluster/lookup.h \
+	src/client/cluster/narrow.c src/client/cluster/narrow.h \
 	src/client/cluster/probe.c src/client/cluster/probe.h \
 	src/client/cluster/probe_set.c src/client/cluster/probe_set.h \
 	src/client/cluster/probe_wait.c \

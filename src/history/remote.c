@@ -17,6 +17,7 @@
 #include "base/number.h"
 #include "base/os/fd.h"
 #include "base/os/ip_socket.h"
+#include "base/segment.h"
 
 #define CONNECT_MS 2000u  /* for each step of TCP and TLS */
 #define ANSWER_MS 20000u  /* longer than a gateway waits for a change by default */
@@ -90,7 +91,7 @@ static int dial(const struct remote_address *address, const char **ret_why)
     for (unsigned i = 0; i < count && fd < 0; i++) {
         const struct socket_address one = socket_address_with_port(&found[i], address->port);
 
-        fd = ip_socket_connect(&one, "", CONNECT_MS);
+        fd = ip_socket_connect(&one, "", SEGMENT_FULL, CONNECT_MS);
         *ret_why = strerror(errno);
     }
     if (fd >= 0) {

@@ -18,9 +18,10 @@ int ip_socket_listen(const void *address, unsigned size, int backlog, unsigned f
 uint16_t ip_socket_port(int fd);
 
 /* Connect within @timeout_ms. The local address is @source, if that is a numeric address of the
- * family of @address. Returns the socket, or -1 with errno, which is ETIMEDOUT after the limit. */
+ * family of @address. Returns the socket, or -1 with errno, which is ETIMEDOUT after the limit.
+ * @segment_size is one of base/segment.h. */
 int ip_socket_connect(const struct socket_address *address, const char *source,
-                      unsigned timeout_ms);
+                      unsigned segment_size, unsigned timeout_ms);
 /* Limit each later write and read. */
 void ip_socket_limit(int fd, unsigned write_ms, unsigned read_ms);
 

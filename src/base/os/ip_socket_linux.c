@@ -7,6 +7,8 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "base/os/tcp.h"
+
 static int fail(int fd, int errnum)
 {
     (void)close(fd);
@@ -44,7 +46,8 @@ uint16_t ip_socket_port(int fd)
     return getsockname(fd, (struct sockaddr *)&address, &size) == 0 ? ntohs(address.sin6_port) : 0;
 }
 
-int ip_socket_connect(const struct socket_address *address, const char *source, unsigned timeout_ms)
+int ip_socket_connect(const struct socket_address *address, const char *source,
+                      unsigned segment_size, unsigned timeout_ms)
 {
     bool ipv6 = socket_address_is_ipv6(address);
     int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -53,6 +56,7 @@ int ip_socket_connect(const struct socket_address *address, const char *source, 
     if (fd < 0) {
         return -1;
     }
+    tcp_limit_segments(fd, segment_size);
     ip_socket_limit(fd, timeout_ms, timeout_ms); /* also limits connect() */
     if (socket_address_parse(source, 0, &local) && socket_address_is_ipv6(&local) == ipv6 &&
         bind(fd, (const struct sockaddr *)local.opaque, local.size) != 0) {

@@ -50,10 +50,11 @@ const char *socket_look_up(const char *name, unsigned room, struct socket_addres
                            unsigned *ret_count);
 
 /* Begin to connect. The local address is @source, if that is of the family of @address. Once the
- * socket is ready for SOCKET_OUT, socket_connect_error() returns 0 or an errno.
+ * socket is ready for SOCKET_OUT, socket_connect_error() returns 0 or an errno. @segment_size is
+ * one of base/segment.h.
  * Errors: QH_ECONN, QH_ESYSTEM, QH_ENOMEM, each with errno. Owns: socket_close(*ret_fd). */
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
-                         int *ret_fd);
+                         unsigned segment_size, int *ret_fd);
 int socket_connect_error(int fd);
 /* Send a TCP keep-alive whenever the connection was idle for @every_s, instead of 15 s. */
 void socket_keep_alive(int fd, unsigned every_s);

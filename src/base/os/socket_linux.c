@@ -18,6 +18,7 @@
 #include "base/os/descriptor.h"
 #include "base/os/file.h"
 #include "base/os/socket_private.h"
+#include "base/os/tcp.h"
 
 /* poll() gets the caller's entries without a copy. */
 _Static_assert(SOCKET_IN == POLLIN && SOCKET_OUT == POLLOUT, "the events are those of poll()");
@@ -166,7 +167,7 @@ void socket_keep_alive(int fd, unsigned every_s)
 }
 
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
-                         int *ret_fd)
+                         unsigned segment_size, int *ret_fd)
 {
     int fd =
         descriptor_claim(socket(family_of(address), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
@@ -176,6 +177,7 @@ QH_RESULT socket_connect(const struct socket_address *address, const struct sock
         return errno == ENOMEM ? QH_ENOMEM : QH_ESYSTEM;
     }
     set_options(fd);
+    tcp_limit_segments(fd, segment_size);
     if (family_of(source) == family_of(address) &&
         bind(fd, (const struct sockaddr *)source->opaque, source->size) != 0) {
         return file_close_after(fd, QH_ESYSTEM);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/segment.h"
 #include "cli/core/ask.h"
 #include "client/cluster/lookup.h"
 #include "wire/frame.h"
@@ -157,8 +158,10 @@ static void time_out(struct survey_visit *visit)
 
 static void begin(struct survey_visit *visit, const struct quadhsm *handle)
 {
-    struct channel_target target = {
-        .context = handle->context, .source = handle->source, .address = visit->address};
+    struct channel_target target = {.context = handle->context,
+                                    .source = handle->source,
+                                    .address = visit->address,
+                                    .segment_size = SEGMENT_LEAST};
     struct channel *channel;
     enum qh_err err;
 

@@ -18,6 +18,7 @@
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/os/socket.h"
+#include "base/segment.h"
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
@@ -354,7 +355,7 @@ static bool port_listens(const struct dev *dev, unsigned port)
     struct socket_address address;
     int fd = -1;
     bool open = socket_address_parse(dev->host, (uint16_t)port, &address) &&
-                socket_connect(&address, &any, &fd) == QH_OK &&
+                socket_connect(&address, &any, SEGMENT_FULL, &fd) == QH_OK &&
                 socket_poll_one(fd, SOCKET_OUT, POLL_MS) && socket_connect_error(fd) == 0;
 
     (void)close(fd);

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/scoped.h"
+#include "base/segment.h"
 #include "base/version.h"
 #include "cli/support/bundle.h"
 #include "config/client_config.h"
@@ -187,7 +188,7 @@ static size_t fetch(const struct config_address *address, char *ret_answer, size
     int fd;
 
     if (!socket_address_parse(address->host, address->port, &found) ||
-        socket_connect(&found, &any, &fd) != QH_OK) {
+        socket_connect(&found, &any, SEGMENT_FULL, &fd) != QH_OK) {
         return 0;
     }
     if (socket_poll_one(fd, SOCKET_OUT, METRICS_MS)) {

@@ -106,6 +106,11 @@ void call_take_broken(struct call *call, size_t slot)
     const struct channel *channel = shared_channel_channel(link->shared);
     bool sent = shared_channel_end(&link->exchange);
 
+    if (channel_timed_out(channel)) {
+        handle_lock(call->handle);
+        link->endpoint->stuck_ms = clock_monotonic_ms();
+        handle_unlock(call->handle);
+    }
     if (channel_node(channel)[0] == '\0') {
         handle_lock(call->handle);
         endpoint_leave_address(link->endpoint, channel_address(channel));

@@ -59,6 +59,9 @@ struct endpoint {
     enum endpoint_attention attention;
     uint64_t visited_ms;       /* when its last visit or ping began */
     uint64_t shunned_until_ms; /* until then it is not worth a visit */
+    uint64_t dialled_ms;       /* when its last connection began; 0: never */
+    uint64_t stuck_ms;         /* when an established connection last timed out; 0: never */
+    uint64_t narrow_until_ms;  /* see narrow_restart() */
 };
 
 struct endpoints {

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/shield.h"
+#include "client/cluster/narrow.h"
 #include "client/core/error.h"
 #include "client/core/notice.h"
 
@@ -155,6 +156,10 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
 
     handle_lock(handle);
     known = endpoint_address(endpoint, &target.address);
+    if (known) {
+        target.segment_size = narrow_segment_size(endpoint, clock_monotonic_ms());
+        endpoint->dialled_ms = clock_monotonic_ms();
+    }
     (void)snprintf(target.node, sizeof target.node, "%s",
                    endpoints_expected(&handle->endpoints, endpoint));
     handle_unlock(handle);

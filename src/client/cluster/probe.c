@@ -11,6 +11,7 @@
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
+#include "client/cluster/narrow.h"
 #include "client/cluster/probe_set.h"
 #include "client/cluster/prober.h"
 #include "client/cluster/reread.h"
@@ -445,6 +446,9 @@ static void time_out(struct quadhsm *handle, struct probe *probe)
     handle_lock(handle);
     limit_ms = handle->prober.crowd.in_line ? CROWD_HANDSHAKE_MS : HEALTH_HANDSHAKE_MS;
     serves = health_is_serving(&probe->endpoint->health, now_ms);
+    if (channel_was_accepted(probe_channel_channel(probe->channel))) {
+        probe->endpoint->stuck_ms = now_ms;
+    }
     handle_unlock(handle);
     if (serves && now_ms < probe->begun_ms + limit_ms) {
         probe->deadline_ms = now_ms + HEALTH_PING_MIN_MS;
@@ -635,6 +639,9 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
     }
     wait_until_ms = next_time(handle, lookup_tend(handle, until_ms));
     now_ms = clock_monotonic_ms();
+    if (count > 1 && wait_until_ms > now_ms + NARROW_CHECK_MS) {
+        wait_until_ms = now_ms + NARROW_CHECK_MS;
+    }
     (void)socket_poll(fds, count,
                       !settled && wait_until_ms > now_ms ? (int)(wait_until_ms - now_ms) : 0);
     now_ms = clock_monotonic_ms();
@@ -650,6 +657,8 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
         if (probe->stage != PROBE_REST &&
             (fds[i].ready != 0 || is_settled(probe) || now_ms >= probe->deadline_ms)) {
             advance(handle, probe);
+        } else if (probe->stage != PROBE_REST && narrow_restart(handle, probe, now_ms)) {
+            begin(handle, probe, until_ms);
         }
     }
     count_accepted(handle);

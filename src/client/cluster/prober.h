@@ -69,6 +69,7 @@ struct probe {
     uint64_t deadline_ms;
     uint64_t generation; /* of the Pong that led to the request for the list */
     uint64_t login;      /* the login whose ticket is renewed */
+    uint64_t gap_ms;     /* since when a segment of its connection is missing; 0: none is */
 };
 
 struct prober {

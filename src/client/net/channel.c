@@ -32,7 +32,7 @@ struct channel {
     char node[NODE_NAME_LENGTH_MAX + 1];
     struct wire_buffer out, in; /* frames */
     bool accepted;              /* the TCP connection was established */
-    bool may_wait;
+    bool may_wait, timed_out;
     uint64_t progress_ms;
     enum qh_err error;
     char text[CLIENT_TLS_TEXT_ROOM];
@@ -93,7 +93,8 @@ QH_RESULT channel_open(const struct channel_target *target, struct channel **ret
     if (channel == NULL) {
         return QH_ENOMEM;
     }
-    err = socket_connect(&target->address, &target->source, &channel->link.fd);
+    err =
+        socket_connect(&target->address, &target->source, target->segment_size, &channel->link.fd);
     if (err != QH_OK) {
         int errnum = errno;
 
@@ -165,6 +166,7 @@ static bool must_wait(struct channel *channel, int result)
         return true;
     }
     if (code == SSL_ERROR_SYSCALL) {
+        channel->timed_out = errnum == ETIMEDOUT;
         ERR_clear_error();
         channel_fail(channel, QH_ECONN,
                      errnum != 0 ? strerror(errnum) : "the connection was closed");
@@ -479,6 +481,11 @@ int channel_fd(const struct channel *channel)
 bool channel_was_accepted(const struct channel *channel)
 {
     return channel->accepted;
+}
+
+bool channel_timed_out(const struct channel *channel)
+{
+    return channel->timed_out;
 }
 
 enum qh_err channel_error(const struct channel *channel)

@@ -38,6 +38,7 @@ struct channel_target {
     struct socket_address address;
     struct socket_address source;        /* the local address; size 0: the kernel chooses */
     char node[NODE_NAME_LENGTH_MAX + 1]; /* the expected name; "" for any node */
+    unsigned segment_size;               /* see base/segment.h */
 };
 
 /* Begin to connect. channel_receive() reports later errors.
@@ -102,6 +103,8 @@ enum qh_err channel_error(const struct channel *channel);
 const char *channel_error_text(const struct channel *channel);
 /* Returns true if something listened at the address, even if the channel has failed since. */
 bool channel_was_accepted(const struct channel *channel);
+/* Returns true if the kernel gave up, because the node acknowledged nothing. */
+bool channel_timed_out(const struct channel *channel);
 /* When the node last reported progress, by clock_monotonic_ms(); 0 if it never did. */
 uint64_t channel_progress_ms(const struct channel *channel);
 /* The node's name in its certificate, or "" before the end of the handshake. */

@@ -16,6 +16,7 @@
 #include "base/paste.h"
 #include "base/resolver.h"
 #include "base/scoped.h"
+#include "base/segment.h"
 #include "base/text.h"
 #include "node/control/control_private.h"
 #include "wire/frame.h"
@@ -179,7 +180,7 @@ static void ask(const struct config_address *address, const char *source, const 
     resolver_wait(address->host, clock_monotonic_ms() + ASK_MS);
     resolver_peek(address->host, address->port, &found);
     for (unsigned i = 0; i < found.count && fd < 0; i++) {
-        fd = ip_socket_connect(&found.addresses[i], source, ASK_MS);
+        fd = ip_socket_connect(&found.addresses[i], source, SEGMENT_LEAST, ASK_MS);
     }
     if (fd >= 0) {
         ip_socket_limit(fd, ASK_MS, ASK_MS);

@@ -10,6 +10,7 @@
 #include "base/explain.h"
 #include "base/log.h"
 #include "base/os/fd.h"
+#include "base/segment.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
@@ -36,6 +37,7 @@
 #define JOIN_PROGRESS_MS 2000u /* between two lines of progress */
 #define JOIN_STALL_MS 10000u   /* between two lines about a stalled disk */
 #define JOIN_CLOCK_APART_S 30  /* more than the time in which a member answers */
+#define JOIN_NARROW "the path to the cluster is narrow, and drops large packets: " SEGMENT_ADVICE
 
 struct join_state {
     const struct node *node;
@@ -47,6 +49,7 @@ struct join_state {
     uint8_t attempt[JOIN_ATTEMPT_SIZE];
     int claim;       /* of boot_claim(), or -1 */
     int64_t ahead_s; /* how far this clock is ahead of the member's */
+    bool narrow;     /* The path to the member drops large packets. */
     uint64_t raft_id;
     uint64_t progress_due_ms;
     enum qh_err err;
@@ -122,7 +125,7 @@ static QH_RESULT ask_member(struct request *request, struct join_state *state)
             join.key_box_pk = (ProtobufCBinaryData){.data = public_key, .len = sizeof public_key};
         }
         err = join_client_run(&state->token, &join, config->peer_source, state->detail,
-                              sizeof state->detail, &state->response);
+                              sizeof state->detail, &state->narrow, &state->response);
     }
     if (err == QH_OK) {
         state->ahead_s = measure_clock(state->response->join);
@@ -278,6 +281,15 @@ static void warn_of_clock(struct request *request)
         llabs(state->ahead_s), state->ahead_s > 0 ? "ahead of" : "behind"));
 }
 
+static void warn_of_path(struct request *request)
+{
+    const struct join_state *state = request->state;
+
+    if (state->narrow && request->response->detail[0] == '\0') {
+        request->response->detail = wire_string(JOIN_NARROW);
+    }
+}
+
 static void tell_progress(struct request *request, const struct replica_lag *lag, uint64_t now_ms)
 {
     struct join_state *state = request->state;
@@ -308,6 +320,7 @@ static void tell_stall(struct request *request, uint64_t now_ms)
 
 static void give_up(struct request *request, const struct replica_lag *lag, bool disk_stalled)
 {
+    const struct join_state *state = request->state;
     char text[400];
 
     if (disk_stalled) {
@@ -316,6 +329,8 @@ static void give_up(struct request *request, const struct replica_lag *lag, bool
                        ", and the node keeps trying: check the device of %.180s and the "
                        "kernel's log, and run the command again to wait",
                        request->node->config->data);
+    } else if (state->narrow) {
+        (void)snprintf(text, sizeof text, "the node has joined and keeps trying, but " JOIN_NARROW);
     } else if (lag->percent == 0) {
         (void)snprintf(
             text, sizeof text,
@@ -347,6 +362,7 @@ static bool look(struct request *request, uint64_t now_ms)
         }
         warn_of_method(request);
         warn_of_clock(request);
+        warn_of_path(request);
         answer_joined(request, QH_OK, NULL);
         return true;
     }

@@ -21,6 +21,7 @@
 #include "base/os/ip_socket.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
+#include "base/segment.h"
 #include "base/text.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
@@ -34,6 +35,7 @@ struct attempt {
     Quadhsm__Join *join;
     const char *source;
     const uint8_t *pin; /* of the server; NULL: unknown */
+    bool probes;        /* The connection has full segments, and its ClientHello fills several. */
     int fd;
     SSL_CTX *context;
     SSL *ssl;
@@ -63,9 +65,9 @@ static QH_RESULT open_socket(struct attempt *attempt, const char *host, uint16_t
         return QH_ECONN;
     }
     for (unsigned i = 0; i < answer.count; i++) {
-        attempt->fd =
-            ip_socket_connect(&answer.addresses[i], attempt->source,
-                              i + 1 < answer.count ? JOIN_CLIENT_ANNOUNCE_MS : attempt->timeout_ms);
+        attempt->fd = ip_socket_connect(
+            &answer.addresses[i], attempt->source, attempt->probes ? SEGMENT_FULL : SEGMENT_LEAST,
+            i + 1 < answer.count ? JOIN_CLIENT_ANNOUNCE_MS : attempt->timeout_ms);
         if (attempt->fd >= 0) {
             resolver_prefer(host, &answer.addresses[i]);
             return QH_OK;
@@ -168,10 +170,12 @@ static void explain_handshake(const struct attempt *attempt)
 
 static QH_RESULT open_tls(struct attempt *attempt)
 {
-    static const unsigned char protocol[] = "\x0e" WIRE_ALPN_JOIN;
+    unsigned char protocols[sizeof WIRE_ALPN_JOIN + SEGMENT_PROBE_SIZE] = "\x0e" WIRE_ALPN_JOIN;
+    unsigned size = attempt->probes ? sizeof protocols : sizeof WIRE_ALPN_JOIN;
     int rv;
 
     _Static_assert(sizeof WIRE_ALPN_JOIN - 1 == 14, "its length stands before it");
+    segment_write_probe(protocols + sizeof WIRE_ALPN_JOIN);
     ERR_clear_error();
     attempt->context = SSL_CTX_new(TLS_client_method());
     if (attempt->context == NULL ||
@@ -183,7 +187,7 @@ static QH_RESULT open_tls(struct attempt *attempt)
     SSL_CTX_set_cert_verify_callback(attempt->context, verify_chain, attempt);
     attempt->ssl = SSL_new(attempt->context);
     if (attempt->ssl == NULL || SSL_set_fd(attempt->ssl, attempt->fd) != 1 ||
-        SSL_set_alpn_protos(attempt->ssl, protocol, sizeof protocol - 1) != 0) {
+        SSL_set_alpn_protos(attempt->ssl, protocols, size) != 0) {
         return QH_ENOMEM;
     }
     do {
@@ -387,6 +391,37 @@ static QH_RESULT ask(struct attempt *attempt, const char *host, uint16_t port,
     return err;
 }
 
+/* Errors: QH_ETIMEOUT (the member accepts the connection and stays silent), and others. */
+static QH_RESULT try_handshake(struct attempt attempt, const char *host, uint16_t port, bool probes)
+{
+    enum qh_err err;
+
+    attempt.timeout_ms = JOIN_CLIENT_ANNOUNCE_MS;
+    attempt.probes = probes;
+    err = open_socket(&attempt, host, port);
+    if (err == QH_OK) {
+        limit_reads(&attempt, 0);
+        err = open_tls(&attempt);
+    }
+    if (err == QH_ETLS && SSL_want_read(attempt.ssl)) {
+        err = QH_ETIMEOUT;
+    }
+    close_attempt(&attempt);
+    return err;
+}
+
+/* Loss or a busy member can also delay a handshake, so the sizes take turns. */
+static bool is_path_narrow(const struct attempt *attempt, const char *host, uint16_t port)
+{
+    for (unsigned round = 0; round < 2; round++) {
+        if (try_handshake(*attempt, host, port, true) != QH_ETIMEOUT ||
+            try_handshake(*attempt, host, port, false) != QH_OK) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Return the first of the token's addresses that was not @asked and whose lookup has ended. At
  * @until_ms, the lookup no longer matters. */
 static unsigned next_member(const struct join_token *token, const bool *asked, uint64_t until_ms)
@@ -408,7 +443,8 @@ static unsigned next_member(const struct join_token *token, const bool *asked, u
 }
 
 QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, const char *source,
-                          char *ret_detail, size_t detail_room, Quadhsm__Response **ret_response)
+                          char *ret_detail, size_t detail_room, bool *ret_narrow,
+                          Quadhsm__Response **ret_response)
 {
     char detail[512] = "no node of the token answers";
     struct attempt attempt = {.token = token,
@@ -435,6 +471,10 @@ QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, c
         if (now != QH_ECONN || err == QH_ECONN) { /* A member's answer says more than silence. */
             err = now;
             (void)snprintf(ret_detail, detail_room, "%s", detail);
+        }
+        if (err == QH_OK) {
+            *ret_narrow =
+                is_path_narrow(&attempt, token->addresses[i].host, token->addresses[i].port);
         }
         if (err == QH_EPERM || err == QH_EEXIST || err == QH_EINVAL || err == QH_ELIMIT) {
             break; /* every member would give the same answer */

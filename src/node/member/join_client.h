@@ -14,12 +14,13 @@
  * to resolve. @join is complete except for its proof.
  * All addresses get the same request, so a second member repeats the answer of the first
  * one. @source is the numeric local address to connect from, or "". @ret_detail gets a text for the
- * user on every failure.
+ * user on every failure. @ret_narrow tells whether the path to the member drops large packets.
  * Errors: QH_ECONN, QH_ETLS, QH_EPEER (the peer is not a node of the cluster), and the member's
  *         own.
  * Owns:   wire_message_free() of *ret_response. */
 QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, const char *source,
-                          char *ret_detail, size_t detail_room, Quadhsm__Response **ret_response);
+                          char *ret_detail, size_t detail_room, bool *ret_narrow,
+                          Quadhsm__Response **ret_response);
 
 /* The functions below give up a member that does not accept the connection within this time. It
  * covers the longest round trip and a lost SYN. */

@@ -18,6 +18,7 @@
 #include "base/os/wakeup.h"
 #include "base/os/windows/win32.h"
 #include "base/secret.h"
+#include "base/segment.h"
 #include "base/shield.h"
 
 #define EXPECT(condition) expect(condition, #condition, __LINE__)
@@ -213,7 +214,8 @@ static void a_refused_connection_ends_the_wait_with_its_reason(void)
     int fd = -1;
 
     QH_ASSERT(socket_address_parse("127.0.0.1", 1, &address));
-    EXPECT(socket_connect(&address, &any, &fd) == QH_OK && socket_poll_one(fd, SOCKET_OUT, -1));
+    EXPECT(socket_connect(&address, &any, SEGMENT_FULL, &fd) == QH_OK &&
+           socket_poll_one(fd, SOCKET_OUT, -1));
     EXPECT(!tcp_round_trip(fd, &round_trip_ms));
     EXPECT(strcmp(strerror(socket_connect_error(fd)), "Connection refused") == 0);
     socket_close(fd);

@@ -203,7 +203,7 @@ void socket_keep_alive(int fd, unsigned every_s)
 }
 
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
-                         int *ret_fd)
+                         unsigned segment_size, int *ret_fd)
 {
     int family = unpack(address).si_family;
     int fd = win32_socket(family, SOCK_STREAM);
@@ -211,6 +211,7 @@ QH_RESULT socket_connect(const struct socket_address *address, const struct sock
     if (fd < 0) {
         return errno == ENOMEM ? QH_ENOMEM : QH_ESYSTEM;
     }
+    (void)segment_size; /* Windows does not let a program set TCP_MAXSEG. */
     /* Each only makes things better; none is needed. */
     (void)set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     (void)set_option(fd, IPPROTO_TCP, OPTION_MAXRT, SOCKET_ACKNOWLEDGE_MS / 1000u);

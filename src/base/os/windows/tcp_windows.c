@@ -22,3 +22,11 @@ bool tcp_round_trip(int fd, double *ret_ms)
                   : 0;
     return true;
 }
+
+/* A new connection could not have smaller segments, so the answer would be of no use. */
+bool tcp_has_gap(int fd, unsigned size)
+{
+    (void)fd;
+    (void)size;
+    return false;
+}

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "base/segment.h"
 #include "tests/lib/test.h"
 
 static int listen_at(uint16_t port, int backlog, unsigned flags, struct socket_address *ret_address)
@@ -36,7 +37,8 @@ START_TEST(a_read_ends_at_its_limit)
 {
     struct socket_address address;
     int listener = listen_at(0, 1, 0, &address);
-    int fd = ip_socket_connect(&address, "::1", 60000); /* a source of the other family */
+    int fd =
+        ip_socket_connect(&address, "::1", SEGMENT_FULL, 60000); /* a source of the other family */
     char byte;
 
     ck_assert_int_ge(fd, 0);
@@ -52,7 +54,8 @@ START_TEST(a_socket_without_a_backlog_refuses_connections)
     struct socket_address address;
     int bound = listen_at(0, 0, 0, &address);
 
-    ck_assert(ip_socket_connect(&address, "127.0.0.1", 60000) < 0 && errno == ECONNREFUSED);
+    ck_assert(ip_socket_connect(&address, "127.0.0.1", SEGMENT_FULL, 60000) < 0 &&
+              errno == ECONNREFUSED);
     socket_close(bound);
 }
 END_TEST

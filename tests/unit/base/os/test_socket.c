@@ -9,6 +9,7 @@
 #include <sys/un.h>
 
 #include "base/os/wakeup.h"
+#include "base/segment.h"
 #include "tests/lib/test.h"
 #include "base/os/system.h"
 
@@ -43,7 +44,7 @@ static int connect_from(struct socket_address source, int *ret_server, struct so
     socklen_t size = sizeof *ret_peer;
 
     ck_assert_int_eq(listen(listener, 1), 0);
-    ck_assert_int_eq(socket_connect(&address, &source, &fd), QH_OK);
+    ck_assert_int_eq(socket_connect(&address, &source, SEGMENT_FULL, &fd), QH_OK);
     ck_assert(socket_poll_one(fd, SOCKET_OUT, FOR_EVER));
     ck_assert_int_eq(socket_connect_error(fd), 0);
     *ret_server = accept(listener, (struct sockaddr *)ret_peer, &size);
@@ -96,7 +97,7 @@ START_TEST(a_port_without_a_listener_refuses)
     int fd;
 
     (void)take_port(&address);
-    err = socket_connect(&address, &none, &fd);
+    err = socket_connect(&address, &none, SEGMENT_FULL, &fd);
     if (err == QH_OK) {
         ck_assert(socket_poll_one(fd, SOCKET_OUT, FOR_EVER));
         ck_assert_int_eq(socket_connect_error(fd), ECONNREFUSED);
