@@ -82,12 +82,14 @@ libqh_glue_a_SOURCES = \
 	raft-glue/net/conn_private.h \
 	raft-glue/net/conn_send.c \
 	raft-glue/net/dial.c \
+	raft-glue/net/flight.c raft-glue/net/flight.h \
 	raft-glue/net/frame.c raft-glue/net/frame.h \
 	raft-glue/net/hello.c raft-glue/net/hello.h \
 	raft-glue/net/inbound.c \
 	raft-glue/net/listener.c raft-glue/net/listener.h \
 	raft-glue/net/part.c raft-glue/net/part.h \
 	raft-glue/net/proof.c raft-glue/net/proof.h \
+	raft-glue/net/redial.c \
 	raft-glue/net/sendq.c raft-glue/net/sendq.h \
 	raft-glue/net/tls.c raft-glue/net/tls.h \
 	raft-glue/net/transport.c raft-glue/net/transport.h \

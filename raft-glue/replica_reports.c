@@ -266,6 +266,9 @@ static uint32_t find_faults(const struct replica *replica, uint64_t peer)
 
     faults |= replica_refusals_faults(replica, peer);
     faults |= replica_progress_faults(replica, peer);
+    if (transport_peer_narrow(replica->transport, peer)) {
+        faults |= PEER_FAULT_BIT(PEER_FAULT_NARROW);
+    }
     return faults;
 }
 

@@ -142,6 +142,14 @@ groups:
             {{- else }}Node {{ $labels.member }} is heard, but does not hear {{ or $labels.peer "any other node" }}{{ end }}
           action: Check the routes and the firewalls between the peer ports of the nodes.
 
+      - alert: QuadhsmPathNarrow
+        expr: group by (cluster) (quadhsm:finding{finding="narrow_path"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A path between nodes drops large packets
+          action: Run "quadhsm cluster status", which names the path. Correct its MTU, or clamp the TCP MSS.
+
       - alert: QuadhsmNamesUnresolved
         expr: count by (cluster) (quadhsm:finding{finding="unresolved"})
         for: 1m

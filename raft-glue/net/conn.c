@@ -1,6 +1,7 @@
 /* One TLS connection: its states, reading, and its end. Sending is in conn_send.c. */
 #include "raft-glue/net/conn.h"
 
+#include <errno.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <stdio.h>
@@ -12,6 +13,9 @@
 
 #include "base/assert.h"
 #include "base/distance.h"
+#include "base/number.h"
+#include "base/os/tcp.h"
+#include "base/segment.h"
 #include "crypto/pki/parse.h"
 #include "raft-glue/net/conn_private.h"
 #include "raft-glue/net/hello.h"
@@ -107,6 +111,13 @@ void conn_close(struct conn *conn, enum qh_err status, bool ending)
     conn_abort(conn, status, "closed here");
 }
 
+void conn_retire(struct conn *conn)
+{
+    conn->timed_out = true;
+    conn->shut = true; /* The peer would take an end of the stream for the end of this process. */
+    conn_drain(conn, QH_ECONN, "replaced");
+}
+
 /* ---- Greeting. */
 
 static QH_RESULT say_hello(struct conn *conn, enum qh_err code)
@@ -187,6 +198,52 @@ bool conn_is_silent(const struct conn *conn)
     uv_os_fd_t fd;
 
     return read_tcp_info(conn, &fd, &info) && info.tcpi_last_ack_recv >= CONN_KEEPALIVE_MS;
+}
+
+void conn_measure(struct conn *conn)
+{
+    uint64_t written = conn->written;
+    struct tcp_info info = {0};
+    struct flight_sample sample;
+    int queued = 0, unsent = 0;
+    uv_os_fd_t fd;
+
+    if (conn->flying) {
+        written +=
+            conn->pipe.flight.size - uv_stream_get_write_queue_size((uv_stream_t *)&conn->tcp);
+    }
+    if (written == conn->flight.last.acked_size || !read_tcp_info(conn, &fd, &info) ||
+        ioctl(fd, SIOCOUTQ, &queued) != 0 || (queued > 0 && ioctl(fd, SIOCOUTQNSD, &unsent) != 0)) {
+        return;
+    }
+    sample = (struct flight_sample){.acked_size = written - (unsigned)queued,
+                                    .unacked_size = (unsigned)(queued - unsent),
+                                    .sacked_count = info.tcpi_sacked,
+                                    .round_trip_ms = info.tcpi_rtt / 1000};
+    flight_update(&conn->flight, &sample, uv_now(conn->env->loop));
+}
+
+/* Every peer accepts padding, because it is a part of TLS 1.3 (RFC 8446, 5.4). */
+static size_t on_padding(SSL *ssl, int type, size_t size, void *data)
+{
+    struct conn *conn = data;
+    size_t padded_size = number_max(conn->padded_size, size);
+
+    (void)ssl;
+    (void)type;
+    conn->padded_size = 0;
+    return padded_size - size;
+}
+
+void conn_pad_next(struct conn *conn)
+{
+    struct tcp_info info = {0};
+    uv_os_fd_t fd;
+
+    conn->padded_ms = uv_now(conn->env->loop);
+    if (read_tcp_info(conn, &fd, &info)) {
+        conn->padded_size = number_min(info.tcpi_snd_mss, SEGMENT_PROBE_SIZE);
+    }
 }
 
 /* Set the time after which the kernel gives up a peer that acknowledges nothing.
@@ -444,8 +501,8 @@ static void take_end(struct conn *conn, int status)
 {
     if (conn->state == CONN_UP) {
         conn->gone = status == UV_EOF || status == UV_ECONNRESET;
-        conn->timed_out = status == UV_ETIMEDOUT;
     }
+    conn->timed_out = status == UV_ETIMEDOUT;
     conn_abort(conn, QH_ECONN, uv_strerror(status));
 }
 
@@ -556,6 +613,7 @@ static struct conn *conn_new(struct conn_env *env, bool dialled, enum transport_
     conn->handles = 2;
     conn->began_ms = uv_now(env->loop);
     conn->read_ms = conn->began_ms;
+    conn->padded_ms = conn->began_ms;
     sendq_init(&conn->queue);
     frame_reader_init(&conn->reader, HELLO_SIZE_MAX);
     (void)uv_tcp_init(env->loop, &conn->tcp); /* cannot fail, because no socket is created yet */
@@ -572,11 +630,14 @@ static void start_tls(struct conn *conn)
 
     set_options(conn);
     if (tls_session_new(conn->env->tls, conn->dialled, conn->channel, &conn->ssl) != QH_OK ||
+        (conn->path.probes && tls_session_pad_hello(conn->ssl, conn->channel) != QH_OK) ||
         pipe_bio_new(conn->env->bio_method, &conn->pipe, &bio) != QH_OK) {
         conn_abort(conn, QH_ENOMEM, "no memory for TLS");
         return;
     }
     SSL_set_bio(conn->ssl, bio, bio);
+    (void)SSL_set_record_padding_callback(conn->ssl, on_padding);
+    SSL_set_record_padding_callback_arg(conn->ssl, conn);
     start_reading(conn);
     if (conn->state == CONN_TLS && conn->dialled) {
         shake_hands(conn);
@@ -611,8 +672,26 @@ static int bind_source(struct conn *conn, const struct sockaddr *address)
     return uv_tcp_bind(&conn->tcp, source, 0);
 }
 
+static int open_socket(struct conn *conn, const struct sockaddr *address)
+{
+    int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int rv;
+
+    if (fd < 0) {
+        return uv_translate_sys_error(errno);
+    }
+    tcp_limit_segments(fd, conn->path.segment_size);
+    rv = uv_tcp_open(&conn->tcp, fd);
+    if (rv != 0) {
+        (void)close(fd);
+        return rv;
+    }
+    return bind_source(conn, address);
+}
+
 QH_RESULT conn_dial(struct conn_env *env, enum transport_channel channel,
-                    const struct sockaddr *address, void *owner, struct conn **ret_conn)
+                    const struct sockaddr *address, struct conn_path path, void *owner,
+                    struct conn **ret_conn)
 {
     struct conn *conn = conn_new(env, true, channel, owner);
     int rv;
@@ -622,7 +701,8 @@ QH_RESULT conn_dial(struct conn_env *env, enum transport_channel channel,
     }
     env->counters.dialled++;
     write_address(conn, address);
-    rv = bind_source(conn, address);
+    conn->path = path;
+    rv = open_socket(conn, address);
     if (rv == 0) {
         rv = uv_tcp_connect(&conn->connect, &conn->tcp, address, on_connect);
     }

@@ -31,6 +31,7 @@
 #include "base/err.h"
 #include "crypto/pki/tls_error.h"
 #include "raft-glue/net/bio.h"
+#include "raft-glue/net/flight.h"
 #include "raft-glue/net/frame.h"
 #include "raft-glue/net/proof.h"
 #include "raft-glue/net/sendq.h"
@@ -59,6 +60,12 @@ enum conn_state {
 };
 
 struct conn;
+
+/* The packet sizes of a dialled connection. */
+struct conn_path {
+    unsigned segment_size; /* see base/segment.h */
+    bool probes;           /* The handshake begins with segments of that whole size. */
+};
 
 /* The handler's functions. None of them is called from inside conn_send() or conn_close(). */
 struct conn_handler {
@@ -110,6 +117,12 @@ struct conn {
     uint8_t proof[PROOF_SIZE];           /* accepted: the peer's last one, or zeroes */
     bool proved;                         /* @proof was checked, and holds */
 
+    /* Only for dialled connections. */
+    struct conn_path path;
+    struct flight flight; /* as of the last conn_measure() */
+    size_t padded_size;   /* the least size of the next record */
+    uint64_t padded_ms, pinged_ms;
+
     /* The reason for the end. */
     enum qh_err status;
     bool refused;   /* this node refused the peer with @status */
@@ -141,7 +154,8 @@ struct conn {
 /* Begin to connect. closed() reports all later errors.
  * Errors: QH_ENOMEM. */
 QH_RESULT conn_dial(struct conn_env *env, enum transport_channel channel,
-                    const struct sockaddr *address, void *owner, struct conn **ret_conn);
+                    const struct sockaddr *address, struct conn_path path, void *owner,
+                    struct conn **ret_conn);
 
 /* Begin with an accepted connection.
  * Errors: QH_ENOMEM.
@@ -163,6 +177,17 @@ void conn_pause(struct conn *conn, bool paused);
 /* Close the connection. Queued frames fail with @status. @ending means that the whole process
  * stops; then no close_notify is sent. Idempotent. */
 void conn_close(struct conn *conn, enum qh_err status, bool ending);
+
+/* Stop sending on a connection that is up, and wait CONN_LINGER_MS for the peer to close it. Queued
+ * frames fail. In closed(), timed_out tells that the peer has stayed silent. */
+void conn_retire(struct conn *conn);
+
+/* Update conn->flight. */
+void conn_measure(struct conn *conn);
+/* Send a few bytes for the peer's kernel to acknowledge, unless data is already in flight. */
+void conn_ping(struct conn *conn);
+/* Let the next TLS record fill a whole segment. */
+void conn_pad_next(struct conn *conn);
 
 /* The smoothed round trip time to the peer, in microseconds; 0 if unknown. */
 unsigned conn_round_trip_us(const struct conn *conn);

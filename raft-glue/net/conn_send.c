@@ -223,3 +223,19 @@ QH_RESULT conn_send(struct conn *conn, struct bytes head, const struct bytes *pi
     }
     return err;
 }
+
+/* A key update is a message that every peer accepts on both channels. */
+void conn_ping(struct conn *conn)
+{
+    if (conn->flying || conn->written != conn->flight.last.acked_size) {
+        return;
+    }
+    conn->pinged_ms = uv_now(conn->env->loop);
+    ERR_clear_error();
+    if (SSL_key_update(conn->ssl, SSL_KEY_UPDATE_NOT_REQUESTED) != 1 ||
+        SSL_do_handshake(conn->ssl) != 1) {
+        conn_abort(conn, QH_ETLS, "cannot encrypt");
+        return;
+    }
+    conn_send_flush(conn);
+}

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/host.h"
 #include "base/log.h"
+#include "base/segment.h"
 #include "raft-glue/net/transport_private.h"
 
 #define BIT(state) (1u << (state))
@@ -19,6 +20,7 @@
 #define HURRY_MS 500u         /* for TCP to connect, in a hurry */
 #define SYN_REPEATED_MS 1000u /* TCP's first retransmission time-out (RFC 6298, 2.1) */
 #define TOGETHER_MS 10000u    /* One fault ends both connections to a peer within this time. */
+#define TICK_MS 50u
 
 static void dial_move(struct dial *dial, enum dial_state state)
 {
@@ -27,7 +29,7 @@ static void dial_move(struct dial *dial, enum dial_state state)
         [DIAL_RESOLVING] =
             BIT(DIAL_WAITING) | BIT(DIAL_RESOLVING) | BIT(DIAL_DIALLING) | BIT(DIAL_STOPPED),
         [DIAL_DIALLING] = BIT(DIAL_WAITING) | BIT(DIAL_DIALLING) | BIT(DIAL_UP) | BIT(DIAL_STOPPED),
-        [DIAL_UP] = BIT(DIAL_WAITING) | BIT(DIAL_STOPPED),
+        [DIAL_UP] = BIT(DIAL_WAITING) | BIT(DIAL_DIALLING) | BIT(DIAL_STOPPED),
         [DIAL_STOPPED] = 0,
     };
 
@@ -84,20 +86,31 @@ static void on_hurry(uv_timer_t *timer)
     }
 }
 
+/* Dial the current address. After a step down, the handshake shows whether another is needed. */
+static QH_RESULT open_conn(struct dial *dial, bool trial, struct conn **ret_conn)
+{
+    const struct socket_address *address = &dial->answer.addresses[dial->address_next - 1];
+    struct conn_path path = {.segment_size = trial ? SEGMENT_FULL : dial->segment_size,
+                             .probes = trial || dial->segment_size == SEGMENT_SAFE};
+    enum qh_err err = conn_dial(&dial->peer->transport->env, dial->channel,
+                                (const struct sockaddr *)address->opaque, path, dial, ret_conn);
+
+    if (err == QH_OK) {
+        dial_ref(dial->peer);
+    }
+    return err;
+}
+
 /* Dial the next address. After the last one, wait. */
 static void dial_next(struct dial *dial)
 {
-    struct transport *transport = dial->peer->transport;
-
     (void)uv_timer_stop(&dial->timer);
     while (dial->address_next < dial->answer.count) {
         bool guess = dial->address_next >= dial->answer.named;
-        const struct socket_address *address = &dial->answer.addresses[dial->address_next++];
 
-        if (conn_dial(&transport->env, dial->channel, (const struct sockaddr *)address->opaque,
-                      dial, &dial->conn) == QH_OK) {
+        dial->address_next++;
+        if (open_conn(dial, false, &dial->conn) == QH_OK) {
             dial_move(dial, DIAL_DIALLING);
-            dial_ref(dial->peer);
             dial->conn->expected = guess ? dial->peer->name : NULL;
             if (guess || (!dial->patient && dial->answer.named < dial->answer.count)) {
                 (void)uv_timer_start(&dial->timer, on_hurry, HURRY_MS, 0);
@@ -166,15 +179,36 @@ void dial_start(struct dial *dial, struct peer *peer, enum transport_channel cha
     wait_ms(dial, 0);
 }
 
-/* Drop the current connection. */
-static void detach(struct dial *dial, enum qh_err status, bool ending)
+static void drop(struct conn **place, enum qh_err status, bool ending)
 {
-    struct conn *conn = dial->conn;
+    struct conn *conn = *place;
 
-    dial->conn = NULL;
+    *place = NULL;
     if (conn != NULL) {
         conn_close(conn, status, ending);
     }
+}
+
+void dial_begin_spare(struct dial *dial, enum spare_purpose purpose)
+{
+    dial->purpose = purpose;
+    dial->spare_due_ms = uv_now(dial->peer->transport->loop) + retry_after_ms(dial);
+    if (open_conn(dial, purpose == SPARE_TRIAL, &dial->spare) == QH_OK) {
+        dial->spare->expected = dial->conn->expected;
+    }
+}
+
+void dial_cancel_spare(struct dial *dial)
+{
+    drop(&dial->spare, QH_ECANCELED, false);
+}
+
+/* Drop all connections. */
+static void detach(struct dial *dial, enum qh_err status, bool ending)
+{
+    dial_cancel_spare(dial);
+    drop(&dial->retired, status, ending);
+    drop(&dial->conn, status, ending);
 }
 
 void dial_restart(struct dial *dial)
@@ -220,13 +254,18 @@ bool dial_is_up(const struct dial *dial)
     return dial->state == DIAL_UP && dial->conn->state == CONN_UP;
 }
 
+struct dial *dial_other(const struct dial *dial)
+{
+    return &dial->peer->dials[dial->channel == TRANSPORT_RAFT ? TRANSPORT_RPC : TRANSPORT_RAFT];
+}
+
 /* Check that this is the peer that was dialled. */
 enum qh_err dial_check(const struct conn *conn)
 {
     const struct dial *dial = conn->owner;
     const struct peer *peer = dial->peer;
 
-    if (dial->conn != conn) {
+    if (dial->conn != conn && dial->spare != conn) {
         return QH_ECANCELED;
     }
     if (conn->hello.id != peer->id || strcmp(conn->hello.name, peer->name) != 0) {
@@ -239,10 +278,9 @@ enum qh_err dial_check(const struct conn *conn)
 static void note_replaced(struct dial *dial)
 {
     struct peer *peer = dial->peer;
-    struct dial *other =
-        &peer->dials[dial->channel == TRANSPORT_RAFT ? TRANSPORT_RPC : TRANSPORT_RAFT];
+    struct dial *other = dial_other(dial);
 
-    if (other->replaced_ms == 0 || dial->up_ms - other->replaced_ms > TOGETHER_MS) {
+    if (other->replaced_ms == 0 || dial->up_ms > other->replaced_ms + TOGETHER_MS) {
         dial->replaced_ms = dial->up_ms;
         return;
     }
@@ -255,13 +293,57 @@ static void note_replaced(struct dial *dial)
         peer->name);
 }
 
+/* All dials tick at the same moments, so that the loop wakes only once for them. */
+static void on_tick(uv_timer_t *timer)
+{
+    (void)uv_timer_start(timer, on_tick, TICK_MS - uv_now(timer->loop) % TICK_MS, 0);
+    if (dial_is_up(timer->data)) {
+        redial_tick(timer->data);
+    }
+}
+
+static void promote_spare(struct dial *dial)
+{
+    dial_move(dial, DIAL_DIALLING);
+    dial->conn = dial->spare;
+    dial->spare = NULL;
+}
+
+/* The spare is up, so the peer closes the old connection. */
+static void replace(struct dial *dial)
+{
+    struct peer *peer = dial->peer;
+    const struct transport_callbacks *callbacks = &peer->transport->callbacks;
+
+    if (dial->purpose == SPARE_TRIAL) {
+        redial_note_wide(peer);
+        peer->trial_due_ms = 0; /* The other channel need not wait. */
+    }
+    drop(&dial->retired, QH_ECANCELED, false);
+    dial->retired = dial->conn;
+    dial->retired->was_up = false; /* Its end is reported here. */
+    if (dial->retired->state == CONN_UP) {
+        conn_retire(dial->retired);
+    }
+    promote_spare(dial);
+    callbacks->outbound(callbacks->data, dial->channel, peer->id, false);
+}
+
 void dial_up(struct conn *conn)
 {
     struct dial *dial = conn->owner;
     struct transport *transport = dial->peer->transport;
     const struct socket_address *address = &dial->answer.addresses[dial->address_next - 1];
 
+    if (conn == dial->spare) {
+        replace(dial);
+    }
+    if (conn != dial->conn) { /* dropped by a callback */
+        return;
+    }
     dial_move(dial, DIAL_UP);
+    (void)uv_timer_start(&dial->timer, on_tick, TICK_MS, 0);
+    dial->segment_size = conn->path.segment_size;
     dial->patient = false;
     dial->peer->refuses = false;
     dial->up_ms = uv_now(transport->loop);
@@ -289,7 +371,10 @@ static void dial_again(struct dial *dial)
     struct transport *transport = dial->peer->transport;
     bool lasted = uv_now(transport->loop) - dial->up_ms >= transport->retry_ms;
 
-    if (dial->state == DIAL_UP) {
+    if (dial->spare != NULL && dial->purpose != SPARE_TRIAL && dial->spare->ssl != NULL) {
+        promote_spare(dial);
+    } else if (dial->state == DIAL_UP) {
+        dial_cancel_spare(dial);
         wait_ms(dial, lasted ? 0 : retry_after_ms(dial));
     } else if (dial->state == DIAL_DIALLING) {
         dial->conn = NULL;
@@ -311,9 +396,31 @@ static void restart_paused(struct peer *peer)
 /* A fault that has ended one connection to a peer has probably also hit the other one. */
 static void restart_silent(struct dial *dial)
 {
-    if (dial_is_up(dial) && conn_is_silent(dial->conn)) {
+    if (dial_is_up(dial) && conn_is_silent(dial->conn) &&
+        (dial->spare == NULL || dial->spare->ssl == NULL)) {
         dial_restart(dial);
         dial->fell_silent = true;
+    }
+}
+
+/* A handshake that hangs after TCP has connected may have met a narrow path in either direction. */
+static void step_down_if_hung(struct dial *dial, const struct conn *conn)
+{
+    if (conn->ssl != NULL && !conn->was_up && conn->path.segment_size == dial->segment_size &&
+        (conn->status == QH_ETIMEOUT || conn->status == QH_ECONN) &&
+        uv_now(conn->env->loop) >= conn->began_ms + conn->connect_ms + FLIGHT_BLOCKED_MS) {
+        dial->segment_size = segment_step_down(dial->segment_size);
+    }
+}
+
+/* After an outage or on a narrow path, the peer's close would have arrived. */
+static void end_retired(struct dial *dial, const struct conn *conn)
+{
+    dial->retired = NULL;
+    if (conn->timed_out && conn->flight.state != FLIGHT_MOVING &&
+        conn->hello.nonce == dial->nonce) {
+        note_replaced(dial);
+        restart_paused(dial->peer);
     }
 }
 
@@ -324,7 +431,12 @@ void dial_closed(struct conn *conn)
     struct transport *transport = peer->transport;
     bool bad_guess = conn->expected != NULL && strcmp(conn->name, conn->expected) != 0;
 
-    if (!transport->closing) {
+    if (conn == dial->spare) {
+        dial->spare = NULL;
+        step_down_if_hung(dial, conn);
+    } else if (conn == dial->retired) {
+        end_retired(dial, conn);
+    } else if (!transport->closing) {
         /* This node closed a connection that is no longer the dial's, for example because the
          * address changed. A note about it would suppress the one about the new address. */
         if (conn->status != QH_ECANCELED && dial->conn == conn && !bad_guess) {
@@ -341,6 +453,7 @@ void dial_closed(struct conn *conn)
                 transport->doubt_until_ms = uv_now(transport->loop) + DOUBT_MS;
             }
             dial->fell_silent = conn->was_up && conn->timed_out;
+            step_down_if_hung(dial, conn);
             dial_again(dial);
             if (conn->was_up && dial->channel == TRANSPORT_RPC) {
                 restart_paused(peer);

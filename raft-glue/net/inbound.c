@@ -21,7 +21,7 @@ static bool has_other(const struct transport *transport, const struct conn *conn
     return false;
 }
 
-/* The newer connection counts, because the peer made it after it gave up the older one. */
+/* The newer connection counts, because the peer made it to replace the older one. */
 void inbound_up(struct conn *conn)
 {
     struct transport *transport = conn->env->data;
@@ -64,6 +64,20 @@ static void explain(struct transport *transport, const struct conn *conn)
     transport_explain(transport, conn, who);
 }
 
+/* A peer that is connected gives up the spares that it does not need (redial.c). */
+static bool is_spare(const struct transport *transport, const struct conn *conn)
+{
+    if (conn->was_up || (conn->status != QH_ECONN && conn->status != QH_ETIMEOUT)) {
+        return false;
+    }
+    for (const struct conn *at = transport->inbound; at != NULL; at = at->next) {
+        if (at->state == CONN_UP && strcmp(at->host, conn->host) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void inbound_closed(struct conn *conn)
 {
     struct transport *transport = conn->env->data;
@@ -82,7 +96,7 @@ void inbound_closed(struct conn *conn)
     }
     transport->inbound_count--;
     if (!transport->closing) {
-        if (conn->status != QH_ECANCELED) {
+        if (conn->status != QH_ECANCELED && !is_spare(transport, conn)) {
             explain(transport, conn);
         }
         if (conn->was_up && !has_other(transport, conn)) {

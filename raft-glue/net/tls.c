@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/segment.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
 #include "crypto/pki/tls_error.h"
@@ -375,6 +376,16 @@ QH_RESULT tls_session_new(SSL_CTX *context, bool dialling, enum transport_channe
     }
     *ret_ssl = ssl;
     return QH_OK;
+}
+
+QH_RESULT tls_session_pad_hello(SSL *ssl, enum transport_channel channel)
+{
+    unsigned char protocols[TLS_PROTOCOLS_SIZE + SEGMENT_PROBE_SIZE];
+    unsigned format = (unsigned)(uintptr_t)SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+    unsigned size = list_protocols(channel, format, protocols);
+
+    segment_write_probe(protocols + size);
+    return SSL_set_alpn_protos(ssl, protocols, size + SEGMENT_PROBE_SIZE) == 0 ? QH_OK : QH_ENOMEM;
 }
 
 QH_RESULT tls_session_channel(const SSL *ssl, enum transport_channel *ret_channel)

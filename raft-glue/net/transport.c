@@ -677,6 +677,13 @@ uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t id)
     return peer != NULL ? peer->forgotten_ms : 0;
 }
 
+bool transport_peer_narrow(const struct transport *transport, uint64_t id)
+{
+    const struct peer *peer = find_peer(transport, id);
+
+    return peer != NULL && dial_is_up(&peer->dials[TRANSPORT_RPC]) && redial_is_narrow(peer);
+}
+
 static unsigned peer_round_trip_us(const struct peer *peer, bool now)
 {
     const struct dial *dial = &peer->dials[TRANSPORT_RPC];

@@ -152,6 +152,8 @@ uint64_t transport_heard_ms(const struct transport *transport, enum transport_ch
  * a restarted firewall does; 0: never. They fell silent, and new ones to the same process worked at
  * the first try. An outage that ends just before the connections are given up looks the same. */
 uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t peer);
+/* Returns true if the path to @peer is known to drop large packets and to carry small ones. */
+bool transport_peer_narrow(const struct transport *transport, uint64_t peer);
 /* The smoothed round trip time to this peer, in microseconds; 0 if unknown. To save system calls,
  * the value may be a quarter of user_timeout_ms old. */
 unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_t id);

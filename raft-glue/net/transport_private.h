@@ -1,6 +1,6 @@
-/* The state of the transport (transport.h) that its three parts share: transport.c (the interface),
- * dial.c (connections that this node makes) and inbound.c (connections from peers). Tests lower
- * limits here. */
+/* The state of the transport (transport.h) that its parts share: transport.c (the interface),
+ * dial.c and redial.c (connections that this node makes) and inbound.c (connections from peers).
+ * Tests lower limits here. */
 #ifndef QH_GLUE_NET_TRANSPORT_PRIVATE_H
 #define QH_GLUE_NET_TRANSPORT_PRIVATE_H
 
@@ -23,15 +23,18 @@
  *     |  +-----------+----------+   +-+      |   the next address
  *     +--------------------------------------+
  *    RESOLVING lasts only while a name has no address yet.
+ *    UP --> DIALLING: a spare takes the place of the connection (redial.c)
  *    any --> STOPPED: the peer was removed, or everything is closed */
 enum dial_state { DIAL_WAITING, DIAL_RESOLVING, DIAL_DIALLING, DIAL_UP, DIAL_STOPPED };
+
+enum spare_purpose { SPARE_RESCUE, SPARE_TRIAL, SPARE_FOLLOW };
 
 /* The connection that this node keeps to a peer on one channel. */
 struct dial {
     struct peer *peer;
     enum transport_channel channel;
     enum dial_state state;
-    uv_timer_t timer;              /* until the next attempt, or the next look at the resolver */
+    uv_timer_t timer;              /* until the next attempt, look at the resolver, or tick */
     struct resolver_answer answer; /* the addresses of this attempt */
     unsigned address_next;
     bool patient;      /* an attempt has failed, so the named addresses get their whole time */
@@ -40,6 +43,12 @@ struct dial {
     uint64_t nonce;    /* of the peer's process at that time */
     bool fell_silent;  /* the last attempt was a connection that ended without acknowledgements */
     uint64_t replaced_ms; /* when such a connection was replaced at the first try; 0: never */
+
+    unsigned segment_size; /* of the next attempt, unless that is a trial */
+    struct conn *spare;    /* only in UP; NULL: none */
+    enum spare_purpose purpose;
+    uint64_t spare_due_ms; /* the earliest time for the next spare */
+    struct conn *retired;  /* the connection that a spare has replaced, until it is closed */
 };
 
 struct peer {
@@ -55,6 +64,9 @@ struct peer {
     unsigned round_trip_us;         /* of its last connection that has ended; 0: none */
     uint64_t forgotten_ms;          /* see transport_forgotten_ms() */
     unsigned references;            /* held by timers and connections */
+    unsigned blocked_trials;        /* in a row */
+    uint64_t blocked_ms;            /* when the last of them ended */
+    uint64_t trial_due_ms;
     struct dial dials[TRANSPORT_CHANNELS];
 };
 
@@ -112,6 +124,14 @@ enum qh_err dial_check(const struct conn *conn);
 void dial_up(struct conn *conn);
 void dial_closed(struct conn *conn);
 bool dial_is_up(const struct dial *dial);
+struct dial *dial_other(const struct dial *dial); /* to the same peer, on the other channel */
+void dial_begin_spare(struct dial *dial, enum spare_purpose purpose);
+void dial_cancel_spare(struct dial *dial);
+
+/* redial.c */
+void redial_tick(struct dial *dial); /* only while the dial is up */
+void redial_note_wide(struct peer *peer);
+bool redial_is_narrow(const struct peer *peer);
 
 /* inbound.c */
 void inbound_init(struct transport *transport);

@@ -36,6 +36,7 @@ static const struct plural {
      "check the device of its data directory and the kernel's log there"},
     {FINDING_DISK_FULL, "have almost full disks", NULL},
     {FINDING_UNRECORDED, "cannot write their usage logs", NULL},
+    {FINDING_NARROW_PATH, "have narrow paths, which drop large packets", NULL},
     {FINDING_FORGOTTEN, "had connections that the network forgot", NULL},
     {FINDING_CERTIFICATE, "have certificates that end soon or have ended", NULL},
 };

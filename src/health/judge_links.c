@@ -1,6 +1,7 @@
-/* Finds the links that are cut between nodes that are alive. */
+/* Finds the links that are cut or narrow between nodes that are alive. */
 #include <string.h>
 
+#include "base/segment.h"
 #include "health/judge.h"
 
 #define AND_LOGS ", and look for a refused peer in the logs of both"
@@ -141,6 +142,23 @@ static void judge_pairs(const struct judge *judge, uint64_t nodes)
     }
 }
 
+static void judge_narrow(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    char names[FACTS_TEXT_ROOM];
+    struct finding *finding;
+
+    facts_names(judge->facts, node->condition.peers[PEER_FAULT_NARROW], names);
+    if (names[0] == '\0') {
+        return;
+    }
+    finding = findings_add(judge->findings, FINDING_NARROW_PATH, FINDING_WARNING, index,
+                           "the path from %s to %s is narrow, and drops large packets", node->name,
+                           names);
+    findings_advise(finding, SEGMENT_ADVICE);
+    findings_brief(finding, "narrow path from %s", node->name);
+}
+
 void judge_links(const struct judge *judge)
 {
     int count = (int)judge->facts->node_count;
@@ -157,5 +175,6 @@ void judge_links(const struct judge *judge)
     judge_pairs(judge, nodes);
     for (int i = 0; i < count; i++) {
         judge_feed(judge, i, nodes);
+        judge_narrow(judge, i);
     }
 }

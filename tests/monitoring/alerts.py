@@ -232,6 +232,7 @@ JUDGED = [
     ("a node that stays behind", "MemberBehind",
      {**finding("a", "behind", "gamma"), 'quadhsm_member_behind_entries{instance="a",member="gamma"}': "1000"},
      "Node gamma lacks 1000 changes"),
+    ("a tunnel with a wrong MTU", "PathNarrow", finding("a", "narrow_path", "beta"), "A path between nodes drops large packets"),
     ("a name server that fails", "NamesUnresolved", {**finding("a", "unresolved", "beta"), **finding("b", "unresolved", "alpha")},
      "Host names of nodes do not resolve at alpha beta"),
     ("a locked node, which refuses TLS", "NodeLocked", {**unread("b"), **finding("a", "locked", "beta")},

@@ -935,6 +935,7 @@ tests_unit_raft_glue_net_unit_SOURCES = \
 	tests/unit/raft-glue/net/test_inbound.c \
 	tests/unit/raft-glue/net/test_listener.c \
 	tests/unit/raft-glue/net/test_part.c \
+	tests/unit/raft-glue/net/test_redial.c \
 	tests/unit/raft-glue/net/test_sendq.c \
 	tests/unit/raft-glue/net/test_tls.c \
 	tests/unit/raft-glue/net/test_transport.c \

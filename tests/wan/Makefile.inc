@@ -6,6 +6,7 @@ WAN = \
 	tests/wan/run-replicas.sh \
 	tests/wan/run-news.sh \
 	tests/wan/run-half-broken.sh \
+	tests/wan/run-narrow.sh \
 	tests/wan/run-names.sh \
 	tests/wan/run-disk.sh \
 	tests/wan/run-probes.sh \
