@@ -259,6 +259,9 @@ static void tell_end(const struct transport *transport, const struct conn *conn)
                                       .told = conn->told,
                                       .gone = conn->gone};
 
+    if (dial != NULL && dial->spare == conn && conn->hello.id == 0) {
+        return; /* A trial also fails while the peer is well. */
+    }
     if (!transport->closing && transport->callbacks.ended != NULL &&
         (conn->expected == NULL || conn->hello.id != 0)) {
         transport->callbacks.ended(transport->callbacks.data, &end);
