@@ -111,6 +111,17 @@ static int append_barrier(struct guard *guard, struct barrier *barrier)
     return status;
 }
 
+/* libraft has just probed the followers of a new leader, and would send them nothing more for a
+ * heartbeat interval. */
+static void make_sending_due(struct raft *raft)
+{
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        if (raft->configuration.servers[i].role == RAFT_VOTER) {
+            raft->leader_state.progress[i].last_send = 0;
+        }
+    }
+}
+
 static void barrier_submit(struct guard *guard)
 {
     struct raft *raft = guard->raft;
@@ -128,6 +139,7 @@ static void barrier_submit(struct guard *guard)
     *barrier = (struct barrier){
         .guard = guard, .term = raft->current_term, .number = ++guard->barrier_count};
     guard->barrier_term = raft->current_term;
+    make_sending_due(raft);
     guard->depth++;
     if (append_barrier(guard, barrier) != 0) {
         guard->barrier_term = 0;

@@ -35,6 +35,8 @@ START_TEST(a_leader_is_ready_when_its_barrier_is_applied_and_not_before)
     scripted_elect(&a);
     ck_assert_int_eq(a.guard.role.state, RAFT_LEADER);
     ck_assert_uint_eq(a.guard.role.leader, 1);
+    ck_assert_uint_eq(
+        scripted_last(&a, RAFT_IO_APPEND_ENTRIES, 2)->message.append_entries.n_entries, 1);
     ck_assert(!guard_leader_ready(&a.guard));
     scripted_disk_all(&a);
     ck_assert(!guard_leader_ready(&a.guard)); /* stored here, on one disk */
