@@ -193,7 +193,7 @@ START_TEST(no_replacement_is_advised_without_a_majority)
 {
     lose(1);
     lose(2);
-    view.nodes[3].condition.disk_wait_ms = 2000;
+    view.nodes[3].condition.disk_wait_ms = PEER_FAULT_LATE_MS;
     ck_assert_int_eq(judge(), FINDING_CRITICAL);
     ck_assert_uint_eq(verdict.findings.count, 4);
     for (unsigned i = 0; i < verdict.findings.count; i++) {
