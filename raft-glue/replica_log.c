@@ -242,6 +242,7 @@ QH_RESULT replica_log_init(struct replica *replica)
         .must_not_lead = replica_net_must_not_lead,
         .is_present = replica_net_is_present,
         .heard_ms = replica_net_heard_ms,
+        .unacked_since_ms = replica_net_unacked_since_ms,
         .round_trip_ms = replica_net_round_trip_ms,
     };
 

@@ -86,6 +86,13 @@ uint64_t replica_net_heard_ms(void *data, raft_id server)
     return transport_heard_ms(replica->transport, TRANSPORT_RAFT, server);
 }
 
+uint64_t replica_net_unacked_since_ms(void *data, raft_id server)
+{
+    const struct replica *replica = data;
+
+    return transport_unacked_since_ms(replica->transport, server);
+}
+
 /* Standbys do not count, because no election and no commit waits for them. */
 unsigned replica_net_round_trip_ms(void *data, raft_id server)
 {

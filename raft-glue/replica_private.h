@@ -250,6 +250,7 @@ const struct replica_node *replica_net_find_node(const struct replica *replica, 
 enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server);
 bool replica_net_is_present(void *data, raft_id server);
 uint64_t replica_net_heard_ms(void *data, raft_id server);
+uint64_t replica_net_unacked_since_ms(void *data, raft_id server);
 unsigned replica_net_round_trip_ms(void *data, raft_id server);
 enum qh_err replica_net_forward(void *data, uint64_t leader, struct bytes transaction);
 void replica_net_reject(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE]);

@@ -311,11 +311,24 @@ static uint64_t silence_ceiling(const struct failover *failover)
     return 2ull * failover->raft->election_timeout;
 }
 
+/* A leader that receives nothing still sends until its TCP window is full. That time counts as a
+ * part of its silence. */
 static uint64_t silence_ends(const struct failover *failover)
 {
-    return failure_detector_due(&failover->silence,
-                                silence_floor(failover, failover->leader_round_trip_ms),
-                                silence_ceiling(failover));
+    const struct failure_detector *silence = &failover->silence;
+    uint64_t least_ms = (uint64_t)FAILOVER_DEAF_HEARTBEATS * failover->raft->heartbeat_timeout;
+    uint64_t due_ms =
+        failure_detector_due(silence, silence_floor(failover, failover->leader_round_trip_ms),
+                             silence_ceiling(failover));
+    uint64_t deaf_ms = silence->peer != 0 && failover->ops.unacked_since_ms != NULL
+                           ? failover->ops.unacked_since_ms(failover->ops.data, silence->peer)
+                           : 0;
+
+    if (deaf_ms == 0 || deaf_ms >= silence->heard_ms) {
+        return due_ms;
+    }
+    return number_max(due_ms - (silence->heard_ms - deaf_ms),
+                      failure_detector_due(silence, least_ms, least_ms));
 }
 
 static void listen_to_leader(struct failover *failover, uint64_t now_ms)

@@ -45,6 +45,8 @@ struct failover_ops {
     /* When anything last came from @server, by the clock of failover_tick(). The present time while
      * this node does not read from its peers. If it is NULL, silence is ignored. */
     uint64_t (*heard_ms)(void *data, raft_id server);
+    /* Since when the messages to @server do not arrive; 0 if they do. May be NULL. */
+    uint64_t (*unacked_since_ms)(void *data, raft_id server);
     /* The round trip time to @server, or with 0 to the most distant voter. May be NULL. */
     unsigned (*round_trip_ms)(void *data, raft_id server);
 };
@@ -101,6 +103,7 @@ struct failover {
                                  */
 #define FAILOVER_GRACES_MAX 50u /* after this many grace periods, libraft's time-out takes over */
 #define FAILOVER_SILENT_HEARTBEATS 5u /* a leader may always be silent for this many intervals */
+#define FAILOVER_DEAF_HEARTBEATS 2u   /* or for this many, if it has long received nothing */
 
 void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
                    unsigned grace_ms, struct failover_ops ops);

@@ -687,6 +687,16 @@ bool transport_peer_narrow(const struct transport *transport, uint64_t id)
     return peer != NULL && dial_is_up(&peer->dials[TRANSPORT_RPC]) && redial_is_narrow(peer);
 }
 
+uint64_t transport_unacked_since_ms(const struct transport *transport, uint64_t id)
+{
+    const struct peer *peer = find_peer(transport, id);
+    const struct dial *dial = peer != NULL ? &peer->dials[TRANSPORT_RAFT] : NULL;
+
+    return dial != NULL && dial_is_up(dial) && dial->conn->flight.state != FLIGHT_MOVING
+               ? dial->conn->flight.since_ms
+               : 0;
+}
+
 static unsigned peer_round_trip_us(const struct peer *peer, bool now)
 {
     const struct dial *dial = &peer->dials[TRANSPORT_RPC];

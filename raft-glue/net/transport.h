@@ -154,6 +154,9 @@ uint64_t transport_heard_ms(const struct transport *transport, enum transport_ch
 uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t peer);
 /* Returns true if the path to @peer is known to drop large packets and to carry small ones. */
 bool transport_peer_narrow(const struct transport *transport, uint64_t peer);
+/* The loop time since which the kernel of @peer has acknowledged none of this node's Raft frames; 0
+ * unless an acknowledgement is overdue. */
+uint64_t transport_unacked_since_ms(const struct transport *transport, uint64_t peer);
 /* The smoothed round trip time to this peer, in microseconds; 0 if unknown. To save system calls,
  * the value may be a quarter of user_timeout_ms old. */
 unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_t id);

@@ -23,6 +23,7 @@ struct world {
     bool present[SERVERS + 1];
     raft_id witness;
     uint64_t heard_ms; /* the leader */
+    uint64_t unacked_since_ms;
     unsigned round_trip_ms;
     unsigned farther_ms; /* than the leader is another voter */
     unsigned elections, repeated;
@@ -76,6 +77,13 @@ static uint64_t heard_ms(void *data, raft_id server)
     return world.heard_ms;
 }
 
+static uint64_t unacked_since_ms(void *data, raft_id server)
+{
+    (void)data;
+    ck_assert_uint_eq(server, LEADER);
+    return world.unacked_since_ms;
+}
+
 static unsigned round_trip_ms(void *data, raft_id server)
 {
     (void)data;
@@ -117,6 +125,7 @@ static void begin(raft_id self)
                   (struct failover_ops){.must_not_lead = is_witness,
                                         .is_present = is_present,
                                         .heard_ms = heard_ms,
+                                        .unacked_since_ms = unacked_since_ms,
                                         .round_trip_ms = round_trip_ms});
     failover_follow_distance(&world.failover, FAILOVER_SILENT_HEARTBEATS * HEARTBEAT_MS);
     know_leader();
@@ -546,6 +555,17 @@ START_TEST(requests_of_this_silence_are_answered_again_when_the_leader_is_given_
 }
 END_TEST
 
+START_TEST(the_time_in_which_the_leader_received_nothing_counts_as_silence)
+{
+    begin(1);
+    run_healthy(5000, HEARTBEAT_MS);
+    world.unacked_since_ms = world.now_ms;
+    run_healthy(_i == 0 ? 100 : 1000, HEARTBEAT_MS);
+    ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS),
+                      _i == 0 ? FLOOR_MS - 100 : FAILOVER_DEAF_HEARTBEATS * HEARTBEAT_MS);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("failover");
@@ -576,6 +596,8 @@ TEST_MAIN()
     tcase_add_test(tcase, votes_that_bring_no_leader_get_more_time_and_a_new_measurement);
     tcase_add_test(tcase, a_far_witness_does_not_lengthen_the_silence_of_the_leader);
     tcase_add_test(tcase, requests_of_this_silence_are_answered_again_when_the_leader_is_given_up);
+    tcase_add_loop_test(tcase, the_time_in_which_the_leader_received_nothing_counts_as_silence, 0,
+                        2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
