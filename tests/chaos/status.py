@@ -8,6 +8,8 @@ The nodes need time to notice a fault or its end, so a claim is wrong only if it
 
 * no such call succeeded while calls failed or were stuck, and the claim is that they work; or
 * such calls succeeded all the time, and the claim is that they do not.
+
+Nodes and clients cure a narrow path, so changes must also succeed in the last CURED_S of a long one.
 """
 import itertools
 import json
@@ -22,6 +24,7 @@ Line = dict[str, Any]
 INTERVAL_S = 1
 GRACE_S = 6
 STEADY_S = 2.5  # the longest gap between calls that succeed all the time; each cut of a flap is longer
+CURED_S = 10
 OPERATIONS = {"changes": ("create", "change", "destroy"), "signatures": ("sign",)}
 
 
@@ -80,6 +83,10 @@ def compare(looks: list[Line], history: list[Line], faults: list[Line]) -> bool:
         course = ", ".join(health for health, _ in itertools.groupby(said)) or "WRONG: the status command did not end"
         print(f"    {fault['fault']} {fault['target']}: {changes} changes; {course}")
         good = good and bool(said)
+        if fault["fault"] == "narrow" and fault["end"] - start > 2 * CURED_S and \
+                not any(fault["end"] - CURED_S < moment < fault["end"] - 1 for moment in changed):
+            print("      WRONG: changes did not come back on the narrow path")
+            good = False
         for what, first, last in wrong:
             if start <= last["end"] < end:
                 print(f"      WRONG: {what} {'failed' if last[what] else 'worked'} from second {first['start'] - start:.1f} "
