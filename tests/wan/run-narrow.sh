@@ -26,6 +26,7 @@ timed "the finding ends with the fault" soon is_healthy
 run wan_narrow north all 576
 timed "a join succeeds on the narrowest path, and names it" prints 'is narrow.*MTU' node_join omega
 run admin_move west
+run wan_narrow north all 1000
 run wan_narrow west all 1000
 timed "a new client makes a large change" soon rsa_make
 timed "its status names the paths" wait_for 60 names_narrow omega 'alpha, gamma'
