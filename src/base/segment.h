@@ -20,7 +20,7 @@
 #define SEGMENT_PROBE_SIZE 9216u
 
 #define SEGMENT_ADVICE \
-    "correct the MTU or clamp the TCP MSS on that path, and let ICMP \"packet too big\" pass"
+    "correct the MTU or clamp the TCP MSS on that path, and let ICMP messages pass"
 
 /* The size to try after @size has failed. */
 unsigned segment_step_down(unsigned size);

@@ -61,7 +61,7 @@ struct endpoint {
     uint64_t shunned_until_ms; /* until then it is not worth a visit */
     uint64_t dialled_ms;       /* when its last connection began; 0: never */
     uint64_t stuck_ms;         /* when an established connection last timed out; 0: never */
-    uint64_t narrow_until_ms;  /* see narrow_restart() */
+    uint64_t blocked_ms;       /* when narrow_blocks() was last true; 0: never */
 };
 
 struct endpoints {

@@ -19,14 +19,14 @@ unsigned narrow_segment_size(const struct endpoint *endpoint, uint64_t now_ms)
                             ? endpoint->dialled_ms
                             : number_max(endpoint->stuck_ms, health->silent_ms);
 
-    if (now_ms < endpoint->narrow_until_ms ||
+    if ((endpoint->blocked_ms != 0 && now_ms < endpoint->blocked_ms + AFTER_GAP_MS) ||
         (doubt_ms != 0 && now_ms < doubt_ms + AFTER_SILENCE_MS)) {
         return SEGMENT_LEAST;
     }
     return socket_address_is_loopback(&endpoint->address) ? SEGMENT_FULL : SEGMENT_SAFE;
 }
 
-bool narrow_restart(struct quadhsm *handle, struct probe *probe, uint64_t now_ms)
+bool narrow_blocks(struct probe *probe, uint64_t now_ms)
 {
     int fd = channel_fd(probe_channel_channel(probe->channel));
     double round_trip_ms;
@@ -41,15 +41,6 @@ bool narrow_restart(struct quadhsm *handle, struct probe *probe, uint64_t now_ms
     if (probe->gap_ms < probe->begun_ms) {
         probe->gap_ms = now_ms;
     }
-    if (now_ms <
-        probe->gap_ms + distance_limit_ms(DISTANCE_REPAIR_MS, 0, (unsigned)round_trip_ms)) {
-        return false;
-    }
-    handle_lock(handle);
-    probe->endpoint->narrow_until_ms = now_ms + AFTER_GAP_MS;
-    handle_unlock(handle);
-    probe_channel_close(probe->channel);
-    probe->channel = NULL;
-    probe->stage = PROBE_REST;
-    return true;
+    return now_ms >=
+           probe->gap_ms + distance_limit_ms(DISTANCE_REPAIR_MS, 0, (unsigned)round_trip_ms);
 }

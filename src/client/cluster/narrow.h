@@ -3,16 +3,16 @@
 #ifndef QH_CLIENT_CLUSTER_NARROW_H
 #define QH_CLIENT_CLUSTER_NARROW_H
 
-#include "client/cluster/handle.h"
+#include "client/cluster/endpoints.h"
+#include "client/cluster/prober.h"
 
-#define NARROW_CHECK_MS 100u /* between two calls of narrow_restart() while a probe waits */
+#define NARROW_CHECK_MS 100u /* between two calls of narrow_blocks() while a probe waits */
 
 /* The size for a new connection. The caller holds the lock. */
 unsigned narrow_segment_size(const struct endpoint *endpoint, uint64_t now_ms);
 
-/* If a segment of @probe does not get through, close its connection and return true. The probe then
- * begins again with the least size. A busy node causes no restart, because it loses no segment. The
- * caller does not hold the lock. */
-bool narrow_restart(struct quadhsm *handle, struct probe *probe, uint64_t now_ms);
+/* Returns true if a segment of @probe does not get through, so that it should dial again. A busy
+ * node is no such case, because it loses no segment. */
+bool narrow_blocks(struct probe *probe, uint64_t now_ms);
 
 #endif

@@ -192,6 +192,17 @@ static void begin(struct quadhsm *handle, struct probe *probe, uint64_t until_ms
     }
 }
 
+static void begin_narrow(struct quadhsm *handle, struct probe *probe, uint64_t until_ms)
+{
+    handle_lock(handle);
+    probe->endpoint->blocked_ms = clock_monotonic_ms();
+    handle_unlock(handle);
+    probe_channel_close(probe->channel);
+    probe->channel = NULL;
+    probe->stage = PROBE_REST;
+    begin(handle, probe, until_ms);
+}
+
 /* Probe less often while the application is idle. */
 static unsigned interval_ms(const struct quadhsm *handle, uint64_t now_ms)
 {
@@ -657,8 +668,8 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
         if (probe->stage != PROBE_REST &&
             (fds[i].ready != 0 || is_settled(probe) || now_ms >= probe->deadline_ms)) {
             advance(handle, probe);
-        } else if (probe->stage != PROBE_REST && narrow_restart(handle, probe, now_ms)) {
-            begin(handle, probe, until_ms);
+        } else if (probe->stage != PROBE_REST && narrow_blocks(probe, now_ms)) {
+            begin_narrow(handle, probe, until_ms);
         }
     }
     count_accepted(handle);
