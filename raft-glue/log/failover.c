@@ -311,24 +311,30 @@ static uint64_t silence_ceiling(const struct failover *failover)
     return 2ull * failover->raft->election_timeout;
 }
 
+static uint64_t unacked_since_ms(const struct failover *failover, raft_id server)
+{
+    const struct failover_ops *ops = &failover->ops;
+
+    return server != 0 && server != failover->raft->id && ops->unacked_since_ms != NULL
+               ? ops->unacked_since_ms(ops->data, server)
+               : 0;
+}
+
 /* A leader that receives nothing still sends until its TCP window is full. That time counts as a
- * part of its silence. */
+ * part of its silence. Load cannot cause this, so earlier silences do not lengthen the limit. */
 static uint64_t silence_ends(const struct failover *failover)
 {
     const struct failure_detector *silence = &failover->silence;
     uint64_t least_ms = (uint64_t)FAILOVER_DEAF_HEARTBEATS * failover->raft->heartbeat_timeout;
-    uint64_t due_ms =
-        failure_detector_due(silence, silence_floor(failover, failover->leader_round_trip_ms),
-                             silence_ceiling(failover));
-    uint64_t deaf_ms = silence->peer != 0 && failover->ops.unacked_since_ms != NULL
-                           ? failover->ops.unacked_since_ms(failover->ops.data, silence->peer)
-                           : 0;
+    uint64_t floor_ms = silence_floor(failover, failover->leader_round_trip_ms);
+    uint64_t due_ms = failure_detector_due(silence, floor_ms, silence_ceiling(failover));
+    uint64_t deaf_ms = unacked_since_ms(failover, silence->peer);
 
-    if (deaf_ms == 0 || deaf_ms >= silence->heard_ms) {
+    if (deaf_ms == 0) {
         return due_ms;
     }
-    return number_max(due_ms - (silence->heard_ms - deaf_ms),
-                      failure_detector_due(silence, least_ms, least_ms));
+    return number_min(
+        due_ms, number_max(deaf_ms + floor_ms, failure_detector_due(silence, least_ms, least_ms)));
 }
 
 static void listen_to_leader(struct failover *failover, uint64_t now_ms)
@@ -500,6 +506,27 @@ static raft_id first_candidate(const struct failover *failover)
     return 0;
 }
 
+/* Returns true if a majority has been silent for as long as a leader may be, and acknowledges no
+ * packets. The kernel sends acknowledgements, so a busy peer or a slow disk cannot cause this. */
+static bool is_deaf(const struct failover *failover, uint64_t now_ms)
+{
+    const struct raft_configuration *configuration = &failover->raft->configuration;
+    unsigned voter_count = 0, lost_count = 0;
+
+    for (unsigned i = 0; i < configuration->n; i++) {
+        raft_id id = configuration->servers[i].id;
+
+        if (configuration->servers[i].role == RAFT_VOTER) {
+            voter_count++;
+            lost_count +=
+                unacked_since_ms(failover, id) != 0 &&
+                now_ms >= failover->ops.heard_ms(failover->ops.data, id) +
+                              silence_floor(failover, measure_round_trip_ms(failover, id));
+        }
+    }
+    return lost_count > voter_count / 2;
+}
+
 /* libraft needs up to two election time-outs to notice the loss of the majority, and the followers
  * would then still have to wait for the silence. One time-out is enough if it has grown with the
  * distance. Near nodes keep both, which a busy machine may need. */
@@ -514,7 +541,8 @@ static void listen_to_majority(struct failover *failover, uint64_t now_ms)
     limit_ms = raft->election_timeout > limit_ms ? raft->election_timeout : limit_ms;
     failure_detector_look(&failover->contact, raft->current_term,
                           majority_heard_ms(failover, now_ms), now_ms);
-    if (now_ms >= failure_detector_due(&failover->contact, limit_ms, limit_ms)) {
+    if (now_ms >= failure_detector_due(&failover->contact, limit_ms, limit_ms) ||
+        is_deaf(failover, now_ms)) {
         guard_step_down(failover->guard, first_candidate(failover));
     }
 }

@@ -43,7 +43,8 @@ static raft_index committed_on_one_disk(unsigned rules)
     start(&a, 1, rules, NULL, 0);
     start(&c, 3, rules, (const char *const[]){"stale", "stale"}, 2);
     scripted_elect(&a);
-    heartbeat = nth_of(&a, RAFT_IO_APPEND_ENTRIES, 3);
+    heartbeat = nth_of(&a, RAFT_IO_APPEND_ENTRIES, 3) - 2; /* before the barrier to both */
+    ck_assert_uint_eq(a.sent[heartbeat].message.append_entries.n_entries, 0);
     scripted_apply(&a, "newkey");
     scripted_disk_all(&a);
     scripted_deliver(&c, &a, heartbeat);

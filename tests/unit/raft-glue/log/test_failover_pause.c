@@ -1,4 +1,5 @@
-/* Tests when a leader that was paused hands over leadership, with the real libraft and guard. */
+/* Tests when a leader that was paused or is deaf gives up leadership, with the real libraft and
+ * guard. */
 #include <string.h>
 
 #include "raft-glue/log/failover.h"
@@ -128,6 +129,38 @@ START_TEST(one_that_was_replaced_meanwhile_steps_down)
 }
 END_TEST
 
+static uint64_t cut_ms;
+static raft_id last_cut; /* The servers up to this one acknowledge no packets. */
+
+static uint64_t heard_ms(void *data, raft_id server)
+{
+    (void)data;
+    (void)server;
+    return cut_ms;
+}
+
+static uint64_t unacked_since_ms(void *data, raft_id server)
+{
+    (void)data;
+    return server <= last_cut ? cut_ms : 0;
+}
+
+START_TEST(it_steps_down_early_only_if_a_majority_acknowledges_no_packets)
+{
+    lead();
+    failover_follow_distance(&failover, (unsigned)limit_ms);
+    failover.ops.heard_ms = heard_ms;
+    failover.ops.unacked_since_ms = unacked_since_ms;
+    cut_ms = a.now;
+    last_cut = (raft_id)_i;
+    pass(limit_ms / 2);
+    pass(limit_ms / 2 - 1);
+    ck_assert_int_eq(a.raft.state, RAFT_LEADER);
+    pass(1);
+    ck_assert_int_eq(a.raft.state, last_cut == 3 ? RAFT_FOLLOWER : RAFT_LEADER);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("failover pause");
@@ -138,6 +171,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_short_standstill_changes_nothing);
     tcase_add_test(tcase, on_a_machine_that_often_stands_still_it_goes_on);
     tcase_add_test(tcase, one_that_was_replaced_meanwhile_steps_down);
+    tcase_add_loop_test(tcase, it_steps_down_early_only_if_a_majority_acknowledges_no_packets, 2,
+                        4);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
