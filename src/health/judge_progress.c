@@ -16,13 +16,33 @@ static void add(const struct judge *judge, int index, int leader, const char *wh
     findings_brief(finding, "%s makes no progress", name);
 }
 
+static void judge_leader(const struct judge *judge, int leader)
+{
+    const struct facts_node *node = &judge->facts->nodes[leader];
+    char names[FACTS_TEXT_ROOM];
+    struct finding *finding;
+
+    facts_names(judge->facts, outlook_unserved(judge->facts), names);
+    if (names[0] != '\0' && outlook_can_store(node) && !judge->no_quorum) {
+        finding = findings_add(judge->findings, FINDING_NO_PROGRESS, FINDING_WARNING, leader,
+                               "the leader %s answers, but does not commit the changes of %s",
+                               node->name, names);
+        findings_advise(finding, "check the load and the network of its machine, and see its log");
+        findings_brief(finding, "%s makes no progress", node->name);
+    }
+}
+
 void judge_progress(const struct judge *judge)
 {
     const struct facts *facts = judge->facts;
     uint64_t late = outlook_late(facts, &judge->links);
     int leader = facts_leader(facts);
 
-    for (int i = 0; i < (int)facts->node_count && leader >= 0; i++) {
+    if (leader < 0) {
+        return;
+    }
+    judge_leader(judge, leader);
+    for (int i = 0; i < (int)facts->node_count; i++) {
         const struct facts_node *node = &facts->nodes[i];
 
         /* In these cases, another finding names the cause. */

@@ -36,6 +36,22 @@ uint64_t outlook_late(const struct facts *facts, const struct links *links)
            links_of(links, (unsigned)leader);
 }
 
+uint64_t outlook_unserved(const struct facts *facts)
+{
+    int leader = facts_leader(facts);
+    uint64_t unserved = 0;
+
+    for (unsigned i = 0; i < facts->node_count && leader >= 0; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+
+        if (node->voter && node->connected &&
+            (node->condition.peers[PEER_FAULT_STUCK] & FACTS_BIT(leader)) != 0) {
+            unserved |= FACTS_BIT(i);
+        }
+    }
+    return facts_count(unserved) > facts_count(facts_voters(facts)) / 2 ? unserved : 0;
+}
+
 uint64_t outlook_storing(const struct facts *facts, const struct links *links)
 {
     uint64_t in_time = ~outlook_late(facts, links), voters = facts_voters(facts);

@@ -55,6 +55,10 @@ bool outlook_can_store(const struct facts_node *node);
  */
 uint64_t outlook_late(const struct facts *facts, const struct links *links);
 
+/* Returns the voters whose proposals get no answer from the leader if they are a majority, which
+ * makes it the leader's fault. Otherwise returns 0. */
+uint64_t outlook_unserved(const struct facts *facts);
+
 /* Returns the nodes that can store entries, and are not late. If these are no majority, nodes with
  * a stalled disk stay in the log. They then count as long as their writes finish in time. */
 uint64_t outlook_storing(const struct facts *facts, const struct links *links);

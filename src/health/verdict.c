@@ -87,7 +87,7 @@ static bool has_leader(const struct judge *judge, uint64_t alive)
         sound = sound || ((alive & FACTS_BIT(i)) != 0 && node_kind_has_master_key(node->kind) &&
                           !node->history_damaged);
     }
-    return leader && sound;
+    return leader && sound && outlook_unserved(facts) == 0;
 }
 
 /* Returns the node that gave the facts if it is a replica, or NULL. */

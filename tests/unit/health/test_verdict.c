@@ -92,6 +92,25 @@ static void observe(unsigned observer)
 
 /* ---- the table ---- */
 
+/* Small letters are for nodes that are slow, late, or find the leader stuck. */
+static void add_delay(char kind, unsigned index)
+{
+    struct facts_node *node = &world.nodes[index];
+
+    switch (kind) {
+    case 'd':
+        node->condition.disk_wait_ms = PEER_FAULT_LATE_MS - 1;
+        break;
+    case 'l':
+        world.nodes[world.leader].condition.peers[PEER_FAULT_LATE] |= FACTS_BIT(index);
+        break;
+    default:
+        ck_assert_int_eq(kind, 's');
+        node->condition.peers[PEER_FAULT_STUCK] = FACTS_BIT(world.leader);
+        break;
+    }
+}
+
 /* A fault is a letter for its kind and the name of a node. ">ab" cuts the link from a to b. */
 static void add_fault(const char *fault)
 {
@@ -113,15 +132,6 @@ static void add_fault(const char *fault)
         break;
     case 'D':
         node->condition.disk_wait_ms = 3100;
-        break;
-    case 'd':
-        node->condition.disk_wait_ms = PEER_FAULT_LATE_MS - 1;
-        break;
-    case 'l':
-        world.nodes[world.leader].condition.peers[PEER_FAULT_LATE] |= FACTS_BIT(index);
-        break;
-    case 's':
-        node->condition.peers[PEER_FAULT_STUCK] = FACTS_BIT(world.leader);
         break;
     case 'C':
         node->condition.catching_up = true;
@@ -174,7 +184,11 @@ static void add_fault(const char *fault)
 static void add_faults(const char *faults)
 {
     for (const char *at = faults; *at != '\0'; at += strspn(at, " ")) {
-        add_fault(at);
+        if (at[0] >= 'a') {
+            add_delay(at[0], (unsigned)(at[1] - 'a'));
+        } else {
+            add_fault(at);
+        }
         at += strcspn(at, " ");
     }
 }
@@ -225,6 +239,10 @@ static const struct row {
     {"hhh", "lc Kc", "ab", "degraded: 2 of 3 voters, c unreachable, " NONE, "c does not answer"},
     {"hhh", "sb", "abc", "degraded: 3 of 3 voters, b makes no progress, can lose 1 more",
      "b answers, but its changes get no answer from the leader a"},
+    {"hhhhw", "sb sc sd", "abcde",
+     "no leader: keys usable, changes wait until one is elected; 5 of 5 voters, a makes no "
+     "progress",
+     "the leader a answers, but does not commit the changes of b, c, d"},
     {"hhhr", "ld", "abcd",
      "degraded: 3 of 3 voters, d makes no progress, can lose 1 more" READY(0, 1),
      "d answers, but stores no changes of the leader a"},
