@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "raft-glue/entry/entry.h"
 #include "raft-glue/guard/guard_private.h"
 
@@ -384,7 +385,8 @@ static bool stood_still(const struct guard *guard)
 {
     return guard->notices_standstill && guard->ticked != 0 &&
            guard->inner->time(guard->inner) - guard->ticked >=
-               GUARD_STANDSTILL_HEARTBEATS * guard->raft->heartbeat_timeout;
+               number_max(GUARD_STANDSTILL_HEARTBEATS * guard->raft->heartbeat_timeout,
+                          guard->standstill_ms);
 }
 
 /* libraft ticks once in each heartbeat interval, so a late tick reveals a standstill. */
@@ -429,6 +431,11 @@ void guard_set_patience(struct guard *guard, unsigned patience_ms)
 void guard_notice_standstills(struct guard *guard)
 {
     guard->notices_standstill = true;
+}
+
+void guard_allow_standstills(struct guard *guard, unsigned ms)
+{
+    guard->standstill_ms = ms;
 }
 
 void guard_tick(struct raft_io *inner)

@@ -193,7 +193,8 @@ struct guard {
     struct guard_request requests[NODES_MAX]; /* see guard_needs_link() */
     /* Standstills; see notice_standstill() in guard.c. */
     bool notices_standstill;
-    raft_time ticked; /* the last tick; 0: none yet */
+    unsigned standstill_ms; /* see guard_allow_standstills() */
+    raft_time ticked;       /* the last tick; 0: none yet */
     /* Timing. */
     uint64_t write_eighths; /* smoothed time of a log write, in eighths of a millisecond */
     struct histogram writes;
@@ -279,6 +280,8 @@ bool guard_forget_leader(struct guard *guard, raft_id server);
  * it still leads. A follower does not count this time as silence of its leader. */
 #define GUARD_STANDSTILL_HEARTBEATS 4u
 void guard_notice_standstills(struct guard *guard);
+/* Ignore those below @ms too, because the others wait longer for their leader. */
+void guard_allow_standstills(struct guard *guard, unsigned ms);
 
 /* The smoothed average time of a log write on this disk, in ms. */
 unsigned guard_write_ms(const struct guard *guard);

@@ -29,6 +29,7 @@ void failover_hold_back(struct failover *failover, uint64_t end_ms)
 
 void failover_follow_distance(struct failover *failover, unsigned silence_ms)
 {
+    guard_allow_standstills(failover->guard, silence_ms - failover->raft->heartbeat_timeout);
     failover->near_silence_ms = silence_ms;
     failover->near_election_ms = failover->raft->election_timeout;
 }
@@ -506,6 +507,22 @@ static raft_id first_candidate(const struct failover *failover)
     return 0;
 }
 
+/* Each standstill needs a new barrier. A leader that never runs for a round trip therefore takes no
+ * changes, although its followers hear it. */
+static void tick_starved(struct failover *failover)
+{
+    struct guard *guard = failover->guard;
+
+    if (failover->raft->state != RAFT_LEADER || guard_leader_ready(guard) ||
+        !guard_may_append(guard)) {
+        failover->ready_standstills = guard->counters.standstills;
+    } else if (guard->counters.standstills >=
+                   failover->ready_standstills + FAILOVER_STANDSTILLS_MAX &&
+               first_candidate(failover) != 0) {
+        guard_step_down(guard, first_candidate(failover));
+    }
+}
+
 /* Returns true if a majority has been silent for as long as a leader may be, and acknowledges no
  * packets. The kernel sends acknowledgements, so a busy peer or a slow disk cannot cause this. */
 static bool is_deaf(const struct failover *failover, uint64_t now_ms)
@@ -553,6 +570,7 @@ void failover_tick(struct failover *failover, uint64_t now_ms)
     watch_itself(failover, now_ms);
     listen_to_leader(failover, now_ms);
     listen_to_majority(failover, now_ms);
+    tick_starved(failover);
     if (now_ms < failover->hold_ms && !has_leader(failover->raft)) {
         failover->raft->election_timer_start = now_ms; /* libraft's own time-out also waits */
     }

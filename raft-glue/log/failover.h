@@ -80,9 +80,10 @@ struct failover {
     struct failure_detector contact; /* of a leader with its majority; the "peer" is the term */
     uint64_t ticked_ms;              /* the last tick; 0: none yet */
     struct failure_detector_record standstill; /* how long this process did not run */
-    raft_term led_term;                        /* the last term in which this node led */
-    uint64_t elected_ms;                       /* when it began to lead that term */
-    raft_term paused_term; /* the term in which this leader stood still for too long */
+    uint64_t ready_standstills; /* the guard's count before this leader became unready */
+    raft_term led_term;         /* the last term in which this node led */
+    uint64_t elected_ms;        /* when it began to lead that term */
+    raft_term paused_term;      /* the term in which this leader stood still for too long */
     /* libraft 0.15 uses it after its callback. Therefore it is never freed, and never reused while
      * a transfer is pending. */
     struct raft_transfer transfer;
@@ -104,6 +105,7 @@ struct failover {
 #define FAILOVER_GRACES_MAX 50u /* after this many grace periods, libraft's time-out takes over */
 #define FAILOVER_SILENT_HEARTBEATS 5u /* a leader may always be silent for this many intervals */
 #define FAILOVER_DEAF_HEARTBEATS 2u   /* or for this many, if it has long received nothing */
+#define FAILOVER_STANDSTILLS_MAX 4u   /* in a row, without getting ready between them */
 
 void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
                    unsigned grace_ms, struct failover_ops ops);

@@ -116,26 +116,27 @@ static void parse_rules(const char *text)
     options.rules = (unsigned)value;
 }
 
+static const struct option known[] = {
+    {"scenario", required_argument, NULL, 's'},
+    {"seeds", required_argument, NULL, 'n'},
+    {"first", required_argument, NULL, 'f'},
+    {"seed", required_argument, NULL, 'o'},
+    {"rules", required_argument, NULL, 'r'},
+    {"jobs", required_argument, NULL, 'j'},
+    {"seconds", required_argument, NULL, 'd'},
+    {"trace", no_argument, NULL, 't'},
+    {"stop", no_argument, NULL, 'q'},
+    {"list", no_argument, NULL, 'l'},
+    {"old-disks-start", no_argument, NULL, 'a'},
+    {"progress-unwatched", no_argument, NULL, 'P'},
+    {"disks-unwatched", no_argument, NULL, 'w'},
+    {"by-kind", no_argument, NULL, 'K'},
+    {"help", no_argument, NULL, 'h'},
+    {NULL, 0, NULL, 0},
+};
+
 static void parse_options(int argc, char **argv)
 {
-    static const struct option known[] = {
-        {"scenario", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'n'},
-        {"first", required_argument, NULL, 'f'},
-        {"seed", required_argument, NULL, 'o'},
-        {"rules", required_argument, NULL, 'r'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"seconds", required_argument, NULL, 'd'},
-        {"trace", no_argument, NULL, 't'},
-        {"stop", no_argument, NULL, 'q'},
-        {"list", no_argument, NULL, 'l'},
-        {"old-disks-start", no_argument, NULL, 'a'},
-        {"progress-unwatched", no_argument, NULL, 'P'},
-        {"disks-unwatched", no_argument, NULL, 'w'},
-        {"by-kind", no_argument, NULL, 'K'},
-        {"help", no_argument, NULL, 'h'},
-        {NULL, 0, NULL, 0},
-    };
     int option;
 
     while ((option = getopt_long(argc, argv, "", known, NULL)) != -1) {

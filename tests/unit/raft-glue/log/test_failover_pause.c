@@ -129,6 +129,27 @@ START_TEST(one_that_was_replaced_meanwhile_steps_down)
 }
 END_TEST
 
+START_TEST(one_that_stands_still_again_before_each_barrier_commits_steps_down)
+{
+    lead();
+    for (unsigned i = 0; i < FAILOVER_STANDSTILLS_MAX; i++) {
+        ck_assert(a.raft.state == RAFT_LEADER && !asked_to_lead(2));
+        scripted_append_result(&a, 2, a.term, 0, 2);
+        pass(limit_ms - 1);
+    }
+    ck_assert(a.raft.state == RAFT_FOLLOWER && asked_to_lead(2));
+}
+END_TEST
+
+START_TEST(a_longer_silence_allows_longer_standstills)
+{
+    lead();
+    failover_follow_distance(&failover, 2 * (unsigned)limit_ms);
+    pass(limit_ms);
+    ck_assert(guard_leader_ready(&a.guard));
+}
+END_TEST
+
 static uint64_t cut_ms;
 static raft_id last_cut; /* The servers up to this one acknowledge no packets. */
 
@@ -173,6 +194,8 @@ TEST_MAIN()
     tcase_add_test(tcase, one_that_was_replaced_meanwhile_steps_down);
     tcase_add_loop_test(tcase, it_steps_down_early_only_if_a_majority_acknowledges_no_packets, 2,
                         4);
+    tcase_add_test(tcase, one_that_stands_still_again_before_each_barrier_commits_steps_down);
+    tcase_add_test(tcase, a_longer_silence_allows_longer_standstills);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
