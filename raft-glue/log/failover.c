@@ -27,11 +27,19 @@ void failover_hold_back(struct failover *failover, uint64_t end_ms)
     failover->hold_ms = end_ms;
 }
 
+/* The least silence that a standby allows its leader. No voter's is longer. */
+static unsigned patient_silence_ms(const struct failover *failover)
+{
+    return failover->near_election_ms / 2;
+}
+
 void failover_follow_distance(struct failover *failover, unsigned silence_ms)
 {
     guard_allow_standstills(failover->guard, silence_ms - failover->raft->heartbeat_timeout);
     failover->near_silence_ms = silence_ms;
     failover->near_election_ms = failover->raft->election_timeout;
+    guard_set_standby_heartbeat(failover->guard,
+                                patient_silence_ms(failover) / FAILOVER_SILENT_HEARTBEATS);
 }
 
 static bool has_leader(const struct raft *raft)
@@ -303,7 +311,10 @@ static uint64_t silence_floor(const struct failover *failover, unsigned round_tr
     if (failover->near_election_ms == 0) {
         return (uint64_t)FAILOVER_SILENT_HEARTBEATS * failover->raft->heartbeat_timeout;
     }
-    return distance_limit_ms(failover->near_silence_ms, 0, round_trip_ms);
+    return distance_limit_ms(members_is_standby(failover->raft, failover->raft->id)
+                                 ? patient_silence_ms(failover)
+                                 : failover->near_silence_ms,
+                             0, round_trip_ms);
 }
 
 /* libraft gives up a leader after twice the election time-out at the latest. */
@@ -331,7 +342,7 @@ static uint64_t silence_ends(const struct failover *failover)
     uint64_t due_ms = failure_detector_due(silence, floor_ms, silence_ceiling(failover));
     uint64_t deaf_ms = unacked_since_ms(failover, silence->peer);
 
-    if (deaf_ms == 0) {
+    if (deaf_ms == 0 || members_is_standby(failover->raft, failover->raft->id)) {
         return due_ms;
     }
     return number_min(
@@ -439,8 +450,8 @@ static void tick_unfit(struct failover *failover)
 static void watch_itself(struct failover *failover, uint64_t now_ms)
 {
     uint64_t still_ms = failover->ticked_ms != 0 ? now_ms - failover->ticked_ms : 0;
-    uint64_t floor_ms = number_max(silence_floor(failover, failover->round_trip_ms),
-                                   failover->near_election_ms / 2);
+    uint64_t floor_ms =
+        number_max(silence_floor(failover, failover->round_trip_ms), patient_silence_ms(failover));
 
     failover->ticked_ms = now_ms;
     if (failover->raft->state == RAFT_LEADER &&

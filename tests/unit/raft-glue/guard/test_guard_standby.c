@@ -294,6 +294,21 @@ START_TEST(a_standby_keeps_the_link_to_its_leader)
 }
 END_TEST
 
+START_TEST(a_standby_gets_fewer_heartbeats_but_each_entry_at_once)
+{
+    begin_with_standby(GUARD_RULES_ALL);
+    guard_set_standby_heartbeat(&node.guard, 3 * node.raft.heartbeat_timeout);
+    for (unsigned i = 0; i < 6; i++) {
+        tick();
+    }
+    ck_assert_uint_eq(count_sent(false), 2);
+    ck_assert_uint_eq(node.sent_count, 2 + 2 * 6);
+    finish_sends();
+    scripted_apply(&node, "x");
+    ck_assert_uint_eq(count_sent(true), 1);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("guard_standby");
@@ -311,6 +326,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_standby_stands_for_no_election);
     tcase_add_test(tcase, a_standby_needs_a_link_to_another_only_after_a_request);
     tcase_add_test(tcase, a_standby_keeps_the_link_to_its_leader);
+    tcase_add_test(tcase, a_standby_gets_fewer_heartbeats_but_each_entry_at_once);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
