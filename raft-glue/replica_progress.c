@@ -49,7 +49,17 @@ bool replica_may_take_over(const struct replica *replica, uint64_t id)
 
 /* ---- the leader ---- */
 
-static bool leader_lacks_majority(const struct replica *replica)
+/* In an idle cluster, only the member's own trial writes show that it would be late. */
+static bool would_be_late(const struct replica *replica, uint64_t id)
+{
+    const struct report *says = replica_members_view(replica, id).says;
+
+    return replica_progress_is_late(replica, id) ||
+           (says != NULL && says->condition.disk_wait_ms >= PEER_FAULT_LATE_MS);
+}
+
+static bool lacks_majority(const struct replica *replica,
+                           bool (*is_late)(const struct replica *replica, uint64_t id))
 {
     const struct raft_configuration *configuration = &replica->raft.configuration;
     unsigned voters = 0, late = 0;
@@ -57,7 +67,7 @@ static bool leader_lacks_majority(const struct replica *replica)
     for (unsigned i = 0; i < configuration->n; i++) {
         if (configuration->servers[i].role == RAFT_VOTER) {
             voters++;
-            late += replica_progress_is_late(replica, configuration->servers[i].id);
+            late += is_late(replica, configuration->servers[i].id);
         }
     }
     /* A node that catches up passes through old memberships. */
@@ -71,7 +81,8 @@ bool replica_progress_leader_works(const struct replica *replica)
     return leader != 0 && replica->transport != NULL &&
            (leader == replica->raft.id ||
             transport_connected(replica->transport, TRANSPORT_RPC, leader)) &&
-           !progress_is_stuck(&replica->progress) && !leader_lacks_majority(replica);
+           !progress_is_stuck(&replica->progress) &&
+           !lacks_majority(replica, replica_progress_is_late);
 }
 
 bool replica_makes_progress(const struct replica *replica, uint64_t id)
@@ -79,7 +90,9 @@ bool replica_makes_progress(const struct replica *replica, uint64_t id)
     const struct replica_condition *leader;
     const struct report *says;
 
-    if (!replica_progress_leader_works(replica) || !replica_stores(replica, id)) {
+    if (!replica_progress_leader_works(replica) || !replica_stores(replica, id) ||
+        would_be_late(replica, replica->guard.role.leader) ||
+        lacks_majority(replica, would_be_late)) {
         return false;
     }
     leader = leader_says(replica);

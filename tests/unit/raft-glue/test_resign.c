@@ -87,6 +87,23 @@ START_TEST(a_leader_whose_entries_reach_nobody_is_replaced)
 }
 END_TEST
 
+static void stall_both_followers(void)
+{
+    unsigned leader = start_cluster();
+
+    for (unsigned i = 0; i < VOTERS; i++) {
+        replica_note_disk_wait(replicas[i], i != leader ? PEER_FAULT_LATE_MS : 0);
+    }
+    WAIT(!replica_makes_progress(replicas[leader], members[leader].id));
+    ck_assert(replica_stores(replicas[leader], members[leader].id));
+}
+
+START_TEST(an_idle_leader_makes_no_progress_while_the_other_disks_hang)
+{
+    run(stall_both_followers);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("resign");
@@ -96,6 +113,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_voter_that_is_heard_but_gets_no_entries_counts_nowhere);
     tcase_add_test(tcase, a_leader_whose_entries_reach_nobody_is_replaced);
+    tcase_add_test(tcase, an_idle_leader_makes_no_progress_while_the_other_disks_hang);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
