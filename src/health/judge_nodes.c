@@ -257,9 +257,11 @@ static void judge_membership(const struct judge *judge, int index)
 
 /* ---- the condition that the node reports ---- */
 
-static void judge_stall(const struct facts_node *node, int index, bool no_quorum,
+static void judge_stall(const struct facts *facts, int index, bool no_quorum,
                         struct findings *findings)
 {
+    const struct facts_node *node = &facts->nodes[index];
+    struct links links;
     char effect[64] = "its control thread waits for it";
     struct finding *finding;
 
@@ -269,9 +271,13 @@ static void judge_stall(const struct facts_node *node, int index, bool no_quorum
     }
     finding = findings_add(findings, FINDING_DISK_STALLED, FINDING_WARNING, index,
                            "the disk of %s has stalled, and %s", node->name, effect);
+    links_find(facts, &links);
     if (no_quorum) {
         findings_advise(finding,
                         CHECK_DISK "; changes wait, because the other nodes are no majority");
+    } else if ((outlook_storing(facts, &links) & FACTS_BIT(index)) != 0) {
+        findings_advise(finding, CHECK_DISK "; changes are slow, and the majority needs this node, "
+                                            "so do not stop it while it has a vote");
     } else {
         findings_advise(finding,
                         CHECK_DISK "; if the disk is lost, stop the node and run `quadhsm node "
@@ -363,7 +369,7 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
     struct finding *finding;
 
     if (has_stalled_disk(node)) {
-        judge_stall(node, index, no_quorum, findings);
+        judge_stall(facts, index, no_quorum, findings);
     }
     if (node->condition.catching_up && leader >= 0 && facts->nodes[leader].state == FACTS_LOCKED) {
         finding =

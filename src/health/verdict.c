@@ -160,7 +160,7 @@ static void add_no_quorum(const struct judge *judge, unsigned alive)
                         replica->name);
     } else {
         findings_advise(finding,
-                        "start or mend the %s that do not answer; if their disks are "
+                        "start or mend the %s that are named here; if their disks are "
                         "lost, run `quadhsm cluster recover` at a node that is left",
                         judge->outlook->replicas != 0 ? "voters" : "nodes");
     }

@@ -359,6 +359,7 @@ static const struct {
     const char *layout, *faults;
     const char *end; /* of the advice in the first entry */
 } advices[] = {
+    {"hh", "db", "so do not stop it while it has a vote"},
     {"hhhrr", "Kb", "run `quadhsm node demote b` and `quadhsm node promote e`"},
     {"hhhhr", "Kb", "run `quadhsm node promote e` and `quadhsm node demote b`"},
     {"hhhrr", "Fb Le", "run `quadhsm node demote b` and `quadhsm node promote d`"},
