@@ -38,7 +38,8 @@ void judge_progress(const struct judge *judge)
     uint64_t late = outlook_late(facts, &judge->links);
     int leader = facts_leader(facts);
 
-    if (leader < 0) {
+    /* A locked leader commits nothing, and has a finding of its own. */
+    if (leader < 0 || facts->nodes[leader].state == FACTS_LOCKED) {
         return;
     }
     judge_leader(judge, leader);

@@ -178,7 +178,8 @@ static void judge_keys(const struct judge *judge)
                          FINDING_CRITICAL, FINDING_NO_NODE,
                          "no node serves %s, because none has heard from a majority in that time",
                          names),
-            "bring back a majority of the voters, because the rule cannot be changed without one");
+            "bring back a majority of the voters, and unlock one; the rule cannot be changed "
+            "before that");
     } else if (none) {
         findings_advise(findings_add(judge->findings, FINDING_NO_KEYS, FINDING_CRITICAL,
                                      FINDING_NO_NODE, "no node is ready to use keys"),

@@ -129,8 +129,9 @@ static const char *what_to_do(const struct asking *asking, enum qh_err err)
         return "all nodes that answer are locked: unlock one with shares, and the others follow: "
                "quadhsm node unlock --share FILE";
     case QH_ESTALE:
-        return "the unlocked nodes are left out, or past a partition's max-staleness: start a "
-               "majority of the voters, or unlock this node with shares: quadhsm node unlock "
+        return "the unlocked nodes are left out, or past a partition's max-staleness: bring back "
+               "a majority with an unlocked voter, or unlock this node with shares: quadhsm node "
+               "unlock "
                "--share FILE";
     case QH_EREFUSED:
     case QH_EPERM:

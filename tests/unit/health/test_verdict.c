@@ -243,6 +243,7 @@ static const struct row {
      "no leader: keys usable, changes wait until one is elected; 5 of 5 voters, a makes no "
      "progress",
      "the leader a answers, but does not commit the changes of b, c, d"},
+    {"hr", "La sb", "ab", "degraded: 1 of 1 voters, a locked, " NONE READY(1, 1), "a is locked"},
     {"hhhr", "ld", "abcd",
      "degraded: 3 of 3 voters, d makes no progress, can lose 1 more" READY(0, 1),
      "d answers, but stores no changes of the leader a"},
