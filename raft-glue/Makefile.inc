@@ -7,7 +7,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_differ.c \
 	raft-glue/replica_digest.c \
 	raft-glue/replica_disk.c \
-	raft-glue/replica_hello.c \
+	raft-glue/replica_hello.c raft-glue/replica_hello.h \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
 	raft-glue/replica_net.c \

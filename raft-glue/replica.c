@@ -572,6 +572,10 @@ QH_RESULT replica_set_address(struct replica *replica, const struct replica_node
             return QH_ELIMIT;
         }
         slot = &replica->nodes[replica->node_count++];
+    } else if (strcmp(node->name, replica->self.name) != 0 &&
+               (strcmp(slot->host, node->host) != 0 || slot->port != node->port)) {
+        log_info("the address of a node changed: node=%s old=%s:%u new=%s:%u", node->name,
+                 slot->host, slot->port, node->host, node->port);
     }
     *slot = *node;
     replica->peers_index = 0; /* makes the next call tell the transport again */

@@ -1,4 +1,6 @@
 /* Makes this node's hello, and decides by a peer's hello whether the peer may connect. */
+#include "raft-glue/replica_hello.h"
+
 #include <string.h>
 
 #include "raft-glue/replica_private.h"
@@ -39,6 +41,17 @@ bool replica_hello_is_data_member(const struct replica *replica,
            may_be_member(replica, hello) && replica_pins_check(replica, hello) == QH_OK;
 }
 
+uint64_t replica_hello_nonce(const struct replica *replica)
+{
+    return replica->identity.nonce;
+}
+
+bool replica_hello_hears_other(const struct replica *replica, uint64_t id, uint64_t nonce)
+{
+    return nonce != REPLICA_NONCE_UNKNOWN && replica_hears(replica, id) &&
+           nonce != identity_peer_nonce(&replica->identity, id);
+}
+
 void replica_set_left_out(struct replica *replica, bool left_out)
 {
     replica->admission.left_out = left_out;
@@ -73,7 +86,8 @@ static enum qh_err check_generation(struct replica *replica, const struct transp
     }
     if (hello->generation < replica->identity.generation || replica->identity.member ||
         replica->raft.configuration.n != 0 || !replica_hello_is_admitted(replica, hello)) {
-        replica->newer_generation |= hello->generation > replica->identity.generation;
+        replica->newer_generation |= hello->generation > replica->identity.generation &&
+                                     !replica_hello_hears_other(replica, hello->id, hello->nonce);
         return QH_EGENERATION;
     }
     replica->identity.generation = hello->generation;

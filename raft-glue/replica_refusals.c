@@ -2,6 +2,7 @@
  * gone, and what the peers' refusals say about this node. replica_hello.c makes the refusals. */
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "raft-glue/replica_hello.h"
 #include "raft-glue/replica_private.h"
 
 #define LASTING_MS 2000u /* Shorter refusals are normal while a node joins. */
@@ -137,8 +138,8 @@ uint32_t replica_refusals_faults(const struct replica *replica, uint64_t peer)
 static void end_as_copy(struct replica *replica)
 {
     replica_log_fatal(replica, "its data directory is a copy: another node was running with the "
-                               "same identity; delete this copy, or run `quadhsm cluster recover` "
-                               "here if all other nodes are lost");
+                               "same identity; delete this copy, and boot copies of machines only "
+                               "without a network");
 }
 
 void replica_refusals_load(struct replica *replica)
@@ -204,7 +205,8 @@ static bool shows_recovery(const struct replica *replica, const struct transport
     return hello->began_ms > replica->admission.adopted_ms &&
            (hello->generation > replica->identity.generation ||
             (end->told && hello->generation == replica->identity.generation)) &&
-           replica_hello_is_data_member(replica, hello);
+           replica_hello_is_data_member(replica, hello) &&
+           !replica_hello_hears_other(replica, hello->id, hello->nonce);
 }
 
 void replica_refusals_ended(void *data, const struct transport_end *end)

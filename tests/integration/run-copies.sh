@@ -35,7 +35,8 @@ for node in alpha omega rho; do
     check "a copy of $node stops" stops ${node}2
     check "the status names it" soon status_says "two nodes had the identity of $node"
 done
-check "the log has the address" grep "two nodes have one identity.* peer=alpha address=" "$work/beta.log"
+check "the log has the address" grep "two nodes have one identity.* peer=alpha address=" "$work"/{beta,omega,rho}.log
+check "the copy suggests no recovery" not grep "cluster recover" "$work/alpha2.log"
 check "the cluster is healthy" soon status_says 'healthy: 3 of 3'
 check "no address has changed" not grep "the address of a node changed" "$work"/{alpha,beta,rho}.log
 
@@ -44,6 +45,16 @@ boot alpha2
 check "the copy does not start again while the original is down" stops alpha2
 run node_restart alpha
 check "the original comes back" soon status_says 'healthy: 3 of 3'
+
+# ---- a recovery drill on a copy
+check "a copy can be recovered" "$quadhsm" cluster recover --config "$work/alpha2.yaml" --daemon "$bin/quadhsmd" --yes
+check "and then starts" node_restart alpha2
+run soon grep "generation.* peer=alpha" "$work/omega.log"
+run soon grep "the cluster knows this node's new address" "$work/alpha2.log"
+node_kill alpha2
+check "the drill changes no address" not grep "the address of a node changed" "$work"/{beta,rho}.log
+check "and leaves no node out" not grep "left out" "$work"/{alpha,beta,omega,rho}.log
+check "the cluster stays healthy" soon status_says 'healthy: 3 of 3'
 
 # ---- the peers start while both run
 run copy beta
@@ -71,6 +82,4 @@ check "the status names a rollback" soon status_says "beta is refused by .*rolle
 run node_stop omega
 check "and a recovery if there is no majority" soon status_says "beta is refused by .*rolled back.*cluster recover"
 check "it does not blame the network" not grep -E "network|firewall" "$work/status"
-check "a copy can be recovered" "$quadhsm" cluster recover --config "$work/alpha2.yaml" --daemon "$bin/quadhsmd" --yes
-check "and then starts" node_restart alpha2
 finish

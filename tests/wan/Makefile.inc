@@ -1,5 +1,6 @@
 # Scenarios on the wide-area network of tests/lib/wan.sh, and the parts of that network.
 WAN = \
+	tests/wan/run-barred-copy.sh \
 	tests/wan/run-far.sh \
 	tests/wan/run-many.sh \
 	tests/wan/run-prefer.sh \

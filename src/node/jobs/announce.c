@@ -72,7 +72,11 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
         introduced(job, err);
         return;
     }
-    if (announce->moved && err != announce->logged && err != QH_OK) {
+    if (err == QH_EEXIST && err != announce->logged) {
+        log_warning(
+            "the others refuse this node's new address, because they still hear a node with "
+            "its identity; if this machine is a copy, stop it and delete it");
+    } else if (announce->moved && err != announce->logged && err != QH_OK) {
         log_warning("the others do not know this node's new address yet: %s; check that their "
                     "client addresses can be reached from here",
                     err_message(err));
@@ -175,7 +179,7 @@ static void run(struct job *job)
         end_removed(job->node);
     }
     if (status.on_trial && !status.newer_generation) {
-        return; /* A copy would draw the peers away from its original. */
+        return; /* A copy would draw away those peers that do not hear its original. */
     }
     if ((announce->moved || control_is_alone(job->node) || status.newer_generation) &&
         job->now_ms >= announce->again_ms) {

@@ -9,7 +9,6 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/explain.h"
-#include "base/log.h"
 #include "crypto/core/seal.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
@@ -29,6 +28,7 @@
 #include "node/login/role_record.h"
 #include "node/request/descriptor.h"
 #include "raft-glue/disk/identity.h"
+#include "raft-glue/replica_hello.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 #include "wire/detail.h"
@@ -391,8 +391,6 @@ static QH_RESULT use_address(struct request *request, const struct directory_nod
 
     memcpy(address.name, node->name, sizeof address.name);
     (void)snprintf(address.host, sizeof address.host, "%s", announce->peer_host);
-    log_info("the address of a node changed: node=%s old=%s:%u new=%s:%u", node->name,
-             node->peer_host, node->peer_port, announce->peer_host, announce->peer_port);
     return replica_set_address(control_replica(request->node->control), &address);
 }
 
@@ -404,7 +402,8 @@ static bool is_in_step(const struct node *node)
 }
 
 /* *ret_known is true if no record needs to change.
- * Errors: QH_EREFUSED if the node was removed, QH_EGENERATION if a recovery has left it out. */
+ * Errors: QH_EREFUSED if the node was removed, QH_EGENERATION if a recovery has left it out,
+ *   QH_EEXIST if it may be a copy. */
 static QH_RESULT judge_announce(struct request *request, const char **ret_detail, bool *ret_known)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -440,6 +439,11 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
         return QH_ENOTFOUND;
     }
     *ret_known = admin_address_known(node, announce);
+    if (!*ret_known && replica_hello_hears_other(control_replica(request->node->control),
+                                                 announce->raft_id, request->message->id)) {
+        *ret_detail = "another node is running with this identity";
+        return QH_EEXIST;
+    }
     return *ret_known ? QH_OK : use_address(request, node);
 }
 

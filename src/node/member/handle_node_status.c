@@ -21,6 +21,7 @@
 #include "node/life/founding.h"
 #include "node/life/probes.h"
 #include "node/request/descriptor.h"
+#include "raft-glue/replica_hello.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -238,6 +239,7 @@ static void run_node_status(struct request *request)
 struct announcer {
     struct member_query query;  /* first */
     Quadhsm__Announce announce; /* borrows from the configuration */
+    uint64_t nonce;             /* of this start */
     uint8_t mac[SEAL_MAC_SIZE];
     bool needs_proof;                    /* Members must show that they have the cluster's key. */
     uint8_t member_proof[SEAL_MAC_SIZE]; /* for the present connection */
@@ -270,6 +272,7 @@ static enum qh_err fill_announce(void *data, const uint8_t exporter[32], Quadhsm
     if (err != QH_OK) {
         return err;
     }
+    request->id = announcer->nonce;
     request->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
     request->announce = &announcer->announce;
     request->announce->certificate = wire_lend(buffer_bytes(query->certificate));
@@ -411,6 +414,7 @@ static void run_node_announce(struct request *request)
         member_query_shorten(&announcer->query);
     }
     announcer->announce = announce;
+    announcer->nonce = replica_hello_nonce(control_replica(request->node->control));
     announcer->needs_proof = control_keyring(node->control) != NULL &&
                              replica_has_pin(control_replica(node->control), 0);
     /* The RSA thread is normally idle here, because token keys need a leader and the keyring. */

@@ -11,6 +11,7 @@
 #include "node/member/member_query.h"
 #include "node/member/witness_signature.h"
 #include "node/control/control.h"
+#include "raft-glue/replica_hello.h"
 #include "wire/frame.h"
 
 static QH_RESULT hash_introduction(const Quadhsm__Announce *announce, const uint8_t exporter[32],
@@ -27,6 +28,7 @@ static QH_RESULT hash_introduction(const Quadhsm__Announce *announce, const uint
 struct introduction {
     struct member_query query; /* first; with one member */
     Quadhsm__Announce announce;
+    uint64_t nonce; /* of this start */
     uint8_t mac[SEAL_MAC_SIZE];
 };
 
@@ -53,6 +55,7 @@ static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request
         seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, sizeof hash},
                  introduction->mac);
     }
+    request->id = introduction->nonce;
     request->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
     request->announce = &introduction->announce;
     request->announce->proof = (ProtobufCBinaryData){sizeof introduction->mac, introduction->mac};
@@ -85,6 +88,7 @@ void introduce_send(struct request *request, uint64_t raft_id, const Quadhsm__An
         return;
     }
     *introduction = (struct introduction){.query.node = request->node, .announce = *self};
+    introduction->nonce = replica_hello_nonce(control_replica(request->node->control));
     view_enter();
     member = directory_node(view_directory(request->node->view), raft_id);
     if (member != NULL) {
@@ -141,6 +145,12 @@ static QH_RESULT admit(const struct request *request)
     }
     if (announce->generation != atomic_load(&node->generation)) {
         return QH_EGENERATION;
+    }
+    /* A copy of the only voter leads as well. */
+    if (atomic_load(&node->has_leader) &&
+        replica_hello_hears_other(control_replica(node->control), announce->raft_id,
+                                  request->message->id)) {
+        return QH_EEXIST;
     }
     (void)snprintf(leader.name, sizeof leader.name, "%s", announce->node);
     (void)snprintf(leader.host, sizeof leader.host, "%s", announce->peer_host);

@@ -254,13 +254,13 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
     SCOPED(wire_frame_free) struct buffer frame = {0};
     enum qh_err err = read_exporter(attempt, exporter);
 
+    request.id = 1; /* unless @fill has its own */
     if (err == QH_OK) {
         err = fill(data, exporter, &request);
     }
     if (err != QH_OK) {
         return err;
     }
-    request.id = 1;
     /* Each attempt has a new id, because a stored answer holds another connection's proof. */
     randombytes_buf(id, sizeof id);
     request.request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};

@@ -14,7 +14,7 @@ static const struct {
 } causes[] = {
     {PEER_FAULT_ROLLED_BACK, "rolled back", "cluster recover"},
     {PEER_FAULT_OTHER_KEY, "another TLS key", "folder tls"},
-    {PEER_FAULT_OTHER_GENERATION, "another generation", "older one"},
+    {PEER_FAULT_OTHER_GENERATION, "another generation", "logs say that they are left out"},
     {PEER_FAULT_OLD_BUILD, "too old", "install"},
     {PEER_FAULT_CERTIFICATE, "certificate", "clocks"},
     {PEER_FAULT_UNKNOWN, "do not know each other", "peer address"},
