@@ -219,7 +219,8 @@ void conn_measure(struct conn *conn)
     sample = (struct flight_sample){.acked_size = written - (unsigned)queued,
                                     .unacked_size = (unsigned)(queued - unsent),
                                     .sacked_count = info.tcpi_sacked,
-                                    .round_trip_ms = info.tcpi_rtt / 1000};
+                                    .round_trip_ms = info.tcpi_rtt / 1000,
+                                    .deviation_ms = info.tcpi_rttvar / 1000};
     flight_update(&conn->flight, &sample, uv_now(conn->env->loop));
 }
 
@@ -235,15 +236,18 @@ static size_t on_padding(SSL *ssl, int type, size_t size, void *data)
     return padded_size - size;
 }
 
-void conn_pad_next(struct conn *conn)
+static unsigned read_segment_size(const struct conn *conn)
 {
     struct tcp_info info = {0};
     uv_os_fd_t fd;
 
+    return read_tcp_info(conn, &fd, &info) ? info.tcpi_snd_mss : 0;
+}
+
+void conn_pad_next(struct conn *conn)
+{
     conn->padded_ms = uv_now(conn->env->loop);
-    if (read_tcp_info(conn, &fd, &info)) {
-        conn->padded_size = number_min(info.tcpi_snd_mss, SEGMENT_PROBE_SIZE);
-    }
+    conn->padded_size = number_min(read_segment_size(conn), SEGMENT_PROBE_SIZE);
 }
 
 /* Set the time after which the kernel gives up a peer that acknowledges nothing.
@@ -630,7 +634,8 @@ static void start_tls(struct conn *conn)
 
     set_options(conn);
     if (tls_session_new(conn->env->tls, conn->dialled, conn->channel, &conn->ssl) != QH_OK ||
-        (conn->path.probes && tls_session_pad_hello(conn->ssl, conn->channel) != QH_OK) ||
+        (conn->path.probes &&
+         tls_session_pad_hello(conn->ssl, conn->channel, read_segment_size(conn)) != QH_OK) ||
         pipe_bio_new(conn->env->bio_method, &conn->pipe, &bio) != QH_OK) {
         conn_abort(conn, QH_ENOMEM, "no memory for TLS");
         return;

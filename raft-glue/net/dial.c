@@ -21,6 +21,8 @@
 #define SYN_REPEATED_MS 1000u /* TCP's first retransmission time-out (RFC 6298, 2.1) */
 #define TOGETHER_MS 10000u    /* One fault ends both connections to a peer within this time. */
 #define TICK_MS 50u
+#define PAUSE_MS 1000u    /* A tick that is so late shows a pause of this machine. */
+#define RESUMING_MS 3000u /* for replacing the connections that a pause has ended */
 
 static void dial_move(struct dial *dial, enum dial_state state)
 {
@@ -86,12 +88,14 @@ static void on_hurry(uv_timer_t *timer)
     }
 }
 
-/* Dial the current address. After a step down, the handshake shows whether another is needed. */
+/* Dial the current address. After a step down, a spare's handshake shows whether another is needed.
+ * Other handshakes stay small, because congestion may have ended the last one. */
 static QH_RESULT open_conn(struct dial *dial, bool trial, struct conn **ret_conn)
 {
     const struct socket_address *address = &dial->answer.addresses[dial->address_next - 1];
-    struct conn_path path = {.segment_size = trial ? SEGMENT_FULL : dial->segment_size,
-                             .probes = trial || dial->segment_size == SEGMENT_SAFE};
+    struct conn_path path = {
+        .segment_size = trial ? SEGMENT_FULL : dial->segment_size,
+        .probes = trial || (dial->state == DIAL_UP && dial->segment_size == SEGMENT_SAFE)};
     enum qh_err err = conn_dial(&dial->peer->transport->env, dial->channel,
                                 (const struct sockaddr *)address->opaque, path, dial, ret_conn);
 
@@ -280,6 +284,9 @@ static void note_replaced(struct dial *dial)
     struct peer *peer = dial->peer;
     struct dial *other = dial_other(dial);
 
+    if (dial->up_ms < peer->transport->resumed_ms + RESUMING_MS) {
+        return;
+    }
     if (other->replaced_ms == 0 || dial->up_ms > other->replaced_ms + TOGETHER_MS) {
         dial->replaced_ms = dial->up_ms;
         return;
@@ -293,10 +300,22 @@ static void note_replaced(struct dial *dial)
         peer->name);
 }
 
+static void notice_pause(struct dial *dial)
+{
+    struct transport *transport = dial->peer->transport;
+    uint64_t now_ms = uv_now(transport->loop);
+
+    if (dial->state == DIAL_UP && now_ms >= dial->ticked_ms + PAUSE_MS) {
+        transport->resumed_ms = now_ms;
+    }
+    dial->ticked_ms = now_ms;
+}
+
 /* All dials tick at the same moments, so that the loop wakes only once for them. */
 static void on_tick(uv_timer_t *timer)
 {
     (void)uv_timer_start(timer, on_tick, TICK_MS - uv_now(timer->loop) % TICK_MS, 0);
+    notice_pause(timer->data);
     if (dial_is_up(timer->data)) {
         redial_tick(timer->data);
     }
@@ -335,6 +354,7 @@ void dial_up(struct conn *conn)
     struct transport *transport = dial->peer->transport;
     const struct socket_address *address = &dial->answer.addresses[dial->address_next - 1];
 
+    notice_pause(dial);
     if (conn == dial->spare) {
         replace(dial);
     }
@@ -403,10 +423,13 @@ static void restart_silent(struct dial *dial)
     }
 }
 
-/* A handshake that hangs after TCP has connected may have met a narrow path in either direction. */
+/* A handshake that hangs after TCP has connected may have met a narrow path in either direction. So
+ * may a connection that has ended with blocked data. */
 static void step_down_if_hung(struct dial *dial, const struct conn *conn)
 {
-    if (conn->ssl != NULL && !conn->was_up && conn->path.segment_size == dial->segment_size &&
+    bool hung = conn->was_up ? conn->flight.state == FLIGHT_BLOCKED : conn->ssl != NULL;
+
+    if (hung && conn->path.segment_size == dial->segment_size &&
         (conn->status == QH_ETIMEOUT || conn->status == QH_ECONN) &&
         uv_now(conn->env->loop) >= conn->began_ms + conn->connect_ms + FLIGHT_BLOCKED_MS) {
         dial->segment_size = segment_step_down(dial->segment_size);
@@ -421,6 +444,9 @@ static void end_retired(struct dial *dial, const struct conn *conn)
         conn->hello.nonce == dial->nonce) {
         note_replaced(dial);
         restart_paused(dial->peer);
+    } else if (!conn->timed_out && conn->flight.state != FLIGHT_MOVING &&
+               conn->path.segment_size == dial->segment_size) {
+        redial_note_congested(dial->peer); /* The rescue was needless. */
     }
 }
 
@@ -431,6 +457,7 @@ void dial_closed(struct conn *conn)
     struct transport *transport = peer->transport;
     bool bad_guess = conn->expected != NULL && strcmp(conn->name, conn->expected) != 0;
 
+    notice_pause(dial);
     if (conn == dial->spare) {
         dial->spare = NULL;
         step_down_if_hung(dial, conn);

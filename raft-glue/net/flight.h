@@ -21,6 +21,7 @@ struct flight_sample {
     unsigned unacked_size; /* sent, but not acknowledged */
     unsigned sacked_count; /* segments that have arrived behind a missing one */
     unsigned round_trip_ms;
+    unsigned deviation_ms; /* of the round trip */
 };
 
 /* Zeroes are the state of a new connection. */
@@ -28,9 +29,13 @@ struct flight {
     enum flight_state state;
     struct flight_sample last;
     uint64_t since_ms; /* the first sample of this wait */
+    uint64_t acked_ms; /* the last sample with a new acknowledgement */
     bool large;        /* The wait began with more data than the least segment holds. */
 };
 
 void flight_update(struct flight *flight, const struct flight_sample *sample, uint64_t now_ms);
+
+/* The time until which the measured delay and its variation explain this wait. */
+uint64_t flight_due_ms(const struct flight *flight);
 
 #endif

@@ -1,6 +1,6 @@
 /* Decides when a connection that is up gets a spare: a second connection to the same address, which
- * replaces the first as soon as it is up (dial.c). Until then the first carries all frames, so a
- * wrong suspicion costs only a handshake. A spare has one of three purposes:
+ * replaces the first as soon as it is up (dial.c). Until then the first carries all frames.
+ * A spare has one of three purposes:
  *
  *   rescue   The connection is stuck. If large data waits, the spare has smaller segments. It is
  *            cancelled if the connection moves again.
@@ -10,8 +10,13 @@
  *
  * An outage or a frozen peer also leads to small segments, so they prove nothing. The path counts
  * as narrow only if trials connect and lose their full segments, while the RPC channel gets its
- * acknowledgements. Each node thus judges the direction in which it sends. */
+ * acknowledgements. Each node thus judges the direction in which it sends.
+ *
+ * On a congested line, each handshake stalls further connections. A stall that ends by itself shows
+ * such a line. The peer then gets no spares, pings or padding for a time, and only the kernel gives
+ * up its connections. */
 #include "base/log.h"
+#include "base/number.h"
 #include "base/segment.h"
 #include "raft-glue/net/transport_private.h"
 
@@ -19,6 +24,41 @@
 #define TRIAL_FIRST_MS 1000u /* A new connection first delivers what has waited for it. */
 #define NARROW_TRIALS 2u     /* So many blocked trials in a row prove a narrow path. */
 #define NARROW_VALID_MS 30000u
+#define BACKOFF_FIRST_MS 4000u
+#define BACKOFF_MAX_MS 32000u
+#define SAME_STALL_MS 1000u /* One short outage gives a sign on each channel. */
+
+void redial_note_congested(struct peer *peer)
+{
+    uint64_t now_ms = uv_now(peer->transport->loop);
+
+    if (peer->backoff_ms == 0 || now_ms >= peer->congested_ms + peer->backoff_ms + BACKOFF_MAX_MS) {
+        peer->backoff_ms = BACKOFF_FIRST_MS;
+    } else if (now_ms >= peer->congested_ms + SAME_STALL_MS) {
+        peer->backoff_ms = number_min(2 * peer->backoff_ms, BACKOFF_MAX_MS);
+    } else {
+        return;
+    }
+    peer->congested_ms = now_ms;
+}
+
+static bool is_congested(const struct peer *peer)
+{
+    return uv_now(peer->transport->loop) < peer->congested_ms + peer->backoff_ms;
+}
+
+/* A peer that acknowledges on the other channel is not deaf. */
+uint64_t redial_unacked_since_ms(const struct peer *peer)
+{
+    const struct dial *raft = &peer->dials[TRANSPORT_RAFT], *rpc = &peer->dials[TRANSPORT_RPC];
+
+    if (!dial_is_up(raft) || raft->conn->flight.state == FLIGHT_MOVING || is_congested(peer) ||
+        uv_now(peer->transport->loop) < flight_due_ms(&raft->conn->flight) ||
+        (dial_is_up(rpc) && rpc->conn->flight.acked_ms > flight_due_ms(&raft->conn->flight))) {
+        return 0;
+    }
+    return raft->conn->flight.since_ms;
+}
 
 bool redial_is_narrow(const struct peer *peer)
 {
@@ -124,14 +164,20 @@ static void begin_spare(struct dial *dial, uint64_t now_ms)
     }
 }
 
+static void withdraw_spare(struct dial *dial)
+{
+    dial->segment_size = dial->conn->path.segment_size;
+    dial_cancel_spare(dial);
+}
+
 static void tend_spare(struct dial *dial, uint64_t now_ms)
 {
     conn_measure(dial->spare);
     if (dial->purpose == SPARE_TRIAL) {
         tend_trial(dial, now_ms);
     } else if (dial->purpose == SPARE_RESCUE && dial->conn->flight.state == FLIGHT_MOVING) {
-        dial->segment_size = dial->conn->path.segment_size;
-        dial_cancel_spare(dial);
+        redial_note_congested(dial->peer);
+        withdraw_spare(dial);
     } else if (dial->spare->flight.state == FLIGHT_BLOCKED) {
         conn_close(dial->spare, QH_ETIMEOUT, false);
     }
@@ -142,8 +188,16 @@ void redial_tick(struct dial *dial)
     struct dial *other = dial_other(dial);
     struct conn *conn = dial->conn;
     uint64_t now_ms = uv_now(conn->env->loop);
+    bool stalled = conn->flight.state >= FLIGHT_STALLED;
 
     conn_measure(conn);
+    if (stalled && conn->flight.state == FLIGHT_MOVING) {
+        redial_note_congested(dial->peer);
+    }
+    if (is_congested(dial->peer)) {
+        withdraw_spare(dial);
+        return;
+    }
     /* An idle connection shows a fault only when it sends. */
     if (conn->flight.state != FLIGHT_MOVING && dial_is_up(other) &&
         other->conn->pinged_ms < conn->flight.since_ms) {

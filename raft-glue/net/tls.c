@@ -378,14 +378,16 @@ QH_RESULT tls_session_new(SSL_CTX *context, bool dialling, enum transport_channe
     return QH_OK;
 }
 
-QH_RESULT tls_session_pad_hello(SSL *ssl, enum transport_channel channel)
+QH_RESULT tls_session_pad_hello(SSL *ssl, enum transport_channel channel, unsigned segment_size)
 {
     unsigned char protocols[TLS_PROTOCOLS_SIZE + SEGMENT_PROBE_SIZE];
     unsigned format = (unsigned)(uintptr_t)SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
     unsigned size = list_protocols(channel, format, protocols);
+    unsigned names_size = (2 * segment_size | UINT8_MAX) + 1; /* whole names */
 
     segment_write_probe(protocols + size);
-    return SSL_set_alpn_protos(ssl, protocols, size + SEGMENT_PROBE_SIZE) == 0 ? QH_OK : QH_ENOMEM;
+    size += names_size < SEGMENT_PROBE_SIZE ? names_size : SEGMENT_PROBE_SIZE;
+    return SSL_set_alpn_protos(ssl, protocols, size) == 0 ? QH_OK : QH_ENOMEM;
 }
 
 QH_RESULT tls_session_channel(const SSL *ssl, enum transport_channel *ret_channel)

@@ -31,8 +31,9 @@ QH_RESULT tls_context_new(const struct transport_tls *config, SSL_CTX **ret_cont
 QH_RESULT tls_session_new(SSL_CTX *context, bool dialling, enum transport_channel channel,
                           SSL **ret_ssl);
 
-/* Let the ClientHello of a dialling end fill several segments. Errors: QH_ENOMEM. */
-QH_RESULT tls_session_pad_hello(SSL *ssl, enum transport_channel channel);
+/* Let the ClientHello of a dialling end fill two segments, or one jumbo frame. Errors: QH_ENOMEM.
+ */
+QH_RESULT tls_session_pad_hello(SSL *ssl, enum transport_channel channel, unsigned segment_size);
 
 /* Get the channel that both ends agreed on.
  * Errors: QH_ETLS (there is none). */

@@ -690,11 +690,8 @@ bool transport_peer_narrow(const struct transport *transport, uint64_t id)
 uint64_t transport_unacked_since_ms(const struct transport *transport, uint64_t id)
 {
     const struct peer *peer = find_peer(transport, id);
-    const struct dial *dial = peer != NULL ? &peer->dials[TRANSPORT_RAFT] : NULL;
 
-    return dial != NULL && dial_is_up(dial) && dial->conn->flight.state != FLIGHT_MOVING
-               ? dial->conn->flight.since_ms
-               : 0;
+    return peer != NULL ? redial_unacked_since_ms(peer) : 0;
 }
 
 static unsigned peer_round_trip_us(const struct peer *peer, bool now)

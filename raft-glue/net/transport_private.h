@@ -40,8 +40,9 @@ struct dial {
     bool patient;      /* an attempt has failed, so the named addresses get their whole time */
     struct conn *conn; /* in DIALLING and UP */
     uint64_t up_ms;    /* loop time when it came up */
-    uint64_t nonce;    /* of the peer's process at that time */
-    bool fell_silent;  /* the last attempt was a connection that ended without acknowledgements */
+    uint64_t ticked_ms;
+    uint64_t nonce;   /* of the peer's process at that time */
+    bool fell_silent; /* the last attempt was a connection that ended without acknowledgements */
     uint64_t replaced_ms; /* when such a connection was replaced at the first try; 0: never */
 
     unsigned segment_size; /* of the next attempt, unless that is a trial */
@@ -67,6 +68,8 @@ struct peer {
     unsigned blocked_trials;        /* in a row */
     uint64_t blocked_ms;            /* when the last of them ended */
     uint64_t trial_due_ms;
+    uint64_t congested_ms; /* the last sign of congestion */
+    uint64_t backoff_ms;   /* how long that sign counts; 0: there was none */
     struct dial dials[TRANSPORT_CHANNELS];
 };
 
@@ -102,7 +105,8 @@ struct transport {
     bool closing;
     void (*closed)(void *data);
     void *closed_data;
-    uint64_t doubt_until_ms;                          /* see transport_met_other_generation() */
+    uint64_t resumed_ms;     /* when the loop last ran again after a pause */
+    uint64_t doubt_until_ms; /* see transport_met_other_generation() */
     struct transport_note notes[TRANSPORT_NOTES_MAX]; /* a ring */
     unsigned note_next;
 };
@@ -131,6 +135,8 @@ void dial_cancel_spare(struct dial *dial);
 /* redial.c */
 void redial_tick(struct dial *dial); /* only while the dial is up */
 void redial_note_wide(struct peer *peer);
+void redial_note_congested(struct peer *peer);
+uint64_t redial_unacked_since_ms(const struct peer *peer);
 bool redial_is_narrow(const struct peer *peer);
 
 /* inbound.c */

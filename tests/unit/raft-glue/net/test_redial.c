@@ -97,6 +97,57 @@ START_TEST(a_stall_of_large_data_steps_down_until_a_trial_passes)
 }
 END_TEST
 
+START_TEST(a_stall_that_ends_by_itself_holds_back_spares)
+{
+    const struct flight *flight = &dial_of(TRANSPORT_RAFT)->conn->flight;
+    struct peer *peer = alpha->transport->peers;
+
+    drop_acknowledgements(TRANSPORT_RAFT);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 1, 50);
+    FIXTURE_WAIT(&fixture, flight->state == FLIGHT_STALLED);
+    FIXTURE_WAIT(&fixture, transport_unacked_since_ms(alpha->transport, 2) == 0);
+    ck_assert_int_eq(
+        setsockopt(fd_of(TRANSPORT_RAFT), SOL_SOCKET, SO_DETACH_FILTER, &(int){0}, sizeof(int)), 0);
+    FIXTURE_WAIT(&fixture, peer->backoff_ms > 0);
+
+    peer->backoff_ms = UINT32_MAX;
+    drop_acknowledgements(TRANSPORT_RAFT);
+    drop_acknowledgements(TRANSPORT_RPC);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 2, 2000);
+    FIXTURE_WAIT(&fixture, flight->state == FLIGHT_BLOCKED);
+    ck_assert_ptr_null(dial_of(TRANSPORT_RAFT)->spare);
+    ck_assert_uint_eq(transport_unacked_since_ms(alpha->transport, 2), 0);
+    peer->backoff_ms = 1;
+    FIXTURE_WAIT(&fixture, alpha->up[TRANSPORT_RAFT][2] == 2);
+}
+END_TEST
+
+START_TEST(a_long_queue_is_no_stall)
+{
+    struct flight_sample sample = {
+        .unacked_size = 2000, .round_trip_ms = 1000, .deviation_ms = 200};
+    struct flight flight = {0};
+
+    flight_update(&flight, &sample, 0);
+    ck_assert_uint_eq(flight_due_ms(&flight), 1800);
+    flight_update(&flight, &sample, 2900);
+    ck_assert_int_eq(flight.state, FLIGHT_OVERDUE);
+}
+END_TEST
+
+START_TEST(a_paused_machine_blames_no_firewall)
+{
+    drop_acknowledgements(TRANSPORT_RAFT);
+    drop_acknowledgements(TRANSPORT_RPC);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 1, 50);
+    dial_of(TRANSPORT_RAFT)->ticked_ms -= 5000;
+    for (unsigned i = 0; i < TRANSPORT_CHANNELS; i++) {
+        FIXTURE_WAIT(&fixture, alpha->up[i][2] == 2 && dial_of(i)->retired == NULL);
+    }
+    ck_assert_uint_eq(transport_forgotten_ms(alpha->transport, 2), 0);
+}
+END_TEST
+
 START_TEST(the_transport_closes_with_a_spare_or_a_retired_connection)
 {
     dial_begin_spare(dial_of(TRANSPORT_RPC), SPARE_TRIAL);
@@ -117,6 +168,9 @@ TEST_MAIN()
     tcase_add_test(tcase, forgotten_connections_are_replaced_although_one_is_idle);
     tcase_add_test(tcase, a_stall_of_small_data_on_one_connection_replaces_nothing);
     tcase_add_test(tcase, a_stall_of_large_data_steps_down_until_a_trial_passes);
+    tcase_add_test(tcase, a_stall_that_ends_by_itself_holds_back_spares);
+    tcase_add_test(tcase, a_long_queue_is_no_stall);
+    tcase_add_test(tcase, a_paused_machine_blames_no_firewall);
     tcase_add_loop_test(tcase, the_transport_closes_with_a_spare_or_a_retired_connection, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
