@@ -8,87 +8,10 @@
 #include "base/family.h"
 #include "health/digest.h"
 #include "tests/lib/test.h"
+#include "tests/unit/health/model.h"
 
 #define SEEDS 6000u /* The second half has replicas. */
 #define DRAWN_NODES_MAX 7u
-
-/* The truth about a cluster. The nodes are called a, b, c and so on. */
-static struct world {
-    unsigned count, leader;
-    bool reports; /* The nodes report their conditions, which released builds do not. */
-    struct facts_node nodes[NODES_MAX];
-    bool dead[NODES_MAX];
-    bool cut[NODES_MAX][NODES_MAX]; /* from, to */
-    uint32_t repair_after_s;
-    char preferred[4]; /* a letter for each region */
-} world;
-static struct facts facts;
-static struct verdict verdict;
-
-/* @layout has an 'h' for each hsm node, a 'w' for each witness and an 'r' for each replica. The
- * first node leads. */
-static void make_world(const char *layout)
-{
-    world = (struct world){.count = (unsigned)strlen(layout), .reports = true};
-    for (unsigned i = 0; i < world.count; i++) {
-        struct facts_node *node = &world.nodes[i];
-
-        node->name[0] = (char)('a' + i);
-        node->region[0] = (char)('x' + i % 3);
-        node->kind = layout[i] == 'w'   ? NODE_KIND_WITNESS
-                     : layout[i] == 'r' ? NODE_KIND_REPLICA
-                                        : NODE_KIND_HSM;
-        node->voter = node_kind_votes(node->kind);
-        node->standby = !node->voter;
-    }
-}
-
-static bool hears(unsigned node, unsigned peer)
-{
-    return node == peer || (!world.dead[peer] && !world.cut[peer][node]);
-}
-
-static bool is_unlinked(unsigned node, unsigned peer)
-{
-    return node != peer && facts_is_replica(&world.nodes[node]) &&
-           facts_is_replica(&world.nodes[peer]);
-}
-
-static bool hears_of(unsigned node, unsigned peer)
-{
-    for (unsigned i = 0; i < world.count; i++) {
-        if (world.nodes[i].voter && hears(node, i) && hears(i, peer)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Judge the facts that the node @observer has. */
-static void observe(unsigned observer)
-{
-    facts = (struct facts){.node_count = world.count, .repair_after_s = world.repair_after_s};
-    for (const char *region = world.preferred; *region != '\0'; region++) {
-        facts.preferred[facts.preferred_count++][0] = *region;
-    }
-    for (unsigned i = 0; i < world.count; i++) {
-        struct facts_node *node = &facts.nodes[i];
-
-        *node = world.nodes[i];
-        node->self = i == observer;
-        node->leader = i == world.leader && !world.dead[i];
-        node->relayed = is_unlinked(observer, i);
-        node->connected = node->relayed ? hears_of(observer, i) : hears(observer, i);
-        node->unheard_known = world.reports && node->connected;
-        if (!node->unheard_known) {
-            node->condition = (struct facts_condition){0};
-        }
-        for (unsigned k = 0; k < world.count && node->unheard_known; k++) {
-            node->unheard |= hears(i, k) || is_unlinked(i, k) ? 0 : FACTS_BIT(k);
-        }
-    }
-    verdict_judge(&facts, &verdict_default_limits, &verdict);
-}
 
 /* ---- the table ---- */
 
