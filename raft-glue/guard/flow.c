@@ -76,6 +76,32 @@ raft_time guard_answered_ms(const struct guard *guard, raft_id server)
     return found < NODES_MAX ? guard->flows[found].heard_ms : 0;
 }
 
+void guard_pace_heartbeats(struct guard *guard, raft_id server, unsigned ticks)
+{
+    unsigned found = find_flow(guard, server);
+
+    if (found < NODES_MAX) {
+        guard->flows[found].heartbeat_ticks = ticks;
+    }
+}
+
+/* libraft has one interval for all servers, which it counts from its last message to each. */
+void guard_tick_heartbeats(struct guard *guard)
+{
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        struct flow *flow = &guard->flows[i];
+        struct raft_progress *progress =
+            flow->heartbeat_ticks > 1 && flow->term == guard->raft->current_term
+                ? guard_progress_of(guard->raft, flow->server)
+                : NULL;
+
+        if (progress != NULL) {
+            flow->ticks = flow->ticks + 1 < flow->heartbeat_ticks ? flow->ticks + 1 : 0;
+            progress->last_send = flow->ticks == 0 ? 0 : guard_now(guard);
+        }
+    }
+}
+
 /* The messages into which one AppendEntries of libraft is divided. */
 struct batch {
     struct raft_io_send *original;

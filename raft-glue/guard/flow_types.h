@@ -38,6 +38,7 @@ struct flow {
     /* The entries after @answered up to @sent are in the window. */
     raft_index sent, answered;
     bool throttled; /* The window is full, and only therefore libraft is probing. */
+    unsigned heartbeat_ticks, ticks; /* see guard_pace_heartbeats() */
     /* Parking (standby.c). */
     raft_time heard_ms;      /* of the last answer, or when the flow began */
     raft_index parked_index; /* the next index when it was parked; 0: it is not parked */

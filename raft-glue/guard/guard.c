@@ -448,6 +448,7 @@ void guard_tick(struct raft_io *inner)
     guard_tick_shared(guard);
     guard_tick_incoming(guard);
     guard_tick_standbys(guard);
+    guard_tick_heartbeats(guard);
     tick(guard);
     guard_leave(guard);
 }

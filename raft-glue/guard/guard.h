@@ -191,8 +191,6 @@ struct guard {
     raft_time heard_ms;        /* of the last answer of guard_hear_leader() */
     raft_index trusted_commit; /* the highest commit index that a trusted leader has sent */
     struct guard_request requests[NODES_MAX]; /* see guard_needs_link() */
-    unsigned standby_heartbeat_ms;            /* see guard_set_standby_heartbeat() */
-    raft_time standby_due_ms;
     /* Standstills; see notice_standstill() in guard.c. */
     bool notices_standstill;
     unsigned standstill_ms; /* see guard_allow_standstills() */
@@ -270,9 +268,9 @@ raft_time guard_answered_ms(const struct guard *guard, raft_id server);
 #define GUARD_LINK_MS 10000u
 bool guard_needs_link(const struct guard *guard, raft_id server);
 
-/* Leave at least @ms between the heartbeats to standbys, which may be many and far away. No
- * election waits for them. */
-void guard_set_standby_heartbeat(struct guard *guard, unsigned ms);
+/* As leader: send @server a heartbeat only at every @ticks-th tick of libraft, for the rest of this
+ * term. Entries still leave at once. */
+void guard_pace_heartbeats(struct guard *guard, raft_id server, unsigned ticks);
 
 /* Fast fail-over: the process of @server has ended or is silent. If this node follows @server, it
  * forgets this leader, so that it grants votes at once. Returns true if it did. This is always

@@ -71,34 +71,8 @@ void guard_note_heard(struct guard *guard, struct flow *flow)
     }
 }
 
-void guard_set_standby_heartbeat(struct guard *guard, unsigned ms)
-{
-    guard->standby_heartbeat_ms = ms;
-}
-
-/* libraft has one interval for all servers, which it counts from its last message to each. */
-static void pace_heartbeats(struct guard *guard)
-{
-    struct raft *raft = guard->raft;
-    raft_time now = guard_now(guard);
-    bool due = now >= guard->standby_due_ms;
-
-    if (raft->state != RAFT_LEADER || guard->standby_heartbeat_ms <= raft->heartbeat_timeout) {
-        return;
-    }
-    for (unsigned i = 0; i < raft->configuration.n; i++) {
-        if (raft->configuration.servers[i].role == RAFT_STANDBY) {
-            raft->leader_state.progress[i].last_send = due ? 0 : now;
-        }
-    }
-    if (due) {
-        guard->standby_due_ms = now + guard->standby_heartbeat_ms;
-    }
-}
-
 void guard_tick_standbys(struct guard *guard)
 {
-    pace_heartbeats(guard);
     for (unsigned i = 0; i < NODES_MAX; i++) {
         struct flow *flow = &guard->flows[i];
 

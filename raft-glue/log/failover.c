@@ -38,8 +38,6 @@ void failover_follow_distance(struct failover *failover, unsigned silence_ms)
     guard_allow_standstills(failover->guard, silence_ms - failover->raft->heartbeat_timeout);
     failover->near_silence_ms = silence_ms;
     failover->near_election_ms = failover->raft->election_timeout;
-    guard_set_standby_heartbeat(failover->guard,
-                                patient_silence_ms(failover) / FAILOVER_SILENT_HEARTBEATS);
 }
 
 static bool has_leader(const struct raft *raft)
@@ -337,9 +335,11 @@ static uint64_t unacked_since_ms(const struct failover *failover, raft_id server
 static uint64_t silence_ends(const struct failover *failover)
 {
     const struct failure_detector *silence = &failover->silence;
-    uint64_t least_ms = (uint64_t)FAILOVER_DEAF_HEARTBEATS * failover->raft->heartbeat_timeout;
     uint64_t floor_ms = silence_floor(failover, failover->leader_round_trip_ms);
     uint64_t due_ms = failure_detector_due(silence, floor_ms, silence_ceiling(failover));
+    uint64_t least_ms =
+        number_max((uint64_t)FAILOVER_DEAF_HEARTBEATS * failover->raft->heartbeat_timeout,
+                   floor_ms / FAILOVER_DEAF_SHARE);
     uint64_t deaf_ms = unacked_since_ms(failover, silence->peer);
 
     if (deaf_ms == 0 || members_is_standby(failover->raft, failover->raft->id)) {
@@ -575,6 +575,26 @@ static void listen_to_majority(struct failover *failover, uint64_t now_ms)
     }
 }
 
+/* A server that allows a longer silence needs fewer heartbeats. A queue lengthens the round trip,
+ * so this also relieves a full line. Standbys may be many, and are not measured. */
+static void pace_heartbeats(struct failover *failover)
+{
+    const struct raft *raft = failover->raft;
+
+    for (unsigned i = 0; i < raft->configuration.n && failover->near_election_ms != 0; i++) {
+        const struct raft_server *server = &raft->configuration.servers[i];
+        uint64_t interval_ms =
+            server->role == RAFT_STANDBY
+                ? patient_silence_ms(failover) / FAILOVER_STANDBY_HEARTBEATS
+                : silence_floor(failover, measure_round_trip_ms(failover, server->id)) /
+                      FAILOVER_VOTER_HEARTBEATS;
+
+        guard_pace_heartbeats(failover->guard, server->id,
+                              (unsigned)number_min(interval_ms / raft->heartbeat_timeout,
+                                                   FAILOVER_HEARTBEAT_TICKS_MAX));
+    }
+}
+
 void failover_tick(struct failover *failover, uint64_t now_ms)
 {
     follow_distance(failover);
@@ -593,6 +613,7 @@ void failover_tick(struct failover *failover, uint64_t now_ms)
             failover->led_term = failover->raft->current_term;
             failover->elected_ms = now_ms;
         }
+        pace_heartbeats(failover);
         tick_unfit(failover);
         tick_paused(failover);
     }

@@ -105,7 +105,13 @@ struct failover {
 #define FAILOVER_GRACES_MAX 50u /* after this many grace periods, libraft's time-out takes over */
 #define FAILOVER_SILENT_HEARTBEATS 5u /* a leader may always be silent for this many intervals */
 #define FAILOVER_DEAF_HEARTBEATS 2u   /* or for this many, if it has long received nothing */
-#define FAILOVER_STANDSTILLS_MAX 4u   /* in a row, without getting ready between them */
+#define FAILOVER_DEAF_SHARE 4u        /* and for this part of the usual silence */
+/* At least so many heartbeats fit into the silence that a server allows. */
+#define FAILOVER_VOTER_HEARTBEATS 6u
+#define FAILOVER_STANDBY_HEARTBEATS 4u
+/* Below FAILOVER_SILENT_HEARTBEATS, because the server may measure a shorter round trip. */
+#define FAILOVER_HEARTBEAT_TICKS_MAX 3u
+#define FAILOVER_STANDSTILLS_MAX 4u /* in a row, without getting ready between them */
 
 void failover_init(struct failover *failover, struct guard *guard, struct raft *raft,
                    unsigned grace_ms, struct failover_ops ops);

@@ -297,7 +297,7 @@ END_TEST
 START_TEST(a_standby_gets_fewer_heartbeats_but_each_entry_at_once)
 {
     begin_with_standby(GUARD_RULES_ALL);
-    guard_set_standby_heartbeat(&node.guard, 3 * node.raft.heartbeat_timeout);
+    guard_pace_heartbeats(&node.guard, DEMOTED, 3);
     for (unsigned i = 0; i < 6; i++) {
         tick();
     }

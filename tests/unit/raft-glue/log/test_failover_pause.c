@@ -150,6 +150,32 @@ START_TEST(a_longer_silence_allows_longer_standstills)
 }
 END_TEST
 
+static unsigned round_trip_ms(void *data, raft_id server)
+{
+    (void)data;
+    return server == 2 ? 1 : DISTANCE_MAX_MS;
+}
+
+START_TEST(a_far_voter_gets_fewer_heartbeats)
+{
+    unsigned counts[4] = {0}, first;
+
+    lead();
+    failover_follow_distance(&failover, (unsigned)limit_ms);
+    failover.ops.round_trip_ms = round_trip_ms;
+    pass(0);
+    first = a.sent_count;
+    for (unsigned i = 0; i < 6; i++) {
+        pass(a.raft.heartbeat_timeout);
+    }
+    for (unsigned i = first; i < a.sent_count; i++) {
+        counts[a.sent[i].message.server_id]++;
+    }
+    ck_assert_uint_eq(counts[2], 6);
+    ck_assert_uint_eq(counts[3], 3);
+}
+END_TEST
+
 static uint64_t cut_ms;
 static raft_id last_cut; /* The servers up to this one acknowledge no packets. */
 
@@ -196,6 +222,7 @@ TEST_MAIN()
                         4);
     tcase_add_test(tcase, one_that_stands_still_again_before_each_barrier_commits_steps_down);
     tcase_add_test(tcase, a_longer_silence_allows_longer_standstills);
+    tcase_add_test(tcase, a_far_voter_gets_fewer_heartbeats);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
