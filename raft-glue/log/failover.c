@@ -135,7 +135,7 @@ static void measure_election(struct failover *failover)
     follow_distance(failover);
     needed_ms = election_ms(failover);
     failover->space_ms = needed_ms > failover->grace_ms ? needed_ms : failover->grace_ms;
-    guard_set_patience(failover->guard, FAILOVER_PATIENCE * needed_ms);
+    guard_set_patience(failover->guard, FAILOVER_PATIENCE * needed_ms + failover->slow_vote_ms);
 }
 
 static bool self_must_not_lead(const struct failover *failover)
@@ -289,8 +289,8 @@ static void follow_plan(struct failover *failover, uint64_t now_ms)
         failover->awaits_turn = false;
         failover->yields = 0;
         allow_vote(failover);
-        failover->campaign_ms =
-            now_ms + failover->vote_ms + (uint64_t)failover->space_ms * rank_of_self(failover);
+        failover->campaign_ms = now_ms + failover->vote_ms + failover->slow_vote_ms +
+                                (uint64_t)failover->space_ms * rank_of_self(failover);
     } else if (now_ms < failover->campaign_ms) {
         return;
     } else if (now_ms < failover->hold_ms) {
@@ -446,6 +446,24 @@ static void tick_unfit(struct failover *failover)
     }
 }
 
+/* A new candidate has stood still while it wrote its term and vote. The voters' disks may be as
+ * slow, and no election would ever finish in the usual time. */
+static void wait_for_slow_voters(struct failover *failover, uint64_t still_ms)
+{
+    const struct raft *raft = failover->raft;
+    bool voting = raft->state == RAFT_CANDIDATE && !raft->candidate_state.in_pre_vote;
+
+    if (voting && raft->current_term != failover->ticked_term &&
+        still_ms > 2ull * FAILURE_DETECTOR_LOOK_MS) {
+        failover->slow_vote_ms = (unsigned)number_min(2 * still_ms, FAILOVER_SLOW_VOTE_MS_MAX);
+        measure_election(failover);
+    } else if (!voting && failover->slow_vote_ms != 0) {
+        failover->slow_vote_ms = 0;
+        measure_election(failover);
+    }
+    failover->ticked_term = raft->current_term;
+}
+
 /* Check whether this process stood still for longer than all others wait for their leader. */
 static void watch_itself(struct failover *failover, uint64_t now_ms)
 {
@@ -454,6 +472,7 @@ static void watch_itself(struct failover *failover, uint64_t now_ms)
         number_max(silence_floor(failover, failover->round_trip_ms), patient_silence_ms(failover));
 
     failover->ticked_ms = now_ms;
+    wait_for_slow_voters(failover, still_ms);
     if (failover->raft->state == RAFT_LEADER &&
         still_ms >= failure_detector_record_limit(&failover->standstill, floor_ms,
                                                   silence_ceiling(failover))) {

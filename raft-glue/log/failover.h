@@ -67,6 +67,8 @@ struct failover {
     uint64_t give_up_ms;           /* when to leave the election to libraft's time-out */
     raft_term term;                /* at the last tick, while an election is planned */
     unsigned vote_ms;              /* the time that the last vote was given */
+    unsigned slow_vote_ms;         /* more for this node's own candidacy, if its disk is slow */
+    raft_term ticked_term;         /* at the last tick */
     bool awaits_turn;              /* it has not yet asked, voted or yielded */
     unsigned yields;               /* in this term */
     uint64_t yield_ms;             /* until then, this node cannot win a pre-vote */
@@ -99,6 +101,7 @@ struct failover {
 #define FAILOVER_PATIENCE 4u       /* a candidate waits for votes for this many election times */
 #define FAILOVER_VOTE_ELECTIONS 2u /* a vote may take this many election times */
 #define FAILOVER_VOTE_GRACES 6u    /* and at least this many grace periods */
+#define FAILOVER_SLOW_VOTE_MS_MAX 15000u
 #define FAILOVER_YIELDS_MAX                                                                       \
     3u                          /* in one term, because the better candidate may be unable to win \
                                  */

@@ -455,6 +455,24 @@ START_TEST(votes_that_bring_no_leader_get_more_time_and_a_new_measurement)
 }
 END_TEST
 
+START_TEST(a_candidate_with_a_slow_disk_waits_for_slow_voters)
+{
+    begin(1);
+    (void)time_of_election();
+    world.failover.give_up_ms = UINT64_MAX;
+    world.raft.state = RAFT_CANDIDATE;
+    world.raft.candidate_state.in_pre_vote = false;
+    world.raft.current_term++;
+    world.now_ms += 4000;
+    failover_tick(&world.failover, world.now_ms);
+    ck_assert_uint_ge(failover_due(&world.failover), world.now_ms + 8000);
+    ck_assert_uint_eq(world.guard.patience_ms, 8000);
+    world.raft.candidate_state.in_pre_vote = true;
+    failover_tick(&world.failover, world.now_ms);
+    ck_assert_uint_eq(world.guard.patience_ms, 0);
+}
+END_TEST
+
 /* Rivals */
 
 #define FAR_MS 200u
@@ -598,6 +616,7 @@ TEST_MAIN()
     tcase_add_test(tcase, requests_of_this_silence_are_answered_again_when_the_leader_is_given_up);
     tcase_add_loop_test(tcase, the_time_in_which_the_leader_received_nothing_counts_as_silence, 0,
                         2);
+    tcase_add_test(tcase, a_candidate_with_a_slow_disk_waits_for_slow_voters);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
