@@ -109,8 +109,8 @@ int guard_send_entries(struct guard *guard, struct flow *flow, struct raft_io_se
                        const struct raft_message *message, raft_io_send_cb cb);
 int guard_send_snapshot(struct guard *guard, struct flow *flow, struct raft_io_send *request,
                         const struct raft_message *message, raft_io_send_cb cb);
-/* R23. Call this before libraft processes @result. */
 void guard_tick_heartbeats(struct guard *guard);
+/* R23. Call this before libraft processes @result. */
 void guard_note_result(struct guard *guard, raft_id server,
                        struct raft_append_entries_result *result);
 /* R24. The number of entries that must stay in memory behind a new snapshot at @index. */

@@ -446,20 +446,28 @@ static void tick_unfit(struct failover *failover)
     }
 }
 
-/* A new candidate has stood still while it wrote its term and vote. The voters' disks may be as
- * slow, and no election would ever finish in the usual time. */
+/* A voter writes its term and vote before it answers, so with a slow disk no election would ever
+ * finish in the usual time. A new candidate has just stood still for the same writes. If only the
+ * voter's disk is slow, that shows in votes that fail although their pre-votes have succeeded. */
 static void wait_for_slow_voters(struct failover *failover, uint64_t still_ms)
 {
     const struct raft *raft = failover->raft;
     bool voting = raft->state == RAFT_CANDIDATE && !raft->candidate_state.in_pre_vote;
 
-    if (voting && raft->current_term != failover->ticked_term &&
-        still_ms > 2ull * FAILURE_DETECTOR_LOOK_MS) {
-        failover->slow_vote_ms = (unsigned)number_min(2 * still_ms, FAILOVER_SLOW_VOTE_MS_MAX);
+    if (voting && raft->current_term != failover->ticked_term) {
+        uint64_t own_ms = still_ms > 2ull * FAILURE_DETECTOR_LOOK_MS ? 2 * still_ms : 0;
+
+        failover->slow_vote_ms = (unsigned)number_min(number_max(own_ms, failover->next_vote_ms),
+                                                      FAILOVER_SLOW_VOTE_MS_MAX);
+        failover->next_vote_ms =
+            2 * (unsigned)number_max(failover->slow_vote_ms, raft->election_timeout);
         measure_election(failover);
     } else if (!voting && failover->slow_vote_ms != 0) {
         failover->slow_vote_ms = 0;
         measure_election(failover);
+    }
+    if (has_leader(raft)) {
+        failover->next_vote_ms = 0;
     }
     failover->ticked_term = raft->current_term;
 }

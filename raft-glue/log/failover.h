@@ -67,7 +67,8 @@ struct failover {
     uint64_t give_up_ms;           /* when to leave the election to libraft's time-out */
     raft_term term;                /* at the last tick, while an election is planned */
     unsigned vote_ms;              /* the time that the last vote was given */
-    unsigned slow_vote_ms;         /* more for this node's own candidacy, if its disk is slow */
+    unsigned slow_vote_ms;         /* more for this node's own candidacy, for slow disks */
+    unsigned next_vote_ms;         /* the same for its next one, unless a leader comes first */
     raft_term ticked_term;         /* at the last tick */
     bool awaits_turn;              /* it has not yet asked, voted or yielded */
     unsigned yields;               /* in this term */

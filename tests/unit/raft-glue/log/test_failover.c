@@ -473,6 +473,22 @@ START_TEST(a_candidate_with_a_slow_disk_waits_for_slow_voters)
 }
 END_TEST
 
+START_TEST(a_candidate_with_a_quick_disk_waits_longer_after_each_failed_vote)
+{
+    static const unsigned patience_ms[] = {0, 1000, 2000, 4000, 8000, FAILOVER_SLOW_VOTE_MS_MAX};
+
+    begin(1);
+    (void)time_of_election();
+    world.raft.state = RAFT_CANDIDATE;
+    world.raft.candidate_state.in_pre_vote = false;
+    for (size_t i = 0; i < sizeof patience_ms / sizeof patience_ms[0]; i++) {
+        world.raft.current_term++;
+        failover_tick(&world.failover, world.now_ms);
+        ck_assert_uint_eq(world.guard.patience_ms, patience_ms[i]);
+    }
+}
+END_TEST
+
 /* Rivals */
 
 #define FAR_MS 200u
@@ -617,6 +633,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, the_time_in_which_the_leader_received_nothing_counts_as_silence, 0,
                         2);
     tcase_add_test(tcase, a_candidate_with_a_slow_disk_waits_for_slow_voters);
+    tcase_add_test(tcase, a_candidate_with_a_quick_disk_waits_longer_after_each_failed_vote);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
