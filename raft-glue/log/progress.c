@@ -63,6 +63,9 @@ void progress_tick(struct progress *progress, const struct progress_sample *samp
         distance_limit_ms(PEER_FAULT_LATE_MS, PROGRESS_ROUND_TRIPS, sample->round_trip_ms);
     follow(progress, &progress->commit, raft->commit_index < guard_log_last(raft),
            raft->commit_index);
+    follow(progress, &progress->backlog, raft->commit_index < progress->backlog.value,
+           same_term && raft->commit_index < progress->backlog.value ? progress->backlog.value
+                                                                     : guard_log_last(raft));
     follow(progress, &progress->proposals, forwarding, sample->answered);
     follow(progress, &progress->log, forwarding, raft->commit_index);
     if (!same_term) {
@@ -119,4 +122,9 @@ bool progress_is_stuck(const struct progress *progress)
     }
     return still_waits_ms(&progress->log, raft->commit_index) >= progress->limit_ms ||
            progress->proposals.ms >= (uint64_t)PROGRESS_QUEUE_LIMITS * progress->limit_ms;
+}
+
+bool progress_has_backlog(const struct progress *progress)
+{
+    return progress->backlog.ms >= progress->limit_ms / 2;
 }

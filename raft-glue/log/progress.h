@@ -42,7 +42,8 @@ struct progress {
     /* The rest is private. */
     uint64_t ticked_ms;
     raft_term term;
-    struct progress_wait commit;    /* of the entries in this node's log, under any leader */
+    struct progress_wait commit;  /* of the entries in this node's log, under any leader */
+    struct progress_wait backlog; /* until all entries up to the index in its value are committed */
     struct progress_wait proposals; /* until the next answer */
     struct progress_wait log;       /* until the next commit, while proposals wait */
     struct progress_member {
@@ -64,5 +65,9 @@ bool progress_is_late(const struct progress *progress, raft_id server);
 
 /* Returns true if this node knows a leader, and that leader is stuck. */
 bool progress_is_stuck(const struct progress *progress);
+
+/* Returns true if an entry has waited for half of the time limit, whether or not earlier ones
+ * commit. The followers' proposals are then late too, although they arrive. */
+bool progress_has_backlog(const struct progress *progress);
 
 #endif

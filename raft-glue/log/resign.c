@@ -73,7 +73,7 @@ static enum resign_cause judge_leader(struct resign *resign)
     struct voters voters = judged ? count_voters(resign) : (struct voters){0};
     bool blamed =
         voters.all > 2 && voters.in_time <= voters.all / 2 && voters.sound > voters.all / 2;
-    bool unreached = voters.unserved > voters.all / 2 && !progress_is_stuck(resign->progress);
+    bool unreached = voters.unserved > voters.all / 2 && !progress_has_backlog(resign->progress);
 
     resign->blamed_ms = lasted_ms(resign, blamed, resign->blamed_ms);
     resign->unreached_ms = lasted_ms(resign, unreached, resign->unreached_ms);

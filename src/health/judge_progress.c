@@ -2,7 +2,7 @@
 #include "health/judge.h"
 
 #define CHECK_PATH \
-    "check the network between it and the leader for loss and for a small MTU, and see its log"
+    "check the network between it and the leader for bandwidth, loss and MTU, and see its log"
 
 static void add(const struct judge *judge, int index, int leader, const char *what)
 {

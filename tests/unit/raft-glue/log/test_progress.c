@@ -206,6 +206,21 @@ START_TEST(a_leader_hands_over_if_a_majority_cannot_send_it_proposals)
 }
 END_TEST
 
+/* Each entry takes two seconds, as on a full line. */
+START_TEST(a_leader_with_a_backlog_stays_although_proposals_are_late)
+{
+    lead(3);
+    world.servers[2].unreached = world.servers[3].unreached = true;
+    for (unsigned i = 0; i < 3; i++) {
+        append();
+        pass(2000);
+        ck_assert_int_eq(world.cause, RESIGN_NONE);
+        world.servers[2].stored++;
+        world.servers[3].stored++;
+    }
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("progress");
@@ -219,6 +234,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_leader_that_commits_nothing_steps_down_and_lets_the_others_stand_first);
     tcase_add_loop_test(tcase, a_leader_stays_if_no_other_could_do_better, 2, 4);
     tcase_add_test(tcase, a_leader_hands_over_if_a_majority_cannot_send_it_proposals);
+    tcase_add_test(tcase, a_leader_with_a_backlog_stays_although_proposals_are_late);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
