@@ -446,10 +446,8 @@ END_TEST
 static uint32_t unknown_then_refused(unsigned asked, const Quadhsm__Request *request,
                                      Quadhsm__Response *response)
 {
-    static char unknown[] = "it may still happen", refused[] = "the change was not made";
-
     (void)request;
-    response->detail = asked == 0 ? unknown : refused;
+    response->detail = wire_string(asked == 0 ? "it may still happen" : "the change was not made");
     return asked == 0 ? QH_EUNKNOWN : QH_ENOQUORUM;
 }
 
