@@ -32,8 +32,8 @@ static void say_found(const struct cli *cli, const json_t *found)
             &cli->output,
             "Its unlock.method is member, so have the shares ready for `quadhsm node unlock`. "
             "Without them, keep the other nodes running and start this one again. It stays locked "
-            "if they are past a partition's max-staleness, so stop no other node: see \"Lost the "
-            "majority and the shares\" in doc/guides/disasters.md.");
+            "if they are past a partition's max-staleness, so stop no other node: see \"Lost: the "
+            "majority, and the shares\" in doc/guides/disasters.md.");
     }
 }
 
