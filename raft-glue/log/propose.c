@@ -55,17 +55,6 @@ static void finish_failed(struct propose *propose, struct proposal *proposal, en
                     (struct propose_result){.outcome = PROPOSE_FAILED, .err = err});
 }
 
-/* Look for r/<id>; false if it is absent. */
-static bool find_once_record(const struct propose *propose, const struct proposal *proposal,
-                             struct store_record *ret_record)
-{
-    uint8_t key[ONCE_KEY_SIZE];
-
-    txn_once_key(proposal->id, key);
-    return store_get(propose->ops.store(propose->ops.data),
-                     (struct bytes){.base = key, .size = sizeof key}, ret_record);
-}
-
 /* The request was already done or fenced. In both cases r/<id> has the answer, and the caller reads
  * it there. */
 static void finish_duplicate(struct propose *propose, struct proposal *proposal)
@@ -217,7 +206,7 @@ void propose_restored(struct propose *propose)
         struct proposal *next = TAILQ_NEXT(proposal, link);
         struct store_record record;
 
-        if (find_once_record(propose, proposal, &record)) {
+        if (propose_find_answer(propose, proposal->id, &record)) {
             if (proposal->fence && record.value.size == 0) {
                 finish_refused(propose, proposal, &proposal->refusal, true);
             } else {
@@ -297,7 +286,7 @@ QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint
     propose->pending_count++;
     propose->pending_size += proposal->size;
     propose->now_ms = now_ms;
-    if (find_once_record(propose, proposal, &record)) {
+    if (propose_find_answer(propose, proposal->id, &record)) {
         finish_duplicate(propose, proposal);
         return QH_OK;
     }

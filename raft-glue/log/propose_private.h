@@ -52,6 +52,19 @@ struct propose_waiter {
     uint64_t entry; /* number of the last entry with a transaction of this peer */
 };
 
+/* On a full line, followers send a late transaction again, and its client asks the other nodes too.
+ * These copies would make all transactions late. A leader therefore drops a forwarded copy while
+ * the first one waits, or after it was applied. If the first one is refused, the sender of the copy
+ * sends it again as after any loss. A small copy, such as a fence, costs less than that delay. */
+#define PROPOSE_COPY_SIZE_MIN 2048u
+#define PROPOSE_TAKEN_SLOTS 1024u /* After a collision, a copy is appended. */
+#define PROPOSE_TAKEN_QUEUED UINT64_MAX
+
+struct propose_taken {
+    uint8_t id[ONCE_ID_SIZE];
+    uint64_t entry; /* its number, or PROPOSE_TAKEN_QUEUED; 0: none */
+};
+
 struct propose {
     struct propose_ops ops;
     struct propose_role role;
@@ -69,6 +82,7 @@ struct propose {
     unsigned entries_inflight; /* appended, neither applied nor failed yet */
     uint64_t entries_done;     /* total; entries are numbered from 1 and finish in order */
     struct propose_waiter waiters[NODES_MAX];
+    struct propose_taken taken[PROPOSE_TAKEN_SLOTS];
     unsigned digest_entries; /* since the last store digest */
     size_t digest_bytes;
     bool digest_due;
@@ -79,6 +93,10 @@ struct propose {
     bool closing;
     bool delivering; /* callbacks are running; their proposals will share an entry */
 };
+
+/* Look for r/<id>; false if it is absent. */
+bool propose_find_answer(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE],
+                         struct store_record *ret_record);
 
 /* If the queue is full or there is no memory, @proposal stays as it is. */
 void propose_queue_push_own(struct propose *propose, struct proposal *proposal);

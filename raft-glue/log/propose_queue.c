@@ -18,8 +18,47 @@ static struct bytes item_bytes(const struct queue_item *item)
     return (struct bytes){.base = item->copy, .size = item->size};
 }
 
+bool propose_find_answer(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE],
+                         struct store_record *ret_record)
+{
+    uint8_t key[ONCE_KEY_SIZE];
+
+    txn_once_key(id, key);
+    return store_get(propose->ops.store(propose->ops.data),
+                     (struct bytes){.base = key, .size = sizeof key}, ret_record);
+}
+
+static struct propose_taken *slot_of(struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
+{
+    unsigned hash = 0;
+
+    for (unsigned i = 0; i < ONCE_ID_SIZE; i++) {
+        hash = (31 * hash + id[i]) % PROPOSE_TAKEN_SLOTS;
+    }
+    return &propose->taken[hash];
+}
+
+static void note_taken(struct propose *propose, const struct queue_item *item, uint64_t entry)
+{
+    const uint8_t *id = item_bytes(item).base + TXN_ID_OFFSET;
+    struct propose_taken *slot = slot_of(propose, id);
+
+    memcpy(slot->id, id, ONCE_ID_SIZE);
+    slot->entry = entry;
+}
+
+static bool is_taken(struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
+{
+    const struct propose_taken *slot = slot_of(propose, id);
+    struct store_record record;
+
+    return (slot->entry > propose->entries_done && memcmp(slot->id, id, ONCE_ID_SIZE) == 0) ||
+           propose_find_answer(propose, id, &record);
+}
+
 static void push_item(struct propose *propose, struct queue_item *item)
 {
+    note_taken(propose, item, PROPOSE_TAKEN_QUEUED);
     TAILQ_INSERT_TAIL(&propose->queue, item, link);
     propose->queue_size += item->size;
 }
@@ -57,6 +96,7 @@ void propose_queue_push_own(struct propose *propose, struct proposal *proposal)
 void propose_queue_forget(struct propose *propose, struct proposal *proposal)
 {
     if (proposal->queued != NULL) {
+        note_taken(propose, proposal->queued, 0);
         drop_item(propose, proposal->queued);
     }
 }
@@ -69,6 +109,10 @@ void propose_forwarded(struct propose *propose, uint64_t from, struct bytes tran
     if ((propose->ops.may_propose != NULL && !propose->ops.may_propose(propose->ops.data, from)) ||
         txn_decode(transaction, &txn) != QH_OK) {
         return; /* the peer makes the same checks, so this is none of ours */
+    }
+    if (propose->role.leading && transaction.size >= PROPOSE_COPY_SIZE_MIN &&
+        is_taken(propose, txn.id)) {
+        return;
     }
     item = NULL;
     if (propose->role.leading && propose->queue_size + transaction.size <= PROPOSE_QUEUE_SIZE_MAX) {
@@ -101,6 +145,7 @@ void propose_queue_clear(struct propose *propose)
         }
         drop_item(propose, item);
     }
+    memset(propose->taken, 0, sizeof propose->taken);
     propose->writing = false;
 }
 
@@ -171,6 +216,7 @@ static void remove_appended(struct propose *propose, unsigned count)
         } else {
             note_waiter(propose, item->from);
         }
+        note_taken(propose, item, propose->entries_done + propose->entries_inflight);
         drop_item(propose, item);
     }
 }

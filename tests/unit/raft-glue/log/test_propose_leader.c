@@ -114,6 +114,30 @@ START_TEST(a_forwarded_transaction_is_appended_by_a_leader_and_rejected_by_other
 }
 END_TEST
 
+START_TEST(a_large_copy_is_appended_only_after_the_first_has_failed)
+{
+    static const uint8_t id[ONCE_ID_SIZE] = {7}, value[6000];
+    struct txn_builder builder;
+    struct buffer encoded;
+
+    txn_build_once(&builder, id, 0, text("done"));
+    txn_build_put(&builder, text("a"), (struct bytes){value, sizeof value}, 0);
+    ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
+    lead(1, 0);
+    for (unsigned entries = 1; entries <= 2; entries++) {
+        propose_forwarded(world.propose, 3, buffer_bytes(encoded));
+        propose_written(world.propose);
+        propose_forwarded(world.propose, 3, buffer_bytes(encoded));
+        ck_assert_uint_eq(world.entry_count, entries);
+        propose_entry_done(world.propose);
+    }
+    ck_assert_int_eq(store_apply(world.store, buffer_bytes(encoded)).status, STORE_APPLIED);
+    propose_forwarded(world.propose, 3, buffer_bytes(encoded));
+    ck_assert_uint_eq(world.entry_count + world.rejected, 2);
+    buffer_free(&encoded);
+}
+END_TEST
+
 START_TEST(a_peer_is_told_when_what_it_forwarded_is_committed)
 {
     struct buffer encoded = make_put(1, "a", false);
@@ -286,6 +310,7 @@ TEST_MAIN()
     tcase_add_test(tcase,
                    lost_leadership_sends_what_was_in_the_log_and_in_the_queue_to_the_new_leader);
     tcase_add_test(tcase, a_forwarded_transaction_is_appended_by_a_leader_and_rejected_by_others);
+    tcase_add_test(tcase, a_large_copy_is_appended_only_after_the_first_has_failed);
     tcase_add_test(tcase, a_peer_is_told_when_what_it_forwarded_is_committed);
     tcase_add_test(tcase, a_leader_that_is_not_ready_keeps_what_arrives_until_it_is);
     tcase_add_test(tcase, forwarded_transactions_that_wait_are_rejected_when_leadership_ends);
