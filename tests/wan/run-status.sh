@@ -123,6 +123,7 @@ run soon node_finds alpha disk_stalled gamma
 check "a node of a pair names the disk of its peer" soon prints '^the disk of gamma has stalled' node_control status alpha
 check "which advises no command that needs a majority" \
     soon prints '^the disk of gamma has stalled.* there; changes wait' node_control status gamma
+check "the status tells the hung disk from a slow one" soon fails_with 5 '^test  no quorum: ' "$quadhsm" cluster status
 check_refused "a pair with a disk that hangs removes no node" 5 'nothing was changed' officer node remove gamma --yes
 disk_mend gamma
 check "also not later" soon prints '^test  healthy: 2 of 2 voters' "$quadhsm" cluster status
