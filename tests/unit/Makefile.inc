@@ -649,6 +649,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
+	-Wl,--wrap=left_out_note \
 	-Wl,--wrap=object_open \
 	-Wl,--wrap=randombytes_uniform \
 	-Wl,--wrap=replica_add \

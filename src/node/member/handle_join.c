@@ -444,6 +444,11 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
         *ret_detail = "another node is running with this identity";
         return QH_EEXIST;
     }
+    /* Without a majority to record the survivor's new address, this node could never ask it. */
+    if (!*ret_known && announce->generation > generation && node_kind_has_master_key(node->kind)) {
+        left_out_note(request->node->control);
+        return QH_ESTALE;
+    }
     return *ret_known ? QH_OK : use_address(request, node);
 }
 

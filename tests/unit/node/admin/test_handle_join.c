@@ -9,6 +9,7 @@
 #include "crypto/pki/pki.h"
 #include "hsm/join_token.h"
 #include "node/admin/admin.h"
+#include "node/control/left_out.h"
 #include "node/jobs/member_key.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
@@ -415,6 +416,20 @@ static enum qh_err announce_of(uint64_t generation)
     return announce(proved(message));
 }
 
+TEST_WRAPS(left_out_note);
+void __wrap_left_out_note(struct control *control)
+{
+    control->left_out = true;
+}
+
+START_TEST(a_survivor_at_a_new_address_shows_that_this_node_is_left_out)
+{
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    ck_assert_int_eq(announce_of(atomic_load(&fixture.node.generation) + 1), QH_ESTALE);
+    ck_assert(left_out_is(&fixture.control));
+}
+END_TEST
+
 START_TEST(the_newer_generation_decides_who_is_left_out)
 {
     struct record_key key = record_key_removed(RAFT_ID);
@@ -632,6 +647,7 @@ TEST_MAIN()
     tcase_add_test(tcase, members_connect_to_the_new_address_before_there_is_a_majority);
     tcase_add_test(tcase, a_removed_node_is_told_so);
     tcase_add_test(tcase, the_newer_generation_decides_who_is_left_out);
+    tcase_add_test(tcase, a_survivor_at_a_new_address_shows_that_this_node_is_left_out);
     tcase_add_test(tcase, a_leader_that_was_removed_or_has_another_generation_is_not_admitted);
     tcase_add_test(tcase, a_witness_proves_itself_with_its_certificate);
     tcase_add_test(tcase, a_token_that_was_made_earlier_gives_witnesses_no_majority);
