@@ -19,4 +19,8 @@ uint64_t replica_hello_nonce(const struct replica *replica);
  * while they are heard. */
 bool replica_hello_hears_other(const struct replica *replica, uint64_t id, uint64_t nonce);
 
+/* A data node keeps hearing another start of this node. Mark the directory as a copy and end the
+ * process, unless a peer has admitted this start. */
+void replica_end_copy(struct replica *replica);
+
 #endif

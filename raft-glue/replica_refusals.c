@@ -170,6 +170,14 @@ static void mark_as_copy(const struct replica *replica)
     }
 }
 
+void replica_end_copy(struct replica *replica)
+{
+    if (!replica->admission.admitted) {
+        mark_as_copy(replica);
+        end_as_copy(replica);
+    }
+}
+
 /* The original may also be called a duplicate, by a peer that has reached only the copy. A process
  * therefore stops only if no peer has admitted it, although they have had time for that. */
 static void note_contested(struct replica *replica, const struct transport_end *end,
@@ -180,11 +188,9 @@ static void note_contested(struct replica *replica, const struct transport_end *
     if (end->status == QH_EEXIST || now_ms < admission->started_ms + TRIAL_MS) {
         admission->contested_ms = now_ms;
     }
-    if (end->status == QH_EEXIST && !admission->admitted &&
-        now_ms >= admission->started_ms + TRANSPORT_HANDSHAKE_MS &&
+    if (end->status == QH_EEXIST && now_ms >= admission->started_ms + TRANSPORT_HANDSHAKE_MS &&
         replica_hello_is_data_member(replica, end->hello)) {
-        mark_as_copy(replica);
-        end_as_copy(replica);
+        replica_end_copy(replica);
     }
 }
 

@@ -22,7 +22,8 @@ relocate alpha 1.51 | sed "s|^data: .*|data: $work/copy\nstate: $work/state|" >"
 wan_bar copy all
 process_start copy "$bin/quadhsmd" --config "$work/copy.yaml"
 check "the copy's address is refused" soon grep "they still hear a node with its identity" "$work/copy.log"
-node_kill copy
+check "the copy ends for good" wait_for 60 test -e "$work/copy/duplicate"
+run soon not process_runs copy
 check "the peer keeps the original's address" changes alpha 0
 check "the pair is healthy" soon status_says 'healthy: 2 of 2'
 

@@ -9,9 +9,12 @@
 #include "base/log.h"
 #include "hsm/formats.h"
 #include "node/control/left_out.h"
+#include "raft-glue/replica_hello.h"
 
 #define MOVED_AGAIN_MS 500u /* while the other nodes have an old address of this node */
 #define ALONE_AGAIN_MS 5000u
+/* The peers hear a node that has lost power for some seconds, but not for so many announcements. */
+#define COPY_REFUSALS 20u
 /* After an introduction, the next one waits for this many times its duration. Members whose client
  * ports are blocked therefore cannot occupy the thread that also generates RSA keys. */
 #define INTRODUCE_PAUSE_FACTOR 4u
@@ -22,6 +25,7 @@ struct announce {
     bool moved;         /* the new address of this node was logged */
     enum qh_err logged; /* the last result of an announcement, to log each error once */
     uint64_t again_ms;  /* the earliest time of the next announcement */
+    unsigned refusals;  /* in a row, because the peers hear another start of this node */
     /* Introductions. */
     uint64_t estranged;                  /* see announce_estranged() */
     char name[NODE_NAME_LENGTH_MAX + 1]; /* of that member */
@@ -82,11 +86,14 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
                     err_message(err));
     }
     announce->logged = err;
+    announce->refusals = err == QH_EEXIST ? announce->refusals + 1 : 0;
     announce->again_ms = clock_monotonic_ms() + (announce->moved ? MOVED_AGAIN_MS : ALONE_AGAIN_MS);
     if (err == QH_EREFUSED) {
         end_removed(job->node);
     } else if (err == QH_EGENERATION) {
         left_out_note(job->control);
+    } else if (announce->refusals >= COPY_REFUSALS) {
+        replica_end_copy(control_replica(job->control));
     }
 }
 

@@ -290,7 +290,7 @@ static enum qh_err take_answer(struct announcer *announcer, const Quadhsm__Respo
     if (announcer->needs_proof &&
         (response->member_proof.len != SEAL_MAC_SIZE ||
          sodium_memcmp(response->member_proof.data, announcer->member_proof, SEAL_MAC_SIZE) != 0)) {
-        return err == QH_EREFUSED || err == QH_EGENERATION ? QH_EPEER : err;
+        return err == QH_EREFUSED || err == QH_EGENERATION || err == QH_EEXIST ? QH_EPEER : err;
     }
     /* A node with a leader has only asked whether it is left out, and has checked no pin. */
     if (err == QH_OK &&
