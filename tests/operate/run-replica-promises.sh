@@ -29,7 +29,7 @@ run client_make web apps
 run officer backup keep 7d
 run partition_make short
 run in_short key generate --type ec:P-256 --label key
-run officer partition rules short --max-staleness 10s
+run officer partition rules short --max-staleness 1h
 
 # ---- what ends at one replica also ends at the other one
 run key generate --type aes:256 --name data
@@ -100,9 +100,20 @@ check "shares unlock a replica that is alone" node_unlock rho
 check "it signs" at rho sign
 check "it renews its certificate" soon grep -q "certificate is renewed" "$work/rho.log"
 check "the other replica gets the cluster's key from it" node_restart sigma
+check "a voter gets the cluster's key from a replica" node_restart alpha
+run node_restart beta
+
+# ---- the voters stay away for longer than a partition allows
+run soon officer partition rules short --max-staleness 10s
+run nodes_catch_up "${all[@]}"
+node_kill alpha
+node_kill beta
 check "two replicas are no majority, so the maximum staleness ends" \
     soon is_too_stale rho
-check "a voter gets the cluster's key from a replica" node_restart alpha
+run soon is_too_stale sigma
+run node_start alpha
+check "they then keep the cluster's key from a voter" soon grep -q "past a partition's max-staleness" "$work/alpha.log"
+check "shares unlock it" node_unlock alpha
 run node_restart beta
 check "with the voters back, the replica serves that partition again" soon at rho in_short sign
 
