@@ -218,14 +218,17 @@ void guard_enter(struct guard *guard)
 }
 
 /* libraft waits for one to two time-outs in each round of an election. With a slow disk or a
- * distant voter, this may be too short for any round to succeed. */
+ * distant voter, this may be too short for any round to succeed. The random part stays, because two
+ * candidates would otherwise split their votes again and again. */
 static void wait_for_votes(const struct guard *guard)
 {
     struct raft *raft = guard->raft;
 
     if (raft->state == RAFT_CANDIDATE &&
         raft->candidate_state.randomized_election_timeout < guard->patience_ms) {
-        raft->candidate_state.randomized_election_timeout = guard->patience_ms;
+        raft->candidate_state.randomized_election_timeout =
+            guard->patience_ms +
+            raft->candidate_state.randomized_election_timeout % raft->election_timeout;
     }
 }
 

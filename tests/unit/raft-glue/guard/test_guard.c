@@ -533,6 +533,17 @@ START_TEST(without_rules_the_library_is_as_it_was)
 }
 END_TEST
 
+START_TEST(a_patient_candidate_keeps_the_random_part_of_its_time_out)
+{
+    start(GUARD_RULES_ALL);
+    scripted_time_out(&a);
+    a.raft.candidate_state.randomized_election_timeout = a.raft.election_timeout + 123;
+    guard_set_patience(&a.guard, 8000);
+    scripted_tick(&a);
+    ck_assert_uint_eq(a.raft.candidate_state.randomized_election_timeout, 8123);
+}
+END_TEST
+
 static Suite *make_suite(void)
 {
     Suite *suite = suite_create("guard");
@@ -562,6 +573,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, r18_a_silent_leader_is_forgotten_by_one_that_does_not_stand_for_election);
     tcase_add_test(tcase, r22_a_candidate_that_was_not_elected_leaves_a_living_leader_alone);
     tcase_add_test(tcase, without_rules_the_library_is_as_it_was);
+    tcase_add_test(tcase, a_patient_candidate_keeps_the_random_part_of_its_time_out);
     suite_add_tcase(suite, tcase);
     return suite;
 }
