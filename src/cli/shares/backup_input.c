@@ -206,10 +206,11 @@ void backup_input_add_origin(json_t *json, const struct backup_input *input)
 
 /* ---- reading ---- */
 
-int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input)
+int backup_input_open_source(struct cli *cli, const struct backup_source *source, bool copy,
+                             struct backup_input *ret_input)
 {
     struct backup_input *input = ret_input;
-    const char *path = options_argument(&cli->options, 0);
+    const char *path = source->place;
     int status;
     enum qh_err err;
 
@@ -238,7 +239,23 @@ int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input
         }
     }
     err = backup_reader_new(read_bytes, input, &input->reader);
-    return err == QH_OK ? EXIT_DONE : fail(cli, input, err);
+    if (err != QH_OK) {
+        return fail(cli, input, err);
+    }
+    if (source->cluster != NULL &&
+        strcmp(backup_reader_head(input->reader)->cluster_name, source->cluster) != 0) {
+        return output_fail(&cli->output, QH_EREFUSED, "use another backup",
+                           "%s is a backup of cluster %s, not of %s", name_of(input),
+                           backup_reader_head(input->reader)->cluster_name, source->cluster);
+    }
+    return EXIT_DONE;
+}
+
+int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input)
+{
+    const struct backup_source source = {.place = options_argument(&cli->options, 0)};
+
+    return backup_input_open_source(cli, &source, copy, ret_input);
 }
 
 void backup_input_close(struct backup_input *input)

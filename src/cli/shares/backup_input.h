@@ -18,6 +18,12 @@
              "refuse a backup that the cluster with this audit key did not make; `quadhsm audit " \
              "key` prints it")
 
+struct backup_source {
+    const char *place;
+    const char *rclone_config; /* NULL: rclone's own */
+    const char *cluster;       /* only backups of a cluster of this name; NULL: any */
+};
+
 struct backup_input {
     const char *path; /* as the user gave it */
     int fd;
@@ -34,6 +40,9 @@ struct backup_input {
 /* Open the backup and read its head. If the backup is standard input, the terminal becomes standard
  * input. @copy is for backup_input_hand_over().
  * Owns: backup_input_close(), whatever is returned. */
+int backup_input_open_source(struct cli *cli, const struct backup_source *source, bool copy,
+                             struct backup_input *ret_input);
+/* The same for the command's first argument. */
 int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input);
 void backup_input_close(struct backup_input *input);
 
