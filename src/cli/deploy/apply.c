@@ -5,14 +5,13 @@
 #include <unistd.h>
 
 #include "base/os/ssh.h"
-#include "base/os/staged.h"
 #include "base/os/thread.h"
 #include "base/text.h"
 #include "cli/deploy/controls.h"
 #include "cli/deploy/gateway.h"
-#include "cli/deploy/plan.h"
+#include "cli/deploy/planner.h"
 #include "cli/deploy/rolling.h"
-#include "cli/deploy/scripts.h"
+#include "cli/deploy/steps.h"
 #include "cli/term/progress.h"
 
 /* ---- looking ---- */
@@ -167,10 +166,10 @@ static int show_plan(struct deploy *deploy)
         status = make_plan(deploy, &plan);
     }
     if (status == EXIT_DONE && output->json) {
-        output_json(output, deploy_plan_json(deploy->config, &plan, deploy->packages.version));
+        output_json(output, deploy_plan_json(&plan));
     } else if (status == EXIT_DONE) {
         say_cluster(deploy, &plan);
-        deploy_plan_print(deploy->config, &plan, deploy->packages.version, output);
+        deploy_plan_print(&plan, output);
         if (plan.count == 0) {
             output_say(output, "nothing to do: %s", agreement(&plan));
         } else {
@@ -192,7 +191,7 @@ static void say_done(const struct deploy *deploy, const struct deploy_step *step
 {
     char text[DEPLOY_NOTE_ROOM];
 
-    deploy_step_text(deploy->config, step, deploy->packages.version, text);
+    deploy_step_text(deploy->plan, step, text);
     output_say(&deploy->cli->output, "done: %s: %s", deploy_step_place(deploy->config, step), text);
     (void)fflush(deploy->cli->output.out);
 }
@@ -233,202 +232,13 @@ static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
     return status;
 }
 
-struct new_file {
-    const struct deploy_edits *edits; /* with the unlock sections that the nodes have now */
-    bool started;                     /* The node runs with the new file. */
-};
-
-static int reconfigure(struct deploy *deploy, unsigned index, void *data)
-{
-    struct new_file *file = data;
-    int status = deploy_start(deploy, DEPLOY_HOST(index), DEPLOY_HOST(index), file->edits);
-
-    file->started = status == EXIT_DONE;
-    return status;
-}
-
-static bool is_cut_off(const struct deploy *deploy, unsigned index)
-{
-    JSON_SCOPED json_t *status = deploy_peek_cluster(deploy);
-    struct deploy_seen seen;
-
-    return deploy_look_at(deploy, index, &seen) == EXIT_DONE &&
-           deploy_may_put_back(status, deploy->config->hosts[index].name, &seen);
-}
-
-/* A node that does not start, or that the others no longer reach, gets its old file back. It then
- * need not stay drained. */
-static int restart(struct deploy *deploy, const struct deploy_plan *plan,
-                   const struct deploy_step *step)
-{
-    const struct deploy_host *host = &deploy->config->hosts[step->index];
-    struct new_file file = {.edits = plan->edits};
-    int status = deploy_cycle(deploy, step->index,
-                              step->kind == STEP_REKEY ? deploy_rekey : reconfigure, &file);
-    struct deploy_seen seen;
-    unsigned changed = 0;
-
-    if (status != EXIT_DONE && file.started && is_cut_off(deploy, step->index) &&
-        deploy_script(deploy, host, DEPLOY_SCRIPT_BACK, NULL, "",
-                      "putting its former configuration back", NULL) == EXIT_DONE) {
-        output_say(&deploy->cli->output,
-                   "%s was not seen in the cluster with the new file, so its former configuration "
-                   "is back: check its addresses and ports, and that a majority runs",
-                   host->name);
-    }
-    if (status != EXIT_DONE && deploy_is_interrupted(deploy, step->index) &&
-        deploy_look_at(deploy, step->index, &seen) == EXIT_DONE && seen.state[0] != '\0') {
-        (void)deploy_end_cycles(deploy, &changed);
-    }
-    return status;
-}
-
-/* Waiting for all nodes lets the previous change of the voters end, and keeps a demotion from
- * taking a vote that the cluster needs. */
-static int change_role(struct deploy *deploy, unsigned index, bool promote)
-{
-    const char *name = deploy->config->hosts[index].name;
-    const char *const arguments[] = {
-        "node", promote ? "promote" : "demote", "--json", "--yes", "--", name, NULL};
-    char doing[NODE_NAME_LENGTH_MAX + 16];
-    int status = deploy_await_cluster(deploy, NULL, false, NULL);
-
-    (void)snprintf(doing, sizeof(doing), "%s %s", promote ? "promoting" : "demoting", name);
-    return status == EXIT_DONE ? deploy_command(deploy, true, arguments, doing, NULL) : status;
-}
-
-static int set_preference(struct deploy *deploy)
-{
-    const struct deploy_config *config = deploy->config;
-    struct arguments arguments = {
-        .list = {"cluster", "prefer", "--json", config->preferred_count > 0 ? "--" : "--none"}};
-
-    for (unsigned i = 0; i < config->preferred_count; i++) {
-        arguments_add(&arguments, config->preferred[i]);
-    }
-    return deploy_command(deploy, true, arguments.list, "setting the preferred regions", NULL);
-}
-
-static int set_repair(struct deploy *deploy)
-{
-    char after[32];
-    const char *const on[] = {"cluster", "repair", "--json", "--yes", "--after", after, NULL};
-    const char *const off[] = {"cluster", "repair", "--json", "--off", NULL};
-
-    (void)snprintf(after, sizeof(after), "%us", deploy->config->repair_after_s);
-    return deploy_command(deploy, true, deploy->config->repair_after_s > 0 ? on : off,
-                          "setting the time for repairs", NULL);
-}
-
-static int make_partition(struct deploy *deploy, unsigned index, bool change)
-{
-    const struct deploy_partition *partition = &deploy->config->partitions[index];
-    char staleness[32] = "none";
-    struct arguments arguments = {.list = {"partition", change ? "policy" : "create", "--json",
-                                           "--export", deploy_export_names[partition->export],
-                                           "--max-staleness", staleness}};
-
-    if (partition->max_staleness_s > 0) {
-        (void)snprintf(staleness, sizeof(staleness), "%us", partition->max_staleness_s);
-    }
-    if (partition->claimable && !change) {
-        arguments_add(&arguments, "--claimable");
-    }
-    arguments_add_option(&arguments, "--", partition->name);
-    return deploy_command(deploy, true, arguments.list,
-                          change ? "changing the partition" : "making the partition", NULL);
-}
-
-/* The other arguments and the login have at most 21 words. */
-_Static_assert(2 * PARTITIONS_MAX + 21 <= ARGUMENTS_COUNT_MAX, "a client of all partitions fits");
-
-static int enroll(struct deploy *deploy, unsigned index)
-{
-    const struct deploy_client *client = &deploy->config->clients[index];
-    struct arguments arguments = {.list = {"client", "enroll", "--json"}};
-    MEMORY_SCOPED char *folder = cli_path(deploy->config->output, client->name);
-
-    if (folder == NULL) {
-        return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "enrolling %s", client->name);
-    }
-    arguments_add_option(&arguments, "--out", folder);
-    if (client->admin || client->monitor) {
-        arguments_add(&arguments, client->admin ? "--admin" : "--monitor");
-    }
-    for (unsigned i = 0; i < client->partition_count; i++) {
-        arguments_add_option(&arguments, "--partition",
-                             deploy->config->partitions[client->partitions[i]].name);
-    }
-    arguments_add_option(&arguments, "--", client->name);
-    deploy_remove_leftover(folder);
-    return deploy_command(deploy, true, arguments.list, "enrolling the client", NULL);
-}
-
-static int do_step(struct deploy *deploy, const struct deploy_plan *plan,
-                   const struct deploy_step *step)
-{
-    switch (step->kind) {
-    case STEP_INSTALL:
-    case STEP_CHAOS:
-    case STEP_START:
-    case STEP_START_OLD:
-        return EXIT_DONE; /* prepare_hosts() has done it */
-    case STEP_INIT:
-        (void)staged_make_folders(deploy->config->output);
-        return deploy_init(deploy, step->index);
-    case STEP_JOIN:
-    case STEP_REJOIN:
-        return deploy_join(deploy, step->index, step->kind == STEP_REJOIN);
-    case STEP_PROMOTE:
-    case STEP_DEMOTE:
-        return change_role(deploy, step->index, step->kind == STEP_PROMOTE);
-    case STEP_RECONFIGURE:
-    case STEP_REKEY:
-        return restart(deploy, plan, step);
-    case STEP_SHARES:
-    case STEP_RECOVERY:
-    case STEP_KEEP:
-    case STEP_OFFICER:
-    case STEP_TIMER:
-    case STEP_APPROVALS:
-    case STEP_BACKUP:
-        return deploy_controls_do(deploy, step);
-    case STEP_PREFER:
-        return set_preference(deploy);
-    case STEP_REPAIR:
-    case STEP_REPAIR_OFF:
-        return set_repair(deploy);
-    case STEP_PARTITION:
-    case STEP_POLICY:
-        return make_partition(deploy, step->index, step->kind == STEP_POLICY);
-    case STEP_CLIENT:
-        return enroll(deploy, step->index);
-    case STEP_GATEWAY_INSTALL:
-        return deploy_install_gateway(deploy, step->index);
-    case STEP_GATEWAY_ENROLL:
-        (void)staged_make_folders(deploy->config->output);
-        return deploy_gateway_enroll(deploy, step->index);
-    case STEP_GATEWAY_GRANT:
-        return deploy_gateway_grant(deploy, step->index, step->partition);
-    case STEP_GATEWAY_DELIVER:
-        return deploy_gateway_deliver(deploy, step->index);
-    case STEP_GATEWAY_CONFIGURE:
-        return deploy_gateway_start(deploy, step->index, GATEWAY_CONFIGURE);
-    case STEP_GATEWAY_RELOAD:
-        return deploy_gateway_start(deploy, step->index, GATEWAY_RELOAD);
-    case STEP_GATEWAY_START:
-        return deploy_gateway_start(deploy, step->index, GATEWAY_RESTART);
-    }
-    return EXIT_FAILED;
-}
-
 static int ask_officer(struct deploy *deploy, const struct deploy_plan *plan)
 {
     bool needed = false;
     bool fresh = false;
 
     for (unsigned i = 0; i < plan->count; i++) {
-        needed = needed || deploy_step_needs_officer(&plan->steps[i]);
+        needed = needed || deploy_step_type(&plan->steps[i])->officer;
         fresh = fresh || plan->steps[i].kind == STEP_INIT;
     }
     return needed ? deploy_ask_password(deploy, fresh) : EXIT_DONE;
@@ -449,9 +259,9 @@ static int do_steps(struct deploy *deploy, const struct deploy_plan *plan)
         if (step->kind <= STEP_START_OLD) {
             continue;
         }
-        deploy_step_text(deploy->config, step, deploy->packages.version, text);
+        deploy_step_text(deploy->plan, step, text);
         progress = progress_begin(&deploy->cli->output, true, text);
-        status = do_step(deploy, plan, step);
+        status = deploy_step_type(step)->run(deploy, step);
         progress_end(progress);
         if (status == EXIT_DONE) {
             say_done(deploy, step);
@@ -499,7 +309,7 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, unsigne
     if (status != EXIT_DONE) {
         return status;
     }
-    result = deploy_plan_json(deploy->config, plan, deploy->packages.version);
+    result = deploy_plan_json(plan);
     (void)json_object_set_new(result, "changed", json_integer((json_int_t)changed));
     (void)json_object_set(result, "health", json_object_get(state, "health"));
     (void)json_object_set(result, "verdict", json_object_get(state, "verdict"));
@@ -521,9 +331,11 @@ static int apply_once(struct deploy *deploy, struct deploy_plan *plan)
         say_cluster(deploy, plan);
     }
     if (status == EXIT_DONE) {
-        deploy_plan_print(deploy->config, plan, deploy->packages.version, &deploy->cli->output);
+        deploy_plan_print(plan, &deploy->cli->output);
         (void)fflush(deploy->cli->output.out);
+        deploy->plan = plan;
         status = do_steps(deploy, plan);
+        deploy->plan = NULL;
     }
     if (status == EXIT_DONE && plan->partial) {
         status = deploy_await_cluster(deploy, NULL, false, NULL);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "base/os/file.h"
 #include "base/os/staged.h"
 #include "base/text.h"
@@ -426,11 +427,12 @@ static int make_secret(struct deploy *deploy, const char *group, const char *nam
     return status;
 }
 
-static int set_approvals(struct deploy *deploy)
+static int set_approvals(struct deploy *deploy, const struct deploy_step *step)
 {
     const struct deploy_config *config = deploy->config;
     struct arguments arguments = {.list = {"approval", "policy", "--json"}};
 
+    (void)step;
     arguments_add_format(&arguments, "--need", "%u", config->approvals_need);
     if (config->approvals_need > 0 && config->kind_count == 0) {
         arguments_add_option(&arguments, "--for", "all"); /* The command would keep its kinds. */
@@ -441,18 +443,20 @@ static int set_approvals(struct deploy *deploy)
     return deploy_command(deploy, true, arguments.list, "setting the approval policy", NULL);
 }
 
-static int set_keep(struct deploy *deploy)
+static int set_keep(struct deploy *deploy, const struct deploy_step *step)
 {
     char period[NUMBER_ROOM];
     const char *const arguments[] = {"backup", "keep", "--json",
                                      deploy->config->keep_s > 0 ? period : "none", NULL};
 
+    (void)step;
     (void)snprintf(period, sizeof period, "%us", deploy->config->keep_s);
     return deploy_command(deploy, true, arguments, "setting the retention of deleted keys", NULL);
 }
 
-static int add_officer(struct deploy *deploy, const struct deploy_officer *officer)
+static int add_officer(struct deploy *deploy, const struct deploy_step *step)
 {
+    const struct deploy_officer *officer = &deploy->config->officers[step->index];
     const char *const arguments[] = {"user",  "add",        "--json", "--role",      "so",
                                      "--key", officer->key, "--",     officer->name, NULL};
     int status = deploy_command(deploy, true, arguments, "adding the officer", NULL);
@@ -461,26 +465,105 @@ static int add_officer(struct deploy *deploy, const struct deploy_officer *offic
     return status;
 }
 
-int deploy_controls_do(struct deploy *deploy, const struct deploy_step *step)
+static int make_shares(struct deploy *deploy, const struct deploy_step *step)
 {
-    const struct deploy_config *config = deploy->config;
+    (void)step;
+    return make_secret(deploy, "cluster", "unlock-shares", &deploy->config->shares);
+}
 
-    switch ((int)step->kind) {
-    case STEP_SHARES:
-        return make_secret(deploy, "cluster", "unlock-shares", &config->shares);
-    case STEP_RECOVERY:
-        return make_secret(deploy, "backup", "secret", &config->recovery);
-    case STEP_KEEP:
-        return set_keep(deploy);
-    case STEP_OFFICER:
-        return add_officer(deploy, &config->officers[step->index]);
-    case STEP_TIMER:
-        return deploy_systemctl(deploy, step->index,
-                                config->backup_timer ? "enable --now quadhsm-backup.timer"
-                                                     : "disable --now quadhsm-backup.timer");
-    case STEP_BACKUP:
-        return deploy_systemctl(deploy, step->index, "start quadhsm-backup.service");
-    default:
-        return set_approvals(deploy);
+static int make_recovery(struct deploy *deploy, const struct deploy_step *step)
+{
+    (void)step;
+    return make_secret(deploy, "backup", "secret", &deploy->config->recovery);
+}
+
+/* ---- the steps ---- */
+
+static void describe_secret(const struct deploy_secret *secret, const char *what, struct text *text)
+{
+    text_add(text, "make %s in %s", what, secret->out);
+    if (secret->of > 0) {
+        text_add(text, ", for any %u of %u people", secret->need, secret->of);
     }
 }
+
+static void describe_shares(const struct deploy_plan *plan, const struct deploy_step *step,
+                            struct text *text)
+{
+    (void)step;
+    describe_secret(&plan->config->shares, "the shares that unlock nodes", text);
+    if (deploy_wants_members(plan->config)) {
+        text_add(text, ", and let running nodes give the key to restarted ones");
+    }
+}
+
+static void describe_recovery(const struct deploy_plan *plan, const struct deploy_step *step,
+                              struct text *text)
+{
+    (void)step;
+    describe_secret(&plan->config->recovery, "the recovery secret", text);
+}
+
+static void describe_keep(const struct deploy_plan *plan, const struct deploy_step *step,
+                          struct text *text)
+{
+    char duration[DURATION_TEXT_ROOM];
+
+    (void)step;
+    duration_text(plan->config->keep_s, duration);
+    text_add(text, "keep deleted keys and partitions for %s", duration);
+}
+
+static void describe_officer(const struct deploy_plan *plan, const struct deploy_step *step,
+                             struct text *text)
+{
+    text_add(text, "add the security officer %s", plan->config->officers[step->index].name);
+}
+
+static void describe_approvals(const struct deploy_plan *plan, const struct deploy_step *step,
+                               struct text *text)
+{
+    const struct deploy_config *config = plan->config;
+
+    (void)step;
+    text_add(text, "set the approval policy: need %u", config->approvals_need);
+    for (unsigned i = 0; i < config->kind_count; i++) {
+        text_add(text, "%s %s", i > 0 ? "," : " for", deploy_kind_names[config->kinds[i]]);
+    }
+}
+
+const struct deploy_step_type deploy_step_shares = {
+    .place = AT_CLUSTER,
+    .officer = true,
+    .describe = describe_shares,
+    .run = make_shares,
+};
+
+const struct deploy_step_type deploy_step_recovery = {
+    .place = AT_CLUSTER,
+    .officer = true,
+    .describe = describe_recovery,
+    .run = make_recovery,
+};
+
+const struct deploy_step_type deploy_step_keep = {
+    .place = AT_CLUSTER,
+    .officer = true,
+    .describe = describe_keep,
+    .run = set_keep,
+};
+
+const struct deploy_step_type deploy_step_officer = {
+    .place = AT_CLUSTER,
+    .officer = true,
+    .describe = describe_officer,
+    .run = add_officer,
+};
+
+const struct deploy_step_type deploy_step_approvals = {
+    .place = AT_CLUSTER,
+    .officer = true,
+    .ordered = true,
+    .describe = describe_approvals,
+    .run = set_approvals,
+};

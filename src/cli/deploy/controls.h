@@ -10,9 +10,13 @@
 int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
                         struct deploy_cluster *cluster);
 
-/* Do a step of deploy_controls_plan() or deploy_controls_plan_last().
- * Returns an exit status. */
-int deploy_controls_do(struct deploy *deploy, const struct deploy_step *step);
+bool deploy_wants_members(const struct deploy_config *config);
+/* Add the steps to @plan, after those of the hosts. The second function adds the steps that come
+ * after all others. Both do no I/O. */
+void deploy_controls_plan(const struct deploy_config *config, const struct deploy_seen *seen,
+                          const struct deploy_cluster *cluster, struct deploy_plan *plan);
+void deploy_controls_plan_last(const struct deploy_config *config,
+                               const struct deploy_cluster *cluster, struct deploy_plan *plan);
 
 /* Add a conflict for each secret of @plan whose place has files that deploy did not write. */
 void deploy_controls_check_secrets(const struct deploy *deploy, struct deploy_plan *plan);

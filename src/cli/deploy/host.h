@@ -12,7 +12,9 @@
 /* The state of a host. Unknown texts are "". */
 struct deploy_seen {
     bool reached;
-    char error[600];                           /* why it was not reached */
+    bool absent;     /* The command goes on without this host, which it did not reach. */
+    bool replace;    /* The command may rebuild this node or gateway. */
+    char error[600]; /* why it was not reached */
     char version[DEPLOY_PACKAGE_NAME_MAX + 1]; /* of the package quadhsm-node */
     int compared; /* this version with that of the packages here: negative if it is older */
     struct deploy_edits edits; /* of its configuration */

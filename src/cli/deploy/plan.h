@@ -1,44 +1,52 @@
-/* Compares a described cluster with its current state, and lists the steps that are needed. It does
- * no I/O except printing. Thread: one. */
+/* A plan of `quadhsm deploy`: its steps, and what they are planned from. planner.h makes a plan,
+ * and steps.h shows it. Thread: one. */
 #ifndef QH_CLI_DEPLOY_PLAN_H
 #define QH_CLI_DEPLOY_PLAN_H
 
+#include "base/text.h"
 #include "cli/deploy/host.h"
 
-/* The steps, in the order in which they are done. plan.c has exceptions for changes of the voters.
- */
+/* The steps, in the order in which they are done. planner.c has exceptions for changes of the
+ * voters. The file of each topic defines the types of its steps, as deploy_step_NAME. */
+/* clang-format off */
+#define DEPLOY_STEPS(X) \
+    X(INSTALL, install) \
+    X(CHAOS, chaos) /* install quadhsm-chaos */ \
+    X(START, start) /* with a new configuration */ \
+    X(START_OLD, start_old) /* with the existing configuration */ \
+    X(INIT, init) \
+    X(REPAIR_OFF, repair_off) /* before roles change, so that no repair changes them back */ \
+    X(SHARES, shares) /* before nodes join that members unlock */ \
+    X(JOIN, join) \
+    X(REJOIN, rejoin) /* after a join that has failed */ \
+    X(PROMOTE, promote) \
+    X(DEMOTE, demote) \
+    X(RECONFIGURE, reconfigure) /* a node of the cluster */ \
+    X(REKEY, rekey) /* alone, because a start with a new key ends the way back */ \
+    X(PREFER, prefer) \
+    X(REPAIR, repair) /* after all nodes have their roles and have restarted */ \
+    X(RECOVERY, recovery) \
+    X(KEEP, keep) \
+    X(OFFICER, officer) \
+    X(PARTITION, partition) \
+    X(POLICY, policy) \
+    X(CLIENT, client) \
+    X(TIMER, timer) \
+    X(GATEWAY_INSTALL, gateway_install) /* one gateway after the other */ \
+    X(GATEWAY_ENROLL, gateway_enroll) \
+    X(GATEWAY_GRANT, gateway_grant) \
+    X(GATEWAY_DELIVER, gateway_deliver) \
+    X(GATEWAY_CONFIGURE, gateway_configure) \
+    X(GATEWAY_RELOAD, gateway_reload) \
+    X(GATEWAY_START, gateway_start) \
+    X(APPROVALS, approvals) /* after all steps that would need one */ \
+    X(BACKUP, backup)
+/* clang-format on */
+
 enum deploy_step_kind {
-    STEP_INSTALL,
-    STEP_CHAOS,     /* install quadhsm-chaos */
-    STEP_START,     /* with a new configuration */
-    STEP_START_OLD, /* with the existing configuration */
-    STEP_INIT,
-    STEP_REPAIR_OFF, /* before roles change, so that no repair changes them back */
-    STEP_SHARES,     /* before nodes join that members unlock */
-    STEP_JOIN,
-    STEP_REJOIN, /* after a join that has failed */
-    STEP_PROMOTE,
-    STEP_DEMOTE,
-    STEP_RECONFIGURE, /* a node of the cluster */
-    STEP_REKEY,       /* changes nothing else, because a start with a new key ends the way back */
-    STEP_PREFER,
-    STEP_REPAIR, /* after all nodes have their roles and have restarted */
-    STEP_RECOVERY,
-    STEP_KEEP,
-    STEP_OFFICER,
-    STEP_PARTITION,
-    STEP_POLICY,
-    STEP_CLIENT,
-    STEP_TIMER,
-    STEP_GATEWAY_INSTALL, /* The steps of one gateway come before those of the next. */
-    STEP_GATEWAY_ENROLL,
-    STEP_GATEWAY_GRANT,
-    STEP_GATEWAY_DELIVER,
-    STEP_GATEWAY_CONFIGURE,
-    STEP_GATEWAY_RELOAD,
-    STEP_GATEWAY_START,
-    STEP_APPROVALS, /* after all steps that would need one */
-    STEP_BACKUP,
+#define DEPLOY_STEP_KIND(KIND, name) STEP_##KIND,
+    DEPLOY_STEPS(DEPLOY_STEP_KIND)
+#undef DEPLOY_STEP_KIND
 };
 
 struct deploy_step {
@@ -55,6 +63,8 @@ struct deploy_step {
 #define DEPLOY_NOTE_ROOM 800u
 
 struct deploy_plan {
+    const struct deploy_config *config;
+    const char *version; /* of the packages, or "" */
     bool partial; /* the cluster must run before its partitions and clients can be compared */
     char survives[DEPLOY_SURVIVES_ROOM];
     unsigned count;
@@ -66,6 +76,24 @@ struct deploy_plan {
     unsigned conflict_count;
     char conflicts[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM]; /* problems that must be solved first */
 };
+
+enum deploy_place { AT_CLUSTER, AT_NODE, AT_GATEWAY };
+
+struct deploy_step_type {
+    enum deploy_place place;
+    bool officer;     /* The step needs a login as security officer. */
+    bool ordered;     /* It must not run while an earlier step waits for an approval. */
+    bool writes_file; /* The plan shows how the host's configuration changes. */
+    const char *text; /* NULL: @describe makes it */
+    void (*describe)(const struct deploy_plan *plan, const struct deploy_step *step,
+                     struct text *text);
+    /* Returns an exit status. NULL: the step runs on all its hosts at once. */
+    int (*run)(struct deploy *deploy, const struct deploy_step *step);
+};
+
+#define DEPLOY_STEP_TYPE(KIND, name) extern const struct deploy_step_type deploy_step_##name;
+DEPLOY_STEPS(DEPLOY_STEP_TYPE)
+#undef DEPLOY_STEP_TYPE
 
 /* The cluster's state as JSON of `cluster status`, `partition list` and `client list`. NULL: the
  * cluster was not asked. */
@@ -79,13 +107,14 @@ struct deploy_cluster {
     const struct deploy_seen *gateways; /* their hosts; NULL: all are empty */
 };
 
-/* @version is that of the packages, or "" if none are given. @has_client: the first client's
- * configuration exists. */
-void deploy_plan_make(const struct deploy_config *config, const struct deploy_seen *seen,
-                      const struct deploy_cluster *cluster, const char *version, bool has_client,
-                      struct deploy_plan *ret_plan);
-/* Does `cluster status --json` miss this gateway, or has no node ever seen it? */
-bool deploy_gateway_is_missing(const json_t *status, const char *name);
+/* The described state and the observed state. */
+struct deploy_view {
+    const struct deploy_config *config;
+    const struct deploy_seen *seen;
+    const struct deploy_cluster *cluster;
+    const char *version;
+    unsigned member; /* a host that is part of the cluster; host_count: there is none */
+};
 
 /* For the files that plan. Lines beyond DEPLOY_NOTES_MAX are dropped. */
 void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index);
@@ -95,31 +124,8 @@ void deploy_plan_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *
 #define CONFLICT(plan, ...) \
     deploy_plan_line((plan)->conflicts, &(plan)->conflict_count, __VA_ARGS__)
 
-/* ---- controls.c ---- */
-
-bool deploy_wants_members(const struct deploy_config *config);
-/* Add the steps to @plan, after those of the hosts. The second function adds the steps that come
- * after all others. Both do no I/O. */
-void deploy_controls_plan(const struct deploy_config *config, const struct deploy_seen *seen,
-                          const struct deploy_cluster *cluster, struct deploy_plan *plan);
-void deploy_controls_plan_last(const struct deploy_config *config,
-                               const struct deploy_cluster *cluster, struct deploy_plan *plan);
-
-/* ---- steps.c ---- */
-
-/* Does the step need a login as security officer? */
-bool deploy_step_needs_officer(const struct deploy_step *step);
-/* "install quadhsm-node 0.1.0". */
-void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,
-                      const char *version, char ret_text[DEPLOY_NOTE_ROOM]);
-/* The host's name, or "cluster". */
-const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step);
-
-/* Print the plan for people. */
-void deploy_plan_print(const struct deploy_config *config, const struct deploy_plan *plan,
-                       const char *version, const struct output *output);
-/* Owns: json_decref(). */
-json_t *deploy_plan_json(const struct deploy_config *config, const struct deploy_plan *plan,
-                         const char *version);
+/* Note the edits that keep the configuration @path from being replaced. */
+void deploy_plan_note_edits(const char *name, const char *path, const struct deploy_edits *edits,
+                            struct deploy_plan *plan);
 
 #endif

@@ -12,6 +12,7 @@
 struct deploy {
     struct cli *cli;
     struct deploy_config *config;
+    const struct deploy_plan *plan;  /* while its steps run */
     char *folder;                    /* of the first client, which administers the cluster */
     char *client;                    /* its client.yaml, or the file of --config */
     char *mark;                      /* the file that names the node that this command drained */

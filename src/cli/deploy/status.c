@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "cli/deploy/gateway.h"
-#include "cli/deploy/plan.h"
+#include "cli/deploy/gateway_plan.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 

@@ -9,7 +9,8 @@
 #include "base/os/file.h"
 #include "base/text.h"
 #include "cli/deploy/controls.h"
-#include "cli/deploy/plan.h"
+#include "cli/deploy/planner.h"
+#include "cli/deploy/steps.h"
 #include "tests/lib/test.h"
 
 static const char file[] = "cluster: test\nregions: [east, west]\nhosts:\n"
@@ -115,7 +116,7 @@ static inline const char *steps_for(const char *roles, const char *more)
     make(cluster.status != NULL);
     all[0] = '\0';
     for (unsigned i = 0; i < plan.count; i++) {
-        deploy_step_text(config, &plan.steps[i], "2", text);
+        deploy_step_text(&plan, &plan.steps[i], text);
         if (plan.steps[i].kind >= STEP_INIT) {
             at += (size_t)snprintf(all + at, sizeof(all) - at, "%s%s %.*s", at > 0 ? ", " : "",
                                    deploy_step_place(config, &plan.steps[i]),

@@ -1,0 +1,214 @@
+/* Plans packages, configurations, joins and roles. node_steps.c runs these steps. */
+#include "cli/deploy/node_plan.h"
+
+#include <string.h>
+
+static void check_member(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_host *host = &view->config->hosts[index];
+    const struct deploy_seen *seen = &view->seen[index];
+    const struct deploy_seen *member = &view->seen[view->member];
+
+    if (seen->state[0] == '\0') {
+        return; /* the node is checked again once it runs */
+    }
+    if (strcmp(seen->node, host->name) != 0) {
+        CONFLICT(plan, "%s: its node is called %s; correct the name or the address", host->name,
+                 seen->node);
+    } else if (member->state[0] != '\0' && strcmp(seen->cluster_id, member->cluster_id) != 0) {
+        CONFLICT(plan,
+                 "%s: belongs to another cluster than %s; correct the address, or give it an "
+                 "empty data directory",
+                 host->name, view->config->hosts[view->member].name);
+    } else if (seen->cluster[0] != '\0' && strcmp(seen->cluster, view->config->cluster) != 0) {
+        CONFLICT(plan, "%s: belongs to the cluster %s; correct cluster: or the address", host->name,
+                 seen->cluster);
+    }
+    if (seen->no_metrics && seen->edits.config != SEEN_CONFIG_OLD) {
+        NOTE(plan, "%s cannot serve its metrics: `journalctl -u quadhsmd` there says why",
+             host->name);
+    }
+    /* A node that waits for the other members calls itself starting at first. */
+    if (strcmp(seen->state, "locked") == 0 ||
+        (strcmp(seen->state, "starting") == 0 && view->cluster->status == NULL)) {
+        NOTE(plan, "%s is %slocked: run `quadhsm node unlock` there, with --share if it has shares",
+             host->name, seen->state[0] == 's' ? "starting, and may be " : "");
+    }
+}
+
+static void plan_package(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_seen *seen = &view->seen[index];
+    const char *name = view->config->hosts[index].name;
+    bool empty = seen->version[0] == '\0';
+    /* A host of another build gets quadhsm-chaos with its upgrade. */
+    bool chaos = view->config->chaos && !seen->has_chaos && seen->compared == 0;
+
+    if (chaos) {
+        deploy_plan_add(plan, STEP_CHAOS, index);
+    }
+    if ((empty || chaos) && view->version[0] == '\0') {
+        CONFLICT(plan,
+                 "%s: %s are named; make them with scripts/package, and name their folder with "
+                 "--packages or packages:",
+                 name,
+                 empty ? "has no packages, and none" : "lacks quadhsm-chaos, and no packages");
+    }
+    if (empty) {
+        deploy_plan_add(plan, STEP_INSTALL, index);
+    } else if (seen->compared != 0) {
+        NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
+             name, seen->version, view->version);
+    } else if (seen->former_build) {
+        NOTE(plan,
+             "%s still runs the build from before %s was installed: `quadhsm deploy upgrade` "
+             "restarts it",
+             name, seen->version);
+    }
+}
+
+/* The node that makes the cluster has nobody to unlock it, so it begins with a key file. */
+static void plan_start(const struct deploy_view *view, unsigned index, bool founds,
+                       struct deploy_plan *plan)
+{
+    const struct deploy_host *host = &view->config->hosts[index];
+    const struct deploy_seen *seen = &view->seen[index];
+    struct deploy_edits *edits = &plan->edits[index];
+    bool is_member = deploy_seen_member(seen), writes, early;
+
+    *edits = seen->edits;
+    writes = edits->config == SEEN_CONFIG_NONE || edits->config == SEEN_CONFIG_OLD;
+    if (edits->config == SEEN_CONFIG_FOREIGN && edits->other_region && !is_member) {
+        CONFLICT(plan,
+                 "%s: would join in another region than %s, and stay there; correct or remove its "
+                 "/etc/quadhsm/node.yaml",
+                 host->name, host->region);
+    } else if (edits->config == SEEN_CONFIG_FOREIGN) {
+        deploy_plan_note_edits(host->name, "/etc/quadhsm/node.yaml", edits, plan);
+    } else if (founds && host->unlock.method == CONFIG_UNLOCK_MEMBER) {
+        edits->unlock = (struct deploy_unlock){.file = DEPLOY_UNLOCK_FILE};
+        edits->other_unlock = writes = true;
+    } else if (!is_member || edits->config == SEEN_CONFIG_NONE) {
+        writes = writes || edits->other_unlock;
+        edits->unlock = host->unlock;
+        edits->other_unlock = false;
+    }
+    early = is_member && edits->unlock.method == CONFIG_UNLOCK_MEMBER && seen->state[0] != '\0' &&
+            strcmp(seen->state, "locked") != 0;
+    if (early && view->cluster->status == NULL) {
+        return; /* Only the cluster knows whether this node would get its key again. */
+    }
+    if (early && edits->other_unlock) { /* Perhaps nobody would unlock it after another restart. */
+        edits->unlock = host->unlock;
+    }
+    if (writes) { /* A node that is down starts first, because the other restarts wait for it. */
+        deploy_plan_add(plan, is_member && seen->state[0] != '\0' ? STEP_RECONFIGURE : STEP_START,
+                        index);
+    } else if (seen->state[0] == '\0') {
+        deploy_plan_add(plan, STEP_START_OLD, index);
+    }
+    if (edits->other_unlock && (!is_member || view->cluster->status != NULL)) {
+        deploy_plan_add(plan, STEP_REKEY, index);
+        plan->steps[plan->count - 1].early = early;
+    }
+}
+
+/* Return the cluster's node with the name of this host, or NULL. */
+static const json_t *find_node(const struct deploy_view *view, unsigned index)
+{
+    return deploy_json_find(json_object_get(view->cluster->status, "nodes"), "node",
+                            view->config->hosts[index].name);
+}
+
+static void plan_role(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+    const struct deploy_host *host = &config->hosts[index];
+    const json_t *node = find_node(view, index);
+    const char *region = json_string_value(json_object_get(node, "region"));
+    enum node_kind kind = deploy_json_kind(node);
+    bool votes = node_kind_votes(host->kind);
+
+    if (region != NULL && strcmp(region, host->region) != 0) {
+        (void)snprintf(plan->survives, sizeof plan->survives,
+                       "the regions differ from the file: ask `quadhsm doctor` what can be lost");
+        NOTE(plan,
+             "%s stays in the region %s, in which it has joined: correct the file, or run `quadhsm "
+             "node remove %s` and give the host an empty data directory",
+             host->name, region, host->name);
+    }
+    if (node == NULL || kind == host->kind) {
+        return;
+    }
+    if (node_kind_has_master_key(kind) != node_kind_has_master_key(host->kind)) {
+        CONFLICT(plan,
+                 "%s: has the role %s, which cannot change to %s; correct role:, or run `quadhsm "
+                 "node remove %s` and give the host an empty data directory",
+                 host->name, node_kind_name(kind), node_kind_name(host->kind), host->name);
+    } else if (json_is_true(json_object_get(node, "vote_moved"))) {
+        NOTE(plan,
+             "%s has no vote during its maintenance: run `quadhsm node undrain %s` afterwards",
+             host->name, host->name);
+    } else if (cli_json_field(view->cluster->status, "repair_after_s") > 0 &&
+               (!config->has_repair || config->repair_after_s > 0)) {
+        NOTE(plan,
+             "%s has the role %s instead of %s, and keeps it because repair is on: correct the "
+             "file, or run `quadhsm node %s %s`",
+             host->name, node_kind_label(kind), node_kind_name(host->kind),
+             votes ? "promote" : "demote", host->name);
+    } else {
+        deploy_plan_add(plan, votes ? STEP_PROMOTE : STEP_DEMOTE, index);
+    }
+}
+
+static void plan_membership(const struct deploy_view *view, unsigned index,
+                            struct deploy_plan *plan)
+{
+    const struct deploy_seen *seen = &view->seen[index];
+    const char *name = view->config->hosts[index].name;
+
+    if (deploy_seen_member(seen)) {
+        check_member(view, index, plan);
+        if (deploy_is_former(view->cluster->status, name, seen)) {
+            CONFLICT(
+                plan,
+                "%s: has a node's data, but was removed, replaced, or left out by a recovery. "
+                "Correct the file, or stop quadhsmd there and move the files of /var/lib/quadhsm "
+                "away, so that it joins anew. But if only lost nodes answer, stop those",
+                name);
+        }
+        plan_role(view, index, plan);
+    } else if (view->member < view->config->host_count && view->cluster->status == NULL) {
+        return; /* a new host is planned when the cluster runs */
+    } else if (find_node(view, index) == NULL) {
+        deploy_plan_add(plan, STEP_JOIN, index);
+    } else if (seen->has_request) {
+        deploy_plan_add(plan, STEP_REJOIN, index);
+    } else {
+        CONFLICT(plan,
+                 "%s: belongs to the cluster, but this host has an empty data directory; run "
+                 "`quadhsm node remove %s` first if its old directory is lost",
+                 name, name);
+    }
+}
+
+void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+    unsigned first = 0;
+
+    while (view->member == config->host_count && !node_kind_may_lead(config->hosts[first].kind)) {
+        first++;
+    }
+    for (unsigned i = 0; i < config->host_count; i++) {
+        bool founds = view->member == config->host_count && i == first;
+
+        plan_package(view, i, plan);
+        plan_start(view, i, founds, plan);
+        if (founds) {
+            deploy_plan_add(plan, STEP_INIT, i);
+        } else {
+            plan_membership(view, i, plan);
+        }
+    }
+}
