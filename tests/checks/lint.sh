@@ -87,7 +87,7 @@ summary() { # FILE
 # A sourced file is analysed anew for each script, which takes ten times as long. So shellcheck works in a copy of the
 # tree, where FILE is only a summary, and FILE.whole is checked.
 shells() {
-    grep -rlE --exclude-dir=corpus '^#! ?(/usr)?/bin/(env +)?(ba|da)?sh|^# shellcheck shell=' scripts tests tools packaging .ci |
+    grep -rlE --exclude-dir=corpus '^#! ?(/usr)?/bin/(env +)?(ba|da)?sh|^# shellcheck shell=' scripts src tests tools packaging .ci |
         LC_ALL=C sort >"$work/scripts"
     mkdir "$work/tree"
     : >"$work/tree/.shellcheckrc" # or the settings in the home folder would count

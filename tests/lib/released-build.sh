@@ -56,6 +56,8 @@ compile_all() {
     # make writes the completion scripts into a source file, and no test asks a release for them.
     [ ! -e src/cli/table/shells.h ] || printf 'const char shells_%s[] = "";\n' bash zsh fish >src/cli/table/shell_scripts.c
     [ ! -e src/node/descriptors.awk ] || awk -f src/node/descriptors.awk proto/quadhsm.pb-c.h >src/node/descriptors.c || return
+    [ ! -e src/cli/deploy/scripts.awk ] ||
+        awk -v folder=src/cli/deploy/scripts -f src/cli/deploy/scripts.awk src/cli/deploy/scripts.h >src/cli/deploy/scripts.c || return
     # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
     flags=(-std=gnu11 -D_GNU_SOURCE -O0 -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
     find src raft-glue proto tests -name '*.c' -print0 |

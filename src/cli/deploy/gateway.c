@@ -36,7 +36,7 @@ static void free_secret(char *text)
     free(text);
 }
 
-/* Append one file, between the lines that scripts.h looks for. */
+/* Append one file, between the lines that scripts/lib/gateway.sh looks for. */
 static int append_file(const struct deploy *deploy, const char *stem, const char *path, char **all)
 {
     char *text = NULL, *longer = NULL;
@@ -106,7 +106,7 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
             const struct deploy_variable variables[] = {
                 {"version", deploy->packages.version}, {"certificate", certificate}, {NULL, NULL}};
 
-            status = deploy_look_with(deploy, &gateway->host, GATEWAY_SCRIPT_LOOK, variables,
+            status = deploy_look_with(deploy, &gateway->host, deploy_script_gateway_look, variables,
                                       wanted, &ret_seen[i]);
         }
         if (status == EXIT_DONE && needed && !ret_seen[i].reached) {
@@ -130,7 +130,7 @@ int deploy_gateway_enroll(struct deploy *deploy, unsigned index)
     struct arguments arguments = {
         .list = {"client", "enroll", "--json", "--gateway", "--csr", file, "--out", folder}};
     MEMORY_SCOPED char *request = NULL;
-    int status = deploy_script(deploy, &gateway->host, GATEWAY_SCRIPT_REQUEST, variables, "",
+    int status = deploy_script(deploy, &gateway->host, deploy_script_gateway_request, variables, "",
                                "making a certificate request", &request);
 
     (void)snprintf(folder, sizeof folder, "%s/%s", config->output, name);
@@ -183,7 +183,7 @@ int deploy_gateway_deliver(const struct deploy *deploy, unsigned index)
         const struct deploy_variable variables[] = {
             {"ca", texts[0]}, {"certificate", texts[1]}, {"client", texts[2]}, {NULL, NULL}};
 
-        status = deploy_script(deploy, host, GATEWAY_SCRIPT_CLIENT, variables, "",
+        status = deploy_script(deploy, host, deploy_script_gateway_client, variables, "",
                                "copying the client", NULL);
     }
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
@@ -212,7 +212,7 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
             {"action", change == GATEWAY_RELOAD ? "reload-or-restart" : "restart"},
             {NULL, NULL}};
 
-        status = deploy_script(deploy, &gateway->host, GATEWAY_SCRIPT_START, variables, key,
+        status = deploy_script(deploy, &gateway->host, deploy_script_gateway_start, variables, key,
                                "starting the gateway", NULL);
     }
     free_secret(key);

@@ -350,7 +350,7 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
     int status;
 
     for (unsigned i = 0; i < count; i++) {
-        round_add(&round, &deploy->config->hosts[first + i], DEPLOY_SCRIPT_LOOK, variables);
+        round_add(&round, &deploy->config->hosts[first + i], deploy_script_look, variables);
     }
     status = round_run(&round, "looking at the hosts");
     for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
@@ -408,7 +408,7 @@ static void round_add_install(struct round *round, const struct deploy_host *hos
         (void)text_append(files, sizeof(files), "%s %zu ", packages->files[i].name,
                           packages->files[i].size);
     }
-    round_add(round, host, DEPLOY_SCRIPT_INSTALL, variables);
+    round_add(round, host, deploy_script_install, variables);
     for (unsigned k = 0; k < packages->count; k++) {
         round_feed(round, (struct process_input){.fd = packages->files[k].fd,
                                                  .size = packages->files[k].size});
@@ -450,7 +450,7 @@ static void round_add_start(struct round *round, const struct deploy_host *host,
     if (round->err == QH_OK && unlock != NULL) {
         round->err = deploy_config_node(round->deploy->config, host, unlock, &wanted);
     }
-    round_add(round, host, DEPLOY_SCRIPT_START,
+    round_add(round, host, deploy_script_start,
               (const struct deploy_variable[]){{"wanted", wanted != NULL ? wanted : ""},
                                                {"key", has_key ? unlock->file : ""},
                                                {"rekey", rekey},
@@ -486,7 +486,7 @@ int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *wo
 {
     const struct deploy_variable variables[] = {{"words", words}, {NULL, NULL}};
 
-    return deploy_script(deploy, &deploy->config->hosts[index], DEPLOY_SCRIPT_SYSTEMCTL, variables,
+    return deploy_script(deploy, &deploy->config->hosts[index], deploy_script_systemctl, variables,
                          "", "setting up the backups", NULL);
 }
 
@@ -595,7 +595,7 @@ int deploy_join(struct deploy *deploy, unsigned index, bool again)
                              "%s: making a token failed", host->name);
     }
     if (status == EXIT_DONE) {
-        round_add(&round, host, DEPLOY_SCRIPT_JOIN, NULL);
+        round_add(&round, host, deploy_script_join, NULL);
         round_feed(&round, (struct process_input){.base = secret_view(text),
                                                   .size = strnlen((const char *)secret_view(text),
                                                                   secret_size(text))});

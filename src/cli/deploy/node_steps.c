@@ -50,7 +50,7 @@ static int restart(struct deploy *deploy, const struct deploy_step *step)
     unsigned changed = 0;
 
     if (status != EXIT_DONE && file.started && is_cut_off(deploy, step->index) &&
-        deploy_script(deploy, host, DEPLOY_SCRIPT_BACK, NULL, "",
+        deploy_script(deploy, host, deploy_script_back, NULL, "",
                       "putting its former configuration back", NULL) == EXIT_DONE) {
         output_say(&deploy->cli->output,
                    "%s was not seen in the cluster with the new file, so its former configuration "

@@ -352,7 +352,7 @@ static int check_restart(const struct deploy *deploy, unsigned index,
     int status = EXIT_DONE;
 
     if (seen->state[0] != '\0') {
-        status = deploy_script(deploy, host, DEPLOY_SCRIPT_MISSING_KEY, variables, "",
+        status = deploy_script(deploy, host, deploy_script_missing_key, variables, "",
                                "checking that the node would start again", &missing);
     }
     if (missing != NULL && answered &&

@@ -1,0 +1,38 @@
+# shellcheck shell=sh
+# Prints the state of a node's host as lines NAME=VALUE, followed by the node's status. It changes nothing.
+: "${version?}" # of the operator's packages, or empty
+. ./lib/node.sh
+. ./lib/show.sh
+
+show_configuration "$file"
+show_package quadhsm-node "$version"
+show_service quadhsmd
+
+pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)
+case $(readlink "/proc/${pid:-0}/exe") in
+*' (deleted)') echo former=yes ;;
+esac
+
+echo "timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)"
+echo "ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)"
+
+run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)
+journalctl --quiet --output=cat "_SYSTEMD_INVOCATION_ID=$run" 2>/dev/null |
+    head -n 200 | grep -q 'there are no metrics' && echo metrics=failed
+
+if [ -e "$data/identity" ]; then
+    echo data=yes
+    # Half the cluster's id, the node's id, generation, starts and flags (raft-glue/disk/identity.c).
+    echo "identity=$(od -An -w40 -t u8 --endian=little -j 24 -N 40 "$data/identity")"
+fi
+[ ! -e "$data/join-attempt" ] || echo request=yes
+[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes
+
+# A node may run although its configuration, which names the socket, has become unreadable.
+echo status=
+{
+    quadhsm node status --json || {
+        socket=$(find /run/quadhsm -type s) && [ -S "$socket" ] && quadhsm node status --json --control "$socket"
+    }
+} 2>/dev/null
+exit 0
