@@ -85,12 +85,14 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/host.c src/cli/deploy/host.h \
 	src/cli/deploy/node_plan.c src/cli/deploy/node_plan.h \
 	src/cli/deploy/node_steps.c \
+	src/cli/deploy/old_data.c src/cli/deploy/old_data.h \
 	src/cli/deploy/packages.c src/cli/deploy/packages.h \
 	src/cli/deploy/partitions.c src/cli/deploy/partitions.h \
 	src/cli/deploy/placement.c src/cli/deploy/placement.h \
 	src/cli/deploy/plan.c src/cli/deploy/plan.h \
 	src/cli/deploy/planner.c src/cli/deploy/planner.h \
 	src/cli/deploy/relay.c \
+	src/cli/deploy/restart.c \
 	src/cli/deploy/rolling.c src/cli/deploy/rolling.h \
 	src/cli/deploy/scripts.h \
 	src/cli/deploy/session.c src/cli/deploy/session.h \
