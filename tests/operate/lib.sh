@@ -14,9 +14,9 @@ app_prepare() {
     partition_make apps && key generate --type ec:P-256 --label key
 }
 
-app_start() {
+app_start() { # [OPTION...] of qh-client
     coproc APP { exec "$bin/tests/integration/qh-client" --config "$work/admin/app.yaml" --partition apps \
-        --pin-file "$pins/cu" --label key --threads 2 2>>"$work/app.log"; }
+        --pin-file "$pins/cu" --label key --threads 2 "$@" 2>>"$work/app.log"; }
     # shellcheck disable=SC2153 # coproc sets it
     app_pid=$APP_PID
     app_in=${APP[1]}
