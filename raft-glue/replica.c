@@ -506,6 +506,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     ret_status->leader = replica->guard.role.leader;
     ret_status->leader_works = replica_progress_leader_works(replica);
     ret_status->last_index = raft_last_index((struct raft *)(uintptr_t)raft);
+    ret_status->last_term = guard_log_term(raft, ret_status->last_index);
     ret_status->commit_index = raft->commit_index;
     ret_status->reapplied = replica->noted.index != 0;
     ret_status->contradicted_by = replica->guard.contradicted_by;

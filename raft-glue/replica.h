@@ -154,7 +154,7 @@ struct replica_status {
     uint64_t id, generation, term, leader;
     bool leading, ready; /* @ready: it leads, and its barrier is applied */
     bool leader_works;   /* there is a leader, and proposals reach it and commit */
-    uint64_t last_index, commit_index, applied_index, revision;
+    uint64_t last_index, last_term, commit_index, applied_index, revision;
     bool reapplied; /* at the start, everything that had been applied before was applied again */
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
     uint64_t forged_by;       /* this server sent forged log entries since the start; 0: none */

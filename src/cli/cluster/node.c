@@ -66,11 +66,20 @@ static json_t *links_json(const Quadhsm__NodeState *state)
     return links;
 }
 
+static json_t *survivor_json(const Quadhsm__Survivor *survivor)
+{
+    if (survivor == NULL) {
+        return json_null();
+    }
+    return json_pack("{s:I, s:o, s:b}", "last_term", (json_int_t)survivor->last_term, "shares",
+                     cli_json_maybe_text(survivor->shares), "key_lost", (int)survivor->key_lost);
+}
+
 static json_t *state_json(const Quadhsm__NodeState *state)
 {
     return json_pack(
         "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:I, "
-        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b, s:o}",
+        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b, s:o, s:o}",
         "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
         node_kind_name(wire_kind(&state->base)), "state", state_name(state), "member",
         (int)state->member, "leading", (int)state->leading, "leader", cli_json_text(state->leader),
@@ -86,7 +95,7 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
         (int)state->differs, "rsa_batches", rsa_batches_of(state).name, "peer_groups",
         links_json(state), "left_out", (int)state->left_out, "waits_for",
-        cli_json_maybe_text(state->waits_for));
+        cli_json_maybe_text(state->waits_for), "survivor", survivor_json(state->survivor));
 }
 
 static void add_self_test(struct table *table, const Quadhsm__NodeState *state)
@@ -150,6 +159,14 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
                        "staleness is less",
                        age);
         }
+    }
+    if (state->alone && state->survivor != NULL) {
+        output_say(&cli->output, "its log ends with entry %" PRIu64 " of term %" PRIu64,
+                   state->last_index, state->survivor->last_term);
+    }
+    if (state->survivor != NULL && state->survivor->key_lost) {
+        output_say(&cli->output,
+                   "its key file is missing or was changed: put it back before you stop the node");
     }
     if (state->uncertain_entries > 0) {
         output_say(

@@ -28,6 +28,18 @@ static QH_RESULT load_record(const struct control *control, Quadhsm__UnlockShare
                : QH_ECORRUPT;
 }
 
+void unlock_shares_name(const struct control *control, char ret_name[RECOVERY_ID_ROOM])
+{
+    MESSAGE_SCOPED Quadhsm__UnlockShares *record = NULL;
+    uint8_t id[RECOVERY_ID_SIZE];
+
+    ret_name[0] = '\0';
+    if (load_record(control, &record) == QH_OK) {
+        recovery_id(record->share_key.data, id);
+        recovery_id_text(id, ret_name);
+    }
+}
+
 /* Refuse a share of another set at once, even if it is the first share that is given. */
 static QH_RESULT check_name(const Quadhsm__UnlockShares *record, struct bytes share,
                             const char **ret_detail)

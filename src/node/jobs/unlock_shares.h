@@ -26,6 +26,9 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
                             unsigned *ret_missing, struct secret **ret_cmk,
                             const char **ret_detail);
 
+/* Get the name of the set that unlocks this node, or "" if there is none. */
+void unlock_shares_name(const struct control *control, char ret_name[RECOVERY_ID_ROOM]);
+
 /* The job forgets expired shares, and all shares once the node is unlocked. */
 extern const struct job_type unlock_shares_job;
 struct unlock_shares {

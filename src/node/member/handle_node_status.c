@@ -10,12 +10,14 @@
 #include "node/admin/admin.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/soundness.h"
+#include "node/jobs/unlock_shares.h"
 #include "node/member/candidates.h"
 #include "node/member/introduce.h"
 #include "node/member/member_query.h"
 #include "node/member/node_state.h"
 #include "node/control/left_out.h"
 #include "node/control/observe.h"
+#include "node/disk/boot.h"
 #include "node/disk/quorum_contact.h"
 #include "node/jobs/announce.h"
 #include "node/life/founding.h"
@@ -218,6 +220,26 @@ void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
     }
 }
 
+/* This reads the key files, so a node does it only while it could be the survivor of a recovery. */
+static Quadhsm__Survivor *describe_survivor(const struct node *node)
+{
+    const struct control *control = node->control;
+    Quadhsm__Survivor *survivor = NULL;
+    char shares[RECOVERY_ID_ROOM];
+
+    if (control_replica(control) != NULL && node_kind_has_master_key(node->config->kind) &&
+        (control_is_alone(node) || control_is_locked(control))) {
+        survivor = wire_message_new(&quadhsm__survivor__descriptor);
+    }
+    if (survivor != NULL) {
+        unlock_shares_name(control, shares);
+        survivor->shares = wire_string(shares);
+        survivor->last_term = control_status(control).last_term;
+        survivor->key_lost = !boot_file_opens(node->config, control_cluster(control));
+    }
+    return survivor;
+}
+
 static void run_node_status(struct request *request)
 {
     Quadhsm__NodeState *state = request_result(request->response, QUADHSM__RESPONSE__RESULT_NODE);
@@ -227,7 +249,9 @@ static void run_node_status(struct request *request)
         return;
     }
     node_state_fill(request->node, state);
-    if (request->origin == REQUEST_FROM_CONTROL) { /* for `quadhsm node status --ready` */
+    if (request->origin == REQUEST_FROM_CONTROL) {
+        state->survivor = describe_survivor(request->node);
+        /* The detail is for `quadhsm node status --ready`. */
         request->response->detail =
             wire_string(probes_readiness(request->node, clock_monotonic_ms()));
     }
