@@ -29,6 +29,19 @@ const struct document_entry *document_find(const struct document_entry *section,
     return entry;
 }
 
+const struct document_entry *document_find_path(const struct document_entry *section,
+                                                const char *name)
+{
+    const char *dot = strchr(name, '.');
+    char first[DOCUMENT_KEY_LENGTH_MAX + 1];
+
+    if (dot == NULL) {
+        return document_find(section, name);
+    }
+    (void)snprintf(first, sizeof(first), "%.*s", (int)(dot - name), name);
+    return document_find_path(document_find(section, first), dot + 1);
+}
+
 void document_path_append(char path[DOCUMENT_PATH_ROOM], const char *key)
 {
     (void)text_join(path, DOCUMENT_PATH_ROOM, ".", "%s", key);

@@ -10,7 +10,7 @@
 #include "config/problems.h"
 
 #define DOCUMENT_ENTRIES_MAX 2048u  /* keys and entries of lists; a host has up to 19 */
-#define DOCUMENT_DEPTH_MAX 5u       /* sections within sections */
+#define DOCUMENT_DEPTH_MAX 6u       /* sections within sections */
 #define DOCUMENT_KEY_LENGTH_MAX 63u /* characters */
 #define DOCUMENT_PATH_ROOM 320u     /* of a key with its sections: client.listen, endpoints[2] */
 
@@ -41,6 +41,9 @@ void document_free(struct document *document); /* NULL is allowed */
 
 /* Return the entry @key of @section. Returns NULL if there is none, or if @section is NULL. */
 const struct document_entry *document_find(const struct document_entry *section, const char *key);
+/* The same for a @name that may have several parts, as in "ssh.port". */
+const struct document_entry *document_find_path(const struct document_entry *section,
+                                                const char *name);
 /* Format an entry's path, such as "client.listen" or "endpoints[2]". The file's path is "". */
 void document_path(const struct document_entry *entry, char ret_path[DOCUMENT_PATH_ROOM]);
 /* Append @key to the path of a section. */

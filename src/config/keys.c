@@ -10,28 +10,17 @@
 #include "base/os/pipe.h"
 #include "base/text.h"
 
-static const struct config_key *find_key(const struct config_key *section, const char *name)
+const struct config_key *config_find_key(const struct config_key *section, const char *name)
 {
+    if (section == NULL || section->keys == NULL) {
+        return NULL;
+    }
     for (const struct config_key *key = section->keys; key->name != NULL; key++) {
         if (strcmp(key->name, name) == 0) {
             return key;
         }
     }
     return NULL;
-}
-
-/* Find a key below @section. The @name may have several parts, as in "ssh.port". */
-static const struct document_entry *find_entry(const struct document_entry *section,
-                                               const char *name)
-{
-    const char *dot = strchr(name, '.');
-    char first[DOCUMENT_KEY_LENGTH_MAX + 1];
-
-    if (dot == NULL) {
-        return document_find(section, name);
-    }
-    (void)snprintf(first, sizeof(first), "%.*s", (int)(dot - name), name);
-    return find_entry(document_find(section, first), dot + 1);
 }
 
 static bool is_list(const struct config_key *key)
@@ -68,7 +57,7 @@ void config_complain(const struct config_value *value, const char *name, const c
     va_list arguments;
 
     if (name != NULL) {
-        const struct document_entry *entry = find_entry(value->entry, name);
+        const struct document_entry *entry = document_find_path(value->entry, name);
 
         document_path_append(path, name);
         line = entry != NULL ? entry->line : line;
@@ -112,7 +101,9 @@ void config_refuse(const struct config_value *value, const char *format, ...)
 static void complain_with_example(const struct config_value *value, const char *name,
                                   const char *what, const struct config_key *key)
 {
-    if (key->keys != NULL) {
+    if (key->keys != NULL && key->keys->name == NULL) {
+        config_complain(value, name, "%s", what);
+    } else if (key->keys != NULL) {
         config_complain(value, name, "%s; write for example \"%s:\" and below it \"  %s%s: %s\"",
                         what, key->name, is_list(key) ? "- " : "", key->keys->name,
                         config_example(key->keys));
@@ -126,13 +117,13 @@ static void complain_with_example(const struct config_value *value, const char *
 
 bool config_has(const struct config_value *section, const char *name)
 {
-    return find_entry(section->entry, name) != NULL;
+    return document_find_path(section->entry, name) != NULL;
 }
 
 void config_require(const struct config_value *section, const char *name)
 {
     if (!config_has(section, name)) {
-        complain_with_example(section, name, "is missing", find_key(section->key, name));
+        complain_with_example(section, name, "is missing", config_find_key(section->key, name));
     }
 }
 
@@ -176,13 +167,18 @@ static const struct config_key *check_entry(struct config_file *file,
         [DOCUMENT_LIST] = "must be a list, with \"- \" before each entry",
     };
     bool in_list = entry->position > 0;
-    const struct config_key *key = in_list ? around : find_key(around, entry->key);
+    const struct config_key *key = in_list ? around : config_find_key(around, entry->key);
     struct config_value value = {.file = file, .key = key, .entry = entry};
     enum document_kind kind;
 
     if (key == NULL) {
-        complain_unknown(&value, around);
+        if (!around->partial) {
+            complain_unknown(&value, around);
+        }
         return NULL;
+    }
+    if (key->single && entry->kind == DOCUMENT_VALUE) {
+        return key;
     }
     kind = is_list(key) && !in_list ? DOCUMENT_LIST
            : key->keys != NULL      ? DOCUMENT_SECTION
@@ -277,6 +273,9 @@ static void read_key(const struct config_value *section, const struct config_key
 
     if (!is_list(key)) {
         read_value(&value);
+    } else if (entry != NULL && entry->kind == DOCUMENT_VALUE) {
+        memcpy((char *)section->field + key->count_offset, &(unsigned){1}, sizeof(unsigned));
+        read_value(&value);
     } else if (entry != NULL) {
         QH_ASSERT(entry->count <= key->entries_max);
         memcpy((char *)section->field + key->count_offset, &entry->count, sizeof(entry->count));
@@ -288,6 +287,28 @@ static void read_key(const struct config_value *section, const struct config_key
     }
 }
 
+void config_read(const struct config_key *root, const struct document *document,
+                 struct config_file *file)
+{
+    check_shape(file, document, root);
+    if (file->problems.count == 0 && !file->out_of_memory) {
+        read_value(&(struct config_value){
+            .file = file, .key = root, .entry = document->entries, .field = file->config});
+    }
+}
+
+QH_RESULT config_result(struct config_file *file, char **ret_error)
+{
+    enum qh_err err = file->problems.count > 0 ? QH_ECONFIG : QH_OK;
+
+    if (file->out_of_memory) {
+        err = QH_ENOMEM;
+        problems_add(&file->problems, 0, NULL, "cannot be read: %s", err_message(err));
+    }
+    *ret_error = file->problems.text;
+    return err;
+}
+
 QH_RESULT config_parse(const struct config_key *root, const char *path, struct bytes text,
                        void *config, char **ret_error)
 {
@@ -295,22 +316,12 @@ QH_RESULT config_parse(const struct config_key *root, const char *path, struct b
     struct document *document = NULL;
     enum qh_err err = config != NULL ? document_read(text, &file.problems, &document) : QH_ENOMEM;
 
+    file.out_of_memory = err == QH_ENOMEM;
     if (err == QH_OK) {
-        check_shape(&file, document, root);
-    }
-    if (err == QH_OK && file.problems.count == 0 && !file.out_of_memory) {
-        read_value(&(struct config_value){
-            .file = &file, .key = root, .entry = document->entries, .field = config});
+        config_read(root, document, &file);
     }
     document_free(document);
-    if (err == QH_ENOMEM || file.out_of_memory) {
-        err = QH_ENOMEM;
-        problems_add(&file.problems, 0, NULL, "cannot be read: %s", err_message(err));
-    } else if (file.problems.count > 0) {
-        err = QH_ECONFIG;
-    }
-    *ret_error = file.problems.text;
-    return err;
+    return config_result(&file, ret_error);
 }
 
 /* ---- the file ---- */

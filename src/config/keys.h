@@ -30,6 +30,11 @@ struct config_key {
     const struct config_key *keys;
     size_t offset, size; /* of the field, within the field of the section */
     bool required;
+    bool partial; /* The section may have further keys, which another table checks. */
+    bool single;  /* One value may stand for the list. */
+    /* The key only opens a port or allows something. `quadhsm deploy` takes such a key from a host
+     * if the deploy file leaves it out, and keeps all others. */
+    bool permits;
     const char *preset;                              /* the default, as a file would write it */
     const char *example;                             /* a value for messages; NULL: the preset */
     unsigned min, max;                               /* of a number */
@@ -78,6 +83,12 @@ struct config_value {
 QH_RESULT config_parse(const struct config_key *root, const char *path, struct bytes text,
                        void *config, char **ret_error);
 
+/* The same for a @document. Problems are added to @file, which must have none yet. */
+void config_read(const struct config_key *root, const struct document *document,
+                 struct config_file *file);
+/* Return the result of @file as config_parse() does. */
+QH_RESULT config_result(struct config_file *file, char **ret_error);
+
 /* Read a whole file of at most CONFIG_FILE_SIZE_MAX bytes.
  * Errors: QH_ECONFIG (size), QH_ENOTFOUND, QH_EPERM, QH_EIO, QH_ENOMEM, with *ret_error as above.
  * Owns: buffer_free(). */
@@ -85,6 +96,8 @@ QH_RESULT config_read_file(const char *path, struct buffer *ret_text, char **ret
 
 /* ---- for types and checks ---- */
 
+/* Return the row @name of @section. Returns NULL if there is none, or if @section is NULL. */
+const struct config_key *config_find_key(const struct config_key *section, const char *name);
 /* Return a valid value of @key, for a message. */
 const char *config_example(const struct config_key *key);
 /* Does the file have the key @name, such as "port" or "ssh.port", in @section? */

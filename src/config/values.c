@@ -66,7 +66,7 @@ void value_choice(const struct config_value *value)
 }
 
 /* YAML 1.1 also has the words yes, no, on and off, and Ansible writes them. */
-void value_bool(const struct config_value *value)
+bool value_parse_bool(const char *text, bool *ret_truth)
 {
     static const char *const words[] = {"false", "False", "FALSE", "no",   "No",   "NO",
                                         "off",   "Off",   "OFF",   "true", "True", "TRUE",
@@ -74,12 +74,23 @@ void value_bool(const struct config_value *value)
     const size_t count = sizeof(words) / sizeof(words[0]);
 
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(words[i], value->text) == 0) {
-            store(value, &(bool){i >= count / 2}, sizeof(bool));
-            return;
+        if (strcmp(words[i], text) == 0) {
+            *ret_truth = i >= count / 2;
+            return true;
         }
     }
-    config_refuse(value, "is not an allowed value; write false or true");
+    return false;
+}
+
+void value_bool(const struct config_value *value)
+{
+    bool truth;
+
+    if (value_parse_bool(value->text, &truth)) {
+        store(value, &truth, sizeof truth);
+    } else {
+        config_refuse(value, "is not an allowed value; write false or true");
+    }
 }
 
 /* ---- names and addresses ---- */

@@ -9,6 +9,8 @@
 void value_number(const struct config_value *value);
 /* A bool field: true or false. */
 void value_bool(const struct config_value *value);
+/* Read @text as value_bool() does. Returns false if it is no such word. */
+bool value_parse_bool(const char *text, bool *ret_truth);
 /* An enum or bool field gets the index of the text in the row's choices, which end with NULL. An
  * empty choice stands for a value that a file cannot name. */
 void value_choice(const struct config_value *value);
