@@ -160,6 +160,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/object/transfer.c src/cli/object/transfer.h \
 	src/cli/object/trash.c src/cli/object/trash.h \
 	src/cli/object/trash_keys.c src/cli/object/trash_private.h \
+	src/cli/offsite/copies.c src/cli/offsite/copies.h \
+	src/cli/offsite/destination.c src/cli/offsite/destination.h \
 	src/cli/partition/partition.c \
 	src/cli/partition/rules.c src/cli/partition/rules.h \
 	src/cli/partition/rules_text.c src/cli/partition/rules_text.h \

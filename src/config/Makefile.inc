@@ -2,6 +2,7 @@ noinst_LTLIBRARIES += libqh-config.la
 libqh_config_la_SOURCES = \
 	src/config/address.c src/config/address.h \
 	src/config/client_config.c src/config/client_config.h \
+	src/config/deploy_backups.c src/config/deploy_backups.h \
 	src/config/deploy_config.c src/config/deploy_config.h \
 	src/config/deploy_node.c \
 	src/config/document.c src/config/document.h \

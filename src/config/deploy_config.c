@@ -687,6 +687,7 @@ static const struct config_key cluster_keys[] = {
     {"shares", .keys = secret_keys, CLUSTER(shares), .check = check_secret},
     {"recovery", .keys = secret_keys, CLUSTER(recovery), .check = check_secret},
     {"backup_timer", value_bool, CLUSTER(backup_timer), .example = "true"},
+    {"backups", .keys = deploy_backups_keys, CLUSTER(backups), .check = deploy_backups_check},
     {"keep_deleted", read_keep, CLUSTER(keep_s), .example = "7d"},
     {"officers", .keys = officer_keys, CONFIG_LIST(struct deploy_config, officers, officer_count)},
     {"approvals", .keys = approval_keys},

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "base/node_kind.h"
 #include "config/address.h"
+#include "config/deploy_backups.h"
 #include "config/gateway_config.h"
 #include "config/keys.h"
 #include "config/node_config.h"
@@ -120,6 +121,7 @@ struct deploy_config {
     bool has_keep, has_timer, has_approvals; /* like has_prefer */
     uint32_t keep_s;
     bool backup_timer;
+    struct deploy_backups backups;
     unsigned approvals_need, kind_count; /* no kinds: the policy keeps its own */
     unsigned kinds[DEPLOY_KINDS];        /* indexes of deploy_kind_names */
     struct deploy_partition partitions[PARTITIONS_MAX];

@@ -1,0 +1,43 @@
+/* Names the copies at a destination, and chooses those to delete. A copy is up to three files:
+ *
+ *   CLUSTER-20261231T235959Z-NODE-SERIES.qhbackup   the backup
+ *   CLUSTER-20261231T235959Z-NODE-SERIES.qhaudit    the audit trail, with the key uses at NODE
+ *   CLUSTER-20261231T235959Z-NODE-SERIES.sha256     written after both were read back and checked
+ *
+ * The time is that of the backup. NODE is "client" if a client has made the copy. SERIES is a hash
+ * of the cluster's id, its generation and the node's raft id. A job deletes only within its own
+ * series. It therefore leaves the copies of other nodes and clusters, and those from before a
+ * restore or a recovery, and the jobs of several nodes need no lock.
+ *
+ * A restore must trust only the content of a backup, not its name. Pure. Thread: any. */
+#ifndef QH_CLI_OFFSITE_COPIES_H
+#define QH_CLI_OFFSITE_COPIES_H
+
+#include <jansson.h>
+
+#include "crypto/recovery/backup_file.h"
+
+#define COPIES_BACKUP ".qhbackup"
+#define COPIES_AUDIT ".qhaudit"
+#define COPIES_SUMS ".sha256"
+#define COPIES_NAME_ROOM 192u
+
+/* The name of a copy's files without the suffix. */
+struct copies_stem {
+    char text[COPIES_NAME_ROOM - sizeof COPIES_BACKUP];
+    size_t time_offset;
+};
+/* Name the copy of the backup @head. @raft_id is 0 for a client. If a file among @names has that
+ * stem, the copy gets the name of a later second. */
+struct copies_stem copies_name(const struct backup_file_head *head, uint64_t raft_id,
+                               const json_t *names);
+
+/* Choose the files among @names that the checked copy @newest supersedes. The last checked copy of
+ * each of the last @daily days and @monthly months stays. Only days and months with a checked copy
+ * count, so neither a pause, failures nor a clock that jumps ahead empty the destination. Files
+ * with a later date than @newest stay, because either date may be the wrong one.
+ * Owns: the returned array, in which a copy's COPIES_SUMS comes before its other files. */
+json_t *copies_superseded(const json_t *names, const struct copies_stem *newest, unsigned daily,
+                          unsigned monthly);
+
+#endif
