@@ -380,7 +380,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
         replica_disk_start(replica);
         open_counters(replica, config->counters);
         replica_refusals_start(replica);
-        err = transport_listen(replica->transport);
+        err = config->isolated ? QH_OK : transport_listen(replica->transport);
     }
     if (err != QH_OK) {
         /* The caller ends the process, because what libraft has by now cannot be released

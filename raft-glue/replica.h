@@ -55,6 +55,7 @@ struct replica_config {
     unsigned mac_format; /* from this format version on, log entries must have a MAC */
     const char *source;  /* numeric local address for connections to peers; NULL: any */
     bool left_out;       /* see replica_set_left_out() */
+    bool isolated;       /* the only member, which does not listen for peers */
 };
 
 struct replica_callbacks {

@@ -310,7 +310,8 @@ static QH_RESULT open_cluster(struct control *control)
         .dir = config->data,
         .self = {.port = config->peer_listen.port, .kind = config->kind},
         .preset = config->cross_region ? REPLICA_CROSS_REGION : REPLICA_REGION,
-        .source = config->peer_source};
+        .source = config->peer_source,
+        .isolated = control->node->isolated};
     enum qh_err err;
 
     log_info("opening the data directory, which waits for its disk: dir=%s", config->data);
@@ -336,7 +337,9 @@ static QH_RESULT open_cluster(struct control *control)
         }
         load_view(control);
         readiness_publish(control);
-        err = node_kind_serves(config->kind) ? control->node->open_port(control->node) : QH_OK;
+    }
+    if (err == QH_OK && node_kind_serves(config->kind) && !control->node->isolated) {
+        err = control->node->open_port(control->node);
     }
     return err;
 }
@@ -393,7 +396,7 @@ static QH_RESULT load(struct control *control)
     err = open_directory(control);
     if (err == QH_OK) {
         readiness_publish(control);
-        err = control_socket_open(control);
+        err = control->node->isolated ? QH_OK : control_socket_open(control);
     }
     boot_watch_end(&watch);
     return err;

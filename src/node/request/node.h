@@ -53,6 +53,7 @@ struct node {
     bool (*post[REQUEST_PLACES])(struct request *request, enum request_place place);
 
     /* The fields below are set by main before any thread starts. */
+    bool isolated; /* the node of a backup drill, which has no ports and no control socket */
     /* The descriptor of each operation, by Request.op_case; see descriptor.h. */
     const struct descriptor *const *descriptors;
     /* Process a new request until it is answered: dispatch_begin(). */
