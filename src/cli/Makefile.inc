@@ -8,6 +8,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/access/credentials.c src/cli/access/credentials.h \
 	src/cli/access/gateway.c \
 	src/cli/access/grant.c \
+	src/cli/access/reassign.c src/cli/access/reassign.h \
 	src/cli/access/renewal.c \
 	src/cli/access/role.c \
 	src/cli/access/user.c \
@@ -79,6 +80,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/clients.c src/cli/deploy/clients.h \
 	src/cli/deploy/controls.c src/cli/deploy/controls.h \
 	src/cli/deploy/edits.c src/cli/deploy/edits.h \
+	src/cli/deploy/endpoints.c src/cli/deploy/endpoints.h \
 	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
 	src/cli/deploy/gateway.c src/cli/deploy/gateway.h \
 	src/cli/deploy/gateway_plan.c src/cli/deploy/gateway_plan.h \

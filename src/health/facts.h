@@ -131,6 +131,7 @@ enum facts_concern {
     FACTS_CREDENTIAL_WEAK,
     FACTS_CREDENTIAL_CLASH,
     FACTS_ROTATION_OVERDUE,
+    FACTS_GATEWAY_USERS,
     FACTS_CONCERNS
 };
 struct facts_concerns {

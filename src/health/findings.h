@@ -63,6 +63,7 @@
     X(CREDENTIAL_CLASH, "credential_clash", false) \
     X(ROTATION_OVERDUE, "rotation_overdue", false) \
     X(GATEWAY, "gateway", false)                   \
+    X(GATEWAY_USERS, "gateway_users", false)       \
     X(TIMING, "timing", false)                     \
     X(CLOCKS, "clocks", false)                     \
     X(VERSIONS, "versions", false)                 \
@@ -82,9 +83,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also 22 for each node, one for each partition and gateway, and 45 for the cluster. */
+/* Also 22 for each node, one for each partition and gateway, and 46 for the cluster. */
 #define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 45u)
+    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 46u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

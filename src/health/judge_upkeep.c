@@ -106,6 +106,10 @@ static void judge_concerns(const struct judge *judge)
         [FACTS_ROTATION_OVERDUE] = {FINDING_ROTATION_OVERDUE,
                                     "`quadhsm key show` with this id prints the name, and `quadhsm "
                                     "key rotate` says why it fails"},
+        [FACTS_GATEWAY_USERS] = {FINDING_GATEWAY_USERS,
+                                 "see `quadhsm gateway revoked`; when a new gateway has the name, "
+                                 "the partition's officer runs `quadhsm gateway reassign`, or ends "
+                                 "this warning with its option --decline"},
     };
 
     for (unsigned i = 0; i < FACTS_CONCERNS; i++) {

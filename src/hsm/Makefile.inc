@@ -43,4 +43,5 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/rules.c src/hsm/rules.h \
 	src/hsm/rules_judge.c src/hsm/rules_judge.h \
 	src/hsm/shortlist.c src/hsm/shortlist.h \
+	src/hsm/succession.c src/hsm/succession.h \
 	src/hsm/ticket.c src/hsm/ticket.h

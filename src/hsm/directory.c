@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "crypto/pki/pki.h"
 #include "hsm/directory_private.h"
+#include "hsm/succession.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -172,10 +173,9 @@ static void read_client_roles(const Qhrec__Client *message, struct directory_cli
     }
 }
 
-static enum qh_err add_client(struct build *build, const struct store_record *record,
-                              const void *opened)
+static QH_RESULT read_client(const struct store_record *record, const Qhrec__Client *message,
+                             struct directory_client *ret_client)
 {
-    const Qhrec__Client *message = opened;
     struct directory_client client = {0};
 
     if (!directory_id_is_key(record->key, message->id) ||
@@ -201,8 +201,38 @@ static enum qh_err add_client(struct build *build, const struct store_record *re
     if (directory_copy_bytes(client.old_fingerprint, FINGERPRINT_SIZE, message->old_fingerprint)) {
         client.old_ends_unix_s = message->old_ends_unix_s;
     }
-    build->directory->clients[build->directory->client_count++] = client;
+    *ret_client = client;
     return QH_OK;
+}
+
+static enum qh_err add_client(struct build *build, const struct store_record *record,
+                              const void *message)
+{
+    struct directory *directory = build->directory;
+    enum qh_err err = read_client(record, message, &directory->clients[directory->client_count]);
+
+    if (err == QH_OK) {
+        directory->client_count++;
+    }
+    return err;
+}
+
+static enum qh_err add_succession(struct build *build, const struct store_record *record,
+                                  const void *opened)
+{
+    const Qhrec__RevokedGateway *message = opened;
+    struct succession succession = {.number = message->number};
+    enum qh_err err;
+
+    if (message->client == NULL ||
+        read_client(record, message->client, &succession.revoked) != QH_OK) {
+        return QH_ECORRUPT;
+    }
+    err = directory_read_decisions(message, &succession);
+    if (err == QH_OK) {
+        build->directory->successions[build->directory->succession_count++] = succession;
+    }
+    return err;
 }
 
 static void count_revision(struct directory *directory, const struct store_record *record)
@@ -256,6 +286,7 @@ static enum qh_err add_user(struct build *build, const struct store_record *reco
     }
     err = directory_read_credentials(message, &user);
     if (err == QH_OK) {
+        directory_follow_successions(directory, &user);
         directory->users[directory->user_count++] = user;
         directory_note_owner(directory, &user);
     }
@@ -471,10 +502,12 @@ static QH_RESULT load_sealed(struct build *build)
     build->err = secret_new(STORE_VALUE_SIZE_MAX, &build->room);
     directory->partitions = room_for(build, "p", sizeof *directory->partitions);
     directory->clients = room_for(build, "a", sizeof *directory->clients);
+    directory->successions = room_for(build, "f", sizeof *directory->successions);
     directory->users = room_for(build, "w", sizeof *directory->users);
     load_settings(build);
     scan(build, (struct list){"p", &qhrec__partition__descriptor, add_partition});
     scan(build, (struct list){"a", &qhrec__client__descriptor, add_client});
+    scan(build, (struct list){"f", &qhrec__revoked_gateway__descriptor, add_succession});
     scan(build, (struct list){"w", &qhrec__user__descriptor, add_user});
     load_all_logins(build);
     return build->err == QH_OK ? list_certificates(directory) : build->err;
@@ -520,6 +553,10 @@ void directory_free(struct directory *directory)
     for (unsigned i = 0; i < directory->user_count; i++) {
         directory_free_credentials(&directory->users[i]);
     }
+    for (unsigned i = 0; i < directory->succession_count; i++) {
+        free(directory->successions[i].decisions);
+    }
+    free(directory->successions);
     free(directory->partitions);
     free(directory->clients);
     free(directory->users);
@@ -683,7 +720,7 @@ unsigned directory_guarded(const struct directory *directory)
 
 bool directory_concerns(struct bytes record_key)
 {
-    static const uint8_t letters[] = {'n', 'x', 'a', 'p', 'l', 'w'};
+    static const uint8_t letters[] = {'n', 'x', 'a', 'f', 'p', 'l', 'w'};
     struct record_key settings = record_key_settings();
     struct record_key format = record_key_format();
 

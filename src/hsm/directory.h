@@ -66,6 +66,7 @@ struct directory_client {
 };
 
 struct directory_credential; /* directory_credential.h */
+struct succession;           /* succession.h */
 
 /* A named user of a role. */
 struct directory_user {
@@ -81,6 +82,7 @@ struct directory_user {
     unsigned gateway_count, credential_count;
     uint8_t (*gateways)[CLIENT_ID_SIZE]; /* some of these clients may have been revoked */
     struct directory_credential *credentials;
+    bool reassigned; /* These two name a successor where the record has a revoked gateway. */
 };
 
 /* An entry of the index that finds clients by their certificates. */
@@ -140,6 +142,8 @@ struct directory {
     unsigned certificate_count;
     struct directory_certificate *certificates; /* sorted by fingerprint */
     struct directory_node *nodes;               /* sorted by raft id */
+    unsigned succession_count;
+    struct succession *successions; /* one for each revoked gateway, sorted by its id */
     unsigned removed_count;
     struct directory_removed *removed; /* nodes that were removed, sorted by raft id */
     /* Increases whenever the list of nodes changes: the highest mod_revision of a node's record,

@@ -18,6 +18,7 @@
  *   v/<raft id, 8 bytes big-endian>    when clients were last connected to a node
  *   a/<client id>                      enrolled clients
  *   i/<client id>                      the newest certificate of a client
+ *   f/<client id>                      revoked gateways (succession.h)
  *   w/<user id>                        named users of roles
  *   p/<partition id>                   partitions, with the verifiers of their roles' PINs
  *   l/<partition id>/<role>            failed logins; partition id zero for SO; role 1 byte;
@@ -103,6 +104,7 @@ struct record_key record_key_member(uint64_t raft_id);
 struct record_key record_key_seen(uint64_t raft_id);
 struct record_key record_key_client(const uint8_t id[CLIENT_ID_SIZE]);
 struct record_key record_key_issued(const uint8_t client[CLIENT_ID_SIZE]);
+struct record_key record_key_succession(const uint8_t client[CLIENT_ID_SIZE]);
 struct record_key record_key_partition(const uint8_t id[PARTITION_ID_SIZE]);
 struct record_key record_key_logins(const uint8_t partition[PARTITION_ID_SIZE], uint32_t role);
 struct record_key record_key_object(const uint8_t partition[PARTITION_ID_SIZE],

@@ -12,7 +12,9 @@ libqh_node_a_SOURCES = \
 	src/node/access/access.h \
 	src/node/access/handle_access.c \
 	src/node/access/handle_client.c \
+	src/node/access/handle_reassign.c \
 	src/node/access/handle_renew.c \
+	src/node/access/revoked.c src/node/access/revoked.h \
 	src/node/admin/admin.c src/node/admin/admin.h \
 	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
@@ -104,6 +106,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/repair.c \
 	src/node/jobs/rotation.c \
 	src/node/jobs/soundness.c src/node/jobs/soundness.h \
+	src/node/jobs/successors.c \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \

@@ -211,6 +211,9 @@ OP(PROGRAM_SET)      = {"program_set",      CLIENT,  MUST, PO,      CHANGES, COM
     LEADS_TO(TAKE, OFFICERS),
     .harmless = "The user has no credential, or gets no further gateway. Or the partition has no "
                 "objects, not even destroyed ones."},
+OP(GATEWAY_REASSIGN) = {"gateway_reassign", CLIENT,  MUST, PO,      CHANGES, COMMIT, DRAINED(ADMINS),
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The officer declines. Or the partition has no objects, not even destroyed ones."},
 OP(CREDENTIAL_ADD)   = {"credential_add",   CLIENT,  MUST, PO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true,
     LEADS_TO(TAKE, OFFICERS),
     .harmless = "The partition has no objects, not even destroyed ones, so the credential gives "

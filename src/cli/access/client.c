@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "cli/access/client.h"
 #include "cli/access/credentials.h"
+#include "cli/access/reassign.h"
 #include "cli/checkup/checkup.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
@@ -114,6 +115,9 @@ int client_enroll(struct cli *cli, bool gateway)
                                     addresses.count);
     }
     credentials_close(&credentials, response != NULL || cli->unsure);
+    if (status == EXIT_DONE && gateway) {
+        reassign_after_enroll(cli, name);
+    }
     return status;
 }
 
@@ -269,10 +273,13 @@ static void say_revoked(struct cli *cli, const char *name, const Quadhsm__Client
 {
     const char *partitions[PARTITIONS_MAX + 1] = {NULL};
     struct unreached unreached;
+    bool gateway = false;
+    json_t *waiting;
 
     for (size_t i = 0; i < before->n_clients; i++) {
         const Quadhsm__ClientInfo *info = before->clients[i];
 
+        gateway = gateway || (info->gateway && strcmp(info->name, name) == 0);
         for (size_t k = 0;
              strcmp(info->name, name) == 0 && k < info->n_partitions && k < PARTITIONS_MAX; k++) {
             partitions[k] = info->partitions[k];
@@ -281,8 +288,10 @@ static void say_revoked(struct cli *cli, const char *name, const Quadhsm__Client
     output_say(&cli->output, "client %s is revoked", name);
     access_warn_revoked(cli, name, before);
     unreached_ask(cli, partitions, &unreached);
-    output_json_only(&cli->output, json_pack("{s:o, s:o}", "revoked", cli_json_text(name),
-                                             "unreached", unreached_json(&unreached)));
+    waiting = gateway ? reassign_after_revoke(cli, name) : json_array();
+    output_json_only(&cli->output,
+                     json_pack("{s:o, s:o, s:o}", "revoked", cli_json_text(name), "unreached",
+                               unreached_json(&unreached), "waiting", waiting));
     unreached_say(cli, &unreached);
 }
 
@@ -393,7 +402,8 @@ const struct command client_commands[] = {
      "remaining nodes, and says until when they may still serve the client (see partition\n"
      "rules).\n\n"
      "The maximum staleness of the client's partitions limits this time. Without it, such\n"
-     "a node serves the client for as long as it is cut off.",
+     "a node serves the client for as long as it is cut off. For a gateway, the command\n"
+     "names the users that lose it. `quadhsm gateway reassign` gives them to its successor.",
      "quadhsm client revoke shop", revoke_options, cli_so_options, run_revoke},
     {"client", "grant", "NAME", 1, 1, "Let a client use a partition, in some or all roles.",
      "If the client has every role, --role limits it to the named roles. If it is limited\n"

@@ -1,5 +1,5 @@
 /* `quadhsm gateway`: sets up a gateway, and connects a program to it. Both commands only combine
- * those of the groups client, user and credential. */
+ * those of the groups client, user and credential. The group's other commands are in reassign.c. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/access/credential.h"
 #include "cli/access/credentials.h"
+#include "cli/access/reassign.h"
 #include "cli/access/user_pages.h"
 #include "cli/core/node_socket.h"
 #include "config/gateway_config.h"
@@ -404,6 +405,14 @@ static const struct option_spec connect_options[] = {
     OPT_PO_PIN,
     OPT_END,
 };
+static const struct option_spec reassign_options[] = {
+    OPT_MANY("gateway", "NAME", "a gateway that was revoked"),
+    OPT_PARTITION,
+    OPT_FLAG("decline", "give the users to no successor, and end the warning"),
+    OPT_PO_PIN,
+    CLI_USER_OPTIONS,
+    OPT_END,
+};
 
 const struct command gateway_commands[] = {
     {"gateway", "create", "NAME", 1, 1, "Make the folder of a new gateway.",
@@ -419,5 +428,16 @@ const struct command gateway_commands[] = {
      "quadhsm gateway connect shop --for transit --role cu --gateway gw1 --host kms.example.com "
      "--token",
      connect_options, cli_so_options, run_connect},
+    {"gateway", "revoked", "", 0, 0, "List revoked gateways, and the users that wait for them.",
+     "Needs an administrator's client, and no login. It names three users of each partition, and\n"
+     "`quadhsm user list` shows all to the partition's officer.",
+     "quadhsm gateway revoked", NULL, cli_client_options, reassign_run_revoked},
+    {"gateway", "reassign", "", 0, 0, "Give a replaced gateway its users back.",
+     "All users and client credentials that a revoked gateway had in the partition go to the\n"
+     "gateway that has its name now. The partition's officer runs this command, which needs at\n"
+     "most one approval. The new gateway can act as these users, so first check who has enrolled "
+     "it.",
+     "quadhsm gateway reassign --gateway gw1 --partition payments", reassign_options,
+     cli_client_options, reassign_run},
     {.run = NULL},
 };

@@ -48,13 +48,14 @@ static json_t *user_json(const Quadhsm__UserInfo *info)
     char key[CLI_SIGNER_HASH_ROOM] = "";
 
     cli_signer_hash(wire_span(info->public_key), key);
-    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I, s:o, s:i}", "name",
+    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I, s:o, s:i, s:o}", "name",
                      cli_json_maybe_text(info->name), "role", name_of(info->role), "partition",
                      cli_json_maybe_text(info->partition), "password", (int)info->has_password,
                      "key", cli_json_maybe_text(key), "locked", (int)info->locked, "created_unix_s",
                      (json_int_t)info->created_unix_s, "gateways",
                      cli_json_texts(info->gateways, info->n_gateways), "credentials",
-                     (int)info->credential_count);
+                     (int)info->credential_count, "awaited_gateways",
+                     cli_json_texts(info->awaited_gateways, info->n_awaited_gateways));
 }
 
 static void say_programs(const struct cli *cli, const Quadhsm__UserInfoList *list)
@@ -71,6 +72,10 @@ static void say_programs(const struct cli *cli, const Quadhsm__UserInfoList *lis
             output_say(&cli->output, "%s (%s): credentials: %u; gateways: %s%s", info->name,
                        name_of(info->role), (unsigned)info->credential_count,
                        info->n_gateways > 0 ? names : "none", whole ? "" : "...");
+        }
+        for (size_t j = 0; j < info->n_awaited_gateways; j++) {
+            output_say(&cli->output, "%s (%s): waits for `quadhsm gateway reassign --gateway %s`",
+                       info->name, name_of(info->role), info->awaited_gateways[j]);
         }
     }
 }

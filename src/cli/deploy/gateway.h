@@ -6,6 +6,11 @@
 
 #include "cli/deploy/host.h"
 
+/* The logins of the partitions' officers, who give a replaced gateway its users back. */
+#define DEPLOY_GATEWAY_OPTIONS                                                                     \
+    OPT_MANY("pin-file", "[P=]FILE", "the PIN of po, to give replaced gateways their users back"), \
+        OPT_MANY("po-user", "[P=]NAME", "the named partition officer whose password that is")
+
 /* Inspect the hosts of all gateways. With @needed, fail if one is not reached. */
 int deploy_gateway_look(const struct deploy *deploy, bool needed,
                         struct deploy_seen ret_seen[DEPLOY_GATEWAYS_MAX]);

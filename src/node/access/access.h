@@ -14,6 +14,9 @@ extern const uint8_t access_nowhere[PARTITION_ID_SIZE];
  * Thread: any, inside view_enter(). */
 QH_RESULT access_add_client(const struct directory *directory,
                             const struct directory_client *client, Quadhsm__ClientInfoList *list);
+/* The same into an empty @info. */
+QH_RESULT access_describe(const struct directory *directory, const struct directory_client *client,
+                          Quadhsm__ClientInfo *info);
 
 /* Put the record @client, with the certificate of @answer as its newest one. If the format allows
  * it, also store that certificate, so that the client's other machines can fetch it, and a renewal

@@ -117,15 +117,9 @@ static QH_RESULT tell(const struct directory *directory, const struct access *ac
     return told ? QH_OK : QH_ENOMEM;
 }
 
-static QH_RESULT add_info(const struct directory *directory, const struct directory_client *client,
-                          const struct access *access, Quadhsm__ClientInfoList *list)
+static QH_RESULT describe(const struct directory *directory, const struct directory_client *client,
+                          const struct access *access, Quadhsm__ClientInfo *info)
 {
-    Quadhsm__ClientInfo *info = wire_message_new(&quadhsm__client_info__descriptor);
-
-    if (info == NULL) {
-        return QH_ENOMEM;
-    }
-    list->clients[list->n_clients++] = info;
     info->name = wire_string(client->name);
     info->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
     info->fingerprint = wire_bytes((struct bytes){client->fingerprint, FINGERPRINT_SIZE});
@@ -136,6 +130,27 @@ static QH_RESULT add_info(const struct directory *directory, const struct direct
     return info->name != NULL && info->client.data != NULL && info->fingerprint.data != NULL
                ? tell(directory, access, info)
                : QH_ENOMEM;
+}
+
+static QH_RESULT add_info(const struct directory *directory, const struct directory_client *client,
+                          const struct access *access, Quadhsm__ClientInfoList *list)
+{
+    Quadhsm__ClientInfo *info = wire_message_new(&quadhsm__client_info__descriptor);
+
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    list->clients[list->n_clients++] = info;
+    return describe(directory, client, access, info);
+}
+
+QH_RESULT access_describe(const struct directory *directory, const struct directory_client *client,
+                          Quadhsm__ClientInfo *info)
+{
+    struct access access;
+
+    access_read(directory, client, &access);
+    return describe(directory, client, &access, info);
 }
 
 QH_RESULT access_add_client(const struct directory *directory,

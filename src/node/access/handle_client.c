@@ -6,6 +6,7 @@
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/access/access.h"
+#include "node/access/revoked.h"
 #include "node/admin/admin.h"
 #include "node/control/client_times.h"
 #include "node/approval/judge.h"
@@ -80,6 +81,7 @@ static QH_RESULT put_client(const struct request *request, ProtobufCBinaryData *
                             const Quadhsm__ClientCertificate *answer, struct change_list *list)
 {
     const Quadhsm__ClientEnroll *enroll = enroll_of(request);
+    uint32_t roles[PARTITIONS_MAX];
     Qhrec__Client client;
 
     qhrec__client__init(&client);
@@ -91,6 +93,10 @@ static QH_RESULT put_client(const struct request *request, ProtobufCBinaryData *
     client.monitor = is_monitor(request);
     client.gateway = is_gateway(request);
     client.enrolled_unix_s = clock_unix_ms() / 1000;
+    if (client.gateway) {
+        client.roles = roles;
+        revoked_limit_successor(view_directory(request->node->view), &client);
+    }
     return access_put_certificate(request->node, client, answer, list);
 }
 
@@ -174,6 +180,7 @@ static enum qh_err build_revoke(struct request *request, const struct store *sto
         directory_client_by_name(directory, request->message->client_revoke->name);
     struct record_key key, issued;
     struct store_record record;
+    enum qh_err err;
 
     *ret_detail = "there is no client of this name: see quadhsm client list";
     if (client == NULL) {
@@ -188,6 +195,10 @@ static enum qh_err build_revoke(struct request *request, const struct store *sto
     change_delete(list, record_key_bytes(&key));
     issued = record_key_issued(client->id);
     change_delete(list, record_key_bytes(&issued)); /* it may not exist */
+    err = revoked_keep(request->node, client, list);
+    if (err != QH_OK) {
+        return err;
+    }
     /* If two administrators revoke each other at once, only one of them succeeds. */
     return role_record_touch_settings(view_keyring(view), store, list);
 }
@@ -220,7 +231,7 @@ static enum qh_err fill_list(struct request *request)
             fill_times(&directory->clients[i], &times[i], now_unix_s, list->clients[i]);
         }
     }
-    return err;
+    return err == QH_OK ? revoked_list(directory, list) : err;
 }
 
 /* ---- the descriptors ---- */

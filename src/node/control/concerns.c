@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "hsm/directory_credential.h"
 #include "hsm/named.h"
+#include "hsm/succession.h"
 #include "node/request/node.h"
 
 #define DAY_S UINT64_C(86400)
@@ -119,6 +120,37 @@ static void say(const struct survey *survey, enum facts_concern concern, struct 
     }
 }
 
+/* ---- the users of revoked gateways ---- */
+
+struct waits {
+    unsigned count;
+    struct succession_wait first;
+};
+
+static bool count_wait(const struct succession_wait *wait, void *data)
+{
+    struct waits *waits = data;
+
+    if (waits->count++ == 0) {
+        waits->first = *wait;
+    }
+    return true;
+}
+
+static void say_waits(const struct directory *directory, struct text *text)
+{
+    struct waits waits = {.count = 0};
+
+    (void)succession_each_wait(directory, count_wait, &waits);
+    if (waits.count > 0) {
+        text_add(text, "gateway %s was revoked, and has lost ", waits.first.gateway);
+        text_add(text, "%s in partition %s", waits.first.users, waits.first.partition->name);
+    }
+    if (waits.count > 1) {
+        text_add(text, ", and %u more like it", waits.count - 1);
+    }
+}
+
 /* ---- rotations ---- */
 
 /* Only the control thread uses it. */
@@ -198,6 +230,8 @@ void concerns_list(const struct node *node, struct facts_concerns *ret_concerns)
 
         if (survey.counts[i] > 0) {
             say(&survey, (enum facts_concern)i, &text);
+        } else if (i == FACTS_GATEWAY_USERS) {
+            say_waits(survey.directory, &text);
         } else if (i == FACTS_ROTATION_OVERDUE && (partition = stuck_in(node)) != NULL) {
             text_add(&text, "the rotation of name %s in partition %s is overdue",
                      sodium_bin2hex(id, sizeof id, walk.after, sizeof walk.after), partition->name);

@@ -14,5 +14,6 @@ extern const struct job_type overload_job;
 extern const struct job_type prefer_job;
 extern const struct job_type repair_job;
 extern const struct job_type rotation_job;
+extern const struct job_type successors_job;
 
 #endif

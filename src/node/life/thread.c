@@ -61,7 +61,7 @@ static const struct job_type *const jobs[] = {
     &prefer_job,         &rotation_job,        &sweep_expired_job,
     &soundness_job,      &wear_count_job,      &wear_sweep_job,
     &credentials_job,    &concerns_job,        &founding_job,
-    &overload_job,       &login_clear_job,
+    &successors_job,     &overload_job,        &login_clear_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

@@ -9,6 +9,7 @@
 #include "crypto/pki/caller_chain.h"
 #include "hsm/bearer.h"
 #include "hsm/directory_credential.h"
+#include "hsm/succession.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/audit/details.h"
@@ -405,22 +406,35 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
     return addition->refusal != NULL ? QH_EEXIST : QH_OK;
 }
 
+/* The credential of a revoked gateway stays while it waits, unless the request adds its successor.
+ */
+static bool is_revoked(const struct addition *addition, const struct directory_credential *old)
+{
+    const struct directory *directory = view_directory(addition->request->node->view);
+    const struct succession *awaited = succession_awaited(directory, addition->user, old->client);
+
+    if (awaited != NULL) {
+        return strcmp(awaited->revoked.name, addition->request->message->credential_add->client) ==
+               0;
+    }
+    return old->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
+           directory_credential_client(directory, old->client) == NULL;
+}
+
 /* Keep the credentials that can still be used, and shorten the replaced one. The record has them in
  * the order of the directory. */
 static void keep_valid(const struct request *request, const struct addition *addition,
                        const Qhrec__User *user, struct lists *lists)
 {
-    const struct directory *directory = view_directory(request->node->view);
     uint32_t overlap_s = request->message->credential_add->overlap_s;
     uint64_t now_unix_ms = addition->fresh.created_unix_ms, shared_unix_ms;
     bool shared = shared_time_now(request->node, &shared_unix_ms);
 
     for (size_t i = 0; i < user->n_credentials && i < addition->user->credential_count; i++) {
         const struct directory_credential *old = &addition->user->credentials[i];
-        bool revoked = old->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
-                       directory_credential_client(directory, old->client) == NULL;
 
-        if (revoked || (shared && directory_credential_has_ended(old, shared_unix_ms)) ||
+        if (is_revoked(addition, old) ||
+            (shared && directory_credential_has_ended(old, shared_unix_ms)) ||
             (old == addition->replaced && overlap_s == 0)) {
             continue;
         }

@@ -12,6 +12,7 @@
 #include "hsm/bearer.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
+#include "hsm/succession.h"
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
@@ -31,6 +32,12 @@ static const char unknown_jwt[] =
     "with RS256";
 static const char malformed_jwt[] = "this is no JWT with \"iss\", \"sub\" and its times in plain "
                                     "digits: send a signed token as its issuer has made it";
+static const char not_named[] =
+    "this client may not act for the user: see quadhsm user gateways, and "
+    "quadhsm client grant for the partition and the role";
+static const char not_reassigned[] = "this client may not act for the user yet, because it "
+                                     "replaces a revoked gateway: the partition "
+                                     "officer runs quadhsm gateway reassign";
 static const char ended[] =
     "the credential has expired: the partition officer adds a new one with quadhsm credential add";
 
@@ -238,6 +245,15 @@ static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogi
 
 /* ---- the client's own certificate ---- */
 
+/* The credential of a predecessor is found only to choose the error. */
+static bool is_of_predecessor(const struct search *search, struct directory_credential_match match)
+{
+    const struct succession *awaited =
+        succession_awaited(search->directory, match.user, match.credential->client);
+
+    return awaited != NULL && strcmp(awaited->revoked.name, search->client->name) == 0;
+}
+
 static bool fits_client(struct directory_credential_match match, void *data)
 {
     const struct search *search = data;
@@ -246,9 +262,20 @@ static bool fits_client(struct directory_credential_match match, void *data)
         directory_partition(search->directory, match.user->partition);
 
     return match.credential->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
-           directory_credential_admits(match, search->client) &&
+           (search->any_client ? is_of_predecessor(search, match)
+                               : directory_credential_admits(match, search->client)) &&
            strcmp(match.user->name, login->user) == 0 && partition != NULL &&
            strcmp(partition->name, login->partition) == 0;
+}
+
+static void find_client(struct search *search)
+{
+    look_for(search, fits_client);
+    if (search->found.user == NULL) {
+        search->any_client = true;
+        look_for(search, fits_client);
+        search->any_client = false;
+    }
 }
 
 /* ---- access keys ---- */
@@ -445,7 +472,7 @@ static QH_RESULT find(struct request *request, struct search *search, const char
     enum qh_err err = QH_OK;
 
     if (login->user[0] != '\0') {
-        look_for(search, fits_client);
+        find_client(search);
     } else if (!search->client->gateway) {
         *ret_detail = detail_mark(
             DETAIL_REASON_CLIENT,
@@ -474,10 +501,11 @@ static QH_RESULT find(struct request *request, struct search *search, const char
         err = QH_EPIN;
     } else if (err == QH_OK && !may_use(search, search->found)) {
         name_owner(request, search->found);
-        *ret_detail =
-            detail_mark(DETAIL_REASON_CLIENT,
-                        "this client may not act for the user: see quadhsm user gateways, and "
-                        "quadhsm client grant for the partition and the role");
+        *ret_detail = detail_mark(
+            DETAIL_REASON_CLIENT,
+            succession_user_waits(search->directory, search->found.user, search->client->name)
+                ? not_reassigned
+                : not_named);
         err = QH_EPERM;
     }
     return err;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "hsm/succession.h"
 #include "node/login/credential_list.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
@@ -108,6 +109,21 @@ static QH_RESULT add_shared(Quadhsm__UserInfoList *list, enum hsm_role role,
     return QH_OK;
 }
 
+static QH_RESULT add_awaited(const struct directory *directory, const struct directory_user *user,
+                             Quadhsm__UserInfo *info)
+{
+    for (unsigned i = 0; i < directory->succession_count; i++) {
+        const char *name = directory->successions[i].revoked.name;
+
+        if (succession_user_waits(directory, user, name) &&
+            succession_last(directory, name) == &directory->successions[i] &&
+            !request_append_text(&info->awaited_gateways, &info->n_awaited_gateways, name)) {
+            return QH_ENOMEM;
+        }
+    }
+    return QH_OK;
+}
+
 static QH_RESULT add_named(const struct directory *directory, Quadhsm__UserInfoList *list,
                            const struct directory_user *user,
                            const struct directory_partition *partition)
@@ -121,7 +137,8 @@ static QH_RESULT add_named(const struct directory *directory, Quadhsm__UserInfoL
     info->locked = user_list_is_locked(partition, user->role, &user->auth.logins);
     info->created_unix_s = user->created_unix_s;
     info->credential_count = user->credential_count;
-    if (credential_list_gateways(directory, user, &info->gateways, &info->n_gateways) != QH_OK) {
+    if (credential_list_gateways(directory, user, &info->gateways, &info->n_gateways) != QH_OK ||
+        add_awaited(directory, user, info) != QH_OK) {
         return QH_ENOMEM;
     }
     return set_name(info, user->name, (struct bytes){user->public_key, user->public_key_size});

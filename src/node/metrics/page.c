@@ -140,7 +140,8 @@ static void put_banner(const struct page *page)
         text = "Keys can be used, but not changed: no leader reaches a majority";
     } else if (verdict->level == FINDING_CRITICAL) {
         text = "The cluster needs an operator";
-    } else if (has_finding(page, FINDING_GATEWAY) || page->locked.length > 0) {
+    } else if (has_finding(page, FINDING_GATEWAY) || has_finding(page, FINDING_GATEWAY_USERS) ||
+               page->locked.length > 0) {
         style = "warn";
         text = "Keys can be used and changed, but some programs may be locked out or cut off";
     } else if (verdict->health == VERDICT_DEGRADED) {
