@@ -76,6 +76,7 @@ include tests/kubernetes/Makefile.inc
 include tests/containers/Makefile.inc
 include tests/integration/Makefile.inc
 include tests/operate/Makefile.inc
+include tests/deploy/Makefile.inc
 include tests/year/Makefile.inc
 include tests/security/Makefile.inc
 include tests/search/Makefile.inc

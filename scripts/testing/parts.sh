@@ -125,6 +125,10 @@ row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row image all wait in_gcc cluster \
     'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart}.sh
+row deploy all wait in_gcc cluster,host \
+    'quadhsm deploy after disasters, with hosts on loopback; needs root' 'tests/deploy/!(run-killed-*)'
+row killed long wait in_gcc cluster,host \
+    'the same commands are killed at each step; needs root' 'tests/deploy/run-killed-*'
 row operate all wait in_gcc cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
 row integration all alone in_gcc cluster '' tests/integration/run-{failover,frozen}.sh
@@ -191,6 +195,7 @@ piece_parts=(
     [13]='guides'
     [14]='lagging migrate detours lists'
     [15]='search'
+    [16]='killed'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

@@ -9,7 +9,7 @@ cd "${top_srcdir:-.}" || exit 1
 . scripts/testing/parts.sh
 # These need large downloads, another system, or more time than CI has.
 long_only='^tests/(ports|containers|kubernetes|gateway|guides|interop|package|monitoring|search|torture|year|drill|site)/'
-long_only+='|/run-(debian|layout-.*|long-lists|outages|rounds)\.sh$|^tests/checks/(caches|runner|selftest)\.sh$'
+long_only+='|/run-(debian|killed-.*|layout-.*|long-lists|outages|rounds)\.sh$|^tests/checks/(caches|runner|selftest)\.sh$'
 
 # The options of a make that runs this check must not reach the inner make.
 words() { # VARIABLE

@@ -9,6 +9,7 @@ file=$work/deploy.yaml
 login=(--user anna --user-key "$work/anna.key")
 shares=(--share "$work/shares/share-1.txt" --share "$work/shares/share-3.txt")
 recovery=(--recovery "$work/recovery.txt")
+consent=(--pin-file "$pins/po") # of the partition officer, for a new gateway
 nodes=() gateways=() # of the file
 
 # ---- the file
@@ -140,4 +141,38 @@ shop_prepare() {
 
 shop_decrypts() { # GATEWAY
     prints b3JkZXIx transit "$1" decrypt/orders "{\"ciphertext\": \"$(<"$work/ciphertext")\"}"
+}
+
+# ---- after a disaster
+
+# Runs a command that needs approvals, and asks for all of them at once.
+with_officers_once() { # COMMAND...
+    with_officers "$@" || return
+    echo "the officers were called $officers_called times"
+    [ "$officers_called" -eq 1 ]
+}
+
+# The client www, the token of shop and its ciphertext are those from before the disaster.
+programs_work() {
+    local name
+
+    soon "$bin/tests/integration/qh-client" --config "$work/www/client.yaml" --partition apps --pin-file "$pins/cu" \
+        --label key --once || return
+    for name in "${gateways[@]}"; do
+        soon shop_decrypts "$name" || return
+    done
+}
+
+key_make() { # LABEL
+    key generate --type ec:P-256 --label "$1"
+}
+
+# Moves the leadership, so that a scenario does not depend on who won an election.
+lead() { # NODE
+    is_leader "$1" || { soon officer cluster transfer "$1" && soon is_leader "$1"; }
+}
+
+# The survivor has noticed that it has no majority.
+is_cut_off() { # NODE
+    prints '"alone": true' node_status "$1"
 }

@@ -76,10 +76,43 @@ hosts_leave() {
     done
 }
 
-host_boot() { # NAME
-    system_mount "$work/$1" "$QH_DEPLOY_LAYER" && host_prepare "$1" || return
-    system_start "$1" "$work/$1/root" --machine="$1" --network-bridge=switch
-    process_soon "$1" host_connect "$1"
+host_format() { # NAME
+    system_mount "$work/$1" "$QH_DEPLOY_LAYER" && host_prepare "$1"
+}
+
+host_on() { # NAME...
+    local name
+
+    for name in "$@"; do
+        system_start "$name" "$work/$name/root" --machine="$name" --network-bridge=switch
+        process_soon "$name" host_connect "$name" || return
+    done
+    for name in "$@"; do
+        soon listens "${address[$name]}" 22 || return
+    done
+}
+
+# Cuts the cable first, so that the other hosts get no reset, and then the power.
+host_off() { # NAME...
+    local name leader
+
+    for name in "$@"; do
+        process_runs "$name" || continue
+        leader=$(system_leader "$name") && ip link delete "vb-$name" || return
+        process_stop "$name" KILL
+        soon test ! -d "/proc/$leader" || return
+    done
+}
+
+# Puts empty machines in the place of these hosts, and boots them.
+host_wipe() { # NAME...
+    local name
+
+    host_off "$@" || return
+    for name in "$@"; do
+        umount --lazy "$work/$name/root" && rm -rf "${work:?}/$name"/{upper,work} && host_format "$name" || return
+    done
+    host_on "$@"
 }
 
 # Boots the hosts. From here on the scenario is in $work, so that paths are short, as an operator would have them.
@@ -104,11 +137,9 @@ END
     run switch_make
     at_end hosts_leave
     for name in "${!address[@]}"; do
-        run host_boot "$name"
+        run host_format "$name"
     done
-    for name in "${!address[@]}"; do
-        run soon listens "${address[$name]}" 22
-    done
+    run host_on "${!address[@]}"
 }
 
 # ---- packages of other builds

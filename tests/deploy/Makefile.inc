@@ -1,0 +1,11 @@
+# `quadhsm deploy` after disasters, with hosts on loopback.
+DEPLOY_SCENARIOS = \
+	tests/deploy/run-killed-pair.sh \
+	tests/deploy/run-killed-region.sh \
+	tests/deploy/run-killed-restore.sh \
+	tests/deploy/run-region.sh \
+	tests/deploy/run-restore.sh \
+	tests/deploy/run-survivors.sh
+dist_check_SCRIPTS += $(DEPLOY_SCENARIOS)
+TESTS += $(DEPLOY_SCENARIOS)
+EXTRA_DIST += tests/deploy/host tests/deploy/hosts.sh tests/deploy/killing-ssh.sh tests/deploy/kills.sh tests/deploy/operator.sh
