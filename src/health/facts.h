@@ -132,10 +132,19 @@ enum facts_concern {
     FACTS_CREDENTIAL_CLASH,
     FACTS_ROTATION_OVERDUE,
     FACTS_GATEWAY_USERS,
+    FACTS_COPY_FAILED,
     FACTS_CONCERNS
 };
 struct facts_concerns {
     char texts[FACTS_CONCERNS][352]; /* a node's sentence; empty: there is none */
+};
+
+/* The last checked copy of a backup that the present recovery secret opens. */
+struct facts_copy {
+    uint64_t unix_s;    /* of its backup; 0: there is none, or it is not known */
+    int64_t age_s;      /* by the clock of the node that gave the facts */
+    int64_t uncopied_s; /* if there is none: for how long the cluster has made backups */
+    bool superseded;    /* if there is none: the last copy needs a secret that was replaced */
 };
 
 /* The missing gateways come first, so the limit hides none of them for one that works. */
@@ -167,6 +176,7 @@ struct facts {
     struct facts_breach breaches[FACTS_BREACHES_MAX];
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or it is not known */
     int64_t backup_age_s;   /* by the clock of the node that gave the facts */
+    struct facts_copy copy;
     struct facts_trail trail;
     struct facts_worn worn;
     struct facts_concerns concerns;

@@ -8,6 +8,7 @@
  *   c/retention                        what has left the audit trail (node/audit/retention.h)
  *   c/exported                         how far the audit trail was exported
  *   c/backup                           the last backup (last_backup.h)
+ *   c/copy                             its last checked copy (node/control/last_copy.h)
  *   c/recovered                        the event of the last recovery (node/audit/recovery.h)
  *   c/voters                           the voters that the audit trail knows (node/jobs/voters.h)
  *   c/unlock                           the cluster's key, sealed to the owner's shares: signed
@@ -97,6 +98,7 @@ struct record_key record_key_settings(void);
 struct record_key record_key_authority(void);
 struct record_key record_key_format(void);
 struct record_key record_key_backup(void);
+struct record_key record_key_copy(void);
 struct record_key record_key_token(const uint8_t id[16]);
 struct record_key record_key_node(uint64_t raft_id);
 struct record_key record_key_removed(uint64_t raft_id);

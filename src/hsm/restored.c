@@ -50,7 +50,8 @@ static bool leave_out(struct restored_left_out *left_out, struct bytes key)
 
     left_out->join_tokens += token;
     left_out->approvals += approval;
-    return token || approval || text_begins(key, "b/") || text_begins(key, "m/");
+    return token || approval || text_begins(key, "b/") || text_begins(key, "m/") ||
+           text_equals(key, "c/copy");
 }
 
 static QH_RESULT load_records(struct restored *restored, struct backup_reader *reader)

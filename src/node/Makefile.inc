@@ -45,6 +45,7 @@ libqh_node_a_SOURCES = \
 	src/node/change/turns.c src/node/change/turns.h \
 	src/node/cluster/handle_backup.c \
 	src/node/cluster/handle_cluster.c \
+	src/node/cluster/handle_copied.c \
 	src/node/cluster/handle_endpoints.c \
 	src/node/cluster/handle_limits.c \
 	src/node/cluster/handle_members.c \
@@ -57,6 +58,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/control.c src/node/control/control.h \
 	src/node/control/control_private.h \
 	src/node/control/job.c src/node/control/job.h \
+	src/node/control/last_copy.c src/node/control/last_copy.h \
 	src/node/control/left_out.c src/node/control/left_out.h \
 	src/node/control/logins_record.c src/node/control/logins_record.h \
 	src/node/control/observe.c src/node/control/observe.h \

@@ -368,7 +368,8 @@ static struct verdict authorize_local(struct request *request, const struct oper
     if (verdict.err == QH_OK && request->message->partition.len > 0) {
         verdict = refused(QH_EPERM, "the control socket serves no partition: use a client");
     }
-    if (verdict.err == QH_OK && (operation->roles != 0 || operation->ticket_optional)) {
+    if (verdict.err == QH_OK && !operation->local_without_login &&
+        (operation->roles != 0 || operation->ticket_optional)) {
         verdict = check_ticket(request, operation);
     }
     return verdict;

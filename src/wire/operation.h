@@ -89,6 +89,7 @@ struct operation {
     Quadhsm__ApprovalKind approval; /* the kind that its approval is listed under */
     const char *harmless;           /* why it leads to no effect, in full sentences */
     bool ticket_optional;           /* a ticket is checked if there is one, though none is needed */
+    bool local_without_login;       /* @roles does not apply at the control socket */
     bool objects;                   /* it reads or changes the objects of the named partition */
     bool monitors;                  /* clients that only monitor may ask for it */
     bool admin;                     /* the client must be enrolled as administrator */

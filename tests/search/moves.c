@@ -114,6 +114,7 @@ static const struct move cluster[] = {
     {"replaces the recovery secret with her own", NULL, "backup_settings key=$recovery/anna replace=1", NULL},
     {"makes a backup and tries her own secret", NULL, "backup_read backup=$random", NULL},
     {"says that a backup is done", NULL, "backup_done revision=1", NULL},
+    {"says that a copy has failed", NULL, "backup_copied problem=full", NULL},
     {"makes unlock shares of her own", NULL, "unlock_policy share_key=$recovery/anna needed=2 shares=3 replace=1", NULL},
     {"lets members unlock each other", NULL, "unlock_policy members=ALLOW", NULL},
 

@@ -272,6 +272,7 @@ static void open_other(const struct store_record *record, struct thing *thing)
         {"w/", &qhrec__user__descriptor},
         {"c/audit", NULL},
         {"c/backup", NULL},
+        {"c/copy", NULL},
         {"c/exported", NULL},
         {"c/retention", NULL},
         {"i/", NULL},

@@ -376,6 +376,9 @@ static void fill_cluster(Quadhsm__Request *message)
     case QUADHSM__REQUEST__OP_BACKUP_READ:
         message->backup_read->backup = some(16);
         break;
+    case QUADHSM__REQUEST__OP_BACKUP_COPIED:
+        message->backup_copied->problem = wire_string("a test of rights");
+        break;
     case QUADHSM__REQUEST__OP_BACKUP_SETTINGS:
         message->backup_settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
         message->backup_settings->keep_s = 3600;

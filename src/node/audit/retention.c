@@ -310,6 +310,7 @@ static const struct {
     {"user_login", OF_NOBODY},
     {"backup_read", OF_NOBODY},
     {"backup_done", OF_NOBODY},
+    {"backup_copied", OF_NOBODY},
     {"client_reissue", OF_NOBODY},
     {"audit_exported", BY_ROOM},
 };

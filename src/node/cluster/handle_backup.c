@@ -56,6 +56,7 @@ static enum qh_err build_done(struct request *request, const struct store *store
     const uint8_t *sealed_to =
         backup_key_at(request->node->control, request->message->backup_done->revision);
     Qhrec__LastBackup last = QHREC__LAST_BACKUP__INIT;
+    MESSAGE_SCOPED Qhrec__LastBackup *old = NULL;
 
     (void)store;
     if (!directory->has_backup_key) {
@@ -66,6 +67,12 @@ static enum qh_err build_done(struct request *request, const struct store *store
     last.backup_key = wire_lend((struct bytes){
         sealed_to != NULL ? sealed_to : directory->backup_key, RECOVERY_PUBLIC_SIZE});
     last.revision = request->message->backup_done->revision;
+    last.first_unix_s = last.made_unix_s;
+    if (control_load_record(request->node->control, &key, last.base.descriptor, &old) == QH_OK &&
+        bytes_compare(wire_span(old->backup_key), wire_span(last.backup_key)) == 0 &&
+        old->first_unix_s != 0 && old->first_unix_s < last.made_unix_s) {
+        last.first_unix_s = old->first_unix_s;
+    }
     return change_update_record(list, request->node->control, &key, &last.base);
 }
 

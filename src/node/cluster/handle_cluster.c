@@ -1,6 +1,7 @@
 /* Reports the state of the cluster. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
@@ -12,6 +13,7 @@
 #include "node/partition/partition_info.h"
 #include "node/admin/admin.h"
 #include "node/member/node_state.h"
+#include "node/control/last_copy.h"
 #include "node/control/left_out.h"
 #include "node/control/witnesses.h"
 #include "node/control/trail.h"
@@ -278,6 +280,29 @@ static void fill_backup(const struct node *node, Quadhsm__ClusterState *state)
     }
 }
 
+static QH_RESULT fill_copy(const struct request *request, const struct directory *directory,
+                           Quadhsm__ClusterState *state)
+{
+    MESSAGE_SCOPED Qhrec__LastCopy *last = last_copy_load(request->node);
+    struct facts_copy facts = last_copy_facts(request->node);
+
+    if (control_keyring(request->node->control) == NULL) {
+        return QH_OK;
+    }
+    state->copy = wire_message_new(&quadhsm__copy_state__descriptor);
+    if (state->copy == NULL) {
+        return QH_ENOMEM;
+    }
+    state->copy->unix_s = facts.unix_s;
+    state->copy->age_s = facts.age_s;
+    state->copy->uncopied_s = facts.uncopied_s;
+    state->copy->superseded = facts.superseded;
+    if (last != NULL && facts.unix_s != 0 && sees_all(request, directory)) {
+        state->copy->file = wire_string(last->file);
+    }
+    return QH_OK;
+}
+
 static QH_RESULT fill_audit(const struct node *node, Quadhsm__ClusterState *state)
 {
     struct facts_trail use = trail_use_of(node);
@@ -354,6 +379,13 @@ static Quadhsm__UnlockPlace find_unlock_place(const struct node *node)
                : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
 }
 
+static uint64_t find_data_device(const struct node *node)
+{
+    struct stat status;
+
+    return stat(node->config->data, &status) == 0 ? status.st_dev : 0;
+}
+
 static void fill_unsaved(const struct node *node, const struct directory *directory,
                          Quadhsm__Setup *setup)
 {
@@ -399,6 +431,7 @@ static QH_RESULT fill_setup(const struct request *request, const struct director
         struct store_record record;
 
         state->setup->unlock = find_unlock_place(request->node);
+        state->setup->data_device = find_data_device(request->node);
         state->setup->shares = store_get(store, record_key_bytes(&shares), &record);
         state->setup->officers = directory->so.verifier[0] != '\0';
         for (unsigned i = 0; i < directory->user_count; i++) {
@@ -458,6 +491,7 @@ static QH_RESULT fill_cluster(struct request *request)
     fill_backup(request->node, state);
     return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
                    fill_setup(request, directory, state) == QH_OK &&
+                   fill_copy(request, directory, state) == QH_OK &&
                    fill_worn(request, directory, state) == QH_OK &&
                    fill_breaches(request, directory, &status, state) == QH_OK &&
                    fill_gateways(request, directory, state) == QH_OK &&

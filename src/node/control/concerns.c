@@ -9,6 +9,7 @@
 #include "hsm/directory_credential.h"
 #include "hsm/named.h"
 #include "hsm/succession.h"
+#include "node/control/last_copy.h"
 #include "node/request/node.h"
 
 #define DAY_S UINT64_C(86400)
@@ -232,6 +233,8 @@ void concerns_list(const struct node *node, struct facts_concerns *ret_concerns)
             say(&survey, (enum facts_concern)i, &text);
         } else if (i == FACTS_GATEWAY_USERS) {
             say_waits(survey.directory, &text);
+        } else if (i == FACTS_COPY_FAILED) {
+            last_copy_say_failure(node, &text);
         } else if (i == FACTS_ROTATION_OVERDUE && (partition = stuck_in(node)) != NULL) {
             text_add(&text, "the rotation of name %s in partition %s is overdue",
                      sodium_bin2hex(id, sizeof id, walk.after, sizeof walk.after), partition->name);

@@ -215,6 +215,7 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     facts->gateways = sample->gateways;
     facts->backup_unix_s = sample->backup_unix_s;
     facts->backup_age_s = (int64_t)(facts->now_unix_s - sample->backup_unix_s);
+    facts->copy = sample->copy;
     facts->trail = sample->trail;
     facts->worn = sample->worn;
     name_forger(status, facts);

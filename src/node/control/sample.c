@@ -9,6 +9,7 @@
 #include "node/control/client_times.h"
 #include "node/control/concerns.h"
 #include "node/control/control.h"
+#include "node/control/last_copy.h"
 #include "node/control/left_out.h"
 #include "node/control/trail.h"
 #include "node/control/wear.h"
@@ -47,6 +48,7 @@ void sample_fill(const struct node *node, struct sample *sample)
     view_enter();
     find_left_out(node, sample);
     concerns_list(node, &sample->concerns);
+    sample->copy = last_copy_facts(node);
     client_seen_gateways(node, &sample->gateways);
     sample->client_ends_unix_s = client_times_first_end(node, NULL, &client);
     sample->trail = trail_use_of(node);

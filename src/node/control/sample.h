@@ -21,6 +21,7 @@ struct sample {
     struct condition_members left_out; /* the nodes without which the cluster was recovered */
     uint64_t lost_revision;
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or the node has no key */
+    struct facts_copy copy;
     struct facts_trail trail;
     struct facts_worn worn;
     struct facts_concerns concerns;

@@ -69,6 +69,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_NODE_RENEW, &quadhsm__node_renew__descriptor},
     {QUADHSM__REQUEST__OP_BACKUP_READ, &quadhsm__backup_read__descriptor},
     {QUADHSM__REQUEST__OP_BACKUP_DONE, &quadhsm__backup_done__descriptor},
+    {QUADHSM__REQUEST__OP_BACKUP_COPIED, &quadhsm__backup_copied__descriptor},
     {QUADHSM__REQUEST__OP_BACKUP_SETTINGS, &quadhsm__backup_settings__descriptor},
     {QUADHSM__REQUEST__OP_KEPT_LIST, &quadhsm__kept_list__descriptor},
     {QUADHSM__REQUEST__OP_KEPT_RESTORE, &quadhsm__kept_restore__descriptor},
