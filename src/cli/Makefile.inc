@@ -33,10 +33,12 @@ libqh_cli_a_SOURCES = \
 	src/cli/backup/backup.c \
 	src/cli/backup/commands.h \
 	src/cli/backup/contents.c \
+	src/cli/backup/copy.c \
 	src/cli/backup/keep.c src/cli/backup/keep.h \
-	src/cli/backup/make.c \
+	src/cli/backup/make.c src/cli/backup/make.h \
 	src/cli/backup/part.c \
 	src/cli/backup/plan.c src/cli/backup/plan.h \
+	src/cli/backup/record.c src/cli/backup/record.h \
 	src/cli/backup/restore.c \
 	src/cli/backup/verify.c \
 	src/cli/bench/bench.c \

@@ -3,6 +3,7 @@
 #ifndef QH_CLI_AUDIT_COMMANDS_H
 #define QH_CLI_AUDIT_COMMANDS_H
 
+#include "base/os/staged.h"
 #include "cli/audit/verify_chain.h"
 #include "cli/core/cli.h"
 #include "crypto/audit/chain.h"
@@ -10,6 +11,14 @@
 int audit_list_run(struct cli *cli);
 int audit_export_run(struct cli *cli);
 int audit_verify_run(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE]);
+
+/* Write an export into the open @file, and do not tell the cluster. @local is the name of the node
+ * whose control socket is open, or NULL for a client. */
+int audit_export_into(struct cli *cli, const char *local, struct staged *file,
+                      uint8_t ret_public[AUDIT_PUBLIC_SIZE]);
+/* Check the chains and signatures of the export @fd. It may lack uses. @path is for messages. */
+int audit_export_check(struct cli *cli, int fd, const char *path,
+                       const uint8_t public[AUDIT_PUBLIC_SIZE]);
 
 /* The command's part in the retention of the audit trail (node/audit/retention.h): it says which
  * events a file lacks, and tells the cluster about an export. Thread: one. */

@@ -1,6 +1,7 @@
 /* `quadhsm audit export` */
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
@@ -78,6 +79,21 @@ static void ignore_event(void *data, const Quadhsm__AuditEvent *event)
     (void)event;
 }
 
+static int check_block(void *data, const Quadhsm__AuditBlock *block)
+{
+    struct export *export = data;
+    enum qh_err err = audit_chains_add(&export->chains, block, ignore_event, NULL);
+
+    return err == QH_OK ? EXIT_DONE : audit_chains_fail(&export->chains, &export->cli->output, err);
+}
+
+static int check_end(struct export *export)
+{
+    enum qh_err err = audit_chains_end(&export->chains);
+
+    return err == QH_OK ? EXIT_DONE : audit_chains_fail(&export->chains, &export->cli->output, err);
+}
+
 /* Check and write all blocks of the uses of @node, or of the trail if it is NULL. */
 static int copy_chain(struct export *export, const char *node)
 {
@@ -88,10 +104,10 @@ static int copy_chain(struct export *export, const char *node)
     int status;
 
     while ((status = audit_feed_next(&feed, &block)) == EXIT_DONE && block != NULL) {
-        enum qh_err err = audit_chains_add(&export->chains, block, ignore_event, NULL);
-
-        status = err == QH_OK ? audit_file_write(export->file, output, block)
-                              : audit_chains_fail(&export->chains, output, err);
+        status = check_block(export, block);
+        if (status == EXIT_DONE) {
+            status = audit_file_write(export->file, output, block);
+        }
         if (status != EXIT_DONE) {
             break;
         }
@@ -103,16 +119,11 @@ static int copy_chain(struct export *export, const char *node)
 static int copy_chains(struct export *export)
 {
     int status = copy_chain(export, NULL);
-    enum qh_err err;
 
     for (size_t i = 0; i < export->source.node_count && status == EXIT_DONE; i++) {
         status = copy_chain(export, export->source.nodes[i]);
     }
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = audit_chains_end(&export->chains);
-    return err == QH_OK ? EXIT_DONE : audit_chains_fail(&export->chains, &export->cli->output, err);
+    return status == EXIT_DONE ? check_end(export) : status;
 }
 
 /* Say now what `verify` will say, while there may still be a remedy. A flawed usage log is exported
@@ -161,23 +172,62 @@ static void tell_export(const struct export *export)
                path);
 }
 
+static int write_all(struct export *export, const char *local)
+{
+    struct cli *cli = export->cli;
+    int status = audit_file_begin(export->file, &cli->output);
+
+    export->chains = (struct audit_chains){.public = export->source.public, .tolerant = true};
+    if (status == EXIT_DONE) {
+        status = local != NULL ? audit_source_open_local(cli, local, &export->source)
+                               : audit_source_open(cli, AUDIT_NEED_USES, &export->source);
+    }
+    if (status == EXIT_DONE) {
+        status = copy_chains(export);
+    }
+    if (status == EXIT_DONE) {
+        status = audit_file_end(export->file, &cli->output,
+                                export->chains.trail.older.begun ? AUDIT_FILE_MAGIC_OLDER
+                                                                 : AUDIT_FILE_MAGIC);
+    }
+    return status;
+}
+
+int audit_export_into(struct cli *cli, const char *local, struct staged *file,
+                      uint8_t ret_public[AUDIT_PUBLIC_SIZE])
+{
+    struct export export = {.cli = cli, .file = file};
+    int status = write_all(&export, local);
+
+    memcpy(ret_public, export.source.public, AUDIT_PUBLIC_SIZE);
+    audit_chains_close(&export.chains);
+    return status;
+}
+
+int audit_export_check(struct cli *cli, int fd, const char *path,
+                       const uint8_t public[AUDIT_PUBLIC_SIZE])
+{
+    struct export export = {.cli = cli, .chains = {.public = public, .tolerant = true}};
+    FILE *stream = lseek(fd, 0, SEEK_SET) == 0 ? fdopen(dup(fd), "rb") : NULL;
+    int status;
+
+    if (stream == NULL) {
+        return output_fail(&cli->output, QH_ESYSTEM, NULL, "reading %s", path);
+    }
+    status = audit_file_read(stream, path, &cli->output, check_block, &export);
+    if (status == EXIT_DONE) {
+        status = check_end(&export);
+    }
+    (void)fclose(stream);
+    audit_chains_close(&export.chains);
+    return status;
+}
+
 static int export_all(struct cli *cli, struct staged *file)
 {
-    struct export export = {.cli = cli, .file = file, .chains = {.tolerant = true}};
-    int status = audit_file_begin(file, &cli->output);
+    struct export export = {.cli = cli, .file = file};
+    int status = write_all(&export, NULL);
 
-    export.chains.public = export.source.public;
-    if (status == EXIT_DONE) {
-        status = audit_source_open(cli, AUDIT_NEED_USES, &export.source);
-    }
-    if (status == EXIT_DONE) {
-        status = copy_chains(&export);
-    }
-    if (status == EXIT_DONE) {
-        status = audit_file_end(file, &cli->output,
-                                export.chains.trail.older.begun ? AUDIT_FILE_MAGIC_OLDER
-                                                                : AUDIT_FILE_MAGIC);
-    }
     if (status == EXIT_DONE) {
         status = outfile_new_commit(file, &cli->output);
     }

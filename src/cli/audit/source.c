@@ -134,20 +134,31 @@ static int add_nodes(struct audit_source *source, const Quadhsm__AuditBlock *end
     return status;
 }
 
-int audit_source_open(struct cli *cli, enum audit_need need, struct audit_source *ret_source)
+static int begin(struct cli *cli, enum audit_need need, struct audit_source *ret_source)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    int status = cli_login_auditor(cli);
+    int status = ask_end(cli, ASKING_KEY, &answer);
 
-    if (status == EXIT_DONE) {
-        status = ask_end(cli, ASKING_KEY, &answer);
-    }
     if (status != EXIT_DONE) {
         return status;
     }
     *ret_source = (struct audit_source){.cli = cli, .events = answer->audit->end->first_event - 1};
     memcpy(ret_source->public, answer->audit->public_key.data, AUDIT_PUBLIC_SIZE);
     return need == AUDIT_NEED_USES ? add_nodes(ret_source, answer->audit->end) : EXIT_DONE;
+}
+
+int audit_source_open(struct cli *cli, enum audit_need need, struct audit_source *ret_source)
+{
+    int status = cli_login_auditor(cli);
+
+    return status == EXIT_DONE ? begin(cli, need, ret_source) : status;
+}
+
+int audit_source_open_local(struct cli *cli, const char *node, struct audit_source *ret_source)
+{
+    int status = begin(cli, AUDIT_NEED_TRAIL, ret_source);
+
+    return status == EXIT_DONE ? add_node(ret_source, node) : status;
 }
 
 /* ---- feeds ---- */

@@ -21,6 +21,8 @@ struct audit_source {
 enum audit_need { AUDIT_NEED_TRAIL, AUDIT_NEED_USES };
 /* Log in and ask for the public key. For the uses, also find the nodes that answer. */
 int audit_source_open(struct cli *cli, enum audit_need need, struct audit_source *ret_source);
+/* The same without a login, at the open control socket of @node, which gives only its own uses. */
+int audit_source_open_local(struct cli *cli, const char *node, struct audit_source *ret_source);
 
 struct audit_feed {
     struct cli *cli;

@@ -10,7 +10,8 @@ QH_RESULT backup_ask_newer(struct cli *cli, struct cli_request request,
     MEMORY_SCOPED struct quadhsm_endpoint *nodes = NULL;
     size_t count = 0;
 
-    if (err == QH_EUNSUPPORTED && quadhsm_endpoints(cli->handle, false, &nodes, &count) != 0) {
+    if (err != QH_EUNSUPPORTED || cli->at_socket ||
+        quadhsm_endpoints(cli->handle, false, &nodes, &count) != 0) {
         return err;
     }
     for (size_t i = 0; i < count && err == QH_EUNSUPPORTED; i++) {

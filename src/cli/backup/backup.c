@@ -154,20 +154,29 @@ static const char *explain_no_backup(struct cli *cli)
                : "none is recorded";
 }
 
-/* Returns 0 if the cluster has recorded none. */
-static uint64_t ask_last_backup(struct cli *cli)
+/* @copy is NULL if the node has not told. */
+static void say_copy(const struct output *output, const Quadhsm__CopyState *copy)
 {
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    char made[OUTPUT_TIME_ROOM];
 
-    return cluster_state_ask(cli->handle, &response) == QH_OK ? response->cluster->backup_unix_s
-                                                              : 0;
+    if (copy == NULL) {
+        output_say(output, "checked copy     unknown: the node does not say");
+    } else if (copy->unix_s != 0) {
+        output_say(output, "checked copy     %s, %s", output_time(copy->unix_s, TIME_MINUTE, made),
+                   copy->file);
+    } else {
+        output_say(output, "checked copy     none%s: see `quadhsm backup copy --help`",
+                   copy->superseded ? " that this secret opens" : "");
+    }
 }
 
 static int run_show(struct cli *cli)
 {
     char period[DURATION_TEXT_ROOM], key_id[RECOVERY_ID_ROOM] = "";
     char made[OUTPUT_TIME_ROOM];
-    uint64_t made_unix_s;
+    uint64_t made_unix_s = 0;
+    const Quadhsm__CopyState *copy = NULL;
+    ANSWER_SCOPED Quadhsm__Response *state = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
     int status = cli_open(cli);
@@ -183,17 +192,23 @@ static int run_show(struct cli *cli)
         recovery_id_text(response->kept->backup_key_id.data, key_id);
     }
     duration_text(response->kept->keep_s, period);
-    made_unix_s = ask_last_backup(cli);
+    if (cluster_state_ask(cli->handle, &state) == QH_OK) {
+        made_unix_s = state->cluster->backup_unix_s;
+        copy = state->cluster->copy;
+    }
     (void)output_result(
         &cli->output,
-        json_pack("{s:s?, s:I, s:o}", "recovery_key", key_id[0] != '\0' ? key_id : NULL, "keep_s",
-                  (json_int_t)response->kept->keep_s, "last_backup_unix_s",
-                  cli_json_nonzero(made_unix_s)),
+        json_pack("{s:s?, s:I, s:o, s:o, s:o}", "recovery_key", key_id[0] != '\0' ? key_id : NULL,
+                  "keep_s", (json_int_t)response->kept->keep_s, "last_backup_unix_s",
+                  cli_json_nonzero(made_unix_s), "last_copy_unix_s",
+                  cli_json_nonzero(copy != NULL ? copy->unix_s : 0), "last_copy_file",
+                  cli_json_maybe_text(copy != NULL ? copy->file : NULL)),
         "recovery secret  %s",
         key_id[0] != '\0' ? key_id : "none: `quadhsm backup secret --out FILE` makes one");
     output_say(&cli->output, "last backup      %s",
                made_unix_s != 0 ? output_time(made_unix_s, TIME_MINUTE, made)
                                 : explain_no_backup(cli));
+    say_copy(&cli->output, copy);
     output_say(&cli->output, "deleted things   %s%s",
                response->kept->keep_s > 0 ? "can be restored for " : "cannot be restored",
                response->kept->keep_s > 0 ? period : "");
@@ -282,6 +297,25 @@ const struct command backup_commands[] = {
      "terminal is refused, and a reader that ends early is a failure.",
      "quadhsm backup create /var/backups/quadhsm --keep 14", backup_make_options,
      cli_client_options, backup_make_run},
+    {"backup", "copy", "DIR|REMOTE:PATH", 1, 1, "Take a new backup elsewhere, and check it there.",
+     "Writes a backup and an audit export to a folder or a remote of rclone, reads both back,\n"
+     "checks their signatures, and records the copy or its failure in the cluster. Then it\n"
+     "deletes its own older copies, if the destination permits that.\n\n"
+     "With --control it needs no login, exports the trail with this node's uses of keys, and\n"
+     "refuses a folder on the node's own disk. An administrator's client exports the trail\n"
+     "only with --user or --password-file, and then with the uses at all nodes that answer.\n\n"
+     "Only days and months with a checked copy count. Copies of other nodes and clusters, from\n"
+     "before a restore or recovery, or with a later date, always stay.",
+     "quadhsm backup copy vault:quadhsm --rclone-config rclone.conf", backup_copy_options,
+     cli_so_options, backup_copy_run},
+    {"backup", "record", "FILE", 1, 1, "Check a copy that you made yourself, and record it.",
+     "Reads the copy as `quadhsm backup verify` does, without the recovery secret. It then\n"
+     "counts for `quadhsm doctor` and the alerts, with the age of its backup.\n\n"
+     "The cluster refuses a backup that it has not signed, one from before a restore or\n"
+     "recovery, and one that needs a replaced recovery secret. With --control, the command\n"
+     "also refuses a file on the node's own disk.",
+     "quadhsm backup record /mnt/vault/monday.qhbackup", backup_record_options, cli_client_options,
+     backup_record_run},
     {"backup", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
      "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
      "and makes that node the only one. Start it afterwards and join the others.\n\n"

@@ -9,6 +9,11 @@
  * no partial file. */
 extern const struct option_spec backup_make_options[];
 int backup_make_run(struct cli *cli);
+/* `copy` takes a new backup to a destination. `record` checks a copy that another tool has made. */
+extern const struct option_spec backup_copy_options[];
+int backup_copy_run(struct cli *cli);
+extern const struct option_spec backup_record_options[];
+int backup_record_run(struct cli *cli);
 /* `verify` and `contents` need no cluster. */
 extern const struct option_spec backup_verify_options[];
 int backup_verify_run(struct cli *cli);

@@ -1,5 +1,5 @@
 /* Reads a backup from a node and writes it to a file or a pipe. */
-#include "cli/backup/commands.h"
+#include "cli/backup/make.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -14,6 +14,7 @@
 #include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/stream.h"
+#include "cli/backup/commands.h"
 #include "cli/backup/keep.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/term/newfile.h"
@@ -218,26 +219,36 @@ static enum qh_err read_back(void *data, uint8_t *base, size_t size, size_t *ret
     return file_read_full(*(const int *)data, base, size, ret_size) == QH_OK ? QH_OK : QH_EIO;
 }
 
+int backup_make_check(const struct output *output, struct staged *file,
+                      struct backup_reader **ret_reader)
+{
+    enum qh_err err = lseek(file->fd, 0, SEEK_SET) == 0 ? QH_OK : QH_EIO;
+
+    if (err == QH_OK) {
+        err = backup_reader_new(read_back, &file->fd, ret_reader);
+    }
+    if (err == QH_OK) {
+        err = backup_reader_skim(*ret_reader);
+    }
+    return err == QH_OK
+               ? EXIT_DONE
+               : output_fail(output, err,
+                             "the written file differs from what the node sent: check the disk",
+                             "checking %s", file->path);
+}
+
 /* Read the file back, to check that the disk has what the node sealed. */
 static int check_file(struct making *making)
 {
     struct backup_reader *reader = NULL;
-    enum qh_err err = lseek(making->file.fd, 0, SEEK_SET) == 0 ? QH_OK : QH_EIO;
+    int status = backup_make_check(&making->cli->output, &making->file, &reader);
 
-    if (err == QH_OK) {
-        err = backup_reader_new(read_back, &making->file.fd, &reader);
-    }
-    if (err == QH_OK) {
+    if (status == EXIT_DONE) {
         backup_reader_id(reader, making->backup);
         making->head = *backup_reader_head(reader);
-        err = backup_reader_skim(reader);
     }
     backup_reader_free(reader);
-    return err == QH_OK
-               ? EXIT_DONE
-               : output_fail(&making->cli->output, err,
-                             "the written file differs from what the node sent: check the disk",
-                             "checking %s", making->path);
+    return status;
 }
 
 /* ---- the command ---- */
@@ -255,7 +266,7 @@ static int take_page(struct making *making, const Quadhsm__Response *response, b
         (void)snprintf(making->cluster, sizeof making->cluster, "%s", page->cluster_name);
         making->revision = page->revision;
         making->record_count = page->record_count;
-        status = begin_file(making);
+        status = making->file.fd < 0 ? begin_file(making) : EXIT_DONE;
     }
     return status == EXIT_DONE ? write_page(making, page) : status;
 }
@@ -468,6 +479,31 @@ int backup_make_run(struct cli *cli)
     staged_close(&making.file);
     free(making.path);
     fd_close(&making.stream);
+    return status;
+}
+
+int backup_make_into(struct cli *cli, const struct staged *file, struct backup_made *ret_made)
+{
+    struct making making = {
+        .cli = cli, .control = options_text(&cli->options, "control"), .file = *file, .stream = -1};
+    int status = survey_cluster(&making);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    randombytes_buf(making.id, sizeof making.id);
+    making.progress = progress_begin(&cli->output, true, "reading the backup");
+    status = read_pages(&making);
+    progress_end(making.progress);
+    if (status == EXIT_DONE) {
+        status = check_file(&making);
+    }
+    *ret_made = (struct backup_made){.head = making.head};
+    if (making.local) {
+        ret_made->doubt = "no majority of the voters answers, so the backup may lack changes";
+    } else if (making.closed) {
+        ret_made->doubt = "a partition is still being restored, so the backup may lack its keys";
+    }
     return status;
 }
 

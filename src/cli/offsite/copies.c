@@ -117,7 +117,7 @@ json_t *copies_superseded(const json_t *names, const struct copies_stem *newest,
 {
     MEMORY_SCOPED const char **files = calloc(json_array_size(names) + 1, sizeof *files);
     struct periods days = {DAY_LENGTH, daily, ""}, months = {MONTH_LENGTH, monthly, ""};
-    size_t length = strlen(newest->text), count = 0;
+    size_t length = strlen(newest->text), count = 0, place = 0;
     json_t *superseded = json_array();
     bool stays = true;
 
@@ -141,9 +141,10 @@ json_t *copies_superseded(const json_t *names, const struct copies_stem *newest,
             bool for_day = periods_keep(&days, time, checked);
 
             stays = periods_keep(&months, time, checked) || for_day;
+            place = 0;
         }
         if (!stays) {
-            (void)json_array_append_new(superseded, json_string(files[i]));
+            (void)json_array_insert_new(superseded, place++, json_string(files[i]));
         }
     }
     return superseded;

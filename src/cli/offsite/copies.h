@@ -36,7 +36,8 @@ struct copies_stem copies_name(const struct backup_file_head *head, uint64_t raf
  * each of the last @daily days and @monthly months stays. Only days and months with a checked copy
  * count, so neither a pause, failures nor a clock that jumps ahead empty the destination. Files
  * with a later date than @newest stay, because either date may be the wrong one.
- * Owns: the returned array, in which a copy's COPIES_SUMS comes before its other files. */
+ * Owns: the returned array. The oldest copy comes first, because a destination may protect its
+ *       newer files. Each copy begins with its COPIES_SUMS. */
 json_t *copies_superseded(const json_t *names, const struct copies_stem *newest, unsigned daily,
                           unsigned monthly);
 

@@ -28,6 +28,7 @@
 /* Exit statuses of rclone. The children for folders use them in the same way. */
 #define STATUS_NO_FOLDER 3
 #define STATUS_NO_FILE 4
+#define STATUS_EXISTS 64 /* only of a folder */
 
 struct task {
     bool (*in_folder)(const struct task *task); /* false: see errno */
@@ -130,7 +131,7 @@ static QH_RESULT start_in_folder(struct destination *destination, const struct t
         }
         errnum = errno;
         (void)dprintf(task->log, "%s", strerror(errnum));
-        _exit(errnum == ENOENT ? STATUS_NO_FILE : EXIT_FAILURE);
+        _exit(errnum == ENOENT ? STATUS_NO_FILE : errnum == EEXIST ? STATUS_EXISTS : EXIT_FAILURE);
     }
     return QH_OK;
 }
@@ -171,8 +172,9 @@ static QH_RESULT start_rclone(struct destination *destination, struct task *task
 /* The cause is in the last message, which rclone begins with the date and time. */
 static enum qh_err fail_with_log(struct destination *destination, int log, int status)
 {
-    enum qh_err err =
-        status == STATUS_NO_FOLDER || status == STATUS_NO_FILE ? QH_ENOTFOUND : QH_EIO;
+    enum qh_err err = status == STATUS_NO_FOLDER || status == STATUS_NO_FILE ? QH_ENOTFOUND
+                      : status == STATUS_EXISTS                              ? QH_EEXIST
+                                                                             : QH_EIO;
     char tail[LOG_TAIL_SIZE + 1];
     off_t end = lseek(log, 0, SEEK_END);
     ssize_t size = pread(log, tail, LOG_TAIL_SIZE, end > LOG_TAIL_SIZE ? end - LOG_TAIL_SIZE : 0);

@@ -5,7 +5,7 @@
  * can therefore be incomplete. Each operation runs in a child process, which is killed when it
  * makes no progress, because a mounted folder can hang like a server.
  *
- * Errors: QH_ETIMEOUT, QH_ENOTFOUND, QH_EIO, QH_ESYSTEM, QH_ENOMEM; the field problem says why.
+ * Errors: QH_ETIMEOUT, QH_ENOTFOUND, QH_EEXIST, QH_EIO, QH_ESYSTEM; the field problem says why.
  * Thread: one. */
 #ifndef QH_CLI_OFFSITE_DESTINATION_H
 #define QH_CLI_OFFSITE_DESTINATION_H
