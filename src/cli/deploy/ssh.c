@@ -26,20 +26,30 @@ QH_RESULT deploy_remote_command(const struct deploy_host *host, const char *cons
     return ssh_command(&target, words, ret_arguments, &remote->line);
 }
 
+/* A script runs either not at all or to its end, whenever this process is killed. The shell parses
+ * the whole function before it runs any of it. The output is held back until the script has ended,
+ * because a write to the closed connection would kill the writer. */
+#define SCRIPT_HEAD "printf " MARK "\nscript() (:\n"
+#define SCRIPT_TAIL                                                                               \
+    "\n)\n"                                                                                       \
+    "held() { out=$(\"$@\"; s=$?; echo .; exit $s); s=$?; printf %s \"${out%.}\"; return $s; }\n" \
+    "swapped() { \"$@\" 3>&1 1>&2 2>&3 3>&-; }\n"                                                 \
+    "held swapped held swapped script\n"
+
 /* Return the variable assignments followed by the script. */
 static char *write_script(const char *script, const struct deploy_variable *variables)
 {
     char *text = NULL;
     size_t size = 0;
     FILE *file = open_memstream(&text, &size);
-    bool written = file != NULL && fputs("printf " MARK "\n", file) >= 0;
+    bool written = file != NULL && fputs(SCRIPT_HEAD, file) >= 0;
 
     for (; written && variables != NULL && variables->name != NULL; variables++) {
         MEMORY_SCOPED char *quoted = ssh_quote(variables->value);
 
         written = quoted != NULL && fprintf(file, "%s=%s\n", variables->name, quoted) > 0;
     }
-    written = written && fputs(script, file) >= 0;
+    written = written && fputs(script, file) >= 0 && fputs(SCRIPT_TAIL, file) >= 0;
     if (file == NULL || fclose(file) != 0 || !written) {
         free(text);
         return NULL;

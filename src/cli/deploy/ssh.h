@@ -21,8 +21,8 @@ struct deploy_variable {
     const char *value;
 };
 
-/* Prepare a job for process_run_all(). The caller may add more inputs to it.
- * Errors: QH_ENOMEM. Owns: deploy_remote_free(), after an error or the end of the job. */
+/* Prepare a job for process_run_all(). The caller may add more inputs to it. The output must be
+ * text. Errors: QH_ENOMEM. Owns: deploy_remote_free(), after an error or the end of the job. */
 QH_RESULT deploy_remote_prepare(const struct deploy_host *host, const char *script,
                                 const struct deploy_variable *variables,
                                 struct deploy_remote *remote, struct process_run *ret_job);

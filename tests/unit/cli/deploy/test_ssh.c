@@ -89,6 +89,47 @@ START_TEST(text_of_the_login_is_removed_at_both_ends)
 }
 END_TEST
 
+START_TEST(script_that_arrives_in_part_does_not_run)
+{
+    const struct deploy_host host = {.ssh = {.host = "h"}};
+    struct deploy_remote remote;
+    struct process_run job;
+
+    ck_assert_int_eq(deploy_remote_prepare(&host, "echo first\necho second\n", NULL, &remote, &job),
+                     QH_OK);
+    job.inputs[0].size = (size_t)(strstr(remote.script, "echo second") - remote.script);
+    run_remote(&job);
+    ck_assert_int_ne(job.status, 0);
+    ck_assert_ptr_null(strstr(job.out, "first"));
+    process_run_close(&job);
+    deploy_remote_free(&remote);
+}
+END_TEST
+
+/* The script prints more than a pipe holds, and reports its end on another descriptor. */
+START_TEST(script_runs_to_its_end_when_its_reader_is_gone)
+{
+    static const char script[] = "seq 99999 && seq 99999 >&2 && printf ended >&5\n";
+    const struct deploy_host host = {.ssh = {.host = "h"}};
+    struct deploy_remote remote;
+    struct process_run job;
+    char line[512];
+    unsigned last = 0;
+
+    ck_assert_int_eq(deploy_remote_prepare(&host, script, NULL, &remote, &job), QH_OK);
+    while (job.arguments.list[last + 1] != NULL) {
+        last++;
+    }
+    (void)snprintf(line, sizeof(line), "exec 5>&1; (%s) 2>&1 | head -c 1 >/dev/null",
+                   job.arguments.list[last]);
+    job.arguments.list[last] = line;
+    run_remote(&job);
+    ck_assert_str_eq(job.out, "ended");
+    process_run_close(&job);
+    deploy_remote_free(&remote);
+}
+END_TEST
+
 START_TEST(ssh_gets_its_options_and_no_text_of_the_script)
 {
     const struct deploy_host host = {
@@ -127,6 +168,8 @@ TEST_MAIN()
     (void)signal(SIGPIPE, SIG_IGN); /* as in the command */
     tcase_add_loop_test(tcase, variable_reaches_the_script_as_it_was_written, 0, TEXTS);
     tcase_add_test(tcase, text_of_the_login_is_removed_at_both_ends);
+    tcase_add_test(tcase, script_that_arrives_in_part_does_not_run);
+    tcase_add_test(tcase, script_runs_to_its_end_when_its_reader_is_gone);
     tcase_add_test(tcase, ssh_gets_its_options_and_no_text_of_the_script);
     tcase_add_test(tcase, setting_that_forbids_a_command_gets_a_hint);
     suite_add_tcase(suite, tcase);
