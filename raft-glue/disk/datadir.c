@@ -274,6 +274,11 @@ QH_RESULT datadir_each_entry(const char *dir, uint64_t first, datadir_visit visi
     return err == QH_OK ? visit_entries(&logdir, first, visit, data) : err;
 }
 
+bool datadir_entry_is_command(const struct datadir_entry *entry)
+{
+    return entry->type == RAFT_COMMAND;
+}
+
 /* A store that is being built up to an index. */
 struct loading {
     struct store *store;
@@ -297,7 +302,7 @@ static bool apply_entry(void *data, const struct datadir_entry *entry)
         return false;
     }
     loading->index = entry->index;
-    if (entry->type == RAFT_COMMAND &&
+    if (datadir_entry_is_command(entry) &&
         entry_each(entry->data, apply_transaction, loading) != QH_OK) {
         loading->err = QH_ECORRUPT;
     }

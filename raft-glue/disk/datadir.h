@@ -78,6 +78,8 @@ struct datadir_entry {
     unsigned type; /* RAFT_COMMAND, ... */
     struct bytes data;
 };
+/* Does the entry have transactions (raft-glue/entry/entry.h)? */
+bool datadir_entry_is_command(const struct datadir_entry *entry);
 typedef bool (*datadir_visit)(void *data, const struct datadir_entry *entry);
 QH_RESULT datadir_each_entry(const char *dir, uint64_t first, datadir_visit visit, void *data);
 

@@ -34,6 +34,7 @@
 #include "node/object/use_batch.h"
 #include "node/port/conn.h"
 #include "node/port/service.h"
+#include "node/recovery/divergence.h"
 #include "node/recovery/force_new_cluster.h"
 #include "node/recovery/restore.h"
 #include "node/request/workers.h"
@@ -56,6 +57,8 @@ static const char usage[] =
     "end\n"
     "  --check-data [DIR...]\n"
     "                  what `quadhsm node check` runs\n"
+    "  --changes-after TERM:INDEX|REVISION DIR\n"
+    "                  count the later changes in the data of a stopped node, and end\n"
     "  --show-survivor, --recover\n"
     "                  what `quadhsm cluster recover` runs\n"
     "  --restore-cluster BACKUP [--public-key KEY] [--passphrase-file FILE]\n"
@@ -72,6 +75,7 @@ struct options {
     const char *backup;          /* for --restore-cluster */
     const char *passphrase_file; /* for --restore-cluster */
     const char *public_key;      /* for --restore-cluster */
+    const char *fork;            /* for --changes-after */
     bool check;
     bool check_data; /* check @dirs, or the configuration's data directory */
     char *const *dirs;
@@ -94,6 +98,9 @@ static int take_arguments(int argc, char **argv, struct options *options)
 {
     options->dirs = argv + optind;
     options->dir_count = (unsigned)(argc - optind);
+    if (options->fork != NULL) {
+        return options->dir_count == 1 ? -1 : misuse("--changes-after needs one data directory");
+    }
     if (options->dir_count > 0) {
         return options->check_data ? -1 : misuse("it takes no arguments besides its options");
     }
@@ -107,6 +114,7 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
         {"config", required_argument, NULL, 'c'},
         {"check", no_argument, NULL, 'k'},
         {"check-data", no_argument, NULL, 'd'},
+        {"changes-after", required_argument, NULL, 'a'},
         {"restore-tls-key", required_argument, NULL, 'r'},
         {"show-survivor", no_argument, NULL, 's'},
         {"recover", no_argument, NULL, 'm'},
@@ -129,6 +137,9 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
             break;
         case 'd':
             ret_options->check_data = true;
+            break;
+        case 'a':
+            ret_options->fork = optarg;
             break;
         case 'r':
             ret_options->restore_tls_key = optarg;
@@ -404,6 +415,9 @@ int main(int argc, char **argv)
 
     if (status >= 0) {
         return status;
+    }
+    if (options.fork != NULL) {
+        return divergence_show(options.dirs[0], options.fork) == QH_OK ? 0 : 1;
     }
     if (options.check_data && options.dir_count > 0) {
         return datacheck_run(options.dirs, options.dir_count) == QH_OK ? 0 : 1;

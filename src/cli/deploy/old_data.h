@@ -5,8 +5,9 @@
 
 #include "cli/deploy/session.h"
 
-/* Stop the node of the host @index, and move its data aside with the configuration and key files
- * that open it. Nothing is deleted or overwritten, and a second call finishes an interrupted one.
+/* Stop the node of the host @index, and move its data and its configuration aside. Key files stay
+ * where they are (scripts/lib/old_data.sh). Nothing is deleted or overwritten. After an
+ * interruption the host still shows the former node, and a second call finishes the work.
  * The host then needs deploy_start() with a new configuration, and deploy_join().
  * The report has "host", "folder", "lacking" (true, false, or null if that cannot be told) and
  * "text" for people, which is also stored in the folder.

@@ -14,6 +14,8 @@ extern const char deploy_script_install[];
 extern const char deploy_script_join[];
 extern const char deploy_script_look[];
 extern const char deploy_script_missing_key[];
+extern const char deploy_script_old_data_finish[];
+extern const char deploy_script_old_data_move[];
 extern const char deploy_script_start[];
 extern const char deploy_script_systemctl[];
 

@@ -346,6 +346,11 @@ static void answer(const struct control *control, const struct waiting *waiting,
         report_cluster(report, waiting, status);
     } else {
         zeroize_report_nodes(report, status, waiting->revision);
+        if (atomic_load(&control->node->generation) > 1) {
+            zeroize_report_add(report, "old data: folders that were set aside after a recovery or "
+                                       "restore may have it, encrypted; `quadhsm deploy status` "
+                                       "lists its own");
+        }
     }
     view_enter();
     zeroize_report_outsiders(report, view_directory(control->node->view), status);
