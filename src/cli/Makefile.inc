@@ -103,6 +103,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
 	src/cli/deploy/status.c \
 	src/cli/deploy/steps.c src/cli/deploy/steps.h \
+	src/cli/deploy/turns.c src/cli/deploy/turns.h \
 	src/cli/deploy/upgrade.c \
 	src/cli/dev/children.c \
 	src/cli/dev/cluster.c \

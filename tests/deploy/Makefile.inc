@@ -3,7 +3,9 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-killed-pair.sh \
 	tests/deploy/run-killed-region.sh \
 	tests/deploy/run-killed-restore.sh \
+	tests/deploy/run-old-data.sh \
 	tests/deploy/run-region.sh \
+	tests/deploy/run-restart.sh \
 	tests/deploy/run-restore.sh \
 	tests/deploy/run-survivors.sh
 dist_check_SCRIPTS += $(DEPLOY_SCENARIOS)

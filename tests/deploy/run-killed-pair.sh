@@ -21,7 +21,7 @@ run signer_start
 run host_on alpha
 run survives_kills replace alpha --yes
 check "the pair is whole" is_whole
-run survives_kills restart
+run survives_kills restart --yes
 check "no node is left down or drained" is_whole
 check "the key is there" key show recovered
 check "no signature has failed since the recovery" signer_is_content

@@ -33,7 +33,7 @@ declare -A stops=()
 for name in "${nodes[@]}"; do
     stops[$name]=$(node_stops "$name")
 done
-run survives_kills restart
+run survives_kills restart --yes
 for name in "${nodes[@]}"; do
     check "$name has restarted" test "$(node_stops "$name")" -gt "${stops[$name]}"
 done

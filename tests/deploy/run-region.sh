@@ -55,7 +55,7 @@ check "the quad is whole" is_whole
 check "the old data is kept" remote gamma '[ "$(find /var/lib -name identity | wc -l)" = 2 ]'
 
 stops=$(node_stops "${nodes[@]}")
-check "the nodes restart" deploy restart
+check "the nodes restart" deploy restart --yes
 check "once each" test "$(node_stops "${nodes[@]}")" = $((stops + 4))
 check "the quad is whole again" is_whole
 check "still no signature has failed" signer_is_content

@@ -211,7 +211,8 @@ NO_CASE = {
     "it would change the nodes, secrets or clients that the other cases depend on": """
         client renew, cluster transfer, cluster unlock-policy, node demote, node drain, node promote, node remove, node replace""",
     "it combines the requests of commands that have cases": """
-        audit export, audit receipt, audit verify, deploy apply, deploy plan, deploy relay, deploy upgrade, gateway connect,
+        audit export, audit receipt, audit verify, deploy apply, deploy plan, deploy relay, deploy restart,
+        deploy upgrade, gateway connect,
         gateway create, login, migrate softhsm"""}
 
 

@@ -15,7 +15,7 @@ WITHOUT_JSON = {
     "approval cancel",  # prints none
     "audit receipt",  # needs an application
     "bench",  # runs only on request
-    "deploy apply", "deploy relay", "deploy status", "deploy upgrade",  # need ssh
+    "deploy apply", "deploy relay", "deploy restart", "deploy status", "deploy upgrade",  # need ssh
     "node replace", "node unlock",  # need a dead or a locked node
 }
 # These fields count objects, although text output counts a key pair once.

@@ -64,8 +64,8 @@ check "both gateways serve" programs_work
 # shellcheck disable=SC2016 # the host has the variable
 run remote beta 'library=$(realpath /usr/lib/*/libcrypto.so.3) && cp $library $library.new && mv $library.new $library'
 check "the status names a node on a replaced library" prints '^beta .*librar' deploy status
-check "a restart is killed" killed_after . restart
-check "the next run finishes it" deploy restart
+check "a restart is killed" killed_after . restart --yes
+check "the next run finishes it" deploy restart --yes
 check "no node has the old library" prints_no librar deploy status
 check "or is left down or drained" is_whole
 check "still no signature has failed" signer_is_content

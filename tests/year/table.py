@@ -137,6 +137,7 @@ EXEMPT = {
     "migrate softhsm": "it adds keys as `key import` does, and needs another token",
     "migrate pkcs11": "it adds keys as `key import` does, and needs another token",
     "deploy apply": "it needs hosts with ssh and systemd, which tests/package/ has",
+    "deploy restart": "it needs hosts with ssh, which tests/deploy/ has",
     "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
     "dev": "it makes another cluster",
     "completion": "it only prints a script",

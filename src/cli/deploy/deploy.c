@@ -26,6 +26,7 @@ static const struct option_spec upgrade_options[] = {
     OPT_TEXT("back", "DIR", "go back to the older packages in this folder"),
     OPT_END,
 };
+static const struct option_spec restart_options[] = {OPT_YES, OPT_END};
 
 const struct command deploy_commands[] = {
     {"deploy", "plan", "FILE", 1, 1, "Show what `deploy apply` would do, and change nothing.",
@@ -55,10 +56,18 @@ const struct command deploy_commands[] = {
      "one follows. Stops at the first problem. --back returns to older packages, which is "
      "possible\n"
      "until all nodes have run the newer build (quadhsmd(8)).\n"
-     "The node at which the command stops stays drained. A replica whose host is not reached\n"
-     "is passed over, and the exit status is then 3. Gateways follow the nodes.",
+     "The node at which the command stops stays drained. A host that is not reached is passed\n"
+     "over while that costs no majority, and the exit status is then 3. Gateways follow the nodes.",
      "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
      deploy_run_upgrade},
+    {"deploy", "restart", "FILE [HOST...]", 1, OPTIONS_ARGUMENTS_MAX,
+     "Restart nodes and gateways, one after the other.",
+     "Use it after the hosts got new libraries. Without HOST, all nodes and gateways restart.\n"
+     "Each node is drained, restarts, and serves clients again before the next one follows.\n"
+     "The command refuses to stop a node that would stay locked.\n\n"
+     "A host that is not reached is passed over while that costs no majority, and the exit\n"
+     "status is then 3. If you repeat an interrupted command within a day, it continues.",
+     "quadhsm deploy restart quad.yaml", restart_options, officer_options, deploy_run_restart},
     {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",
      "The exit status is 3 if a host was not reached, and 1 if a node or a gateway is down. It\n"
      "logs in only with --user, as a monitor or a security officer.",

@@ -7,6 +7,7 @@
 int deploy_run_plan(struct cli *cli);
 int deploy_run_apply(struct cli *cli);
 int deploy_run_upgrade(struct cli *cli);
+int deploy_run_restart(struct cli *cli);
 int deploy_run_status(struct cli *cli);
 /* Runs on a host: connects standard input and output with the control socket of its node. */
 int deploy_run_relay(struct cli *cli);

@@ -322,6 +322,8 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     find_line(text, "version", seen->version, sizeof(seen->version));
     find_line(text, "service", seen->service, sizeof(seen->service));
     seen->former_build = says(text, "former", "yes");
+    seen->replaced_libraries = says(text, "libraries", "replaced");
+    seen->has_old_data = says(text, "aside", "yes");
     seen->has_data = says(text, "data", "yes");
     seen->has_request = says(text, "request", "yes");
     seen->other_certificate = says(text, "certificate", "other");

@@ -20,6 +20,7 @@ struct deploy_seen {
     struct deploy_edits edits; /* of its configuration */
     char service[24];          /* the output of systemctl is-active */
     bool former_build;         /* the daemon was not restarted after an upgrade of the package */
+    bool replaced_libraries;   /* the same for a library that it has loaded */
     char state[24];            /* of the node: ready, uninitialized, ...; "": it does not answer */
     bool silent;               /* Its service runs without an answer, so it may not be down. */
     char node[NODE_NAME_LENGTH_MAX + 1];
@@ -36,6 +37,7 @@ struct deploy_seen {
     bool no_metrics; /* the node has logged that it cannot serve them */
     bool has_chaos;  /* the program quadhsm-chaos is installed */
     bool has_data;   /* the node's data directory has data of a cluster; a gateway has its client */
+    bool has_old_data;      /* in a folder of old_data.h */
     bool has_request;       /* a node has begun to join; a gateway has made a certificate request */
     bool wrong_file;        /* a gateway would not start with its configuration */
     bool other_certificate; /* a gateway lacks the server's certificate that the file names */

@@ -92,14 +92,16 @@ static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen 
 
         (void)json_array_append_new(
             hosts,
-            json_pack("{s:o, s:o, s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "host",
-                      cli_json_text(host->name), "region", cli_json_text(region_of(host, state)),
-                      "role", node_kind_name(kind_of(host, &seen[i], state)), "role_in_file",
-                      node_kind_name(host->kind), "reached", (int)seen[i].reached, "package",
-                      cli_json_text(seen[i].version), "service", cli_json_text(seen[i].service),
-                      "state", cli_json_text(seen[i].state), "version",
-                      cli_json_text(seen[i].build), "former_build", (int)seen[i].former_build,
-                      "leading", (int)seen[i].leading, "error", cli_json_text(seen[i].error)));
+            json_pack(
+                "{s:o, s:o, s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:b, s:o}", "host",
+                cli_json_text(host->name), "region", cli_json_text(region_of(host, state)), "role",
+                node_kind_name(kind_of(host, &seen[i], state)), "role_in_file",
+                node_kind_name(host->kind), "reached", (int)seen[i].reached, "package",
+                cli_json_text(seen[i].version), "service", cli_json_text(seen[i].service), "state",
+                cli_json_text(seen[i].state), "version", cli_json_text(seen[i].build),
+                "former_build", (int)seen[i].former_build, "replaced_libraries",
+                (int)seen[i].replaced_libraries, "old_data", (int)seen[i].has_old_data, "leading",
+                (int)seen[i].leading, "error", cli_json_text(seen[i].error)));
     }
     return hosts;
 }
@@ -128,14 +130,48 @@ static json_t *gateways_json(const struct deploy *deploy, const struct deploy_se
     json_t *gateways = json_array();
 
     for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
-        (void)json_array_append_new(gateways, json_pack("{s:s, s:b, s:o, s:o, s:o}", "gateway",
-                                                        deploy->config->gateways[i].host.name,
-                                                        "reached", (int)seen[i].reached, "package",
-                                                        cli_json_text(seen[i].version), "service",
-                                                        cli_json_text(seen[i].service), "error",
-                                                        cli_json_text(seen[i].error)));
+        (void)json_array_append_new(
+            gateways,
+            json_pack("{s:s, s:b, s:o, s:o, s:b, s:o}", "gateway",
+                      deploy->config->gateways[i].host.name, "reached", (int)seen[i].reached,
+                      "package", cli_json_text(seen[i].version), "service",
+                      cli_json_text(seen[i].service), "replaced_libraries",
+                      (int)seen[i].replaced_libraries, "error", cli_json_text(seen[i].error)));
     }
     return gateways;
+}
+
+/* Name the hosts that work, but need the operator. */
+static void print_reminders(const struct deploy *deploy, const struct deploy_seen *seen,
+                            const struct deploy_seen *gateways)
+{
+    const struct deploy_config *config = deploy->config;
+    const struct output *output = &deploy->cli->output;
+    char names[(NODES_MAX + DEPLOY_GATEWAYS_MAX) * (NODE_NAME_LENGTH_MAX + 1)] = "";
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < config->host_count + config->gateway_count; i++) {
+        bool is_node = i < config->host_count;
+        const struct deploy_seen *host = is_node ? &seen[i] : &gateways[i - config->host_count];
+        const char *name =
+            is_node ? config->hosts[i].name : config->gateways[i - config->host_count].host.name;
+
+        if (host->has_old_data) {
+            output_say(output,
+                       "%s keeps old data: see /var/lib/quadhsm/set-aside-*/report.txt there",
+                       name);
+        }
+        if (host->replaced_libraries) {
+            output_say(output, "%s still runs on replaced libraries", name);
+            (void)text_append(names, sizeof names, " %s", name);
+            count++;
+        }
+    }
+    if (count > 0) {
+        output_say(output, "next: quadhsm deploy restart %s%s",
+                   options_argument(&deploy->cli->options, 0),
+                   count < OPTIONS_ARGUMENTS_MAX ? names : "");
+    }
 }
 
 /* The status lists only some gateways, so the list of clients tells which were revoked. */
@@ -180,6 +216,7 @@ static int show(struct deploy *deploy, struct deploy_seen *seen, struct deploy_s
             output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
                        cli_json_field_text(state, "verdict"));
         }
+        print_reminders(deploy, seen, gateways);
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
         const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node",

@@ -8,11 +8,6 @@ show_configuration "$file"
 show_package quadhsm-node "$version"
 show_service quadhsmd
 
-pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)
-case $(readlink "/proc/${pid:-0}/exe") in
-*' (deleted)') echo former=yes ;;
-esac
-
 echo "timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)"
 echo "ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)"
 
@@ -26,6 +21,7 @@ if [ -e "$data/identity" ]; then
     echo "identity=$(od -An -w40 -t u8 --endian=little -j 24 -N 40 "$data/identity")"
 fi
 [ ! -e "$data/join-attempt" ] || echo request=yes
+! ls -d "$data"/set-aside-* >/dev/null 2>&1 || echo aside=yes
 [ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes
 
 # A node may run although its configuration, which names the socket, has become unreadable.

@@ -26,6 +26,12 @@ show_package() { # PACKAGE VERSION
     fi
 }
 
+# A process keeps the program and the libraries that dpkg has replaced, and the kernel shows them as deleted.
 show_service() { # UNIT
     echo "service=$(systemctl is-active "$1" 2>/dev/null)"
+    pid=$(systemctl show --property=MainPID --value "$1" 2>/dev/null)
+    case $(readlink "/proc/${pid:-0}/exe") in
+    *' (deleted)') echo former=yes ;;
+    esac
+    ! grep -Eqs '\.so(\.[^/]*)? \(deleted\)$' "/proc/${pid:-0}/maps" || echo libraries=replaced
 }
