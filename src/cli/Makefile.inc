@@ -78,6 +78,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/target.c src/cli/core/target.h \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
+	src/cli/deploy/approvals.c src/cli/deploy/approvals.h \
 	src/cli/deploy/backups.c \
 	src/cli/deploy/clients.c src/cli/deploy/clients.h \
 	src/cli/deploy/controls.c src/cli/deploy/controls.h \
@@ -87,6 +88,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/gateway.c src/cli/deploy/gateway.h \
 	src/cli/deploy/gateway_plan.c src/cli/deploy/gateway_plan.h \
 	src/cli/deploy/host.c src/cli/deploy/host.h \
+	src/cli/deploy/members.c src/cli/deploy/members.h \
 	src/cli/deploy/node_plan.c src/cli/deploy/node_plan.h \
 	src/cli/deploy/node_steps.c \
 	src/cli/deploy/old_data.c src/cli/deploy/old_data.h \
@@ -95,15 +97,21 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/placement.c src/cli/deploy/placement.h \
 	src/cli/deploy/plan.c src/cli/deploy/plan.h \
 	src/cli/deploy/planner.c src/cli/deploy/planner.h \
+	src/cli/deploy/recover.c \
 	src/cli/deploy/relay.c \
+	src/cli/deploy/replace.c \
+	src/cli/deploy/restore.c \
 	src/cli/deploy/restart.c \
 	src/cli/deploy/rolling.c src/cli/deploy/rolling.h \
+	src/cli/deploy/runner.c src/cli/deploy/runner.h \
 	src/cli/deploy/scripts.h \
 	src/cli/deploy/session.c src/cli/deploy/session.h \
 	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
 	src/cli/deploy/status.c \
 	src/cli/deploy/steps.c src/cli/deploy/steps.h \
 	src/cli/deploy/turns.c src/cli/deploy/turns.h \
+	src/cli/deploy/survey.c src/cli/deploy/survey.h \
+	src/cli/deploy/survivors.c src/cli/deploy/survivors.h \
 	src/cli/deploy/upgrade.c \
 	src/cli/dev/children.c \
 	src/cli/dev/cluster.c \

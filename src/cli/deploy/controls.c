@@ -176,7 +176,8 @@ static void plan_members(const struct deploy_config *config, struct deploy_plan 
 
         if ((step->kind == STEP_RECONFIGURE &&
              plan->edits[step->index].unlock.method == CONFIG_UNLOCK_MEMBER) ||
-            ((step->kind == STEP_REKEY || step->kind == STEP_JOIN || step->kind == STEP_REJOIN) &&
+            ((step->kind == STEP_REKEY ||
+              (step->kind >= STEP_REPLACE && step->kind <= STEP_REJOIN)) &&
              host->unlock.method == CONFIG_UNLOCK_MEMBER)) {
             CONFLICT(plan,
                      "%s: would stay locked after its restart; first run `quadhsm cluster "
@@ -535,6 +536,7 @@ static void describe_approvals(const struct deploy_plan *plan, const struct depl
 const struct deploy_step_type deploy_step_shares = {
     .place = AT_CLUSTER,
     .officer = true,
+    .blocks = true,
     .describe = describe_shares,
     .run = make_shares,
 };

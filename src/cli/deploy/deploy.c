@@ -1,7 +1,11 @@
-/* `quadhsm deploy`: clusters described in a file, over ssh. The commands themselves are in
- * apply.c, upgrade.c, status.c and relay.c. */
+/* `quadhsm deploy`: clusters described in a file, over ssh. Each command has a file of its name. */
 #include "cli/deploy/deploy.h"
 
+#include "cli/deploy/approvals.h"
+#include "cli/deploy/gateway.h"
+#include "cli/shares/backup_input.h"
+
+#define WAIT_OPTION DEPLOY_WAIT_OPTION("1h on a terminal")
 #define PACKAGES_OPTION         \
     OPT_TEXT("packages", "DIR", \
              "the folder with the Debian packages (default: packages: in the file)")
@@ -20,7 +24,33 @@ static const struct option_spec plan_options[] = {
     OPT_FLAG("offline", "only check the file, and show the plan for new hosts"),
     OPT_END,
 };
-static const struct option_spec apply_options[] = {PACKAGES_OPTION, OPT_END};
+static const struct option_spec apply_options[] = {
+    PACKAGES_OPTION,
+    DEPLOY_WAIT_OPTION("0s"),
+    DEPLOY_GATEWAY_OPTIONS,
+    OPT_END,
+};
+static const struct option_spec replace_options[] = {
+    PACKAGES_OPTION, WAIT_OPTION, DEPLOY_GATEWAY_OPTIONS, OPT_YES, OPT_END,
+};
+static const struct option_spec recover_options[] = {
+    OPT_MANY("keep", "REGION|NODE", "the survivors"),
+    OPT_MANY("fenced", "NODE,...", "confirm that all other nodes are off or fenced"),
+    OPT_MANY("share", "FILE", "a share of the unlock secret (without it: typed)"),
+    PACKAGES_OPTION,
+    WAIT_OPTION,
+    OPT_FLAG("yes", "do not ask, except for the names of --fenced"),
+    OPT_END,
+};
+static const struct option_spec restore_options[] = {
+    BACKUP_INPUT_RECOVERY,
+    BACKUP_INPUT_PUBLIC_KEY,
+    PACKAGES_OPTION,
+    WAIT_OPTION,
+    DEPLOY_GATEWAY_OPTIONS,
+    OPT_YES,
+    OPT_END,
+};
 static const struct option_spec upgrade_options[] = {
     PACKAGES_OPTION,
     OPT_TEXT("back", "DIR", "go back to the older packages in this folder"),
@@ -48,9 +78,37 @@ const struct command deploy_commands[] = {
      "install quadhsm-chaos(1). A node whose role in the file has changed between hsm and\n"
      "replica is promoted or demoted, unless repair is on. Gateways are installed, enrolled\n"
      "and started one after the other. The approval policy comes last. A configuration that\n"
-     "was edited on its host is kept. A service that does not start gets its old one back.",
+     "was edited on its host is kept. A service that does not start gets its old one back.\n"
+     "While the cluster has a majority, hosts that ssh does not reach are passed over, and the\n"
+     "exit status is then 3.",
      "quadhsm deploy apply quad.yaml --packages build/package", apply_options, officer_options,
      deploy_run_apply},
+    {"deploy", "replace", "FILE HOST...", 2, OPTIONS_ARGUMENTS_MAX,
+     "Rebuild lost nodes and gateways.",
+     "HOST is a node, a gateway, or a region for all its nodes. The cluster must have a majority.\n"
+     "A host that works is left alone, so the same command goes on after an interruption.\n\n"
+     "A node's old data is moved aside, and the command reports whether it had changes that\n"
+     "the cluster lacks. A gateway's old certificate is revoked, and the new gateway gets its\n"
+     "users back with the PIN of the partition officer. All approvals are opened at once.",
+     "quadhsm deploy replace quad.yaml alpha beta", replace_options, officer_options,
+     deploy_run_replace},
+    {"deploy", "recover", "FILE", 1, 1, "Give the survivors of a lost majority a new one.",
+     "The survivor with the newest log becomes the cluster, and the others join it anew. With two\n"
+     "survivors, applications can use their keys all the time. Changes that only lost nodes\n"
+     "have are lost. The same command goes on after an interruption.\n\n"
+     "The command refuses while it sees a majority, or a running node that is not kept. You\n"
+     "confirm by name that all other nodes are off or fenced. No node stops before the command\n"
+     "has checked its key file, or the shares. `quadhsm deploy replace` later rebuilds the rest.",
+     "quadhsm deploy recover quad.yaml --keep west", recover_options, officer_options,
+     deploy_run_recover},
+    {"deploy", "restore", "FILE BACKUP", 2, 2, "Bring a lost cluster back on empty hosts.",
+     "BACKUP is a file, a folder, or REMOTE:PATH of rclone. The command restores it on one host,\n"
+     "joins the others, and rebuilds the gateways. Log in as an officer of the backup's time.\n"
+     "The same command goes on after an interruption.\n\n"
+     "The command refuses if a host has keys, or if a node of the cluster still answers. The\n"
+     "backup and the recovery secret go to the first host through ssh, and are not stored there.",
+     "quadhsm deploy restore quad.yaml vault:hsm --recovery recovery.txt", restore_options,
+     officer_options, deploy_run_restore},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
      "Each node is drained, gets the packages, restarts, and serves clients again before the next\n"
      "one follows. Stops at the first problem. --back returns to older packages, which is "

@@ -1,17 +1,12 @@
 /* Carries out the steps of `quadhsm deploy` on the hosts. See host.h. */
 #include "cli/deploy/host.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/text.h"
 #include "cli/deploy/scripts.h"
-#include "hsm/join_token.h"
 
 #define SSH_FAILED 255
 
@@ -49,6 +44,19 @@ void deploy_mark_superseded(const struct deploy_config *config, const json_t *st
                                   seen[k].generation < seen[i].generation;
         }
     }
+}
+
+uint64_t deploy_hosts_named(const struct deploy_config *config, const char *name)
+{
+    uint64_t region = 0;
+
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (strcmp(config->hosts[i].name, name) == 0) {
+            return DEPLOY_HOST(i);
+        }
+        region |= strcmp(config->hosts[i].region, name) == 0 ? DEPLOY_HOST(i) : 0;
+    }
+    return region;
 }
 
 /* ---- the same script on several hosts ---- */
@@ -216,6 +224,34 @@ int deploy_script(const struct deploy *deploy, const struct deploy_host *host, c
     return status;
 }
 
+int deploy_script_feed(const struct deploy *deploy, const struct deploy_host *host,
+                       const char *script, const struct deploy_variable *variables,
+                       const struct process_input *inputs, unsigned count, const char *doing)
+{
+    SCOPED(round_close) struct round round = {.deploy = deploy};
+
+    round_add(&round, host, script, variables);
+    for (unsigned i = 0; i < count; i++) {
+        round_feed(&round, inputs[i]);
+    }
+    return round_check(&round, doing);
+}
+
+int deploy_check_quiet(const struct deploy *deploy, const struct deploy_host *host,
+                       const char *doing)
+{
+    SCOPED(round_close) struct round round = {.deploy = deploy};
+    int status;
+
+    round_add(&round, host, "", NULL);
+    status = round_check(&round, doing);
+    if (status == EXIT_DONE && round.noisy) {
+        return deploy_fail(deploy, EXIT_FAILED, "let .bashrc and the like print only on a terminal",
+                           "%s: the login shell prints text", host->name);
+    }
+    return status;
+}
+
 int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen)
 {
     struct failures failures = {.count = 0};
@@ -223,7 +259,7 @@ int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (!seen[i].reached && !deploy->absent[i]) {
             failures_add(&failures, deploy->config->hosts[i].name, seen[i].error, EXIT_UNREACHABLE);
-        } else if (seen[i].silent) {
+        } else if (seen[i].silent && !seen[i].absent && !seen[i].replace) {
             failures_add(&failures, deploy->config->hosts[i].name,
                          "quadhsmd runs and may serve, but `quadhsm node status` there fails: mend "
                          "that, or stop the service",
@@ -265,6 +301,19 @@ static void copy_json(const json_t *object, const char *key, char *ret_text, siz
     (void)snprintf(ret_text, room, "%s", cli_json_field_text(object, key));
 }
 
+static void read_survivor(const json_t *node, struct deploy_survivor *survivor)
+{
+    const json_t *told = json_object_get(node, "survivor");
+
+    survivor->known = json_is_object(told);
+    survivor->last_term = (uint64_t)cli_json_field(told, "last_term");
+    survivor->last_index = (uint64_t)cli_json_field(node, "last_index");
+    copy_json(node, "unlock", survivor->unlock, sizeof(survivor->unlock));
+    copy_json(told, "shares", survivor->shares, sizeof(survivor->shares));
+    survivor->key_lost = json_is_true(json_object_get(told, "key_lost"));
+    survivor->differs = json_is_true(json_object_get(node, "differs"));
+}
+
 static void read_node(const char *text, struct deploy_seen *seen)
 {
     const char *status = strstr(text, "\nstatus=\n");
@@ -285,6 +334,9 @@ static void read_node(const char *text, struct deploy_seen *seen)
     copy_json(node, "version", seen->build, sizeof(seen->build));
     seen->kind = deploy_json_kind(node);
     seen->leading = json_is_true(json_object_get(node, "leading"));
+    seen->alone = json_is_true(json_object_get(node, "alone"));
+    read_survivor(node, &seen->survivor);
+    seen->survivor.recovered = says(text, "recovered", "yes");
 }
 
 /* Join the rest of all lines that begin with @prefix. Returns NULL if there is none. */
@@ -352,7 +404,10 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
     int status;
 
     for (unsigned i = 0; i < count; i++) {
-        round_add(&round, &deploy->config->hosts[first + i], deploy_script_look, variables);
+        ret_seen[i] = (struct deploy_seen){.error = "ssh did not reach it earlier in this run"};
+        if ((deploy->unreached & DEPLOY_HOST(first + i)) == 0) {
+            round_add(&round, &deploy->config->hosts[first + i], deploy_script_look, variables);
+        }
     }
     status = round_run(&round, "looking at the hosts");
     for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
@@ -362,7 +417,7 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
         if (deploy_config_node(deploy->config, host, &host->unlock, &wanted) != QH_OK) {
             return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "looking at the hosts");
         }
-        read_seen(&round.jobs[i], wanted, &ret_seen[i]);
+        read_seen(&round.jobs[i], wanted, &ret_seen[host - &deploy->config->hosts[first]]);
     }
     return status;
 }
@@ -490,118 +545,4 @@ int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *wo
 
     return deploy_script(deploy, &deploy->config->hosts[index], deploy_script_systemctl, variables,
                          "", "setting up the backups", NULL);
-}
-
-/* ---- the first node ---- */
-
-/* Run `quadhsm node init` locally, on a socket that ssh relays to the node's control socket. */
-static int run_init(struct deploy *deploy, unsigned index, const char *socket_path, int fd)
-{
-    const struct deploy_config *config = deploy->config;
-    const struct deploy_host *host = &config->hosts[index];
-    SCOPED(deploy_remote_free) struct deploy_remote remote = {.script = NULL};
-    const char *const words[] = {"quadhsm", "deploy", "relay", NULL};
-    struct arguments relay;
-    const struct process_listener listener = {.fd = fd, .arguments = relay.list};
-    SCOPED(process_run_close)
-    struct process_run job = {.arguments.list = {"/proc/self/exe", "node", "init", "--control",
-                                                 socket_path, "--cluster", config->cluster,
-                                                 "--admin", config->admin, "--out", deploy->folder,
-                                                 "--json"}};
-    enum qh_err err = deploy_remote_command(host, words, &remote, &relay);
-
-    deploy_job_password(deploy, &job);
-    if (err == QH_OK) {
-        err = process_run_all(&job, 1, &listener);
-    }
-    return deploy_job_status(deploy, err, &job, host->name, "making the cluster");
-}
-
-/* The socket is in a new folder that only this user can enter. */
-int deploy_init(struct deploy *deploy, unsigned index)
-{
-    char folder[] = "/tmp/quadhsm.XXXXXX";
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    SCOPED(round_close) struct round round = {.deploy = deploy};
-    int fd, status;
-
-    round_add(&round, &deploy->config->hosts[index], "", NULL);
-    status = round_check(&round, "making the cluster");
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (round.noisy) { /* The relay's stream is the whole output of ssh. */
-        return deploy_fail(deploy, EXIT_FAILED, "let .bashrc and the like print only on a terminal",
-                           "%s: the login shell prints text", deploy->config->hosts[index].name);
-    }
-    if (mkdtemp(folder) == NULL) {
-        return output_fail(&deploy->cli->output, QH_ESYSTEM, strerror(errno), "making %s", folder);
-    }
-    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s/control", folder);
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0 || bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
-        listen(fd, 4) != 0) {
-        status = output_fail(&deploy->cli->output, QH_ESYSTEM, strerror(errno),
-                             "making a socket in /tmp");
-    } else {
-        deploy_remove_leftover(deploy->folder);
-        status = run_init(deploy, index, address.sun_path, fd);
-    }
-    (void)(fd >= 0 && close(fd));
-    (void)unlink(address.sun_path);
-    (void)rmdir(folder);
-    return status;
-}
-
-/* ---- the others ---- */
-
-/* With @bound, only this host's node can use the token. */
-static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host, bool bound,
-                           struct process_run *ret_token)
-{
-    struct arguments arguments = {.list = {"cluster", "token", "--json"}};
-
-    if (host->kind == NODE_KIND_WITNESS) {
-        arguments_add(&arguments, "--witness");
-    } else if (host->kind == NODE_KIND_REPLICA) {
-        arguments_add(&arguments, "--replica");
-    }
-    arguments_add_option(&arguments, "--node", bound ? host->name : NULL);
-    return deploy_command_run(deploy, true, arguments.list, ret_token);
-}
-
-/* The token goes from one command to the other, and is wiped. */
-int deploy_join(struct deploy *deploy, unsigned index, bool again)
-{
-    const struct deploy_host *host = &deploy->config->hosts[index];
-    SCOPED(round_close) struct round round = {.deploy = deploy};
-    SCOPED(process_run_close) struct process_run token = {.out = NULL};
-    SECRET_SCOPED struct secret *text = NULL;
-    const char *const replace[] = {"node", "replace", "--json", "--yes", "--", host->name, NULL};
-    enum qh_err err = again ? deploy_command_run(deploy, true, replace, &token)
-                            : run_token(deploy, host, true, &token);
-    int status;
-
-    /* A cluster with older nodes makes only tokens for any node. */
-    if (err == QH_OK && token.status != 0 && !again &&
-        deploy_job_has_reason(&token, DETAIL_REASON_UPGRADE_NEEDED)) {
-        process_run_close(&token);
-        err = run_token(deploy, host, false, &token);
-    }
-    status = deploy_job_status(deploy, err, &token, host->name, "making a token");
-    /* A JSON parser would leave copies of the token in memory. */
-    if (status == EXIT_DONE &&
-        join_token_find((struct bytes){(const uint8_t *)token.out, token.out_size}, &text) !=
-            QH_OK) {
-        status = deploy_fail(deploy, EXIT_FAILED, "its answer has no token",
-                             "%s: making a token failed", host->name);
-    }
-    if (status == EXIT_DONE) {
-        round_add(&round, host, deploy_script_join, NULL);
-        round_feed(&round, (struct process_input){.base = secret_view(text),
-                                                  .size = strnlen((const char *)secret_view(text),
-                                                                  secret_size(text))});
-        status = round_check(&round, "joining the cluster");
-    }
-    return status;
 }

@@ -1,18 +1,30 @@
 /* The work of `quadhsm deploy` on hosts, over ssh: inspect them, install packages, write
- * configurations, start nodes, and make them found or join a cluster. Thread: one. */
+ * configurations, and start nodes. Thread: one. */
 #ifndef QH_CLI_DEPLOY_HOST_H
 #define QH_CLI_DEPLOY_HOST_H
 
 #include "cli/deploy/edits.h"
 #include "cli/deploy/session.h"
 #include "cli/deploy/ssh.h"
+#include "crypto/recovery/recovery.h"
 
 #define DEPLOY_PARALLEL_MAX 16u /* ssh processes at the same time */
+
+/* What a running node says about itself for a recovery. */
+struct deploy_survivor {
+    bool known; /* It has keys, and is alone or locked. An older build does not say it. */
+    uint64_t last_term, last_index; /* of its log */
+    char unlock[16];                /* its method */
+    char shares[RECOVERY_ID_ROOM];  /* the set that unlocks it; "": none */
+    bool key_lost;                  /* It would not start again. */
+    bool differs;                   /* Its records differ from those of its last leader. */
+    bool recovered; /* `cluster recover` has run, and the audit trail does not say so yet. */
+};
 
 /* The state of a host. Unknown texts are "". */
 struct deploy_seen {
     bool reached;
-    bool absent;     /* The command goes on without this host, which it did not reach. */
+    bool absent;     /* No step is planned here: the host is gone, or the command is for others. */
     bool replace;    /* The command may rebuild this node or gateway. */
     char error[600]; /* why it was not reached */
     char version[DEPLOY_PACKAGE_NAME_MAX + 1]; /* of the package quadhsm-node */
@@ -32,6 +44,8 @@ struct deploy_seen {
     bool superseded; /* The cluster has left it behind, or another host has a newer generation. */
     enum node_kind kind; /* reported by the node, if it answers */
     bool leading;
+    bool alone; /* The node has had no leader for some seconds. */
+    struct deploy_survivor survivor;
     bool has_timer;  /* quadhsm-backup.timer is enabled and runs */
     bool half_timer; /* it does only one of the two */
     bool no_metrics; /* the node has logged that it cannot serve them */
@@ -70,6 +84,8 @@ int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *
 /* A set of hosts has one bit for each. */
 #define DEPLOY_HOST(index) (UINT64_C(1) << (index))
 _Static_assert(NODES_MAX <= 64, "a set has a bit for each host");
+/* The set with the host called @name, or else with the hosts of the region @name. */
+uint64_t deploy_hosts_named(const struct deploy_config *config, const char *name);
 
 int deploy_install(const struct deploy *deploy, uint64_t hosts);
 /* Install quadhsm-gateway on the host of the gateway @index, and the command unless a node there
@@ -94,9 +110,12 @@ int deploy_script(const struct deploy *deploy, const struct deploy_host *host, c
                   const struct deploy_variable *variables, const char *input, const char *doing,
                   char **ret_output);
 
-/* Found the cluster with this host's new node. The first client's key is made on this machine. */
-int deploy_init(struct deploy *deploy, unsigned index);
-/* With @again, the node takes the place of its own earlier attempt. */
-int deploy_join(struct deploy *deploy, unsigned index, bool again);
+/* The same with @count inputs, which may be secrets or files. */
+int deploy_script_feed(const struct deploy *deploy, const struct deploy_host *host,
+                       const char *script, const struct deploy_variable *variables,
+                       const struct process_input *inputs, unsigned count, const char *doing);
+/* Fails if the login shell of @host prints text. */
+int deploy_check_quiet(const struct deploy *deploy, const struct deploy_host *host,
+                       const char *doing);
 
 #endif

@@ -54,7 +54,7 @@ static void plan_package(const struct deploy_view *view, unsigned index, struct 
                  name,
                  empty ? "has no packages, and none" : "lacks quadhsm-chaos, and no packages");
     }
-    if (empty) {
+    if (empty || (seen->replace && seen->compared < 0 && !deploy_seen_member(seen))) {
         deploy_plan_add(plan, STEP_INSTALL, index);
     } else if (seen->compared != 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
@@ -67,7 +67,13 @@ static void plan_package(const struct deploy_view *view, unsigned index, struct 
     }
 }
 
-/* The node that makes the cluster has nobody to unlock it, so it begins with a key file. */
+struct deploy_unlock deploy_node_plan_first_unlock(const struct deploy_host *host)
+{
+    return host->unlock.method == CONFIG_UNLOCK_MEMBER
+               ? (struct deploy_unlock){.file = DEPLOY_UNLOCK_FILE}
+               : host->unlock;
+}
+
 static void plan_start(const struct deploy_view *view, unsigned index, bool founds,
                        struct deploy_plan *plan)
 {
@@ -86,7 +92,7 @@ static void plan_start(const struct deploy_view *view, unsigned index, bool foun
     } else if (edits->config == SEEN_CONFIG_FOREIGN) {
         deploy_plan_note_edits(host->name, "/etc/quadhsm/node.yaml", edits, plan);
     } else if (founds && host->unlock.method == CONFIG_UNLOCK_MEMBER) {
-        edits->unlock = (struct deploy_unlock){.file = DEPLOY_UNLOCK_FILE};
+        edits->unlock = deploy_node_plan_first_unlock(host);
         edits->other_unlock = writes = true;
     } else if (!is_member || edits->config == SEEN_CONFIG_NONE) {
         writes = writes || edits->other_unlock;
@@ -161,6 +167,22 @@ static void plan_role(const struct deploy_view *view, unsigned index, struct dep
     }
 }
 
+static bool is_heard(const struct deploy_view *view, unsigned index)
+{
+    return json_is_true(json_object_get(find_node(view, index), "connected"));
+}
+
+/* The cluster's majority may rest on a node that it still hears. */
+static void check_unheard(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
+{
+    if (is_heard(view, index)) {
+        CONFLICT(plan,
+                 "%s: the cluster still hears a node of this name; stop that node, or correct the "
+                 "address",
+                 view->config->hosts[index].name);
+    }
+}
+
 static void plan_membership(const struct deploy_view *view, unsigned index,
                             struct deploy_plan *plan)
 {
@@ -170,12 +192,11 @@ static void plan_membership(const struct deploy_view *view, unsigned index,
     if (deploy_seen_member(seen)) {
         check_member(view, index, plan);
         if (deploy_is_former(view->cluster->status, name, seen)) {
-            CONFLICT(
-                plan,
-                "%s: has a node's data, but was removed, replaced, or left out by a recovery. "
-                "Correct the file, or stop quadhsmd there and move the files of /var/lib/quadhsm "
-                "away, so that it joins anew. But if only lost nodes answer, stop those",
-                name);
+            CONFLICT(plan,
+                     "%s: has a node's data, but was removed, replaced, or left out by a recovery. "
+                     "Correct the file, or let it join anew with `quadhsm deploy replace FILE %s`. "
+                     "But if only lost nodes answer, stop those",
+                     name, name);
         }
         plan_role(view, index, plan);
     } else if (view->member < view->config->host_count && view->cluster->status == NULL) {
@@ -184,12 +205,72 @@ static void plan_membership(const struct deploy_view *view, unsigned index,
         deploy_plan_add(plan, STEP_JOIN, index);
     } else if (seen->has_request) {
         deploy_plan_add(plan, STEP_REJOIN, index);
+    } else if (seen->replace) {
+        check_unheard(view, index, plan);
+        deploy_plan_add(plan, STEP_REPLACE, index);
     } else {
         CONFLICT(plan,
                  "%s: belongs to the cluster, but this host has an empty data directory; run "
-                 "`quadhsm node remove %s` first if its old directory is lost",
+                 "`quadhsm deploy replace FILE %s` if its old directory is lost",
                  name, name);
     }
+}
+
+/* ---- rebuilding a node that has data ---- */
+
+/* A node that works is left alone, so that a second run does not undo the first. */
+static bool needs_rebuilding(const struct deploy_view *view, unsigned index)
+{
+    const struct deploy_seen *seen = &view->seen[index];
+
+    return seen->replace && view->cluster->status != NULL && deploy_seen_member(seen) &&
+           (seen->state[0] == '\0' || !is_heard(view, index) ||
+            deploy_is_former(view->cluster->status, view->config->hosts[index].name, seen));
+}
+
+/* A wrong address or a wrong name must not take the data from a node that is needed. */
+static void check_old_data(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_seen *seen = &view->seen[index];
+    const char *name = view->config->hosts[index].name;
+
+    for (unsigned i = 0; i < view->config->host_count; i++) {
+        const char *other = view->config->hosts[i].name;
+
+        if (is_heard(view, i) && view->seen[i].origin != 0 && seen->origin != 0 &&
+            view->seen[i].origin != seen->origin) {
+            CONFLICT(plan,
+                     "%s: has the data of another cluster than %s; correct the address, or move "
+                     "the files of /var/lib/quadhsm away there",
+                     name, other);
+            return;
+        }
+    }
+    if (seen->node[0] != '\0' && strcmp(seen->node, name) != 0) {
+        check_member(view, index, plan);
+    } else if (seen->generation > (uint64_t)cli_json_field(view->cluster->status, "generation")) {
+        CONFLICT(plan,
+                 "%s: was recovered or restored later than the nodes that answer; stop those "
+                 "nodes, and replace them instead",
+                 name);
+    }
+}
+
+void deploy_node_plan_foresee(const struct deploy_seen *seen, unsigned index,
+                              enum deploy_step_kind last, struct deploy_plan *plan)
+{
+    if (deploy_seen_member(seen)) {
+        deploy_plan_add(plan, STEP_SET_ASIDE, index);
+    }
+    if (seen->version[0] == '\0' || seen->compared < 0) {
+        deploy_plan_add(plan, STEP_INSTALL, index);
+    }
+    if (seen->version[0] == '\0' && plan->version[0] == '\0') {
+        CONFLICT(plan, "%s: has no packages; name their folder with --packages or packages:",
+                 plan->config->hosts[index].name);
+    }
+    deploy_plan_add(plan, STEP_START, index);
+    deploy_plan_add(plan, last, index);
 }
 
 void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
@@ -203,6 +284,16 @@ void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
     for (unsigned i = 0; i < config->host_count; i++) {
         bool founds = view->member == config->host_count && i == first;
 
+        if (view->seen[i].absent) {
+            continue;
+        }
+        if (needs_rebuilding(view, i)) {
+            check_old_data(view, i, plan);
+            check_unheard(view, i, plan);
+            deploy_node_plan_foresee(&view->seen[i], i,
+                                     find_node(view, i) != NULL ? STEP_REPLACE : STEP_JOIN, plan);
+            continue;
+        }
         plan_package(view, i, plan);
         plan_start(view, i, founds, plan);
         if (founds) {

@@ -1,18 +1,29 @@
 /* Describes and runs the steps that node_plan.c plans. */
-#include "base/os/staged.h"
+#include "cli/deploy/members.h"
+#include "cli/deploy/old_data.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/scripts.h"
 
+static int set_aside(struct deploy *deploy, const struct deploy_step *step)
+{
+    json_t *report = NULL;
+    int status = deploy_old_data_set_aside(deploy, step->index, &report);
+
+    if (status == EXIT_DONE) {
+        (void)json_array_append_new(json_object_get(deploy->result, "old_data"), report);
+    }
+    return status;
+}
+
 static int found(struct deploy *deploy, const struct deploy_step *step)
 {
-    (void)staged_make_folders(deploy->config->output);
     return deploy_init(deploy, step->index);
 }
 
 static int join(struct deploy *deploy, const struct deploy_step *step)
 {
-    return deploy_join(deploy, step->index, step->kind == STEP_REJOIN);
+    return deploy_join(deploy, step->index, step->kind != STEP_JOIN);
 }
 
 struct new_file {
@@ -124,6 +135,13 @@ static void describe_rekey(const struct deploy_plan *plan, const struct deploy_s
              host->unlock.method == CONFIG_UNLOCK_MEMBER ? "the other members" : host->unlock.file);
 }
 
+const struct deploy_step_type deploy_step_set_aside = {
+    .place = AT_NODE,
+    .officer = true,
+    .text = "stop the node, move its data aside, and look for changes that the cluster lacks",
+    .run = set_aside,
+};
+
 const struct deploy_step_type deploy_step_install = {
     .place = AT_NODE,
     .describe = describe_install,
@@ -152,6 +170,13 @@ const struct deploy_step_type deploy_step_init = {
     .run = found,
 };
 
+const struct deploy_step_type deploy_step_replace = {
+    .place = AT_NODE,
+    .officer = true,
+    .text = "remove the former node for good, and join the cluster in its place",
+    .run = join,
+};
+
 const struct deploy_step_type deploy_step_join = {
     .place = AT_NODE,
     .officer = true,
@@ -169,6 +194,7 @@ const struct deploy_step_type deploy_step_rejoin = {
 const struct deploy_step_type deploy_step_promote = {
     .place = AT_NODE,
     .officer = true,
+    .only_apply = true,
     .describe = describe_promote,
     .run = change_role,
 };
@@ -176,6 +202,7 @@ const struct deploy_step_type deploy_step_promote = {
 const struct deploy_step_type deploy_step_demote = {
     .place = AT_NODE,
     .officer = true,
+    .only_apply = true,
     .ordered = true,
     .text = "demote the node to a replica",
     .run = change_role,
@@ -184,6 +211,8 @@ const struct deploy_step_type deploy_step_demote = {
 const struct deploy_step_type deploy_step_reconfigure = {
     .place = AT_NODE,
     .officer = true,
+    .restarts = true,
+    .only_apply = true,
     .ordered = true,
     .writes_file = true,
     .text = "replace /etc/quadhsm/node.yaml, restart the node while it is drained",
@@ -193,6 +222,7 @@ const struct deploy_step_type deploy_step_reconfigure = {
 const struct deploy_step_type deploy_step_rekey = {
     .place = AT_NODE,
     .officer = true,
+    .restarts = true,
     .ordered = true,
     .describe = describe_rekey,
     .run = restart,

@@ -105,6 +105,7 @@ const struct deploy_step_type deploy_step_repair = {
 const struct deploy_step_type deploy_step_repair_off = {
     .place = AT_CLUSTER,
     .officer = true,
+    .blocks = true,
     .text = "switch repair off",
     .run = set_repair,
 };

@@ -6,6 +6,23 @@
 #include "base/assert.h"
 #include "base/text.h"
 
+void deploy_plan_begin(const struct deploy_config *config, const char *version,
+                       struct deploy_plan *ret_plan)
+{
+    *ret_plan = (struct deploy_plan){.config = config, .version = version};
+    deploy_config_survives(config, ret_plan->survives);
+}
+
+uint64_t deploy_plan_hosts(const struct deploy_plan *plan, enum deploy_step_kind kind)
+{
+    uint64_t hosts = 0;
+
+    for (unsigned i = 0; i < plan->count; i++) {
+        hosts |= plan->steps[i].kind == kind ? DEPLOY_HOST(plan->steps[i].index) : 0;
+    }
+    return hosts;
+}
+
 void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index)
 {
     QH_ASSERT(plan->count < DEPLOY_STEPS_MAX);

@@ -10,13 +10,20 @@
  * voters. The file of each topic defines the types of its steps, as deploy_step_NAME. */
 /* clang-format off */
 #define DEPLOY_STEPS(X) \
+    X(SET_ASIDE, set_aside) \
     X(INSTALL, install) \
     X(CHAOS, chaos) /* install quadhsm-chaos */ \
     X(START, start) /* with a new configuration */ \
     X(START_OLD, start_old) /* with the existing configuration */ \
     X(INIT, init) \
+    X(RESTORE, restore) \
+    X(ADMIN, admin) \
+    X(KEY_FILE, key_file) \
+    X(RECOVER, recover) \
+    X(UNLOCK, unlock) \
     X(REPAIR_OFF, repair_off) /* before roles change, so that no repair changes them back */ \
     X(SHARES, shares) /* before nodes join that members unlock */ \
+    X(REPLACE, replace) /* before other joins, because it takes a dead vote away */ \
     X(JOIN, join) \
     X(REJOIN, rejoin) /* after a join that has failed */ \
     X(PROMOTE, promote) \
@@ -57,7 +64,7 @@ struct deploy_step {
 };
 
 #define DEPLOY_STEPS_MAX                                                               \
-    (6u * NODES_MAX + 8u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX + DEPLOY_OFFICERS_MAX + \
+    (7u * NODES_MAX + 8u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX + DEPLOY_OFFICERS_MAX + \
      (4u + PARTITIONS_MAX) * DEPLOY_GATEWAYS_MAX)
 #define DEPLOY_NOTES_MAX (4u * NODES_MAX + DEPLOY_CLIENTS_MAX)
 #define DEPLOY_NOTE_ROOM 800u
@@ -66,6 +73,7 @@ struct deploy_plan {
     const struct deploy_config *config;
     const char *version; /* of the packages, or "" */
     bool partial; /* the cluster must run before its partitions and clients can be compared */
+    char unreached[DEPLOY_DETAIL_ROOM]; /* the errors of the hosts that it passes over */
     char survives[DEPLOY_SURVIVES_ROOM];
     unsigned count;
     struct deploy_step steps[DEPLOY_STEPS_MAX];
@@ -83,6 +91,9 @@ struct deploy_step_type {
     enum deploy_place place;
     bool officer;     /* The step needs a login as security officer. */
     bool ordered;     /* It must not run while an earlier step waits for an approval. */
+    bool blocks;      /* No later step may run while this one waits. */
+    bool restarts;    /* It restarts a node that may serve. */
+    bool only_apply;  /* The commands for lost machines leave it out, like all steps AT_CLUSTER. */
     bool writes_file; /* The plan shows how the host's configuration changes. */
     const char *text; /* NULL: @describe makes it */
     void (*describe)(const struct deploy_plan *plan, const struct deploy_step *step,
@@ -115,6 +126,12 @@ struct deploy_view {
     const char *version;
     unsigned member; /* a host that is part of the cluster; host_count: there is none */
 };
+
+/* Make a plan without steps. It borrows @config and @version. */
+void deploy_plan_begin(const struct deploy_config *config, const char *version,
+                       struct deploy_plan *ret_plan);
+/* The set of hosts that have a step of @kind. */
+uint64_t deploy_plan_hosts(const struct deploy_plan *plan, enum deploy_step_kind kind);
 
 /* For the files that plan. Lines beyond DEPLOY_NOTES_MAX are dropped. */
 void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index);

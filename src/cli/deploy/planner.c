@@ -49,7 +49,7 @@ static void note_others(const struct deploy_view *view, struct deploy_plan *plan
  * hsm nodes. */
 static unsigned rank(const struct deploy_config *config, const struct deploy_step *step)
 {
-    bool late = step->kind >= STEP_JOIN && step->kind <= STEP_PROMOTE &&
+    bool late = step->kind >= STEP_REPLACE && step->kind <= STEP_PROMOTE &&
                 !node_kind_has_master_key(config->hosts[step->index].kind);
 
     if (step->early) {
@@ -119,8 +119,7 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
 {
     struct deploy_view view = {config, seen, cluster, version, 0};
 
-    *ret_plan = (struct deploy_plan){.config = config, .version = version};
-    deploy_config_survives(config, ret_plan->survives);
+    deploy_plan_begin(config, version, ret_plan);
     while (view.member < config->host_count && !deploy_seen_member(&seen[view.member])) {
         view.member++;
     }
@@ -133,7 +132,7 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     } else if (view.member == config->host_count && has_client) {
         CONFLICT(ret_plan,
                  "no host belongs to a cluster, but there is a client.yaml in %s/%s. If the "
-                 "cluster was lost, keep all files, and restore a backup as deploy.md says. "
+                 "cluster was lost, keep all files, and run `quadhsm deploy restore`. "
                  "Otherwise move that folder away to make a new cluster",
                  config->output, config->admin);
     }
@@ -150,7 +149,9 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     sort_steps(config, ret_plan);
     make_room_for_voters(&view, ret_plan);
     for (unsigned i = 0; i < config->gateway_count && !ret_plan->partial; i++) {
-        deploy_gateway_plan(&view, i, ret_plan);
+        if (cluster->gateways == NULL || !cluster->gateways[i].absent) {
+            deploy_gateway_plan(&view, i, ret_plan);
+        }
     }
     if (!ret_plan->partial) {
         deploy_controls_plan_last(config, cluster, ret_plan);

@@ -100,14 +100,15 @@ bool deploy_is_replica(const json_t *status, const char *name)
            !json_is_true(json_object_get(node, "voter"));
 }
 
-static bool may_be_down(const struct deploy *deploy, const json_t *status, const char *name)
+/* No command can start a node that the file does not describe. */
+static bool may_be_down(const struct deploy *deploy, const char *name)
 {
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        if (deploy->absent[i] && strcmp(deploy->config->hosts[i].name, name) == 0) {
-            return deploy_is_replica(status, name);
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        if (strcmp(deploy->config->hosts[i].name, name) == 0) {
+            return deploy->absent[i];
         }
     }
-    return false;
+    return true;
 }
 
 /* A node's vote differs from its role until its join, promotion or demotion has ended. */
@@ -122,7 +123,8 @@ bool deploy_takes_part(const json_t *node)
            json_is_true(json_object_get(node, "voter")) == node_kind_votes(kind);
 }
 
-/* Return true if every node other than @except takes part or may be down. */
+/* Return true if every node other than @except takes part or may be down. Voters may be down only
+ * beside a majority. */
 static bool all_answer(const struct deploy *deploy, const json_t *status, const char *except)
 {
     const json_t *nodes = json_object_get(status, "nodes");
@@ -133,14 +135,39 @@ static bool all_answer(const struct deploy *deploy, const json_t *status, const 
         const char *name = cli_json_field_text(node, "node");
 
         complete = (except != NULL && strcmp(name, except) == 0) || deploy_takes_part(node) ||
-                   may_be_down(deploy, status, name);
+                   (may_be_down(deploy, name) &&
+                    (deploy_is_replica(status, name) || deploy_has_quorum(status)));
     }
     return complete;
 }
 
-static bool is_healthy(const json_t *status)
+/* The nodes that are down, and that the command goes on without. */
+struct gone {
+    unsigned nodes, voters, servers;
+};
+
+static struct gone count_gone(const struct deploy *deploy, const json_t *status)
 {
-    return strcmp(cli_json_field_text(status, "health"), "healthy") == 0;
+    const json_t *nodes = json_object_get(status, "nodes");
+    struct gone gone = {.nodes = 0};
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+
+        if (!deploy_takes_part(node) && may_be_down(deploy, cli_json_field_text(node, "node"))) {
+            gone.nodes++;
+            gone.voters += json_is_true(json_object_get(node, "voter"));
+            gone.servers += node_kind_serves(deploy_json_kind(node));
+        }
+    }
+    return gone;
+}
+
+/* A cluster does not become healthy while nodes are gone. */
+static bool has_settled(const struct deploy *deploy, const json_t *status)
+{
+    return strcmp(cli_json_field_text(status, "health"), "healthy") == 0 ||
+           count_gone(deploy, status).nodes > 0;
 }
 
 /* A number that grows while a node catches up. */
@@ -172,7 +199,7 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
 
     while (clock_monotonic_ms() - began_ms <
                (all_answer(deploy, status, except) ? SETTLE_MS : WAIT_MS) &&
-           !(all_answer(deploy, status, except) && (!healthy || is_healthy(status)))) {
+           !(all_answer(deploy, status, except) && (!healthy || has_settled(deploy, status)))) {
         json_decref(status);
         thread_sleep_us(AGAIN_US);
         status = try_cluster(deploy, detail, &failed);
@@ -277,6 +304,27 @@ static bool others_serve(const json_t *status, const char *name)
     return false;
 }
 
+const char *deploy_restart_obstacle(const struct deploy *deploy, const json_t *status,
+                                    const char *name)
+{
+    const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
+    struct gone gone = count_gone(deploy, status);
+    long long voters = cli_json_field(status, "voters");
+
+    if (!deploy_takes_part(node)) {
+        return NULL;
+    }
+    if (gone.voters > 0 && json_is_true(json_object_get(node, "voter")) &&
+        (voters - gone.voters - 1) * 2 <= voters) {
+        return "the majority needs it while other voters are gone";
+    }
+    if (gone.servers > 0 && node_kind_serves(deploy_json_kind(node)) &&
+        !others_serve(status, name)) {
+        return "all other nodes that serve clients are gone";
+    }
+    return NULL;
+}
+
 bool deploy_may_put_back(const json_t *status, const char *name, const struct deploy_seen *seen)
 {
     bool would_lock = seen->edits.unlock.method == CONFIG_UNLOCK_MEMBER && seen->state[0] != '\0' &&
@@ -335,7 +383,7 @@ static int drain_first(struct deploy *deploy, const char *name, const json_t *st
 
 /* A node whose key file is lost serves until it is stopped, and then never again. Only the node
  * knows whether a file has the right key, but one of an older build does not say it. */
-static int check_restart(const struct deploy *deploy, unsigned index,
+int deploy_check_restart(const struct deploy *deploy, unsigned index,
                          const struct deploy_seen *seen, bool answered)
 {
     static const char *const arguments[] = {"doctor", "--json", NULL};
@@ -377,6 +425,7 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     bool drained = deploy_is_interrupted(deploy, index);
     struct deploy_seen seen = {.reached = false};
     JSON_SCOPED json_t *state = deploy_peek_cluster(deploy);
+    const char *obstacle;
     int status;
     bool needed;
 
@@ -400,9 +449,15 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
         return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
                            "%s is no node of the cluster", name);
     }
+    obstacle = deploy_restart_obstacle(deploy, state, name);
+    if (status == EXIT_DONE && obstacle != NULL) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "bring those back, or rebuild them with `quadhsm deploy replace`",
+                           "%s is not restarted, because %s", name, obstacle);
+    }
     /* A rekey restarts the node only after it has sealed it for a key that is there. */
     if (status == EXIT_DONE && change != deploy_rekey) {
-        status = check_restart(deploy, index, &seen, needed);
+        status = deploy_check_restart(deploy, index, &seen, needed);
     }
     status = status == EXIT_DONE && needed ? drain_first(deploy, name, state, &drained) : status;
     status = status == EXIT_DONE ? change(deploy, index, data) : status;
@@ -422,7 +477,7 @@ int deploy_end_cycles(struct deploy *deploy, unsigned *changed)
     int status = EXIT_DONE;
 
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
-        if (deploy_is_interrupted(deploy, i)) {
+        if (deploy_is_interrupted(deploy, i) && !deploy->absent[i]) {
             status = deploy_ask_password(deploy, false);
             status = status == EXIT_DONE ? deploy_await_cluster(deploy, NULL, false, NULL) : status;
             status = status == EXIT_DONE ? undrain(deploy, deploy->config->hosts[i].name) : status;

@@ -21,11 +21,19 @@ bool deploy_takes_part(const json_t *node);
 /* Is the node @name cut off, so that it should restart with its former file? The last node that
  * could unlock the others never should. @status may be NULL. */
 bool deploy_may_put_back(const json_t *status, const char *name, const struct deploy_seen *seen);
-/* Wait until all nodes answer, except @except (may be NULL) and absent replicas. With @healthy,
- * also wait until the cluster is healthy. The wait continues while a node catches up. *ret_status
- * may be NULL. */
+/* Wait until all nodes answer, except @except (may be NULL), those of deploy->absent, and those
+ * that the file lacks. With @healthy, also wait until the cluster is healthy. The wait continues
+ * while a node catches up. *ret_status may be NULL. */
 int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy,
                          json_t **ret_status);
+
+/* Why the node @name must keep running while such nodes are down, as a clause, or NULL. */
+const char *deploy_restart_obstacle(const struct deploy *deploy, const json_t *status,
+                                    const char *name);
+/* Fails if the running node of the host @index would not start again. @answered: the cluster can be
+ * asked. */
+int deploy_check_restart(const struct deploy *deploy, unsigned index,
+                         const struct deploy_seen *seen, bool answered);
 
 /* Did an interrupted deploy_cycle() leave this node drained? */
 bool deploy_is_interrupted(const struct deploy *deploy, unsigned index);

@@ -16,6 +16,8 @@ extern const char deploy_script_look[];
 extern const char deploy_script_missing_key[];
 extern const char deploy_script_old_data_finish[];
 extern const char deploy_script_old_data_move[];
+extern const char deploy_script_recover[];
+extern const char deploy_script_restore[];
 extern const char deploy_script_start[];
 extern const char deploy_script_systemctl[];
 

@@ -55,7 +55,7 @@ void deploy_listen_choose(struct deploy_config *config)
 int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
 {
     const char *client = options_text(&cli->options, "config");
-    struct deploy deploy = {.cli = cli};
+    struct deploy deploy = {.cli = cli, .result = json_pack("{s:[]}", "old_data")};
     MEMORY_SCOPED char *error = NULL;
     enum qh_err err =
         deploy_config_load(options_argument(&cli->options, 0), &deploy.config, &error);
@@ -77,6 +77,7 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
     deploy_packages_close(&deploy.packages);
     deploy_config_free(deploy.config);
     secret_free(deploy.password);
+    json_decref(deploy.result);
     free(deploy.folder);
     free(deploy.client);
     free(deploy.mark);
@@ -111,6 +112,16 @@ bool deploy_has_user(const struct deploy *deploy)
 bool deploy_has_client(const struct deploy *deploy)
 {
     return access(deploy->client, F_OK) == 0;
+}
+
+int deploy_need_client(const struct deploy *deploy)
+{
+    if (deploy_has_client(deploy)) {
+        return EXIT_DONE;
+    }
+    return deploy_fail(deploy, EXIT_FAILED,
+                       "name the client.yaml of an administrator with --config", "%s is not there",
+                       deploy->client);
 }
 
 int deploy_ask_password(struct deploy *deploy, bool fresh)
@@ -174,7 +185,7 @@ static enum qh_err code_of(int status)
     return status == EXIT_UNREACHABLE ? QH_ECONN : QH_EREFUSED;
 }
 
-static int report(const struct deploy *deploy, int status, enum qh_err code, const char *detail,
+int deploy_report(const struct deploy *deploy, int status, enum qh_err code, const char *detail,
                   const char *what)
 {
     const struct output *output = &deploy->cli->output;
@@ -199,7 +210,7 @@ int deploy_fail(const struct deploy *deploy, int status, const char *detail, con
     char what[WHAT_ROOM];
 
     TEXT_FORMAT(what, sizeof(what), format);
-    return report(deploy, status, code_of(status), detail, what);
+    return deploy_report(deploy, status, code_of(status), detail, what);
 }
 
 enum node_kind deploy_json_kind(const json_t *node)
@@ -282,12 +293,16 @@ int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct
     (void)snprintf(what, sizeof(what), "%s%s%s failed", host != NULL ? host : "",
                    host != NULL ? ": " : "", doing);
     err = deploy_job_has_error(job, QH_EAPPROVAL) ? QH_EAPPROVAL : code_of(job->status);
-    return report(deploy, job->status, err, detail, what);
+    if (err == QH_EAPPROVAL && deploy->approvals != NULL &&
+        json_array_append_new(deploy->approvals, error_of(job)) == 0) {
+        return DEPLOY_WAITS;
+    }
+    return deploy_report(deploy, job->status, err, detail, what);
 }
 
 /* ---- this program's own commands ---- */
 
-void deploy_job_password(const struct deploy *deploy, struct process_run *job)
+static void add_password(const struct deploy *deploy, struct process_run *job)
 {
     arguments_add_option(&job->arguments, "--password-file", "/dev/stdin");
     job->inputs[0] = (struct process_input){.base = secret_view(deploy->password),
@@ -297,7 +312,7 @@ void deploy_job_password(const struct deploy *deploy, struct process_run *job)
     job->input_count = 2;
 }
 
-static void add_login(const struct deploy *deploy, struct process_run *job)
+void deploy_job_login(const struct deploy *deploy, struct process_run *job)
 {
     static const char *const names[] = {"--user", "--user-key", "--user-module"};
 
@@ -308,7 +323,7 @@ static void add_login(const struct deploy *deploy, struct process_run *job)
         arguments_add_option(&job->arguments, names[i], value);
     }
     if (deploy->password != NULL) {
-        deploy_job_password(deploy, job);
+        add_password(deploy, job);
     }
 }
 
@@ -318,7 +333,7 @@ QH_RESULT deploy_command_run(const struct deploy *deploy, bool officer,
     *ret_job = (struct process_run){.arguments.list = {"/proc/self/exe", arguments[0], arguments[1],
                                                        "--config", deploy->client}};
     if (officer) {
-        add_login(deploy, ret_job);
+        deploy_job_login(deploy, ret_job);
     }
     arguments_add_all(&ret_job->arguments, arguments + 2);
     return process_run_all(ret_job, 1, NULL);

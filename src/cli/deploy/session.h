@@ -20,13 +20,21 @@ struct deploy {
     bool back;                       /* the packages are those of --back */
     bool keeps_files;        /* an upgrade restarts nodes with their present configuration */
     bool looks_as_user;      /* `cluster status` also logs in */
-    bool absent[NODES_MAX];  /* hosts for which nobody waits while they are replicas */
+    bool absent[NODES_MAX];  /* hosts for whose nodes nobody waits */
+    uint64_t unreached;      /* the set of hosts that deploy_look() does not try again */
+    json_t *approvals;       /* for which steps wait (approvals.h); NULL: such a step fails */
+    void *command;           /* the state of a command that has steps of its own */
+    json_t *result;          /* more fields for the command's JSON */
     bool asked;              /* for @password */
     struct secret *password; /* of the officer or the officer's key; NULL: the key has none */
 };
 
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */
+
+/* In place of an exit status: officers must approve the step first. Nothing was reported, and
+ * deploy->approvals has the cluster's answer. */
+#define DEPLOY_WAITS (-1)
 
 /* Read the file that the first argument names, and call @run. */
 int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy));
@@ -43,6 +51,8 @@ int deploy_open_packages(struct deploy *deploy);
 
 /* Does the configuration of the first client exist? Only then the cluster can be asked. */
 bool deploy_has_client(const struct deploy *deploy);
+/* Fails if it does not. */
+int deploy_need_client(const struct deploy *deploy);
 /* Does the command line name a user? */
 bool deploy_has_user(const struct deploy *deploy);
 /* Ask once for the password, or for the passphrase or PIN of --user-key. Later calls return at
@@ -58,6 +68,10 @@ void deploy_remove_leftover(const char *folder);
 int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
                 ...) __attribute__((format(printf, 4, 5)));
 
+/* The same with the @code for the JSON object. */
+int deploy_report(const struct deploy *deploy, int status, enum qh_err code, const char *detail,
+                  const char *what);
+
 /* Run `quadhsm ARGUMENTS --config CLIENT`. With @officer, it gets the options of the login, and the
  * password is on its standard input. @arguments ends with NULL and is not copied.
  * Errors: those of process_run_all(). Owns, also after an error: process_run_close(). */
@@ -66,8 +80,8 @@ QH_RESULT deploy_command_run(const struct deploy *deploy, bool officer,
 /* The same, but report a failure. *ret_answer, if asked for, is its JSON: json_decref(). */
 int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
                    const char *doing, json_t **ret_answer);
-/* Give a job the option --password-file, and the password on its standard input. */
-void deploy_job_password(const struct deploy *deploy, struct process_run *job);
+/* Give a job the options of the officer's login, and the password on its standard input. */
+void deploy_job_login(const struct deploy *deploy, struct process_run *job);
 /* Return the exit status of a job, whose run returned @err. A failure is reported as "HOST: DOING
  * failed". @host may be NULL. */
 int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,

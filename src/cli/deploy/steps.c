@@ -45,6 +45,28 @@ void deploy_step_text(const struct deploy_plan *plan, const struct deploy_step *
     }
 }
 
+const char *deploy_plan_agreement(const struct deploy_plan *plan)
+{
+    return plan->partial          ? "the cluster cannot be asked, so only its hosts were compared"
+           : plan->note_count > 0 ? "everything is as the file says, except for the notes"
+                                  : "everything is as the file says";
+}
+
+void deploy_plan_print_head(const struct deploy_plan *plan, const struct output *output)
+{
+    const struct deploy_config *config = plan->config;
+    unsigned replicas = deploy_config_count(config, NODE_KIND_REPLICA, NULL);
+    char voters[32] = "";
+
+    if (replicas > 0) {
+        (void)snprintf(voters, sizeof(voters), ", %u with a vote", config->host_count - replicas);
+    }
+    output_say(output, "cluster %s: %u host%s in %u region%s%s", config->cluster,
+               config->host_count, config->host_count == 1 ? "" : "s", config->region_count,
+               config->region_count == 1 ? "" : "s", voters);
+    output_say(output, "  %s", plan->survives);
+}
+
 void deploy_plan_print(const struct deploy_plan *plan, const struct output *output)
 {
     const struct deploy_config *config = plan->config;

@@ -11,7 +11,11 @@ void deploy_step_text(const struct deploy_plan *plan, const struct deploy_step *
 /* The host's name, or "cluster". */
 const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step);
 
-/* Print the plan for people. */
+/* What it means that @plan has no steps. */
+const char *deploy_plan_agreement(const struct deploy_plan *plan);
+/* Print the size of the cluster, and what it survives. */
+void deploy_plan_print_head(const struct deploy_plan *plan, const struct output *output);
+/* Print the steps and notes. */
 void deploy_plan_print(const struct deploy_plan *plan, const struct output *output);
 /* Owns: json_decref(). */
 json_t *deploy_plan_json(const struct deploy_plan *plan);

@@ -473,13 +473,24 @@ void share_input_repeated(struct cli *cli, const struct share_input *input)
     cli_notice(cli, "a share from %s was given before, and counts only once", input->name);
 }
 
-/* ---- the recovery secret ---- */
+/* ---- enough shares for a secret ---- */
 
-static int add_share(struct cli *cli, const struct share_input *input, struct shamir_set *set,
-                     const struct secret *share)
+static const struct {
+    const char *prompt, *missing, *incomplete, *form;
+} texts[] = {
+    [SHAMIR_UNLOCK] = {"Type the 5 lines of a share:", "name the files with the shares",
+                       "the unlock secret is not complete", "a share has 5 lines of 16 characters"},
+    [SHAMIR_RECOVERY] = {"Type the 4 lines of the recovery secret, or the 5 lines of a share:",
+                         "name the file with the recovery secret",
+                         "the recovery secret is not complete",
+                         "the secret has 4 lines of 16 characters, and a share has 5"},
+};
+
+static int add_share(struct cli *cli, const struct share_input *input, enum shamir_kind kind,
+                     struct shamir_set *set, const struct secret *share)
 {
     const char *detail = NULL;
-    enum qh_err err = shamir_set_add(set, SHAMIR_RECOVERY, cli_span(share), &detail);
+    enum qh_err err = shamir_set_add(set, kind, cli_span(share), &detail);
     unsigned missing = shamir_set_missing(set);
 
     if (err == QH_EEXIST) {
@@ -506,16 +517,15 @@ static int join(struct cli *cli, const struct shamir_set *set, struct secret **r
 }
 
 /* Read shares from one file until it ends or the secret is complete. */
-static int read_file(struct cli *cli, const char *path, struct shamir_set *set,
-                     struct secret **ret_secret)
+static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
+                     struct shamir_set *set, struct secret **ret_secret)
 {
     SCOPED(share_input_close) struct share_input input;
     int status = share_input_open(cli, path, &input);
     bool more = true;
 
     if (status == EXIT_DONE && input.terminal && set->count == 0) {
-        (void)fprintf(cli->output.err,
-                      "Type the 4 lines of the recovery secret, or the 5 lines of a share:\n");
+        (void)fprintf(cli->output.err, "%s\n", texts[kind].prompt);
     }
     while (status == EXIT_DONE && more && *ret_secret == NULL) {
         SECRET_SCOPED struct secret *share = NULL;
@@ -523,7 +533,7 @@ static int read_file(struct cli *cli, const char *path, struct shamir_set *set,
         status = share_input_next(cli, &input, &share, ret_secret);
         more = share != NULL;
         if (status == EXIT_DONE && more) {
-            status = add_share(cli, &input, set, share);
+            status = add_share(cli, &input, kind, set, share);
         }
         if (status == EXIT_DONE && more && shamir_set_missing(set) == 0) {
             status = join(cli, set, ret_secret);
@@ -532,34 +542,62 @@ static int read_file(struct cli *cli, const char *path, struct shamir_set *set,
     return status;
 }
 
-static int read_recovery(struct cli *cli, const char *option, struct secret **ret_secret)
+static int read_secret(struct cli *cli, const char *option, enum shamir_kind kind,
+                       struct shamir_set *set, struct secret **ret_secret)
 {
-    SCOPED(shamir_set_close) struct shamir_set set = {0};
     const char *path = options_many(&cli->options, option, 0);
     struct secret *secret = NULL;
     int status = EXIT_DONE;
 
     if (path == NULL && isatty(STDIN_FILENO) != 1) {
-        return output_misuse(&cli->output,
-                             "name the file with the recovery secret: --recovery FILE");
+        return output_misuse(&cli->output, "%s: --%s FILE", texts[kind].missing, option);
     }
     for (unsigned i = 0; status == EXIT_DONE && secret == NULL && (i == 0 || path != NULL); i++) {
-        status = read_file(cli, path, &set, &secret);
+        status = read_file(cli, path, kind, set, &secret);
         path = options_many(&cli->options, option, i + 1);
     }
     if (status == EXIT_DONE && secret == NULL) {
         char detail[128];
 
         (void)snprintf(detail, sizeof detail, "%u more share%s needed: repeat --%s for each",
-                       shamir_set_missing(&set), shamir_set_missing(&set) == 1 ? " is" : "s are",
+                       shamir_set_missing(set), shamir_set_missing(set) == 1 ? " is" : "s are",
                        option);
-        status = output_fail(
-            &cli->output, QH_EINVAL,
-            set.count > 0 ? detail : "the secret has 4 lines of 16 characters, and a share has 5",
-            "the recovery secret is not complete");
+        status = output_fail(&cli->output, QH_EINVAL, set->count > 0 ? detail : texts[kind].form,
+                             "%s", texts[kind].incomplete);
     }
     *ret_secret = secret;
     return status;
+}
+
+static int read_recovery(struct cli *cli, const char *option, struct secret **ret_secret)
+{
+    SCOPED(shamir_set_close) struct shamir_set set = {0};
+
+    return read_secret(cli, option, SHAMIR_RECOVERY, &set, ret_secret);
+}
+
+int share_input_unlock(struct cli *cli, const char *name, struct secret **ret_text)
+{
+    SCOPED(shamir_set_close) struct shamir_set set = {0};
+    SECRET_SCOPED struct secret *secret = NULL;
+    char given[RECOVERY_ID_ROOM];
+    enum qh_err err;
+    int status = read_secret(cli, "share", SHAMIR_UNLOCK, &set, &secret);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (shamir_set_missing(&set) > 0) {
+        return output_fail(&cli->output, QH_EINVAL,
+                           "the recovery secret of backups unlocks no node", "reading the shares");
+    }
+    recovery_id_text(set.head.id, given);
+    if (strcmp(given, name) != 0) {
+        return output_fail(&cli->output, QH_EREFUSED, "take the present shares of this cluster",
+                           "the shares are of set %s, and the node needs set %s", given, name);
+    }
+    err = shamir_set_write(&set, ret_text);
+    return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, NULL, "reading the shares");
 }
 
 int share_input_recovery(struct cli *cli, struct secret **ret_secret)

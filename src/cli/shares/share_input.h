@@ -46,6 +46,10 @@ void share_input_repeated(struct cli *cli, const struct share_input *input);
  * Owns: secret_free(). */
 int share_input_recovery(struct cli *cli, struct secret **ret_secret);
 
+/* Read enough unlock shares from the files of --share, and check that they restore the secret of
+ * the set @name. *ret_text has them for `quadhsm node unlock`. Owns: secret_free(). */
+int share_input_unlock(struct cli *cli, const char *name, struct secret **ret_text);
+
 /* If @option is given, read the recovery secret from its files into cli->recovery. The changes of
  * the security officer then override the partitions' rule so-reset. */
 #define SHARE_INPUT_OVERRIDE(option) \

@@ -337,6 +337,32 @@ QH_RESULT shamir_set_join(const struct shamir_set *set, struct secret **ret_secr
     return QH_OK;
 }
 
+QH_RESULT shamir_set_write(const struct shamir_set *set, struct secret **ret_text)
+{
+    SECRET_SCOPED struct secret *share = NULL;
+    SECRET_SCOPED struct secret *all = NULL;
+    enum qh_err err = secret_new(SHAMIR_SHARE_SIZE, &share);
+
+    QH_ASSERT(set->count > 0);
+    for (unsigned i = 0; err == QH_OK && i < set->count; i++) {
+        SECRET_SCOPED struct secret *text = NULL;
+
+        memcpy(secret_bytes(share), share_at(set, i), SHAMIR_SHARE_SIZE);
+        err = shamir_write(share, &text);
+        if (err == QH_OK && all == NULL) { /* The texts of all shares have the same size. */
+            err = secret_new(set->count * secret_size(text), &all);
+        }
+        if (err == QH_OK) {
+            memcpy(secret_bytes(all) + i * secret_size(text), secret_view(text), secret_size(text));
+        }
+    }
+    if (err == QH_OK) {
+        *ret_text = all;
+        all = NULL;
+    }
+    return err;
+}
+
 void shamir_set_close(struct shamir_set *set)
 {
     secret_free(set->shares);

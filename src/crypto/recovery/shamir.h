@@ -81,6 +81,9 @@ unsigned shamir_set_missing(const struct shamir_set *set);
  * Errors: QH_EPIN (a share is wrong although its checks are right), QH_ENOMEM, QH_ESYSTEM.
  * Owns:   secret_free(). */
 QH_RESULT shamir_set_join(const struct shamir_set *set, struct secret **ret_secret);
+/* The lines of all shares of a set that is not empty. Errors: QH_ENOMEM, QH_ESYSTEM. Owns:
+ * secret_free(). */
+QH_RESULT shamir_set_write(const struct shamir_set *set, struct secret **ret_text);
 void shamir_set_close(struct shamir_set *set);
 
 #endif

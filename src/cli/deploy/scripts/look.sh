@@ -20,6 +20,7 @@ if [ -e "$data/identity" ]; then
     # Half the cluster's id, the node's id, generation, starts and flags (raft-glue/disk/identity.c).
     echo "identity=$(od -An -w40 -t u8 --endian=little -j 24 -N 40 "$data/identity")"
 fi
+[ ! -e "$data/recovered" ] || echo recovered=yes
 [ ! -e "$data/join-attempt" ] || echo request=yes
 ! ls -d "$data"/set-aside-* >/dev/null 2>&1 || echo aside=yes
 [ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes

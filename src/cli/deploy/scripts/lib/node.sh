@@ -23,3 +23,13 @@ restart_node() {
         sleep 0.2
     done
 }
+
+# Fails unless the only voter of a cluster is unlocked and leads within two minutes.
+await_leading() {
+    tries=0
+    until [ "$(quadhsm node status --json 2>/dev/null | grep -oE '"state": ?"ready"|"leading": ?true' | wc -l)" = 2 ]; do
+        tries=$((tries + 1))
+        [ $tries -lt 600 ] || return
+        sleep 0.2
+    done
+}

@@ -1,0 +1,378 @@
+/* `quadhsm deploy restore` goes from empty hosts and a backup to the whole cluster.
+ *
+ * The backup is restored on one host. All other nodes and the gateways are then rebuilt, as `deploy
+ * replace` would. The hosts of a restore that has begun look like those of any cluster, so a file
+ * in the output folder says that the command may go on with them. */
+#include "cli/deploy/deploy.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/duration.h"
+#include "base/os/file.h"
+#include "base/os/staged.h"
+#include "cli/deploy/endpoints.h"
+#include "cli/deploy/members.h"
+#include "cli/deploy/node_plan.h"
+#include "cli/deploy/rolling.h"
+#include "cli/deploy/runner.h"
+#include "cli/deploy/scripts.h"
+#include "cli/deploy/steps.h"
+#include "cli/shares/backup_input.h"
+
+struct restore {
+    struct deploy_runner runner;
+    const char *source;  /* the argument BACKUP */
+    char mark[PATH_MAX]; /* has @source until the restore is complete */
+    struct deploy_seen seen[NODES_MAX];
+    unsigned first; /* the host that gets the backup */
+    struct deploy_plan plan;
+    struct backup_input input;
+};
+
+static void restore_close(struct restore *restore)
+{
+    backup_input_close(&restore->input);
+}
+
+/* ---- the steps ---- */
+
+static int send_backup(struct deploy *deploy, const struct deploy_step *step)
+{
+    static const char doing[] = "restoring the backup";
+    struct backup_input *input = &((struct restore *)deploy->command)->input;
+    const char *key = options_text(&deploy->cli->options, "public-key");
+    char size[24], path[BACKUP_INPUT_PATH_ROOM];
+    const struct deploy_variable variables[] = {
+        {"size", size}, {"public_key", key != NULL ? key : ""}, {NULL, NULL}};
+    struct process_input inputs[2] = {[1].fd = input->copy >= 0 ? input->copy : input->fd};
+    SECRET_SCOPED struct secret *secret = NULL;
+    struct stat file;
+    enum qh_err err =
+        fstat(inputs[1].fd, &file) == 0 ? backup_input_hand_over(input, path) : QH_ESYSTEM;
+
+    if (err == QH_OK) {
+        err = recovery_write(input->secret, &secret);
+    }
+    if (err != QH_OK) {
+        return output_fail(&deploy->cli->output, err, NULL, doing);
+    }
+    inputs[0] = (struct process_input){.base = secret_view(secret), .size = secret_size(secret)};
+    inputs[1].size = (size_t)file.st_size;
+    (void)snprintf(size, sizeof size, "%zu", inputs[0].size);
+    return deploy_script_feed(deploy, &deploy->config->hosts[step->index], deploy_script_restore,
+                              variables, inputs, 2, doing);
+}
+
+static int enroll_admin(struct deploy *deploy, const struct deploy_step *step)
+{
+    return deploy_enroll_admin(deploy, step->index);
+}
+
+static void describe_admin(const struct deploy_plan *plan, const struct deploy_step *step,
+                           struct text *text)
+{
+    (void)step;
+    text_add(text, "enroll a new administrator in %s/%s", plan->config->output,
+             plan->config->admin);
+}
+
+const struct deploy_step_type deploy_step_restore = {
+    .place = AT_NODE,
+    .text = "restore the backup, and serve the applications",
+    .run = send_backup,
+};
+
+const struct deploy_step_type deploy_step_admin = {
+    .place = AT_NODE,
+    .officer = true,
+    .describe = describe_admin,
+    .run = enroll_admin,
+};
+
+/* ---- the hosts ---- */
+
+/* The first host that has a node's keys, or host_count. A witness may have outlived its cluster. */
+static unsigned find_keys(const struct restore *restore)
+{
+    const struct deploy_config *config = restore->runner.deploy->config;
+    unsigned index = 0;
+
+    while (index < config->host_count && !(node_kind_has_master_key(config->hosts[index].kind) &&
+                                           deploy_seen_member(&restore->seen[index]))) {
+        index++;
+    }
+    return index;
+}
+
+static int choose_host(struct restore *restore)
+{
+    const struct deploy *deploy = restore->runner.deploy;
+
+    for (restore->first = 0; restore->first < deploy->config->host_count; restore->first++) {
+        if (restore->seen[restore->first].reached &&
+            node_kind_may_lead(deploy->config->hosts[restore->first].kind)) {
+            return EXIT_DONE;
+        }
+    }
+    return deploy_check_reached(deploy, restore->seen);
+}
+
+/* A node that still runs has newer keys than any backup, and its clients would see two clusters. */
+static int check_lost(const struct deploy *deploy)
+{
+    JSON_SCOPED json_t *state = deploy_has_client(deploy) ? deploy_peek_cluster(deploy) : NULL;
+
+    if (json_array_size(json_object_get(state, "nodes")) == 0) {
+        return EXIT_DONE;
+    }
+    return deploy_fail(deploy, EXIT_FAILED,
+                       "keep its newer data with `quadhsm deploy recover`, or stop it. To "
+                       "practise, use `quadhsm backup drill`",
+                       "nothing is restored, because a node of the cluster still answers %s",
+                       deploy->client);
+}
+
+/* ---- the first run ---- */
+
+static void plan_admin(struct restore *restore)
+{
+    const struct deploy *deploy = restore->runner.deploy;
+    const struct deploy_config *config = deploy->config;
+    bool known = directory_client_by_name(restore->input.restored.directory, config->admin) != NULL;
+
+    if (cli_given(deploy->cli, "config")) {
+        return;
+    }
+    if (!deploy_has_client(deploy) && known) {
+        CONFLICT(&restore->plan,
+                 "%s is not there: name an administrator's client.yaml with --config. If all are "
+                 "lost, write a new name as admin: into the file",
+                 deploy->client);
+    } else if (!deploy_has_client(deploy)) {
+        deploy_plan_add(&restore->plan, STEP_ADMIN, restore->first);
+    } else if (!known) {
+        CONFLICT(&restore->plan,
+                 "the backup has no client %s: move %s away, so that it is enrolled anew",
+                 config->admin, deploy->folder);
+    }
+}
+
+/* Returns the number of steps at the first host. The others are only shown. */
+static unsigned make_plan(struct restore *restore)
+{
+    const struct deploy_config *config = restore->plan.config;
+    struct deploy_plan *plan = &restore->plan;
+    unsigned count;
+
+    deploy_node_plan_foresee(&restore->seen[restore->first], restore->first, STEP_RESTORE, plan);
+    plan->edits[restore->first].unlock =
+        deploy_node_plan_first_unlock(&config->hosts[restore->first]);
+    plan_admin(restore);
+    count = plan->count;
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (!restore->seen[i].reached) {
+            NOTE(plan, "ssh does not reach %s: make sure that no old node runs there",
+                 config->hosts[i].name);
+        } else if (i != restore->first) {
+            deploy_node_plan_foresee(&restore->seen[i], i, STEP_JOIN, plan);
+        }
+    }
+    if (config->hosts[restore->first].unlock.method == CONFIG_UNLOCK_MEMBER) {
+        deploy_plan_add(plan, STEP_REKEY, restore->first);
+        NOTE(plan, "the unlock shares are those of the backup's time: if you lack them, make new "
+                   "ones afterwards with `quadhsm cluster unlock-shares --replace`");
+    }
+    for (unsigned i = 0; i < config->gateway_count; i++) {
+        NOTE(plan,
+             "unless the gateway %s still works, it is rebuilt, and gets its users back with the "
+             "PIN of po",
+             config->gateways[i].host.name);
+    }
+    return count;
+}
+
+static int confirm(const struct restore *restore)
+{
+    struct deploy *deploy = restore->runner.deploy;
+    const struct output *output = &deploy->cli->output;
+    const struct backup_file_head *head = backup_reader_head(restore->input.reader);
+    JSON_SCOPED json_t *left_out = backup_input_left_out(&restore->input);
+    uint64_t now_s = clock_unix_ms() / 1000;
+    char made[32], age[DURATION_TEXT_ROOM];
+
+    duration_text(now_s > head->made_unix_s ? now_s - head->made_unix_s : 0, age);
+    (void)text_time(head->made_unix_s, "%Y-%m-%d %H:%M UTC", made, sizeof made);
+    output_say(output, "cluster %s: restore %s, revision %" PRIu64, head->cluster_name,
+               restore->input.path, head->revision);
+    backup_input_say_origin(output, &restore->input);
+    backup_input_say(output, "left out", left_out);
+    deploy_plan_print(&restore->plan, output);
+    output_say(output,
+               "what may be lost: all changes since %s, %s ago. Newer keys are missing, and "
+               "destroyed keys, revoked clients and replaced PINs are back",
+               made, age);
+    backup_input_add_origin(deploy->result, &restore->input);
+    (void)json_object_set_new(deploy->result, "file", cli_json_text(restore->input.path));
+    return cli_confirm_word(deploy->cli, head->cluster_name,
+                            "restore the cluster %s, whose old nodes never come back",
+                            head->cluster_name);
+}
+
+static int read_backup(struct restore *restore)
+{
+    const struct deploy *deploy = restore->runner.deploy;
+    const struct backup_source source = {.place = restore->source,
+                                         .rclone_config = deploy->config->backups.rclone_config,
+                                         .cluster = deploy->config->cluster};
+    int status = backup_input_open_source(deploy->cli, &source, true, &restore->input);
+
+    return status == EXIT_DONE ? backup_input_rehearse(deploy->cli, &restore->input) : status;
+}
+
+static int begin(struct restore *restore)
+{
+    struct deploy *deploy = restore->runner.deploy;
+    unsigned count;
+    int status = choose_host(restore);
+
+    if (status == EXIT_DONE) {
+        status = check_lost(deploy);
+    }
+    if (status == EXIT_DONE) {
+        status = read_backup(restore);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    count = make_plan(restore);
+    if (restore->plan.conflict_count > 0) {
+        return deploy_survey_refuse(deploy, &restore->plan, "nothing is restored");
+    }
+    status = confirm(restore);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    (void)staged_make_folders(deploy->config->output);
+    if (file_replace(restore->mark, text_bytes(restore->source)) != QH_OK) {
+        return deploy_fail(deploy, EXIT_FAILED, strerror(errno), "%s cannot be written",
+                           restore->mark);
+    }
+    restore->runner.shown = true;
+    return deploy_runner_steps(&restore->runner, &restore->plan, count);
+}
+
+/* ---- later runs ---- */
+
+static int confirm_rest(struct deploy *deploy, const struct deploy_plan *plan)
+{
+    return plan->count > 0 ? cli_confirm(deploy->cli, "go on with the restore") : EXIT_DONE;
+}
+
+static int resume(struct restore *restore)
+{
+    const struct deploy *deploy = restore->runner.deploy;
+    const struct deploy_seen *seen = &restore->seen[restore->first];
+    const char *name = deploy->config->hosts[restore->first].name;
+    char begun[PATH_MAX];
+
+    if (!file_read_line(restore->mark, begun, sizeof begun)) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "it may be newer than the backup: see `quadhsm deploy status` and "
+                           "`quadhsm deploy recover`. To restore all the same, stop quadhsmd on "
+                           "each host, and move the files of /var/lib/quadhsm away",
+                           "nothing is restored, because %s has the data of a cluster", name);
+    }
+    if (strcmp(begun, restore->source) != 0) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "name that backup to go on. For another one, stop quadhsmd on each "
+                           "host, and move the files of /var/lib/quadhsm away",
+                           "a restore from %s has begun", begun);
+    }
+    output_say(&deploy->cli->output, "cluster %s: going on with the restore from %s",
+               deploy->config->cluster, begun);
+    if (seen->state[0] == '\0') {
+        deploy_plan_add(&restore->plan, STEP_START_OLD, restore->first);
+    }
+    if (!deploy_has_client(deploy)) {
+        deploy_plan_add(&restore->plan, STEP_ADMIN, restore->first);
+    }
+    restore->runner.confirm = confirm_rest;
+    return deploy_runner_steps(&restore->runner, &restore->plan, restore->plan.count);
+}
+
+/* ---- the command ---- */
+
+/* The new hosts may have other addresses than the lost ones. */
+static int update_clients(const struct deploy *deploy)
+{
+    const struct deploy_config *config = deploy->config;
+    int status = deploy_endpoints_update(deploy, deploy->client);
+
+    for (unsigned i = 0; status == EXIT_DONE && i < config->client_count; i++) {
+        char path[PATH_MAX];
+
+        (void)snprintf(path, sizeof path, "%s/%s/client.yaml", config->output,
+                       config->clients[i].name);
+        if (access(path, W_OK) == 0) {
+            status = deploy_endpoints_update(deploy, path);
+        }
+    }
+    return status;
+}
+
+static int rebuild_others(struct restore *restore)
+{
+    const struct deploy *deploy = restore->runner.deploy;
+    int status = update_clients(deploy);
+
+    if (status == EXIT_DONE) {
+        status = deploy_runner_finish(&restore->runner);
+    }
+    if (status == EXIT_DONE) {
+        output_say(
+            &deploy->cli->output,
+            "next: repeat the revocations and other changes that came after the backup. If no node "
+            "has an old address, add a new one to `endpoints` in each application's client.yaml");
+        (void)unlink(restore->mark);
+    }
+    return status;
+}
+
+static int restore_cluster(struct deploy *deploy)
+{
+    SCOPED(restore_close)
+    struct restore restore = {
+        .runner = {.deploy = deploy, .goal = {.rebuilds = true, DEPLOY_GOAL_ALL}},
+        .source = options_argument(&deploy->cli->options, 1),
+        .input = {.fd = -1, .copy = -1},
+    };
+    int status = cli_given(deploy->cli, "config") ? deploy_need_client(deploy) : EXIT_DONE;
+
+    if (status == EXIT_DONE) {
+        status = deploy_runner_init(&restore.runner);
+    }
+    if (status == EXIT_DONE) {
+        status = deploy_survey_hosts(deploy, restore.seen);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    (void)snprintf(restore.mark, sizeof restore.mark, "%s/restoring", deploy->config->output);
+    deploy_plan_begin(deploy->config, deploy->packages.version, &restore.plan);
+    restore.first = find_keys(&restore);
+    deploy->command = &restore;
+    status = restore.first < deploy->config->host_count ? resume(&restore) : begin(&restore);
+    deploy->command = NULL;
+    return status == EXIT_DONE ? rebuild_others(&restore) : status;
+}
+
+int deploy_run_restore(struct cli *cli)
+{
+    return deploy_session(cli, restore_cluster);
+}
