@@ -266,7 +266,7 @@ run cluster_quad --witness
 run app_prepare
 run client_make shop apps
 run all_catch_up
-guide_open doc/guides/disasters.md
+guide_open doc/guides/disasters.md Logins Clients Secrets 'Keys and partitions' Machines
 mapfile -t procedures < <(losses)
 check "the guide has a procedure for each function" test "${#procedures[@]}" = "$(declare -F | grep -c ' lost_')"
 for procedure in "${procedures[@]}"; do

@@ -144,6 +144,7 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_edits.c \
 	tests/unit/cli/deploy/test_rolling.c \
 	tests/unit/cli/deploy/test_ssh.c \
+	tests/unit/cli/deploy/test_survivors.c \
 	tests/unit/fixture/name_server.c
 tests_unit_cli_deploy_unit_LDADD = $(CLI_TEST_LIBS)
 tests_unit_cli_deploy_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up \

@@ -135,6 +135,9 @@ static int try_plan(struct recovery *recovery)
     if (status != EXIT_DONE) {
         return status;
     }
+    if ((recovery->named & ~deploy->unreached) == 0) {
+        return deploy_check_reached(deploy, recovery->seen);
+    }
     survivors.status = state = deploy_peek_cluster(deploy);
     survivors.kept = recovery->runner.goal.nodes = recovery->named & ~deploy->unreached;
     deploy_plan_begin(deploy->config, deploy->packages.version, &recovery->plan);
@@ -231,8 +234,9 @@ static int confirm_fenced(const struct recovery *recovery)
         split(answer, fenced);
     }
     if (!has_all(fenced, recovery->others) || !has_all(recovery->others, fenced)) {
-        return deploy_fail(deploy, EXIT_FAILED, names,
-                           "nothing was done: confirm that exactly these nodes are off or fenced");
+        return output_misuse(
+            output, "nothing was done: confirm that exactly these nodes are off or fenced: %s",
+            names);
     }
     return EXIT_DONE;
 }

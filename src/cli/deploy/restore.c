@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -25,10 +26,15 @@
 #include "cli/deploy/steps.h"
 #include "cli/shares/backup_input.h"
 
+#define REPEAT_S 3600 /* For this long after its end, the same restore is a mere repetition. */
+
 struct restore {
     struct deploy_runner runner;
-    const char *source;  /* the argument BACKUP */
-    char mark[PATH_MAX]; /* has @source until the restore is complete */
+    const char *source; /* the argument BACKUP */
+    char mark_path[PATH_MAX];
+    /* The content of that file, or NULL: "source", the backup's "generation", and "ended_unix_s".
+     */
+    json_t *mark;
     struct deploy_seen seen[NODES_MAX];
     unsigned first; /* the host that gets the backup */
     struct deploy_plan plan;
@@ -38,6 +44,20 @@ struct restore {
 static void restore_close(struct restore *restore)
 {
     backup_input_close(&restore->input);
+    json_decref(restore->mark);
+}
+
+static int save_mark(const struct restore *restore)
+{
+    const struct deploy *deploy = restore->runner.deploy;
+    MEMORY_SCOPED char *text = json_dumps(restore->mark, 0);
+
+    (void)staged_make_folders(deploy->config->output);
+    if (text == NULL || file_replace(restore->mark_path, text_bytes(text)) != QH_OK) {
+        return deploy_fail(deploy, EXIT_FAILED, strerror(errno), "%s cannot be written",
+                           restore->mark_path);
+    }
+    return EXIT_DONE;
 }
 
 /* ---- the steps ---- */
@@ -97,17 +117,21 @@ const struct deploy_step_type deploy_step_admin = {
 
 /* ---- the hosts ---- */
 
-/* The first host that has a node's keys, or host_count. A witness may have outlived its cluster. */
+/* The first host with keys of the newest generation, or host_count. A witness may have outlived its
+ * cluster. */
 static unsigned find_keys(const struct restore *restore)
 {
     const struct deploy_config *config = restore->runner.deploy->config;
-    unsigned index = 0;
+    const struct deploy_seen *seen = restore->seen;
+    unsigned found = config->host_count;
 
-    while (index < config->host_count && !(node_kind_has_master_key(config->hosts[index].kind) &&
-                                           deploy_seen_member(&restore->seen[index]))) {
-        index++;
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (node_kind_has_master_key(config->hosts[i].kind) && deploy_seen_member(&seen[i]) &&
+            (found == config->host_count || seen[i].generation > seen[found].generation)) {
+            found = i;
+        }
     }
-    return index;
+    return found;
 }
 
 static int choose_host(struct restore *restore)
@@ -258,13 +282,12 @@ static int begin(struct restore *restore)
     if (status != EXIT_DONE) {
         return status;
     }
-    (void)staged_make_folders(deploy->config->output);
-    if (file_replace(restore->mark, text_bytes(restore->source)) != QH_OK) {
-        return deploy_fail(deploy, EXIT_FAILED, strerror(errno), "%s cannot be written",
-                           restore->mark);
-    }
+    restore->mark = json_pack("{s:o, s:I}", "source", cli_json_text(restore->source), "generation",
+                              (json_int_t)backup_reader_head(restore->input.reader)->generation);
     restore->runner.shown = true;
-    return deploy_runner_steps(&restore->runner, &restore->plan, count);
+    status = save_mark(restore);
+    return status == EXIT_DONE ? deploy_runner_steps(&restore->runner, &restore->plan, count)
+                               : status;
 }
 
 /* ---- later runs ---- */
@@ -274,28 +297,44 @@ static int confirm_rest(struct deploy *deploy, const struct deploy_plan *plan)
     return plan->count > 0 ? cli_confirm(deploy->cli, "go on with the restore") : EXIT_DONE;
 }
 
+/* Does the data of @seen come from the restore that @mark describes? The hosts of the old cluster
+ * may have returned before that restore got so far. */
+static bool is_marked(const json_t *mark, const struct deploy_seen *seen)
+{
+    long long ended_unix_s = cli_json_field(mark, "ended_unix_s");
+    uint64_t generation = (uint64_t)cli_json_field(mark, "generation");
+
+    return mark != NULL &&
+           seen->generation / RESTORED_GENERATIONS > generation / RESTORED_GENERATIONS &&
+           (ended_unix_s == 0 ||
+            llabs((long long)(clock_unix_ms() / 1000) - ended_unix_s) < REPEAT_S);
+}
+
 static int resume(struct restore *restore)
 {
     const struct deploy *deploy = restore->runner.deploy;
     const struct deploy_seen *seen = &restore->seen[restore->first];
     const char *name = deploy->config->hosts[restore->first].name;
-    char begun[PATH_MAX];
+    JSON_SCOPED json_t *source = cli_json_text(restore->source);
 
-    if (!file_read_line(restore->mark, begun, sizeof begun)) {
+    restore->mark = json_load_file(restore->mark_path, 0, NULL);
+    if (!is_marked(restore->mark, seen)) {
         return deploy_fail(deploy, EXIT_FAILED,
                            "it may be newer than the backup: see `quadhsm deploy status` and "
                            "`quadhsm deploy recover`. To restore all the same, stop quadhsmd on "
                            "each host, and move the files of /var/lib/quadhsm away",
                            "nothing is restored, because %s has the data of a cluster", name);
     }
-    if (strcmp(begun, restore->source) != 0) {
+    if (!json_equal(source, json_object_get(restore->mark, "source"))) {
         return deploy_fail(deploy, EXIT_FAILED,
                            "name that backup to go on. For another one, stop quadhsmd on each "
                            "host, and move the files of /var/lib/quadhsm away",
-                           "a restore from %s has begun", begun);
+                           "the hosts have a restore from %s",
+                           cli_json_field_text(restore->mark, "source"));
     }
-    output_say(&deploy->cli->output, "cluster %s: going on with the restore from %s",
-               deploy->config->cluster, begun);
+    output_say(&deploy->cli->output,
+               "cluster %s: an earlier run has restored it from %s, so no backup is read",
+               deploy->config->cluster, restore->source);
     if (seen->state[0] == '\0') {
         deploy_plan_add(&restore->plan, STEP_START_OLD, restore->first);
     }
@@ -339,7 +378,9 @@ static int rebuild_others(struct restore *restore)
             &deploy->cli->output,
             "next: repeat the revocations and other changes that came after the backup. If no node "
             "has an old address, add a new one to `endpoints` in each application's client.yaml");
-        (void)unlink(restore->mark);
+        (void)json_object_set_new(restore->mark, "ended_unix_s",
+                                  json_integer((json_int_t)(clock_unix_ms() / 1000)));
+        status = save_mark(restore);
     }
     return status;
 }
@@ -363,7 +404,8 @@ static int restore_cluster(struct deploy *deploy)
     if (status != EXIT_DONE) {
         return status;
     }
-    (void)snprintf(restore.mark, sizeof restore.mark, "%s/restoring", deploy->config->output);
+    (void)snprintf(restore.mark_path, sizeof restore.mark_path, "%s/restored-by-deploy",
+                   deploy->config->output);
     deploy_plan_begin(deploy->config, deploy->packages.version, &restore.plan);
     restore.first = find_keys(&restore);
     deploy->command = &restore;

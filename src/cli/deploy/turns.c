@@ -111,12 +111,7 @@ int deploy_turns_open(struct deploy_turns *turns)
     if (status == EXIT_DONE) {
         status = check_gateways(turns);
     }
-    if (status == EXIT_DONE && !deploy_has_client(deploy)) {
-        return deploy_fail(deploy, EXIT_FAILED,
-                           "name the client.yaml of an administrator with --config",
-                           "%s is not there", deploy->client);
-    }
-    return status;
+    return status == EXIT_DONE ? deploy_need_client(deploy) : status;
 }
 
 void deploy_turns_close(struct deploy_turns *turns)

@@ -64,13 +64,13 @@ enum qh_err __wrap_process_run_all(struct process_run *runs, unsigned count,
         return QH_OK;
     }
     percent = percent < percent_max ? percent : percent_max;
-    ck_assert_int_gt(
-        asprintf(&runs->out,
-                 "{\"nodes\": [{\"node\": \"alpha\", \"role\": \"hsm\", \"voter\": true,"
-                 " \"connected\": true, \"state\": \"%s\", \"condition\":"
-                 " {\"catching_up\": %s, \"catch_up_percent\": %u}}]}",
-                 percent < 100 ? "starting" : "ready", percent < 100 ? "true" : "false", percent),
-        0);
+    ck_assert_int_gt(asprintf(&runs->out,
+                              "{\"nodes\": [{\"node\": \"rho\", \"role\": \"hsm\", \"voter\": true,"
+                              " \"connected\": true, \"state\": \"%s\", \"condition\":"
+                              " {\"catching_up\": %s, \"catch_up_percent\": %u}}]}",
+                              percent < 100 ? "starting" : "ready",
+                              percent < 100 ? "true" : "false", percent),
+                     0);
     return QH_OK;
 }
 
@@ -138,12 +138,40 @@ START_TEST(the_wait_ends_when_the_vote_fits_the_role)
 }
 END_TEST
 
-START_TEST(only_an_absent_replica_may_be_down)
+START_TEST(only_an_absent_replica_may_be_down_without_a_majority)
 {
     ck_assert(passes("replica", false, false, true));
     ck_assert(!passes("replica", false, false, false));
     ck_assert(!passes("replica", true, false, true));
     ck_assert(!passes("hsm", true, false, true));
+}
+END_TEST
+
+/* The voter rho is down, and the others, n1 and so on, work. Owns: json_decref(). */
+static json_t *cluster_without_rho(int voters)
+{
+    json_t *nodes = json_pack("[{s:s, s:s, s:b}]", "node", "rho", "role", "hsm", "voter", true);
+
+    for (int i = 1; i < voters; i++) {
+        (void)json_array_append_new(nodes, json_pack("{s:o, s:s, s:b, s:b, s:s}", "node",
+                                                     json_sprintf("n%d", i), "role", "hsm", "voter",
+                                                     true, "connected", true, "state", "ready"));
+    }
+    return json_pack("{s:o, s:i, s:i}", "nodes", nodes, "voters", voters, "voters_alive",
+                     voters - 1);
+}
+
+START_TEST(an_absent_voter_holds_up_only_the_restarts_that_cost_the_majority)
+{
+    const struct deploy deploy = {.config = &config, .absent = {true}};
+    JSON_SCOPED json_t *status = cluster_without_rho(_i);
+    MEMORY_SCOPED char *text = json_dumps(status, 0);
+
+    answer = text;
+    ck_assert_int_eq(await(100, true), _i > 2 ? EXIT_DONE : EXIT_FAILED);
+    ck_assert_int_eq(await(100, false), EXIT_FAILED);
+    ck_assert_int_eq(deploy_restart_obstacle(&deploy, status, "n1") == NULL, _i == 5);
+    ck_assert_ptr_null(deploy_restart_obstacle(&deploy, status, "rho"));
 }
 END_TEST
 
@@ -234,7 +262,9 @@ TEST_MAIN()
     tcase_add_test(tcase, the_last_unlocked_member_does_not_get_its_old_file_back);
     tcase_add_test(tcase, the_wait_ends_a_minute_after_the_last_progress);
     tcase_add_test(tcase, the_wait_ends_when_the_vote_fits_the_role);
-    tcase_add_test(tcase, only_an_absent_replica_may_be_down);
+    tcase_add_test(tcase, only_an_absent_replica_may_be_down_without_a_majority);
+    tcase_add_loop_test(tcase, an_absent_voter_holds_up_only_the_restarts_that_cost_the_majority, 2,
+                        6);
     tcase_add_test(tcase, all_hosts_are_asked_in_groups);
     tcase_add_test(tcase, a_node_that_could_not_start_after_its_join_is_a_member_that_is_down);
     tcase_add_test(tcase, a_host_that_ssh_no_longer_reaches_is_not_changed);
