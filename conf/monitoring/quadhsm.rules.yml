@@ -524,6 +524,14 @@ groups:
           summary: No node hears a gateway
           action: Run "quadhsm cluster status", which names it. Start it, or revoke its client if it was retired.
 
+      - alert: QuadhsmGatewayLacksUsers
+        expr: group by (cluster) (quadhsm:finding{finding="gateway_users"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Users have lost a gateway that was revoked
+          action: Run "quadhsm gateway revoked". The partition's officer gives them to the successor with "quadhsm gateway reassign".
+
       - alert: QuadhsmGatewayCertificate
         expr: |
           max by (cluster, instance, protocol) (

@@ -101,7 +101,7 @@ row main default wait in_gcc cluster \
     tests/security/run-roles.sh tests/interop/run-pkcs11-tool.sh
 row gateway all wait in_gcc cluster,gateway \
     'quadhsm-gateway with real clients, bad input and callers who take too much' \
-    tests/gateway/run-{bulk,jwt,limits,overload,transit}.sh
+    tests/gateway/run-{bulk,jwt,limits,overload,replace,transit}.sh
 row clouds all wait in_gcc cluster,clouds \
     'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
 row kmip all wait in_gcc cluster,kmip \

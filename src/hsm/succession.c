@@ -150,6 +150,20 @@ bool succession_name_is_awaited(const struct directory *directory, const char *n
     return false;
 }
 
+bool succession_is_idle(const struct directory *directory, const struct directory_client *client,
+                        const uint8_t partition[PARTITION_ID_SIZE])
+{
+    bool idle = client->gateway && succession_name_is_awaited(directory, client->name);
+
+    for (unsigned i = 0; idle && i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+
+        idle = memcmp(user->partition, partition, PARTITION_ID_SIZE) != 0 ||
+               !directory_credential_trusts(user, client);
+    }
+    return idle;
+}
+
 /* ---- users that wait ---- */
 
 const struct succession *succession_awaited(const struct directory *directory,

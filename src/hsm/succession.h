@@ -43,6 +43,9 @@ const struct succession *succession_to_drop(const struct directory *directory);
 
 /* Does any user wait for a gateway with this name? */
 bool succession_name_is_awaited(const struct directory *directory, const char *name);
+/* Is @client a successor that users wait for, and that can act for nobody in @partition? */
+bool succession_is_idle(const struct directory *directory, const struct directory_client *client,
+                        const uint8_t partition[PARTITION_ID_SIZE]);
 /* Does a user of @partition wait for the successor of this very gateway? */
 bool succession_is_awaited_in(const struct directory *directory,
                               const struct succession *succession,

@@ -14,6 +14,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-opentofu.sh \
 	tests/gateway/run-overload.sh \
 	tests/gateway/run-minority.sh \
+	tests/gateway/run-replace.sh \
 	tests/gateway/run-restrictions.sh \
 	tests/gateway/run-scarce.sh \
 	tests/gateway/run-setup.sh \

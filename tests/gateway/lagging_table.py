@@ -88,6 +88,7 @@ USER = "user add {x} --role co --new-password-file pins/cu {po}"
 PROGRAM = "user add {x} --role co --program {po}"
 OVERLAP = "role init --role co --new-pin-file pins/cu --overlap 1h --yes {po}"
 CREDENTIAL = "credential add {x} --role co --token {po}"
+GATEWAY = "client enroll {x} --gateway --partition apps --out {x}.{run} {so}; user add {x} --role co --gateway {x} {po}"
 CLIENT = "client enroll {x} --partition apps --out {x}.{run} {so}"
 GRANT, DENY = "client grant {x} --partition {p} --yes {so}", "client deny {x} --partition {p} --yes {so}"
 REMOVE, REVOKE = "user remove {x} --role co --yes {po}", "client revoke {x} --yes {so}"
@@ -127,6 +128,7 @@ PLAIN: list[tuple[list[str], list[History], str]] = [
     (["user unlock {x} --role co {po}"], [History("the user was locked", USER, "guess apps --user {x}")], ""),
     ([CREDENTIAL, "user gateways {x} --role co --gateway gateway {po}"], of_users(PROGRAM), ""),
     (["credential remove {credential} --yes {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
+    (["gateway reassign --gateway {x} --decline {po}"], [History("the gateway was revoked", GATEWAY, REVOKE)], ""),
     ([CLIENT, REVOKE], [History("the client is new", "", CLIENT), History("the client was revoked", CLIENT, REVOKE)], ""),
     ([GRANT, DENY], [History("access was granted", CLIENT, GRANT, "spare"),
                      History("access was denied", f"{CLIENT}; {GRANT}", DENY, "spare"),
@@ -179,6 +181,7 @@ READS: list[tuple[list[str], list[History], str]] = [
     (["partition deleted"], [History("a partition was deleted", FILLED, DELETE, "{x}")], ""),
     (["user list {po}", "key list --partition {p} --user {x} --pin-file pins/cu"], of_users(USER), ""),
     (["credential list {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
+    (["gateway revoked"], [History("a gateway was revoked", GATEWAY, REVOKE)], ""),
     (["client list", "audit list --operation client_revoke {so}"], [History("a client was revoked", CLIENT, REVOKE)], ""),
     (["backup show"], [History("the setting was changed", "", "backup keep 30d {so}")], ""),
     (["cluster limits"], [History("the setting was changed", "", "cluster limits --store-mib 900 {so}")], ""),

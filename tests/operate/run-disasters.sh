@@ -128,7 +128,8 @@ lost_a_gateway() {
     officer client enroll gw --gateway --partition apps --out "$work/lost-gw" &&
         with_approval user add till --role cu --partition apps --gateway gw "${po[@]}" &&
         guide officer 'client revoke' NAME=gw --yes && guide officer 'client enroll' NAME=gw DIR=gw &&
-        guide with_approval 'user gateways' USER=till NAME=gw "${po[@]}"
+        guide with_approval 'gateway reassign' NAME=gw "${po[@]}" &&
+        prints '^till .*gateways: gw$' "$quadhsm" user list --partition apps "${po[@]}"
 }
 
 lost_the_folder_of_the_last_administrator() {

@@ -142,6 +142,7 @@ static const struct move cluster[] = {
     {"gives a co of apps a token", "apps", "credential_add role=CO user=shop kind=TOKEN token=qht_" TOKEN_DIGITS, NULL},
     {"gives a co of apps an access key", "apps", "credential_add role=CO user=shop kind=KEY token=qhak" TOKEN_DIGITS, NULL},
     {"lets a client log in as the program's user", "apps", "credential_add role=CO user=robot kind=CLIENT client=www", NULL},
+    {"gives a gateway its users back", "apps", "gateway_reassign gateways=gate", "No gateway is revoked here. tests/gateway/run-replace.sh shows the approval."},
     {"removes a credential", "apps", "credential_remove id=unknown", "Ids are random, and a removal gives nobody access."},
 
     /* Partitions and their rules */

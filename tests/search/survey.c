@@ -268,6 +268,7 @@ static void open_other(const struct store_record *record, struct thing *thing)
         {"c/settings", &qhrec__settings__descriptor},
         {"c/t/", &qhrec__join_token__descriptor},
         {"c/unlock", &quadhsm__unlock_shares__descriptor},
+        {"f/", &qhrec__revoked_gateway__descriptor},
         {"n/", &qhrec__node__descriptor},
         {"w/", &qhrec__user__descriptor},
         {"c/audit", NULL},

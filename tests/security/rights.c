@@ -74,6 +74,7 @@ static const struct right rights[] = {
 {OP(USER_PASSWD), "with the old password", EVERY, 0, QH_ENOTFOUND},
 {OP(USER_LOGIN), "with the user's password or key", EVERY, 0, QH_ENOTFOUND},
 {OP(PROGRAM_SET), "a user of co or cu, and its gateways", PO, 0, QH_ENOTFOUND},
+{OP(GATEWAY_REASSIGN), "the users of a revoked gateway", PO, 0, QH_ENOTFOUND},
 {OP(CREDENTIAL_ADD), "for a user of co or cu", PO, 0, QH_ENOTFOUND},
 {OP(CREDENTIAL_REMOVE), "of a user of co or cu", PO, 0, QH_ENOTFOUND},
 {OP(CREDENTIAL_LOGIN), "as a user that names the client, as a gateway or as a credential", EVERY, 0, QH_EPIN},

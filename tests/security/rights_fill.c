@@ -288,6 +288,11 @@ static bool fill_user(Quadhsm__Request *message, unsigned about)
         message->program_set->name = wire_string("stranger");
         message->program_set->change = true;
         return true;
+    case QUADHSM__REQUEST__OP_GATEWAY_REASSIGN:
+        message->gateway_reassign->gateways = wire_zalloc(sizeof(char *));
+        message->gateway_reassign->gateways[0] = wire_string("stranger");
+        message->gateway_reassign->n_gateways = 1;
+        return true;
     case QUADHSM__REQUEST__OP_CREDENTIAL_ADD:
         message->credential_add->role = role_of(about);
         message->credential_add->user = wire_string("stranger");

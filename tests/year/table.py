@@ -124,7 +124,7 @@ EXEMPT = {
     "credential add": "a credential is a further way to the keys, and no way of the owner depends on it",
     "credential remove": "the partition's officer can add another credential",
     **dict.fromkeys(["gateway create", "gateway connect"], "it gives programs a further way to the keys, as `credential add` does"),
-    "user gateways": "the partition's officer can name the gateways again",
+    **dict.fromkeys(["user gateways", "gateway reassign"], "the partition's officer can name the gateways again"),
     **dict.fromkeys(["key name", "key set", "key disable", "key enable", "key tag"],
                     "co can undo its effect on each use, and tests/operate/run-rotation.sh combines it with backups"),
     "key state": "it ends a key on purpose, as `zeroize key` does",
@@ -150,7 +150,7 @@ EXEMPT = {
     **dict.fromkeys([
         "node check", "node status", "cluster status", "node list", "cluster check", "partition list",
         "partition show", "partition deleted", "user list", "credential list",
-        "approval list", "approval show", "client list",
+        "approval list", "approval show", "client list", "gateway revoked",
         "client check", "client request", "key list", "key versions", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "backup contents",
         "deploy plan", "deploy status",

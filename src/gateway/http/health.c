@@ -16,7 +16,8 @@ void health_answer_ready(const struct gateway *gateway, struct exchange *exchang
     } else if (err == QUADHSM_ENOTFOUND) {
         why = "the gateway has no such partition; see quadhsm client list\n";
     } else if (err != QUADHSM_OK || !gateway->healthy) {
-        why = "no node serves the keys; run quadhsm client check with the gateway's client\n";
+        why = "no node serves the keys; see the log, or run quadhsm client check with the "
+              "gateway's client\n";
     }
     server_answer_text(exchange, why == NULL ? 200 : 503, why == NULL ? "ok\n" : why);
 }

@@ -1,6 +1,7 @@
 /* Answers health checks. See health_check.h. */
 #include "node/usage/health_check.h"
 
+#include "hsm/succession.h"
 #include "node/request/descriptor.h"
 #include "node/request/node.h"
 #include "node/usage/usage.h"
@@ -33,11 +34,26 @@ QH_RESULT health_check_usage_log(const struct request *request, const char **ret
     return err;
 }
 
+static bool is_idle_successor(const struct request *request)
+{
+    VIEW_SCOPED;
+    const struct directory *directory = view_directory(request->node->view);
+    const struct directory_client *client = directory_client_of(directory, request->fingerprint);
+
+    return client != NULL &&
+           succession_is_idle(directory, client, request->message->partition.data);
+}
+
 static void handle_health_check(struct request *request)
 {
     const char *detail = NULL;
     enum qh_err err = health_check_usage_log(request, &detail);
 
+    if (err == QH_OK && is_idle_successor(request)) {
+        detail = "this gateway replaces a revoked one, and has no user in the partition yet: the "
+                 "partition officer runs quadhsm gateway reassign";
+        err = QH_EREFUSED;
+    }
     request_answer(request, err, detail);
 }
 

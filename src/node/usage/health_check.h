@@ -1,6 +1,6 @@
 /* The health check, with which a gateway learns whether this node serves the keys of a partition.
  * Authorization (dispatch.c) checks the node, the client and the partition as for a use of a key.
- * The handler adds the state of the usage log.
+ * The handler adds the state of the usage log, and refuses a gateway that waits for its users.
  *
  * Older clients do not know the operation. They send UserList without a login, and take QH_ENOLOGIN
  * for success. Thread: any that is registered with the view. */

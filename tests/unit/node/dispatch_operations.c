@@ -10,6 +10,11 @@ static void fill_program(Quadhsm__Request *message)
     case QUADHSM__REQUEST__OP_PROGRAM_SET:
         message->program_set->role = QUADHSM__ROLE__ROLE_CO;
         break;
+    case QUADHSM__REQUEST__OP_GATEWAY_REASSIGN:
+        message->gateway_reassign->gateways = wire_zalloc(sizeof(char *));
+        message->gateway_reassign->gateways[0] = wire_string("stranger");
+        message->gateway_reassign->n_gateways = 1;
+        break;
     case QUADHSM__REQUEST__OP_CREDENTIAL_ADD:
         message->credential_add->role = QUADHSM__ROLE__ROLE_CO;
         message->credential_add->kind = QUADHSM__CREDENTIAL_KIND__CREDENTIAL_CLIENT;

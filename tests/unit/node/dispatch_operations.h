@@ -89,6 +89,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_MONITOR_ENROLL, &quadhsm__client_enroll__descriptor},
     {QUADHSM__REQUEST__OP_GATEWAY_ENROLL, &quadhsm__client_enroll__descriptor},
     {QUADHSM__REQUEST__OP_PROGRAM_SET, &quadhsm__program_set__descriptor},
+    {QUADHSM__REQUEST__OP_GATEWAY_REASSIGN, &quadhsm__gateway_reassign__descriptor},
     {QUADHSM__REQUEST__OP_CREDENTIAL_ADD, &quadhsm__credential_add__descriptor},
     {QUADHSM__REQUEST__OP_CREDENTIAL_REMOVE, &quadhsm__credential_remove__descriptor},
     {QUADHSM__REQUEST__OP_CREDENTIAL_LIST, &quadhsm__credential_list__descriptor},
