@@ -86,7 +86,9 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/endpoints.c src/cli/deploy/endpoints.h \
 	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
 	src/cli/deploy/gateway.c src/cli/deploy/gateway.h \
+	src/cli/deploy/gateway_client.c src/cli/deploy/gateway_client.h \
 	src/cli/deploy/gateway_plan.c src/cli/deploy/gateway_plan.h \
+	src/cli/deploy/gateway_users.c src/cli/deploy/gateway_users.h \
 	src/cli/deploy/host.c src/cli/deploy/host.h \
 	src/cli/deploy/members.c src/cli/deploy/members.h \
 	src/cli/deploy/node_plan.c src/cli/deploy/node_plan.h \

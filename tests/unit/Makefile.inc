@@ -139,6 +139,7 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/plan_fixture.h \
 	tests/unit/cli/deploy/test_deploy_controls.c \
 	tests/unit/cli/deploy/test_deploy_listen.c \
+	tests/unit/cli/deploy/test_deploy_endpoints.c \
 	tests/unit/cli/deploy/test_deploy_packages.c \
 	tests/unit/cli/deploy/test_deploy_plan.c \
 	tests/unit/cli/deploy/test_edits.c \
@@ -754,6 +755,7 @@ tests_unit_node_login_unit_SOURCES = \
 	tests/unit/node/login/test_login_pending.c \
 	tests/unit/node/login/test_login_verify.c \
 	tests/unit/node/login/test_pincache.c \
+	tests/unit/node/login/test_reassign.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_login_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_login_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) -Wl,--wrap=password_check

@@ -27,7 +27,6 @@ static const struct option_spec plan_options[] = {
 static const struct option_spec apply_options[] = {
     PACKAGES_OPTION,
     DEPLOY_WAIT_OPTION("0s"),
-    DEPLOY_GATEWAY_OPTIONS,
     OPT_END,
 };
 static const struct option_spec replace_options[] = {

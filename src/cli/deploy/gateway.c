@@ -1,22 +1,17 @@
-/* Inspects, enrolls and starts gateways over ssh. See gateway.h. */
+/* Inspects and starts gateways over ssh. See gateway.h. */
 #include "cli/deploy/gateway.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/os/file.h"
-#include "base/os/folder.h"
 #include "cli/access/certfile.h"
 #include "cli/deploy/scripts.h"
 
-#define FILE_SIZE_MAX 32768u /* of a certificate, a key or a client.yaml */
-
-/* A NULL @path gives an empty text. Owns: free(), or free_secret(). */
-static int read_text(const struct deploy *deploy, const char *path, char **ret_text)
+int deploy_gateway_read_text(const struct deploy *deploy, const char *path, char **ret_text)
 {
     SCOPED(buffer_free) struct buffer file = {NULL, 0};
-    enum qh_err err = path != NULL ? file_read(path, FILE_SIZE_MAX, &file) : QH_OK;
+    enum qh_err err = path != NULL ? file_read(path, DEPLOY_GATEWAY_FILE_SIZE_MAX, &file) : QH_OK;
 
     *ret_text = strndup(file.base != NULL ? (const char *)file.base : "", file.size);
     if (file.base != NULL) {
@@ -40,7 +35,7 @@ static void free_secret(char *text)
 static int append_file(const struct deploy *deploy, const char *stem, const char *path, char **all)
 {
     char *text = NULL, *longer = NULL;
-    int status = read_text(deploy, path, &text);
+    int status = deploy_gateway_read_text(deploy, path, &text);
 
     if (status == EXIT_DONE && *all != NULL) {
         size_t length = strlen(text), room = strlen(*all) + strlen(stem) + length + 32;
@@ -117,42 +112,6 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
     return status;
 }
 
-/* The other arguments and the login have at most 23 words. */
-_Static_assert(2 * PARTITIONS_MAX + 23 <= ARGUMENTS_COUNT_MAX, "a gateway of all partitions fits");
-
-int deploy_gateway_enroll(struct deploy *deploy, unsigned index)
-{
-    const struct deploy_config *config = deploy->config;
-    const struct deploy_gateway *gateway = &config->gateways[index];
-    const char *name = gateway->host.name;
-    const struct deploy_variable variables[] = {{"name", name}, {NULL, NULL}};
-    char folder[PATH_MAX], file[PATH_MAX];
-    struct arguments arguments = {
-        .list = {"client", "enroll", "--json", "--gateway", "--csr", file, "--out", folder}};
-    MEMORY_SCOPED char *request = NULL;
-    int status = deploy_script(deploy, &gateway->host, deploy_script_gateway_request, variables, "",
-                               "making a certificate request", &request);
-
-    (void)snprintf(folder, sizeof folder, "%s/%s", config->output, name);
-    (void)snprintf(file, sizeof file, "%s.csr", name);
-    if (status == EXIT_DONE) {
-        enum qh_err err = folder_replace(config->output, file,
-                                         (struct bytes){(uint8_t *)request, strlen(request)});
-
-        (void)snprintf(file, sizeof file, "%s/%s.csr", config->output, name);
-        status = err == QH_OK ? EXIT_DONE
-                              : output_fail(&deploy->cli->output, err, NULL, "writing %s", file);
-    }
-    for (unsigned i = 0; i < gateway->partition_count; i++) {
-        arguments_add_option(&arguments, "--partition",
-                             config->partitions[gateway->partitions[i]].name);
-    }
-    arguments_add_option(&arguments, "--", name);
-    return status == EXIT_DONE
-               ? deploy_command(deploy, true, arguments.list, "enrolling the gateway", NULL)
-               : status;
-}
-
 int deploy_gateway_grant(struct deploy *deploy, unsigned index, unsigned partition)
 {
     const char *const arguments[] = {"client",
@@ -167,31 +126,6 @@ int deploy_gateway_grant(struct deploy *deploy, unsigned index, unsigned partiti
     return deploy_command(deploy, true, arguments, "granting the partition", NULL);
 }
 
-int deploy_gateway_deliver(const struct deploy *deploy, unsigned index)
-{
-    static const char *const files[] = {"ca.crt", "client.crt", "client.yaml"};
-    const struct deploy_host *host = &deploy->config->gateways[index].host;
-    char *texts[] = {NULL, NULL, NULL};
-    char path[PATH_MAX];
-    int status = EXIT_DONE;
-
-    for (size_t i = 0; i < sizeof files / sizeof files[0] && status == EXIT_DONE; i++) {
-        (void)snprintf(path, sizeof path, "%s/%s/%s", deploy->config->output, host->name, files[i]);
-        status = read_text(deploy, path, &texts[i]);
-    }
-    if (status == EXIT_DONE) {
-        const struct deploy_variable variables[] = {
-            {"ca", texts[0]}, {"certificate", texts[1]}, {"client", texts[2]}, {NULL, NULL}};
-
-        status = deploy_script(deploy, host, deploy_script_gateway_client, variables, "",
-                               "copying the client", NULL);
-    }
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
-        free(texts[i]);
-    }
-    return status;
-}
-
 int deploy_gateway_start(const struct deploy *deploy, unsigned index,
                          enum deploy_gateway_change change)
 {
@@ -203,7 +137,7 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
     int status = read_wanted(deploy, gateway, &wanted, &certificate);
 
     if (status == EXIT_DONE) {
-        status = writes ? read_ports(deploy, gateway, true, &key) : read_text(deploy, NULL, &key);
+        status = writes ? read_ports(deploy, gateway, true, &key) : deploy_gateway_read_text(deploy, NULL, &key);
     }
     if (status == EXIT_DONE) {
         const struct deploy_variable variables[] = {

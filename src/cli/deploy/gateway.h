@@ -15,11 +15,11 @@
 int deploy_gateway_look(const struct deploy *deploy, bool needed,
                         struct deploy_seen ret_seen[DEPLOY_GATEWAYS_MAX]);
 
-/* Make a key on the host, and enroll a client for it. The answer stays in the output folder. */
-int deploy_gateway_enroll(struct deploy *deploy, unsigned index);
+#define DEPLOY_GATEWAY_FILE_SIZE_MAX 32768u /* of a certificate, a key or a client.yaml */
+/* Read such a file of this machine. A NULL @path gives an empty text. Owns: free(), in any case. */
+int deploy_gateway_read_text(const struct deploy *deploy, const char *path, char **ret_text);
+
 int deploy_gateway_grant(struct deploy *deploy, unsigned index, unsigned partition);
-/* Copy that answer to the host. */
-int deploy_gateway_deliver(const struct deploy *deploy, unsigned index);
 
 enum deploy_gateway_change {
     GATEWAY_CONFIGURE, /* write the configuration and the server's certificate, and restart */

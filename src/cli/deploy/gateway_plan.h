@@ -4,7 +4,7 @@
 
 #include "cli/deploy/plan.h"
 
-void deploy_gateway_plan(const struct deploy_view *view, unsigned index, struct deploy_plan *plan);
+void deploy_gateway_plan(const struct deploy_view *view, struct deploy_plan *plan);
 
 /* Does `cluster status --json` miss this gateway, or has no node ever seen it? */
 bool deploy_gateway_is_missing(const json_t *status, const char *name);

@@ -379,6 +379,7 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     seen->has_data = says(text, "data", "yes");
     seen->has_request = says(text, "request", "yes");
     seen->other_certificate = says(text, "certificate", "other");
+    seen->unstarted = says(text, "unstarted", "yes");
     seen->wrong_file = says(text, "wrong", "yes");
     seen->has_chaos = says(text, "chaos", "yes");
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;

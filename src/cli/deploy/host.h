@@ -53,6 +53,7 @@ struct deploy_seen {
     bool has_data;   /* the node's data directory has data of a cluster; a gateway has its client */
     bool has_old_data;      /* in a folder of old_data.h */
     bool has_request;       /* a node has begun to join; a gateway has made a certificate request */
+    bool unstarted;         /* a gateway has got its client, and was not started since */
     bool wrong_file;        /* a gateway would not start with its configuration */
     bool other_certificate; /* a gateway lacks the server's certificate that the file names */
 };

@@ -40,12 +40,17 @@
     X(CLIENT, client) \
     X(TIMER, timer) \
     X(GATEWAY_INSTALL, gateway_install) /* one gateway after the other */ \
+    X(GATEWAY_REVOKE, gateway_revoke) \
+    X(GATEWAY_SUCCEED, gateway_succeed) \
     X(GATEWAY_ENROLL, gateway_enroll) \
     X(GATEWAY_GRANT, gateway_grant) \
     X(GATEWAY_DELIVER, gateway_deliver) \
+    X(GATEWAY_ENDPOINTS, gateway_endpoints) \
+    X(GATEWAY_RECONNECT, gateway_reconnect) \
     X(GATEWAY_CONFIGURE, gateway_configure) \
     X(GATEWAY_RELOAD, gateway_reload) \
     X(GATEWAY_START, gateway_start) \
+    X(GATEWAY_USERS, gateway_users) \
     X(APPROVALS, approvals) /* after all steps that would need one */ \
     X(BACKUP, backup)
 /* clang-format on */
@@ -60,12 +65,13 @@ struct deploy_step {
     enum deploy_step_kind kind;
     unsigned index;     /* of the host, partition, client, officer or gateway */
     unsigned partition; /* of STEP_GATEWAY_GRANT */
+    uint64_t gateways;  /* of STEP_GATEWAY_USERS: a set of DEPLOY_HOST() */
     bool early;         /* A STEP_REKEY comes before STEP_RECONFIGURE. */
 };
 
 #define DEPLOY_STEPS_MAX                                                               \
     (7u * NODES_MAX + 8u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX + DEPLOY_OFFICERS_MAX + \
-     (4u + PARTITIONS_MAX) * DEPLOY_GATEWAYS_MAX)
+     (6u + PARTITIONS_MAX) * DEPLOY_GATEWAYS_MAX)
 #define DEPLOY_NOTES_MAX (4u * NODES_MAX + DEPLOY_CLIENTS_MAX)
 #define DEPLOY_NOTE_ROOM 800u
 
@@ -94,6 +100,7 @@ struct deploy_step_type {
     bool blocks;      /* No later step may run while this one waits. */
     bool restarts;    /* It restarts a node that may serve. */
     bool only_apply;  /* The commands for lost machines leave it out, like all steps AT_CLUSTER. */
+    bool prompts;     /* It may ask on the terminal, so no progress is shown. */
     bool writes_file; /* The plan shows how the host's configuration changes. */
     const char *text; /* NULL: @describe makes it */
     void (*describe)(const struct deploy_plan *plan, const struct deploy_step *step,
@@ -106,6 +113,15 @@ struct deploy_step_type {
 DEPLOY_STEPS(DEPLOY_STEP_TYPE)
 #undef DEPLOY_STEP_TYPE
 
+/* The state of a gateway's client, on its host and in the output folder (gateway_client.h). */
+struct deploy_gateway_client {
+    bool refused;         /* The cluster does not accept the host's files, or they are damaged. */
+    bool unreached;       /* A call from the host has failed for another reason. */
+    bool lacks_endpoints; /* The host's client.yaml lacks nodes of the file. */
+    bool has_folder;      /* The output folder has the answer to an enrollment. */
+    bool deliverable;     /* That answer is for the enrolled client. */
+};
+
 /* The cluster's state as JSON of `cluster status`, `partition list` and `client list`. NULL: the
  * cluster was not asked. */
 struct deploy_cluster {
@@ -116,6 +132,9 @@ struct deploy_cluster {
     json_t *known_officers; /* the names of those that the cluster has had */
     json_t *officer_keys;   /* a list with the hash of each key file, as `user list` shows it */
     const struct deploy_seen *gateways; /* their hosts; NULL: all are empty */
+    struct deploy_gateway_client gateway_clients[DEPLOY_GATEWAYS_MAX];
+    json_t *revoked_gateways; /* of `gateway revoked` */
+    bool has_consent;         /* The command can get the PIN of a partition officer. */
 };
 
 /* The described state and the observed state. */

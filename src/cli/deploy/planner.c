@@ -148,12 +148,8 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     note_others(&view, ret_plan);
     sort_steps(config, ret_plan);
     make_room_for_voters(&view, ret_plan);
-    for (unsigned i = 0; i < config->gateway_count && !ret_plan->partial; i++) {
-        if (cluster->gateways == NULL || !cluster->gateways[i].absent) {
-            deploy_gateway_plan(&view, i, ret_plan);
-        }
-    }
     if (!ret_plan->partial) {
+        deploy_gateway_plan(&view, ret_plan);
         deploy_controls_plan_last(config, cluster, ret_plan);
     }
 }

@@ -44,6 +44,10 @@ static int confirm(struct deploy *deploy, const struct deploy_plan *plan)
             "what may be lost: no key or change that the cluster has. A former node never works "
             "again, and the audit trail loses the uses of keys that only this node has recorded");
     }
+    if (deploy_plan_hosts(plan, STEP_GATEWAY_REVOKE) != 0) {
+        output_say(output, "what may be lost: a gateway stores nothing, but it refuses the users "
+                           "of each partition until that partition's officer has consented");
+    }
     return cli_confirm(deploy->cli, "rebuild these hosts");
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/os/ssh.h"
 #include "cli/deploy/approvals.h"
+#include "cli/deploy/gateway_users.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/steps.h"
 #include "cli/term/progress.h"
@@ -78,7 +79,7 @@ static int run_step(struct deploy *deploy, const struct deploy_step *step)
         return EXIT_DONE; /* prepare_hosts() has done it */
     }
     deploy_step_text(deploy->plan, step, text);
-    progress = progress_begin(&deploy->cli->output, true, text);
+    progress = type->prompts ? NULL : progress_begin(&deploy->cli->output, true, text);
     status = type->run(deploy, step);
     progress_end(progress);
     return status;
@@ -317,6 +318,9 @@ static int say_result(const struct deploy_runner *runner, const struct passes *p
     json_t *result;
     int status = deploy_await_cluster(deploy, NULL, runner->changed > 0, &state);
 
+    if (status == EXIT_DONE && runner->goal.rebuilds) {
+        status = deploy_gateway_users_say_left(deploy);
+    }
     if (status != EXIT_DONE) {
         return status;
     }

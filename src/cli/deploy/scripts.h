@@ -7,7 +7,10 @@
 
 extern const char deploy_script_back[];
 extern const char deploy_script_gateway_client[];
+extern const char deploy_script_gateway_endpoints[];
+extern const char deploy_script_gateway_identity[];
 extern const char deploy_script_gateway_look[];
+extern const char deploy_script_gateway_probe[];
 extern const char deploy_script_gateway_request[];
 extern const char deploy_script_gateway_start[];
 extern const char deploy_script_install[];

@@ -77,6 +77,9 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
     deploy_packages_close(&deploy.packages);
     deploy_config_free(deploy.config);
     secret_free(deploy.password);
+    for (unsigned i = 0; i < deploy.pin_count; i++) {
+        secret_free(deploy.pins[i].secret);
+    }
     json_decref(deploy.result);
     free(deploy.folder);
     free(deploy.client);
@@ -302,11 +305,11 @@ int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct
 
 /* ---- this program's own commands ---- */
 
-static void add_password(const struct deploy *deploy, struct process_run *job)
+void deploy_job_secret(struct process_run *job, const char *option, const struct secret *secret)
 {
-    arguments_add_option(&job->arguments, "--password-file", "/dev/stdin");
-    job->inputs[0] = (struct process_input){.base = secret_view(deploy->password),
-                                            .size = secret_size(deploy->password)};
+    arguments_add_option(&job->arguments, option, "/dev/stdin");
+    job->inputs[0] =
+        (struct process_input){.base = secret_view(secret), .size = secret_size(secret)};
     /* A newline at the end does not count, and the password may end with one. */
     job->inputs[1] = (struct process_input){.base = "\n", .size = 1};
     job->input_count = 2;
@@ -323,7 +326,7 @@ void deploy_job_login(const struct deploy *deploy, struct process_run *job)
         arguments_add_option(&job->arguments, names[i], value);
     }
     if (deploy->password != NULL) {
-        add_password(deploy, job);
+        deploy_job_secret(job, "--password-file", deploy->password);
     }
 }
 

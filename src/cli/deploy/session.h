@@ -9,6 +9,13 @@
 #include "config/deploy_config.h"
 #include "wire/detail.h"
 
+/* What a partition's officer has answered (gateway_users.h). */
+struct deploy_pin {
+    char partition[PARTITION_NAME_LENGTH_MAX + 1];
+    const char *file;      /* in the value of an option; NULL: it was typed */
+    struct secret *secret; /* NULL: the officer was not there */
+};
+
 struct deploy {
     struct cli *cli;
     struct deploy_config *config;
@@ -27,6 +34,8 @@ struct deploy {
     json_t *result;          /* more fields for the command's JSON */
     bool asked;              /* for @password */
     struct secret *password; /* of the officer or the officer's key; NULL: the key has none */
+    unsigned pin_count;
+    struct deploy_pin pins[PARTITIONS_MAX];
 };
 
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
@@ -82,6 +91,8 @@ int deploy_command(struct deploy *deploy, bool officer, const char *const *argum
                    const char *doing, json_t **ret_answer);
 /* Give a job the options of the officer's login, and the password on its standard input. */
 void deploy_job_login(const struct deploy *deploy, struct process_run *job);
+/* Give a job @secret on its standard input, as the file of @option. */
+void deploy_job_secret(struct process_run *job, const char *option, const struct secret *secret);
 /* Return the exit status of a job, whose run returned @err. A failure is reported as "HOST: DOING
  * failed". @host may be NULL. */
 int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,

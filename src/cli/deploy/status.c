@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/gateway_plan.h"
+#include "cli/deploy/gateway_users.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 
@@ -174,21 +175,34 @@ static void print_reminders(const struct deploy *deploy, const struct deploy_see
     }
 }
 
+/* Returns NULL, without a report, if the command fails. Owns: json_decref(). */
+static json_t *try_list(const struct deploy *deploy, const char *group, const char *action)
+{
+    const char *const arguments[] = {group, action, "--json", NULL};
+    SCOPED(process_run_close) struct process_run job = {.out = NULL};
+
+    return deploy_command_run(deploy, false, arguments, &job) == QH_OK
+               ? json_loads(job.out, 0, NULL)
+               : NULL;
+}
+
 /* The status lists only some gateways, so the list of clients tells which were revoked. */
 static bool find_revoked(const struct deploy *deploy, struct deploy_seen *gateways)
 {
-    static const char *const arguments[] = {"client", "list", "--json", NULL};
-    SCOPED(process_run_close) struct process_run job = {.out = NULL};
-    JSON_SCOPED json_t *clients = deploy_command_run(deploy, false, arguments, &job) == QH_OK
-                                      ? json_loads(job.out, 0, NULL)
-                                      : NULL;
+    JSON_SCOPED json_t *clients = try_list(deploy, "client", "list");
+    JSON_SCOPED json_t *revoked = try_list(deploy, "gateway", "revoked");
     bool found = false;
 
     for (unsigned i = 0; json_is_array(clients) && i < deploy->config->gateway_count; i++) {
-        if (gateways[i].has_data &&
-            deploy_json_find(clients, "name", deploy->config->gateways[i].host.name) == NULL) {
-            (void)text_append(gateways[i].error, sizeof(gateways[i].error),
-                              "is no client of the cluster");
+        const char *name = deploy->config->gateways[i].host.name, *fault = NULL;
+
+        if (gateways[i].has_data && deploy_json_find(clients, "name", name) == NULL) {
+            fault = "is no client of the cluster: see `quadhsm deploy plan`";
+        } else if (deploy_gateway_users_wait(revoked, name)) {
+            fault = "lacks its users: see `quadhsm gateway revoked`";
+        }
+        if (fault != NULL) {
+            (void)text_join(gateways[i].error, sizeof(gateways[i].error), "\n", "%s", fault);
             found = true;
         }
     }

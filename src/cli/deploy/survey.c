@@ -6,6 +6,7 @@
 #include "base/os/thread.h"
 #include "cli/deploy/controls.h"
 #include "cli/deploy/gateway.h"
+#include "cli/deploy/gateway_client.h"
 #include "cli/deploy/planner.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/steps.h"
@@ -55,10 +56,10 @@ static int ask_cluster(struct deploy *deploy, struct deploy_seen *seen,
 
 static void free_cluster(struct deploy_cluster *cluster)
 {
-    json_t *const all[] = {cluster->status,        cluster->partitions, cluster->clients,
-                           cluster->backups,       cluster->unlocking,  cluster->approvals,
-                           cluster->users,         cluster->removals,   cluster->officer_keys,
-                           cluster->known_officers};
+    json_t *const all[] = {
+        cluster->status,       cluster->partitions,       cluster->clients,       cluster->backups,
+        cluster->unlocking,    cluster->approvals,        cluster->users,         cluster->removals,
+        cluster->officer_keys, cluster->revoked_gateways, cluster->known_officers};
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         json_decref(all[i]);
@@ -239,6 +240,9 @@ static int try_plan(struct deploy *deploy, const struct deploy_goal *goal,
     }
     survey.cluster.gateways = survey.gateways;
     status = mark_hosts(&survey);
+    if (status == EXIT_DONE) {
+        status = deploy_gateway_client_ask(deploy, &survey.cluster);
+    }
     if (status == EXIT_DONE) {
         status = deploy_controls_ask(deploy, survey.seen, &survey.cluster);
     }

@@ -11,6 +11,7 @@ show_service quadhsm-gateway
 
 [ ! -e "$home/client.yaml" ] || echo data=yes
 [ ! -e "$home/request.csr" ] || echo request=yes
+[ ! -e "$home/unstarted" ] || echo unstarted=yes
 as_gateway quadhsm-gateway --config "$file" --check >/dev/null 2>&1 || echo wrong=yes
 
 for stem in $(bundle_stems "$certificate"); do

@@ -42,8 +42,7 @@ start_gateway() {
     false
 }
 
-[ -d "${file%/*}" ] || mkdir -m 755 "${file%/*}" || exit
-make_lock
+make_gateway_lock
 trial=$(mktemp "$file.XXXXXX") && chmod 644 "$trial" || exit
 trap 'rm -f "$trial" "$home"/next-*' EXIT
 
@@ -52,3 +51,4 @@ stage_certificates
 [ -z "$wanted" ] || replace_configuration
 replace_certificates
 start_or_go_back start_gateway quadhsm-gateway
+rm -f "$home/unstarted"

@@ -13,6 +13,11 @@ as_gateway() { # COMMAND...
     runuser -u quadhsm-gateway -- "$@"
 }
 
+make_gateway_lock() {
+    [ -d "${file%/*}" ] || mkdir -m 755 "${file%/*}" || exit
+    make_lock
+}
+
 # Writes standard input to a file in the gateway's folder.
 put() { # NAME
     as_gateway sh -c 'cat >"$1.new" && mv -f "$1.new" "$1"' sh "$home/$1"
