@@ -416,7 +416,7 @@ int main(int argc, char **argv)
     if (status >= 0) {
         return status;
     }
-    if (options.fork != NULL) {
+    if (options.fork != NULL && options.dirs != NULL) {
         return divergence_show(options.dirs[0], options.fork) == QH_OK ? 0 : 1;
     }
     if (options.check_data && options.dir_count > 0) {

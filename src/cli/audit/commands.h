@@ -17,8 +17,8 @@ int audit_verify_run(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE]);
 int audit_export_into(struct cli *cli, const char *local, struct staged *file,
                       uint8_t ret_public[AUDIT_PUBLIC_SIZE]);
 /* Check the chains and signatures of the export @fd. It may lack uses. @path is for messages. */
-int audit_export_check(struct cli *cli, int fd, const char *path,
-                       const uint8_t public[AUDIT_PUBLIC_SIZE]);
+int audit_export_verify(struct cli *cli, int fd, const char *path,
+                        const uint8_t public[AUDIT_PUBLIC_SIZE]);
 
 /* The command's part in the retention of the audit trail (node/audit/retention.h): it says which
  * events a file lacks, and tells the cluster about an export. Thread: one. */

@@ -204,8 +204,8 @@ int audit_export_into(struct cli *cli, const char *local, struct staged *file,
     return status;
 }
 
-int audit_export_check(struct cli *cli, int fd, const char *path,
-                       const uint8_t public[AUDIT_PUBLIC_SIZE])
+int audit_export_verify(struct cli *cli, int fd, const char *path,
+                        const uint8_t public[AUDIT_PUBLIC_SIZE])
 {
     struct export export = {.cli = cli, .chains = {.public = public, .tolerant = true}};
     FILE *stream = lseek(fd, 0, SEEK_SET) == 0 ? fdopen(dup(fd), "rb") : NULL;

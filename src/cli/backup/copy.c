@@ -221,7 +221,7 @@ static int copy_audit(struct job *job)
         status = store(job, COPIES_AUDIT, &file.fd);
     }
     if (status == EXIT_DONE) {
-        status = audit_export_check(cli, file.fd, last_stored(job), public);
+        status = audit_export_verify(cli, file.fd, last_stored(job), public);
     }
     if (status == EXIT_DONE) {
         output_say(&cli->output, "copied and checked %s", last_stored(job));
