@@ -34,6 +34,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/backup/commands.h \
 	src/cli/backup/contents.c \
 	src/cli/backup/copy.c \
+	src/cli/backup/drill.c \
 	src/cli/backup/keep.c src/cli/backup/keep.h \
 	src/cli/backup/make.c src/cli/backup/make.h \
 	src/cli/backup/part.c \
@@ -151,6 +152,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/keyfile/tsig.c \
 	src/cli/local/installed.c src/cli/local/installed.h \
 	src/cli/local/offline.c src/cli/local/offline.h \
+	src/cli/local/scratch.c src/cli/local/scratch.h \
 	src/cli/login/commands.c \
 	src/cli/login/kept.c src/cli/login/kept.h \
 	src/cli/login/login.c src/cli/login/login.h \
@@ -182,6 +184,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/partition/rules_text.c src/cli/partition/rules_text.h \
 	src/cli/reach/cluster_state.c src/cli/reach/cluster_state.h \
 	src/cli/reach/unreached.c src/cli/reach/unreached.h \
+	src/cli/shares/backup_choice.c src/cli/shares/backup_choice.h \
 	src/cli/shares/backup_input.c src/cli/shares/backup_input.h \
 	src/cli/shares/share_input.c src/cli/shares/share_input.h \
 	src/cli/shares/share_sheets.c src/cli/shares/share_sheets.h \

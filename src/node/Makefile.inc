@@ -196,6 +196,7 @@ libqh_node_a_SOURCES = \
 	src/node/port/tls_server.c src/node/port/tls_server.h \
 	src/node/recovery/backup.c src/node/recovery/backup.h \
 	src/node/recovery/divergence.c src/node/recovery/divergence.h \
+	src/node/recovery/drill.c src/node/recovery/drill.h \
 	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \
 	src/node/recovery/restore.c src/node/recovery/restore.h \
 	src/node/request/admission.c src/node/request/admission.h \

@@ -30,6 +30,17 @@ QH_RESULT harden_process(void)
     return QH_OK;
 }
 
+QH_RESULT harden_isolate(void)
+{
+    if (!syscalls_deny_sockets()) {
+        log_error("cannot isolate the node: %s; use a kernel with seccomp, and let the sandbox "
+                  "allow prctl()",
+                  strerror(errno));
+        return QH_ESYSTEM;
+    }
+    return QH_OK;
+}
+
 QH_RESULT harden_heap(size_t size)
 {
     /* A result of 2 means that the heap exists but is not locked. */

@@ -11,6 +11,9 @@
  * files private by default. Errors: QH_ESYSTEM, logged. Thread: before any other. */
 QH_RESULT harden_process(void);
 
+/* After harden_process(): forbid sockets. Errors: QH_ESYSTEM, logged. Thread: before any other. */
+QH_RESULT harden_isolate(void);
+
 /* Create OpenSSL's secure heap for private keys, in locked memory. When the heap is full, OpenSSL's
  * calls fail: they do not fall back to the ordinary heap. @size must be a power of two.
  * Errors: QH_ESYSTEM, logged. Thread: before any other. */

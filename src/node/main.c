@@ -1,5 +1,6 @@
 /* Starts quadhsmd, a node of the cluster. */
 #include <getopt.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -35,6 +36,7 @@
 #include "node/port/conn.h"
 #include "node/port/service.h"
 #include "node/recovery/divergence.h"
+#include "node/recovery/drill.h"
 #include "node/recovery/force_new_cluster.h"
 #include "node/recovery/restore.h"
 #include "node/request/workers.h"
@@ -63,6 +65,8 @@ static const char usage[] =
     "                  what `quadhsm cluster recover` runs\n"
     "  --restore-cluster BACKUP [--public-key KEY] [--passphrase-file FILE]\n"
     "                  what `quadhsm backup restore` runs\n"
+    "  --drill DIR --restore-cluster BACKUP [--public-key KEY]\n"
+    "                  what `quadhsm backup drill` runs\n"
     "  --version       print the version and end\n"
     "  --help          print this and end\n"
     "\n"
@@ -76,6 +80,7 @@ struct options {
     const char *passphrase_file; /* for --restore-cluster */
     const char *public_key;      /* for --restore-cluster */
     const char *fork;            /* for --changes-after */
+    const char *drill;           /* the folder of a throw-away node */
     bool check;
     bool check_data; /* check @dirs, or the configuration's data directory */
     char *const *dirs;
@@ -104,6 +109,11 @@ static int take_arguments(int argc, char **argv, struct options *options)
     if (options->dir_count > 0) {
         return options->check_data ? -1 : misuse("it takes no arguments besides its options");
     }
+    if (options->drill != NULL) {
+        return options->backup != NULL && options->config == NULL
+                   ? -1
+                   : misuse("--drill needs --restore-cluster, and takes no --config");
+    }
     return options->config != NULL ? -1 : misuse("--config FILE is missing");
 }
 
@@ -121,6 +131,7 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
         {"restore-cluster", required_argument, NULL, 'b'},
         {"passphrase-file", required_argument, NULL, 'p'},
         {"public-key", required_argument, NULL, 'u'},
+        {"drill", required_argument, NULL, 'l'},
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -152,6 +163,9 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
             break;
         case 'u':
             ret_options->public_key = optarg;
+            break;
+        case 'l':
+            ret_options->drill = optarg;
             break;
         case 's':
             ret_options->offline = force_new_cluster_show;
@@ -287,8 +301,11 @@ static QH_RESULT prepare(struct node_config *config)
 {
     struct resources_plan plan;
     struct resources wanted;
-    enum qh_err err = harden_process();
+    enum qh_err err = check_kernel();
 
+    if (err == QH_OK) {
+        err = harden_process();
+    }
     if (err == QH_OK) {
         err = resources_claim(config, &plan);
     }
@@ -302,46 +319,51 @@ static QH_RESULT prepare(struct node_config *config)
     return err;
 }
 
-static int run(struct node_config *config)
+/* Start the threads and open the data directory, after prepare(). The caller then runs @loop. */
+static QH_RESULT start(struct node *node, const struct node_config *config, uv_loop_t *loop)
 {
-    static uv_loop_t loop;
-    static struct node node;
     enum qh_err err;
 
-    node.config = config;
-    node.started_ms = clock_monotonic_ms();
-    randombytes_buf(&node.start, sizeof node.start);
-    node.descriptors = descriptors;
-    node.begin = dispatch_begin;
-    node.gather = conn_gather;
-    node.open_port = open_port;
-    node.close_port = close_port;
-    err = check_kernel();
-    if (err == QH_OK) {
-        err = prepare(config);
-    }
-    if (err == QH_OK) {
-        founding_load(config);
-        err = probes_start(&node);
-    }
+    node->config = config;
+    node->started_ms = clock_monotonic_ms();
+    randombytes_buf(&node->start, sizeof node->start);
+    node->descriptors = descriptors;
+    node->begin = dispatch_begin;
+    node->gather = conn_gather;
+    node->open_port = open_port;
+    node->close_port = close_port;
+    founding_load(config);
+    err = probes_start(node);
     if (err == QH_OK && node_kind_serves(config->kind)) {
         soundness_start(use_batch_used(config));
     }
     if (err == QH_OK) {
-        err = view_new(&node.view);
+        err = view_new(&node->view);
     }
     if (err == QH_OK) {
-        err = workers_start(&node, config->worker_threads, worker_hooks);
+        err = workers_start(node, config->worker_threads, worker_hooks);
     }
     if (err == QH_OK && node_kind_serves(config->kind)) {
-        err = usage_start(&node);
+        err = usage_start(node);
     }
     if (err == QH_OK) {
-        err = uv_loop_init(&loop) == 0 ? QH_OK : QH_ESYSTEM;
+        err = uv_loop_init(loop) == 0 ? QH_OK : QH_ESYSTEM;
     }
     if (err == QH_OK) {
-        metrics = metrics_start(&node, &loop);
-        err = control_thread_start(&node, &loop);
+        metrics = metrics_start(node, loop);
+        err = control_thread_start(node, loop);
+    }
+    return err;
+}
+
+static int run(struct node_config *config)
+{
+    static uv_loop_t loop;
+    static struct node node;
+    enum qh_err err = prepare(config);
+
+    if (err == QH_OK) {
+        err = start(&node, config, &loop);
     }
     if (err == QH_OK) {
         catch_signals(&loop, &node);
@@ -357,6 +379,54 @@ static int run(struct node_config *config)
     daemon_notify("READY=1\nSTATUS=running");
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     return 1; /* not reached, because on_stopped() exits */
+}
+
+static int run_drill(const struct options *options)
+{
+    static uv_loop_t loop;
+    static struct node node = {.isolated = true};
+    struct node_config *config;
+    struct restored_rank rank;
+    enum qh_err err;
+
+    log_set_level(LOG_LEVEL_ERROR);
+    err = drill_configure(options->drill, &config);
+    if (err == QH_OK) {
+        err = prepare(config);
+    }
+    if (err == QH_OK) {
+        err = harden_isolate();
+    }
+    if (err == QH_OK) {
+        err = drill_make_key(config);
+    }
+    if (err == QH_OK) {
+        err = restore_new_cluster(config, options->backup, options->public_key, NULL, &rank);
+    }
+    if (err == QH_OK) {
+        err = start(&node, config, &loop);
+    }
+    if (err == QH_OK) {
+        err = drill_check(&node);
+    }
+    if (err != QH_OK) {
+        log_error("the drill has stopped: %s code=%s", err_message(err), err_name(err));
+        return 1;
+    }
+    return 0;
+}
+
+static int restore_cluster(const struct node_config *config, const struct options *options)
+{
+    struct restored_rank rank;
+
+    if (restore_new_cluster(config, options->backup, options->public_key, options->passphrase_file,
+                            &rank) != QH_OK) {
+        return 1;
+    }
+    (void)printf("{\"generation\": %" PRIu64 ", \"revision\": %" PRIu64 "}\n", rank.generation,
+                 rank.revision);
+    return 0;
 }
 
 static int restore(const struct node_config *config, const char *passphrase_file)
@@ -378,12 +448,10 @@ static int run_offline(const struct node_config *config, const struct options *o
     if (harden_process() != QH_OK || check_kernel() != QH_OK) {
         return 1;
     }
-    return (options->backup != NULL
-                ? restore_new_cluster(config, options->backup, options->public_key,
-                                      options->passphrase_file)
-                : options->offline(config)) == QH_OK
-               ? 0
-               : 1;
+    if (options->backup != NULL) {
+        return restore_cluster(config, options);
+    }
+    return options->offline(config) == QH_OK ? 0 : 1;
 }
 
 /* Only the node's user sees a key file as the node does, and a credential only in the unit. */
@@ -421,6 +489,9 @@ int main(int argc, char **argv)
     }
     if (options.check_data && options.dir_count > 0) {
         return datacheck_run(options.dirs, options.dir_count) == QH_OK ? 0 : 1;
+    }
+    if (options.drill != NULL) {
+        _exit(run_drill(&options)); /* The node's threads still run. */
     }
     if (node_config_load(options.config, &config, &error) != QH_OK) {
         (void)fprintf(stderr, "%s\n", error);

@@ -54,7 +54,8 @@ static unsigned own_architecture(void)
            (BYTE_ORDER == LITTLE_ENDIAN ? __AUDIT_ARCH_LE : 0u);
 }
 
-bool syscalls_deny(void)
+/* @count is at most DENIED_COUNT. */
+static bool install(const unsigned *denied, size_t count)
 {
     const unsigned flags_at = offsetof(struct seccomp_data, args[CLONE_FLAGS_ARGUMENT]) +
                               (BYTE_ORDER == LITTLE_ENDIAN ? 0 : 4);
@@ -70,12 +71,28 @@ bool syscalls_deny(void)
     for (size_t i = 0; i < sizeof head / sizeof *head; i++) {
         code[program.len++] = head[i];
     }
-    for (size_t i = 0; i < DENIED_COUNT; i++) {
-        code[program.len++] = (struct sock_filter)SKIP_UNLESS(BPF_JEQ, syscalls_denied[i]);
+    for (size_t i = 0; i < count; i++) {
+        code[program.len++] = (struct sock_filter)SKIP_UNLESS(BPF_JEQ, denied[i]);
         code[program.len++] = (struct sock_filter)DENY;
     }
     for (size_t i = 0; i < sizeof tail / sizeof *tail; i++) {
         code[program.len++] = tail[i];
     }
     return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program, 0, 0) == 0;
+}
+
+bool syscalls_deny(void)
+{
+    return install(syscalls_denied, DENIED_COUNT);
+}
+
+bool syscalls_deny_sockets(void)
+{
+    static const unsigned denied[] = {
+#ifdef SYS_socketcall
+        SYS_socketcall,
+#endif
+        SYS_socket, SYS_socketpair};
+
+    return install(denied, sizeof denied / sizeof *denied);
 }

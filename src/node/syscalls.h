@@ -16,5 +16,7 @@ extern const size_t syscalls_denied_count;
 /* Install the seccomp filter, after daemon_restrict(). Returns false with errno.
  * Thread: before any other. */
 bool syscalls_deny(void);
+/* The same with a further filter, under which the process gets no socket of any kind. */
+bool syscalls_deny_sockets(void);
 
 #endif

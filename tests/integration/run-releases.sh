@@ -197,6 +197,7 @@ for name in released old-nodes alpha mixed client old-command; do
     check "this build can restore the backup \"$name\"" prints "It can be restored$" \
         "$quadhsm" backup verify "$work/$name.qhbackup" "${recovery[@]}"
 done
+check "the release's backup passes a drill" "$quadhsm" backup drill "$work/released.qhbackup" "${recovery[@]}" --daemon "$bin/quadhsmd"
 
 node_config rho south replica
 check "a replica joins the upgraded cluster" node_join rho

@@ -4,6 +4,8 @@ OPERATE = \
 	tests/operate/run-approvals.sh \
 	tests/operate/run-audit.sh \
 	tests/operate/run-backup.sh \
+	tests/operate/run-backup-choice.sh \
+	tests/operate/run-backup-drill.sh \
 	tests/operate/run-backup-files.sh \
 	tests/operate/run-bench.sh \
 	tests/operate/run-certificates.sh \

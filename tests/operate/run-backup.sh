@@ -114,6 +114,8 @@ check "without the secret the file is found whole" prints "the file is whole. On
 check "with the secret it says what it has" prints "^web +130" guide "$quadhsm" 'verify monday.qhbackup --recovery'
 check "the audit key proves its origin without the secret" \
     guide "$quadhsm" --public-key KEY="$(officer audit key | grep -oE '[0-9a-f]{64}')"
+check "in a folder the command chooses the file" prints "^chose $folder/test-" guide "$quadhsm" 'verify /var/backups'
+check "a drill checks its keys" prints "^web +130 " guide "$quadhsm" 'backup drill'
 check "also as JSON" prints '"authentic": true' "$quadhsm" backup verify "$file" "${recovery[@]}" --json
 head -c -5000 "$file" >"$work/cut.qhbackup"
 run change_byte "$file" "$work/changed.qhbackup" 20000

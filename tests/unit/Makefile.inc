@@ -448,6 +448,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_invariants.c \
 	tests/unit/hsm/test_join_token.c \
 	tests/unit/hsm/test_jwt.c \
+	tests/unit/hsm/test_key_check.c \
 	tests/unit/hsm/test_keyring.c \
 	tests/unit/hsm/test_logins.c \
 	tests/unit/hsm/test_object.c \

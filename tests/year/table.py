@@ -152,7 +152,7 @@ EXEMPT = {
         "partition show", "partition deleted", "user list", "credential list",
         "approval list", "approval show", "client list", "gateway revoked",
         "client check", "client request", "key list", "key versions", "key show", "key deleted", "key export", "audit list", "audit export",
-        "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "backup contents",
+        "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "backup contents", "backup drill",
         "deploy plan", "deploy status",
         "key sign", "key verify", "key encrypt", "key decrypt", "key public", "key request", "random",
         "support", "bench", "doctor", "status", "version"], READS),

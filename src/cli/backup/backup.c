@@ -320,7 +320,7 @@ const struct command backup_commands[] = {
      "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
      "and makes that node the only one. Start it afterwards and join the others.\n\n"
      "The node begins a new generation of the cluster. The command names what is left out.\n"
-     "FILE can be a pipe, and its origin is checked, as in `quadhsm backup verify`.",
+     "FILE and the check of its origin are as in `quadhsm backup verify`.",
      "quadhsm backup restore monday.qhbackup --recovery recovery.txt",
      backup_restore_cluster_options, NULL, backup_restore_cluster},
     {"backup", "secret", "", 0, 0, "Make the recovery secret that opens backups.",
@@ -337,12 +337,23 @@ const struct command backup_commands[] = {
     {"backup", "verify", "FILE", 1, 1, "Check a backup and show its contents.",
      "With the recovery secret, restores the cluster in memory, as `backup restore` would.\n"
      "Without it, detects damage, and with --public-key checks the signature. Says whether the\n"
-     "origin is proved. FILE can be a pipe, or - for standard input.\n\n"
+     "origin is proved. FILE can be a pipe, - for standard input, a folder or rclone's\n"
+     "REMOTE:PATH.\n\n"
+     "In a folder or at a remote, each command that reads a backup chooses the whole one with\n"
+     "the highest generation and revision, and warns of the files that it passes over.\n\n"
      "The command names what a restore leaves out, and refuses a backup of another\n"
      "cluster. A secret that an older command made proves no origin. With a pipe, here and\n"
      "in the commands that restore, the secret comes from a file or from the terminal.",
      "quadhsm backup verify monday.qhbackup --recovery recovery.txt", backup_verify_options, NULL,
      backup_verify_run},
+    {"backup", "drill", "FILE", 1, 1, "Practise a restore, and print a report for an auditor.",
+     "Restores the backup into a throw-away node without any socket, checks that each key opens\n"
+     "and each pair matches, and removes the node. Needs quadhsmd and the recovery secret, but\n"
+     "no cluster, PIN or root. The exit status is 1 if a check fails.\n\n"
+     "FILE is as in `quadhsm backup verify`. The node's files are in TMPDIR or /var/tmp, sealed\n"
+     "with a key that is only in memory.",
+     "quadhsm backup drill /var/backups/quadhsm --recovery recovery.txt", backup_drill_options,
+     NULL, backup_drill_run},
     {"backup", "contents", "FILE", 1, 1, "List the keys and versions in a backup.",
      "Needs the recovery secret, and no cluster. Each version has a row, with its state at the\n"
      "time of the backup. With --json there is an element for each object. Destroyed keys are\n"
@@ -359,13 +370,15 @@ const struct command backup_commands[] = {
      "Restores a deleted partition with its PINs, users, rules and keys. If the partition still\n"
      "exists, restores only its missing keys. Overwrites nothing, and names what it leaves out.\n\n"
      "The rule --so-reset deny needs the cluster's present recovery secret. Give it with\n"
-     "--present-recovery if the backup has an older one.",
+     "--present-recovery if the backup has an older one. If FILE is a folder or REMOTE:PATH,\n"
+     "the command takes the newest backup that has the partition.",
      "quadhsm backup restore-partition monday.qhbackup payments --recovery recovery.txt",
      backup_part_partition_options, cli_so_options, backup_part_partition},
     {"backup", "restore-key", "FILE LABEL|ID", 2, 2, "Restore a key from a backup of this cluster.",
      "Brings back both halves and the certificates of a key that its partition no longer has.\n"
      "A name means all its versions, and NAME:vN all parts of one. The command says which keys\n"
-     "are usable again, and which have got another name because their place is taken.",
+     "are usable again, and which have got another name because their place is taken.\n"
+     "If FILE is a folder or REMOTE:PATH, it takes the newest backup that has the key.",
      "quadhsm backup restore-key monday.qhbackup signing --partition payments --recovery "
      "recovery.txt",
      backup_part_key_options, cli_so_options, backup_part_key},

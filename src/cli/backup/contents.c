@@ -11,6 +11,7 @@
 
 struct contents {
     struct cli *cli;
+    const char *chosen; /* the file, if the user has named a folder */
     const struct directory_partition *partition;
     struct listing listing;
     uint64_t printed; /* elements of the JSON array */
@@ -31,6 +32,9 @@ static QH_RESULT visit(void *data, const struct store_record *record, struct qua
     if (json_object_set_new(json, "partition", cli_json_text(contents->partition->name)) != 0) {
         json_decref(json);
         return QH_ENOMEM;
+    }
+    if (contents->chosen != NULL) {
+        (void)json_object_set_new(json, "file", cli_json_text(contents->chosen));
     }
     (void)fputs(contents->printed++ == 0 ? "[\n" : ",\n", output->out);
     output_json_part(output, json);
@@ -78,10 +82,11 @@ static const struct directory_partition *next_partition(const struct directory *
     return next;
 }
 
-static int show(struct cli *cli, const struct restored *backup)
+static int show(struct cli *cli, const struct backup_input *input)
 {
+    const struct restored *backup = &input->restored;
     const char *name = options_text(&cli->options, "partition");
-    struct contents contents = {.cli = cli};
+    struct contents contents = {.cli = cli, .chosen = input->choice != NULL ? input->path : NULL};
     int status = EXIT_DONE;
 
     contents.partition = name != NULL ? directory_partition_by_name(backup->directory, name)
@@ -104,21 +109,35 @@ static int show(struct cli *cli, const struct restored *backup)
     return status;
 }
 
+static bool has_partition(const void *name, const struct restored *backup)
+{
+    return directory_partition_by_name(backup->directory, name) != NULL;
+}
+
 int backup_contents_run(struct cli *cli)
 {
+    const char *name = options_text(&cli->options, "partition");
+    struct backup_source source = backup_input_source(cli);
+    char content[BACKUP_INPUT_CONTENT_ROOM];
     SCOPED(backup_input_close) struct backup_input input = {.fd = -1, .copy = -1};
     int status;
 
     cli->output.local = true;
-    status = backup_input_open(cli, false, &input);
-    if (status == EXIT_DONE) {
-        status = backup_input_load(cli, &input);
+    if (name != NULL) {
+        (void)snprintf(content, sizeof content, "partition %s", name);
+        source.content = content;
     }
-    return status == EXIT_DONE ? show(cli, &input.restored) : status;
+    status = backup_input_open_source(cli, &source, false, &input);
+    if (status == EXIT_DONE) {
+        status = name != NULL ? backup_input_search(cli, &input, has_partition, name)
+                              : backup_input_load(cli, &input);
+    }
+    return status == EXIT_DONE ? show(cli, &input) : status;
 }
 
 const struct option_spec backup_contents_options[] = {
     BACKUP_INPUT_RECOVERY,
+    DESTINATION_OPTION,
     OPT_TEXT("partition", "P", "only this partition"),
     OPT_END,
 };

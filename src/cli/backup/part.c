@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/backup/ask.h"
 #include "cli/backup/plan.h"
 #include "cli/object/returned.h"
@@ -22,6 +23,9 @@
 
 struct restoring {
     struct cli *cli;
+    uint8_t cluster[16];
+    Quadhsm__Response *listed; /* the cluster's partitions */
+    char content[BACKUP_INPUT_CONTENT_ROOM];
     struct backup_input input;
     const struct directory_partition *partition; /* in the backup */
     const char *name;                            /* of the partition, in the cluster */
@@ -311,45 +315,96 @@ static void note_objects(struct restoring *restoring)
 
 /* ---- the backup and the cluster ---- */
 
-/* Find the partition in the backup, and note whether the cluster has it. A partition that the
- * cluster has goes by its present name, which an undelete may have changed. */
-static int find_partition(struct restoring *restoring, const char *name)
+static int ask_cluster(struct restoring *restoring)
+{
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__PartitionList list = {0};
+    int status = cli_open(restoring->cli);
+
+    if (status == EXIT_DONE) {
+        status = cluster_state_get(restoring->cli, "the cluster's state", &response);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (response->cluster->cluster.len == sizeof restoring->cluster) {
+        memcpy(restoring->cluster, response->cluster->cluster.data, sizeof restoring->cluster);
+    }
+    restoring->can_close = response->cluster->format >= formats_version(FEATURE_INCOMPLETE);
+    return cli_ask(restoring->cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS),
+                   "asking for the partitions", &restoring->listed);
+}
+
+static const struct directory_partition *find_same(const struct directory *directory,
+                                                   const Quadhsm__PartitionInfo *info)
+{
+    return info->partition.len == PARTITION_ID_SIZE
+               ? directory_partition(directory, info->partition.data)
+               : NULL;
+}
+
+/* A partition that the cluster has goes by its present name, which an undelete may have changed. */
+static const struct directory_partition *find_meant(const struct restoring *restoring,
+                                                    const struct directory *directory)
+{
+    const Quadhsm__PartitionInfoList *list = restoring->listed->partitions;
+
+    for (size_t i = 0; i < list->n_partitions; i++) {
+        const struct directory_partition *same = find_same(directory, list->partitions[i]);
+
+        if (same != NULL && strcmp(list->partitions[i]->name, restoring->name) == 0) {
+            return same;
+        }
+    }
+    return directory_partition_by_name(directory, restoring->name);
+}
+
+/* An error ends the search, and make_plan() then reports it. */
+static bool has_content(const void *data, const struct restored *backup)
+{
+    const struct restoring *restoring = data;
+    const struct directory_partition *partition = find_meant(restoring, backup->directory);
+    SCOPED(backup_plan_close) struct backup_plan plan = {.object_count = 0};
+
+    if (partition == NULL) {
+        return false;
+    }
+    if (restoring->key == NULL) {
+        return !partition->incomplete;
+    }
+    return backup_plan_key(&plan, backup, partition, restoring->key) != QH_OK ||
+           plan.object_count > 0;
+}
+
+/* Find the partition in the backup, and note whether the cluster has it. */
+static int find_partition(struct restoring *restoring)
 {
     struct cli *cli = restoring->cli;
     const struct directory *directory = restoring->input.restored.directory;
-    const struct directory_partition *named = directory_partition_by_name(directory, name);
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    Quadhsm__PartitionList list = {0};
-    const char *renamed = NULL;
-    int status = cli_ask(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS),
-                         "asking for the partitions", &response);
+    const Quadhsm__PartitionInfoList *list = restoring->listed->partitions;
+    const char *name = restoring->name, *renamed = NULL;
 
-    restoring->name = name;
-    restoring->partition = named;
-    for (size_t i = 0; status == EXIT_DONE && i < response->partitions->n_partitions; i++) {
-        const Quadhsm__PartitionInfo *info = response->partitions->partitions[i];
-        const struct directory_partition *same =
-            info->partition.len == PARTITION_ID_SIZE
-                ? directory_partition(directory, info->partition.data)
-                : NULL;
+    restoring->partition = find_meant(restoring, directory);
+    for (size_t i = 0; i < list->n_partitions; i++) {
+        const Quadhsm__PartitionInfo *info = list->partitions[i];
+        const struct directory_partition *same = find_same(directory, info);
 
         if (strcmp(info->name, name) != 0) {
-            renamed = same != NULL && same == named ? info->name : renamed;
+            renamed = same != NULL && same == restoring->partition ? info->name : renamed;
         } else if (same == NULL) {
             restoring->has_namesake = true;
         } else {
-            restoring->partition = same;
             restoring->exists = true;
             restoring->closed = info->incomplete;
         }
     }
-    if (status == EXIT_DONE && !restoring->exists && renamed != NULL) {
+    if (!restoring->exists && renamed != NULL) {
         return output_fail(&cli->output, QH_EREFUSED,
                            "keys return only to their own partition: give its present name",
                            "partition %s of the backup is now called %s", name, renamed);
     }
-    return status != EXIT_DONE || restoring->partition != NULL
-               ? status
+    return restoring->partition != NULL
+               ? EXIT_DONE
                : output_fail(
                      &cli->output, QH_ENOTFOUND,
                      "\n`quadhsm backup verify --recovery FILE` lists the partitions in the backup",
@@ -357,21 +412,15 @@ static int find_partition(struct restoring *restoring, const char *name)
 }
 
 /* Only the cluster that made the backup can open its records. */
-static int check_cluster(struct cli *cli, const struct backup_input *input, bool *ret_can_close)
+static int check_cluster(const struct restoring *restoring)
 {
+    const struct backup_input *input = &restoring->input;
     const struct backup_file_head *head = backup_reader_head(input->reader);
-    struct bytes expected = {head->cluster, sizeof head->cluster};
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = cluster_state_get(cli, "the cluster's state", &response);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (bytes_compare(wire_span(response->cluster->cluster), expected) == 0) {
-        *ret_can_close = response->cluster->format >= formats_version(FEATURE_INCOMPLETE);
+    if (memcmp(head->cluster, restoring->cluster, sizeof head->cluster) == 0) {
         return EXIT_DONE;
     }
-    return output_fail(&cli->output, QH_EREFUSED,
+    return output_fail(&restoring->cli->output, QH_EREFUSED,
                        "single partitions and keys can be restored only into the cluster that made "
                        "the backup: recreate that cluster with `quadhsm backup restore`",
                        "%s is of another cluster, %s", input->path, head->cluster_name);
@@ -405,21 +454,41 @@ static int make_plan(struct restoring *restoring)
     return EXIT_DONE;
 }
 
+static int load_backup(struct restoring *restoring)
+{
+    struct backup_source source = backup_input_source(restoring->cli);
+    int status;
+
+    if (restoring->key != NULL) {
+        (void)snprintf(restoring->content, sizeof restoring->content, "key %s", restoring->key);
+    }
+    (void)text_join(restoring->content, sizeof restoring->content, " of ", "partition %s",
+                    restoring->name);
+    source.content = restoring->content;
+    source.cluster_id = restoring->cluster;
+    status = backup_input_open_source(restoring->cli, &source, false, &restoring->input);
+    if (status == EXIT_DONE) {
+        status = backup_input_search(restoring->cli, &restoring->input, has_content, restoring);
+    }
+    return status == EXIT_DONE ? check_cluster(restoring) : status;
+}
+
 /* Owns: close_all(), whatever is returned. */
 static int open_all(struct restoring *restoring, const char *partition)
 {
-    struct cli *cli = restoring->cli;
-    int status = backup_input_open(cli, false, &restoring->input);
+    int status = ask_cluster(restoring);
 
+    restoring->input = (struct backup_input){.fd = -1, .copy = -1};
+    restoring->name = partition;
     restoring->labels = json_array();
     restoring->users = json_array();
     restoring->left_out = json_array();
-    status = status == EXIT_DONE ? cli_open(cli) : status;
-    status = status == EXIT_DONE ? backup_input_load(cli, &restoring->input) : status;
     if (status == EXIT_DONE) {
-        status = check_cluster(cli, &restoring->input, &restoring->can_close);
+        status = load_backup(restoring);
     }
-    status = status == EXIT_DONE ? find_partition(restoring, partition) : status;
+    if (status == EXIT_DONE) {
+        status = find_partition(restoring);
+    }
     return status == EXIT_DONE ? make_plan(restoring) : status;
 }
 
@@ -428,6 +497,7 @@ static void close_all(struct restoring *restoring)
     backup_plan_close(&restoring->plan);
     returned_close(&restoring->returned);
     backup_input_close(&restoring->input);
+    cli_answer_cleanup(&restoring->listed);
     json_decref(restoring->labels);
     json_decref(restoring->users);
     json_decref(restoring->left_out);
@@ -439,6 +509,11 @@ static const char taken_advice[] =
     "where a name stands for another key, the backup's keys are in the partition, and commands "
     "find them by their ids. If nothing needs the new key, destroy it by its name and restore "
     "again";
+
+static json_t *result_json(struct restoring *restoring, json_t *json)
+{
+    return backup_input_add_file(returned_json(&restoring->returned, json), &restoring->input);
+}
 
 static void say_details(struct restoring *restoring)
 {
@@ -459,11 +534,11 @@ static void say_partition(struct restoring *restoring)
     (void)trash_wait(restoring->cli, name, restoring->plan.object_count, usable);
     output_json_only(
         output,
-        returned_json(&restoring->returned,
-                      json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
-                                "made", !restoring->exists, "restored",
-                                (json_int_t)restoring->restored, "there_already", (json_int_t)there,
-                                "users", restoring->users, "left_out", restoring->left_out)));
+        result_json(restoring,
+                    json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
+                              "made", !restoring->exists, "restored",
+                              (json_int_t)restoring->restored, "there_already", (json_int_t)there,
+                              "users", restoring->users, "left_out", restoring->left_out)));
     if (restoring->exists) {
         output_say(output, "partition %s: %" PRIu64 " %s restored, %" PRIu64 " %s there", name,
                    restoring->restored, restoring->restored == 1 ? "object is" : "objects are",
@@ -573,9 +648,9 @@ static int say_key(struct restoring *restoring)
     }
     (void)output_result(
         output,
-        returned_json(&restoring->returned,
-                      json_pack("{s:o, s:O, s:O}", "partition", cli_json_text(restoring->name),
-                                "restored", restoring->labels, "left_out", restoring->left_out)),
+        result_json(restoring,
+                    json_pack("{s:o, s:O, s:O}", "partition", cli_json_text(restoring->name),
+                              "restored", restoring->labels, "left_out", restoring->left_out)),
         "key %s is restored: %" PRIu64 " object%s", restoring->key, restoring->restored,
         restoring->restored == 1 ? "" : "s");
     say_details(restoring);
@@ -604,6 +679,7 @@ int backup_part_key(struct cli *cli)
 
 const struct option_spec backup_part_partition_options[] = {
     BACKUP_INPUT_RECOVERY,
+    DESTINATION_OPTION,
     SHARE_INPUT_OVERRIDE("present-recovery"),
     OPT_FLAG("users", "if the partition exists, also restore its missing named users"),
     OPT_YES,
@@ -612,6 +688,7 @@ const struct option_spec backup_part_partition_options[] = {
 
 const struct option_spec backup_part_key_options[] = {
     BACKUP_INPUT_RECOVERY,
+    DESTINATION_OPTION,
     OPT_REQUIRED("partition", "P", "the key's partition"),
     OPT_END,
 };

@@ -83,6 +83,7 @@ int backup_restore_cluster(struct cli *cli)
 const struct option_spec backup_restore_cluster_options[] = {
     BACKUP_INPUT_RECOVERY,
     BACKUP_INPUT_PUBLIC_KEY,
+    DESTINATION_OPTION,
     OPT_TEXT("passphrase-file", "FILE",
              "the new node's passphrase, if its unlock.method is passphrase"),
     OPT_TEXT("config", "FILE", "the new node's configuration (/etc/quadhsm/node.yaml)"),

@@ -34,13 +34,12 @@ static void print_json(struct cli *cli, const struct backup_input *input, const 
 {
     const struct backup_file_head *head = backup_reader_head(input->reader);
     json_t *json = json_pack(
-        "{s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:s, s:b, s:o, s:o, s:o}", "file",
-        cli_json_text(input->path), "cluster", cli_json_text(head->cluster_name), "node",
-        cli_json_text(head->node), "made_unix_s", (json_int_t)head->made_unix_s, "revision",
-        (json_int_t)head->revision, "generation", (json_int_t)head->generation, "records",
-        (json_int_t)head->record_count, "recovery_key", key_id, "authentic", opened, "partitions",
-        opened ? partitions_json(input) : json_null(), "restorable",
-        opened ? json_true() : json_null(), "left_out",
+        "{s:o, s:o, s:I, s:I, s:I, s:I, s:s, s:b, s:o, s:o, s:o}", "cluster",
+        cli_json_text(head->cluster_name), "node", cli_json_text(head->node), "made_unix_s",
+        (json_int_t)head->made_unix_s, "revision", (json_int_t)head->revision, "generation",
+        (json_int_t)head->generation, "records", (json_int_t)head->record_count, "recovery_key",
+        key_id, "authentic", opened, "partitions", opened ? partitions_json(input) : json_null(),
+        "restorable", opened ? json_true() : json_null(), "left_out",
         opened ? backup_input_left_out(input) : json_null());
 
     backup_input_add_origin(json, input);
@@ -89,11 +88,13 @@ int backup_verify_run(struct cli *cli)
 {
     bool opened = cli_given(cli, "recovery");
     SCOPED(backup_input_close) struct backup_input input = {.fd = -1, .copy = -1};
+    struct backup_source source = backup_input_source(cli);
     char key_id[RECOVERY_ID_ROOM];
     int status;
 
     cli->output.local = true;
-    status = backup_input_open(cli, false, &input);
+    source.without_secret = !opened;
+    status = backup_input_open_source(cli, &source, false, &input);
     if (status == EXIT_DONE) {
         status = opened ? backup_input_rehearse(cli, &input) : backup_input_skim(cli, &input);
     }
@@ -109,5 +110,6 @@ const struct option_spec backup_verify_options[] = {
              "the recovery secret, or each share of it (-: typed); without it the contents stay "
              "unchecked"),
     BACKUP_INPUT_PUBLIC_KEY,
+    DESTINATION_OPTION,
     OPT_END,
 };

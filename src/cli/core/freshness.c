@@ -33,7 +33,7 @@ static const char *const status_commands[] = {
     "deploy", "dev", "doctor", "logout", "random", "status", "support", "backup contents",
     "backup create", "backup restore", "backup verify", "client check", "cluster backup",
     "cluster check", "cluster nodes", "cluster status", "cluster transfer", "node list",
-    "node unlock", NULL};
+    "node unlock", "backup drill", NULL};
 static const char *const use_commands[] = {
     "bench", "login", "key decrypt", "key encrypt", "key request", "key sign", "key verify", NULL};
 static const char *const read_commands[] = {

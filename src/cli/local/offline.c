@@ -7,6 +7,8 @@
 #include "cli/local/installed.h"
 #include "config/node_config.h"
 
+#define ANSWER_SIZE_MAX (64u << 20) /* The report of a drill has a line for each bad key. */
+
 static int fail(const struct cli *cli, const struct process_run *run, enum qh_err err,
                 const char *doing)
 {
@@ -23,6 +25,10 @@ static int fail(const struct cli *cli, const struct process_run *run, enum qh_er
             "%.200s cannot be run (%s): give the path of the program quadhsmd with --daemon",
             daemon != NULL ? daemon : "quadhsmd",
             run->err[0] != '\0' ? run->err : "it is missing or not executable");
+    } else if (run->status > PROCESS_SIGNALED) {
+        (void)snprintf(problem, sizeof problem,
+                       "signal %d has ended quadhsmd: check the free memory, and try again",
+                       run->status - PROCESS_SIGNALED);
     } else if (run->status != 1) {
         (void)snprintf(problem, sizeof problem,
                        "%.200s has ended with status %d and without an answer: check that it is "
@@ -52,18 +58,17 @@ void offline_share_memory_rule(const struct cli *cli)
     node_config_free(config);
 }
 
-int offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
+int offline_run(const struct cli *cli, const char *const *options, struct bytes input,
                 const char *doing, json_t **ret_answer)
 {
-    const char *config = options_text(&cli->options, "config");
     char daemon[PATH_MAX];
     SCOPED(process_run_close)
-    struct process_run run = {
-        .arguments.list = {daemon, "--config", config != NULL ? config : OFFLINE_CONFIG},
-        .inputs = {{.base = input.base, .size = input.size}},
-        .input_count = 1,
-        .inherits_input = input.size == 0,
-        .errors = PROCESS_ERRORS_SHOWN};
+    struct process_run run = {.arguments.list = {daemon},
+                              .out_size_max = ANSWER_SIZE_MAX,
+                              .inputs = {{.base = input.base, .size = input.size}},
+                              .input_count = 1,
+                              .inherits_input = input.size == 0,
+                              .errors = PROCESS_ERRORS_SHOWN};
     enum qh_err err;
 
     if (!installed_daemon(options_text(&cli->options, "daemon"), daemon)) {
@@ -73,6 +78,16 @@ int offline_ask(const struct cli *cli, const char *const *options, struct bytes 
     err = process_run(&run, PROCESS_FOREVER);
     *ret_answer = err == QH_OK && run.status == 0 ? json_loads(run.out, 0, NULL) : NULL;
     return *ret_answer != NULL ? EXIT_DONE : fail(cli, &run, err, doing);
+}
+
+int offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
+                const char *doing, json_t **ret_answer)
+{
+    const char *config = options_text(&cli->options, "config");
+    struct arguments all = {.list = {"--config", config != NULL ? config : OFFLINE_CONFIG}};
+
+    arguments_add_all(&all, options);
+    return offline_run(cli, all.list, input, doing, ret_answer);
 }
 
 void offline_say_skips(const struct cli *cli)

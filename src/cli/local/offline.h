@@ -22,6 +22,9 @@ void offline_share_memory_rule(const struct cli *cli);
  * Returns an exit status. A failure is reported with @doing. */
 int offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
                 const char *doing, json_t **ret_answer);
+/* The same without a configuration. */
+int offline_run(const struct cli *cli, const char *const *options, struct bytes input,
+                const char *doing, json_t **ret_answer);
 
 /* After a restore or a recovery: say that rotations will skip numbers. */
 void offline_say_skips(const struct cli *cli);

@@ -6,7 +6,7 @@
  * makes no progress, because a mounted folder can hang like a server.
  *
  * Errors: QH_ETIMEOUT, QH_ENOTFOUND, QH_EEXIST, QH_EIO, QH_ESYSTEM; the field problem says why.
- * Thread: one. */
+ * Thread: one for each struct, after a first call has returned. */
 #ifndef QH_CLI_OFFSITE_DESTINATION_H
 #define QH_CLI_OFFSITE_DESTINATION_H
 

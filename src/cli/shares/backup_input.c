@@ -1,11 +1,14 @@
-/* Reads a backup from a file or a pipe. */
+/* Reads a backup from a file, a pipe, a folder or a remote. */
 #include "cli/shares/backup_input.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -14,7 +17,9 @@
 #include "base/os/stream.h"
 #include "base/paste.h"
 #include "base/text.h"
+#include "cli/offsite/copies.h"
 #include "cli/shares/share_input.h"
+#include "config/deploy_backups.h"
 #include "hsm/formats.h"
 
 #define PHRASE_ROOM 320u
@@ -192,11 +197,21 @@ void backup_input_say_origin(const struct output *output, const struct backup_in
     output_say(output, "backup %s is %s, and %s", id, is_signed ? "signed" : "unsigned", origin);
 }
 
+json_t *backup_input_add_file(json_t *json, const struct backup_input *input)
+{
+    (void)json_object_set_new(json, "file", cli_json_text(input->path));
+    if (input->choice != NULL) {
+        (void)json_object_set_new(json, "choice", backup_choice_json(input->choice));
+    }
+    return json;
+}
+
 void backup_input_add_origin(json_t *json, const struct backup_input *input)
 {
     char id[BACKUP_FILE_ID_ROOM];
 
     backup_reader_id(input->reader, id);
+    (void)backup_input_add_file(json, input);
     (void)json_object_set_new(json, "backup", json_string(id));
     (void)json_object_set_new(json, "signed",
                               json_boolean(backup_reader_head(input->reader)->is_signed));
@@ -204,18 +219,11 @@ void backup_input_add_origin(json_t *json, const struct backup_input *input)
                               json_boolean(backup_origin_is_proved(input->origin)));
 }
 
-/* ---- reading ---- */
+/* ---- opening ---- */
 
-int backup_input_open_source(struct cli *cli, const struct backup_source *source, bool copy,
-                             struct backup_input *ret_input)
+static int open_file(struct cli *cli, struct backup_input *input)
 {
-    struct backup_input *input = ret_input;
-    const char *path = source->place;
-    int status;
-    enum qh_err err;
-
-    *input = (struct backup_input){
-        .path = path, .fd = stream_open(path, STDIN_FILENO, O_RDONLY), .copy = -1};
+    input->fd = stream_open(input->path, STDIN_FILENO, O_RDONLY);
     if (input->fd < 0) {
         return output_fail(&cli->output, err_from_errno(errno), strerror(errno), "opening %s",
                            name_of(input));
@@ -224,9 +232,85 @@ int backup_input_open_source(struct cli *cli, const struct backup_source *source
         return output_misuse(&cli->output,
                              "a backup is not read from a terminal: name a file, or use a pipe");
     }
+    return is_standard_input(input->path) ? replace_standard_input(cli) : EXIT_DONE;
+}
+
+static int open_remote_file(struct cli *cli, const struct backup_source *source,
+                            struct backup_input *input)
+{
+    const char *slash = strrchr(source->place, '/');
+    size_t length =
+        (slash != NULL ? (size_t)(slash - source->place) : strcspn(source->place, ":")) + 1;
+    MEMORY_SCOPED char *folder = strndup(source->place, length);
+    struct destination from = {.place = folder, .rclone_config = source->rclone_config};
+
+    if (folder == NULL) {
+        return fail(cli, input, QH_ENOMEM);
+    }
+    if (destination_get(&from, source->place + length, DESTINATION_WHOLE, &input->fd) != QH_OK) {
+        return output_fail(&cli->output, QH_EIO, from.problem, "reading %s", source->place);
+    }
+    return EXIT_DONE;
+}
+
+/* The secret is read first, because it tells the owner's backups from others. */
+static int open_newest(struct cli *cli, const struct backup_source *source,
+                       struct backup_input *input)
+{
+    const struct destination from = {.place = source->place,
+                                     .rclone_config = source->rclone_config};
+    int status = source->without_secret ? EXIT_DONE : share_input_recovery(cli, &input->secret);
+    const struct backup_wanted wanted = {.cluster = source->cluster,
+                                         .cluster_id = source->cluster_id,
+                                         .trusted = trusted_of(input),
+                                         .secret = input->secret,
+                                         .content = source->content};
+
+    if (status == EXIT_DONE) {
+        status = backup_choice_new(cli, &from, &wanted, &input->choice);
+    }
+    if (status == EXIT_DONE) {
+        status = backup_choice_next(input->choice, &input->fd, &input->path);
+    }
+    if (status == EXIT_DONE && source->content == NULL) {
+        backup_choice_say(input->choice);
+    }
+    return status;
+}
+
+/* A file that exists may have a colon in its name. */
+static int open_place(struct cli *cli, const struct backup_source *source,
+                      struct backup_input *input)
+{
+    struct stat file;
+    bool exists = !is_standard_input(source->place) && stat(source->place, &file) == 0;
+
+    if (exists ? !S_ISDIR(file.st_mode) : !deploy_backups_is_remote(source->place)) {
+        return open_file(cli, input);
+    }
+    if (!exists && fnmatch("*" COPIES_BACKUP, source->place, 0) == 0) {
+        return open_remote_file(cli, source, input);
+    }
+    return open_newest(cli, source, input);
+}
+
+static int read_head(struct cli *cli, struct backup_input *input)
+{
+    enum qh_err err = backup_reader_new(read_bytes, input, &input->reader);
+
+    return err == QH_OK ? EXIT_DONE : fail(cli, input, err);
+}
+
+int backup_input_open_source(struct cli *cli, const struct backup_source *source, bool copy,
+                             struct backup_input *ret_input)
+{
+    struct backup_input *input = ret_input;
+    int status;
+
+    *input = (struct backup_input){.path = source->place, .fd = -1, .copy = -1};
     status = read_trusted(cli, input);
-    if (status == EXIT_DONE && is_standard_input(path)) {
-        status = replace_standard_input(cli);
+    if (status == EXIT_DONE) {
+        status = open_place(cli, source, input);
     }
     if (status != EXIT_DONE) {
         return status;
@@ -238,9 +322,9 @@ int backup_input_open_source(struct cli *cli, const struct backup_source *source
             return output_fail(&cli->output, QH_ESYSTEM, strerror(errno), "starting");
         }
     }
-    err = backup_reader_new(read_bytes, input, &input->reader);
-    if (err != QH_OK) {
-        return fail(cli, input, err);
+    status = read_head(cli, input);
+    if (status != EXIT_DONE) {
+        return status;
     }
     if (source->cluster != NULL &&
         strcmp(backup_reader_head(input->reader)->cluster_name, source->cluster) != 0) {
@@ -251,9 +335,15 @@ int backup_input_open_source(struct cli *cli, const struct backup_source *source
     return EXIT_DONE;
 }
 
+struct backup_source backup_input_source(const struct cli *cli)
+{
+    return (struct backup_source){.place = options_argument(&cli->options, 0),
+                                  .rclone_config = options_text(&cli->options, "rclone-config")};
+}
+
 int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input)
 {
-    const struct backup_source source = {.place = options_argument(&cli->options, 0)};
+    const struct backup_source source = backup_input_source(cli);
 
     return backup_input_open_source(cli, &source, copy, ret_input);
 }
@@ -261,11 +351,14 @@ int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input
 void backup_input_close(struct backup_input *input)
 {
     restored_close(&input->restored);
+    backup_choice_free(input->choice);
     secret_free(input->secret);
     backup_reader_free(input->reader);
     fd_close(&input->fd);
     fd_close(&input->copy);
 }
+
+/* ---- reading ---- */
 
 int backup_input_skim(struct cli *cli, struct backup_input *input)
 {
@@ -289,7 +382,7 @@ int backup_input_skim(struct cli *cli, struct backup_input *input)
 
 int backup_input_load(struct cli *cli, struct backup_input *input)
 {
-    int status = share_input_recovery(cli, &input->secret);
+    int status = input->secret != NULL ? EXIT_DONE : share_input_recovery(cli, &input->secret);
     enum qh_err err;
 
     if (status != EXIT_DONE) {
@@ -297,6 +390,40 @@ int backup_input_load(struct cli *cli, struct backup_input *input)
     }
     err = restored_read(&input->restored, input->reader, input->secret, clock_unix_ms());
     return err == QH_OK ? EXIT_DONE : fail(cli, input, err);
+}
+
+static int load_older(struct cli *cli, struct backup_input *input)
+{
+    int status;
+
+    restored_close(&input->restored);
+    input->restored = (struct restored){.cmk = NULL};
+    backup_reader_free(input->reader);
+    input->reader = NULL;
+    fd_close(&input->fd);
+    status = backup_choice_next(input->choice, &input->fd, &input->path);
+    if (status == EXIT_DONE) {
+        status = read_head(cli, input);
+    }
+    return status == EXIT_DONE ? backup_input_load(cli, input) : status;
+}
+
+int backup_input_search(struct cli *cli, struct backup_input *input,
+                        bool (*has)(const void *data, const struct restored *backup),
+                        const void *data)
+{
+    int status = backup_input_load(cli, input);
+
+    if (input->choice == NULL) {
+        return status;
+    }
+    while (status == EXIT_DONE && !has(data, &input->restored)) {
+        status = load_older(cli, input);
+    }
+    if (status == EXIT_DONE) {
+        backup_choice_say(input->choice);
+    }
+    return status;
 }
 
 int backup_input_rehearse(struct cli *cli, struct backup_input *input)

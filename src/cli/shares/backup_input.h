@@ -1,10 +1,12 @@
 /* Reads the backup that a command's first argument names, and the recovery secret. The backup is
- * read only once, so it can come from a pipe. Functions that return an int report their errors and
+ * read only once, so it can come from a pipe. In a folder or at a remote, backup_choice.h finds it.
+ * Functions that return an int report their errors and
  * return an exit status. Thread: one. */
 #ifndef QH_CLI_CORE_BACKUP_INPUT_H
 #define QH_CLI_CORE_BACKUP_INPUT_H
 
 #include "cli/core/cli.h"
+#include "cli/shares/backup_choice.h"
 #include "hsm/restored.h"
 
 /* For the commands' tables. */
@@ -18,14 +20,21 @@
              "refuse a backup that the cluster with this audit key did not make; `quadhsm audit " \
              "key` prints it")
 
+#define BACKUP_INPUT_CONTENT_ROOM 320u
+
 struct backup_source {
-    const char *place;
+    const char *place;         /* a file, a folder or REMOTE:PATH */
     const char *rclone_config; /* NULL: rclone's own */
     const char *cluster;       /* only backups of a cluster of this name; NULL: any */
+    /* For the choice in a folder. */
+    const uint8_t *cluster_id; /* NULL: any */
+    const char *content;       /* for backup_input_search(), as in "key web"; NULL: none */
+    bool without_secret;       /* backup_input_skim() follows */
 };
 
 struct backup_input {
-    const char *path; /* as the user gave it */
+    const char *path;             /* as the user gave it, or the chosen file */
+    struct backup_choice *choice; /* NULL: the user has named the file */
     int fd;
     int copy;   /* a file in memory with what was read; -1: none */
     int errnum; /* of a read that failed */
@@ -42,7 +51,9 @@ struct backup_input {
  * Owns: backup_input_close(), whatever is returned. */
 int backup_input_open_source(struct cli *cli, const struct backup_source *source, bool copy,
                              struct backup_input *ret_input);
-/* The same for the command's first argument. */
+/* The command's first argument, with its DESTINATION_OPTION. */
+struct backup_source backup_input_source(const struct cli *cli);
+/* backup_input_open_source() for that source. */
 int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input);
 void backup_input_close(struct backup_input *input);
 
@@ -55,13 +66,21 @@ int backup_input_load(struct cli *cli, struct backup_input *input);
  * records: */
 int backup_input_rehearse(struct cli *cli, struct backup_input *input);
 
+/* backup_input_load() for a source with a content. In a folder, it goes back to older backups until
+ * @has returns true. */
+int backup_input_search(struct cli *cli, struct backup_input *input,
+                        bool (*has)(const void *data, const struct restored *backup),
+                        const void *data);
+
 /* After backup_input_load(): refuse a backup that the cluster with @audit_key did not make. */
 int backup_input_check_maker(struct cli *cli, struct backup_input *input,
                              const uint8_t audit_key[AUDIT_PUBLIC_SIZE]);
 
 /* Say whether the file is signed, and what proves its origin. */
 void backup_input_say_origin(const struct output *output, const struct backup_input *input);
-/* Add the same to the object @json: "backup", "signed" and "origin_proved". */
+/* Add "file" and, for a folder, "choice" to the object @json. Returns @json. */
+json_t *backup_input_add_file(json_t *json, const struct backup_input *input);
+/* Add these, and the origin: "backup", "signed" and "origin_proved". */
 void backup_input_add_origin(json_t *json, const struct backup_input *input);
 
 /* Release input->restored, and get a path at which a child process reads the same bytes again.

@@ -148,11 +148,30 @@ static enum qh_err share_a_secret(struct key *private, struct key *public)
     return err;
 }
 
+/* A legacy key may neither sign nor encrypt, so this decrypts the number 2 and checks the root. */
+static enum qh_err decrypt_and_check(struct key *private, const struct key *public)
+{
+    const struct mech_params params = {.type = CKM_RSA_X_509};
+    uint8_t power[KEY_RSA_BITS_MIN / 8] = {0}, root[sizeof power];
+    size_t size = (private->bits + 7) / 8;
+    enum qh_err err;
+
+    power[size - 1] = 2;
+    err = mech_decrypt(private, &params, (struct bytes){power, size}, root, sizeof root, &size);
+    if (err == QH_OK) {
+        err = mech_check_root(public->pkey, root, power, size);
+    }
+    sodium_memzero(root, sizeof root);
+    return err;
+}
+
 static enum qh_err check_halves(struct key *private, struct key *public)
 {
     switch (private->type) {
     case CKK_RSA:
-        return sign_and_verify(private, public, CKM_SHA256_RSA_PKCS);
+        return private->bits < KEY_RSA_BITS_MIN
+                   ? decrypt_and_check(private, public)
+                   : sign_and_verify(private, public, CKM_SHA256_RSA_PKCS);
     case CKK_EC:
         return sign_and_verify(private, public, CKM_ECDSA_SHA256);
     case CKK_EC_EDWARDS:

@@ -265,7 +265,8 @@ static QH_RESULT check_node(const struct node_config *config)
 }
 
 QH_RESULT restore_new_cluster(const struct node_config *config, const char *backup,
-                              const char *public_key, const char *passphrase_file)
+                              const char *public_key, const char *passphrase_file,
+                              struct restored_rank *ret_rank)
 {
     SECRET_SCOPED struct secret *recovery = NULL;
     SCOPED(restore_close) struct restore restore = {.config = config, .path = backup};
@@ -294,9 +295,8 @@ QH_RESULT restore_new_cluster(const struct node_config *config, const char *back
         err = write_as_owner(&restore);
     }
     if (err == QH_OK) {
-        (void)printf("{\"generation\": %llu, \"revision\": %llu}\n",
-                     (unsigned long long)restore.restored.rank.generation,
-                     (unsigned long long)store_revision(restore.restored.store));
+        ret_rank->generation = restore.restored.rank.generation;
+        ret_rank->revision = store_revision(restore.restored.store);
     }
     return err;
 }

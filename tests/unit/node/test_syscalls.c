@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <pthread.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -41,6 +42,20 @@ START_TEST(each_denied_call_fails_as_unknown)
 }
 END_TEST
 
+static void make_sockets(void)
+{
+    ck_assert_int_ge(socket(AF_UNIX, SOCK_STREAM, 0), 0);
+    ck_assert(syscalls_deny_sockets());
+    ck_assert(socket(AF_UNIX, SOCK_STREAM, 0) == -1 && errno == ENOSYS);
+    ck_assert(socket(AF_INET, SOCK_DGRAM, 0) == -1 && errno == ENOSYS);
+}
+
+START_TEST(an_isolated_process_gets_no_socket)
+{
+    filtered(make_sockets);
+}
+END_TEST
+
 static void *start_program(void *data)
 {
     *(bool *)data = execl("/bin/false", "false", NULL) == -1 && errno == ENOSYS;
@@ -70,6 +85,7 @@ TEST_MAIN_WITH_THREADS()
     TCase *tcase = tcase_create("syscalls");
 
     tcase_add_test(tcase, each_denied_call_fails_as_unknown);
+    tcase_add_test(tcase, an_isolated_process_gets_no_socket);
     tcase_add_test(tcase, a_thread_can_be_made_and_is_filtered_but_a_process_cannot);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -1,0 +1,413 @@
+/* Chooses among the backups at a destination. */
+#include "cli/shares/backup_choice.h"
+
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/os/fd.h"
+#include "base/os/file.h"
+#include "base/text.h"
+#include "cli/core/parallel.h"
+#include "cli/offsite/copies.h"
+#include "cli/term/progress.h"
+#include "hsm/restored.h"
+
+#define TEXT_ROOM 1024u
+#define HEADS_AT_ONCE 6u /* By default, sshd drops connections from the tenth pending login on. */
+
+struct candidate {
+    const char *name;
+    char *path;
+    struct destination from; /* a copy for its thread */
+    enum qh_err err;         /* of reading the head */
+    struct backup_file_head head;
+    bool dismissed;
+};
+
+struct backup_choice {
+    struct cli *cli;
+    struct destination from;
+    struct backup_wanted wanted;
+    uint8_t secret_id[RECOVERY_ID_SIZE];
+    json_t *names, *passed_over;
+    struct candidate *list; /* the newest first */
+    size_t count;
+    struct candidate *chosen;
+};
+
+/* The warning is also printed with --json, because the result may have no place for it. */
+__attribute__((format(printf, 3, 4))) static void
+pass_over(struct backup_choice *choice, struct candidate *candidate, const char *format, ...)
+{
+    struct output loud = choice->cli->output;
+    char problem[TEXT_ROOM];
+
+    TEXT_FORMAT(problem, sizeof problem, format);
+    loud.json = false;
+    output_aside(&loud, "quadhsm: warning: ", "passed over %s: %s", candidate->path, problem);
+    (void)json_array_append_new(choice->passed_over,
+                                json_pack("{s:o, s:o}", "file", cli_json_text(candidate->path),
+                                          "problem", cli_json_text(problem)));
+    candidate->dismissed = true;
+}
+
+__attribute__((format(printf, 3, 4))) static int fail(const struct backup_choice *choice,
+                                                      enum qh_err err, const char *format, ...)
+{
+    char detail[TEXT_ROOM];
+
+    TEXT_FORMAT(detail, sizeof detail, format);
+    return output_fail(&choice->cli->output, err, detail, "choosing a backup in %s",
+                       choice->from.place);
+}
+
+static int fail_unread(const struct backup_choice *choice, const struct candidate *candidate)
+{
+    return fail(choice, QH_EIO, "%s cannot be read: %s\ntry again, or name another file",
+                candidate->name, candidate->from.problem);
+}
+
+static enum qh_err read_bytes(void *fd, uint8_t *base, size_t size, size_t *ret_size)
+{
+    return file_read_full(*(int *)fd, base, size, ret_size);
+}
+
+/* ---- the heads ---- */
+
+static QH_RESULT list_candidates(struct backup_choice *choice)
+{
+    choice->list = calloc(json_array_size(choice->names) + 1, sizeof *choice->list);
+    if (choice->list == NULL) {
+        return QH_ENOMEM;
+    }
+    for (size_t i = 0; i < json_array_size(choice->names); i++) {
+        struct candidate candidate = {.name = json_string_value(json_array_get(choice->names, i)),
+                                      .from = choice->from};
+
+        if (fnmatch("*" COPIES_AUDIT, candidate.name, 0) == 0 ||
+            fnmatch("*" COPIES_SUMS, candidate.name, 0) == 0) {
+            continue;
+        }
+        candidate.path = destination_path(&choice->from, candidate.name);
+        if (candidate.path == NULL) {
+            return QH_ENOMEM;
+        }
+        choice->list[choice->count++] = candidate;
+    }
+    return QH_OK;
+}
+
+static void read_head(void *list, unsigned index)
+{
+    struct candidate *candidate = (struct candidate *)list + index;
+    struct backup_reader *reader = NULL;
+    FD_SCOPED int fd = -1;
+
+    candidate->err = destination_get(&candidate->from, candidate->name, BACKUP_FILE_HEAD_SIZE, &fd);
+    if (candidate->err == QH_OK) {
+        candidate->err = backup_reader_new(read_bytes, &fd, &reader);
+    }
+    if (candidate->err == QH_OK) {
+        candidate->head = *backup_reader_head(reader);
+    }
+    backup_reader_free(reader);
+}
+
+/* Returns the candidate at which the destination or this machine has failed, or NULL. */
+static const struct candidate *read_heads(struct backup_choice *choice)
+{
+    struct progress *progress = progress_begin(&choice->cli->output, true, "looking for backups");
+    const struct candidate *failed = NULL;
+
+    for (size_t i = 0; failed == NULL && i < choice->count; i++) {
+        struct candidate *candidate = &choice->list[i];
+        size_t left = choice->count - i;
+
+        if (i % HEADS_AT_ONCE == 0) {
+            parallel_run((1u << (left < HEADS_AT_ONCE ? left : HEADS_AT_ONCE)) - 1, read_head,
+                         candidate);
+        }
+        if (candidate->err == QH_ETIMEOUT || candidate->err == QH_ESYSTEM ||
+            candidate->err == QH_ENOMEM) {
+            failed = candidate;
+        }
+    }
+    progress_end(progress);
+    return failed;
+}
+
+static int compare_candidates(const void *left, const void *right)
+{
+    const struct candidate *one = left, *other = right;
+    const uint64_t ranks[][2] = {
+        {one->head.generation, other->head.generation},
+        {one->head.revision, other->head.revision},
+        {one->head.made_unix_s, other->head.made_unix_s},
+    };
+
+    for (size_t i = 0; i < sizeof ranks / sizeof ranks[0]; i++) {
+        if (ranks[i][0] != ranks[i][1]) {
+            return ranks[i][0] > ranks[i][1] ? -1 : 1;
+        }
+    }
+    return strcmp(other->name, one->name);
+}
+
+/* A backup may have any name, but only the suffix says that a file was meant to be one. */
+static void dismiss_headless(struct backup_choice *choice, struct candidate *candidate)
+{
+    if (fnmatch("*" COPIES_BACKUP, candidate->name, 0) != 0) {
+        candidate->dismissed = true;
+    } else if (candidate->err == QH_EMALFORMED) {
+        pass_over(choice, candidate, "it is damaged, packed or no backup");
+    } else if (candidate->err == QH_EVERSION) {
+        pass_over(choice, candidate, "it is damaged, or a newer version wrote it");
+    } else {
+        pass_over(choice, candidate, "it cannot be read: %s", candidate->from.problem);
+    }
+}
+
+/* ---- clusters and secrets ---- */
+
+static bool same_cluster(const struct candidate *one, const struct candidate *other)
+{
+    return memcmp(one->head.cluster, other->head.cluster, sizeof one->head.cluster) == 0 &&
+           strcmp(one->head.cluster_name, other->head.cluster_name) == 0;
+}
+
+static bool secret_opens(const struct backup_choice *choice, const struct candidate *candidate)
+{
+    return choice->wanted.secret == NULL ||
+           memcmp(candidate->head.key_id, choice->secret_id, RECOVERY_ID_SIZE) == 0;
+}
+
+/* Find the newest backup of the cluster of @member that the secret opens, or NULL. */
+static const struct candidate *find_openable(const struct backup_choice *choice,
+                                             const struct candidate *member)
+{
+    for (size_t i = 0; i < choice->count; i++) {
+        if (same_cluster(&choice->list[i], member) && secret_opens(choice, &choice->list[i])) {
+            return &choice->list[i];
+        }
+    }
+    return NULL;
+}
+
+/* One warning stands for all backups of a cluster. */
+static void dismiss_other_cluster(struct backup_choice *choice, struct candidate *newest)
+{
+    const struct backup_wanted *wanted = &choice->wanted;
+    const struct backup_file_head *head = &newest->head;
+    char id[RECOVERY_ID_ROOM];
+
+    if ((wanted->cluster != NULL && strcmp(head->cluster_name, wanted->cluster) != 0) ||
+        (wanted->cluster_id != NULL &&
+         memcmp(head->cluster, wanted->cluster_id, sizeof head->cluster) != 0)) {
+        pass_over(choice, newest, "it is of another cluster, %s", head->cluster_name);
+    } else if (find_openable(choice, newest) == NULL) {
+        recovery_id_text(head->key_id, id);
+        pass_over(choice, newest, "it is of cluster %s, and needs another recovery secret, %s",
+                  head->cluster_name, id);
+    }
+    for (size_t i = 0; newest->dismissed && i < choice->count; i++) {
+        choice->list[i].dismissed |= same_cluster(&choice->list[i], newest);
+    }
+}
+
+int backup_choice_new(struct cli *cli, const struct destination *from,
+                      const struct backup_wanted *wanted, struct backup_choice **ret_choice)
+{
+    struct backup_choice *choice = malloc(sizeof *choice);
+    uint8_t public[RECOVERY_PUBLIC_SIZE];
+    const struct candidate *failed;
+
+    if (choice == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "choosing a backup");
+    }
+    *choice = (struct backup_choice){
+        .cli = cli, .from = *from, .wanted = *wanted, .passed_over = json_array()};
+    *ret_choice = choice;
+    if (wanted->secret != NULL) {
+        recovery_public(wanted->secret, public);
+        recovery_id(public, choice->secret_id);
+    }
+    if (destination_list(&choice->from, &choice->names) != QH_OK) {
+        return fail(choice, QH_EIO, "%s", choice->from.problem);
+    }
+    if (list_candidates(choice) != QH_OK) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "choosing a backup");
+    }
+    failed = read_heads(choice);
+    if (failed != NULL) {
+        return fail_unread(choice, failed);
+    }
+    qsort(choice->list, choice->count, sizeof *choice->list, compare_candidates);
+    for (size_t i = 0; i < choice->count; i++) {
+        if (choice->list[i].err != QH_OK) {
+            dismiss_headless(choice, &choice->list[i]);
+        } else if (!choice->list[i].dismissed) {
+            dismiss_other_cluster(choice, &choice->list[i]);
+        }
+    }
+    return EXIT_DONE;
+}
+
+void backup_choice_free(struct backup_choice *choice)
+{
+    if (choice == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < choice->count; i++) {
+        free(choice->list[i].path);
+    }
+    free(choice->list);
+    json_decref(choice->names);
+    json_decref(choice->passed_over);
+    free(choice);
+}
+
+/* ---- whole files ---- */
+
+/* The caller judges an unsigned file when it opens it. A running cluster is the judge of its own
+ * backups, because it may share its secret with another cluster. */
+static bool is_foreign(const struct backup_wanted *wanted, const uint8_t *signer)
+{
+    return wanted->cluster_id == NULL && (signer != NULL || wanted->secret == NULL) &&
+           backup_origin_judge(signer, wanted->trusted, wanted->secret) == BACKUP_ORIGIN_FOREIGN;
+}
+
+/* Read the file to its end, and pass it over unless it is whole. */
+static QH_RESULT skim(struct backup_choice *choice, struct candidate *candidate, int fd)
+{
+    struct backup_reader *reader;
+    const char *problem;
+    enum qh_err err = backup_reader_new(read_bytes, &fd, &reader);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = backup_reader_skim(reader);
+    problem = err == QH_ECORRUPT ? backup_reader_problem(reader)
+                                 : backup_origin_check_head(backup_reader_head(reader));
+    if (problem != NULL) {
+        pass_over(choice, candidate, "it is damaged: %s", problem);
+    } else if (err == QH_OK && is_foreign(&choice->wanted, backup_reader_signer(reader))) {
+        pass_over(choice, candidate, "the cluster of this %s has not signed it",
+                  choice->wanted.trusted != NULL ? "audit key" : "recovery secret");
+    }
+    backup_reader_free(reader);
+    return problem != NULL ? QH_OK : err;
+}
+
+/* Choose @candidate or pass it over. Damage to a head can feign another cluster or secret, so only
+ * a whole file is a reason to fail. */
+static int try_candidate(struct backup_choice *choice, struct candidate *candidate, int *ret_fd)
+{
+    char id[RECOVERY_ID_ROOM];
+    FD_SCOPED int fd = -1;
+    enum qh_err err;
+
+    recovery_id_text(candidate->head.key_id, id);
+    if (!secret_opens(choice, candidate) && choice->wanted.content != NULL) {
+        pass_over(choice, candidate, "it needs another recovery secret, %s", id);
+        return EXIT_DONE;
+    }
+    if (destination_get(&candidate->from, candidate->name, DESTINATION_WHOLE, &fd) != QH_OK) {
+        return fail_unread(choice, candidate);
+    }
+    err = skim(choice, candidate, fd);
+    if (err != QH_OK) {
+        return output_fail(&choice->cli->output, err, NULL, "reading %s", candidate->path);
+    }
+    if (candidate->dismissed) {
+        return EXIT_DONE;
+    }
+    if (choice->chosen != NULL) {
+        return fail(choice, QH_EREFUSED,
+                    "it has backups of several clusters: name a file, or give the cluster's "
+                    "--recovery or --public-key\nthe newest of %s is %s\nthe newest of %s is %s",
+                    choice->chosen->head.cluster_name, choice->chosen->path,
+                    candidate->head.cluster_name, candidate->path);
+    }
+    if (!secret_opens(choice, candidate)) {
+        const struct candidate *older = find_openable(choice, candidate);
+
+        return fail(choice, QH_EREFUSED,
+                    "the newest backup, %s, needs another recovery secret: give the secret %s\n"
+                    "to do without the later changes, name the file %s",
+                    candidate->name, id, older != NULL ? older->path : "of an older backup");
+    }
+    choice->chosen = candidate;
+    (void)lseek(fd, 0, SEEK_SET);
+    *ret_fd = fd;
+    fd = -1;
+    return EXIT_DONE;
+}
+
+int backup_choice_next(struct backup_choice *choice, int *ret_fd, const char **ret_path)
+{
+    const char *content = choice->wanted.content;
+    int status = EXIT_DONE;
+
+    if (choice->chosen != NULL) {
+        pass_over(choice, choice->chosen, "it lacks %s", content);
+        choice->chosen = NULL;
+    }
+    for (size_t i = 0; status == EXIT_DONE && i < choice->count; i++) {
+        struct candidate *candidate = &choice->list[i];
+
+        if (!candidate->dismissed &&
+            (choice->chosen == NULL || !same_cluster(candidate, choice->chosen))) {
+            status = try_candidate(choice, candidate, ret_fd);
+        }
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (choice->chosen != NULL) {
+        *ret_path = choice->chosen->path;
+        return EXIT_DONE;
+    }
+    if (json_array_size(choice->passed_over) == 0) {
+        return fail(choice, QH_ENOTFOUND, "it has no backup: name the folder that has the files");
+    }
+    return fail(choice, QH_ENOTFOUND, "it has no usable backup%s%s: see the warnings above",
+                content != NULL ? " with " : "", content != NULL ? content : "");
+}
+
+/* ---- the reason ---- */
+
+static const char *write_reason(const struct backup_choice *choice, char ret_text[TEXT_ROOM])
+{
+    const struct backup_file_head *head = &choice->chosen->head;
+    const char *content = choice->wanted.content;
+    char made[OUTPUT_TIME_ROOM];
+
+    (void)snprintf(ret_text, TEXT_ROOM,
+                   "the newest whole backup of cluster %s%s%s (generation %" PRIu64
+                   ", revision %" PRIu64 ", made %s)",
+                   head->cluster_name, content != NULL ? " with " : "",
+                   content != NULL ? content : "", head->generation, head->revision,
+                   output_time(head->made_unix_s, TIME_MINUTE, made));
+    return ret_text;
+}
+
+void backup_choice_say(const struct backup_choice *choice)
+{
+    char reason[TEXT_ROOM];
+
+    output_say(&choice->cli->output, "chose %s: %s", choice->chosen->path,
+               write_reason(choice, reason));
+}
+
+json_t *backup_choice_json(const struct backup_choice *choice)
+{
+    char reason[TEXT_ROOM];
+
+    return json_pack("{s:o, s:o, s:O}", "from", cli_json_text(choice->from.place), "reason",
+                     cli_json_text(write_reason(choice, reason)), "passed_over",
+                     choice->passed_over);
+}
