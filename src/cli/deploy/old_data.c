@@ -91,7 +91,7 @@ static int look_at_member(const struct deploy *deploy, unsigned except, struct d
         const char *name = deploy->config->hosts[i].name;
         const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node", name);
 
-        if (i == except || deploy->absent[i] || !deploy_takes_part(node)) {
+        if (i == except || !deploy_takes_part(node)) {
             continue;
         }
         status = deploy_look_at(deploy, i, member);

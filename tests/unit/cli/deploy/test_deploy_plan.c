@@ -97,7 +97,7 @@ START_TEST(lost_disk_and_lost_credentials_are_conflicts)
     make(false);
     ck_assert_uint_eq(plan.conflict_count, 2);
     ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "has no client.yaml"));
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[1], "quadhsm node remove beta"));
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[1], "deploy replace FILE beta"));
 }
 END_TEST
 
@@ -282,7 +282,7 @@ END_TEST
 START_TEST(a_lost_cluster_is_restored_and_then_unlocked)
 {
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "restore a backup"));
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "deploy restore"));
     seen[1] = (struct deploy_seen){.reached = true, .state = "starting", .node = "alpha"};
     make(true);
     ck_assert_uint_eq(plan.note_count, 1);
