@@ -37,7 +37,7 @@ metrics_port: 7602
 unlock: {method: member}
 shares: {need: 2, of: 3, out: shares}
 recovery: {out: recovery.txt}
-backup_timer: true
+backups: {to: /mnt/backups} # storage that outlives the hosts; quad.yaml shows a remote
 keep_deleted: 7d
 # Each officer gives you a certificate or public key (doc/guides/people.md).
 officers:

@@ -51,8 +51,16 @@ recovery:
   out: recovery.txt
   # need: 2
   # of: 3
-backup_timer: true
 keep_deleted: 7d
+
+# Each data node copies a daily backup to mounted storage that outlives the hosts, or to a remote of rclone such as
+# vault:quadhsm, which needs rclone_config. The timer alone leaves the backups on the nodes.
+backup_timer: true
+backups:
+  to: /mnt/backups
+  # rclone_config: rclone.conf
+  # daily: 14
+  # monthly: 12
 
 # Each officer gives you a certificate or public key (doc/guides/people.md).
 officers:

@@ -400,15 +400,36 @@ groups:
           summary: The certificate of a {{ $labels.certificate }} ends in {{ $value | humanizeDuration }}
           action: Certificates renew themselves, so something prevents it. "quadhsm cluster status" names the owner.
 
-      # A cluster that never had a backup has no such series. The age is negative after a backup with a clock that was ahead.
+      # The last checked copy counts, or else the last backup. A cluster that never had a backup has neither series. The age is
+      # negative after a backup with a clock that was ahead.
       - alert: QuadhsmBackupsStopped
         expr: |
-          min by (cluster) (abs(quadhsm_backup_age_seconds)) >= 2 * 86400
+          (
+            min by (cluster) (abs(quadhsm_backup_copy_age_seconds)) or min by (cluster) (abs(quadhsm_backup_age_seconds))
+          ) >= 2 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The date of the last backup is {{ $value | humanizeDuration }} away
-          action: Run "quadhsm backup create", and look at "systemctl status quadhsm-backup.timer" on the nodes.
+          summary: The date of the last backup or its checked copy is {{ $value | humanizeDuration }} away
+          action: Run "quadhsm backup show", and look at "systemctl status quadhsm-backup.timer" on the nodes.
+
+      - alert: QuadhsmBackupsNotCopied
+        expr: |
+          count by (cluster) (quadhsm_backup_age_seconds) unless count by (cluster) (quadhsm_backup_copy_age_seconds)
+        for: 2d
+        labels: {severity: warning}
+        annotations:
+          summary: No backup has a checked copy away from the nodes
+          action: Run "quadhsm backup copy" each day, or "quadhsm backup record" after your own copy.
+
+      - alert: QuadhsmBackupCopyFailed
+        expr: |
+          max by (cluster) (quadhsm_backup_copy_failing) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A backup could not be copied to its destination
+          action: Run "quadhsm cluster status" for the node and the cause. Correct it, then start quadhsm-backup.service there.
 
       # A node that is cut off has missed the last export, so the lowest value counts.
       - alert: QuadhsmAuditNeedsExport

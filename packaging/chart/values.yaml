@@ -59,7 +59,8 @@ gateway:
 backup:
   claim: ""
   schedule: "17 3 * * *"
-  keep: 14
+  keep: 14 # days whose last backup stays
+  monthly: 12
 
 # A command stops all nodes, and runs in the pod NAME-offline with the volumes of one node. It reads `kubectl attach -i`.
 # For example, [cluster, recover, --yes].

@@ -80,7 +80,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
 	src/cli/deploy/approvals.c src/cli/deploy/approvals.h \
-	src/cli/deploy/backups.c \
+	src/cli/deploy/backups.c src/cli/deploy/backups.h \
 	src/cli/deploy/clients.c src/cli/deploy/clients.h \
 	src/cli/deploy/controls.c src/cli/deploy/controls.h \
 	src/cli/deploy/edits.c src/cli/deploy/edits.h \

@@ -11,5 +11,6 @@ libqh_config_la_SOURCES = \
 	src/config/keys.c src/config/keys.h \
 	src/config/node_config.c src/config/node_config.h \
 	src/config/problems.c src/config/problems.h \
+	src/config/rclone_config.c src/config/rclone_config.h \
 	src/config/values.c src/config/values.h
 libqh_config_la_LIBADD = $(YAML_LIBS)

@@ -467,7 +467,7 @@ static void check_controls(const struct config_value *root)
     bool deletes = false, members = false;
 
     config->has_keep = config_has(root, "keep_deleted");
-    config->has_timer = config_has(root, "backup_timer");
+    config->has_timer = config_has(root, "backup_timer") || config_has(root, "backups");
     config->has_approvals = config_has(root, "approvals");
     for (unsigned i = 0; i < config->kind_count; i++) {
         deletes = deletes || config->kinds[i] == 0 || config->kinds[i] == DEPLOY_KINDS - 1;

@@ -112,7 +112,7 @@ static void judge_concerns(const struct judge *judge)
                                  "this warning with its option --decline"},
         [FACTS_COPY_FAILED] = {FINDING_BACKUP,
                                "correct the cause, then repeat the copy there: `systemctl start "
-                               "quadhsm-backup-copy`, or `quadhsm backup copy`"},
+                               "quadhsm-backup`, or `quadhsm backup copy`"},
     };
 
     for (unsigned i = 0; i < FACTS_CONCERNS; i++) {
@@ -329,23 +329,45 @@ static void judge_held(const struct judge *judge)
 
 /* ---- backups ---- */
 
-/* A date in the future would hide for a long time that backups have stopped. */
+/* A date in the future would hide for a long time that backups have stopped. Returns true if it has
+ * found something. */
+static bool judge_age(const struct judge *judge, const char *what, int64_t age_s,
+                      const char *action)
+{
+    int64_t days = age_s / (int64_t)DAY_S;
+
+    if (days >= (int64_t)judge->limits->backup_days) {
+        findings_advise(ADD(judge, FINDING_BACKUP, FINDING_WARNING, "%s is %" PRId64 " day%s old",
+                            what, days, days == 1 ? "" : "s"),
+                        "run `quadhsm backup %s`, and see `systemctl status "
+                        "quadhsm-backup.timer` on the nodes, or the CronJob",
+                        action);
+        return true;
+    }
+    if (days < 0) {
+        findings_advise(
+            ADD(judge, FINDING_BACKUP, FINDING_WARNING, "%s is dated in the future", what),
+            "check the clocks of the nodes, then run `quadhsm backup %s`", action);
+    }
+    return days < 0;
+}
+
 static void judge_backup(const struct judge *judge)
 {
-    int64_t days = judge->facts->backup_age_s / (int64_t)DAY_S;
+    const struct facts *facts = judge->facts;
 
-    if (judge->facts->backup_unix_s == 0 || judge->limits->backup_days == 0) {
+    if (judge->limits->backup_days == 0) {
         return;
     }
-    if (days >= (int64_t)judge->limits->backup_days) {
+    if (facts->copy.unix_s != 0) {
+        (void)judge_age(judge, "the last checked copy of a backup", facts->copy.age_s, "copy");
+    } else if (facts->backup_unix_s != 0 &&
+               !judge_age(judge, "the last backup", facts->backup_age_s, "create") &&
+               facts->copy.uncopied_s / (int64_t)DAY_S >= (int64_t)judge->limits->backup_days) {
         findings_advise(ADD(judge, FINDING_BACKUP, FINDING_WARNING,
-                            "the last backup is %" PRId64 " day%s old", days, days == 1 ? "" : "s"),
-                        "run `quadhsm backup create`, and see `systemctl status "
-                        "quadhsm-backup.timer` on the nodes, or the CronJob");
-    } else if (days < 0) {
-        findings_advise(
-            ADD(judge, FINDING_BACKUP, FINDING_WARNING, "the last backup is dated in the future"),
-            "check the clocks of the nodes, then run `quadhsm backup create`");
+                            "no backup has a checked copy away from the nodes"),
+                        "run `quadhsm backup copy` each day, or `quadhsm backup record` after your "
+                        "own copy");
     }
 }
 

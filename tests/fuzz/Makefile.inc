@@ -23,6 +23,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_log_words \
 	tests/fuzz/fuzz_object \
 	tests/fuzz/fuzz_pkcs11 \
+	tests/fuzz/fuzz_rclone_config \
 	tests/fuzz/fuzz_request \
 	tests/fuzz/fuzz_sector \
 	tests/fuzz/fuzz_snapshot \

@@ -155,7 +155,7 @@ check "alpha goes on with this build" node_restart alpha
 run soon healthy
 run soon prints "format $(format_current), which all nodes read" "$quadhsm" cluster status
 run officer backup secret --replace --out replaced.txt
-check "the doctor doubts the release's backup after a new secret" soon fails_with 1 '^unknown .*opens the last backup' "$quadhsm" doctor
+check "the doctor counts no backup of the release" soon fails_with 1 '^lacking .*no backup has a checked copy' "$quadhsm" doctor
 check "the nodes have got their pins" soon node_has_pins beta alpha beta
 QUADHSM_CONFIG=$work/gateway/client.yaml check "the release's weak certificate still logs in" \
     fails_with 1 "^shop co apps" "$bin/tests/integration/qh-caller" chain weak.der

@@ -15,7 +15,7 @@ for name in ann bob cy gateway1 xks; do
 done
 guide_text 'cluster: example' >pair.yaml
 check "the first file is valid" is_valid pair.yaml
-guide_text backup_timer >>pair.yaml
+guide_text backups: >>pair.yaml
 check "so is the one for production" is_valid pair.yaml
 guide_text gateways: >>pair.yaml
 check "also with a gateway" is_valid pair.yaml
@@ -24,7 +24,7 @@ check "also with a gateway" is_valid pair.yaml
     guide_text repair_after "  # alpha, beta and omega as above=$(grep region: pair.yaml)"
 } >replica.yaml
 check "and with a replica" is_valid replica.yaml
-sed -i s/backup_timer/backup_timmer/ replica.yaml
-check_refused "a typing error would be found" 1 backup_timmer quadhsm deploy plan --offline replica.yaml
+sed -i s/^backups/bakups/ replica.yaml
+check_refused "a typing error would be found" 1 bakups quadhsm deploy plan --offline replica.yaml
 guide_close
 finish

@@ -2,6 +2,7 @@
 INTEGRATION = \
 	tests/integration/run-absent.sh \
 	tests/integration/run-alone.sh \
+	tests/integration/run-backup-copies.sh \
 	tests/integration/run-client.sh \
 	tests/integration/run-clocks.sh \
 	tests/integration/run-cures.sh \

@@ -133,6 +133,11 @@ check "a cluster without a backup shows no age" prints_no '^quadhsm_backup_age_s
 run officer backup key --out "$work/recovery.txt"
 run "$quadhsm" cluster backup "$work/first.qhbackup" --control "$(socket alpha)"
 check "then it shows the age of its backup" soon shows alpha quadhsm_backup_age_seconds '<' 600
+check "but not of a copy" prints_no '^quadhsm_backup_copy_age_seconds' by_local alpha
+check_refused "a copy fails" 1 'No such file' "$quadhsm" backup copy "$work/missing"
+check "which it shows" soon shows alpha quadhsm_backup_copy_failing '>' 0
+run "$quadhsm" backup record "$work/first.qhbackup"
+check "a checked copy has an age" soon shows alpha quadhsm_backup_copy_age_seconds '<' 600
 
 # --- without a majority
 node_freeze omega

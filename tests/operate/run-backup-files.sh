@@ -145,9 +145,11 @@ run clock_at +3d
 check_refused "after three days the check warns" 1 "the last backup is 3 days old" "$quadhsm" cluster check
 check "unless the owner backs up once a week" "$quadhsm" cluster check --backup-days 8
 run backup "$folder"
-check "a backup ends the warning" "$quadhsm" cluster check
+check_refused "a backup on the node does not end the warning" 1 "no backup has a checked copy" "$quadhsm" cluster check
+run "$quadhsm" backup copy "$folder"
+check "a checked copy does" "$quadhsm" cluster check
 run clock_at +0d
 check_refused "a clock that was ahead does not hide the age" 1 "dated in the future" "$quadhsm" cluster check
-run backup "$folder"
+run "$quadhsm" backup copy "$folder"
 check "the next backup corrects the date" "$quadhsm" cluster check
 finish

@@ -275,7 +275,8 @@ lacks=({recovery_secret,recent_backup,keys_in_backup,deleted_keys,second_officer
 check "a new quad lacks seven things" soon doctor_finds "${lacks[@]}"
 check_refused "the text has each with its command" 1 '^ +quadhsm cluster token --witness' "$quadhsm" doctor
 check "a recovery secret is made" cure recovery_secret 0 -
-check "a backup is made" cure recent_backup 0 -
+check "the keys get into a backup" cure keys_in_backup 0 -
+check "a backup is copied" cure recent_backup 0 .
 check "deleted keys are kept" cure deleted_keys 0 -
 check "an officer is added" cure second_officer 0 ann --new-password-file "$so_password"
 node_config omega north witness
@@ -286,10 +287,9 @@ check "only the unlock keys remain" soon doctor_finds unlock_key=lacking
 
 run officer backup secret --replace --out recovery2.txt
 check "a backup for a replaced secret does not count" soon doctor_finds {recent_backup,unlock_key}=lacking
-check "a new one does" cure recent_backup 0 -
+check "a new one does" cure recent_backup 0 .
 run "$quadhsm" key generate --type ec:P-256 --label unsaved
-check "a new key is in no backup" soon doctor_finds {keys_in_backup,unlock_key}=lacking
-check "until the next one" cure keys_in_backup 0 -
+check "a new key can wait for the next one" soon doctor_finds unlock_key=lacking
 
 run mv "$home/beta/unlock.key" aside
 check_refused "a missing key file is named" 1 '^lacking .*key file of beta is unreadable' "$quadhsm" doctor

@@ -107,6 +107,9 @@ check "a plan without hosts names a missing file" prints '^note: .*ann.crt canno
 for name in ann bob cy gateway; do
     run certificate_make "$name"
 done
+for name in "${!address[@]}"; do
+    run remote "$name" 'mkdir -p /mnt/backups && mount -t tmpfs -o mode=755 none /mnt/backups'
+done
 # These machines have the private folder of a client.
 run remote beta 'install -d -m 700 /etc/quadhsm'
 run remote gamma 'install -d -m 700 -o helper /etc/quadhsm'
@@ -227,12 +230,11 @@ check "the next apply leaves no node down or drained" is_cured
 
 run officer backup secret --replace --out recovery2.txt
 check "a backup for a replaced secret does not count" soon doctor_finds recent_backup=lacking
-check "the doctor's backup does" cure recent_backup 0 -
+check "apply copies a new one" is_cured
 run officer role init --partition web --role po --new-pin-file "$pins/po"
 run "$quadhsm" role init --partition web --role co --pin-file "$pins/po" --new-pin-file "$pins/co"
 run "$quadhsm" key generate --partition web --pin-file "$pins/co" --type ec:P-256 --label site
-check "a new key is in no backup" soon doctor_finds keys_in_backup=lacking
-check "until the next one" cure keys_in_backup 0 -
+check "a new key can wait for the next one" soon doctor_finds
 check "apply makes no other secret" prints_no 'recovery secret in' is_cured
 
 run write 'keep_deleted: none'

@@ -45,7 +45,8 @@ static const char head[] =
 static const char control_head[] =
     "\n## Requests at a node's control socket\n\n"
     "Only root and the service's own user can open the socket. Some requests demand more.\n"
-    "A security officer can log in there, and the login ends with its connection.\n\n"
+    "A security officer can log in there, and the login ends with its connection.\n"
+    "Reading the audit trail and the node's own uses of keys needs no login there.\n\n"
     "| operation | demands | on a locked node |\n"
     "| --- | --- | --- |\n";
 

@@ -115,6 +115,11 @@ tests_unit_cli_backup_unit_SOURCES = \
 	tests/unit/cli/backup/test_backup_make.c
 tests_unit_cli_backup_unit_LDADD = $(CLI_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/cli/offsite/unit
+tests_unit_cli_offsite_unit_SOURCES = \
+	tests/unit/cli/offsite/test_copies.c
+tests_unit_cli_offsite_unit_LDADD = $(CLI_TEST_LIBS)
+
 UNIT_TESTS += tests/unit/cli/bench/unit
 tests_unit_cli_bench_unit_SOURCES = \
 	tests/unit/cli/bench/test_latency.c

@@ -128,6 +128,7 @@ EXEMPT = {
     **dict.fromkeys(["key name", "key set", "key disable", "key enable", "key tag"],
                     "co can undo its effect on each use, and tests/operate/run-rotation.sh combines it with backups"),
     "key state": "it ends a key on purpose, as `zeroize key` does",
+    **dict.fromkeys(["backup copy", "backup record"], "beyond `backup create`, it only changes what the monitoring says"),
     "node init": "each year begins with it",
     "cluster prepare": "it comes before a cluster; tests/integration/run-founding.sh",
     "node show-admin": "only for a cluster of `cluster prepare`",

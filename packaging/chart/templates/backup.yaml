@@ -30,11 +30,13 @@ spec:
           containers:
             - name: backup
               {{- include "quadhsm.container" . | nindent 14 }}
-              args: [backup, create, /backups, --keep, {{ int .Values.backup.keep | quote }}]
+              args: [backup, copy, /backups, --daily, {{ int .Values.backup.keep | quote }},
+                     --monthly, {{ int .Values.backup.monthly | quote }}]
               volumeMounts:
                 - {name: config, mountPath: /etc/quadhsm}
                 - {name: client, mountPath: /run/secrets/quadhsm}
                 - {name: backups, mountPath: /backups}
+                - {name: scratch, mountPath: /var/tmp}
           volumes:
             - name: config
               configMap: {name: {{ .Release.Name }}-backup}
@@ -42,4 +44,6 @@ spec:
               secret: {secretName: {{ .Release.Name }}-backup, defaultMode: 0440}
             - name: backups
               persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}
+            - name: scratch
+              emptyDir: {}
 {{- end }}

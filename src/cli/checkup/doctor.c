@@ -7,6 +7,7 @@
 #include "cli/core/parallel.h"
 #include "cli/login/kept.h"
 #include "cli/login/login.h"
+#include "cli/status/fill.h"
 #include "cli/status/gather.h"
 
 static const char older[] = "the node runs an older version; upgrade it";
@@ -26,8 +27,6 @@ static void take_setup(struct needs_facts *facts, unsigned index, const Quadhsm_
         facts->officers_unknown = setup->withheld ? withheld : NULL;
         facts->officers = setup->officers;
         facts->has_shares = setup->shares;
-        facts->backup_superseded = setup->backup_superseded;
-        facts->backup_doubtful = setup->backup_doubtful;
         facts->unsaved_unknown = setup->withheld ? withheld
                                  : setup->unsaved_case == QUADHSM__SETUP__UNSAVED__NOT_SET ? older
                                                                                            : NULL;
@@ -65,10 +64,15 @@ static void take_answer(struct needs_facts *facts, unsigned index, const Quadhsm
     }
     if (answer->cluster->setup != NULL) {
         take_setup(facts, index, answer->cluster->setup);
-        facts->backup_unknown = NULL;
     } else {
         facts->unlock[index].place_unknown = older;
         facts->unsaved_unknown = facts->unsaved_unknown == silent ? older : facts->unsaved_unknown;
+    }
+    if (answer->cluster->copy == NULL) {
+        facts->backup_unknown = facts->backup_unknown != NULL ? older : NULL;
+    } else if (facts->backup_unknown != NULL || facts->cluster.nodes[index].self) {
+        facts->backup_unknown = NULL;
+        facts->cluster.copy = fill_copy(answer->cluster->copy);
     }
     if (facts->cluster.backup_unix_s == 0) {
         facts->cluster.backup_unix_s = answer->cluster->backup_unix_s;
@@ -151,7 +155,6 @@ static int gather(struct cli *cli, struct needs_facts *facts)
         take_answer(facts, i, asking.answers[i]);
         cli_answer_cleanup(&asking.answers[i]);
         if (facts->unlock[i].place_unknown == older) {
-            facts->backup_unknown = facts->backup_unknown != NULL ? older : NULL;
             facts->officers_unknown =
                 facts->officers_unknown == silent ? officers_older : facts->officers_unknown;
         }
@@ -165,7 +168,7 @@ static int gather(struct cli *cli, struct needs_facts *facts)
     ask_approvals(cli, facts);
     if (facts->cluster.backup_unix_s != 0) { /* a backup proves a recovery secret to any client */
         facts->has_recovery |= facts->recovery_unknown != NULL;
-        facts->backup_unknown = facts->recovery_unknown = NULL;
+        facts->recovery_unknown = NULL;
     }
     return facts->officers_unknown == officers_older ? count_officers(cli, facts) : EXIT_DONE;
 }

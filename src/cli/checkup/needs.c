@@ -37,42 +37,55 @@ static void judge_recovery(const struct needs_facts *facts, struct need_result *
     }
 }
 
+static bool is_recent(uint64_t unix_s, int64_t age_s)
+{
+    return unix_s != 0 && age_s > -DAY_S &&
+           age_s < (int64_t)verdict_default_limits.backup_days * DAY_S;
+}
+
 static void judge_backup(const struct needs_facts *facts, struct need_result *result)
 {
-    int64_t age_s = facts->cluster.backup_age_s;
+    const struct facts_copy *copy = &facts->cluster.copy;
+    const char *failure = facts->cluster.concerns.texts[FACTS_COPY_FAILED];
+    int64_t age_s = copy->age_s;
     bool impossible = facts->recovery_unknown == NULL && !facts->has_recovery;
     char age[DURATION_TEXT_ROOM];
 
     if (facts->backup_unknown != NULL && !impossible) {
-        say(result, NEED_UNKNOWN, "cannot tell when the last backup was made: %s",
+        say(result, NEED_UNKNOWN, "cannot tell when a backup was last copied: %s",
             facts->backup_unknown);
         return;
     }
-    duration_text(age_s > 0 ? (uint64_t)(age_s < 60 ? age_s : age_s - age_s % 60) : 0, age);
-    if (facts->cluster.backup_unix_s == 0) {
-        say(result, NEED_LACKING, "no backup is recorded");
-    } else if (facts->backup_superseded) {
-        say(result, NEED_LACKING,
-            "the last backup opens only with a recovery secret that was replaced");
-    } else if (age_s <= -DAY_S) {
-        say(result, NEED_LACKING, "the last backup is dated in the future");
-    } else if (age_s >= (int64_t)verdict_default_limits.backup_days * DAY_S) {
-        say(result, NEED_LACKING, "the last backup is %lld days old", (long long)(age_s / DAY_S));
-    } else if (facts->backup_doubtful) {
-        say(result, NEED_UNKNOWN,
-            "cannot tell whether the present recovery secret opens the last backup: an older "
-            "version has recorded it");
-    } else {
-        say(result, NEED_MET, "the last backup is %s old", age);
-        result->cure.advice = "the doctor cannot see the file: keep a copy away from the nodes, "
-                              "and try it with `quadhsm backup verify`";
+    if (failure[0] != '\0') {
+        say(result, NEED_LACKING, "%s", failure);
+        result->cure.advice = "correct the cause, then repeat that job: on a node with `systemctl "
+                              "start quadhsm-backup`";
         return;
     }
-    cure(result, "make one into a folder, and let quadhsm-backup.timer repeat that on a node",
-         "quadhsm backup create .",
-         facts->cluster.backup_unix_s == 0 ? "backup_timer: true" : NULL);
+    if (is_recent(copy->unix_s, age_s)) {
+        duration_text(age_s > 0 ? (uint64_t)(age_s < 60 ? age_s : age_s - age_s % 60) : 0, age);
+        say(result, NEED_MET, "the last checked copy of a backup is %s old", age);
+        return;
+    }
+    if (copy->superseded) {
+        say(result, NEED_LACKING,
+            "the last copy of a backup opens only with a recovery secret that was replaced");
+    } else if (copy->unix_s == 0) {
+        say(result, NEED_LACKING, "no backup has a checked copy away from the nodes");
+    } else if (age_s < 0) {
+        say(result, NEED_LACKING, "the last checked copy of a backup is dated in the future");
+    } else {
+        say(result, NEED_LACKING, "the last checked copy of a backup is %lld days old",
+            (long long)(age_s / DAY_S));
+    }
+    cure(result,
+         "copy one each day to a folder elsewhere or a remote of rclone, or see `quadhsm backup "
+         "record`",
+         "quadhsm backup copy PLACE",
+         copy->unix_s == 0 && !copy->superseded ? "backups: {to: PLACE}" : NULL);
 }
 
+/* A busy cluster always has keys that wait for the next backup. */
 static void judge_unsaved(const struct needs_facts *facts, struct need_result *result)
 {
     if (facts->unsaved_unknown != NULL) {
@@ -80,6 +93,10 @@ static void judge_unsaved(const struct needs_facts *facts, struct need_result *r
             facts->unsaved_unknown);
     } else if (facts->unsaved_keys == 0) {
         say(result, NEED_MET, "no key is newer than the last backup");
+    } else if (is_recent(facts->cluster.backup_unix_s, facts->cluster.backup_age_s)) {
+        say(result, NEED_MET, "%llu %s for the next backup",
+            (unsigned long long)facts->unsaved_keys,
+            facts->unsaved_keys == 1 ? "new key waits" : "new keys wait");
     } else {
         say(result, NEED_LACKING, "%llu %s in no backup yet",
             (unsigned long long)facts->unsaved_keys,

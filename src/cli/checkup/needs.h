@@ -18,8 +18,7 @@ struct needs_facts {
     bool has_recovery;
     const char *keep_unknown;
     uint32_t keep_s;
-    const char *backup_unknown; /* about cluster.backup_unix_s */
-    bool backup_superseded, backup_doubtful;
+    const char *backup_unknown; /* about cluster.copy */
     const char *unsaved_unknown;
     uint64_t unsaved_keys;
     const char *officers_unknown;

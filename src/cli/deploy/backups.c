@@ -1,5 +1,214 @@
 /* The steps that set up the backups of a deploy file. */
-#include "cli/deploy/plan.h"
+#include "cli/deploy/backups.h"
+
+#include <errno.h>
+#include <sodium.h>
+#include <string.h>
+
+#include "base/base64.h"
+#include "base/os/file.h"
+#include "cli/deploy/scripts.h"
+#include "config/rclone_config.h"
+
+#define HOME_THERE "/etc/quadhsm-backup/"
+#define FILE_STEM "rclone-file-"
+#define FILE_SIZE_MAX 262144u
+
+/* ---- what the hosts get ---- */
+
+/* The variables and the input of scripts/copies.sh. */
+struct delivery {
+    char retention[64];
+    char stamp[DEPLOY_STAMP_ROOM];
+    char problem[DEPLOY_NOTE_ROOM / 2]; /* "": none */
+    char input[4 * FILE_SIZE_MAX];
+    /* The files pass through these fields, so that their credentials are wiped at the end. */
+    uint8_t config[FILE_SIZE_MAX + 1], file[FILE_SIZE_MAX + 1];
+    char cut[FILE_SIZE_MAX];
+};
+
+static void delivery_free(struct delivery **delivery)
+{
+    if (*delivery != NULL) {
+        sodium_memzero(*delivery, sizeof **delivery);
+    }
+    free(*delivery);
+}
+
+static void complain(struct delivery *delivery, const char *path, const char *why)
+{
+    if (delivery->problem[0] == '\0') {
+        (void)text_append(delivery->problem, sizeof delivery->problem, "%s: %s", path, why);
+    }
+}
+
+static struct bytes read_file(struct delivery *delivery, const char *path,
+                              uint8_t room[FILE_SIZE_MAX + 1])
+{
+    size_t size = 0;
+
+    if (file_read_into(path, room, FILE_SIZE_MAX + 1, &size) != QH_OK) {
+        complain(delivery, path, strerror(errno));
+    } else if (size > FILE_SIZE_MAX) {
+        complain(delivery, path, "it is too large");
+    }
+    return (struct bytes){room, size};
+}
+
+static void add_file(struct delivery *delivery, const char *name, struct bytes content)
+{
+    char *input = delivery->input;
+
+    (void)text_append(input, sizeof delivery->input, "%s ", name);
+    if (strlen(input) + BASE64_TEXT_ROOM(content.size) >= sizeof delivery->input) {
+        complain(delivery, "rclone_config", "its files are too large");
+        return;
+    }
+    base64_encode(content, BASE64_PADDED, input + strlen(input));
+    (void)text_append(input, sizeof delivery->input, "\n");
+}
+
+/* As for rclone, "~/" is the home directory, and a relative path begins at the current one. */
+static void add_named_file(struct delivery *delivery, unsigned index, struct bytes named)
+{
+    const char *home = text_begins(named, "~/") ? getenv("HOME") : NULL;
+    size_t skipped = home != NULL ? 1 : 0;
+    char path[PATH_MAX], name[32];
+
+    (void)snprintf(path, sizeof path, "%s%.*s", home != NULL ? home : "",
+                   (int)(named.size - skipped), named.base + skipped);
+    (void)snprintf(name, sizeof name, FILE_STEM "%u", index);
+    add_file(delivery, name, read_file(delivery, path, delivery->file));
+}
+
+static void add_remote(struct delivery *delivery, const struct deploy_backups *backups)
+{
+    struct bytes config = read_file(delivery, backups->rclone_config, delivery->config);
+    struct text cut = text_begin(delivery->cut, sizeof delivery->cut, "");
+    struct rclone_config_files files;
+    const char *why = rclone_config_cut(config, backups->to, HOME_THERE FILE_STEM, &cut, &files);
+
+    if (why != NULL) {
+        complain(delivery, backups->rclone_config, why);
+        return;
+    }
+    add_file(delivery, "rclone.conf", text_bytes(delivery->cut));
+    for (unsigned i = 0; i < files.count; i++) {
+        add_named_file(delivery, i, files.paths[i]);
+    }
+}
+
+static void stamp(struct delivery *delivery, const char *to)
+{
+    const char *const parts[] = {to, delivery->retention, delivery->input};
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    crypto_hash_sha256_state state;
+
+    (void)crypto_hash_sha256_init(&state);
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        (void)crypto_hash_sha256_update(&state, (const uint8_t *)parts[i], strlen(parts[i]) + 1);
+    }
+    (void)crypto_hash_sha256_final(&state, hash);
+    cli_hex(hash, sizeof delivery->stamp / 2, delivery->stamp, sizeof delivery->stamp);
+}
+
+/* Returns NULL or a problem. Owns: delivery_free(), in both cases. */
+static const char *delivery_new(const struct deploy_backups *backups,
+                                struct delivery **ret_delivery)
+{
+    struct delivery *delivery = *ret_delivery = calloc(1, sizeof *delivery);
+
+    if (delivery == NULL) {
+        return "out of memory";
+    }
+    (void)snprintf(delivery->retention, sizeof delivery->retention, "--daily %u --monthly %u",
+                   backups->daily, backups->monthly);
+    if (backups->rclone_config != NULL) {
+        add_remote(delivery, backups);
+    }
+    stamp(delivery, backups->to);
+    return delivery->problem[0] != '\0' ? delivery->problem : NULL;
+}
+
+void deploy_backups_read(const struct deploy_config *config, struct deploy_cluster *cluster)
+{
+    SCOPED(delivery_free) struct delivery *delivery = NULL;
+    const char *problem;
+
+    if (config->backups.to == NULL) {
+        return;
+    }
+    problem = delivery_new(&config->backups, &delivery);
+    if (problem != NULL) {
+        (void)snprintf(cluster->copies.problem, sizeof cluster->copies.problem, "%s", problem);
+    } else {
+        memcpy(cluster->copies.stamp, delivery->stamp, sizeof delivery->stamp);
+    }
+}
+
+/* ---- planning ---- */
+
+static bool backs_up(const struct deploy_view *view, unsigned host)
+{
+    return node_kind_has_master_key(view->config->hosts[host].kind) && !view->seen[host].absent;
+}
+
+void deploy_backups_plan(const struct deploy_view *view, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+
+    for (unsigned i = 0; config->has_timer && i < config->host_count; i++) {
+        if (backs_up(view, i) &&
+            (view->seen[i].has_timer != config->backup_timer || view->seen[i].half_timer)) {
+            deploy_plan_add(plan, STEP_TIMER, i);
+        }
+    }
+}
+
+/* An operator who lacks the credentials can go on as long as no host needs them. */
+static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan)
+{
+    const char *wanted = view->cluster->copies.stamp, *problem = view->cluster->copies.problem;
+
+    for (unsigned i = 0; i < view->config->host_count; i++) {
+        const char *present = view->seen[i].copies;
+        bool settled = present[0] != '\0' && (wanted[0] == '\0' || strcmp(present, wanted) == 0);
+
+        if (!backs_up(view, i) || settled) {
+            continue;
+        }
+        if (problem[0] != '\0') {
+            CONFLICT(plan, "backups: %s; correct that, or leave the section out for now", problem);
+            return;
+        }
+        deploy_plan_add(plan, STEP_COPIES, i);
+    }
+    if (problem[0] != '\0') {
+        NOTE(plan, "the hosts keep their destination of backups: %s", problem);
+    }
+}
+
+void deploy_backups_plan_last(const struct deploy_view *view, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+    const char *last = config->backups.to != NULL ? "last_copy_unix_s" : "last_backup_unix_s";
+    unsigned count = plan->count;
+
+    if (config->backups.to != NULL) {
+        plan_copies(view, plan);
+    }
+    if (!config->backup_timer || cli_json_field(view->cluster->backups, last) != 0) {
+        return;
+    }
+    /* One step that makes a backup is enough. */
+    for (unsigned i = 0; i < config->host_count && plan->count == count; i++) {
+        if (backs_up(view, i) && node_kind_may_lead(config->hosts[i].kind)) {
+            deploy_plan_add(plan, STEP_BACKUP, i);
+        }
+    }
+}
+
+/* ---- the steps ---- */
 
 static void describe_timer(const struct deploy_plan *plan, const struct deploy_step *step,
                            struct text *text)
@@ -15,6 +224,46 @@ static int set_timer(struct deploy *deploy, const struct deploy_step *step)
                                                          : "disable --now quadhsm-backup.timer");
 }
 
+static void describe_copies(const struct deploy_plan *plan, const struct deploy_step *step,
+                            struct text *text)
+{
+    const struct deploy_backups *backups = &plan->config->backups;
+
+    (void)step;
+    text_add(text, "copy backups to %s%s, keep %u daily and %u monthly, and make a copy now",
+             backups->to, backups->rclone_config != NULL ? " with rclone" : "", backups->daily,
+             backups->monthly);
+}
+
+static int deliver(struct deploy *deploy, unsigned host, const struct delivery *delivery)
+{
+    const struct deploy_variable variables[] = {{"to", deploy->config->backups.to},
+                                                {"retention", delivery->retention},
+                                                {"stamp", delivery->stamp},
+                                                {NULL, NULL}};
+
+    return deploy_script(deploy, &deploy->config->hosts[host], deploy_script_copies, variables,
+                         delivery->input, "copying a backup", NULL);
+}
+
+static int set_copies(struct deploy *deploy, const struct deploy_step *step)
+{
+    SCOPED(delivery_free) struct delivery *delivery = NULL;
+    const char *problem = delivery_new(&deploy->config->backups, &delivery);
+
+    return problem == NULL ? deliver(deploy, step->index, delivery)
+                           : deploy_fail(deploy, EXIT_FAILED, problem, "cannot use rclone_config");
+}
+
+static void describe_backup(const struct deploy_plan *plan, const struct deploy_step *step,
+                            struct text *text)
+{
+    const char *to = plan->config->backups.to;
+
+    (void)step;
+    text_add(text, "make the first backup, in %s", to != NULL ? to : "/var/backups/quadhsm");
+}
+
 static int back_up(struct deploy *deploy, const struct deploy_step *step)
 {
     return deploy_systemctl(deploy, step->index, "start quadhsm-backup.service");
@@ -26,9 +275,16 @@ const struct deploy_step_type deploy_step_timer = {
     .run = set_timer,
 };
 
+const struct deploy_step_type deploy_step_copies = {
+    .place = AT_NODE,
+    .ordered = true,
+    .describe = describe_copies,
+    .run = set_copies,
+};
+
 const struct deploy_step_type deploy_step_backup = {
     .place = AT_NODE,
     .ordered = true,
-    .text = "make the first backup, in /var/backups/quadhsm",
+    .describe = describe_backup,
     .run = back_up,
 };

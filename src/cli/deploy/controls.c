@@ -11,6 +11,7 @@
 #include "base/os/file.h"
 #include "base/os/staged.h"
 #include "base/text.h"
+#include "cli/deploy/backups.h"
 #include "cli/login/signer.h"
 
 #define NUMBER_ROOM 16u
@@ -125,6 +126,7 @@ int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
     int status = read_officer_keys(deploy, cluster->officer_keys = json_array());
     bool missing = false;
 
+    deploy_backups_read(config, cluster);
     if (status != EXIT_DONE || cluster->status == NULL) {
         return status;
     }
@@ -286,12 +288,6 @@ void deploy_controls_plan(const struct deploy_config *config, const struct deplo
         deploy_plan_add(plan, STEP_KEEP, 0);
     }
     plan_officers(config, cluster, plan);
-    for (unsigned i = 0; config->has_timer && i < config->host_count; i++) {
-        if (node_kind_has_master_key(config->hosts[i].kind) &&
-            (seen[i].has_timer != config->backup_timer || seen[i].half_timer)) {
-            deploy_plan_add(plan, STEP_TIMER, i);
-        }
-    }
 }
 
 /* A kind that the policy implies may be in the file or not. */
@@ -315,8 +311,6 @@ static bool same_kinds(const struct deploy_config *config, const json_t *policy)
 void deploy_controls_plan_last(const struct deploy_config *config,
                                const struct deploy_cluster *cluster, struct deploy_plan *plan)
 {
-    unsigned host = 0;
-
     if (config->has_approvals &&
         (cli_json_field(cluster->approvals, "needed") != config->approvals_need ||
          (config->approvals_need > 0 && !same_kinds(config, cluster->approvals)))) {
@@ -325,12 +319,6 @@ void deploy_controls_plan_last(const struct deploy_config *config,
             NOTE(plan,
                  "approvals need officers with keys: add `officers:`, unless the cluster has them");
         }
-    }
-    while (!node_kind_may_lead(config->hosts[host].kind)) {
-        host++;
-    }
-    if (config->backup_timer && cli_json_field(cluster->backups, "last_backup_unix_s") == 0) {
-        deploy_plan_add(plan, STEP_BACKUP, host);
     }
 }
 

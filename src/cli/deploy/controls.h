@@ -1,4 +1,4 @@
-/* The controls of a cluster that a deploy file describes: shares, the recovery secret, backups, the
+/* The controls of a cluster that a deploy file describes: shares, the recovery secret, the
  * retention of deleted keys, officers and approvals. Thread: one. */
 #ifndef QH_CLI_DEPLOY_CONTROLS_H
 #define QH_CLI_DEPLOY_CONTROLS_H

@@ -385,6 +385,7 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
     seen->has_timer = says(text, "timer", "enabled") && says(text, "ticks", "active");
     seen->half_timer = says(text, "timer", "enabled") != says(text, "ticks", "active");
+    find_line(text, "copies", seen->copies, sizeof(seen->copies));
     seen->no_metrics = says(text, "metrics", "failed");
     read_node(text, seen);
     seen->silent = strcmp(seen->service, "active") == 0 && seen->state[0] == '\0';

@@ -9,6 +9,7 @@
 #include "crypto/recovery/recovery.h"
 
 #define DEPLOY_PARALLEL_MAX 16u /* ssh processes at the same time */
+#define DEPLOY_STAMP_ROOM 33u
 
 /* What a running node says about itself for a recovery. */
 struct deploy_survivor {
@@ -46,11 +47,12 @@ struct deploy_seen {
     bool leading;
     bool alone; /* The node has had no leader for some seconds. */
     struct deploy_survivor survivor;
-    bool has_timer;  /* quadhsm-backup.timer is enabled and runs */
-    bool half_timer; /* it does only one of the two */
-    bool no_metrics; /* the node has logged that it cannot serve them */
-    bool has_chaos;  /* the program quadhsm-chaos is installed */
-    bool has_data;   /* the node's data directory has data of a cluster; a gateway has its client */
+    bool has_timer;                 /* quadhsm-backup.timer is enabled and runs */
+    bool half_timer;                /* it does only one of the two */
+    char copies[DEPLOY_STAMP_ROOM]; /* a hash of the settings with which it has copied a backup */
+    bool no_metrics;                /* the node has logged that it cannot serve them */
+    bool has_chaos;                 /* the program quadhsm-chaos is installed */
+    bool has_data; /* the node's data directory has data of a cluster; a gateway has its client */
     bool has_old_data;      /* in a folder of old_data.h */
     bool has_request;       /* a node has begun to join; a gateway has made a certificate request */
     bool unstarted;         /* a gateway has got its client, and was not started since */

@@ -52,6 +52,7 @@
     X(GATEWAY_START, gateway_start) \
     X(GATEWAY_USERS, gateway_users) \
     X(APPROVALS, approvals) /* after all steps that would need one */ \
+    X(COPIES, copies) \
     X(BACKUP, backup)
 /* clang-format on */
 
@@ -70,7 +71,7 @@ struct deploy_step {
 };
 
 #define DEPLOY_STEPS_MAX                                                               \
-    (7u * NODES_MAX + 8u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX + DEPLOY_OFFICERS_MAX + \
+    (8u * NODES_MAX + 8u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX + DEPLOY_OFFICERS_MAX + \
      (6u + PARTITIONS_MAX) * DEPLOY_GATEWAYS_MAX)
 #define DEPLOY_NOTES_MAX (4u * NODES_MAX + DEPLOY_CLIENTS_MAX)
 #define DEPLOY_NOTE_ROOM 800u
@@ -131,6 +132,10 @@ struct deploy_cluster {
     json_t *backups, *unlocking, *approvals, *users, *removals;
     json_t *known_officers; /* the names of those that the cluster has had */
     json_t *officer_keys;   /* a list with the hash of each key file, as `user list` shows it */
+    struct {
+        char stamp[DEPLOY_STAMP_ROOM];  /* that the hosts should have for their backups */
+        char problem[DEPLOY_NOTE_ROOM]; /* why the stamp is not known, or "" */
+    } copies;
     const struct deploy_seen *gateways; /* their hosts; NULL: all are empty */
     struct deploy_gateway_client gateway_clients[DEPLOY_GATEWAYS_MAX];
     json_t *revoked_gateways; /* of `gateway revoked` */

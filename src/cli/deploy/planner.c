@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
+#include "cli/deploy/backups.h"
 #include "cli/deploy/clients.h"
 #include "cli/deploy/controls.h"
 #include "cli/deploy/gateway_plan.h"
@@ -143,6 +144,7 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
         deploy_partitions_plan(&view, ret_plan);
         deploy_clients_plan(&view, ret_plan);
         deploy_controls_plan(config, seen, cluster, ret_plan);
+        deploy_backups_plan(&view, ret_plan);
     }
     note_ports(&view, ret_plan);
     note_others(&view, ret_plan);
@@ -151,5 +153,6 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     if (!ret_plan->partial) {
         deploy_gateway_plan(&view, ret_plan);
         deploy_controls_plan_last(config, cluster, ret_plan);
+        deploy_backups_plan_last(&view, ret_plan);
     }
 }

@@ -6,6 +6,7 @@
 #define QH_CLI_DEPLOY_SCRIPTS_H
 
 extern const char deploy_script_back[];
+extern const char deploy_script_copies[];
 extern const char deploy_script_gateway_client[];
 extern const char deploy_script_gateway_endpoints[];
 extern const char deploy_script_gateway_identity[];

@@ -329,7 +329,7 @@ const struct option_spec check_options[] = {
     OPT_TEXT("behind", "W,C", "log entries that a node is behind (default: 1000,100000)"),
     OPT_TEXT("full", "W,C", "percent used of the object or client limit (default: 80,95)"),
     OPT_NUMBER("backup-days", "N", 0, THRESHOLD_MAX,
-               "warn if the last backup is this many days old (default: 2; 0: never)"),
+               "warn if the last checked backup is N days old (default: 2; 0: never)"),
     OPT_USER_PASSWORD,
     CLI_USER_OPTIONS,
     OPT_END,

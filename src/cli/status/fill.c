@@ -304,6 +304,17 @@ static void fill_gateways(const Quadhsm__ClusterState *state, struct facts_gatew
     }
 }
 
+struct facts_copy fill_copy(const Quadhsm__CopyState *state)
+{
+    if (state == NULL) {
+        return (struct facts_copy){.unix_s = 0};
+    }
+    return (struct facts_copy){.unix_s = state->unix_s,
+                               .age_s = state->age_s,
+                               .uncopied_s = state->uncopied_s,
+                               .superseded = state->superseded};
+}
+
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts)
 {
@@ -328,6 +339,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         .client_ends_unix_s = state->client_ends_unix_s,
         .backup_unix_s = state->backup_unix_s,
         .backup_age_s = state->backup_age_s,
+        .copy = fill_copy(state->copy),
         .trail = read_trail(state->audit),
         .repair_after_s = state->repair_after_s,
     };

@@ -15,6 +15,9 @@
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts);
 
+/* @state may be NULL. */
+struct facts_copy fill_copy(const Quadhsm__CopyState *state);
+
 /* Returns facts_node.majority_age_ms. An older node tells only when it last knew a leader. */
 uint64_t fill_majority_age_ms(const Quadhsm__Pong *pong);
 

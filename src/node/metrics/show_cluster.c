@@ -52,6 +52,14 @@ static void show_backup(const struct show *show)
     if (made_unix_s != 0) {
         promtext_value(show->text, (double)now_unix_s - (double)made_unix_s, NULL);
     }
+    promtext_family(show->text, "quadhsm_backup_copy_age_seconds", PROMTEXT_GAUGE,
+                    "Age of the last backup with a checked copy; absent if there is none.");
+    if (show->sample->copy.unix_s != 0) {
+        promtext_value(show->text, (double)now_unix_s - (double)show->sample->copy.unix_s, NULL);
+    }
+    show_gauge(show, "quadhsm_backup_copy_failing",
+               "1 if a job's last copy of a backup has failed.",
+               show->sample->concerns.texts[FACTS_COPY_FAILED][0] != '\0');
 }
 
 static void show_trail(const struct show *show)

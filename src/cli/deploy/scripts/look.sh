@@ -3,6 +3,7 @@
 : "${version?}" # of the operator's packages, or empty
 . ./lib/node.sh
 . ./lib/show.sh
+. ./lib/copies.sh
 
 show_configuration "$file"
 show_package quadhsm-node "$version"
@@ -10,6 +11,7 @@ show_service quadhsmd
 
 echo "timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)"
 echo "ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)"
+show_copies
 
 run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)
 journalctl --quiet --output=cat "_SYSTEMD_INVOCATION_ID=$run" 2>/dev/null |

@@ -107,13 +107,15 @@ START_TEST(a_backup_is_recent_as_long_as_the_status_accepts_it)
     facts.has_recovery = true;
     ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
     facts.cluster.backup_unix_s = 1;
-    facts.cluster.backup_age_s = limit_s - 1;
-    ck_assert_int_eq(judge("recent_backup"), NEED_MET);
-    facts.cluster.backup_age_s = limit_s;
     ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
-    facts.cluster.backup_age_s = -5; /* the clocks of two nodes differ */
+    facts.cluster.copy.unix_s = 1;
+    facts.cluster.copy.age_s = limit_s - 1;
     ck_assert_int_eq(judge("recent_backup"), NEED_MET);
-    facts.cluster.backup_age_s = -86400;
+    facts.cluster.copy.age_s = limit_s;
+    ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
+    facts.cluster.copy.age_s = -5; /* the clocks of two nodes differ */
+    ck_assert_int_eq(judge("recent_backup"), NEED_MET);
+    facts.cluster.copy.age_s = -86400;
     ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
 }
 END_TEST
@@ -229,7 +231,7 @@ START_TEST(the_shipped_deploy_files_have_what_the_doctor_wants)
                                     : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK;
     }
     facts.has_recovery = config->recovery.out != NULL;
-    facts.cluster.backup_unix_s = config->backup_timer;
+    facts.cluster.copy.unix_s = config->backups.to != NULL;
     facts.keep_s = config->keep_s;
     facts.officers = facts.approvers = config->officer_count;
     facts.approvals_needed = config->approvals_need;

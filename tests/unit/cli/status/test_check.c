@@ -343,6 +343,20 @@ START_TEST(backups_that_have_stopped_are_a_warning)
 }
 END_TEST
 
+START_TEST(new_backups_do_not_hide_an_old_or_missing_copy)
+{
+    view.backup_unix_s = NOW_S;
+    view.copy.uncopied_s = 2 * (int64_t)DAY_S - 1;
+    ck_assert_int_eq(judge(), FINDING_OK);
+    view.copy.uncopied_s++;
+    expect(FINDING_WARNING, "no backup has a checked copy away from the nodes", "backup record");
+    view.copy = (struct facts_copy){.unix_s = NOW_S, .age_s = 2 * (int64_t)DAY_S - 1};
+    ck_assert_int_eq(judge(), FINDING_OK);
+    view.copy.age_s++;
+    expect(FINDING_WARNING, "the last checked copy of a backup is 2 days old", "backup copy");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("check");
@@ -365,6 +379,7 @@ TEST_MAIN()
     tcase_add_test(tcase, clocks_builds_and_a_lost_history_are_found);
     tcase_add_test(tcase, the_reserve_is_judged_if_the_owner_wants_it);
     tcase_add_test(tcase, backups_that_have_stopped_are_a_warning);
+    tcase_add_test(tcase, new_backups_do_not_hide_an_old_or_missing_copy);
     tcase_add_test(tcase, the_worst_cluster_has_room);
     tcase_add_test(tcase, performance_data_follows_the_guidelines);
     suite_add_tcase(suite, tcase);

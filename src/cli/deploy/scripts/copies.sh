@@ -1,0 +1,57 @@
+# shellcheck shell=sh
+# Gives quadhsm-backup.service its destination, and runs it once. The files for rclone come on standard input, as lines
+# NAME BASE64.
+: "${to?}"        # a folder, or REMOTE:PATH, without characters that systemd expands
+: "${retention?}" # options of `quadhsm backup copy`
+: "${stamp?}"     # identifies all of this
+. ./lib/node.sh
+. ./lib/copies.sh
+
+apt_get() { # ARGUMENT...
+    said=$(DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=120 "$@" </dev/null 2>&1 9<&-)
+}
+
+install_rclone() {
+    command -v rclone >/dev/null && return
+    set -- install --no-install-recommends rclone ca-certificates
+    apt_get "$@" || { apt_get update && apt_get "$@"; } || fail "cannot install rclone: $(echo "$said" | tail -n 6)"
+}
+
+# The group quadhsm must not read credentials, because log shippers are in it.
+receive_files() (
+    umask 277
+    while read -r name content; do
+        printf %s "$content" | base64 -d >"$copies_home/$name" && chown quadhsm "$copies_home/$name" || exit
+    done
+)
+
+# A folder that has files keeps its owner. If the job cannot write there, it says so.
+offer_folder() {
+    as_node timeout 60 test -w "$to" || [ -n "$(timeout 60 ls -A "$to" 2>/dev/null)" ] ||
+        timeout 60 install -d -m 700 -o quadhsm "$to"
+}
+
+write_unit() { # OPTIONS SETTING...
+    options=$1
+    shift
+    printf '%s\n' '# Written by "quadhsm deploy apply", which replaces it.' '[Service]' \
+        "ExecStart=$(command -v quadhsm) backup copy \"$to\" $options --control /run/quadhsm/control.sock" "$@" >$copies_unit
+}
+
+quadhsm backup copy --help >/dev/null 2>&1 || fail "this host's quadhsm cannot copy backups: run quadhsm deploy upgrade first"
+make_lock
+umask 022
+mkdir -p $copies_home "${copies_unit%/*}" && rm -f $copies_home/stamp $copies_home/rclone* && receive_files || exit
+if [ -e $copies_home/rclone.conf ]; then
+    install_rclone
+    write_unit "$retention --rclone-config $copies_home/rclone.conf" PrivateNetwork=no \
+        'RestrictAddressFamilies=AF_INET AF_INET6' "InaccessiblePaths=-$data -/etc/quadhsm" || exit
+else
+    offer_folder
+    write_unit "$retention" "ReadWritePaths=\"-$to\"" || exit
+fi
+systemctl daemon-reload </dev/null || exit
+
+# A run that is under way has the old settings.
+backup_systemctl restart quadhsm-backup.service
+copies_stamp "$stamp"
