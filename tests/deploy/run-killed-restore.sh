@@ -14,7 +14,7 @@ run hosts_make "${layout[@]%:*}"
 describe "${layout[@]}"
 run cluster_deploy
 run shop_prepare
-run officer backup create "$work/backup"
+run "$quadhsm" backup create "$work/backup"
 
 run host_wipe "${layout[@]%:*}"
 run survives_kills "${restore[@]}"

@@ -20,7 +20,7 @@ host_off delta
 run sed -i 's/^clients: \[/&{name: www2, partitions: [apps]}, /' "$file"
 check_refused "apply names a host that is off" 3 'note: .*delta' with_officers deploy apply
 check "and takes the other steps" test -s "$work/www2/client.crt"
-check_refused "a cluster with a majority is not recovered" 1 majority deploy recover --keep east --fenced gamma,delta
+check_refused "a cluster with a majority is not recovered" 1 "has a majority" deploy recover --keep east --fenced gamma,delta
 run host_on delta
 run soon is_whole
 check "a host that works is not replaced" prints_no '^done:' deploy replace delta gate1 --yes
@@ -31,10 +31,10 @@ host_off gamma delta
 run soon is_cut_off alpha
 run soon is_cut_off beta
 check_refused "a recovery needs the names of the lost nodes" 2 fenced deploy recover --keep east
-check_refused "all of them" 2 delta deploy recover --keep east --fenced gamma
-check_refused "and no survivor's" 2 beta deploy recover --keep east --fenced beta,gamma,delta
+check_refused "all of them" 2 "exactly these" deploy recover --keep east --fenced gamma
+check_refused "and no survivor's" 2 "exactly these" deploy recover --keep east --fenced beta,gamma,delta
 check_refused "an unknown region cannot be kept" 2 north deploy recover --keep north --fenced gamma,delta
-check_refused "nor can the lost one" 3 gamma deploy recover --keep west --fenced alpha,beta
+check_refused "nor can the lost one" 3 "gamma: ssh" deploy recover --keep west --fenced alpha,beta
 check "no node has stopped so far" test "$(node_stops "${nodes[@]}")" = "$stops"
 
 check "one command recovers the region" with_officers deploy recover --keep east --fenced gamma,delta "${shares[@]}"

@@ -10,7 +10,7 @@ run hosts_make alpha beta gamma delta gate1
 describe alpha:east beta:east gamma:west delta:west gate1:gateway
 run cluster_deploy
 run mkdir "$work/backups"
-run officer backup create "$work/backups"
+run "$quadhsm" backup create "$work/backups"
 run shop_prepare
 
 run host_wipe beta gate1
@@ -19,12 +19,12 @@ check "a node and a gateway are replaced together" with_officers_once deploy rep
 check "the gateway has its user back" programs_work
 check "the cluster is whole" soon is_whole
 
-run officer backup create "$work/backups"
+run "$quadhsm" backup create "$work/backups"
 backups=("$work"/backups/*)
 restore=(deploy restore "$work/backups" "${consent[@]}")
 run key_make newer
 stops=$(node_stops "${nodes[@]}")
-check_refused "a living cluster is not overwritten" 1 . "${restore[@]}" "${recovery[@]}" --yes
+check_refused "a living cluster is not overwritten" 1 "nothing is restored" "${restore[@]}" "${recovery[@]}" --yes
 check "it keeps its newer key" key show newer
 check "and no node has stopped" test "$(node_stops "${nodes[@]}")" = "$stops"
 

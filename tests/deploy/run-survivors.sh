@@ -54,7 +54,7 @@ host_off beta
 stops=$(node_stops alpha)
 recover=(deploy recover --keep alpha --fenced 'beta,gamma,delta')
 run remote alpha 'mv /etc/quadhsm/node-keys/unlock.key /mnt'
-check_refused "a survivor does not stop without its key file" 1 'unlock.key' "${recover[@]}"
+check_refused "a survivor does not stop without its key file" 1 'key file is missing' "${recover[@]}"
 check "it still runs" test "$(node_stops alpha)" = "$stops"
 run remote alpha 'mv /mnt/unlock.key /etc/quadhsm/node-keys'
 check "with that file it needs no shares" "${recover[@]}"
