@@ -54,7 +54,6 @@ host_off gamma
 run host_on gamma
 run remote gamma 'mount --bind /var/lib/quadhsm /var/lib/quadhsm'
 check "the next run finishes it, on a disk of its own" prints 'gamma has 4 changes' deploy replace beta gamma --yes
-cat "$work/check.out"
 check "all data is in one folder" test "$(remote gamma 'echo /var/lib/quadhsm/set-aside-*')" = $folder
 check "the configuration is kept" remote gamma 'test -s /etc/quadhsm/node.yaml.set-aside-1'
 check "the report counts the keys" report_has gamma 'objects: 2 made, 1 removed$'
@@ -73,6 +72,8 @@ check "a copy of the old data makes a backup" rescue
 check "which brings the key back" officer backup restore-key "$work/old.qhbackup" late --partition apps "${recovery[@]}"
 check "the cluster has it" key show late
 check "zeroizing a key names old data" prints 'old data' "$quadhsm" zeroize key late --partition apps --pin-file "$pins/co" --yes
+check "its snapshots hide the earlier changes" prints '"complete": false' \
+    remote beta 'systemctl stop quadhsmd && runuser -u quadhsm -- quadhsmd --changes-after 1:1 /var/lib/quadhsm'
 run remote gamma 'quadhsm zeroize node --confirm gamma'
 check "zeroizing the node destroys it" soon remote gamma "test ! -e $folder"
 finish

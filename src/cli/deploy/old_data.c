@@ -81,52 +81,48 @@ static int search_trail(struct deploy *deploy, uint64_t generation, struct linea
     return status;
 }
 
-/* Look at a working member other than the host @except. member->generation stays 0 without one. */
-static int look_at_member(const struct deploy *deploy, unsigned except, struct deploy_seen *member)
+/* Return the newest generation that a host other than @index has of the same cluster, or
+ * 0 if no member is among them. Hosts are asked, because the cluster's state may come from a node
+ * that was left out. */
+static uint64_t present_generation(const struct deploy_config *config,
+                                   const struct deploy_seen *seen, unsigned index)
 {
-    JSON_SCOPED json_t *state = deploy_peek_cluster(deploy);
-    int status = EXIT_DONE;
+    uint64_t generation = 0;
+    bool related = false;
 
-    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
-        const char *name = deploy->config->hosts[i].name;
-        const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node", name);
-
-        if (i == except || !deploy_takes_part(node)) {
-            continue;
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (i != index && seen[i].origin == seen[index].origin) {
+            generation = number_max(generation, seen[i].generation);
+            related = related || !seen[i].superseded;
         }
-        status = deploy_look_at(deploy, i, member);
-        if (member->generation != 0 && !deploy_is_former(state, name, member)) {
-            break;
-        }
-        member->generation = 0;
     }
-    return status;
+    return related ? generation : 0;
 }
 
 static int find_lineage(struct deploy *deploy, unsigned index, struct lineage *lineage)
 {
-    struct deploy_seen old = {.reached = false}, member = {.reached = false};
-    int status = deploy_look_at(deploy, index, &old);
+    struct deploy_seen seen[NODES_MAX];
+    const struct deploy_seen *old = &seen[index];
+    JSON_SCOPED json_t *state = deploy_peek_cluster(deploy);
+    uint64_t present;
+    int status = deploy_look(deploy, seen);
 
     if (status != EXIT_DONE) {
         return status;
     }
-    if (!old.reached) {
-        return deploy_fail(deploy, EXIT_UNREACHABLE, old.error, "%s is not reached",
+    if (!old->reached) {
+        return deploy_fail(deploy, EXIT_UNREACHABLE, old->error, "%s is not reached",
                            deploy->config->hosts[index].name);
     }
-    status = look_at_member(deploy, index, &member);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (old.generation == 0) {
+    deploy_mark_superseded(deploy->config, state, seen);
+    present = present_generation(deploy->config, seen, index);
+    if (old->generation == 0) {
         lineage->unknown = "it never finished joining, or its file identity is lost or damaged";
-    } else if (member.generation == 0) {
-        lineage->unknown = "ssh reached no working node to compare it with";
-    } else if (old.origin != member.origin) {
-        lineage->unknown = "it belongs to another cluster";
-    } else if (old.generation != member.generation) {
-        return search_trail(deploy, old.generation, lineage);
+    } else if (present == 0) {
+        lineage->unknown = "it belongs to another cluster, or ssh reaches no member of this one";
+    } else if (old->generation != present ||
+               present != (uint64_t)cli_json_field(state, "generation")) {
+        return search_trail(deploy, old->generation, lineage);
     }
     return EXIT_DONE;
 }

@@ -16,7 +16,7 @@
 #include "cli/deploy/turns.h"
 
 #define RESUME_MS                                                                  \
-    (24u * 3600u * 1000u) /* A later run has a reason of its own, and starts anew. \
+    (24ull * 3600 * 1000) /* A later run has a reason of its own, and starts anew. \
                            */
 
 struct restart {
