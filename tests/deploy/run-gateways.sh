@@ -1,18 +1,18 @@
 #!/bin/bash
 # `quadhsm deploy replace` for gateways that are empty, revoked, damaged or stopped, with and without the partition's
-# officer. Ends with "N passed, N failed".
+# officer, and `deploy restore` for gateways that survive. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/deploy/hosts.sh
 . "$(dirname "$0")/hosts.sh"
 
 home=/var/lib/quadhsm-gateway
+describe_all() { describe alpha:east gate1:gateway gate2:gateway && sed -i '/^unlock:/d' "$file"; }
 replace() { with_officers deploy replace "$@" --yes; }
 run_next() { eval "with_officers \"\$quadhsm\" $(sed -n 's/^next: quadhsm //p' "$work/left") --pin-file \"\$pins/po\""; }
 
 run hosts_make alpha gate1 gate2
-describe alpha:east gate1:gateway gate2:gateway
-sed -i '/^unlock:/d' "$file"
+describe_all
 run cluster_deploy
 run shop_prepare
 check "gateways that work are left alone" prints_no '^done:' replace gate1 gate2 --pin-file "$pins/po"
@@ -26,7 +26,7 @@ check "and names the command" prints 'gate1 .*quadhsm deploy replace' deploy pla
 check "without a PIN, the one command that is left is named" \
     prints '^next: quadhsm gateway reassign .* --gateway gate1 --gateway gate2$' replace gate1 gate2
 run cp "$work/printed" "$work/left"
-check "the successor has no further role" prints '^gate1 .* apps \(po, co\)' "$quadhsm" client list
+check "the successor has no further role" prints '^gate1 .* apps: po, co$' "$quadhsm" client list
 check "the old key is kept, and not used again" remote gate2 "cd $home && [ -s old-*/client.key ] && ! cmp old-*/client.key client.key"
 check_refused "the status fails meanwhile" 1 '^gate1 .*gateway revoked' deploy status
 check_refused "a wrong PIN gives nothing" 4 'giving the users back' replace gate1 --pin-file "$pins/cu"
@@ -46,13 +46,20 @@ check "the first has a new client" remote gate1 "grep -q damaged $home/old-*/cli
 check "and its user" soon shop_decrypts gate1
 check "the second too" soon shop_decrypts gate2
 
-# ---- a gateway that knows only a dead address
-run remote gate1 "cd $home && sed -i 's/${address[alpha]}:/$net.99:/' client.yaml && rm endpoints.cache && systemctl restart quadhsm-gateway"
-check "keeps its client" prints_no revoke replace gate1
-check "and gets the addresses of the file" soon shop_decrypts gate1
-
-# ---- a stopped gateway
+# ---- a stopped gateway, and a backup from before it has its users
 run remote gate2 'systemctl stop quadhsm-gateway'
-check "is rebuilt" prints '^done: gate2: revoke' replace gate2 --pin-file "$pins/po"
+check "a stopped gateway is rebuilt" prints '^done: gate2: revoke' replace gate2
+run "$quadhsm" backup create "$work/backup"
+run remote gate2 'systemctl stop quadhsm-gateway'
+run replace gate2
+
+# ---- both gateways outlive their cluster, which comes back at another address
+run hosts_make alpha
+describe_all
+check "the cluster is restored" prints '^done: gate2: revoke' \
+    with_officers deploy restore "$work/backup" "${recovery[@]}" --yes --pin-file "$pins/po"
+check "a gateway that the backup knows keeps its client" not grep '^done: gate1: revoke' "$work/printed"
+check "and finds the new node" soon shop_decrypts gate1
+check "a later one gets the users that waited in the backup" soon shop_decrypts gate2
 check "and all is whole" soon is_whole
 finish

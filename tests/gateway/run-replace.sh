@@ -56,10 +56,10 @@ run revoke
 run successor_start
 run revoke
 check "a successor has only the partitions and roles of its predecessor" \
-    prints 'its partitions: apps \(po, cu\), team$' successor_start
-check "the security officer has gained no user" answers shop 403
-check_refused "a client credential is refused with the cure" 1 '^EPERM' as_client
-check "the gateway is not ready" not ready
+    prints 'its partitions: apps: po, cu; team$' successor_start
+check "the security officer has gained no user" answers shop 403 'gateway reassign'
+check_refused "a client credential is refused with the cure" 1 '^EPERM.*gateway reassign' as_client
+check_refused "the gateway is not ready" 22 503 ready
 check "and logs why" soon grep -q 'gateway reassign' "$work/gateway.log"
 
 # ---- the officer of apps consents
@@ -76,7 +76,7 @@ for user in taken later boss build; do
     check "$user is not" answers "$user" 403
 done
 check "the gateway is ready" soon ready
-check "but not for the partition that still waits" not ready team
+check_refused "but not for the partition that still waits" 22 503 ready team
 check "about which the status still warns" warns
 check "the trail has the decision" prints 'gateway_reassign.*gateway' officer audit list --operation gateway_reassign
 check_refused "it is made only once" 1 'no user of the partition waits' reassign

@@ -79,6 +79,21 @@ static struct gateway gateway_at(const struct deploy_view *view, unsigned index)
     };
 }
 
+/* Does `cluster status` call the gateway "present", or "missing"? */
+static bool status_says(const struct gateway *gateway, const char *word)
+{
+    const json_t *all = json_object_get(gateway->view->cluster->status, "gateways");
+
+    return json_is_true(json_object_get(deploy_json_find(all, "name", gateway->name), word));
+}
+
+/* The nodes miss a gateway that runs, although its client has just worked from its host. */
+static bool hangs(const struct gateway *gateway)
+{
+    return gateway->seen->replace && !gateway->client->unreached &&
+           !gateway->client->lacks_endpoints && status_says(gateway, "missing");
+}
+
 /* Return why the gateway must be rebuilt, or NULL. */
 static const char *find_fault(const struct gateway *gateway)
 {
@@ -125,8 +140,7 @@ static void plan_successor(const struct gateway *gateway, struct deploy_plan *pl
 static void plan_endpoints(const struct gateway *gateway, struct deploy_plan *plan)
 {
     const json_t *status = gateway->view->cluster->status;
-    const json_t *state = deploy_json_find(json_object_get(status, "gateways"), "name", gateway->name);
-    bool unheard = gateway->runs && !json_is_true(json_object_get(state, "present"));
+    bool unheard = gateway->runs && !status_says(gateway, "present");
 
     if (gateway->client->lacks_endpoints) {
         deploy_plan_add(plan, unheard ? STEP_GATEWAY_RECONNECT : STEP_GATEWAY_ENDPOINTS,
@@ -137,7 +151,7 @@ static void plan_endpoints(const struct gateway *gateway, struct deploy_plan *pl
              "%s cannot use the cluster: run `quadhsm client check --config " DEPLOY_GATEWAY_HOME
              "/client.yaml` on its host",
              gateway->name);
-    } else if (gateway->runs && !gateway->client->lacks_endpoints &&
+    } else if (gateway->runs && !gateway->seen->replace && !gateway->client->lacks_endpoints &&
                deploy_gateway_is_missing(status, gateway->name)) {
         NOTE(plan,
              "%s runs, but reaches no node: see its log, and the endpoints in " DEPLOY_GATEWAY_HOME
@@ -189,7 +203,8 @@ static bool plan_gateway(const struct gateway *gateway, struct deploy_plan *plan
     bool waits = deploy_gateway_users_wait(gateway->view->cluster->revoked_gateways, name);
 
     if (fault != NULL && !seen->replace) {
-        NOTE(plan, "%s %s: `quadhsm deploy replace FILE %s` rebuilds it, and gives it its users back",
+        NOTE(plan,
+             "%s %s: `quadhsm deploy replace FILE %s` rebuilds it, and gives it its users back",
              name, fault, name);
         return false;
     }
@@ -204,7 +219,7 @@ static bool plan_gateway(const struct gateway *gateway, struct deploy_plan *plan
     } else {
         plan_client(gateway, plan);
     }
-    plan_service(gateway, gateway->runs && fault == NULL, plan);
+    plan_service(gateway, gateway->runs && fault == NULL && !hangs(gateway), plan);
     if (waits && !seen->replace) {
         NOTE(plan, "%s refuses the users of its predecessor: see `quadhsm gateway revoked`", name);
     }
@@ -275,7 +290,8 @@ const struct deploy_step_type deploy_step_gateway_install = {
 const struct deploy_step_type deploy_step_gateway_revoke = {
     .place = AT_GATEWAY,
     .officer = true,
-    .text = "revoke the gateway's old certificate; its users then wait for their partition's officer",
+    .text =
+        "revoke the gateway's old certificate; its users then wait for their partition's officer",
     .run = deploy_gateway_client_revoke,
 };
 

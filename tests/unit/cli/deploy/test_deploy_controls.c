@@ -290,6 +290,29 @@ START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
 }
 END_TEST
 
+START_TEST(replace_restarts_a_missed_gateway_only_if_its_client_works)
+{
+    const struct deploy_seen gateway = {.version = "2",
+                                        .service = "active",
+                                        .has_data = true,
+                                        .replace = true,
+                                        .edits.config = SEEN_CONFIG_SAME};
+
+    describe("hh", "gateways: [{name: www1, address: 10.0.0.9, transit: {listen: '[::]:8200', "
+                   "certificate: c, key: k}}]");
+    be_complete();
+    cluster.gateways = &gateway;
+    (void)json_object_set_new(cluster.status, "gateways",
+                              json_pack("[{s:s, s:b}]", "name", "www1", "missing", 1));
+    make(true);
+    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_GATEWAY_START);
+    cluster.gateway_clients[0].unreached = true;
+    make(true);
+    ck_assert_uint_eq(plan.count, 0);
+}
+END_TEST
+
 START_TEST(a_timer_that_is_only_enabled_is_switched_off_too)
 {
     be_in_production();
@@ -345,6 +368,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_survivor_that_the_cluster_has_removed_supersedes_nobody);
     tcase_add_test(tcase, a_stopped_host_whose_node_runs_elsewhere_is_not_started);
     tcase_add_test(tcase, a_gateway_with_an_edited_file_gets_its_new_certificate);
+    tcase_add_test(tcase, replace_restarts_a_missed_gateway_only_if_its_client_works);
     tcase_add_test(tcase, a_timer_that_is_only_enabled_is_switched_off_too);
     tcase_add_test(tcase, only_secrets_that_a_run_has_begun_are_continued);
     suite_add_tcase(suite, tcase);
