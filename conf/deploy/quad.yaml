@@ -36,6 +36,10 @@ regions: [east, west, central]
 # Serve metrics on each node. A witness serves them only on its own machine.
 metrics_port: 7602
 
+# Further keys of each node.yaml. This example forwards the audit trail (doc/guides/audit.md).
+# settings:
+#   audit: {syslog: true}
+
 # No disk has a key that unlocks its node. After an outage of all nodes, two of three people unlock one with their shares.
 unlock:
   method: member
@@ -92,6 +96,8 @@ hosts:
     #   listen: 10.0.1.1:7602
     #   local: 127.0.0.1:7602
     #   hardware: true
+    # settings:
+    #   limits: {connections: 8192}
   - name: delta
     region: west
     # The other hosts reach this host at `address`, and ssh connects to `host`. Without `listen`, a host
@@ -120,13 +126,22 @@ partitions:
     # partition after 10 minutes.
     export: never
     max_staleness: 10m
+    # Each rule of `quadhsm partition rules` is a key. The partition keeps those that are left out.
+    # rsa_min: 3072
+    # mechanisms: [CKM_ECDSA, CKM_AES_GCM]
 
 clients:
   - name: www1
     partitions: [web]
   - name: shop
     partitions: [web, payments]
+    # The roles in these partitions, and other roles in single ones. A new client otherwise has all.
+    # roles: [cu]
+    # access:
+    #   - partition: web
+    #     roles: [co, cu]
     # admin: false
+    # gateway: false
   - name: prometheus
     monitor: true
 
@@ -136,6 +151,11 @@ clients:
 #   - name: gateway1
 #     address: 10.0.0.9
 #     partitions: [web]
+#     roles: [co, cu]
+#     access:
+#       - partition: payments
+#         roles: [cu]
+#     log_format: json
 #     transit:
 #       listen: 0.0.0.0:8200
 #       certificate: gateway1.crt

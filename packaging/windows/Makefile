@@ -72,7 +72,7 @@ proto/%.o: proto/%.c | $(GENERATED)
 
 CLIENT := $(filter-out src/base/log.o,$(call listed,src/base,libqh_base_la)) \
 	src/base/os/windows/libc_windows.o src/base/os/windows/win32.o src/base/os/windows/win32_access.o \
-	$(filter-out src/config/deploy_%,$(call listed,src/config,libqh_config_la)) $(call listed,src/crypto,libqh_crypto_la) \
+	$(filter-out src/config/compose.% src/config/deploy_%,$(call listed,src/config,libqh_config_la)) $(call listed,src/crypto,libqh_crypto_la) \
 	$(call listed,src/wire,libqh_wire_la) $(call listed,src/client,libqh_client_la) $(PROTOCOLS:=.o)
 MODULE := $(call listed,src/pkcs11,libqh_pkcs11_la)
 # src/base/os/windows/thread_windows.c has the wrappers.

@@ -105,6 +105,10 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/replace.c \
 	src/cli/deploy/restore.c \
 	src/cli/deploy/restart.c \
+	src/cli/deploy/kept.c src/cli/deploy/kept.h \
+	src/cli/deploy/removed.c src/cli/deploy/removed.h \
+	src/cli/deploy/rights.c src/cli/deploy/rights.h \
+	src/cli/deploy/rules.c src/cli/deploy/rules.h \
 	src/cli/deploy/rolling.c src/cli/deploy/rolling.h \
 	src/cli/deploy/runner.c src/cli/deploy/runner.h \
 	src/cli/deploy/scripts.h \

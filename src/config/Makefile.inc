@@ -2,9 +2,11 @@ noinst_LTLIBRARIES += libqh-config.la
 libqh_config_la_SOURCES = \
 	src/config/address.c src/config/address.h \
 	src/config/client_config.c src/config/client_config.h \
+	src/config/compose.c src/config/compose.h \
 	src/config/deploy_backups.c src/config/deploy_backups.h \
 	src/config/deploy_config.c src/config/deploy_config.h \
-	src/config/deploy_node.c \
+	src/config/deploy_clients.c src/config/deploy_hosts.c \
+	src/config/deploy_node.c src/config/deploy_private.h \
 	src/config/document.c src/config/document.h \
 	src/config/founding_file.c src/config/founding_file.h \
 	src/config/gateway_config.c src/config/gateway_config.h \

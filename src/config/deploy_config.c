@@ -1,22 +1,15 @@
-/* Reads the file that describes a cluster. See deploy_config.h. deploy_node.c generates the hosts'
- * own configurations. */
+/* Reads the file that describes a cluster. See deploy_config.h. deploy_private.h lists the
+ * other parts. */
 #include "config/deploy_config.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/duration.h"
-#include "base/host.h"
 #include "base/scoped.h"
-#include "base/text.h"
-#include "base/utf8.h"
-#include "config/values.h"
+#include "config/deploy_private.h"
 
 static const char *const timings[] = {"region", "cross-region", NULL};
-const char *const deploy_export_names[] = {"wrapped", "never", "clear", NULL};
-static const char *const methods[] = {[CONFIG_UNLOCK_FILE] = "file",
-                                      [CONFIG_UNLOCK_PASSPHRASE] = "",
-                                      [CONFIG_UNLOCK_MEMBER] = "member",
-                                      NULL};
 const char *const deploy_kind_names[] = {"delete",  "loosen", "export", "restore",
                                          "recover", "nodes",  "all",    NULL};
 
@@ -24,12 +17,6 @@ const char *const deploy_kind_names[] = {"delete",  "loosen", "export", "restore
 #define SHARES_MAX 32u
 #define KEEP_MAX_S (365u * 86400u)
 #define KEEP_WITH_APPROVALS_S (7u * 86400u)
-
-/* An invalid name is stored as "". It equals no other name, because it was already reported. */
-static bool same_name(const char *a, const char *b)
-{
-    return a[0] != '\0' && strcmp(a, b) == 0;
-}
 
 /* ---- regions and hosts ---- */
 
@@ -40,170 +27,6 @@ static void check_region(const struct config_value *value)
     for (unsigned i = 0; i < value->index; i++) {
         if (same_name(config->regions[i], value->text)) {
             config_refuse(value, "is there twice; remove one of them");
-        }
-    }
-}
-
-static void check_host_region(const struct config_value *value)
-{
-    const struct deploy_config *config = value->file->config;
-    const char *region = value->field;
-    bool known = region[0] == '\0';
-
-    for (unsigned i = 0; i < config->region_count; i++) {
-        known = known || same_name(config->regions[i], region);
-    }
-    if (!known) {
-        config_refuse(value, "is not among the regions; correct it, or add it to regions:");
-    }
-}
-
-/* Read a user or host name for ssh. It may be an alias, but must not look like an option. */
-static void read_ssh_name(const struct config_value *value)
-{
-    const char *text = value->text;
-    size_t length = strlen(text);
-
-    if (length == 0 || length > DEPLOY_SSH_NAME_MAX || text[0] == '-' ||
-        strcspn(text, " \t\r\n\"'`$\\;&<>|(){}@/") != length || !utf8_is_text(text, length)) {
-        config_refuse(value, "is not a name for ssh; write one without blanks, quotes and @, which "
-                             "does not begin with -");
-        return;
-    }
-    value_store(value);
-}
-
-static void read_host(const struct config_value *value)
-{
-    if (!config_host_valid(value->text)) {
-        config_refuse(value, "is not an address; write one without a port, such as 10.0.0.1, "
-                             "2001:db8::1 or hsm-a.example");
-        return;
-    }
-    config_host_copy(value->text, value->field);
-}
-
-static void read_reachable_host(const struct config_value *value)
-{
-    if (config_host_is_any(value->text)) {
-        config_complain(value, NULL,
-                        "nobody can connect to %s; write the address at which others reach this "
-                        "host, and put this address under listen:",
-                        value->text);
-        return;
-    }
-    read_host(value);
-}
-
-/* The host gets each shared setting that its own section ssh: lacks. */
-static void inherit_ssh(const struct config_value *section, const struct deploy_ssh *shared)
-{
-    struct deploy_host *host = section->field;
-    struct deploy_ssh *ssh = &host->ssh;
-
-    if (ssh->host[0] == '\0') {
-        memcpy(ssh->host, host->address, sizeof(host->address));
-    }
-    if (ssh->user[0] == '\0') {
-        memcpy(ssh->user, shared->user, sizeof(ssh->user));
-    }
-    if (ssh->port == 0) {
-        ssh->port = shared->port;
-    }
-    if (ssh->identity == NULL && shared->identity != NULL) {
-        ssh->identity = config_format(section, "%s", shared->identity);
-    }
-    if (ssh->config == NULL && shared->config != NULL) {
-        ssh->config = config_format(section, "%s", shared->config);
-    }
-    if (!config_has(section, "ssh.sudo")) {
-        ssh->sudo = shared->sudo;
-    }
-}
-
-/* The path appears in YAML and in a script without quotes. */
-static void read_key_file(const struct config_value *value)
-{
-    if (value->text[0] != '/' ||
-        !text_is_name(value->text + 1, DEPLOY_PATH_LENGTH_MAX - 1, "-._/")) {
-        config_refuse(
-            value,
-            "is not a path for a key file; write / and at most %u letters, digits, -, ., _ and /, "
-            "as in /mnt/keys/unlock.key",
-            DEPLOY_PATH_LENGTH_MAX - 1);
-        return;
-    }
-    value_store(value);
-}
-
-static void check_unlock(const struct config_value *section)
-{
-    const struct deploy_unlock *unlock = section->field;
-
-    if (unlock->method == CONFIG_UNLOCK_MEMBER && config_has(section, "file")) {
-        config_complain(section, "file", "is not used with method: member; remove one of them");
-    }
-}
-
-/* The host gets the shared unlock: and metrics_port:, unless it has sections of its own. */
-static void inherit_node(const struct config_value *section, const struct deploy_config *config)
-{
-    struct deploy_host *host = section->field;
-    bool has_keys = node_kind_has_master_key(host->kind);
-    struct config_address *metrics = has_keys ? &host->metrics_listen : &host->metrics_local;
-
-    if (!has_keys && (config_has(section, "unlock") || config_has(section, "metrics.listen"))) {
-        config_complain(section, NULL,
-                        "is a witness, which has neither unlock: nor metrics.listen; remove them");
-    }
-    if (has_keys && !config_has(section, "unlock")) {
-        host->unlock = config->unlock;
-    }
-    if (host->unlock.method == CONFIG_UNLOCK_FILE && host->unlock.file[0] == '\0') {
-        host->unlock = (struct deploy_unlock){.file = DEPLOY_UNLOCK_FILE};
-    }
-    host->has_hardware = config_has(section, "metrics.hardware");
-    if ((!config_has(section, "metrics") || host->has_hardware) && config->metrics_port != 0 &&
-        host->metrics_listen.port == 0 && host->metrics_local.port == 0) {
-        config_host_copy(has_keys ? host->listen : "127.0.0.1", metrics->host);
-        metrics->port = (uint16_t)config->metrics_port;
-    }
-    if (host->has_hardware && host->metrics_listen.port == 0 && host->metrics_local.port == 0) {
-        config_complain(section, "metrics.hardware", "needs an address; add metrics_port: 7602");
-    }
-    if (metrics->port != 0 &&
-        (metrics->port == config->client_port || metrics->port == config->peer_port)) {
-        config_complain(
-            section, NULL,
-            "has the port of clients or peers for its metrics; write another one, such as 7602");
-    }
-    if (host->metrics_local.port != 0 && !config_host_is_loopback(host->metrics_local.host)) {
-        config_complain(section, "metrics.local",
-                        "needs no certificate; write a loopback address, such as 127.0.0.1:7602");
-    }
-}
-
-static void check_host(const struct config_value *section)
-{
-    const struct deploy_config *config = section->file->config;
-    struct deploy_host *host = section->field;
-
-    /* On the host itself, Debian often maps the host's name to 127.0.1.1. */
-    if (!config_has(section, "listen")) {
-        host->listens_anywhere = host_is_name(host->address);
-        config_host_copy(host->listens_anywhere ? "::" : host->address, host->listen);
-    }
-    inherit_ssh(section, &config->ssh);
-    inherit_node(section, config);
-    for (unsigned i = 0; i < section->index; i++) {
-        if (strcasecmp(config->hosts[i].name, host->name) == 0 && host->name[0] != '\0') {
-            config_complain(section, "name", "\"%s\" is the name of two hosts; give each its own",
-                            host->name);
-        }
-        if (host_equal(config->hosts[i].address, host->address) && host->address[0] != '\0') {
-            config_complain(section, "address",
-                            "%s is also the address of %s; each node needs a machine of its own",
-                            host->address, config->hosts[i].name);
         }
     }
 }
@@ -316,116 +139,6 @@ static bool votes_cross_regions(const struct deploy_config *config)
     return count > 1;
 }
 
-/* ---- partitions and clients ---- */
-
-static void read_partition_name(const struct config_value *value)
-{
-    const struct deploy_config *config = value->file->config;
-    const char *text = value->text;
-    size_t length = strlen(text);
-
-    if (length == 0 || length > PARTITION_NAME_LENGTH_MAX || text[0] == ' ' ||
-        text[length - 1] == ' ' || !utf8_is_text(text, length)) {
-        config_refuse(
-            value, "is not a partition's name; write 1 to %u bytes without a blank at either end",
-            PARTITION_NAME_LENGTH_MAX);
-        return;
-    }
-    value_store(value);
-    for (unsigned i = 0; i < value->section->index; i++) {
-        if (same_name(config->partitions[i].name, text)) {
-            config_refuse(value, "is the name of two partitions; give each its own");
-        }
-    }
-}
-
-static void read_staleness(const struct config_value *value)
-{
-    if (!read_duration(value, "none", STALENESS_MIN_S, STALENESS_MAX_S)) {
-        config_refuse(
-            value,
-            "is not a limit; write none, or 10 seconds to 365 days as in 30s, 10m, 12h or 7d");
-    }
-}
-
-/* Refuse a partition that the file does not describe. It could exist, but a typing error is more
- * likely. */
-static void read_partition_index(const struct config_value *value)
-{
-    const struct deploy_config *config = value->file->config;
-    unsigned *index = value->field;
-
-    for (unsigned i = 0; i < config->partition_count; i++) {
-        const char *name = config->partitions[i].name;
-
-        /* An invalid name was already reported, and the client may mean that partition. */
-        if (name[0] == '\0' || strcmp(name, value->text) == 0) {
-            *index = i;
-            return;
-        }
-    }
-    config_complain(
-        value->section, "partitions",
-        "\"%.80s\" is not among the partitions; correct it, or add it to partitions:", value->text);
-}
-
-static void check_client_name(const struct config_value *value)
-{
-    const struct deploy_config *config = value->file->config;
-    bool twice = same_name(config->admin, value->text);
-
-    for (unsigned i = 0; i < value->section->index; i++) {
-        twice = twice || same_name(config->clients[i].name, value->text);
-    }
-    if (twice) {
-        config_refuse(value, "is the name of two clients, admin: included; give each its own");
-    }
-}
-
-static void check_client(const struct config_value *section)
-{
-    const struct deploy_client *client = section->field;
-
-    if (client->monitor && (client->admin || client->partition_count > 0)) {
-        config_complain(section, "monitor",
-                        "sees only the health of the cluster; remove admin: and partitions:");
-    }
-}
-
-static void check_gateway(const struct config_value *section)
-{
-    const struct deploy_config *config = section->file->config;
-    const struct deploy_host *host = section->field;
-    bool twice = same_name(config->admin, host->name);
-
-    inherit_ssh(section, &config->ssh);
-    for (unsigned i = 0; i < config->client_count; i++) {
-        twice = twice || same_name(config->clients[i].name, host->name);
-    }
-    for (unsigned i = 0; i < section->index; i++) {
-        const struct deploy_host *other = &config->gateways[i].host;
-
-        twice = twice || same_name(other->name, host->name);
-        if (host_equal(other->address, host->address) && host->address[0] != '\0') {
-            config_complain(section, "address",
-                            "%s is also the address of %s; each gateway needs a machine of its own",
-                            host->address, other->name);
-        }
-    }
-    if (twice || strlen(host->name) > CLIENT_NAME_LENGTH_MAX) {
-        config_complain(section, "name",
-                        "also names the gateway's client; write at most %u characters that no "
-                        "other gateway or client has",
-                        CLIENT_NAME_LENGTH_MAX);
-    }
-    if (!config_has(section, "transit") && !config_has(section, "kmip") &&
-        !config_has(section, "xks") && !config_has(section, "azure") &&
-        !config_has(section, "kubernetes")) {
-        config_complain(section, NULL,
-                        "has no protocol; add transit:, kmip:, xks:, azure: or kubernetes:");
-    }
-}
-
 /* ---- secrets and officers ---- */
 
 static void check_secret(const struct config_value *section)
@@ -515,37 +228,7 @@ static void check_cluster(const struct config_value *root)
 
 /* ---- the keys ---- */
 
-#define SSH(member) CONFIG_FIELD(struct deploy_ssh, member)
-#define HOST(member) CONFIG_FIELD(struct deploy_host, member)
-#define PARTITION(member) CONFIG_FIELD(struct deploy_partition, member)
-#define CLIENT(member) CONFIG_FIELD(struct deploy_client, member)
 #define CLUSTER(member) CONFIG_FIELD(struct deploy_config, member)
-
-/* The section ssh: for all hosts begins at the second row. */
-static const struct config_key ssh_keys[] = {
-    {"host", read_ssh_name, SSH(host), .example = "hsm-a.example"},
-    {"user", read_ssh_name, SSH(user), .example = "root"},
-    {"port", value_number, SSH(port), .min = 1, .max = UINT16_MAX, .example = "22"},
-    {"identity", value_home_path, SSH(identity), .example = "~/.ssh/id_ed25519"},
-    {"config", value_home_path, SSH(config), .example = "ssh_config"},
-    {"sudo", value_bool, SSH(sudo), .example = "true"},
-    {0},
-};
-
-static const struct config_key unlock_keys[] = {
-    {"method", value_choice, CONFIG_FIELD(struct deploy_unlock, method), .choices = methods,
-     .preset = "file"},
-    {"file", read_key_file, CONFIG_FIELD(struct deploy_unlock, file),
-     .example = "/mnt/keys/unlock.key"},
-    {0},
-};
-
-static const struct config_key node_metrics_keys[] = {
-    {"listen", value_address, HOST(metrics_listen), .example = "10.0.0.1:7602"},
-    {"local", value_address, HOST(metrics_local), .example = "127.0.0.1:7602"},
-    {"hardware", value_bool, HOST(metrics_hardware), .example = "true"},
-    {0},
-};
 
 static const struct config_key secret_keys[] = {
     {"out", value_home_path, CONFIG_FIELD(struct deploy_secret, out), .required = true,
@@ -573,103 +256,6 @@ static const struct config_key approval_keys[] = {
     {0},
 };
 
-static const struct config_key host_keys[] = {
-    {"name", value_name, HOST(name), .required = true, .example = "alpha"},
-    {"region", value_name, HOST(region), .required = true, .example = "east",
-     .check = check_host_region},
-    {"role", value_choice, HOST(kind), .choices = node_kind_names, .preset = "hsm"},
-    {"address", read_reachable_host, HOST(address), .required = true, .example = "10.0.0.1"},
-    {"listen", read_host, HOST(listen), .example = "10.0.0.1"},
-    {"ssh", .keys = ssh_keys, HOST(ssh)},
-    {"unlock", .keys = unlock_keys, HOST(unlock), .check = check_unlock},
-    {"metrics", .keys = node_metrics_keys},
-    {0},
-};
-
-static const struct config_key partition_keys[] = {
-    {"name", read_partition_name, PARTITION(name), .required = true, .example = "web"},
-    {"export", value_choice, PARTITION(export), .choices = deploy_export_names,
-     .preset = "wrapped"},
-    {"max_staleness", read_staleness, PARTITION(max_staleness_s), .preset = "none"},
-    {"claimable", value_bool, PARTITION(claimable), .preset = "false"},
-    {0},
-};
-
-static const struct config_key client_keys[] = {
-    {"name", value_client_name, CLIENT(name), .required = true, .example = "www1",
-     .check = check_client_name},
-    {"admin", value_bool, CLIENT(admin), .preset = "false"},
-    {"monitor", value_bool, CLIENT(monitor), .preset = "false"},
-    {"partitions", read_partition_index,
-     CONFIG_LIST(struct deploy_client, partitions, partition_count), .example = "web"},
-    {0},
-};
-
-#define GATEWAY(member) CONFIG_FIELD(struct deploy_gateway, member)
-
-_Static_assert(offsetof(struct deploy_gateway, host) == 0, "a gateway's section is also a host's");
-
-static const struct config_key transit_keys[] = {
-    {"listen", value_address, GATEWAY(transit.listen), .required = true, .example = "0.0.0.0:8200"},
-    {"certificate", value_home_path, GATEWAY(transit.certificate), .required = true,
-     .example = "gateway.crt"},
-    {"key", value_home_path, GATEWAY(transit.key), .required = true, .example = "gateway.key"},
-    {"mounts", gateway_config_read_mount, CONFIG_LIST(struct deploy_gateway, mounts, mount_count),
-     .example = "team/transit"},
-    {"allow_deletion", value_bool, GATEWAY(allow_deletion), .preset = "false"},
-    {0},
-};
-
-static const struct config_key kmip_keys[] = {
-    {"listen", value_address, GATEWAY(kmip.listen), .required = true, .example = "0.0.0.0:5696"},
-    {"certificate", value_home_path, GATEWAY(kmip.certificate), .required = true,
-     .example = "gateway.crt"},
-    {"key", value_home_path, GATEWAY(kmip.key), .required = true, .example = "gateway.key"},
-    {"legacy_ciphers", value_bool, GATEWAY(kmip.legacy_ciphers), .preset = "false"},
-    {0},
-};
-
-static const struct config_key xks_keys[] = {
-    {"listen", value_address, GATEWAY(xks.listen), .required = true, .example = "0.0.0.0:8443"},
-    {"certificate", value_home_path, GATEWAY(xks.certificate), .required = true,
-     .example = "gateway.crt"},
-    {"key", value_home_path, GATEWAY(xks.key), .required = true, .example = "gateway.key"},
-    {"client_authority", value_home_path, GATEWAY(xks.client_authority),
-     .example = "amazon-roots.pem"},
-    {"client_names", value_name,
-     CONFIG_LIST(struct deploy_gateway, xks.client_names, xks.client_name_count), .entries_min = 1,
-     .example = "cks.kms.eu-west-1.amazonaws.com"},
-    {0},
-};
-
-static const struct config_key azure_keys[] = {
-    {"listen", value_address, GATEWAY(azure.listen), .required = true, .example = "0.0.0.0:8444"},
-    {"certificate", value_home_path, GATEWAY(azure.certificate), .required = true,
-     .example = "gateway.crt"},
-    {"key", value_home_path, GATEWAY(azure.key), .required = true, .example = "gateway.key"},
-    {0},
-};
-
-static const struct config_key metrics_keys[] = {
-    {"listen", value_address, HOST(metrics_listen), .required = true, .example = "127.0.0.1:8202"},
-    {0},
-};
-
-static const struct config_key gateway_keys[] = {
-    {"name", value_name, HOST(name), .required = true, .example = "gateway1"},
-    {"address", read_reachable_host, HOST(address), .required = true, .example = "10.0.0.9"},
-    {"ssh", .keys = ssh_keys, HOST(ssh)},
-    {"partitions", read_partition_index,
-     CONFIG_LIST(struct deploy_gateway, partitions, partition_count), .example = "web"},
-    {"transit", .keys = transit_keys},
-    {"kmip", .keys = kmip_keys},
-    {"xks", .keys = xks_keys, .check = gateway_config_check_clients},
-    {"azure", .keys = azure_keys},
-    {"kubernetes", .keys = gateway_config_kubernetes_keys, GATEWAY(kubernetes)},
-    {"metrics", .keys = metrics_keys},
-    {0},
-};
-
 static const struct config_key cluster_keys[] = {
     {"cluster", value_name, CLUSTER(cluster), .required = true, .example = "example"},
     {"admin", value_client_name, CLUSTER(admin), .preset = "admin"},
@@ -682,8 +268,11 @@ static const struct config_key cluster_keys[] = {
     {"peer_port", value_number, CLUSTER(peer_port), .min = 1, .max = UINT16_MAX, .preset = "7601"},
     {"metrics_port", value_number, CLUSTER(metrics_port), .min = 1, .max = UINT16_MAX,
      .example = "7602"},
-    {"ssh", .keys = &ssh_keys[1], CLUSTER(ssh)},
-    {"unlock", .keys = unlock_keys, CLUSTER(unlock), .check = check_unlock},
+    {"ssh", .keys = &deploy_hosts_ssh_keys[1], CLUSTER(ssh)},
+    {"unlock", .keys = deploy_hosts_unlock_keys, CLUSTER(unlock),
+     .check = deploy_hosts_check_unlock},
+    {"settings", .keys = deploy_hosts_settings_keys, .partial = true,
+     .check = deploy_node_check_settings},
     {"shares", .keys = secret_keys, CLUSTER(shares), .check = check_secret},
     {"recovery", .keys = secret_keys, CLUSTER(recovery), .check = check_secret},
     {"backup_timer", value_bool, CLUSTER(backup_timer), .example = "true"},
@@ -693,17 +282,19 @@ static const struct config_key cluster_keys[] = {
     {"approvals", .keys = approval_keys},
     {"regions", value_name, CONFIG_LIST(struct deploy_config, regions, region_count),
      .entries_min = 1, .required = true, .example = "east, west", .check = check_region},
-    {"hosts", .keys = host_keys, CONFIG_LIST(struct deploy_config, hosts, host_count),
-     .entries_min = 1, .required = true, .check = check_host},
+    {"hosts", .keys = deploy_hosts_keys, CONFIG_LIST(struct deploy_config, hosts, host_count),
+     .entries_min = 1, .required = true, .check = deploy_hosts_check},
     {"repair_after", read_repair_after, CLUSTER(repair_after_s), .example = "10m"},
     {"prefer", value_name, CONFIG_LIST(struct deploy_config, preferred, preferred_count),
      .example = "east, west", .check = check_preferred},
-    {"partitions", .keys = partition_keys,
+    {"partitions", .keys = deploy_clients_partition_keys, .partial = true,
      CONFIG_LIST(struct deploy_config, partitions, partition_count)},
-    {"clients", .keys = client_keys, CONFIG_LIST(struct deploy_config, clients, client_count),
-     .advice = ", and enroll others with `quadhsm client enroll`", .check = check_client},
-    {"gateways", .keys = gateway_keys, CONFIG_LIST(struct deploy_config, gateways, gateway_count),
-     .check = check_gateway},
+    {"clients", .keys = deploy_clients_keys,
+     CONFIG_LIST(struct deploy_config, clients, client_count),
+     .advice = ", and enroll others with `quadhsm client enroll`", .check = deploy_clients_check},
+    {"gateways", .keys = deploy_clients_gateway_keys, .partial = true,
+     CONFIG_LIST(struct deploy_config, gateways, gateway_count),
+     .check = deploy_clients_check_gateway},
     {0},
 };
 
@@ -714,7 +305,23 @@ const struct config_key deploy_config_root = {.keys = cluster_keys, .check = che
 QH_RESULT deploy_config_parse(const char *path, struct bytes text,
                               struct deploy_config **ret_config, char **ret_error)
 {
-    return value_parse(&deploy_config_root, sizeof **ret_config, path, text, ret_config, ret_error);
+    struct deploy_config *config = calloc(1, sizeof *config);
+    struct config_file file = {.problems.path = path, .config = config};
+    enum qh_err err =
+        config != NULL ? document_read(text, &file.problems, &config->document) : QH_ENOMEM;
+
+    file.out_of_memory = err == QH_ENOMEM;
+    if (err == QH_OK) {
+        config_read(&deploy_config_root, config->document, &file);
+        deploy_node_check_all(&file);
+    }
+    err = config_result(&file, ret_error);
+    if (err != QH_OK) {
+        deploy_config_free(config);
+        return err;
+    }
+    *ret_config = config;
+    return QH_OK;
 }
 
 QH_RESULT deploy_config_load(const char *path, struct deploy_config **ret_config, char **ret_error)
@@ -728,5 +335,9 @@ QH_RESULT deploy_config_load(const char *path, struct deploy_config **ret_config
 
 void deploy_config_free(struct deploy_config *config)
 {
+    if (config != NULL) {
+        document_free(config->document);
+        free(config->rules);
+    }
     value_free(&deploy_config_root, config);
 }

@@ -38,6 +38,8 @@ struct deploy_unlock {
     enum config_unlock method;             /* never a passphrase */
     char file[DEPLOY_PATH_LENGTH_MAX + 1]; /* "" for the method member */
 };
+/* The path of a key file must need no quotes in YAML and in scripts. */
+bool deploy_config_is_key_file(const char *path);
 
 struct deploy_host {
     char name[NODE_NAME_LENGTH_MAX + 1];
@@ -50,36 +52,56 @@ struct deploy_host {
     struct deploy_unlock unlock;                         /* of a data node */
     struct config_address metrics_listen, metrics_local; /* port 0: not used */
     bool has_hardware, metrics_hardware;
+    bool is_gateway;
+    bool names_unlock; /* false: the file has no unlock: for this host */
+    bool adopted;      /* The command may replace a configuration that was written by hand. */
+    /* Further keys of its configuration: its own, and those for all nodes. NULL: none. */
+    const struct document_entry *settings, *shared;
 };
-
-/* In the order of `quadhsm partition create --export`. */
-enum deploy_export { DEPLOY_EXPORT_WRAPPED, DEPLOY_EXPORT_NEVER, DEPLOY_EXPORT_CLEAR };
-extern const char *const deploy_export_names[]; /* ends with NULL */
 
 struct deploy_partition {
     char name[PARTITION_NAME_LENGTH_MAX + 1];
-    enum deploy_export export;
-    uint32_t max_staleness_s; /* 0: none */
     bool claimable;
+};
+
+/* A set of the file's partitions has one bit for each. */
+#define DEPLOY_PARTITION(index) (UINT64_C(1) << (index))
+_Static_assert(PARTITIONS_MAX <= 64, "a set has a bit for each partition");
+
+#define DEPLOY_ROLES 3u
+extern const char *const deploy_role_names[DEPLOY_ROLES + 1]; /* ends with NULL */
+
+struct deploy_roles {
+    unsigned count, list[DEPLOY_ROLES]; /* indexes of deploy_role_names */
+};
+
+struct deploy_access {
+    unsigned partition;
+    struct deploy_roles roles;
+};
+
+/* What a client may use. */
+struct deploy_rights {
+    uint64_t partitions;             /* a set; empty: all */
+    unsigned limits[PARTITIONS_MAX]; /* a bit for each role in a partition; 0: none is named */
+    /* The keys partitions:, roles: and access:, from which the fields above are made. */
+    unsigned listed_count, listed[PARTITIONS_MAX];
+    struct deploy_roles roles;
+    unsigned access_count;
+    struct deploy_access access[PARTITIONS_MAX];
 };
 
 struct deploy_client {
     char name[CLIENT_NAME_LENGTH_MAX + 1];
-    bool admin, monitor;
-    unsigned partition_count;            /* 0: all */
-    unsigned partitions[PARTITIONS_MAX]; /* indexes */
+    bool admin, monitor, gateway;
+    struct deploy_rights rights;
 };
 
 /* Its name is also that of its client. It may share a machine with a node. */
 struct deploy_gateway {
-    struct deploy_host host;                              /* name, address, ssh, metrics_listen */
-    unsigned partition_count;                             /* 0: all */
-    unsigned partitions[PARTITIONS_MAX];                  /* indexes */
-    struct gateway_config_port transit, kmip, xks, azure; /* with files of this machine */
-    char mounts[GATEWAY_MOUNTS_MAX][GATEWAY_MOUNT_LENGTH_MAX + 1];
-    unsigned mount_count;
-    bool allow_deletion;
-    struct gateway_config_kubernetes kubernetes;
+    struct deploy_host host; /* name, address, ssh, metrics_listen, settings */
+    struct deploy_rights rights;
+    struct gateway_config_port transit, kmip, xks, azure; /* addresses, and files of this machine */
 };
 
 struct deploy_officer {
@@ -98,6 +120,8 @@ struct deploy_secret {
 extern const char *const deploy_kind_names[DEPLOY_KINDS + 1]; /* ends with NULL */
 
 struct deploy_config {
+    struct document *document; /* the file */
+    struct rules_given *rules; /* of each partition, once cli/deploy/rules.h has read them */
     char cluster[64];
     char admin[CLIENT_NAME_LENGTH_MAX + 1];
     char *output;   /* a folder */
@@ -162,6 +186,11 @@ QH_RESULT deploy_config_node(const struct deploy_config *config, const struct de
                              const struct deploy_unlock *unlock, char **ret_text);
 /* The same for the gateway.yaml of a gateway. */
 QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret_text);
+/* The table of the host's configuration. */
+const struct config_key *deploy_config_keys(const struct deploy_host *host);
+/* Return the entry of host->settings or host->shared at @path, such as "audit.file", or NULL. */
+const struct document_entry *deploy_config_setting(const struct deploy_host *host,
+                                                   const char *path);
 
 /* A section of a gateway that has a port with TLS. On the host, its certificate and key are the
  * files @stem.crt and @stem.key of DEPLOY_GATEWAY_HOME. */

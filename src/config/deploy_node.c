@@ -4,120 +4,121 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/deploy_config.h"
+#include "base/scoped.h"
+#include "config/compose.h"
+#include "config/deploy_private.h"
 
 #define ADDRESS_ROOM (CONFIG_HOST_LENGTH_MAX + 16u)
 
-/* Format HOST:PORT, with brackets around an IPv6 address. */
-static void write_address(const char *host, unsigned port, char ret_text[ADDRESS_ROOM])
+static void set_in(struct compose *compose, const char *section, const char *key, const char *text)
 {
-    (void)snprintf(ret_text, ADDRESS_ROOM, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
-                   port);
+    char path[DOCUMENT_PATH_ROOM];
+
+    (void)snprintf(path, sizeof path, "%s.%s", section, key);
+    compose_set(compose, path, text);
 }
 
-static void write_port(FILE *file, const char *section, const struct deploy_host *host,
-                       unsigned port)
+/* Set HOST:PORT, with brackets around an IPv6 address, unless @port is 0. */
+static void set_address(struct compose *compose, const char *section, const char *key,
+                        const char *host, unsigned port)
 {
-    char listen[ADDRESS_ROOM], advertise[ADDRESS_ROOM];
-
-    write_address(host->listen, port, listen);
-    write_address(host->address, port, advertise);
-    (void)fprintf(file, "\n%s:\n  listen: \"%s\"\n", section, listen);
-    if (strcmp(listen, advertise) != 0) {
-        (void)fprintf(file, "  advertise: \"%s\"\n", advertise);
-    }
-}
-
-/* Close a @file from open_memstream(), which has written to *@text. */
-static QH_RESULT end_text(FILE *file, char **text, char **ret_text)
-{
-    bool written = ferror(file) == 0;
-
-    if (fclose(file) != 0 || !written) {
-        free(*text);
-        return QH_ENOMEM;
-    }
-    *ret_text = *text;
-    return QH_OK;
-}
-
-/* @text has no control characters. */
-static void write_quoted(FILE *file, const char *key, const char *text)
-{
-    (void)fprintf(file, "  %s: '", key);
-    for (; *text != '\0'; text++) {
-        (void)fprintf(file, *text == '\'' ? "'%c" : "%c", *text);
-    }
-    (void)fputs("'\n", file);
-}
-
-static void write_metrics(FILE *file, const struct deploy_host *host)
-{
-    const struct config_address *const addresses[] = {&host->metrics_listen, &host->metrics_local};
-    const char *head = "metrics:\n";
     char text[ADDRESS_ROOM];
 
-    for (unsigned i = 0; i < 2; i++) {
-        if (addresses[i]->port != 0) {
-            write_address(addresses[i]->host, addresses[i]->port, text);
-            (void)fprintf(file, "%s  %s: \"%s\"\n", head, i == 0 ? "listen" : "local", text);
-            head = "";
+    if (port != 0) {
+        (void)snprintf(text, sizeof text, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
+                       port);
+        set_in(compose, section, key, text);
+    }
+}
+
+static void set_metrics(struct compose *compose, const struct deploy_host *host)
+{
+    set_address(compose, "metrics", "listen", host->metrics_listen.host, host->metrics_listen.port);
+    set_address(compose, "metrics", "local", host->metrics_local.host, host->metrics_local.port);
+    if (host->has_hardware) {
+        compose_set(compose, "metrics.hardware", host->metrics_hardware ? "true" : "false");
+    }
+}
+
+/* ---- nodes ---- */
+
+/* The keys of node.yaml that settings: must not have, each with what to do instead. */
+static const struct {
+    const char *path, *advice;
+} own_keys[] = {
+    {"node", "write name: for the host"},
+    {"region", "write region: for the host"},
+    {"role", "write role: for the host"},
+    {"data", "mount the disk at /var/lib/quadhsm"},
+    {"state", "remove it, because the service can write its keys only below /etc/quadhsm"},
+    {"control", "remove it, because the package expects the socket in /run/quadhsm"},
+    {"timing", "write timing: at the top of the file"},
+    {"client", "write client_port:, or address: and listen: for the host"},
+    {"peer.listen", "write peer_port:, or listen: for the host"},
+    {"peer.advertise", "write peer_port:, or address: for the host"},
+    {"unlock", "write unlock: beside settings:"},
+    {"metrics.listen", "write metrics_port:, or metrics: for the host"},
+    {"metrics.local", "write metrics_port:, or metrics: for the host"},
+    {"join", "remove it, because deploy joins the nodes"},
+    {"found", "remove it, because deploy makes the cluster"},
+};
+
+void deploy_node_check_settings(const struct config_value *section)
+{
+    for (size_t i = 0; i < sizeof own_keys / sizeof own_keys[0]; i++) {
+        if (config_has(section, own_keys[i].path)) {
+            config_complain(section, own_keys[i].path, "is set by deploy; %s", own_keys[i].advice);
         }
     }
-    if (host->has_hardware) {
-        (void)fprintf(file, "%s  hardware: %s\n", head, host->metrics_hardware ? "true" : "false");
+}
+
+static void set_port(struct compose *compose, const char *section, const struct deploy_host *host,
+                     unsigned port)
+{
+    set_address(compose, section, "listen", host->listen, port);
+    if (strcmp(host->listen, host->address) != 0) {
+        set_address(compose, section, "advertise", host->address, port);
     }
+}
+
+static struct compose compose_node(const struct deploy_config *config,
+                                   const struct deploy_host *host,
+                                   const struct deploy_unlock *unlock)
+{
+    struct compose compose = compose_begin(&node_config_root);
+
+    compose_set(&compose, "node", host->name);
+    compose_set(&compose, "region", host->region);
+    compose_set(&compose, "role", node_kind_name(host->kind));
+    compose_set(&compose, "data", "/var/lib/quadhsm");
+    compose_set(&compose, "control", "/run/quadhsm/control.sock");
+    compose_set(&compose, "timing", config->cross_region ? "cross-region" : "region");
+    if (node_kind_serves(host->kind)) {
+        set_port(&compose, "client", host, config->client_port);
+    }
+    set_port(&compose, "peer", host, config->peer_port);
+    if (node_kind_has_master_key(host->kind) && unlock->method == CONFIG_UNLOCK_MEMBER) {
+        compose_set(&compose, "unlock.method", "member");
+    } else if (node_kind_has_master_key(host->kind)) {
+        compose_set(&compose, "unlock.method", "file");
+        compose_set(&compose, "unlock.file", unlock->file);
+    }
+    compose_merge(&compose, host->shared, NULL);
+    set_metrics(&compose, host);
+    compose_merge(&compose, host->settings, NULL);
+    return compose;
 }
 
 QH_RESULT deploy_config_node(const struct deploy_config *config, const struct deploy_host *host,
                              const struct deploy_unlock *unlock, char **ret_text)
 {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *file = open_memstream(&text, &size);
+    SCOPED(compose_close) struct compose compose = compose_node(config, host, unlock);
 
-    if (file == NULL) {
-        return QH_ENOMEM;
-    }
-    (void)fprintf(file,
-                  DEPLOY_NODE_MARK "\n# quadhsm.yaml(5) explains the keys.\n"
-                                   "node: \"%s\"\nregion: \"%s\"\nrole: %s\n"
-                                   "data: /var/lib/quadhsm\ncontrol: /run/quadhsm/control.sock\n"
-                                   "timing: %s\n",
-                  host->name, host->region, node_kind_name(host->kind),
-                  config->cross_region ? "cross-region" : "region");
-    if (node_kind_serves(host->kind)) {
-        write_port(file, "client", host, config->client_port);
-    }
-    write_port(file, "peer", host, config->peer_port);
-    if (node_kind_has_master_key(host->kind) && unlock->method == CONFIG_UNLOCK_MEMBER) {
-        (void)fputs("\nunlock:\n  method: member\n", file);
-    } else if (node_kind_has_master_key(host->kind)) {
-        (void)fprintf(file, "\nunlock:\n  method: file\n  file: %s\n", unlock->file);
-    }
-    write_metrics(file, host);
-    return end_text(file, &text, ret_text);
+    return compose_write(&compose, DEPLOY_NODE_MARK "\n# quadhsm.yaml(5) explains the keys.\n",
+                         ret_text);
 }
 
-static void write_clients(FILE *file, const struct gateway_config_port *port)
-{
-    if (port->client_authority != NULL) {
-        (void)fputs("  client_authority: " DEPLOY_GATEWAY_HOME "/" DEPLOY_GATEWAY_CLIENTS_STEM
-                    ".crt\n  client_names:\n",
-                    file);
-    }
-    for (unsigned i = 0; i < port->client_name_count; i++) {
-        (void)fprintf(file, "    - '%s'\n", port->client_names[i]);
-    }
-}
-
-static void write_transit(FILE *file, const struct deploy_gateway *gateway)
-{
-    (void)fputs(gateway->allow_deletion ? "  allow_deletion: true\n" : "", file);
-    for (unsigned i = 0; i < gateway->mount_count; i++) {
-        (void)fprintf(file, "%s    - '%s'\n", i == 0 ? "  mounts:\n" : "", gateway->mounts[i]);
-    }
-}
+/* ---- gateways ---- */
 
 bool deploy_config_port(const struct deploy_gateway *gateway, unsigned index,
                         struct deploy_config_port *ret_port)
@@ -136,44 +137,103 @@ bool deploy_config_port(const struct deploy_gateway *gateway, unsigned index,
     return true;
 }
 
+/* Name the host's copy of the file @local, unless that is NULL. */
+static void set_copy(struct compose *compose, const char *section, const char *key,
+                     const char *local, const char *stem)
+{
+    char path[DEPLOY_PATH_LENGTH_MAX + 1];
+
+    if (local != NULL) {
+        (void)snprintf(path, sizeof path, DEPLOY_GATEWAY_HOME "/%s.%s", stem,
+                       strcmp(key, "key") == 0 ? "key" : "crt");
+        set_in(compose, section, key, path);
+    }
+}
+
+static struct compose compose_gateway(const struct deploy_gateway *gateway)
+{
+    static const struct config_key own = {.keys = deploy_clients_gateway_keys};
+    struct compose compose = compose_begin(&gateway_config_root);
+    struct deploy_config_port port;
+
+    compose_set(&compose, "client", DEPLOY_GATEWAY_HOME "/client.yaml");
+    compose_merge(&compose, gateway->host.settings, &own);
+    for (unsigned i = 0; deploy_config_port(gateway, i, &port); i++) {
+        const struct gateway_config_port *given = port.config;
+
+        set_address(&compose, port.section, "listen", given->listen.host, given->listen.port);
+        set_copy(&compose, port.section, "certificate", given->certificate, port.stem);
+        set_copy(&compose, port.section, "key", given->key, port.stem);
+        set_copy(&compose, port.section, "client_authority", given->client_authority,
+                 DEPLOY_GATEWAY_CLIENTS_STEM);
+    }
+    set_metrics(&compose, &gateway->host);
+    return compose;
+}
+
 QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret_text)
 {
-    const struct gateway_config_kubernetes *kubernetes = &gateway->kubernetes;
-    struct deploy_config_port port;
-    char *text = NULL, listen[ADDRESS_ROOM];
-    size_t size = 0;
-    FILE *file = open_memstream(&text, &size);
+    SCOPED(compose_close) struct compose compose = compose_gateway(gateway);
 
-    if (file == NULL) {
-        return QH_ENOMEM;
+    return compose_write(&compose, DEPLOY_NODE_MARK "\n# quadhsm-gateway(8) explains the keys.\n",
+                         ret_text);
+}
+
+/* ---- both ---- */
+
+static void check_node(const struct deploy_config *config, const struct deploy_host *host,
+                       struct config_file *file)
+{
+    SCOPED(compose_close) struct compose compose = compose_node(config, host, &host->unlock);
+    const struct document_entry *origin = host->settings != NULL ? host->settings : host->shared;
+
+    if (origin != NULL) {
+        file->config = calloc(1, sizeof(struct node_config));
+        compose_read(&compose, origin, file);
+        node_config_free(file->config);
     }
-    (void)fputs(DEPLOY_NODE_MARK "\n# quadhsm-gateway(8) explains the keys.\n"
-                                 "client: " DEPLOY_GATEWAY_HOME "/client.yaml\n",
-                file);
-    for (unsigned i = 0; deploy_config_port(gateway, i, &port); i++) {
-        if (port.config->listen.port != 0) {
-            write_address(port.config->listen.host, port.config->listen.port, listen);
-            (void)fprintf(file,
-                          "%s:\n  listen: \"%s\"\n  certificate: %s/%s.crt\n  key: %s/%s.key\n",
-                          port.section, listen, DEPLOY_GATEWAY_HOME, port.stem, DEPLOY_GATEWAY_HOME,
-                          port.stem);
-            write_clients(file, port.config);
-            (void)fputs(port.config->legacy_ciphers ? "  legacy_ciphers: true\n" : "", file);
-            if (port.config == &gateway->transit) {
-                write_transit(file, gateway);
-            }
-        }
+}
+
+static void check_gateway(const struct deploy_gateway *gateway, struct config_file *file)
+{
+    SCOPED(compose_close) struct compose compose = compose_gateway(gateway);
+
+    file->config = calloc(1, sizeof(struct gateway_config));
+    compose_read(&compose, gateway->host.settings, file);
+    gateway_config_free(file->config);
+}
+
+void deploy_node_check_all(struct config_file *file)
+{
+    struct deploy_config *config = file->config;
+
+    for (unsigned i = 0; i < config->host_count && file->problems.count == 0; i++) {
+        check_node(config, &config->hosts[i], file);
     }
-    if (kubernetes->socket != NULL) {
-        (void)fprintf(file, "kubernetes:\n  allow_group: %s\n",
-                      kubernetes->allow_group ? "true" : "false");
-        write_quoted(file, "socket", kubernetes->socket);
-        write_quoted(file, "partition", kubernetes->partition);
-        write_quoted(file, "user", kubernetes->user);
-        write_quoted(file, "key", kubernetes->key);
+    for (unsigned i = 0; i < config->gateway_count && file->problems.count == 0; i++) {
+        check_gateway(&config->gateways[i], file);
     }
-    write_metrics(file, &gateway->host);
-    return end_text(file, &text, ret_text);
+    file->config = config;
+}
+
+const struct config_key *deploy_config_keys(const struct deploy_host *host)
+{
+    return host->is_gateway ? &gateway_config_root : &node_config_root;
+}
+
+const struct document_entry *deploy_config_setting(const struct deploy_host *host, const char *path)
+{
+    const struct document_entry *own = document_find_path(host->settings, path);
+    char section[DOCUMENT_KEY_LENGTH_MAX + 1];
+
+    if (own != NULL) {
+        return own;
+    }
+    /* The host may have removed the whole section. */
+    (void)snprintf(section, sizeof section, "%.*s", (int)strcspn(path, "."), path);
+    own = document_find(host->settings, section);
+    return own == NULL || own->kind == DOCUMENT_SECTION ? document_find_path(host->shared, path)
+                                                        : NULL;
 }
 
 /* ---- what can be lost ---- */

@@ -46,7 +46,7 @@ static bool is_inside(const char *path, const char *mount)
     return strncmp(path, mount, strlen(mount)) == 0 && path[strlen(mount)] == '/';
 }
 
-void gateway_config_read_mount(const struct config_value *value)
+static void read_mount(const struct config_value *value)
 {
     const char *text = value->text;
     bool nested = is_inside(text, "transit") || is_inside(text, "sys") || is_inside(text, "auth") ||
@@ -87,15 +87,15 @@ void gateway_config_read_mount(const struct config_value *value)
 
 static const struct config_key transit_keys[] = {
     PORT_KEYS(FIELD, transit, "0.0.0.0:8200"),
-    {"mounts", gateway_config_read_mount, CONFIG_LIST(struct gateway_config, mounts, mount_count),
-     .example = "team/transit"},
-    {"allow_deletion", value_bool, FIELD(allow_deletion), .preset = "false"},
+    {"mounts", read_mount, CONFIG_LIST(struct gateway_config, mounts, mount_count),
+     .example = "team/transit", .permits = true},
+    {"allow_deletion", value_bool, FIELD(allow_deletion), .preset = "false", .permits = true},
     {0},
 };
 
 static const struct config_key kmip_keys[] = {
     PORT_KEYS(FIELD, kmip, "0.0.0.0:5696"),
-    {"legacy_ciphers", value_bool, FIELD(kmip.legacy_ciphers), .preset = "false"},
+    {"legacy_ciphers", value_bool, FIELD(kmip.legacy_ciphers), .preset = "false", .permits = true},
     {0},
 };
 
@@ -125,13 +125,13 @@ static void read_name(const struct config_value *value)
 
 #define KUBERNETES(member) CONFIG_FIELD(struct gateway_config_kubernetes, member)
 
-const struct config_key gateway_config_kubernetes_keys[] = {
+static const struct config_key kubernetes_keys[] = {
     {"socket", value_absolute_path, KUBERNETES(socket), .required = true,
      .example = "/run/quadhsm-gateway/kms.sock", .check = check_socket},
     {"partition", read_name, KUBERNETES(partition), .required = true, .example = "k8s"},
     {"user", read_name, KUBERNETES(user), .required = true, .example = "apiserver"},
     {"key", read_name, KUBERNETES(key), .required = true, .example = "secrets"},
-    {"allow_group", value_bool, KUBERNETES(allow_group), .preset = "false"},
+    {"allow_group", value_bool, KUBERNETES(allow_group), .preset = "false", .permits = true},
     {0},
 };
 
@@ -151,7 +151,7 @@ static const struct config_key xks_keys[] = {
     {0},
 };
 
-void gateway_config_check_clients(const struct config_value *section)
+static void check_clients(const struct config_value *section)
 {
     if (config_has(section, "client_authority")) {
         config_require(section, "client_names");
@@ -170,12 +170,12 @@ static const struct config_key metrics_keys[] = {
 static const struct config_key gateway_keys[] = {
     {"client", value_path, FIELD(client), .required = true, .example = "client.yaml"},
     {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .preset = "2000"},
-    {"transit", .keys = transit_keys},
-    {"kmip", .keys = kmip_keys},
-    {"kubernetes", .keys = gateway_config_kubernetes_keys, FIELD(kubernetes)},
-    {"xks", .keys = xks_keys, FIELD(xks), .check = gateway_config_check_clients},
-    {"azure", .keys = azure_keys, FIELD(azure)},
-    {"metrics", .keys = metrics_keys},
+    {"transit", .keys = transit_keys, .permits = true},
+    {"kmip", .keys = kmip_keys, .permits = true},
+    {"kubernetes", .keys = kubernetes_keys, FIELD(kubernetes), .permits = true},
+    {"xks", .keys = xks_keys, FIELD(xks), .check = check_clients, .permits = true},
+    {"azure", .keys = azure_keys, FIELD(azure), .permits = true},
+    {"metrics", .keys = metrics_keys, .permits = true},
     {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
     {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
     {0},

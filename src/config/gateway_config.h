@@ -57,12 +57,6 @@ struct gateway_config {
 
 /* The table of keys. */
 extern const struct config_key gateway_config_root;
-/* The keys of struct gateway_config_kubernetes, which a deploy file also has. */
-extern const struct config_key gateway_config_kubernetes_keys[];
-/* The type of an entry of transit.mounts, also in a deploy file. */
-void gateway_config_read_mount(const struct config_value *value);
-/* The check of a section with client_authority and client_names, also in a deploy file. */
-void gateway_config_check_clients(const struct config_value *section);
 
 /* Errors: those of config_read_file() and config_parse(), with *ret_error as there.
  * Owns: gateway_config_free(). */

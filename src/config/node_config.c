@@ -284,14 +284,14 @@ static void check_node(const struct config_value *root)
 static const struct config_key client_keys[] = {
     {"listen", value_address, FIELD(client_listen), .required = true, .example = "10.0.0.1:7600"},
     {"advertise", with_variables, FIELD(client_advertise), .inner = value_address,
-     .example = "hsm-a.example:7600"},
+     .example = "hsm-a.example:7600", .permits = true},
     {0},
 };
 
 static const struct config_key peer_keys[] = {
     {"listen", value_address, FIELD(peer_listen), .required = true, .example = "10.0.0.1:7601"},
     {"advertise", with_variables, FIELD(peer_advertise), .inner = value_address,
-     .example = "hsm-a.example:7601"},
+     .example = "hsm-a.example:7601", .permits = true},
     {"source", value_ip, FIELD(peer_source), .example = "10.0.0.1"},
     {0},
 };
@@ -329,7 +329,7 @@ static void read_lock(const struct config_value *value)
 }
 
 static const struct config_key memory_keys[] = {
-    {"lock", read_lock, FIELD(memory_unlocked), .preset = "true"},
+    {"lock", read_lock, FIELD(memory_unlocked), .preset = "true", .permits = true},
     {0},
 };
 
@@ -344,10 +344,10 @@ static const struct config_key limits_keys[] = {
 };
 
 static const struct config_key metrics_keys[] = {
-    {"local", value_address, FIELD(metrics_local), .example = "127.0.0.1:7602"},
-    {"listen", value_address, FIELD(metrics_listen), .example = "10.0.0.1:7602"},
-    {"witness", value_address, FIELD(metrics_witness), .example = "10.0.2.1:7602"},
-    {"hardware", value_bool, FIELD(metrics_hardware), .preset = "false"},
+    {"local", value_address, FIELD(metrics_local), .example = "127.0.0.1:7602", .permits = true},
+    {"listen", value_address, FIELD(metrics_listen), .example = "10.0.0.1:7602", .permits = true},
+    {"witness", value_address, FIELD(metrics_witness), .example = "10.0.2.1:7602", .permits = true},
+    {"hardware", value_bool, FIELD(metrics_hardware), .preset = "false", .permits = true},
     {0},
 };
 
@@ -381,17 +381,18 @@ static const struct config_key node_keys[] = {
      .check = check_state},
     {"control", value_absolute_path, FIELD(control), .example = "/run/quadhsm/control.sock"},
     {"timing", value_choice, FIELD(cross_region), .choices = timings, .preset = "region"},
-    {"client", .keys = client_keys, .check = check_client},
+    {"client", .keys = client_keys, .check = check_client, .permits = true},
     {"peer", .keys = peer_keys, .required = true, .check = check_peer},
     {"unlock", .keys = unlock_keys, .check = check_unlock},
     {"audit", .keys = audit_keys},
     {"threads", .keys = threads_keys},
     {"memory", .keys = memory_keys},
     {"limits", .keys = limits_keys},
-    {"metrics", .keys = metrics_keys, .check = check_metrics},
-    {"probe", .keys = probe_keys, .check = check_probe},
-    {"join", .keys = join_keys},
-    {"found", with_variables, FIELD(found), .inner = value_bool, .preset = "false"},
+    {"metrics", .keys = metrics_keys, .check = check_metrics, .permits = true},
+    {"probe", .keys = probe_keys, .check = check_probe, .permits = true},
+    {"join", .keys = join_keys, .permits = true},
+    {"found", with_variables, FIELD(found), .inner = value_bool, .preset = "false",
+     .permits = true},
     {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
     {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
     {0},

@@ -1,6 +1,7 @@
 # `quadhsm deploy` after disasters, with hosts on loopback.
 DEPLOY_SCENARIOS = \
 	tests/deploy/run-backups.sh \
+	tests/deploy/run-file.sh \
 	tests/deploy/run-gateways.sh \
 	tests/deploy/run-killed-pair.sh \
 	tests/deploy/run-killed-region.sh \

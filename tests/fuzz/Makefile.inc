@@ -54,6 +54,8 @@ tests_fuzz_fuzz_pkcs11_LDADD = $(FUZZ_DRIVER) libqh-pkcs11.la $(CLIENT_TEST_LIBS
 
 tests_fuzz_fuzz_audit_SOURCES = tests/fuzz/fuzz_audit.c
 tests_fuzz_fuzz_audit_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
+tests_fuzz_fuzz_deploy_SOURCES = tests/fuzz/fuzz_deploy.c
+tests_fuzz_fuzz_deploy_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 tests_fuzz_fuzz_keyfile_SOURCES = tests/fuzz/fuzz_keyfile.c
 tests_fuzz_fuzz_keyfile_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 FUZZ_TESTS += tests/fuzz/fuzz_ticket_file

@@ -1,11 +1,13 @@
 /* Fuzzes the description of a cluster. An accepted input has every value in range and yields a
- * valid node configuration for each host. A refusal consists of lines that each begin with the
+ * valid configuration for each host. A refusal consists of lines that each begin with the
  * file's name. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
-#include "config/deploy_config.h"
+#include "base/text.h"
+#include "cli/deploy/edits.h"
+#include "cli/deploy/rules.h"
 #include "config/node_config.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -24,6 +26,27 @@ static void check_error(char *error)
     free(error);
 }
 
+/* A second plan finds nothing to do. */
+static void check_settled(const struct deploy_host *host, const char *text)
+{
+    struct deploy_edits edits;
+
+    deploy_edits_judge(host, text, text, text, true, &edits);
+    QH_ASSERT(edits.config == SEEN_CONFIG_SAME && edits.kept.list[0] == '\0');
+}
+
+static void check_gateway(const struct deploy_gateway *gateway)
+{
+    struct gateway_config *written = NULL;
+    char *text = NULL, *error = NULL;
+
+    QH_ASSERT(deploy_config_gateway(gateway, &text) == QH_OK);
+    QH_ASSERT(gateway_config_parse("g", text_bytes(text), &written, &error) == QH_OK);
+    check_settled(&gateway->host, text);
+    gateway_config_free(written);
+    free(text);
+}
+
 static void check_host(const struct deploy_config *config, const struct deploy_host *host)
 {
     struct node_config *node = NULL;
@@ -37,6 +60,7 @@ static void check_host(const struct deploy_config *config, const struct deploy_h
                                 &error) == QH_OK);
     QH_ASSERT(strcmp(node->node, host->name) == 0);
     QH_ASSERT(node->kind == host->kind);
+    check_settled(host, text);
     node_config_free(node);
     free(text);
 }
@@ -68,7 +92,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     for (unsigned i = 0; i < config->client_count; i++) {
         QH_ASSERT(config->clients[i].name[0] != '\0');
-        QH_ASSERT(config->clients[i].partition_count <= config->partition_count);
+    }
+    for (unsigned i = 0; i < config->gateway_count; i++) {
+        check_gateway(&config->gateways[i]);
+    }
+    if (deploy_rules_read(NAME, config, &error) != QH_OK) {
+        check_error(error);
     }
     deploy_config_survives(config, survives);
     deploy_config_free(config);

@@ -73,7 +73,7 @@ check_refused "and the status names it" 1 '^beta .*no node of the cluster' deplo
 run remote alpha 'systemctl start quadhsmd'
 run soon officer node remove beta --yes
 run remote beta 'mkdir /root/old && mv /var/lib/quadhsm/* /root/old'
-check "with an empty directory it joins anew" prints '^done: beta: join' deploy_officer apply
+check "with an empty directory it joins anew" prints '^done: beta: join' deploy_officer replace beta --yes
 id=$(remote beta 'quadhsm node status --json' | grep -oE '"raft_id": *[0-9]+')
 check "the cluster's status has the id by which its host is known" prints "$id" deploy status --json
 

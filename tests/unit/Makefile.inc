@@ -147,6 +147,7 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_deploy_endpoints.c \
 	tests/unit/cli/deploy/test_deploy_packages.c \
 	tests/unit/cli/deploy/test_deploy_plan.c \
+	tests/unit/cli/deploy/test_deploy_rules.c \
 	tests/unit/cli/deploy/test_edits.c \
 	tests/unit/cli/deploy/test_rolling.c \
 	tests/unit/cli/deploy/test_ssh.c \
@@ -299,6 +300,7 @@ tests_unit_config_unit_SOURCES = \
 	tests/unit/config/test_client_config.c \
 	tests/unit/config/test_conf.c \
 	tests/unit/config/test_deploy_config.c \
+	tests/unit/config/test_deploy_settings.c \
 	tests/unit/config/test_founding_file.c \
 	tests/unit/config/test_gateway_config.c \
 	tests/unit/config/test_keys.c \

@@ -2,6 +2,7 @@
  * hosts first, so it continues where an earlier run stopped. */
 #include "cli/deploy/deploy.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/deploy/planner.h"
@@ -34,13 +35,45 @@ static void plan_offline(const struct deploy_config *config, struct deploy_plan 
     }
 }
 
+static struct deploy_host *host_at(struct deploy_config *config, unsigned index)
+{
+    return index < config->host_count ? &config->hosts[index]
+                                      : &config->gateways[index - config->host_count].host;
+}
+
+static int mark_adopted(struct deploy *deploy)
+{
+    struct deploy_config *config = deploy->config;
+    const char *name;
+
+    for (unsigned i = 0; (name = options_many(&deploy->cli->options, "adopt", i)) != NULL; i++) {
+        bool found = false;
+
+        for (unsigned k = 0; k < config->host_count + config->gateway_count; k++) {
+            if (strcmp(host_at(config, k)->name, name) == 0) {
+                found = host_at(config, k)->adopted = true;
+            }
+        }
+        if (!found) {
+            return output_misuse(
+                &deploy->cli->output,
+                "the file has no host \"%s\": give --adopt the name of a node or gateway", name);
+        }
+    }
+    return EXIT_DONE;
+}
+
 static int show_plan(struct deploy *deploy)
 {
     struct output *output = &deploy->cli->output;
     bool offline = options_flag(&deploy->cli->options, "offline");
     struct deploy_plan plan;
-    int status = offline ? EXIT_DONE : deploy_open_packages(deploy);
+    int status = mark_adopted(deploy);
 
+    if (status == EXIT_DONE && !offline) {
+        status = deploy_open_packages(deploy);
+    }
+    deploy->only_plans = true;
     if (offline) {
         plan_offline(deploy->config, &plan);
     } else if (status == EXIT_DONE) {
@@ -69,8 +102,11 @@ int deploy_run_plan(struct cli *cli)
 static int apply(struct deploy *deploy)
 {
     struct deploy_runner runner = {.deploy = deploy, .goal = {DEPLOY_GOAL_ALL}};
-    int status = deploy_runner_init(&runner);
+    int status = mark_adopted(deploy);
 
+    if (status == EXIT_DONE) {
+        status = deploy_runner_init(&runner);
+    }
     return status == EXIT_DONE ? deploy_runner_finish(&runner) : status;
 }
 

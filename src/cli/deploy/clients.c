@@ -1,17 +1,14 @@
 /* Plans and enrolls clients. */
 #include "cli/deploy/clients.h"
 
-/* Return true if the client may use exactly the partitions that the file lists. */
-static bool same_uses(const struct deploy_view *view, const unsigned *indexes, unsigned count,
-                      const json_t *found)
-{
-    const json_t *partitions = json_object_get(found, "partitions");
-    bool same = json_array_size(partitions) == count;
+#include "cli/deploy/removed.h"
+#include "cli/deploy/rights.h"
 
-    for (unsigned i = 0; i < count; i++) {
-        same = same && deploy_json_has(partitions, view->config->partitions[indexes[i]].name);
-    }
-    return same;
+static bool same_kind(const struct deploy_client *client, const json_t *found)
+{
+    return json_is_true(json_object_get(found, "admin")) == client->admin &&
+           json_is_true(json_object_get(found, "monitor")) == client->monitor &&
+           json_is_true(json_object_get(found, "gateway")) == client->gateway;
 }
 
 void deploy_clients_plan(const struct deploy_view *view, struct deploy_plan *plan)
@@ -20,15 +17,19 @@ void deploy_clients_plan(const struct deploy_view *view, struct deploy_plan *pla
         const struct deploy_client *client = &view->config->clients[i];
         const json_t *found = deploy_json_find(view->cluster->clients, "name", client->name);
 
+        if (deploy_removed(view->cluster, THING_CLIENT, client->name, plan)) {
+            continue;
+        }
         if (found == NULL) {
-            deploy_plan_add(plan, STEP_CLIENT, i);
-        } else if (!same_uses(view, client->partitions, client->partition_count, found) ||
-                   json_is_true(json_object_get(found, "monitor")) != client->monitor ||
-                   json_is_true(json_object_get(found, "admin")) != client->admin) {
-            NOTE(plan,
-                 "client %s is enrolled with other rights than the file says, and keeps them: "
-                 "correct the file, or run `quadhsm client grant`, `deny` or `revoke`",
-                 client->name);
+            (void)deploy_rights_plan_new(view, STEP_CLIENT, i, plan);
+        } else if (!same_kind(client, found)) {
+            NOTE(
+                plan,
+                "client %s is enrolled with other rights than the file says, and keeps them: "
+                "correct admin:, monitor: or gateway:, or run `quadhsm client revoke` and `enroll`",
+                client->name);
+        } else if (!client->monitor) {
+            deploy_rights_plan(view, AT_CLUSTER, i, found, plan);
         }
     }
 }
@@ -58,11 +59,10 @@ static int enroll(struct deploy *deploy, const struct deploy_step *step)
     arguments_add_option(&arguments, "--out", folder);
     if (client->admin || client->monitor) {
         arguments_add(&arguments, client->admin ? "--admin" : "--monitor");
+    } else if (client->gateway) {
+        arguments_add(&arguments, "--gateway");
     }
-    for (unsigned i = 0; i < client->partition_count; i++) {
-        arguments_add_option(&arguments, "--partition",
-                             deploy->config->partitions[client->partitions[i]].name);
-    }
+    deploy_rights_add_options(deploy->config, step, &arguments);
     arguments_add_option(&arguments, "--", client->name);
     deploy_remove_leftover(folder);
     return deploy_command(deploy, true, arguments.list, "enrolling the client", NULL);

@@ -12,9 +12,11 @@
 #include "base/os/staged.h"
 #include "base/text.h"
 #include "cli/deploy/backups.h"
+#include "cli/deploy/removed.h"
 #include "cli/login/signer.h"
 
 #define NUMBER_ROOM 16u
+#define POLICY_ROOM 128u
 
 bool deploy_wants_members(const struct deploy_config *config)
 {
@@ -38,7 +40,7 @@ static bool changes_member(const struct deploy_config *config, const struct depl
     return false;
 }
 
-static const json_t *find_officer(const json_t *users, const char *name)
+const json_t *deploy_controls_officer(const json_t *users, const char *name)
 {
     for (size_t i = 0; i < json_array_size(users); i++) {
         const json_t *user = json_array_get(users, i);
@@ -52,37 +54,6 @@ static const json_t *find_officer(const json_t *users, const char *name)
 }
 
 /* ---- asking ---- */
-
-/* The trail can lose the removal of an officer, so a file beside the client's configuration lists
- * those of the deploy file whom the cluster has had. This adds @name, unless it is NULL.
- * Returns NULL after a report. Owns: json_decref(). */
-static json_t *known_officers(const struct deploy *deploy, const char *name)
-{
-    char path[PATH_MAX];
-    json_t *known;
-
-    (void)snprintf(path, sizeof path, "%s.officers", deploy->client);
-    known = json_load_file(path, 0, NULL);
-    if (!json_is_array(known) && access(path, F_OK) == 0) {
-        json_decref(known);
-        (void)deploy_fail(deploy, EXIT_FAILED,
-                          "take removed officers out of the deploy file, and delete it",
-                          "%s is damaged, or cannot be read", path);
-        return NULL;
-    }
-    known = known != NULL ? known : json_array();
-    if (name != NULL && !deploy_json_has(known, name) &&
-        json_array_append_new(known, json_string(name)) == 0) {
-        MEMORY_SCOPED char *text = json_dumps(known, 0);
-
-        if (text == NULL || file_replace(path, text_bytes(text)) != QH_OK) {
-            output_say(&deploy->cli->output,
-                       "note: %s cannot be written: take a removed officer out of the deploy file",
-                       path);
-        }
-    }
-    return known;
-}
 
 static int read_officer_keys(struct deploy *deploy, json_t *hashes)
 {
@@ -120,11 +91,8 @@ int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
     static const char *const approvals[] = {"approval", "policy", "--json", NULL};
     static const char *const unlocking[] = {"cluster", "unlock-policy", "--json", NULL};
     static const char *const users[] = {"user", "list", "--json", NULL};
-    static const char *const removals[] = {"audit",       "list",        "--json",
-                                           "--operation", "user_remove", NULL};
     const struct deploy_config *config = deploy->config;
     int status = read_officer_keys(deploy, cluster->officer_keys = json_array());
-    bool missing = false;
 
     deploy_backups_read(config, cluster);
     if (status != EXIT_DONE || cluster->status == NULL) {
@@ -143,17 +111,7 @@ int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
     if (status == EXIT_DONE && config->officer_count > 0) {
         status = ask(deploy, true, users, &cluster->users);
     }
-    for (unsigned i = 0; status == EXIT_DONE && i < config->officer_count; i++) {
-        const char *name = config->officers[i].name;
-        bool has = find_officer(cluster->users, name) != NULL;
-
-        missing = missing || !has;
-        json_decref(cluster->known_officers);
-        cluster->known_officers = known_officers(deploy, has ? name : NULL);
-        status = cluster->known_officers != NULL ? EXIT_DONE : EXIT_FAILED;
-    }
-    return status == EXIT_DONE && missing ? ask(deploy, true, removals, &cluster->removals)
-                                          : status;
+    return status;
 }
 
 /* ---- planning ---- */
@@ -213,22 +171,6 @@ static void plan_unlocking(const struct deploy_config *config, const struct depl
     }
 }
 
-static bool was_removed(const json_t *events, const char *name)
-{
-    char details[USER_NAME_LENGTH_MAX + 32];
-
-    (void)snprintf(details, sizeof details, "name=\"%s\", role=so", name);
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
-
-        if (strcmp(cli_json_field_text(event, "result"), "done") == 0 &&
-            strncmp(cli_json_field_text(event, "details"), details, strlen(details)) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void plan_officers(const struct deploy_config *config, const struct deploy_cluster *cluster,
                           struct deploy_plan *plan)
 {
@@ -236,17 +178,13 @@ static void plan_officers(const struct deploy_config *config, const struct deplo
 
     for (unsigned i = 0; i < config->officer_count; i++) {
         const char *name = config->officers[i].name;
-        const json_t *user = find_officer(cluster->users, name);
+        const json_t *user = deploy_controls_officer(cluster->users, name);
 
         (void)json_array_append_new(named, json_string(name));
-        if (user == NULL && (deploy_json_has(cluster->known_officers, name) ||
-                             was_removed(cluster->removals, name))) {
-            NOTE(plan,
-                 "the officer %s was removed, or a restore has lost that user, who is not added "
-                 "again: take the name out of the "
-                 "file, or run `quadhsm user add`",
-                 name);
-        } else if (user == NULL) {
+        if (deploy_removed(cluster, THING_OFFICER, name, plan)) {
+            continue;
+        }
+        if (user == NULL) {
             deploy_plan_add(plan, STEP_OFFICER, i);
         } else if (!json_equal(json_object_get(user, "key"),
                                json_array_get(cluster->officer_keys, i))) {
@@ -260,7 +198,7 @@ static void plan_officers(const struct deploy_config *config, const struct deplo
         const char *name = cli_json_field_text(json_array_get(cluster->users, i), "name");
 
         if (name[0] != '\0' &&
-            find_officer(cluster->users, name) == json_array_get(cluster->users, i) &&
+            deploy_controls_officer(cluster->users, name) == json_array_get(cluster->users, i) &&
             !deploy_json_has(named, name)) {
             NOTE(plan,
                  "the cluster has an officer %s that the file does not name: `quadhsm user remove "
@@ -286,6 +224,9 @@ void deploy_controls_plan(const struct deploy_config *config, const struct deplo
     }
     if (config->has_keep && cli_json_field(cluster->backups, "keep_s") != config->keep_s) {
         deploy_plan_add(plan, STEP_KEEP, 0);
+        deploy_plan_change_time(plan, "keep_deleted", "none",
+                                (uint64_t)cli_json_field(cluster->backups, "keep_s"),
+                                config->keep_s);
     }
     plan_officers(config, cluster, plan);
 }
@@ -308,6 +249,28 @@ static bool same_kinds(const struct deploy_config *config, const json_t *policy)
     return true;
 }
 
+static void show_policy(const struct deploy_config *config, const json_t *policy,
+                        struct deploy_plan *plan)
+{
+    char before[POLICY_ROOM] = "", after[POLICY_ROOM] = "";
+    json_int_t needed = cli_json_field(policy, "needed");
+
+    (void)text_append(before, sizeof before, "need %lld%s", needed, needed > 0 ? " for" : "");
+    for (unsigned i = 0; needed > 0 && i < DEPLOY_KINDS; i++) {
+        if (deploy_json_has(json_object_get(policy, "for"), deploy_kind_names[i])) {
+            (void)text_append(before, sizeof before, " %s", deploy_kind_names[i]);
+        }
+    }
+    (void)text_append(after, sizeof after, "need %u", config->approvals_need);
+    if (config->approvals_need > 0) {
+        (void)text_append(after, sizeof after, " for%s", config->kind_count == 0 ? " all" : "");
+        for (unsigned i = 0; i < config->kind_count; i++) {
+            (void)text_append(after, sizeof after, " %s", deploy_kind_names[config->kinds[i]]);
+        }
+    }
+    deploy_plan_change(plan, "approvals", before, after);
+}
+
 void deploy_controls_plan_last(const struct deploy_config *config,
                                const struct deploy_cluster *cluster, struct deploy_plan *plan)
 {
@@ -315,6 +278,7 @@ void deploy_controls_plan_last(const struct deploy_config *config,
         (cli_json_field(cluster->approvals, "needed") != config->approvals_need ||
          (config->approvals_need > 0 && !same_kinds(config, cluster->approvals)))) {
         deploy_plan_add(plan, STEP_APPROVALS, 0);
+        show_policy(config, cluster->approvals, plan);
         if (config->officer_count == 0 && cli_json_field(cluster->approvals, "needed") == 0) {
             NOTE(plan,
                  "approvals need officers with keys: add `officers:`, unless the cluster has them");
@@ -448,10 +412,8 @@ static int add_officer(struct deploy *deploy, const struct deploy_step *step)
     const struct deploy_officer *officer = &deploy->config->officers[step->index];
     const char *const arguments[] = {"user",  "add",        "--json", "--role",      "so",
                                      "--key", officer->key, "--",     officer->name, NULL};
-    int status = deploy_command(deploy, true, arguments, "adding the officer", NULL);
 
-    json_decref(known_officers(deploy, status == EXIT_DONE ? officer->name : NULL));
-    return status;
+    return deploy_command(deploy, true, arguments, "adding the officer", NULL);
 }
 
 static int make_shares(struct deploy *deploy, const struct deploy_step *step)

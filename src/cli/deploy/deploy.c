@@ -9,6 +9,8 @@
 #define PACKAGES_OPTION         \
     OPT_TEXT("packages", "DIR", \
              "the folder with the Debian packages (default: packages: in the file)")
+#define ADOPT_OPTION \
+    OPT_MANY("adopt", "HOST", "take over its configuration, which was written by hand")
 #define CLIENT_OPTION          \
     OPT_TEXT("config", "FILE", \
              "the client.yaml of an administrator (default: the admin in the file)")
@@ -21,11 +23,13 @@ static const struct option_spec officer_options[] = {
 };
 static const struct option_spec plan_options[] = {
     PACKAGES_OPTION,
+    ADOPT_OPTION,
     OPT_FLAG("offline", "only check the file, and show the plan for new hosts"),
     OPT_END,
 };
 static const struct option_spec apply_options[] = {
     PACKAGES_OPTION,
+    ADOPT_OPTION,
     DEPLOY_WAIT_OPTION("0s"),
     OPT_END,
 };
@@ -60,8 +64,8 @@ static const struct option_spec restart_options[] = {OPT_YES, OPT_END};
 const struct command deploy_commands[] = {
     {"deploy", "plan", "FILE", 1, 1, "Show what `deploy apply` would do, and change nothing.",
      "FILE describes the hosts, partitions and clients of a cluster; conf/deploy/ has examples.\n"
-     "The hosts are reached with ssh, which must work without a prompt. The command logs in\n"
-     "only if the file has officers or shares, or unlocks a node by members.\n\n"
+     "The hosts are reached with ssh, which must work without a prompt. The command needs a\n"
+     "login only if the file has officers or shares, or unlocks a node by members.\n\n"
      "The Debian package installs the examples in /usr/share/doc/quadhsm/examples. ssh\n"
      "uses its own configuration, keys and known hosts. quadhsm.yaml(5) describes FILE.",
      "quadhsm deploy plan quad.yaml", plan_options, officer_options, deploy_run_plan},

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "cli/core/cli.h"
+#include "config/values.h"
 
 /* The settings whose values came from the deploy file in releases without a copy. */
 static const char *const variable[] = {"node",   "region",       "role",        "timing",
@@ -16,8 +17,28 @@ static const char *const variable[] = {"node",   "region",       "role",        
 static const char fixed[] = "data: /var/lib/quadhsm\ncontrol: /run/quadhsm/control.sock\n";
 static const char fixed_unlock[] = "unlock: {method: file, file: " DEPLOY_UNLOCK_FILE "}\n";
 
+/* Give each switch of the table one spelling, also where the file relies on its default. */
+static void spell_switches(const struct config_key *section, const char *prefix, json_t *settings)
+{
+    for (const struct config_key *key = section->keys; key->name != NULL; key++) {
+        char path[DOCUMENT_PATH_ROOM];
+        const char *text;
+        bool truth;
+
+        (void)snprintf(path, sizeof path, "%s", prefix);
+        document_path_append(path, key->name);
+        text = json_string_value(json_object_get(settings, path));
+        text = text != NULL ? text : key->preset;
+        if (key->keys != NULL) {
+            spell_switches(key, path, settings);
+        } else if (key->read == value_bool && text != NULL && value_parse_bool(text, &truth)) {
+            (void)json_object_set_new(settings, path, json_string(truth ? "true" : "false"));
+        }
+    }
+}
+
 /* Returns an object with the path and the value of each setting, or NULL if @text is no YAML. */
-static json_t *settings_of(const char *text, bool is_member)
+static json_t *settings_of(const struct deploy_host *host, const char *text, bool is_member)
 {
     struct problems problems = {.path = ""};
     struct document *document = NULL;
@@ -37,20 +58,21 @@ static json_t *settings_of(const char *text, bool is_member)
                                               cli_json_text(alike ? "hsm" : entry->text));
         }
     }
+    spell_switches(deploy_config_keys(host), "", settings);
     document_free(document);
     free(problems.text);
     return settings;
 }
 
-static json_t *guess_applied(json_t *present, const json_t *wanted)
+static json_t *guess_applied(const struct deploy_host *host, json_t *present, const json_t *wanted)
 {
-    bool is_node = json_object_get(wanted, "node") != NULL;
-    json_t *applied = is_node ? settings_of(fixed, false) : json_object();
+    bool is_node = !host->is_gateway;
+    json_t *applied = settings_of(host, is_node ? fixed : "{}", false);
     const char *path;
     json_t *value;
 
     if (json_object_get(wanted, "unlock.method") != NULL) {
-        (void)json_object_update_new(applied, settings_of(fixed_unlock, false));
+        (void)json_object_update_new(applied, settings_of(host, fixed_unlock, false));
     }
     json_object_foreach(present, path, value)
     {
@@ -97,7 +119,7 @@ static void compare(json_t *present, const json_t *applied, json_t *wanted,
             text_add(&foreign, "%s is %s there, and %s by the deploy file\n", path,
                      shown(present, path), shown(wanted, path));
         } else if (text_begins(text_bytes(path), "unlock.")) {
-            edits->other_unlock = true;
+            edits->other_unlock = json_object_get(wanted, "unlock.method") != NULL;
         } else {
             text_add(&changes, "%s: %s -> %s\n", path, shown(present, path), shown(wanted, path));
         }
@@ -108,28 +130,68 @@ static void compare(json_t *present, const json_t *applied, json_t *wanted,
         memcpy(edits->changes, edited, sizeof edited);
         return;
     }
-    if (changes.length == 0 && applied != NULL && !json_equal(present, applied)) {
-        text_add(&changes, "no setting changes, and the deploy file takes the edits over\n");
-    }
     edits->config = changes.length > 0 ? SEEN_CONFIG_OLD : SEEN_CONFIG_SAME;
 }
 
-void deploy_edits_judge(const char *present, const char *applied, const char *wanted,
-                        bool is_member, struct deploy_edits *ret_edits)
+/* A node's next file must lead to the same data, and open it in the same way. */
+static const char *find_obstacle(const json_t *present, const json_t *wanted)
 {
-    JSON_SCOPED json_t *there = present != NULL ? settings_of(present, is_member) : NULL;
-    JSON_SCOPED json_t *here = settings_of(wanted, is_member);
+    const char *key = json_string_value(json_object_get(present, "unlock.file"));
+
+    if (!agree(present, wanted, "data") || !agree(present, wanted, "state")) {
+        return "stop the node, and move its data to /var/lib/quadhsm and the files of state: to "
+               "/etc/quadhsm";
+    }
+    if (strcmp(shown(present, "unlock.method"), "passphrase") == 0 ||
+        (key != NULL && !deploy_config_is_key_file(key))) {
+        return "run `quadhsm node rekey --method file --file " DEPLOY_UNLOCK_FILE
+               "` there, and follow its advice";
+    }
+    return NULL;
+}
+
+/* Compare again, now that the wanted file also has the settings that must stay. */
+static void keep_left_out(const struct deploy_host *host, const char *present, const char *wanted,
+                          bool is_member, struct deploy_edits *edits)
+{
+    JSON_SCOPED json_t *there = settings_of(host, present, is_member);
+    JSON_SCOPED json_t *here = NULL;
+    MEMORY_SCOPED char *whole = strdup(wanted);
+
+    if (whole == NULL || deploy_kept_find(host, present, wanted, &edits->kept) != QH_OK ||
+        deploy_kept_add(&edits->kept, &whole) != QH_OK) {
+        edits->config = SEEN_CONFIG_FOREIGN;
+        edits->other_unlock = false;
+        edits->obstacle = "write its longest settings in the deploy file";
+        return;
+    }
+    here = settings_of(host, whole, is_member);
+    compare(there, there, here, edits);
+    if (edits->other_unlock && is_member && !host->names_unlock) {
+        edits->other_unlock = false;
+        edits->keeps_unlock = true;
+    }
+}
+
+void deploy_edits_judge(const struct deploy_host *host, const char *present, const char *applied,
+                        const char *wanted, bool is_member, struct deploy_edits *ret_edits)
+{
+    JSON_SCOPED json_t *there = present != NULL ? settings_of(host, present, is_member) : NULL;
+    JSON_SCOPED json_t *here = settings_of(host, wanted, is_member);
     JSON_SCOPED json_t *before = NULL;
+    bool adopts;
 
     *ret_edits =
         (struct deploy_edits){.config = present != NULL ? SEEN_CONFIG_FOREIGN : SEEN_CONFIG_NONE};
     if (there == NULL || here == NULL) {
         (void)text_append(ret_edits->changes, DEPLOY_CHANGES_ROOM, "%s",
                           present != NULL ? "it cannot be read as YAML\n" : "");
+        ret_edits->obstacle = "correct it";
         return;
     }
     if (text_begins(text_bytes(present), DEPLOY_NODE_MARK "\n")) {
-        before = applied != NULL ? settings_of(applied, is_member) : guess_applied(there, here);
+        before = applied != NULL ? settings_of(host, applied, is_member)
+                                 : guess_applied(host, there, here);
     }
     if (strcmp(shown(there, "unlock.method"), "member") == 0) {
         ret_edits->unlock.method = CONFIG_UNLOCK_MEMBER;
@@ -138,5 +200,16 @@ void deploy_edits_judge(const char *present, const char *applied, const char *wa
                       cli_json_field_text(there, "unlock.file"));
     ret_edits->other_region =
         !agree(there, here, "region") && strstr(shown(there, "region"), "${") == NULL;
-    compare(there, before, here, ret_edits);
+    ret_edits->obstacle = find_obstacle(there, here);
+    adopts = host->adopted && ret_edits->obstacle == NULL;
+    compare(there, adopts ? there : before, here, ret_edits);
+    if (ret_edits->config != SEEN_CONFIG_FOREIGN) {
+        keep_left_out(host, present, wanted, is_member, ret_edits);
+    }
+    if (ret_edits->config == SEEN_CONFIG_SAME && (adopts || before != NULL) &&
+        !json_equal(there, before)) {
+        ret_edits->config = SEEN_CONFIG_OLD;
+        (void)text_append(ret_edits->changes, DEPLOY_CHANGES_ROOM,
+                          "no setting changes, and the deploy file takes the edits over\n");
+    }
 }

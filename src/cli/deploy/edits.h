@@ -4,7 +4,7 @@
 #ifndef QH_CLI_DEPLOY_EDITS_H
 #define QH_CLI_DEPLOY_EDITS_H
 
-#include "config/deploy_config.h"
+#include "cli/deploy/kept.h"
 
 #define DEPLOY_CHANGES_ROOM 480u
 
@@ -22,12 +22,15 @@ struct deploy_edits {
     struct deploy_unlock unlock; /* of the present file */
     bool other_unlock;           /* than the wanted file has */
     bool other_region;           /* the same; false if the region has a variable */
+    bool keeps_unlock;           /* It is not the default, and the deploy file names none. */
+    struct deploy_kept kept;     /* The next file must have these settings too. */
+    const char *obstacle; /* what to do before a foreign file can be adopted; NULL: nothing */
 };
 
 /* @present and @applied are NULL if the host lacks that file. Releases up to f284199a kept no copy
  * of what they had applied. The choice between hsm and replica counts only for joining, so it is
- * ignored if @is_member. */
-void deploy_edits_judge(const char *present, const char *applied, const char *wanted,
-                        bool is_member, struct deploy_edits *ret_edits);
+ * ignored if @is_member. The file of an adopted host counts as applied. */
+void deploy_edits_judge(const struct deploy_host *host, const char *present, const char *applied,
+                        const char *wanted, bool is_member, struct deploy_edits *ret_edits);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/os/file.h"
 #include "cli/access/certfile.h"
+#include "cli/deploy/plan.h"
 #include "cli/deploy/scripts.h"
 
 int deploy_gateway_read_text(const struct deploy *deploy, const char *path, char **ret_text)
@@ -112,20 +113,6 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
     return status;
 }
 
-int deploy_gateway_grant(struct deploy *deploy, unsigned index, unsigned partition)
-{
-    const char *const arguments[] = {"client",
-                                     "grant",
-                                     "--json",
-                                     "--partition",
-                                     deploy->config->partitions[partition].name,
-                                     "--",
-                                     deploy->config->gateways[index].host.name,
-                                     NULL};
-
-    return deploy_command(deploy, true, arguments, "granting the partition", NULL);
-}
-
 int deploy_gateway_start(const struct deploy *deploy, unsigned index,
                          enum deploy_gateway_change change)
 {
@@ -136,8 +123,13 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
     bool writes = change != GATEWAY_RESTART;
     int status = read_wanted(deploy, gateway, &wanted, &certificate);
 
+    if (status == EXIT_DONE && change == GATEWAY_CONFIGURE &&
+        deploy_kept_add(&deploy->plan->edits[NODES_MAX + index].kept, &wanted) != QH_OK) {
+        status = output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "configuring a gateway");
+    }
     if (status == EXIT_DONE) {
-        status = writes ? read_ports(deploy, gateway, true, &key) : deploy_gateway_read_text(deploy, NULL, &key);
+        status = writes ? read_ports(deploy, gateway, true, &key)
+                        : deploy_gateway_read_text(deploy, NULL, &key);
     }
     if (status == EXIT_DONE) {
         const struct deploy_variable variables[] = {

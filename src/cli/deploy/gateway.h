@@ -19,8 +19,6 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
 /* Read such a file of this machine. A NULL @path gives an empty text. Owns: free(), in any case. */
 int deploy_gateway_read_text(const struct deploy *deploy, const char *path, char **ret_text);
 
-int deploy_gateway_grant(struct deploy *deploy, unsigned index, unsigned partition);
-
 enum deploy_gateway_change {
     GATEWAY_CONFIGURE, /* write the configuration and the server's certificate, and restart */
     GATEWAY_RELOAD,    /* write only the certificate, and reload or start */

@@ -12,6 +12,7 @@
 #include "cli/deploy/endpoints.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/gateway_users.h"
+#include "cli/deploy/rights.h"
 #include "cli/deploy/scripts.h"
 #include "crypto/pki/pki.h"
 
@@ -192,14 +193,16 @@ _Static_assert(2 * PARTITIONS_MAX + 23 <= ARGUMENTS_COUNT_MAX, "a gateway of all
 
 /* Without a @predecessor that had any access, the file names the partitions. The cluster itself
  * carries the predecessor's roles over. */
-static int enroll(struct deploy *deploy, unsigned index, const json_t *predecessor)
+static int enroll(struct deploy *deploy, const struct deploy_step *step, const json_t *predecessor)
 {
+    unsigned index = step->index;
     const struct deploy_config *config = deploy->config;
     const struct deploy_gateway *gateway = &config->gateways[index];
     const json_t *inherited = json_object_get(predecessor, "partitions");
     char folder[PATH_MAX], request[PATH_MAX];
     struct arguments arguments = {.list = {"client", "enroll", "--json", "--gateway", "--csr",
-                                           request, "--out", local_path(deploy, index, "", folder)}};
+                                           request, "--out",
+                                           local_path(deploy, index, "", folder)}};
     int status = fetch_request(deploy, index, request);
 
     if (status != EXIT_DONE) {
@@ -211,10 +214,7 @@ static int enroll(struct deploy *deploy, unsigned index, const json_t *predecess
                                  json_string_value(json_array_get(inherited, i)));
         }
     } else {
-        for (unsigned i = 0; i < gateway->partition_count; i++) {
-            arguments_add_option(&arguments, "--partition",
-                                 config->partitions[gateway->partitions[i]].name);
-        }
+        deploy_rights_add_options(config, step, &arguments);
     }
     arguments_add_option(&arguments, "--", gateway->host.name);
     return deploy_command(deploy, true, arguments.list, "enrolling the gateway", NULL);
@@ -222,7 +222,7 @@ static int enroll(struct deploy *deploy, unsigned index, const json_t *predecess
 
 int deploy_gateway_client_enroll(struct deploy *deploy, const struct deploy_step *step)
 {
-    return enroll(deploy, step->index, NULL);
+    return enroll(deploy, step, NULL);
 }
 
 /* The folder itself stays, because the deploy file may name a server's certificate in it. */
@@ -237,7 +237,8 @@ static int set_aside(const struct deploy *deploy, unsigned index)
         if (!file_exists(local_path(deploy, index, names[i], from))) {
             continue;
         }
-        if ((aside[0] == '\0' && mkdtemp(local_path(deploy, index, "/old-XXXXXX", aside)) == NULL) ||
+        if ((aside[0] == '\0' &&
+             mkdtemp(local_path(deploy, index, "/old-XXXXXX", aside)) == NULL) ||
             !text_append(to, sizeof to, "%s%s", aside, names[i]) || rename(from, to) != 0) {
             return output_fail(&deploy->cli->output, QH_EIO, strerror(errno), "moving %s aside",
                                from);
@@ -257,7 +258,7 @@ int deploy_gateway_client_succeed(struct deploy *deploy, const struct deploy_ste
     if (status != EXIT_DONE) {
         return status;
     }
-    return enroll(deploy, step->index,
+    return enroll(deploy, step,
                   deploy_json_find(revoked, "name", host_of(deploy, step->index)->name));
 }
 

@@ -12,34 +12,8 @@
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/gateway_client.h"
 #include "cli/deploy/gateway_users.h"
-
-/* An officer may have granted more by hand, and programs may depend on it, so nothing is denied. */
-static void plan_grants(const struct deploy_view *view, unsigned index, const json_t *found,
-                        struct deploy_plan *plan)
-{
-    const struct deploy_gateway *gateway = &view->config->gateways[index];
-    const json_t *has = json_object_get(found, "partitions"); /* empty: all */
-    size_t kept = json_array_size(json_object_get(found, "access")) == 0 ? json_array_size(has) : 0;
-
-    for (unsigned i = 0; i < gateway->partition_count && json_array_size(has) > 0; i++) {
-        if (deploy_json_has(has, view->config->partitions[gateway->partitions[i]].name)) {
-            kept++;
-        } else {
-            deploy_plan_add(plan, STEP_GATEWAY_GRANT, index);
-            plan->steps[plan->count - 1].partition = gateway->partitions[i];
-        }
-    }
-    if (gateway->partition_count == 0 && json_array_size(has) > 0) {
-        NOTE(plan, "%s may use only some partitions, and the file says all: list them in the file",
-             gateway->host.name);
-    } else if (gateway->partition_count > 0 &&
-               (kept < json_array_size(has) || json_array_size(has) == 0)) {
-        NOTE(plan,
-             "%s may use more partitions than the file says: list them in the file, or run "
-             "`quadhsm client deny %s --partition P`",
-             gateway->host.name, gateway->host.name);
-    }
-}
+#include "cli/deploy/removed.h"
+#include "cli/deploy/rights.h"
 
 bool deploy_gateway_is_missing(const json_t *status, const char *name)
 {
@@ -103,7 +77,8 @@ static const char *find_fault(const struct gateway *gateway)
         return "was revoked";
     }
     if (gateway->enrolled == NULL) {
-        return seen->has_data || gateway->client->has_folder
+        return seen->has_data || gateway->client->has_folder ||
+                       deploy_removed(gateway->view->cluster, THING_GATEWAY, gateway->name, NULL)
                    ? "has a client that the cluster does not know"
                    : NULL;
     }
@@ -116,6 +91,15 @@ static const char *find_fault(const struct gateway *gateway)
         return "has a client that the cluster does not accept";
     }
     return seen->replace && !gateway->runs && !seen->unstarted ? "does not run" : NULL;
+}
+
+static void plan_enrolment(const struct gateway *gateway, enum deploy_step_kind kind,
+                           struct deploy_plan *plan)
+{
+    if (!deploy_rights_plan_new(gateway->view, kind, gateway->index, plan)) {
+        CONFLICT(plan, "%s: none of its partitions is left; restore one, or correct the file",
+                 gateway->name);
+    }
 }
 
 static void plan_successor(const struct gateway *gateway, struct deploy_plan *plan)
@@ -132,7 +116,11 @@ static void plan_successor(const struct gateway *gateway, struct deploy_plan *pl
         NOTE(plan, "%s had no partition left, so it gets those of the file, without any users",
              gateway->name);
     }
-    deploy_plan_add(plan, STEP_GATEWAY_SUCCEED, gateway->index);
+    if (json_array_size(json_object_get(old, "access")) > 0) {
+        deploy_plan_add(plan, STEP_GATEWAY_SUCCEED, gateway->index);
+    } else {
+        plan_enrolment(gateway, STEP_GATEWAY_SUCCEED, plan);
+    }
     deploy_plan_add(plan, STEP_GATEWAY_DELIVER, gateway->index);
 }
 
@@ -163,9 +151,9 @@ static void plan_endpoints(const struct gateway *gateway, struct deploy_plan *pl
 static void plan_client(const struct gateway *gateway, struct deploy_plan *plan)
 {
     if (gateway->enrolled != NULL) {
-        plan_grants(gateway->view, gateway->index, gateway->enrolled, plan);
+        deploy_rights_plan(gateway->view, AT_GATEWAY, gateway->index, gateway->enrolled, plan);
     } else {
-        deploy_plan_add(plan, STEP_GATEWAY_ENROLL, gateway->index);
+        plan_enrolment(gateway, STEP_GATEWAY_ENROLL, plan);
     }
     if (gateway->seen->has_data) {
         plan_endpoints(gateway, plan);
@@ -180,9 +168,7 @@ static void plan_service(const struct gateway *gateway, bool runs, struct deploy
     unsigned index = gateway->index;
 
     plan->edits[NODES_MAX + index] = seen->edits;
-    if (seen->edits.config == SEEN_CONFIG_FOREIGN) {
-        deploy_plan_note_edits(gateway->name, GATEWAY_CONFIG_PATH, &seen->edits, plan);
-    }
+    deploy_plan_note_edits(gateway->name, GATEWAY_CONFIG_PATH, &seen->edits, plan);
     if (runs && seen->replace) {
         return;
     }
@@ -254,18 +240,6 @@ static int install(struct deploy *deploy, const struct deploy_step *step)
     return deploy_install_gateway(deploy, step->index);
 }
 
-static void describe_grant(const struct deploy_plan *plan, const struct deploy_step *step,
-                           struct text *text)
-{
-    text_add(text, "grant the gateway partition %s",
-             plan->config->partitions[step->partition].name);
-}
-
-static int grant(struct deploy *deploy, const struct deploy_step *step)
-{
-    return deploy_gateway_grant(deploy, step->index, step->partition);
-}
-
 static int configure(struct deploy *deploy, const struct deploy_step *step)
 {
     return deploy_gateway_start(deploy, step->index, GATEWAY_CONFIGURE);
@@ -307,14 +281,6 @@ const struct deploy_step_type deploy_step_gateway_enroll = {
     .officer = true,
     .text = "enroll the gateway's client, with a key that stays on its host",
     .run = deploy_gateway_client_enroll,
-};
-
-const struct deploy_step_type deploy_step_gateway_grant = {
-    .place = AT_GATEWAY,
-    .officer = true,
-    .only_apply = true,
-    .describe = describe_grant,
-    .run = grant,
 };
 
 const struct deploy_step_type deploy_step_gateway_deliver = {

@@ -358,7 +358,8 @@ static char *collect_lines(const char *text, const char *prefix)
     return all;
 }
 
-static void read_seen(const struct process_run *job, const char *wanted, struct deploy_seen *seen)
+static void read_seen(const struct deploy_host *host, const struct process_run *job,
+                      const char *wanted, struct deploy_seen *seen)
 {
     MEMORY_SCOPED char *present = NULL;
     MEMORY_SCOPED char *applied = NULL;
@@ -394,7 +395,7 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     }
     present = collect_lines(text, "present=");
     applied = collect_lines(text, "applied=");
-    deploy_edits_judge(present, applied, wanted, seen->has_data, &seen->edits);
+    deploy_edits_judge(host, present, applied, wanted, seen->has_data, &seen->edits);
 }
 
 static int look(const struct deploy *deploy, unsigned first, unsigned count,
@@ -419,7 +420,7 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
         if (deploy_config_node(deploy->config, host, &host->unlock, &wanted) != QH_OK) {
             return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "looking at the hosts");
         }
-        read_seen(&round.jobs[i], wanted, &ret_seen[host - &deploy->config->hosts[first]]);
+        read_seen(host, &round.jobs[i], wanted, &ret_seen[host - &deploy->config->hosts[first]]);
     }
     return status;
 }
@@ -444,7 +445,7 @@ int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host
     round_add(&round, host, script, variables);
     status = round_run(&round, "looking at the hosts");
     if (status == EXIT_DONE) {
-        read_seen(&round.jobs[0], wanted, ret_seen);
+        read_seen(host, &round.jobs[0], wanted, ret_seen);
     }
     return status;
 }
@@ -501,17 +502,23 @@ int deploy_install_gateway(const struct deploy *deploy, unsigned index)
 }
 
 static void round_add_start(struct round *round, const struct deploy_host *host,
-                            const struct deploy_unlock *unlock, const char *rekey)
+                            const struct deploy_edits *edits, const char *rekey)
 {
-    bool has_key = unlock != NULL && node_kind_has_master_key(host->kind);
+    const struct document_entry *audit =
+        edits != NULL ? deploy_config_setting(host, "audit.file") : NULL;
+    bool has_key = edits != NULL && node_kind_has_master_key(host->kind);
     MEMORY_SCOPED char *wanted = NULL;
 
-    if (round->err == QH_OK && unlock != NULL) {
-        round->err = deploy_config_node(round->deploy->config, host, unlock, &wanted);
+    if (round->err == QH_OK && edits != NULL) {
+        round->err = deploy_config_node(round->deploy->config, host, &edits->unlock, &wanted);
+    }
+    if (round->err == QH_OK && edits != NULL) {
+        round->err = deploy_kept_add(&edits->kept, &wanted);
     }
     round_add(round, host, deploy_script_start,
               (const struct deploy_variable[]){{"wanted", wanted != NULL ? wanted : ""},
-                                               {"key", has_key ? unlock->file : ""},
+                                               {"key", has_key ? edits->unlock.file : ""},
+                                               {"audit", audit != NULL ? audit->text : ""},
                                                {"rekey", rekey},
                                                {NULL, NULL}});
 }
@@ -524,7 +531,7 @@ int deploy_start(const struct deploy *deploy, uint64_t hosts, uint64_t written,
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if ((hosts & DEPLOY_HOST(i)) != 0) {
             round_add_start(&round, &deploy->config->hosts[i],
-                            (written & DEPLOY_HOST(i)) != 0 ? &edits[i].unlock : NULL, "");
+                            (written & DEPLOY_HOST(i)) != 0 ? &edits[i] : NULL, "");
         }
     }
     return round_check(&round, "starting the node");
@@ -536,7 +543,7 @@ int deploy_rekey(struct deploy *deploy, unsigned index, void *unused)
     SCOPED(round_close) struct round round = {.deploy = deploy};
 
     (void)unused;
-    round_add_start(&round, host, &host->unlock,
+    round_add_start(&round, host, &(struct deploy_edits){.unlock = host->unlock},
                     host->unlock.method == CONFIG_UNLOCK_MEMBER ? "member" : "file");
     return round_check(&round, "changing how the node is unlocked");
 }

@@ -3,6 +3,13 @@
 
 #include <string.h>
 
+#include "cli/deploy/removed.h"
+
+static const char *unlock_text(const struct deploy_unlock *unlock)
+{
+    return unlock->method == CONFIG_UNLOCK_MEMBER ? "member" : unlock->file;
+}
+
 static void check_member(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
 {
     const struct deploy_host *host = &view->config->hosts[index];
@@ -81,20 +88,20 @@ static void plan_start(const struct deploy_view *view, unsigned index, bool foun
     const struct deploy_seen *seen = &view->seen[index];
     struct deploy_edits *edits = &plan->edits[index];
     bool is_member = deploy_seen_member(seen), writes, early;
+    bool foreign = seen->edits.config == SEEN_CONFIG_FOREIGN;
 
     *edits = seen->edits;
     writes = edits->config == SEEN_CONFIG_NONE || edits->config == SEEN_CONFIG_OLD;
-    if (edits->config == SEEN_CONFIG_FOREIGN && edits->other_region && !is_member) {
+    deploy_plan_note_edits(host->name, "/etc/quadhsm/node.yaml", edits, plan);
+    if (foreign && edits->other_region && !is_member) {
         CONFLICT(plan,
                  "%s: would join in another region than %s, and stay there; correct or remove its "
                  "/etc/quadhsm/node.yaml",
                  host->name, host->region);
-    } else if (edits->config == SEEN_CONFIG_FOREIGN) {
-        deploy_plan_note_edits(host->name, "/etc/quadhsm/node.yaml", edits, plan);
-    } else if (founds && host->unlock.method == CONFIG_UNLOCK_MEMBER) {
+    } else if (!foreign && founds && host->unlock.method == CONFIG_UNLOCK_MEMBER) {
         edits->unlock = deploy_node_plan_first_unlock(host);
         edits->other_unlock = writes = true;
-    } else if (!is_member || edits->config == SEEN_CONFIG_NONE) {
+    } else if (!foreign && (!is_member || edits->config == SEEN_CONFIG_NONE)) {
         writes = writes || edits->other_unlock;
         edits->unlock = host->unlock;
         edits->other_unlock = false;
@@ -116,6 +123,9 @@ static void plan_start(const struct deploy_view *view, unsigned index, bool foun
     if (edits->other_unlock && (!is_member || view->cluster->status != NULL)) {
         deploy_plan_add(plan, STEP_REKEY, index);
         plan->steps[plan->count - 1].early = early;
+        deploy_plan_change(plan, "unlock",
+                           unlock_text(early ? &seen->edits.unlock : &edits->unlock),
+                           unlock_text(&host->unlock));
     }
 }
 
@@ -273,6 +283,25 @@ void deploy_node_plan_foresee(const struct deploy_seen *seen, unsigned index,
     deploy_plan_add(plan, last, index);
 }
 
+/* A node that joins gets only what the file says, which may be looser than what the others have. */
+static void check_kept(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_host *host = &view->config->hosts[index];
+
+    for (unsigned i = 0; node_kind_serves(host->kind) && i < view->config->host_count; i++) {
+        const struct deploy_edits *edits = &view->seen[i].edits;
+
+        if (edits->keeps_unlock || edits->kept.list[0] != '\0') {
+            CONFLICT(plan,
+                     "%s: would lack what %s has and the file leaves out (%s); write that in the "
+                     "file, for all hosts or for that one",
+                     host->name, view->config->hosts[i].name,
+                     edits->keeps_unlock ? "unlock:" : edits->kept.list);
+            return;
+        }
+    }
+}
+
 void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
 {
     const struct deploy_config *config = view->config;
@@ -285,7 +314,11 @@ void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
         bool founds = view->member == config->host_count && i == first;
 
         if (view->seen[i].absent) {
+            (void)deploy_removed(view->cluster, THING_NODE, config->hosts[i].name, plan);
             continue;
+        }
+        if (needs_rebuilding(view, i) || !deploy_seen_member(&view->seen[i])) {
+            check_kept(view, i, plan);
         }
         if (needs_rebuilding(view, i)) {
             check_old_data(view, i, plan);

@@ -5,29 +5,39 @@
 
 #include "base/duration.h"
 
-static bool same_preference(const struct deploy_view *view)
+#define REGIONS_ROOM (PREFERRED_REGIONS_MAX * (REGION_NAME_LENGTH_MAX + 2u))
+
+static void plan_preference(const struct deploy_view *view, struct deploy_plan *plan)
 {
     const json_t *regions = json_object_get(view->cluster->status, "preferred");
-    bool same = json_array_size(regions) == view->config->preferred_count;
+    char before[REGIONS_ROOM] = "", after[REGIONS_ROOM] = "";
 
-    for (unsigned i = 0; same && i < view->config->preferred_count; i++) {
-        const char *region = json_string_value(json_array_get(regions, i));
-
-        same = region != NULL && strcmp(region, view->config->preferred[i]) == 0;
+    for (size_t i = 0; i < json_array_size(regions); i++) {
+        (void)text_join(before, sizeof before, ", ", "%s",
+                        json_string_value(json_array_get(regions, i)));
     }
-    return same;
+    for (unsigned i = 0; i < view->config->preferred_count; i++) {
+        (void)text_join(after, sizeof after, ", ", "%s", view->config->preferred[i]);
+    }
+    if (strcmp(before, after) != 0) {
+        deploy_plan_add(plan, STEP_PREFER, 0);
+        deploy_plan_change(plan, "prefer", before[0] != '\0' ? before : "[]",
+                           after[0] != '\0' ? after : "[]");
+    }
 }
 
 void deploy_placement_plan(const struct deploy_view *view, struct deploy_plan *plan)
 {
     const struct deploy_config *config = view->config;
+    uint64_t repair_after_s = (uint64_t)cli_json_field(view->cluster->status, "repair_after_s");
 
-    if (config->has_prefer && !same_preference(view)) {
-        deploy_plan_add(plan, STEP_PREFER, 0);
+    if (config->has_prefer) {
+        plan_preference(view, plan);
     }
-    if (config->has_repair && cli_json_field(view->cluster->status, "repair_after_s") !=
-                                  (json_int_t)config->repair_after_s) {
+    if (config->has_repair && repair_after_s != config->repair_after_s) {
         deploy_plan_add(plan, config->repair_after_s > 0 ? STEP_REPAIR : STEP_REPAIR_OFF, 0);
+        deploy_plan_change_time(plan, "repair_after", "off", repair_after_s,
+                                config->repair_after_s);
         if (config->repair_after_s > 0 &&
             deploy_config_count(config, NODE_KIND_REPLICA, NULL) == 0) {
             NOTE(plan, "the file has no replica, so a repair has no node to give a vote to: add a "

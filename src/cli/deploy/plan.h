@@ -38,11 +38,14 @@
     X(PARTITION, partition) \
     X(POLICY, policy) \
     X(CLIENT, client) \
+    X(LIMIT, limit) \
+    X(GRANT, grant) \
     X(TIMER, timer) \
     X(GATEWAY_INSTALL, gateway_install) /* one gateway after the other */ \
     X(GATEWAY_REVOKE, gateway_revoke) \
     X(GATEWAY_SUCCEED, gateway_succeed) \
     X(GATEWAY_ENROLL, gateway_enroll) \
+    X(GATEWAY_LIMIT, gateway_limit) \
     X(GATEWAY_GRANT, gateway_grant) \
     X(GATEWAY_DELIVER, gateway_deliver) \
     X(GATEWAY_ENDPOINTS, gateway_endpoints) \
@@ -64,17 +67,20 @@ enum deploy_step_kind {
 
 struct deploy_step {
     enum deploy_step_kind kind;
-    unsigned index;     /* of the host, partition, client, officer or gateway */
-    unsigned partition; /* of STEP_GATEWAY_GRANT */
-    uint64_t gateways;  /* of STEP_GATEWAY_USERS: a set of DEPLOY_HOST() */
-    bool early;         /* A STEP_REKEY comes before STEP_RECONFIGURE. */
+    unsigned index;      /* of the host, partition, client, officer or gateway */
+    uint64_t partitions; /* the set that a client gets, or in which its roles change */
+    uint32_t parts;      /* a bit for each rule or role that the step changes */
+    size_t changes;      /* where its old and new values begin in the plan's; 0: it has none */
+    uint64_t gateways;   /* of STEP_GATEWAY_USERS: a set of DEPLOY_HOST() */
+    bool early;          /* A STEP_REKEY comes before STEP_RECONFIGURE. */
 };
 
-#define DEPLOY_STEPS_MAX                                                               \
-    (8u * NODES_MAX + 8u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX + DEPLOY_OFFICERS_MAX + \
-     (6u + PARTITIONS_MAX) * DEPLOY_GATEWAYS_MAX)
-#define DEPLOY_NOTES_MAX (4u * NODES_MAX + DEPLOY_CLIENTS_MAX)
-#define DEPLOY_NOTE_ROOM 800u
+#define DEPLOY_STEPS_MAX                                                                      \
+    (8u * NODES_MAX + 8u + 2u * PARTITIONS_MAX + (1u + PARTITIONS_MAX) * DEPLOY_CLIENTS_MAX + \
+     DEPLOY_OFFICERS_MAX + (6u + PARTITIONS_MAX) * DEPLOY_GATEWAYS_MAX)
+#define DEPLOY_NOTES_MAX (4u * NODES_MAX + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX)
+#define DEPLOY_NOTE_ROOM 1024u
+#define DEPLOY_PLAN_CHANGES_ROOM 65536u
 
 struct deploy_plan {
     const struct deploy_config *config;
@@ -84,6 +90,8 @@ struct deploy_plan {
     char survives[DEPLOY_SURVIVES_ROOM];
     unsigned count;
     struct deploy_step steps[DEPLOY_STEPS_MAX];
+    char changes[DEPLOY_PLAN_CHANGES_ROOM]; /* a string for each step that has some */
+    size_t changes_length;
     /* The configurations of the nodes, and from NODES_MAX on those of the gateways. */
     struct deploy_edits edits[NODES_MAX + DEPLOY_GATEWAYS_MAX];
     unsigned note_count;
@@ -127,11 +135,12 @@ struct deploy_gateway_client {
  * cluster was not asked. */
 struct deploy_cluster {
     json_t *status, *partitions, *clients;
-    /* Of `backup show`, `cluster unlock-policy`, `approval policy`, `user list`, and `audit list`
-     * for removed users. They are asked only if the file needs them. */
-    json_t *backups, *unlocking, *approvals, *users, *removals;
-    json_t *known_officers; /* the names of those that the cluster has had */
-    json_t *officer_keys;   /* a list with the hash of each key file, as `user list` shows it */
+    /* Of `backup show`, `cluster unlock-policy`, `approval policy` and `user list`.
+     * They are asked only if the file needs them. */
+    json_t *backups, *unlocking, *approvals, *users;
+    json_t *removed;      /* what the file names and the cluster has lost (removed.h) */
+    bool trail_unread;    /* There was no login, so @removed may lack something. */
+    json_t *officer_keys; /* a list with the hash of each key file, as `user list` shows it */
     struct {
         char stamp[DEPLOY_STAMP_ROOM];  /* that the hosts should have for their backups */
         char problem[DEPLOY_NOTE_ROOM]; /* why the stamp is not known, or "" */
@@ -159,13 +168,20 @@ uint64_t deploy_plan_hosts(const struct deploy_plan *plan, enum deploy_step_kind
 
 /* For the files that plan. Lines beyond DEPLOY_NOTES_MAX are dropped. */
 void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index);
+/* Show the old and the new value of @key below the last step. */
+void deploy_plan_change(struct deploy_plan *plan, const char *key, const char *before,
+                        const char *after);
+/* The same for durations, with the word @none for 0. */
+void deploy_plan_change_time(struct deploy_plan *plan, const char *key, const char *none,
+                             uint64_t before_s, uint64_t after_s);
 void deploy_plan_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *count,
                       const char *format, ...) __attribute__((format(printf, 3, 4)));
 #define NOTE(plan, ...) deploy_plan_line((plan)->notes, &(plan)->note_count, __VA_ARGS__)
 #define CONFLICT(plan, ...) \
     deploy_plan_line((plan)->conflicts, &(plan)->conflict_count, __VA_ARGS__)
 
-/* Note the edits that keep the configuration @path from being replaced. */
+/* Note the edits that keep the configuration @path from being replaced, or the settings
+ * that stay although the file leaves them out. */
 void deploy_plan_note_edits(const char *name, const char *path, const struct deploy_edits *edits,
                             struct deploy_plan *plan);
 

@@ -146,6 +146,10 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
         deploy_controls_plan(config, seen, cluster, ret_plan);
         deploy_backups_plan(&view, ret_plan);
     }
+    if (cluster->trail_unread) {
+        NOTE(ret_plan, "apply adds nothing that the audit trail shows as removed: log in to see "
+                       "that in the plan, with --password-file or --user");
+    }
     note_ports(&view, ret_plan);
     note_others(&view, ret_plan);
     sort_steps(config, ret_plan);

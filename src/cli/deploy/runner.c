@@ -7,6 +7,7 @@
 #include "base/os/ssh.h"
 #include "cli/deploy/approvals.h"
 #include "cli/deploy/gateway_users.h"
+#include "cli/deploy/removed.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/steps.h"
 #include "cli/term/progress.h"
@@ -104,6 +105,7 @@ static int run_steps(struct deploy_runner *runner, unsigned count)
         }
         status = run_step(deploy, step);
         if (status == EXIT_DONE) {
+            deploy_removed_remember(deploy, step);
             say_step(deploy, "done", step);
             runner->changed++;
         } else if (status == DEPLOY_WAITS) {

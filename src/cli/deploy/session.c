@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/resolver.h"
 #include "base/text.h"
+#include "cli/deploy/rules.h"
 
 #define WHAT_ROOM 600u
 
@@ -62,6 +63,9 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
     int status;
 
     cli->output.local = true; /* for the hints of errors */
+    if (err == QH_OK) {
+        err = deploy_rules_read(options_argument(&cli->options, 0), deploy.config, &error);
+    }
     if (err == QH_OK) {
         deploy_listen_choose(deploy.config);
         deploy.folder = cli_path(deploy.config->output, deploy.config->admin);

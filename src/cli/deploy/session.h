@@ -26,6 +26,7 @@ struct deploy {
     struct deploy_packages packages; /* empty until deploy_open_packages() */
     bool back;                       /* the packages are those of --back */
     bool keeps_files;        /* an upgrade restarts nodes with their present configuration */
+    bool only_plans;         /* it asks for no login only to read the audit trail */
     bool looks_as_user;      /* `cluster status` also logs in */
     bool absent[NODES_MAX];  /* hosts for whose nodes nobody waits */
     uint64_t unreached;      /* the set of hosts that deploy_look() does not try again */

@@ -21,13 +21,13 @@ const char *deploy_step_place(const struct deploy_config *config, const struct d
                                : "cluster";
 }
 
-/* How the step changes an existing file, a line for each setting. */
+/* The old and new values of the step, a line for each setting. */
 static const char *changes_of(const struct deploy_plan *plan, const struct deploy_step *step)
 {
     const struct deploy_step_type *type = deploy_step_type(step);
 
     if (!type->writes_file) {
-        return "";
+        return plan->changes + step->changes;
     }
     return plan->edits[(type->place == AT_GATEWAY ? NODES_MAX : 0) + step->index].changes;
 }

@@ -8,6 +8,7 @@
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/gateway_client.h"
 #include "cli/deploy/planner.h"
+#include "cli/deploy/removed.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/steps.h"
 #include "cli/term/progress.h"
@@ -56,10 +57,10 @@ static int ask_cluster(struct deploy *deploy, struct deploy_seen *seen,
 
 static void free_cluster(struct deploy_cluster *cluster)
 {
-    json_t *const all[] = {
-        cluster->status,       cluster->partitions,       cluster->clients,       cluster->backups,
-        cluster->unlocking,    cluster->approvals,        cluster->users,         cluster->removals,
-        cluster->officer_keys, cluster->revoked_gateways, cluster->known_officers};
+    json_t *const all[] = {cluster->status,          cluster->partitions, cluster->clients,
+                           cluster->backups,         cluster->unlocking,  cluster->approvals,
+                           cluster->users,           cluster->removed,    cluster->officer_keys,
+                           cluster->revoked_gateways};
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         json_decref(all[i]);
@@ -145,6 +146,21 @@ static int mark_hosts(struct survey *survey)
                    "nodes. If too few are left, see `quadhsm deploy recover`");
     }
     return status;
+}
+
+/* The empty host of a removed node stays as it is, unless the command is to rebuild it. */
+static void mark_removed(struct survey *survey)
+{
+    struct deploy *deploy = survey->deploy;
+
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        struct deploy_seen *seen = &survey->seen[i];
+
+        if (!seen->replace && !deploy_seen_member(seen) &&
+            deploy_removed(&survey->cluster, THING_NODE, deploy->config->hosts[i].name, NULL)) {
+            seen->absent = deploy->absent[i] = true;
+        }
+    }
 }
 
 static void note_unreached(const char *name, const struct deploy_seen *seen,
@@ -246,9 +262,13 @@ static int try_plan(struct deploy *deploy, const struct deploy_goal *goal,
     if (status == EXIT_DONE) {
         status = deploy_controls_ask(deploy, survey.seen, &survey.cluster);
     }
+    if (status == EXIT_DONE) {
+        status = deploy_removed_ask(deploy, &survey.cluster);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
+    mark_removed(&survey);
     deploy_plan_make(deploy->config, survey.seen, &survey.cluster, deploy->packages.version,
                      deploy_has_client(deploy), ret_plan);
     limit_to_goal(&survey, ret_plan);

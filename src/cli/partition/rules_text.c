@@ -37,12 +37,10 @@ static bool parse_limit(const struct rule *rule, const char *text, uint32_t *ret
     return number_parse(text, 1, UINT32_MAX, ret_value);
 }
 
-/* Read a list of names with commas between them. Repeated names count once. */
-static int read_mechanisms(struct cli *cli, const char *text, uint64_t *ret_list,
-                           uint32_t *ret_count)
+bool partition_rules_parse_mechanisms(const char *text, uint64_t *list, uint32_t *count,
+                                      char ret_problem[PARTITION_RULES_TEXT_ROOM])
 {
     const char *next = strcmp(text, "any") != 0 ? text : NULL;
-    uint32_t count = 0;
 
     while (next != NULL) {
         size_t length = strcspn(next, ",");
@@ -53,44 +51,64 @@ static int read_mechanisms(struct cli *cli, const char *text, uint64_t *ret_list
         (void)snprintf(name, sizeof name, "%.*s", (int)length, next);
         next = next[length] == ',' ? next + length + 1 : NULL;
         if (!mech_by_name(name, &type)) {
-            return output_misuse(
-                &cli->output,
+            (void)snprintf(
+                ret_problem, PARTITION_RULES_TEXT_ROOM,
                 "there is no mechanism \"%s\": doc/mechanisms.md and pkcs11-tool -M list them",
                 name);
+            return false;
         }
-        while (at < count && ret_list[at] != type) {
+        while (at < *count && list[at] != type) {
             at++;
         }
         if (at == RULES_MECHANISMS_MAX) {
-            return output_misuse(&cli->output, "--mechanisms takes at most %u names",
-                                 RULES_MECHANISMS_MAX);
+            (void)snprintf(ret_problem, PARTITION_RULES_TEXT_ROOM,
+                           "--mechanisms takes at most %u names", RULES_MECHANISMS_MAX);
+            return false;
         }
-        if (at == count) {
-            ret_list[count++] = type;
+        if (at == *count) {
+            list[(*count)++] = type;
         }
     }
-    *ret_count = count;
-    return EXIT_DONE;
+    return true;
 }
 
+bool partition_rules_parse(const struct rule *rule, const char *text, uint32_t *ret_value)
+{
+    if (rule->kind == RULE_SWITCH) {
+        *ret_value = strcmp(text, "on") == 0;
+        return *ret_value != 0 || strcmp(text, "off") == 0;
+    }
+    return rule->kind == RULE_CHOICE ? parse_choice(rule, text, ret_value)
+                                     : parse_limit(rule, text, ret_value);
+}
+
+const char *partition_rules_syntax(const struct rule *rule)
+{
+    if (rule->kind == RULE_SWITCH) {
+        return "on or off";
+    }
+    return rule->syntax != NULL ? rule->syntax : "a number above 0, or none";
+}
+
+static int read_mechanisms(struct cli *cli, const char *text, uint64_t *list, uint32_t *count)
+{
+    char problem[PARTITION_RULES_TEXT_ROOM];
+
+    return partition_rules_parse_mechanisms(text, list, count, problem)
+               ? EXIT_DONE
+               : output_misuse(&cli->output, "%s", problem);
+}
+
+/* The node checks the range of a nested rule. An older node would ignore the others. */
 static int read_value(struct cli *cli, const struct rule *rule, const char *text,
                       uint32_t *ret_value)
 {
-    const char *syntax = rule->syntax != NULL ? rule->syntax : "a number above 0, or none";
-    bool valid;
+    bool valid = partition_rules_parse(rule, text, ret_value) &&
+                 (rule_is_nested(rule) || rule_accepts(rule, *ret_value));
 
-    if (rule->kind == RULE_SWITCH) {
-        syntax = "on or off";
-        *ret_value = strcmp(text, "on") == 0;
-        valid = *ret_value != 0 || strcmp(text, "off") == 0;
-    } else if (rule->kind == RULE_CHOICE) {
-        valid = parse_choice(rule, text, ret_value);
-    } else {
-        /* The node checks the range of a nested rule. An older node would ignore the others. */
-        valid = parse_limit(rule, text, ret_value) &&
-                (rule_is_nested(rule) || rule_accepts(rule, *ret_value));
-    }
-    return valid ? EXIT_DONE : output_misuse(&cli->output, "--%s is %s", rule->option, syntax);
+    return valid ? EXIT_DONE
+                 : output_misuse(&cli->output, "--%s is %s", rule->option,
+                                 partition_rules_syntax(rule));
 }
 
 int partition_rules_read(struct cli *cli, struct rules_given *ret_given)

@@ -14,6 +14,16 @@ struct rules_given {
     uint64_t mechanisms[RULES_MECHANISMS_MAX];
 };
 
+#define PARTITION_RULES_TEXT_ROOM 160u
+
+/* Read the value of a rule that is no list, without checking its range. */
+bool partition_rules_parse(const struct rule *rule, const char *text, uint32_t *ret_value);
+/* What that function takes, such as "on or off". */
+const char *partition_rules_syntax(const struct rule *rule);
+/* Add names with commas between them to @list. Repeated names count once, and "any" adds none. */
+bool partition_rules_parse_mechanisms(const char *text, uint64_t *list, uint32_t *count,
+                                      char ret_problem[PARTITION_RULES_TEXT_ROOM]);
+
 /* Read those options of rules that the command has. Returns an exit status. */
 int partition_rules_read(struct cli *cli, struct rules_given *ret_given);
 /* Set the fields of @message whose options were given, and return true if there are any. The
@@ -28,7 +38,6 @@ void partition_rules_add_json(const struct rules *rules, bool nested, json_t *ob
 /* Print all rules, with the names of the options that change them. */
 void partition_rules_print(const struct rules *rules, const struct output *output);
 
-#define PARTITION_RULES_TEXT_ROOM 160u
 /* Both return @ret_text or a constant. The first writes the value of the rule @option, and the
  * second "export wrapped, max staleness none, legacy off". */
 const char *partition_rules_value(const struct rules *rules, const char *option,

@@ -132,12 +132,12 @@ END_TEST
 START_TEST(all_problems_are_named_with_their_lines)
 {
     REFUSES(HEAD ALPHA "- {name: alpha, region: est, address: 10.0.0.1}\n"
-                       "partitions: [{name: a}, {name: a, max_staleness: 5s}]\n",
+                       "partitions: [{name: a}, {name: a, claimable: 5}]\n",
             "d.yaml:5: hosts[2].name: \"alpha\" is the name of two hosts",
             "d.yaml:5: hosts[2].region: \"est\" is not among the regions",
             "d.yaml:5: hosts[2].address: 10.0.0.1 is also the address of alpha",
             "d.yaml:6: partitions[2].name: \"a\" is the name of two partitions",
-            "d.yaml:6: partitions[2].max_staleness: \"5s\" is not a limit");
+            "d.yaml:6: partitions[2].claimable: \"5\" is not an allowed");
     REFUSES("cluster: test\nregion: [east]\nhosts:\n" ALPHA,
             "d.yaml:2: region: is not a known key here; use one of cluster",
             "regions: is missing; write for example regions: [east, west]");
@@ -157,7 +157,7 @@ START_TEST(client_with_an_empty_list_may_use_all_partitions)
         takes("d.yaml", HEAD ALPHA "clients: [{name: a, partitions: []}]\n");
 
     ck_assert_uint_eq(config->client_count, 1);
-    ck_assert_uint_eq(config->clients[0].partition_count, 0);
+    ck_assert_uint_eq(config->clients[0].rights.partitions, 0);
     deploy_config_free(config);
 }
 END_TEST

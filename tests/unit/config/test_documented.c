@@ -117,6 +117,9 @@ static void check_keys(const struct place *place, const struct config_key *secti
         (void)snprintf(word, sizeof(word), " %s ", path);
         ck_assert_msg(strstr(found.paths, word) != NULL, "%s lacks the key %s", place->file,
                       path + 1);
+        if (key->partial && key->entries_max == 0) {
+            continue; /* The section is documented with the table that has all its keys. */
+        }
         if (key->keys != NULL) {
             ck_assert_msg(key->keys->read != NULL && key->keys->entries_max == 0,
                           "%s must begin with a value, for its example", path + 1);

@@ -534,7 +534,7 @@ START_TEST(invalid_or_unsupported_yaml_is_reported_with_its_line)
     refuses(SMALL "---\nnode: b\n", "n.yaml:10: has a second document");
     refuses("node: \"a\\0b\"\n", "n.yaml:1: node: has a zero byte in its value");
     refuses_bytes("node: a\nb\0c: d\n", 15, "n.yaml:2: is not YAML: ");
-    refuses("a: {b: {c: {d: {e: {f: g}}}}}\n", "n.yaml:1: has sections deeper than");
+    refuses("a: {b: {c: {d: {e: {f: {g: h}}}}}}\n", "n.yaml:1: has sections deeper than");
     refuses("'': a\n", "n.yaml:1: has a key that is empty or too long");
 }
 END_TEST

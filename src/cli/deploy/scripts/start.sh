@@ -2,6 +2,7 @@
 # Configures a node, and starts or restarts it.
 : "${wanted?}" # the new configuration, or empty
 : "${key?}"    # its key file, or empty
+: "${audit?}"  # its audit.file, or a text that is no path
 : "${rekey?}"  # the unlock method for which the running node is sealed first, or empty
 . ./lib/node.sh
 . ./lib/replace.sh
@@ -33,6 +34,25 @@ make_key() {
     esac
     [ -e "$key" ] || od -An -N32 -tx1 /dev/urandom | install -m 400 -o quadhsm /dev/stdin "$key" || exit
     sync "$place" "$key_folder" || exit
+}
+
+# The unit makes the rest of the file system read-only, except for pipes and devices.
+unit_may_write() { # PATH
+    [ ! -e "$1" ] || [ -f "$1" ] || return 0
+    for place in /var/log/quadhsm /run/quadhsm "$data" $(systemctl show --property=ReadWritePaths --value quadhsmd); do
+        place=${place#-}
+        case $1/ in "${place%/}"/*) return 0 ;; esac
+    done
+    false
+}
+
+# A node that cannot write this file starts all the same. systemd makes /var/log/quadhsm at the first start.
+check_audit_file() {
+    case $audit in /*) ;; *) return 0 ;; esac
+    [ "${audit%/*}" != /var/log/quadhsm ] || return 0
+    as_node test -w "$audit" || as_node test -w "${audit%/*}/" ||
+        fail "the user quadhsm cannot write $audit; make its folder, or name a file in /var/log/quadhsm"
+    unit_may_write "$audit" || fail "quadhsmd.service may not write $audit; add its folder to ReadWritePaths="
 }
 
 # Passes on the lines inside (1) or outside (0) of the section "unlock".
@@ -69,6 +89,7 @@ if [ -n "$wanted" ] && [ ! -e "$file" ]; then
     prepare_folder
 fi
 make_lock
+check_audit_file
 
 if is_key_elsewhere; then
     # A key that was lost is never replaced by a new one.

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/deploy/controls.h"
 #include "cli/deploy/planner.h"
+#include "cli/deploy/rules.h"
 #include "cli/deploy/steps.h"
 #include "tests/lib/test.h"
 
@@ -25,14 +26,17 @@ static struct deploy_seen seen[NODES_MAX];
 static struct deploy_cluster cluster;
 static struct deploy_plan plan;
 
-static inline void setup(void)
+static inline void load(const char *text)
 {
     char *error = NULL;
 
-    ck_assert_int_eq(deploy_config_parse("d.yaml",
-                                         (struct bytes){(const uint8_t *)file, strlen(file)},
-                                         &config, &error),
-                     QH_OK);
+    ck_assert_int_eq(deploy_config_parse("d.yaml", text_bytes(text), &config, &error), QH_OK);
+    ck_assert_int_eq(deploy_rules_read("d.yaml", config, &error), QH_OK);
+}
+
+static inline void setup(void)
+{
+    load(file);
     for (unsigned i = 0; i < NODES_MAX; i++) {
         seen[i] = (struct deploy_seen){.reached = true};
     }
@@ -48,8 +52,7 @@ static inline void teardown(void)
     json_decref(cluster.backups);
     json_decref(cluster.approvals);
     json_decref(cluster.users);
-    json_decref(cluster.removals);
-    json_decref(cluster.known_officers);
+    json_decref(cluster.removed);
     json_decref(cluster.officer_keys);
     deploy_config_free(config);
 }
@@ -75,8 +78,8 @@ static inline void be_complete(void)
     cluster.status = json_pack("{s:o, s:i, s:i}", "nodes", nodes, "voters", 3, "voters_alive", 2);
     cluster.partitions = json_loads(
         "[{\"name\": \"web\", \"export\": \"wrapped\", \"max_staleness_s\": 600}]", 0, NULL);
-    cluster.clients =
-        json_loads("[{\"name\": \"www1\", \"admin\": false, \"partitions\": [\"web\"]}]", 0, NULL);
+    cluster.clients = json_pack("[{s:s, s:[{s:s, s:[sss]}]}]", "name", "www1", "access",
+                                "partition", "web", "roles", "po", "co", "cu");
 }
 
 static inline void make(bool has_client)
@@ -87,7 +90,7 @@ static inline void make(bool has_client)
 /* Describes the hosts n0, n1, ... with one letter of @roles for each. */
 static inline void describe(const char *roles, const char *more)
 {
-    char text[8192], *error = NULL;
+    char text[8192];
     int at = snprintf(text, sizeof(text), "cluster: test\nregions: [e, w]\n%s\nhosts:\n", more);
 
     for (unsigned i = 0; roles[i] != '\0'; i++) {
@@ -99,10 +102,7 @@ static inline void describe(const char *roles, const char *more)
                                          : "witness");
     }
     deploy_config_free(config);
-    ck_assert_int_eq(deploy_config_parse("d.yaml",
-                                         (struct bytes){(const uint8_t *)text, (size_t)at}, &config,
-                                         &error),
-                     QH_OK);
+    load(text);
 }
 
 /* Returns the place and the first word of each step after the start of the nodes. */

@@ -4,7 +4,6 @@
 static void describe_production(void)
 {
     char text[sizeof file + 512];
-    char *error = NULL;
 
     (void)snprintf(text, sizeof text,
                    "%sunlock: {method: member}\nshares: {need: 2, of: 3, out: s}\n"
@@ -13,7 +12,7 @@ static void describe_production(void)
                    "approvals: {need: 1, for: [export, loosen]}\n",
                    file);
     deploy_config_free(config);
-    ck_assert_int_eq(deploy_config_parse("d.yaml", text_bytes(text), &config, &error), QH_OK);
+    load(text);
 }
 
 static void be_in_production(void)
@@ -59,14 +58,10 @@ START_TEST(a_removed_officer_is_not_added_again)
 {
     be_in_production();
     (void)json_array_remove(cluster.users, 1);
-    cluster.removals = json_pack("[{s:s, s:s}]", "result", _i == 0 ? "done" : "refused", "details",
-                                 "name=\"bob\", role=so");
+    cluster.removed = json_pack("{s:[s]}", _i == 0 ? "officers" : "clients", "bob");
     make(true);
     ck_assert_uint_eq(plan.count, (unsigned)_i);
     ck_assert(_i == 1 || strstr(plan.notes[0], "bob was removed") != NULL);
-    cluster.known_officers = json_pack("[s]", "bob"); /* The trail need not have the removal. */
-    make(true);
-    ck_assert_uint_eq(plan.count, 0);
 }
 END_TEST
 

@@ -67,8 +67,8 @@ START_TEST(changed_file_changes_members_one_by_one_and_policies)
     be_complete();
     seen[1].edits.config = SEEN_CONFIG_OLD;
     seen[2].edits.config = SEEN_CONFIG_FOREIGN;
-    (void)json_object_set_new(json_array_get(cluster.partitions, 0), "export",
-                              json_string("never"));
+    (void)json_object_set_new(json_array_get(cluster.partitions, 0), "max_staleness_s",
+                              json_integer(60));
     make(true);
     ck_assert_uint_eq(plan.count, 2);
     ck_assert_int_eq(plan.steps[0].kind, STEP_RECONFIGURE);
@@ -268,11 +268,13 @@ END_TEST
 
 START_TEST(a_kept_configuration_does_not_join_in_another_region)
 {
-    deploy_edits_judge("region: north\n", NULL, "region: west\n", false, &seen[0].edits);
+    deploy_edits_judge(config->hosts, "region: north\n", NULL, "region: west\n", false,
+                       &seen[0].edits);
     make(false);
     ck_assert_uint_eq(plan.conflict_count, 1);
     ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "omega: would join in another region"));
-    deploy_edits_judge("region: west\nlog: debug\n", NULL, "region: west\n", false, &seen[0].edits);
+    deploy_edits_judge(config->hosts, "region: west\nlog: debug\n", NULL, "region: west\n", false,
+                       &seen[0].edits);
     make(false);
     ck_assert_uint_eq(plan.conflict_count, 0);
     ck_assert_ptr_nonnull(strstr(plan.survives, "region lost"));
