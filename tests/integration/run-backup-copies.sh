@@ -118,6 +118,8 @@ run mkdir "$work/own"
 check "a client copies without a login" prints 'no audit export' "$quadhsm" backup copy "$work/own"
 check "and exports with one" officer backup copy "$work/own"
 check "the uses of all nodes" "$quadhsm" audit verify "$work"/own/*.qhaudit --public-key "$public"
+check "the newest file of a folder is recorded" "$quadhsm" backup record "$work/own"
+check "and of a remote" "$quadhsm" backup record ":local:$work/own"
 check "an older copy is recorded" "$quadhsm" backup record "$work/first.qhbackup"
 check "but the newer one counts" prints "^checked copy .*-client-" "$quadhsm" backup show
 run officer backup secret --replace --out "$work/second.txt"
@@ -129,7 +131,7 @@ check_refused "nor a file beside the node" 1 'own disk' "$quadhsm" backup record
 run cp "$work"/{second,damaged}.qhbackup
 run byte_invert "$work/damaged.qhbackup" 1000
 check_refused "nor a damaged one" 1 damaged.qhbackup "$quadhsm" backup record "$work/damaged.qhbackup"
-check "a pipe is" "$quadhsm" backup record <(cat "$work/second.qhbackup")
+check "a pipe is" "$quadhsm" backup record - < <(cat "$work/second.qhbackup")
 check "and contents the doctor" is_calm
 
 # ---- lost nodes
@@ -153,7 +155,6 @@ run "$quadhsm" backup restore "$work/second.qhbackup" --config "$work/alpha.yaml
 run node_start alpha
 check "a restored cluster needs a new copy" soon doctor_says '^lacking .*no backup has a checked copy'
 run node_config other east hsm
-run node_start other
 run node_init other "$work/stranger"
 check_refused "another cluster takes none of these" 1 'has not signed' \
     "$quadhsm" backup record "$work/second.qhbackup" --config "$work/stranger/client.yaml"

@@ -53,7 +53,7 @@ static int fail(struct job *job, enum qh_err err, const char *doing, const char 
 /* The hints of other codes speak of nodes. */
 static int fail_there(struct job *job, const char *doing)
 {
-    return fail(job, QH_EREFUSED, doing, job->destination.problem);
+    return fail(job, QH_EIO, doing, job->destination.problem);
 }
 
 static int fail_scratch(struct job *job)
@@ -128,7 +128,7 @@ static int store(struct job *job, const char *suffix, int *fd)
     }
     if (strcmp(sent, received) != 0) {
         return discard(job, name,
-                       fail(job, QH_EREFUSED, "reading back from",
+                       fail(job, QH_EIO, "reading back from",
                             "the file differs from what was written: the destination damages "
                             "files, so repair it or use another one"));
     }
@@ -187,7 +187,7 @@ static int copy_backup(struct job *job)
     if (status != EXIT_DONE) {
         return status;
     }
-    job->stem = copies_name(&made.head, job->node.raft_id, job->names);
+    job->stem = copies_name(&made.head, job->node.raft_id, randombytes_random(), job->names);
     status = store(job, COPIES_BACKUP, &file.fd);
     if (status == EXIT_DONE) {
         status = backup_make_check(&job->cli->output, &file, &reader);

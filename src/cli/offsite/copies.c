@@ -12,6 +12,7 @@
 #define DAY_LENGTH (sizeof "YYYYMMDD" - 1)
 #define MONTH_LENGTH (sizeof "YYYYMM" - 1)
 #define SERIES_SIZE 6u
+#define TAG_LENGTH 6u /* digits */
 
 /* ---- names ---- */
 
@@ -40,7 +41,7 @@ static bool is_taken(const json_t *names, const char *stem)
 }
 
 struct copies_stem copies_name(const struct backup_file_head *head, uint64_t raft_id,
-                               const json_t *names)
+                               uint32_t random, const json_t *names)
 {
     struct copies_stem stem = {.time_offset = strlen(head->cluster_name) + 1};
     char series[2 * SERIES_SIZE + 1], time[sizeof TIME_FORM];
@@ -55,6 +56,7 @@ struct copies_stem copies_name(const struct backup_file_head *head, uint64_t raf
             *at = (char)(text_is_alnum(*at, "-_") ? *at : '_');
         }
     } while (tries++ < json_array_size(names) && is_taken(names, stem.text));
+    (void)text_append(stem.text, sizeof stem.text, "-%06u", random % 1000000u);
     return stem;
 }
 
@@ -64,8 +66,8 @@ static bool is_earlier(const char *name, const struct copies_stem *stem)
     size_t length = strlen(stem->text);
 
     for (size_t i = 0; i < length; i++) {
-        bool digit = i >= stem->time_offset && i < stem->time_offset + TIME_LENGTH &&
-                     TIME_FORM[i - stem->time_offset] == '0';
+        bool in_time = i >= stem->time_offset && i < stem->time_offset + TIME_LENGTH;
+        bool digit = in_time ? TIME_FORM[i - stem->time_offset] == '0' : i >= length - TAG_LENGTH;
 
         if (digit ? name[i] < '0' || name[i] > '9' : name[i] != stem->text[i]) {
             return false;

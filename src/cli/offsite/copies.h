@@ -1,8 +1,8 @@
 /* Names the copies at a destination, and chooses those to delete. A copy is up to three files:
  *
- *   CLUSTER-20261231T235959Z-NODE-SERIES.qhbackup   the backup
- *   CLUSTER-20261231T235959Z-NODE-SERIES.qhaudit    the audit trail, with the key uses at NODE
- *   CLUSTER-20261231T235959Z-NODE-SERIES.sha256     written after both were read back and checked
+ *   CLUSTER-20261231T235959Z-NODE-SERIES-TAG.qhbackup   the backup
+ *   CLUSTER-20261231T235959Z-NODE-SERIES-TAG.qhaudit    the audit trail, with the uses at NODE
+ *   CLUSTER-20261231T235959Z-NODE-SERIES-TAG.sha256     written after both were checked
  *
  * The time is that of the backup. NODE is "client" if a client has made the copy. SERIES is a hash
  * of the cluster's id, its generation and the node's raft id. A job deletes only within its own
@@ -27,10 +27,11 @@ struct copies_stem {
     char text[COPIES_NAME_ROOM - sizeof COPIES_BACKUP];
     size_t time_offset;
 };
-/* Name the copy of the backup @head. @raft_id is 0 for a client. If a file among @names has that
- * stem, the copy gets the name of a later second. */
+/* Name the copy of the backup @head. @raft_id is 0 for a client. If a file of its series among
+ * @names has that time, the copy gets a later second. TAG comes from @random, so that two jobs that
+ * run at once do not write the same file. */
 struct copies_stem copies_name(const struct backup_file_head *head, uint64_t raft_id,
-                               const json_t *names);
+                               uint32_t random, const json_t *names);
 
 /* Choose the files among @names that the checked copy @newest supersedes. The last checked copy of
  * each of the last @daily days and @monthly months stays. Only days and months with a checked copy

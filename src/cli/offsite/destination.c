@@ -155,6 +155,7 @@ static QH_RESULT start_rclone(struct destination *destination, struct task *task
     for (size_t i = 0; i < sizeof rclone_settings / sizeof rclone_settings[0]; i++) {
         (void)setenv(rclone_settings[i][0], rclone_settings[i][1], 0);
     }
+    (void)unsetenv("JOURNAL_STREAM"); /* It makes rclone write its messages in another form. */
     if (destination->rclone_config != NULL && access(destination->rclone_config, R_OK) != 0) {
         return fail(destination, QH_EIO, "%s: %s", destination->rclone_config, strerror(errno));
     }

@@ -98,7 +98,10 @@ static const char *find_rival(const struct options *options, bool terminal)
             return names[i];
         }
     }
-    for (unsigned i = 0; !terminal && (path = options_many(options, "recovery", i)) != NULL; i++) {
+    if (terminal || options_maybe_text(options, "recovery") == NULL) {
+        return NULL;
+    }
+    for (unsigned i = 0; (path = options_many(options, "recovery", i)) != NULL; i++) {
         if (is_standard_input(path)) {
             return "recovery";
         }

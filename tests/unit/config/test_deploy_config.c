@@ -337,6 +337,13 @@ START_TEST(controls_that_contradict_each_other_are_refused)
     static const char *const rows[][2] = {
         {"unlock: {method: member, file: /k}", "is not used with method: member"},
         {"unlock: {method: passphrase}", "unlock.method"},
+        {"backups: {to: backups}", "is a relative path"},
+        {"backups: {to: '/mnt/%h'}", "has special characters"},
+        {"backups: {to: 'a,pass=x:b', rclone_config: r}", "has special characters"},
+        {"backups: {to: 'a:b'}", "rclone_config"},
+        {"backups: {to: /b, rclone_config: r}", "is not used for a folder"},
+        {"backups: {to: /b, daily: 0}", "backups.daily"},
+        {"backups: {to: /b}\nbackup_timer: false", "needs the timer"},
         {"unlock: {file: '/a b'}", "is not a path for a key file"},
         {"metrics_port: 7601", "has the port of clients or peers"},
         {"- {name: c, region: east, address: 10.0.0.9, metrics: {hardware: true}}",

@@ -18,7 +18,7 @@ static struct backup_file_head head_of(unsigned day)
 
 static void add(json_t *names, struct backup_file_head head, uint64_t raft_id, bool checked)
 {
-    struct copies_stem stem = copies_name(&head, raft_id, names);
+    struct copies_stem stem = copies_name(&head, raft_id, 7, names);
 
     (void)json_array_append_new(names, json_sprintf("%s" COPIES_BACKUP, stem.text));
     (void)json_array_append_new(
@@ -30,7 +30,7 @@ static const char *superseded(const json_t *names, unsigned day, unsigned daily,
 {
     static char text[256];
     struct backup_file_head head = head_of(day);
-    struct copies_stem stem = copies_name(&head, 1, names);
+    struct copies_stem stem = copies_name(&head, 1, 0, names);
     JSON_SCOPED json_t *old = copies_superseded(names, &stem, daily, monthly);
 
     text[0] = '\0';
@@ -76,7 +76,7 @@ START_TEST(files_of_other_series_and_other_names_stay)
 {
     JSON_SCOPED json_t *names = json_array();
     struct backup_file_head own = head_of(0), cluster = own, generation = own;
-    struct copies_stem stem = copies_name(&own, 1, NULL);
+    struct copies_stem stem = copies_name(&own, 1, 0, NULL);
 
     cluster.cluster[15]++;
     generation.generation++;
