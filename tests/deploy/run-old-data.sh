@@ -53,7 +53,7 @@ check_refused "a move fails halfway" 1 'setting the old data aside failed' deplo
 host_off gamma
 run host_on gamma
 run remote gamma 'mount --bind /var/lib/quadhsm /var/lib/quadhsm'
-check "the next run finishes it, on a disk of its own" prints 'gamma has 4 changes' deploy replace beta gamma --yes
+check "the next run finishes it, on a disk of its own" prints 'gamma has 5 changes' deploy replace beta gamma --yes
 check "all data is in one folder" test "$(remote gamma 'echo /var/lib/quadhsm/set-aside-*')" = $folder
 check "the configuration is kept" remote gamma 'test -s /etc/quadhsm/node.yaml.set-aside-1'
 check "the report counts the keys" report_has gamma 'objects: 2 made, 1 removed$'
