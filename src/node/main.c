@@ -410,7 +410,9 @@ static int run_drill(const struct options *options)
         err = drill_check(&node);
     }
     if (err != QH_OK) {
-        log_error("the drill has stopped: %s code=%s", err_message(err), err_name(err));
+        log_error("the drill has stopped: %s code=%s dir=%s%s", err_message(err), err_name(err),
+                  options->drill,
+                  err == QH_ENOSPACE ? "; set TMPDIR to a folder with more room" : "");
         return 1;
     }
     return 0;

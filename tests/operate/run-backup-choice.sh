@@ -31,7 +31,7 @@ remote() { # ACTION PLACE OPTION...
 back_up_namesake() { # FILE
     local -a other=(--config "$work/other-admin/client.yaml")
 
-    production_without shares names
+    production_without shares names # The other cluster has no shares, and only makes one backup.
     node_config other east hsm
     node_start other &&
         "$quadhsm" node init --control "$(socket other)" --cluster test --admin admin --out "$work/other-admin" \

@@ -50,7 +50,7 @@ static void put(struct object *object, bool damaged)
 
 enum { PUBLIC, PRIVATE };
 
-static void generate(CK_ATTRIBUTE_TYPE type, const char *value, struct object *ret_pair[2])
+static void generate(const char *id, struct object *ret_pair[2])
 {
     const struct mech_params mechanism = {.type = CKM_EC_KEY_PAIR_GEN};
     struct template public, private;
@@ -58,20 +58,25 @@ static void generate(CK_ATTRIBUTE_TYPE type, const char *value, struct object *r
     begin(&public, CKO_PUBLIC_KEY, CKK_EC);
     begin(&private, CKO_PRIVATE_KEY, CKK_EC);
     with(&public, CKA_EC_PARAMS, span(p256_params, sizeof p256_params));
-    with_text(&public, type, value);
-    with_text(&private, type, value);
+    with_text(&private, CKA_ID, id);
     ck_assert_int_eq(object_generate(&mechanism, all_of(&public), all_of(&private),
                                      &ret_pair[PUBLIC], &ret_pair[PRIVATE]),
                      QH_OK);
 }
 
-static void put_half(CK_ATTRIBUTE_TYPE type, const char *value, int half)
+/* A new pair always gets an id, so only a change can empty it. */
+static void put_half(const char *id, const char *label, int half)
 {
-    struct object *pair[2];
+    struct template changes = {.count = 0};
+    struct object *pair[2], *changed;
 
-    generate(type, value, pair);
-    put(pair[half], false);
-    object_free(pair[!half]);
+    generate("new", pair);
+    with_text(&changes, CKA_ID, id);
+    with_text(&changes, CKA_LABEL, label);
+    ck_assert_int_eq(object_change(pair[half], all_of(&changes), false, &changed), QH_OK);
+    put(changed, false);
+    object_free(pair[PUBLIC]);
+    object_free(pair[PRIVATE]);
 }
 
 static struct object *aes_key(void)
@@ -100,16 +105,16 @@ START_TEST(pairs_with_one_id_and_lone_halves_pass)
     for (unsigned i = 0; i < 3; i++) {
         struct object *pair[2];
 
-        generate(CKA_ID, "shared", pair);
+        generate("shared", pair);
         put(pair[PUBLIC], false);
         put(pair[PRIVATE], false);
     }
-    put_half(CKA_ID, "shared", PRIVATE);
-    put_half(CKA_ID, "", PRIVATE);
-    put_half(CKA_ID, "", PUBLIC);
+    put_half("shared", "", PRIVATE);
+    put_half("", "", PRIVATE);
+    put_half("", "", PUBLIC);
     put(aes_key(), false);
     in_trash = true;
-    put_half(CKA_ID, "shared", PUBLIC);
+    put_half("shared", "", PUBLIC);
     assert_finds(NULL);
     ck_assert_uint_eq(check.partitions[0].objects, 10);
     ck_assert_uint_eq(check.partitions[0].keys, 7);
@@ -120,10 +125,10 @@ END_TEST
 
 START_TEST(halves_of_two_keys_with_one_id_or_label_fail)
 {
-    put_half(_i == 0 ? CKA_ID : CKA_LABEL, "web", PRIVATE);
-    put_half(_i == 0 ? CKA_ID : CKA_LABEL, "web", PUBLIC);
+    put_half(_i == 0 ? "id" : "", "web", PRIVATE);
+    put_half(_i == 0 ? "id" : "", _i == 0 ? "other" : "web", PUBLIC);
     assert_finds("of its pair");
-    ck_assert_str_eq(check.failures[0].label, _i == 0 ? "" : "web");
+    ck_assert_str_eq(check.failures[0].label, "web");
 }
 END_TEST
 
@@ -131,8 +136,8 @@ START_TEST(a_half_with_the_value_of_another_key_fails)
 {
     struct object *pair[2], *other[2];
 
-    generate(CKA_ID, "web", pair);
-    generate(CKA_ID, "web", other);
+    generate("web", pair);
+    generate("web", other);
     object_drop_material(pair[_i]);
     pair[_i]->material = other[_i]->material;
     other[_i]->material = NULL;
@@ -148,7 +153,7 @@ START_TEST(a_half_with_a_malformed_value_fails)
 {
     struct object *pair[2];
 
-    generate(CKA_ID, "web", pair);
+    generate("web", pair);
     secret_bytes(pair[_i]->material)[0] ^= 1;
     put(pair[PUBLIC], false);
     put(pair[PRIVATE], false);
