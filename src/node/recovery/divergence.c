@@ -20,7 +20,7 @@ static const struct {
     {"p/", "partitions, with their PINs and rules"},
     {"a/", "clients"},
     {"w/", "users"},
-    {"c/settings", "settings, which some changes of clients and users also rewrite"},
+    {"c/settings", "settings, which many other changes also rewrite"},
     {"c/unlock", "sets of unlock shares"},
 };
 #define KIND_COUNT (sizeof kinds / sizeof kinds[0])
