@@ -7,7 +7,6 @@
 #include "base/number.h"
 #include "crypto/pki/pki.h"
 #include "hsm/directory_private.h"
-#include "hsm/succession.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -221,18 +220,12 @@ static enum qh_err add_succession(struct build *build, const struct store_record
                                   const void *opened)
 {
     const Qhrec__RevokedGateway *message = opened;
-    struct succession succession = {.number = message->number};
-    enum qh_err err;
+    struct directory_client revoked;
 
-    if (message->client == NULL ||
-        read_client(record, message->client, &succession.revoked) != QH_OK) {
+    if (message->client == NULL || read_client(record, message->client, &revoked) != QH_OK) {
         return QH_ECORRUPT;
     }
-    err = directory_read_decisions(message, &succession);
-    if (err == QH_OK) {
-        build->directory->successions[build->directory->succession_count++] = succession;
-    }
-    return err;
+    return directory_add_succession(build->directory, &revoked, message);
 }
 
 static void count_revision(struct directory *directory, const struct store_record *record)
@@ -502,7 +495,6 @@ static QH_RESULT load_sealed(struct build *build)
     build->err = secret_new(STORE_VALUE_SIZE_MAX, &build->room);
     directory->partitions = room_for(build, "p", sizeof *directory->partitions);
     directory->clients = room_for(build, "a", sizeof *directory->clients);
-    directory->successions = room_for(build, "f", sizeof *directory->successions);
     directory->users = room_for(build, "w", sizeof *directory->users);
     load_settings(build);
     scan(build, (struct list){"p", &qhrec__partition__descriptor, add_partition});
@@ -553,10 +545,7 @@ void directory_free(struct directory *directory)
     for (unsigned i = 0; i < directory->user_count; i++) {
         directory_free_credentials(&directory->users[i]);
     }
-    for (unsigned i = 0; i < directory->succession_count; i++) {
-        free(directory->successions[i].decisions);
-    }
-    free(directory->successions);
+    directory_free_successions(directory);
     free(directory->partitions);
     free(directory->clients);
     free(directory->users);

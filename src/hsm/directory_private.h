@@ -27,9 +27,12 @@ void directory_note_owner(struct directory *directory, const struct directory_us
 QH_RESULT directory_read_credentials(const Qhrec__User *message, struct directory_user *user);
 void directory_free_credentials(struct directory_user *user);
 
-/* succession.c. Errors: QH_ECORRUPT, QH_ENOMEM. Owns: free() succession->decisions. */
-QH_RESULT directory_read_decisions(const Qhrec__RevokedGateway *message,
-                                   struct succession *succession);
+/* succession.c. Append the gateway of @message, whose client was read into @revoked.
+ * Errors: QH_ECORRUPT, QH_ENOMEM. Owns: directory_free_successions(). */
+QH_RESULT directory_add_succession(struct directory *directory,
+                                   const struct directory_client *revoked,
+                                   const Qhrec__RevokedGateway *message);
+void directory_free_successions(struct directory *directory);
 /* Replace the revoked gateways of @user by the successors that its officer has accepted, and mark
  * the successions that it depends on. They must have been read. */
 void directory_follow_successions(struct directory *directory, struct directory_user *user);

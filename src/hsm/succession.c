@@ -54,8 +54,7 @@ static uint8_t *named_id(const struct directory_user *user, unsigned index)
 
 /* ---- building the directory ---- */
 
-QH_RESULT directory_read_decisions(const Qhrec__RevokedGateway *message,
-                                   struct succession *succession)
+static QH_RESULT read_decisions(const Qhrec__RevokedGateway *message, struct succession *succession)
 {
     struct succession_decision *all = calloc(message->n_decisions + 1, sizeof *all);
 
@@ -74,6 +73,34 @@ QH_RESULT directory_read_decisions(const Qhrec__RevokedGateway *message,
     succession->decisions = all;
     succession->decision_count = (unsigned)message->n_decisions;
     return QH_OK;
+}
+
+QH_RESULT directory_add_succession(struct directory *directory,
+                                   const struct directory_client *revoked,
+                                   const Qhrec__RevokedGateway *message)
+{
+    size_t count = directory->succession_count;
+    struct succession *all = realloc(directory->successions, (count + 1) * sizeof *all);
+    enum qh_err err;
+
+    if (all == NULL) {
+        return QH_ENOMEM;
+    }
+    directory->successions = all;
+    all[count] = (struct succession){.revoked = *revoked, .number = message->number};
+    err = read_decisions(message, &all[count]);
+    if (err == QH_OK) {
+        directory->succession_count++;
+    }
+    return err;
+}
+
+void directory_free_successions(struct directory *directory)
+{
+    for (unsigned i = 0; i < directory->succession_count; i++) {
+        free(directory->successions[i].decisions);
+    }
+    free(directory->successions);
 }
 
 static void follow(struct directory *directory, struct directory_user *user,

@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "cli/access/client.h"
 #include "cli/access/credentials.h"
-#include "cli/access/reassign.h"
 #include "cli/checkup/checkup.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"

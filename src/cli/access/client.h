@@ -23,4 +23,10 @@ json_t *access_json(const Quadhsm__ClientInfo *info);
 void access_warn_revoked(const struct cli *cli, const char *name,
                          const Quadhsm__ClientInfoList *before);
 
+/* Say which users wait for the gateway @name, which was just revoked, and return them as a list.
+ * Returns JSON's null if that is not known. Owns: json_decref(). */
+json_t *reassign_after_revoke(struct cli *cli, const char *name);
+/* Say what the gateway @name, which was just enrolled, has of a predecessor, and what it lacks. */
+void reassign_after_enroll(struct cli *cli, const char *name);
+
 #endif

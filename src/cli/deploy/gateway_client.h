@@ -8,8 +8,8 @@
 
 #include "cli/deploy/plan.h"
 
-/* Fill in @revoked_gateways, @gateway_clients and @has_consent of @cluster, whose clients and
- * gateways must be known. */
+/* Add the revoked gateways and the state of each gateway's client to @cluster, which must have its
+ * clients and the gateways' hosts. */
 int deploy_gateway_client_ask(struct deploy *deploy, struct deploy_cluster *cluster);
 
 int deploy_gateway_client_revoke(struct deploy *deploy, const struct deploy_step *step);

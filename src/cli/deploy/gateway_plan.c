@@ -118,6 +118,9 @@ static void plan_successor(const struct gateway *gateway, struct deploy_plan *pl
     }
     if (json_array_size(json_object_get(old, "access")) > 0) {
         deploy_plan_add(plan, STEP_GATEWAY_SUCCEED, gateway->index);
+        /* These count only if an older node revokes the gateway, and so forgets its partitions. */
+        plan->steps[plan->count - 1].partitions =
+            gateway->view->config->gateways[gateway->index].rights.partitions;
     } else {
         plan_enrolment(gateway, STEP_GATEWAY_SUCCEED, plan);
     }
