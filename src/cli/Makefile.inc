@@ -270,7 +270,7 @@ src/cli/table/shell_scripts.c: $(completions_DATA) $(zshcompletions_DATA) $(fish
 deploy_scripts = $(srcdir)/src/cli/deploy/scripts
 nodist_libqh_cli_a_SOURCES += src/cli/deploy/scripts.c
 CLEANFILES += src/cli/deploy/scripts.c
-EXTRA_DIST += src/cli/deploy/scripts src/cli/deploy/scripts.awk
+EXTRA_DIST += $(deploy_scripts)/*.sh $(deploy_scripts)/lib/*.sh src/cli/deploy/scripts.awk
 src/cli/deploy/scripts.c: $(deploy_scripts).awk $(deploy_scripts).h $(deploy_scripts)/*.sh $(deploy_scripts)/lib/*.sh
 	$(AM_V_GEN)$(MKDIR_P) src/cli/deploy && \
 	$(AWK) -v folder=$(deploy_scripts) -f $(deploy_scripts).awk $(deploy_scripts).h >$@.new && mv $@.new $@
