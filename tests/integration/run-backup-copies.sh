@@ -22,6 +22,7 @@ doctor_says() { grep -E "$1" <<<"$("$quadhsm" doctor)"; }
 warns() { soon fails_with 1 "$1" "$quadhsm" cluster check; }
 is_calm() { soon "$quadhsm" cluster check && doctor_says '^ok .*checked copy'; }
 sums_fit() (cd "$1" && sha256sum --check ./*.sha256)
+record_piped() { "$quadhsm" backup record - < <(cat "$1"); }
 disk_remove() { umount "$disk"; }
 
 holds() { # FOLDER PATTERN COUNT
@@ -131,7 +132,7 @@ check_refused "nor a file beside the node" 1 'own disk' "$quadhsm" backup record
 run cp "$work"/{second,damaged}.qhbackup
 run byte_invert "$work/damaged.qhbackup" 1000
 check_refused "nor a damaged one" 1 damaged.qhbackup "$quadhsm" backup record "$work/damaged.qhbackup"
-check "a pipe is" "$quadhsm" backup record - < <(cat "$work/second.qhbackup")
+check "a pipe is" record_piped "$work/second.qhbackup"
 check "and contents the doctor" is_calm
 
 # ---- lost nodes
@@ -155,7 +156,7 @@ run "$quadhsm" backup restore "$work/second.qhbackup" --config "$work/alpha.yaml
 run node_start alpha
 check "a restored cluster needs a new copy" soon doctor_says '^lacking .*no backup has a checked copy'
 run node_config other east hsm
-run node_init other "$work/stranger"
+run node_init other stranger
 check_refused "another cluster takes none of these" 1 'has not signed' \
     "$quadhsm" backup record "$work/second.qhbackup" --config "$work/stranger/client.yaml"
 finish

@@ -118,8 +118,11 @@ static int record_file(struct cli *cli)
     SCOPED(backup_input_close) struct backup_input input;
     char made[OUTPUT_TIME_ROOM];
     uint64_t made_unix_s;
-    int status = backup_input_open(cli, false, &input);
+    struct backup_source source = backup_input_source(cli);
+    int status;
 
+    source.without_secret = true;
+    status = backup_input_open_source(cli, &source, false, &input);
     if (status == EXIT_DONE) {
         status = backup_input_skim(cli, &input);
     }
