@@ -9,9 +9,11 @@
 #include "base/os/file.h"
 #include "base/os/staged.h"
 #include "base/os/thread.h"
+#include "base/text.h"
 #include "cli/deploy/scripts.h"
 
 #define AGAIN_US 300000u
+#define MARK_ROOM (NODES_MAX * (NODE_NAME_LENGTH_MAX + 1u) + 2u)
 #define ASK_TRIES 5u
 #define WAIT_MS 60000u /* without progress of a node that catches up */
 /* A node that an operator drained keeps the cluster from being healthy. */
@@ -223,23 +225,49 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
 
 /* ---- the mark ---- */
 
-/* The mark file names the node that this command drained. It distinguishes an interrupted run from
- * an operator's own `quadhsm node drain`. */
-bool deploy_is_interrupted(const struct deploy *deploy, unsigned index)
+/* The mark file has a line with the nodes that this command drained. It distinguishes an
+ * interrupted run from an operator's own `quadhsm node drain`. Only absent hosts make it more than
+ * one name. */
+static uint64_t mark_read(const struct deploy *deploy)
 {
-    char line[NODE_NAME_LENGTH_MAX + 2];
+    char line[MARK_ROOM], *rest = line;
+    uint64_t hosts = 0;
 
-    return file_read_line(deploy->mark, line, sizeof(line)) &&
-           strcmp(line, deploy->config->hosts[index].name) == 0;
+    if (!file_read_line(deploy->mark, line, sizeof(line))) {
+        return 0;
+    }
+    for (const char *name = strsep(&rest, " "); name != NULL; name = strsep(&rest, " ")) {
+        for (unsigned i = 0; i < deploy->config->host_count; i++) {
+            hosts |= strcmp(name, deploy->config->hosts[i].name) == 0 ? DEPLOY_HOST(i) : 0;
+        }
+    }
+    return hosts;
 }
 
-static int mark_set(const struct deploy *deploy, const char *name)
+bool deploy_is_interrupted(const struct deploy *deploy, unsigned index)
 {
-    char line[NODE_NAME_LENGTH_MAX + 2];
+    return (mark_read(deploy) & DEPLOY_HOST(index)) != 0;
+}
 
-    (void)snprintf(line, sizeof(line), "%s\n", name);
+static int mark_set(const struct deploy *deploy, const char *name, bool drained)
+{
+    uint64_t hosts = mark_read(deploy);
+    char line[MARK_ROOM] = "";
+
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        const char *host = deploy->config->hosts[i].name;
+
+        if (strcmp(host, name) == 0 ? drained : (hosts & DEPLOY_HOST(i)) != 0) {
+            (void)text_join(line, sizeof(line), " ", "%s", host);
+        }
+    }
+    if (line[0] == '\0') {
+        (void)unlink(deploy->mark);
+        return EXIT_DONE;
+    }
+    (void)text_append(line, sizeof(line), "\n");
     (void)staged_make_folders(deploy->config->output);
-    if (file_replace(deploy->mark, (struct bytes){(const uint8_t *)line, strlen(line)}) != QH_OK) {
+    if (file_replace(deploy->mark, text_bytes(line)) != QH_OK) {
         return deploy_fail(deploy, EXIT_FAILED, strerror(errno), "%s cannot be written",
                            deploy->mark);
     }
@@ -283,7 +311,7 @@ static int undrain(struct deploy *deploy, const char *name)
     int status = deploy_command(deploy, true, arguments, "undraining the node", NULL);
 
     if (status == EXIT_DONE) {
-        (void)unlink(deploy->mark);
+        (void)mark_set(deploy, name, false);
     }
     return status;
 }
@@ -363,19 +391,19 @@ static int drain_first(struct deploy *deploy, const char *name, const json_t *st
         return EXIT_DONE;
     }
     if (*ret_drained) { /* That drain has never begun, or an operator has ended it. */
-        (void)unlink(deploy->mark);
+        (void)mark_set(deploy, name, false);
         *ret_drained = false;
     }
-    /* The mark has one name, and an interrupted run may have left another node drained. */
+    /* An interrupted run may have left another node drained. */
     result = deploy_end_cycles(deploy, &ended);
     if (result == EXIT_DONE && (ended > 0 || others_serve(status, name))) {
-        result = mark_set(deploy, name);
+        result = mark_set(deploy, name, true);
         result = result == EXIT_DONE ? drain(deploy, name, ret_drained) : result;
         /* A drain can be recorded and yet fail, if the node does not stop leading. */
         after = *ret_drained ? NULL : deploy_peek_cluster(deploy);
         node = deploy_json_find(json_object_get(after, "nodes"), "node", name);
         if (node != NULL && !json_is_true(json_object_get(node, "drained"))) {
-            (void)unlink(deploy->mark);
+            (void)mark_set(deploy, name, false);
         }
     }
     return result;

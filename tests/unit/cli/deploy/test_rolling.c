@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "base/os/thread.h"
+#include "base/text.h"
 #include "tests/lib/test.h"
 
 #define MS_PER_PERCENT 5000u
@@ -240,7 +242,10 @@ START_TEST(a_failed_drain_keeps_its_mark_if_it_was_recorded)
 
     test_make_dir(folder, sizeof folder);
     (void)snprintf(mark, sizeof mark, "%s/mark", folder);
-    config.host_count = 1;
+    config.host_count = 2;
+    config.hosts[1] = (struct deploy_host){.name = "gone"};
+    deploy.absent[1] = true;
+    ck_assert_int_eq(file_replace(mark, text_bytes("gone\n")), QH_OK);
     config.output = folder;
     fake_ms = 1;
     answer = PAIR("false");
@@ -248,6 +253,7 @@ START_TEST(a_failed_drain_keeps_its_mark_if_it_was_recorded)
     ck_assert_int_eq(deploy_cycle(&deploy, 0, must_not_change, NULL), EXIT_FAILED);
     ck_assert_ptr_eq(answer, after_drain);
     ck_assert_int_eq(deploy_is_interrupted(&deploy, 0), _i);
+    ck_assert(deploy_is_interrupted(&deploy, 1));
     test_remove_dir(folder);
     (void)fclose(cli.output.err);
 }
