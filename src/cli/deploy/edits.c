@@ -17,8 +17,8 @@ static const char *const variable[] = {"node",   "region",       "role",        
 static const char fixed[] = "data: /var/lib/quadhsm\ncontrol: /run/quadhsm/control.sock\n";
 static const char fixed_unlock[] = "unlock: {method: file, file: " DEPLOY_UNLOCK_FILE "}\n";
 
-/* Give each switch of the table one spelling, also where the file relies on its default. */
-static void spell_switches(const struct config_key *section, const char *prefix, json_t *settings)
+/* Give each switch and choice one spelling, also where the file relies on its default. */
+static void spell_choices(const struct config_key *section, const char *prefix, json_t *settings)
 {
     for (const struct config_key *key = section->keys; key->name != NULL; key++) {
         char path[DOCUMENT_PATH_ROOM];
@@ -30,9 +30,11 @@ static void spell_switches(const struct config_key *section, const char *prefix,
         text = json_string_value(json_object_get(settings, path));
         text = text != NULL ? text : key->preset;
         if (key->keys != NULL) {
-            spell_switches(key, path, settings);
+            spell_choices(key, path, settings);
         } else if (key->read == value_bool && text != NULL && value_parse_bool(text, &truth)) {
             (void)json_object_set_new(settings, path, json_string(truth ? "true" : "false"));
+        } else if (key->read == value_choice && text == key->preset && text != NULL) {
+            (void)json_object_set_new(settings, path, json_string(text));
         }
     }
 }
@@ -58,7 +60,7 @@ static json_t *settings_of(const struct deploy_host *host, const char *text, boo
                                               cli_json_text(alike ? "hsm" : entry->text));
         }
     }
-    spell_switches(deploy_config_keys(host), "", settings);
+    spell_choices(deploy_config_keys(host), "", settings);
     document_free(document);
     free(problems.text);
     return settings;
