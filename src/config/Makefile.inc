@@ -6,7 +6,7 @@ libqh_config_la_SOURCES = \
 	src/config/deploy_backups.c src/config/deploy_backups.h \
 	src/config/deploy_config.c src/config/deploy_config.h \
 	src/config/deploy_clients.c src/config/deploy_hosts.c \
-	src/config/deploy_node.c src/config/deploy_private.h \
+	src/config/deploy_node.c src/config/deploy_config_private.h \
 	src/config/document.c src/config/document.h \
 	src/config/founding_file.c src/config/founding_file.h \
 	src/config/gateway_config.c src/config/gateway_config.h \

@@ -1,5 +1,5 @@
 /* Reads the partitions, clients and gateways of a deploy file. */
-#include "config/deploy_private.h"
+#include "config/deploy_config_private.h"
 
 #include "base/host.h"
 #include "base/utf8.h"

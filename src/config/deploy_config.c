@@ -1,4 +1,4 @@
-/* Reads the file that describes a cluster. See deploy_config.h. deploy_private.h lists the
+/* Reads the file that describes a cluster. See deploy_config.h. deploy_config_private.h lists the
  * other parts. */
 #include "config/deploy_config.h"
 
@@ -7,7 +7,7 @@
 
 #include "base/duration.h"
 #include "base/scoped.h"
-#include "config/deploy_private.h"
+#include "config/deploy_config_private.h"
 
 static const char *const timings[] = {"region", "cross-region", NULL};
 const char *const deploy_kind_names[] = {"delete",  "loosen", "export", "restore",

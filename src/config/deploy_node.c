@@ -6,7 +6,7 @@
 
 #include "base/scoped.h"
 #include "config/compose.h"
-#include "config/deploy_private.h"
+#include "config/deploy_config_private.h"
 
 #define ADDRESS_ROOM (CONFIG_HOST_LENGTH_MAX + 16u)
 

@@ -8,13 +8,16 @@ is_valid() { # FILE
     prints_no '^note:' quadhsm deploy plan --offline "$1"
 }
 
-guide_open doc/guides/deploy.md 'Describe the cluster' 'Make it ready for production' "Replicas, the leader's region and repair" Gateways
+guide_open doc/guides/deploy.md 'Describe the cluster' 'Make it ready for production' 'Settings, rules and roles' \
+    "Replicas, the leader's region and repair" Gateways
 mkdir build && ln -s "$QH_PACKAGES" build/package
 for name in ann bob cy gateway1 xks; do
     run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$name" -keyout "$name.key" -out "$name.crt"
 done
 guide_text 'cluster: example' >pair.yaml
 check "the first file is valid" is_valid pair.yaml
+{ sed '/^partitions:/,$d' pair.yaml && guide_text settings:; } >settings.yaml
+check "also with settings, rules and roles" is_valid settings.yaml
 guide_text backups: >>pair.yaml
 check "so is the one for production" is_valid pair.yaml
 guide_text gateways: >>pair.yaml

@@ -40,19 +40,6 @@ static bool changes_member(const struct deploy_config *config, const struct depl
     return false;
 }
 
-const json_t *deploy_controls_officer(const json_t *users, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(users); i++) {
-        const json_t *user = json_array_get(users, i);
-
-        if (strcmp(cli_json_field_text(user, "name"), name) == 0 &&
-            strcmp(cli_json_field_text(user, "role"), "so") == 0) {
-            return user;
-        }
-    }
-    return NULL;
-}
-
 /* ---- asking ---- */
 
 static int read_officer_keys(struct deploy *deploy, json_t *hashes)
@@ -178,7 +165,7 @@ static void plan_officers(const struct deploy_config *config, const struct deplo
 
     for (unsigned i = 0; i < config->officer_count; i++) {
         const char *name = config->officers[i].name;
-        const json_t *user = deploy_controls_officer(cluster->users, name);
+        const json_t *user = deploy_json_officer(cluster->users, name);
 
         (void)json_array_append_new(named, json_string(name));
         if (deploy_removed(cluster, THING_OFFICER, name, plan)) {
@@ -198,7 +185,7 @@ static void plan_officers(const struct deploy_config *config, const struct deplo
         const char *name = cli_json_field_text(json_array_get(cluster->users, i), "name");
 
         if (name[0] != '\0' &&
-            deploy_controls_officer(cluster->users, name) == json_array_get(cluster->users, i) &&
+            deploy_json_officer(cluster->users, name) == json_array_get(cluster->users, i) &&
             !deploy_json_has(named, name)) {
             NOTE(plan,
                  "the cluster has an officer %s that the file does not name: `quadhsm user remove "

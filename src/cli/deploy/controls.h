@@ -10,9 +10,6 @@
 int deploy_controls_ask(struct deploy *deploy, const struct deploy_seen *seen,
                         struct deploy_cluster *cluster);
 
-/* Return the security officer @name of `user list`, or NULL. */
-const json_t *deploy_controls_officer(const json_t *users, const char *name);
-
 bool deploy_wants_members(const struct deploy_config *config);
 /* Add the steps to @plan, after those of the hosts. The second function adds the steps that come
  * after all others. Both do no I/O. */

@@ -109,7 +109,7 @@ QH_RESULT deploy_kept_find(const struct deploy_host *host, const char *present, 
         return err;
     }
     if (!text_append(kept.yaml, sizeof kept.yaml, "%s", yaml)) {
-        return QH_ELIMIT;
+        return QH_ENOMEM;
     }
     *ret_kept = kept;
     return QH_OK;

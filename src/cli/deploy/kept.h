@@ -15,7 +15,7 @@ struct deploy_kept {
 };
 
 /* Compare the host's @present configuration with the @wanted one, except for the section unlock.
- * Errors: QH_ECONFIG (a text is no YAML), QH_ELIMIT, QH_ENOMEM. */
+ * Errors: QH_ECONFIG (a text is no YAML), QH_ENOMEM (also if they do not fit). */
 QH_RESULT deploy_kept_find(const struct deploy_host *host, const char *present, const char *wanted,
                            struct deploy_kept *ret_kept);
 /* Replace the allocated configuration *@text by one that also has the @kept settings.

@@ -6,8 +6,6 @@
 #include <unistd.h>
 
 #include "base/os/file.h"
-#include "cli/deploy/controls.h"
-#include "cli/deploy/rights.h"
 
 #define NAME_ROOM 256u
 
@@ -152,7 +150,7 @@ static void count_client(const struct deploy_config *config, const struct deploy
 
         if ((partitions & DEPLOY_PARTITION(i)) != 0) {
             count(census, THING_GRANT, grant_name(name, partition, grant),
-                  deploy_rights_roles(found, partition) != 0);
+                  deploy_json_roles(found, partition) != 0);
         }
     }
 }
@@ -170,7 +168,7 @@ static void count_all(const struct deploy_config *config, const struct deploy_cl
     for (unsigned i = 0; cluster->users != NULL && i < config->officer_count; i++) {
         const char *name = config->officers[i].name;
 
-        count(census, THING_OFFICER, name, deploy_controls_officer(cluster->users, name) != NULL);
+        count(census, THING_OFFICER, name, deploy_json_officer(cluster->users, name) != NULL);
     }
     for (unsigned i = 0; i < config->partition_count; i++) {
         const char *name = config->partitions[i].name;

@@ -41,30 +41,9 @@ static const char *roles_text(unsigned roles, char ret_text[ROLES_ROOM])
     return roles != 0 ? ret_text : "none";
 }
 
-/* Access to all partitions is one entry without a name. */
-static const json_t *find_access(const json_t *client, const char *partition)
-{
-    const json_t *list = json_object_get(client, "access"), *first = json_array_get(list, 0);
-
-    return json_is_null(json_object_get(first, "partition"))
-               ? first
-               : deploy_json_find(list, "partition", partition);
-}
-
 static bool has_all_partitions(const json_t *client)
 {
-    return find_access(client, "") != NULL;
-}
-
-unsigned deploy_rights_roles(const json_t *client, const char *partition)
-{
-    const json_t *names = json_object_get(find_access(client, partition), "roles");
-    unsigned roles = 0;
-
-    for (unsigned i = 0; i < DEPLOY_ROLES; i++) {
-        roles |= deploy_json_has(names, deploy_role_names[i]) ? 1u << i : 0;
-    }
-    return roles;
+    return deploy_json_roles(client, "") != 0; /* No partition has this name. */
 }
 
 /* ---- planning ---- */
@@ -128,7 +107,7 @@ void deploy_rights_plan(const struct deploy_view *view, enum deploy_place place,
 
     for (unsigned i = 0; i < view->config->partition_count; i++) {
         if ((partitions & DEPLOY_PARTITION(i)) != 0) {
-            unsigned has = deploy_rights_roles(found, view->config->partitions[i].name);
+            unsigned has = deploy_json_roles(found, view->config->partitions[i].name);
 
             listed += has != 0;
             plan_partition(view, &holder, i, has, plan);

@@ -7,9 +7,6 @@
 
 #include "cli/deploy/plan.h"
 
-/* The roles that a client of `client list` has in @partition, as in deploy_rights.limits. */
-unsigned deploy_rights_roles(const json_t *client, const char *partition);
-
 /* @index is that of a gateway if @place is AT_GATEWAY, and otherwise that of a client. */
 
 /* Add the steps for the client @found of `client list`. */

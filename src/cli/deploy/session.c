@@ -361,3 +361,37 @@ int deploy_command(struct deploy *deploy, bool officer, const char *const *argum
     }
     return status;
 }
+
+const json_t *deploy_json_officer(const json_t *users, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(users); i++) {
+        const json_t *user = json_array_get(users, i);
+
+        if (strcmp(cli_json_field_text(user, "name"), name) == 0 &&
+            strcmp(cli_json_field_text(user, "role"), "so") == 0) {
+            return user;
+        }
+    }
+    return NULL;
+}
+
+/* Access to all partitions is one entry without a name. */
+static const json_t *find_access(const json_t *client, const char *partition)
+{
+    const json_t *list = json_object_get(client, "access"), *first = json_array_get(list, 0);
+
+    return json_is_null(json_object_get(first, "partition"))
+               ? first
+               : deploy_json_find(list, "partition", partition);
+}
+
+unsigned deploy_json_roles(const json_t *client, const char *partition)
+{
+    const json_t *names = json_object_get(find_access(client, partition), "roles");
+    unsigned roles = 0;
+
+    for (unsigned i = 0; i < DEPLOY_ROLES; i++) {
+        roles |= deploy_json_has(names, deploy_role_names[i]) ? 1u << i : 0;
+    }
+    return roles;
+}

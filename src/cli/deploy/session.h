@@ -111,5 +111,9 @@ enum node_kind deploy_json_kind(const json_t *node);
 bool deploy_json_has(const json_t *list, const char *text);
 /* Return the element of @list whose text @key is @name, or NULL. */
 const json_t *deploy_json_find(const json_t *list, const char *key, const char *name);
+/* Return the security officer @name of `user list`, or NULL. */
+const json_t *deploy_json_officer(const json_t *users, const char *name);
+/* The roles that a client of `client list` has in @partition, as in deploy_rights.limits. */
+unsigned deploy_json_roles(const json_t *client, const char *partition);
 
 #endif

@@ -278,11 +278,11 @@ START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
     (void)json_object_set_new(cluster.status, "gateways",
                               json_pack("[{s:s, s:b}]", "name", "www1", "missing", 1));
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "www1 runs, but reaches no node"));
+    ck_assert_ptr_nonnull(strstr(plan.notes[1], "www1 runs, but reaches no node"));
     (void)json_object_set_new(cluster.status, "gateways",
                               json_pack("[{s:s, s:n}]", "name", "www1", "last_seen_unix_s"));
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "www1 runs, but reaches no node"));
+    ck_assert_ptr_nonnull(strstr(plan.notes[1], "www1 runs, but reaches no node"));
 }
 END_TEST
 

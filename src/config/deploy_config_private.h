@@ -1,6 +1,6 @@
 /* The tables and checks from which deploy_config.c assembles the deploy file. */
-#ifndef QH_CONFIG_DEPLOY_PRIVATE_H
-#define QH_CONFIG_DEPLOY_PRIVATE_H
+#ifndef QH_CONFIG_DEPLOY_CONFIG_PRIVATE_H
+#define QH_CONFIG_DEPLOY_CONFIG_PRIVATE_H
 
 #include <string.h>
 
