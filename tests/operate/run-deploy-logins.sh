@@ -127,8 +127,9 @@ check_refused "a new node waits for an approval" 1 'approval [0-9a-f]{8} needs 2
 id=$(waiting)
 check_refused "the next run waits for the same one, and says so in JSON" 1 "QH_EAPPROVAL" deploy apply --json
 check "there is no second approval" test "$(waiting)" = "$id"
+check "the steps that need none are done" test -s "$work/www/client.crt"
 run approve
-check "then the node joins, and the other steps follow" prints 'done: cluster: enroll client www' deploy apply
+check "then the node joins" prints 'done: beta: join' deploy apply
 write_file clear
 check_refused "a looser policy waits for an approval" 1 'needs 2 more signatures' deploy apply
 run approve
