@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "config/deploy_config.h"
 #include "config/values.h"
 
 #define FIELD(member) CONFIG_FIELD(struct deploy_backups, member)
@@ -29,12 +28,7 @@ static bool is_plain(const char *place)
 void deploy_backups_check(const struct config_value *section)
 {
     struct deploy_backups *backups = section->field;
-    struct deploy_config *config = section->file->config;
 
-    if (config_has(section->section, "backup_timer") && !config->backup_timer) {
-        config_complain(section, NULL, "needs the timer; remove backup_timer: false");
-    }
-    config->backup_timer = true;
     if (!config_has(section, "daily")) {
         backups->daily = DEPLOY_BACKUPS_DAILY;
     }

@@ -182,6 +182,12 @@ static void check_controls(const struct config_value *root)
     config->has_keep = config_has(root, "keep_deleted");
     config->has_timer = config_has(root, "backup_timer") || config_has(root, "backups");
     config->has_approvals = config_has(root, "approvals");
+    if (config_has(root, "backups")) {
+        if (config_has(root, "backup_timer") && !config->backup_timer) {
+            config_complain(root, "backups", "needs the timer; remove backup_timer: false");
+        }
+        config->backup_timer = true;
+    }
     for (unsigned i = 0; i < config->kind_count; i++) {
         deletes = deletes || config->kinds[i] == 0 || config->kinds[i] == DEPLOY_KINDS - 1;
     }

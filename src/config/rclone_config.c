@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/explain.h"
+
 #define FILE_KEY_END "_file"
 
 struct cutting {
@@ -52,7 +54,8 @@ static void need_remote(struct cutting *cutting, struct bytes place)
         }
     }
     if (cutting->remote_count == RCLONE_CONFIG_REMOTES_MAX) {
-        cutting->problem = "the remote builds on too many other remotes";
+        cutting->problem =
+            explain_text("the remote needs more than %u sections", RCLONE_CONFIG_REMOTES_MAX);
         return;
     }
     cutting->remotes[cutting->remote_count++] = name;
@@ -78,7 +81,8 @@ static void copy_line(struct cutting *cutting, struct bytes line)
                  files->count);
         files->paths[files->count++] = value;
     } else {
-        cutting->problem = "the remote names too many files";
+        cutting->problem =
+            explain_text("the remote names more than %u files", RCLONE_CONFIG_FILES_MAX);
     }
     if (text_equals(key, "remote")) { /* of the types crypt, alias and others */
         need_remote(cutting, value);
@@ -126,5 +130,6 @@ const char *rclone_config_cut(struct bytes config, const char *place, const char
     for (unsigned i = 0; i < cutting.remote_count; i++) {
         copy_section(&cutting, config, cutting.remotes[i]);
     }
-    return out->cut ? "it is too large" : cutting.problem;
+    return out->cut ? explain_text("the remote has more than %zu bytes", out->room)
+                    : cutting.problem;
 }

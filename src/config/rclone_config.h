@@ -15,7 +15,7 @@ struct rclone_config_files {
 
 /* Write the section of the remote in @place to @out, followed by the sections that it builds on.
  * The value of each key *_file becomes @prefix followed by its index in @ret_files.
- * Returns NULL, or a problem that quotes nothing from @config. */
+ * Returns NULL, or a problem that quotes nothing from @config. Owns: as explain_text(). */
 const char *rclone_config_cut(struct bytes config, const char *place, const char *prefix,
                               struct text *out, struct rclone_config_files *ret_files);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/explain.h"
 #include "base/os/file.h"
 #include "cli/deploy/scripts.h"
 #include "config/rclone_config.h"
@@ -50,7 +51,7 @@ static struct bytes read_file(struct delivery *delivery, const char *path,
     if (file_read_into(path, room, FILE_SIZE_MAX + 1, &size) != QH_OK) {
         complain(delivery, path, strerror(errno));
     } else if (size > FILE_SIZE_MAX) {
-        complain(delivery, path, "it is too large");
+        complain(delivery, path, explain_text("it has more than %u bytes", FILE_SIZE_MAX));
     }
     return (struct bytes){room, size};
 }
@@ -61,7 +62,9 @@ static void add_file(struct delivery *delivery, const char *name, struct bytes c
 
     (void)text_append(input, sizeof delivery->input, "%s ", name);
     if (strlen(input) + BASE64_TEXT_ROOM(content.size) >= sizeof delivery->input) {
-        complain(delivery, "rclone_config", "its files are too large");
+        complain(
+            delivery, "rclone_config",
+            explain_text("its files have more than %zu bytes in Base64", sizeof delivery->input));
         return;
     }
     base64_encode(content, BASE64_PADDED, input + strlen(input));
