@@ -13,7 +13,7 @@
 
 #define HOME_THERE "/etc/quadhsm-backup/"
 #define FILE_STEM "rclone-file-"
-#define FILE_SIZE_MAX 262144u
+#define RCLONE_FILE_SIZE_MAX 262144u
 
 /* ---- what the hosts get ---- */
 
@@ -22,10 +22,10 @@ struct delivery {
     char retention[64];
     char stamp[DEPLOY_STAMP_ROOM];
     char problem[DEPLOY_NOTE_ROOM / 2]; /* "": none */
-    char input[4 * FILE_SIZE_MAX];
+    char input[4 * RCLONE_FILE_SIZE_MAX];
     /* The files pass through these fields, so that their credentials are wiped at the end. */
-    uint8_t config[FILE_SIZE_MAX + 1], file[FILE_SIZE_MAX + 1];
-    char cut[FILE_SIZE_MAX];
+    uint8_t config[RCLONE_FILE_SIZE_MAX + 1], file[RCLONE_FILE_SIZE_MAX + 1];
+    char cut[RCLONE_FILE_SIZE_MAX];
 };
 
 static void delivery_free(struct delivery **delivery)
@@ -44,14 +44,14 @@ static void complain(struct delivery *delivery, const char *path, const char *wh
 }
 
 static struct bytes read_file(struct delivery *delivery, const char *path,
-                              uint8_t room[FILE_SIZE_MAX + 1])
+                              uint8_t room[RCLONE_FILE_SIZE_MAX + 1])
 {
     size_t size = 0;
 
-    if (file_read_into(path, room, FILE_SIZE_MAX + 1, &size) != QH_OK) {
+    if (file_read_into(path, room, RCLONE_FILE_SIZE_MAX + 1, &size) != QH_OK) {
         complain(delivery, path, strerror(errno));
-    } else if (size > FILE_SIZE_MAX) {
-        complain(delivery, path, explain_text("it has more than %u bytes", FILE_SIZE_MAX));
+    } else if (size > RCLONE_FILE_SIZE_MAX) {
+        complain(delivery, path, explain_text("it has more than %u bytes", RCLONE_FILE_SIZE_MAX));
     }
     return (struct bytes){room, size};
 }
