@@ -8,8 +8,7 @@ is_valid() { # FILE
     prints_no '^note:' quadhsm deploy plan --offline "$1"
 }
 
-guide_open doc/guides/deploy.md 'Describe the cluster' 'Make it ready for production' 'Settings, rules and roles' \
-    "Replicas, the leader's region and repair" Gateways
+guide_open doc/guides/deploy.md 'Describe the cluster' 'Make it ready for production' 'Settings, rules and roles' "Replicas, the leader's region and repair" Gateways
 mkdir build && ln -s "$QH_PACKAGES" build/package
 for name in ann bob cy gateway1 xks; do
     run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$name" -keyout "$name.key" -out "$name.crt"

@@ -267,8 +267,7 @@ START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
                                         .other_certificate = true,
                                         .edits.config = SEEN_CONFIG_FOREIGN};
 
-    describe("hh", "gateways: [{name: www1, address: 10.0.0.9, partitions: [web], transit: "
-                   "{listen: '[::]:8200', "
+    describe("hh", "gateways: [{name: www1, address: 10.0.0.9, transit: {listen: '[::]:8200', "
                    "certificate: c, key: k}}]");
     be_complete();
     cluster.gateways = &gateway;
