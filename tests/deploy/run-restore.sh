@@ -31,7 +31,7 @@ check "and no node has stopped" test "$(node_stops "${nodes[@]}")" = "$stops"
 run host_wipe "${nodes[@]}" gate1
 run mv "$work/shares" "$work/handed-out"
 check_refused "a restore asks first" 2 yes "${restore[@]}" "${recovery[@]}"
-check_refused "and needs the recovery secret" 1 . "${restore[@]}" --recovery "$work/handed-out/share-1.txt" --yes
+check_refused "and needs the recovery secret" 1 'share from' "${restore[@]}" --recovery "$work/handed-out/share-1.txt" --yes
 check "the hosts are still empty" remote alpha 'test ! -e /etc/quadhsm'
 check "one command restores the newest backup" prints "${backups[-1]##*/}" with_officers_once "${restore[@]}" "${recovery[@]}" --yes
 check "the cluster is as the file says" soon is_whole

@@ -39,7 +39,7 @@ check_refused "nor with too few" 1 share "${recover[@]}" "${shares[@]:0:2}"
 check_refused "nor with one share twice" 1 share "${recover[@]}" "${shares[@]:0:2}" "${shares[@]:0:2}"
 check_refused "nor with those of another cluster" 1 share "${recover[@]}" --share="$work"/foreign/share-{1,2}.txt
 check "no node has stopped" test "$(node_stops alpha beta)" = "$stops"
-check "the right shares recover the cluster" with_officers "${recover[@]}" "${shares[@]}"
+check "the right shares recover the cluster" with_officers_once "${recover[@]}" "${shares[@]}"
 check "it has the key that only the better survivor had" key show kept
 check "both survivors vote" voters 2
 run host_wipe gamma delta
@@ -60,6 +60,6 @@ run remote alpha 'mv /mnt/unlock.key /etc/quadhsm/node-keys'
 check "with that file it needs no shares" "${recover[@]}"
 check_refused "the newest key is lost" 1 'lost' key show lost
 run host_on beta gamma delta
-check "replace reports that" prints 'gamma.* [1-9][0-9]* change' with_officers_once deploy replace beta gamma delta --yes
+check "replace reports that" prints 'old data of gamma has [1-9][0-9]* change' with_officers_once deploy replace beta gamma delta --yes
 check "the quad is whole" is_whole
 finish

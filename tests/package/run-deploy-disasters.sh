@@ -46,7 +46,7 @@ run soon is_cut_off alpha
 run soon is_cut_off beta
 command=(recover --keep east --fenced 'gamma,delta' "${shares[@]}")
 check "a recovery is killed" killed_after '(alpha|beta)' "${command[@]}"
-run with_officers deploy "${command[@]}"
+run with_officers_once deploy "${command[@]}"
 check "the next run gives both survivors a vote" voters 2
 check "a key can be made" key_make recovered
 check "the remaining gateway serves" shop_decrypts gate1
@@ -55,8 +55,8 @@ check "no signature has failed" signer_is_content
 run host_on gamma delta
 run host_wipe gate2
 command=(replace gamma delta gate2 --yes "${consent[@]}")
-check "a replacement is killed" with_officers killed_after gamma "${command[@]}"
-run with_officers deploy "${command[@]}"
+check "a replacement is killed" killed_after gamma "${command[@]}"
+run with_officers_once deploy "${command[@]}"
 check "the next run makes the quad whole" soon is_whole
 check "both gateways serve" programs_work
 
