@@ -35,10 +35,12 @@ static int list_waits(struct deploy *deploy, uint64_t gateways, json_t **ret_par
     }
     *ret_partitions = json_object();
     for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
-        const json_t *one = deploy_json_find(revoked, "name", deploy->config->gateways[i].host.name);
+        const json_t *one =
+            deploy_json_find(revoked, "name", deploy->config->gateways[i].host.name);
         const json_t *waits = json_object_get(one, "waiting");
 
-        if ((gateways & DEPLOY_HOST(i)) == 0 || !json_is_true(json_object_get(one, "has_successor"))) {
+        if ((gateways & DEPLOY_HOST(i)) == 0 ||
+            !json_is_true(json_object_get(one, "has_successor"))) {
             continue;
         }
         for (size_t k = 0; k < json_array_size(waits); k++) {
@@ -138,9 +140,10 @@ static int get_pin(struct deploy *deploy, const char *partition, const struct se
 
 static int reassign(struct deploy *deploy, const char *partition, const json_t *waits)
 {
-    SCOPED(process_run_close) struct process_run job = {
-        .arguments.list = {"/proc/self/exe", "gateway", "reassign", "--json", "--config",
-                           deploy->client, "--partition", partition}};
+    SCOPED(process_run_close)
+    struct process_run job = {.arguments.list = {"/proc/self/exe", "gateway", "reassign", "--json",
+                                                 "--config", deploy->client, "--partition",
+                                                 partition}};
     const struct secret *pin;
     enum qh_err err;
     int status;
@@ -168,7 +171,8 @@ static int run(struct deploy *deploy, const struct deploy_step *step)
     const char *partition;
     json_t *waits;
 
-    json_object_foreach(partitions, partition, waits) {
+    json_object_foreach(partitions, partition, waits)
+    {
         int one = reassign(deploy, partition, waits);
 
         if (one == DEPLOY_WAITS) {
@@ -215,7 +219,8 @@ static json_t *command_for(const struct deploy *deploy, const char *partition, c
         return NULL;
     }
     for (size_t i = 0; i < json_array_size(waits); i++) {
-        (void)text_append(gateways, sizeof gateways, " --gateway %s", field_at(waits, i, "gateway"));
+        (void)text_append(gateways, sizeof gateways, " --gateway %s",
+                          field_at(waits, i, "gateway"));
     }
     return json_sprintf("quadhsm gateway reassign --config %s --partition %s%s", client, quoted,
                         gateways);
@@ -230,7 +235,8 @@ int deploy_gateway_users_say_left(struct deploy *deploy)
     const char *partition;
     json_t *waits;
 
-    json_object_foreach(partitions, partition, waits) {
+    json_object_foreach(partitions, partition, waits)
+    {
         json_t *command = command_for(deploy, partition, waits);
 
         output_say(&deploy->cli->output,
