@@ -61,7 +61,7 @@ static const char usage[] =
     "                  what `quadhsm node check` runs\n"
     "  --changes-after TERM:INDEX|REVISION DIR\n"
     "                  count the later changes in the data of a stopped node, and end\n"
-    "  --show-survivor, --recover\n"
+    "  --show-survivor, --recover [--above GENERATION]\n"
     "                  what `quadhsm cluster recover` runs\n"
     "  --restore-cluster BACKUP [--public-key KEY] [--passphrase-file FILE]\n"
     "                  what `quadhsm backup restore` runs\n"
@@ -85,7 +85,8 @@ struct options {
     bool check_data; /* check @dirs, or the configuration's data directory */
     char *const *dirs;
     unsigned dir_count;
-    enum qh_err (*offline)(const struct node_config *config); /* for a stopped node, or NULL */
+    bool show_survivor, recover;
+    const char *above; /* for --recover */
 };
 
 /* @what may be NULL if getopt_long() has said it. Returns the exit status. */
@@ -117,25 +118,27 @@ static int take_arguments(int argc, char **argv, struct options *options)
     return options->config != NULL ? -1 : misuse("--config FILE is missing");
 }
 
+static const struct option long_options[] = {
+    {"config", required_argument, NULL, 'c'},
+    {"check", no_argument, NULL, 'k'},
+    {"check-data", no_argument, NULL, 'd'},
+    {"changes-after", required_argument, NULL, 'a'},
+    {"restore-tls-key", required_argument, NULL, 'r'},
+    {"show-survivor", no_argument, NULL, 's'},
+    {"recover", no_argument, NULL, 'm'},
+    {"above", required_argument, NULL, 'g'},
+    {"restore-cluster", required_argument, NULL, 'b'},
+    {"passphrase-file", required_argument, NULL, 'p'},
+    {"public-key", required_argument, NULL, 'u'},
+    {"drill", required_argument, NULL, 'l'},
+    {"version", no_argument, NULL, 'v'},
+    {"help", no_argument, NULL, 'h'},
+    {NULL, 0, NULL, 0},
+};
+
 /* Returns the exit status, or -1 to continue. */
 static int parse_options(int argc, char **argv, struct options *ret_options)
 {
-    static const struct option long_options[] = {
-        {"config", required_argument, NULL, 'c'},
-        {"check", no_argument, NULL, 'k'},
-        {"check-data", no_argument, NULL, 'd'},
-        {"changes-after", required_argument, NULL, 'a'},
-        {"restore-tls-key", required_argument, NULL, 'r'},
-        {"show-survivor", no_argument, NULL, 's'},
-        {"recover", no_argument, NULL, 'm'},
-        {"restore-cluster", required_argument, NULL, 'b'},
-        {"passphrase-file", required_argument, NULL, 'p'},
-        {"public-key", required_argument, NULL, 'u'},
-        {"drill", required_argument, NULL, 'l'},
-        {"version", no_argument, NULL, 'v'},
-        {"help", no_argument, NULL, 'h'},
-        {NULL, 0, NULL, 0},
-    };
     int option;
 
     while ((option = getopt_long(argc, argv, "", long_options, NULL)) != -1) {
@@ -168,10 +171,13 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
             ret_options->drill = optarg;
             break;
         case 's':
-            ret_options->offline = force_new_cluster_show;
+            ret_options->show_survivor = true;
             break;
         case 'm':
-            ret_options->offline = force_new_cluster;
+            ret_options->recover = true;
+            break;
+        case 'g':
+            ret_options->above = optarg;
             break;
         case 'v':
             (void)printf("quadhsmd %s\n", version_text());
@@ -453,7 +459,10 @@ static int run_offline(const struct node_config *config, const struct options *o
     if (options->backup != NULL) {
         return restore_cluster(config, options);
     }
-    return options->offline(config) == QH_OK ? 0 : 1;
+    if (options->recover) {
+        return force_new_cluster(config, options->above) == QH_OK ? 0 : 1;
+    }
+    return force_new_cluster_show(config) == QH_OK ? 0 : 1;
 }
 
 /* Only the node's user sees a key file as the node does, and a credential only in the unit. */
@@ -523,7 +532,8 @@ int main(int argc, char **argv)
         node_config_free(config);
         return 1;
     }
-    if (options.offline != NULL || options.backup != NULL || options.restore_tls_key != NULL) {
+    if (options.show_survivor || options.recover || options.backup != NULL ||
+        options.restore_tls_key != NULL) {
         status = run_offline(config, &options);
         node_config_free(config);
         return status;

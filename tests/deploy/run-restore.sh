@@ -5,10 +5,14 @@
 set -u
 # shellcheck source=tests/deploy/hosts.sh
 . "$(dirname "$0")/hosts.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
 
 run hosts_make alpha beta gamma delta gate1
 describe alpha:east beta:east gamma:west delta:west gate1:gateway
 run cluster_deploy
+guide_open doc/guides/disasters.md 'Restore everything'
+guide_value=([quad.yaml]=$file [BACKUP]=$work/backups [SECRET]=$work/recovery.txt)
 run mkdir "$work/backups"
 run "$quadhsm" backup create "$work/backups"
 run shop_prepare
@@ -33,7 +37,8 @@ run mv "$work/shares" "$work/handed-out"
 check_refused "a restore asks first" 2 yes "${restore[@]}" "${recovery[@]}"
 check_refused "and needs the recovery secret" 1 'share from' "${restore[@]}" --recovery "$work/handed-out/share-1.txt" --yes
 check "the hosts are still empty" remote alpha 'test ! -e /etc/quadhsm'
-check "one command restores the newest backup" prints "${backups[-1]##*/}" with_officers_once "${restore[@]}" "${recovery[@]}" --yes
+check "one command restores the newest backup" prints "${backups[-1]##*/}" with_officers_once \
+    guide "$quadhsm" 'deploy restore' --yes "${consent[@]}" "${login[@]}"
 check "the cluster is as the file says" soon is_whole
 check "earlier clients, tokens and ciphertexts work" programs_work
 check "no disk has a key that unlocks its node" prints_no . find "$work/hosts" -name unlock.key
@@ -44,4 +49,5 @@ host_off "${nodes[@]}"
 run host_on "${nodes[@]}"
 check "the earlier shares unlock it after a power cut" node_control unlock alpha --share="$work"/handed-out/share-{1,2}.txt
 check "and it has the key that was made since" soon key show restored
+guide_close
 finish

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/deploy/hosts.sh
 . "$(dirname "$0")/hosts.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
 
 # The other three nodes make a key while alpha is off. Then the west is lost with the leader, so alpha cannot catch up.
 lose_west_after() { # LABEL
@@ -16,6 +18,8 @@ run hosts_make alpha beta gamma delta
 describe alpha:east beta:east gamma:west delta:west
 run sed -i 's/name: alpha,/& unlock: {method: file},/' "$file"
 run cluster_deploy
+guide_open doc/guides/disasters.md 'Replace hosts' 'Recover a majority'
+guide_value=([quad.yaml]=$file)
 run signer_start
 
 # The shares of another cluster.
@@ -39,11 +43,12 @@ check_refused "nor with too few" 1 share "${recover[@]}" "${shares[@]:0:2}"
 check_refused "nor with one share twice" 1 share "${recover[@]}" "${shares[@]:0:2}" "${shares[@]:0:2}"
 check_refused "nor with those of another cluster" 1 share "${recover[@]}" --share="$work"/foreign/share-{1,2}.txt
 check "no node has stopped" test "$(node_stops alpha beta)" = "$stops"
-check "the right shares recover the cluster" with_officers_once "${recover[@]}" "${shares[@]}"
+check "the right shares recover the cluster" with_officers_once \
+    guide "$quadhsm" 'deploy recover' --fenced gamma,delta "${shares[@]}" "${login[@]}"
 check "it has the key that only the better survivor had" key show kept
 check "both survivors vote" voters 2
 run host_wipe gamma delta
-check "empty machines replace the lost ones" with_officers_once deploy replace gamma delta --yes
+check "empty machines replace the lost ones" with_officers_once guide "$quadhsm" 'deploy replace' --yes "${login[@]}"
 check "no signature has failed" signer_is_content
 
 # ---- the only survivor lacks a change
@@ -62,4 +67,5 @@ check_refused "the newest key is lost" 1 'lost' key show lost
 run host_on beta gamma delta
 check "replace reports that" prints 'old data of gamma has [1-9][0-9]* change' with_officers_once deploy replace beta gamma delta --yes
 check "the quad is whole" is_whole
+guide_close
 finish

@@ -201,6 +201,7 @@ static const struct option_spec recover_options[] = {
     OFFLINE_CONFIG_OPTION,
     OFFLINE_DAEMON_OPTION,
     OPT_FLAG("show", "show what the node has, and change nothing"),
+    OPT_TEXT("above", "GENERATION", "also outrank a recovery or restore that this node has missed"),
     OPT_YES,
     OPT_END,
 };

@@ -1,13 +1,16 @@
 /* `quadhsm cluster recover` forces a new cluster from one stopped node. The daemon does the work,
  * because this command has no libraft. */
+#include "base/os/arguments.h"
 #include "cli/cluster/commands.h"
 #include "cli/local/offline.h"
 
 static int ask_daemon(const struct cli *cli, const char *mode, const char *doing,
                       json_t **ret_answer)
 {
-    return offline_ask(cli, (const char *const[]){mode, NULL}, (struct bytes){0}, doing,
-                       ret_answer);
+    struct arguments options = {.list = {mode}};
+
+    arguments_add_option(&options, "--above", options_text(&cli->options, "above"));
+    return offline_ask(cli, options.list, (struct bytes){0}, doing, ret_answer);
 }
 
 static void say_found(const struct cli *cli, const json_t *found)

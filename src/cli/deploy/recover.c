@@ -5,6 +5,7 @@
  * they are left out. They then join it anew, as `deploy replace` would let them. */
 #include "cli/deploy/deploy.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/os/terminal.h"
@@ -26,7 +27,8 @@ struct recovery {
     struct deploy_seen seen[NODES_MAX];
     struct deploy_plan plan;
     unsigned best;
-    json_t *others;        /* the names of the nodes that are not kept */
+    bool unanswered; /* No node answers the client, and each further try would cost its time-out. */
+    json_t *others;  /* the names of the nodes that are not kept */
     struct secret *shares; /* as text; NULL: the survivor needs none */
 };
 
@@ -48,11 +50,15 @@ static int run_script(struct deploy *deploy, const struct deploy_step *step)
     const struct recovery *recovery = deploy->command;
     struct bytes shares = cli_span(recovery->shares);
     const struct process_input input = {.base = shares.base, .size = shares.size};
-    char size[24];
+    char size[24], above[24];
     const struct deploy_variable variables[] = {
-        {"recover", step->kind == STEP_RECOVER ? "yes" : "no"}, {"size", size}, {NULL, NULL}};
+        {"recover", step->kind == STEP_RECOVER ? "yes" : "no"},
+        {"size", size},
+        {"above", above},
+        {NULL, NULL}};
 
     (void)snprintf(size, sizeof size, "%zu", shares.size);
+    (void)snprintf(above, sizeof above, "%" PRIu64, deploy_known_generation(deploy));
     return deploy_script_feed(deploy, &deploy->config->hosts[step->index], deploy_script_recover,
                               variables, &input, shares.size > 0, "recovering the node");
 }
@@ -138,7 +144,10 @@ static int try_plan(struct recovery *recovery)
     if ((recovery->named & ~deploy->unreached) == 0) {
         return deploy_check_reached(deploy, recovery->seen);
     }
-    survivors.status = state = deploy_peek_cluster(deploy);
+    if (!recovery->unanswered) {
+        survivors.status = state = deploy_peek_cluster(deploy);
+    }
+    recovery->unanswered = state == NULL;
     survivors.kept = recovery->runner.goal.nodes = recovery->named & ~deploy->unreached;
     deploy_plan_begin(deploy->config, deploy->packages.version, &recovery->plan);
     recovery->best = deploy_survivors_plan(&survivors, &recovery->plan);
@@ -168,6 +177,7 @@ static int start_survivors(struct recovery *recovery)
     const struct deploy *deploy = recovery->runner.deploy;
     int status = deploy_runner_steps(&recovery->runner, &recovery->plan, recovery->plan.count);
 
+    recovery->unanswered = false;
     if (status == EXIT_DONE) {
         status = make_plan(recovery);
     } else {
@@ -286,6 +296,12 @@ static void show_plan(const struct recovery *recovery)
     output_say(output, "cluster %s has no majority. %s is the best survivor",
                deploy->config->cluster, name);
     deploy_plan_print(&recovery->plan, output);
+    if (recovery->seen[recovery->best].generation < deploy_known_generation(deploy)) {
+        output_say(output,
+                   "warning: %s has missed an earlier recovery or restore, and lacks all changes "
+                   "since. A backup may be newer",
+                   name);
+    }
     output_say(output,
                "what may be lost: changes that %s lacks, such as the last new keys and "
                "revocations. The nodes that are not kept never work again with their present data",

@@ -180,6 +180,8 @@ static void plan_admin(struct restore *restore)
                  deploy->client);
     } else if (!deploy_has_client(deploy)) {
         deploy_plan_add(&restore->plan, STEP_ADMIN, restore->first);
+        NOTE(&restore->plan,
+             "lost administrators stay valid: afterwards, run `quadhsm client revoke` for each");
     } else if (!known) {
         CONFLICT(&restore->plan,
                  "the backup has no client %s: move %s away, so that it is enrolled anew",
@@ -242,7 +244,6 @@ static int confirm(const struct restore *restore)
                "destroyed keys, revoked clients and replaced PINs are back",
                made, age);
     backup_input_add_origin(deploy->result, &restore->input);
-    (void)json_object_set_new(deploy->result, "file", cli_json_text(restore->input.path));
     return cli_confirm_word(deploy->cli, head->cluster_name,
                             "restore the cluster %s, whose old nodes never come back",
                             head->cluster_name);

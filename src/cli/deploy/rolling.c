@@ -80,6 +80,9 @@ int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, js
                            "%s is a client of the cluster %s, and the file describes another one",
                            deploy->client, cluster);
     }
+    if (deploy_has_quorum(status)) {
+        deploy_note_generation(deploy, (uint64_t)cli_json_field(status, "generation"));
+    }
     *ret_status = ready ? json_incref(status) : NULL;
     return ready && status == NULL && failed != EXIT_DONE
                ? deploy_fail(deploy, failed, detail, "asking for the cluster's state failed")
@@ -348,7 +351,7 @@ const char *deploy_restart_obstacle(const struct deploy *deploy, const json_t *s
     }
     if (gone.servers > 0 && node_kind_serves(deploy_json_kind(node)) &&
         !others_serve(status, name)) {
-        return "all other nodes that serve clients are gone";
+        return "all other nodes that serve clients are gone or drained";
     }
     return NULL;
 }
@@ -480,7 +483,7 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     obstacle = deploy_restart_obstacle(deploy, state, name);
     if (status == EXIT_DONE && obstacle != NULL) {
         return deploy_fail(deploy, EXIT_FAILED,
-                           "bring those back, or rebuild them with `quadhsm deploy replace`",
+                           "start or undrain those, or rebuild them with `quadhsm deploy replace`",
                            "%s is not restarted, because %s", name, obstacle);
     }
     /* A rekey restarts the node only after it has sealed it for a key that is there. */

@@ -1,12 +1,15 @@
 /* Provides the helpers that the `quadhsm deploy` commands share. See session.h. */
 #include "cli/deploy/session.h"
 
+#include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "base/resolver.h"
 #include "base/text.h"
 #include "cli/deploy/rules.h"
@@ -149,6 +152,32 @@ int deploy_ask_password(struct deploy *deploy, bool fresh)
                    : cli_login_secret(cli, &deploy->password);
     deploy->asked = status == EXIT_DONE;
     return status;
+}
+
+static const char *generation_path(const struct deploy *deploy, char ret_path[PATH_MAX])
+{
+    (void)snprintf(ret_path, PATH_MAX, "%s.generation", deploy->client);
+    return ret_path;
+}
+
+uint64_t deploy_known_generation(const struct deploy *deploy)
+{
+    char path[PATH_MAX], line[32];
+
+    return file_read_line(generation_path(deploy, path), line, sizeof line)
+               ? strtoull(line, NULL, 10)
+               : 0;
+}
+
+void deploy_note_generation(const struct deploy *deploy, uint64_t generation)
+{
+    char path[PATH_MAX], line[32];
+
+    (void)snprintf(line, sizeof line, "%" PRIu64 "\n", generation);
+    if (generation > 1 && generation > deploy_known_generation(deploy) &&
+        file_replace(generation_path(deploy, path), text_bytes(line)) != QH_OK) {
+        output_say(&deploy->cli->output, "note: %s cannot be written", path);
+    }
 }
 
 void deploy_remove_leftover(const char *folder)

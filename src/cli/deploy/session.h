@@ -69,6 +69,11 @@ bool deploy_has_user(const struct deploy *deploy);
  * once. @fresh: it is the password of a new cluster. */
 int deploy_ask_password(struct deploy *deploy, bool fresh);
 
+/* The highest generation that this client has seen with a majority after a recovery or restore, or
+ * 0. It is kept beside the client's configuration, because the next survivor may have missed it. */
+uint64_t deploy_known_generation(const struct deploy *deploy);
+void deploy_note_generation(const struct deploy *deploy, uint64_t generation);
+
 /* Remove a client's key that has no certificate from @folder. An interrupted enrolment has left it,
  * and no client was enrolled with it. */
 void deploy_remove_leftover(const char *folder);

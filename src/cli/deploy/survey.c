@@ -168,6 +168,8 @@ static void note_unreached(const char *name, const struct deploy_seen *seen,
 {
     if (!seen->reached) {
         (void)text_join(plan->unreached, sizeof plan->unreached, "\n", "%s: %s", name, seen->error);
+        (void)snprintf(plan->survives, sizeof plan->survives,
+                       "hosts are missing: ask `quadhsm status` what else can be lost");
         NOTE(plan, "%s is passed over: %.*s", name, (int)strcspn(seen->error, "\n"), seen->error);
     }
 }
@@ -313,7 +315,9 @@ int deploy_survey(struct deploy *deploy, const struct deploy_goal *goal,
     }
     deploy_controls_check_secrets(deploy, ret_plan);
     if (ret_plan->conflict_count > 0) {
-        return deploy_survey_refuse(deploy, ret_plan, "the hosts do not fit the file");
+        return deploy_survey_refuse(deploy, ret_plan,
+                                    goal->rebuilds ? "the hosts cannot be rebuilt yet"
+                                                   : "the hosts do not fit the file");
     }
     return EXIT_DONE;
 }

@@ -53,7 +53,7 @@ json_t *deploy_survivors_others(const struct deploy_survivors *survivors,
 /* ---- the best survivor ---- */
 
 /* Raft's rule for the newer log, within the newest generation and among nodes with sound records.
- * Of two equal logs, the node that serves no clients restarts, and else a voter. */
+ * Between equal logs, a node in maintenance loses, and so does the only one that serves clients. */
 static bool is_better(const struct deploy_seen *one, const struct deploy_seen *other)
 {
     const uint64_t ranks[][2] = {
@@ -62,6 +62,7 @@ static bool is_better(const struct deploy_seen *one, const struct deploy_seen *o
         {one->survivor.last_term, other->survivor.last_term},
         {one->survivor.last_index, other->survivor.last_index},
         {!one->survivor.key_lost, !other->survivor.key_lost},
+        {strcmp(one->state, "drained") != 0, strcmp(other->state, "drained") != 0},
         {!serves(one), !serves(other)},
         {node_kind_votes(one->kind), node_kind_votes(other->kind)},
     };
@@ -289,7 +290,10 @@ static void note_logs(const struct deploy_survivors *survivors, unsigned best,
                    "start and reach each other, let them, and do not recover");
     }
     if (serving != NULL) {
-        NOTE(plan, "%s serves the applications while %s restarts", serving, chosen);
+        NOTE(plan,
+             "%s keeps serving while %s restarts, except partitions that are past their "
+             "max-staleness",
+             serving, chosen);
     } else {
         NOTE(plan,
              "applications can use no key while %s restarts, because no other survivor serves them",

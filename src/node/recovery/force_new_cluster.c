@@ -7,7 +7,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/number.h"
 #include "base/os/fd.h"
+#include "base/text.h"
 #include "hsm/generation.h"
 #include "node/control/left_out.h"
 #include "node/control/recovered.h"
@@ -17,6 +19,8 @@
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/replica.h"
+
+#define ABOVE_MAX (UINT64_C(1) << 52) /* Generations stay exact in JSON. */
 
 /* Node names contain no character that JSON must escape (identity_name_valid()). */
 static QH_RESULT print_members(const struct node_config *config)
@@ -89,9 +93,10 @@ QH_RESULT force_new_cluster_show(const struct node_config *config)
 }
 
 static QH_RESULT choose_generation(const struct node_config *config,
-                                   const struct identity *identity, uint64_t *ret_generation)
+                                   const struct identity *identity, uint64_t above,
+                                   uint64_t *ret_generation)
 {
-    struct generation_survivor survivor = {.generation = identity->generation,
+    struct generation_survivor survivor = {.generation = number_max(identity->generation, above),
                                            .format = identity->format,
                                            .left_out = left_out_is_marked(config->data)};
     struct directory_node nodes[NODES_MAX];
@@ -123,14 +128,19 @@ static QH_RESULT leave_note(const struct node_config *config, const struct ident
     return recovered_write(config->data, &note);
 }
 
-QH_RESULT force_new_cluster(const struct node_config *config)
+QH_RESULT force_new_cluster(const struct node_config *config, const char *above)
 {
     struct replica_member self = {0};
     struct identity identity;
-    uint64_t generation = 0;
+    struct bytes digits = text_bytes(above != NULL ? above : "0");
+    uint64_t generation = 0, outranked;
     FD_SCOPED int lock = -1;
     enum qh_err err;
 
+    if (!number_take(&digits, ABOVE_MAX, &outranked) || digits.size > 0) {
+        log_error("--above must be a generation, as `quadhsm cluster status` shows it");
+        return QH_EINVAL;
+    }
     if (!node_kind_has_master_key(config->kind)) {
         log_error("a witness has no keys, and cannot be a cluster: recover a node with role: hsm "
                   "or replica");
@@ -147,7 +157,7 @@ QH_RESULT force_new_cluster(const struct node_config *config)
     memcpy(self.name, identity.name, sizeof self.name);
     heap_install();
     if (err == QH_OK) {
-        err = choose_generation(config, &identity, &generation);
+        err = choose_generation(config, &identity, outranked, &generation);
     }
     if (err == QH_OK) {
         err = replica_recover(config->data, &self, 1, generation, &generation);

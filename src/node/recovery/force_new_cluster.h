@@ -11,8 +11,9 @@
 QH_RESULT force_new_cluster_show(const struct node_config *config);
 
 /* Make the node the only member, in a new generation, which refuses all nodes of the old one.
- * Prints the generation as a JSON object. Errors: QH_EINVAL (a witness), and those of
- * replica_recover(); logged with what to do. */
-QH_RESULT force_new_cluster(const struct node_config *config);
+ * It also outranks the generation @above, which is a decimal number or NULL.
+ * Prints the generation as a JSON object. Errors: QH_EINVAL (a witness, or a wrong @above), and
+ * those of replica_recover(); logged with what to do. */
+QH_RESULT force_new_cluster(const struct node_config *config, const char *above);
 
 #endif

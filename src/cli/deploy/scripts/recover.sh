@@ -3,6 +3,7 @@
 # script so that the node does not stay stopped or locked if the operator's command is killed.
 : "${recover?}" # no: the node is recovered already
 : "${size?}"    # of the shares in bytes; 0: the node needs none
+: "${above?}"   # a generation that the new one must outrank
 . ./lib/node.sh
 
 shares=$(head -c "$size" && echo .)
@@ -12,7 +13,7 @@ make_lock
 refusal=
 if [ "$recover" = yes ]; then
     systemctl stop quadhsmd </dev/null || exit
-    said=$(quadhsm cluster recover --yes 2>&1 >/dev/null </dev/null) || refusal=${said:-it failed}
+    said=$(quadhsm cluster recover --yes --above "$above" 2>&1 >/dev/null </dev/null) || refusal=${said:-it failed}
     restart_node || fail "quadhsmd does not start: see \`journalctl -u quadhsmd\` there. $refusal"
 fi
 
