@@ -128,6 +128,7 @@ libqh_node_a_SOURCES = \
 	src/node/login/handle_credential.c \
 	src/node/login/handle_credential_login.c \
 	src/node/login/handle_login.c \
+	src/node/login/handle_program.c src/node/login/handle_program.h \
 	src/node/login/handle_reset.c \
 	src/node/login/handle_role.c \
 	src/node/login/handle_user.c src/node/login/handle_user.h \
