@@ -23,7 +23,6 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_log_words \
 	tests/fuzz/fuzz_object \
 	tests/fuzz/fuzz_pkcs11 \
-	tests/fuzz/fuzz_rclone_config \
 	tests/fuzz/fuzz_request \
 	tests/fuzz/fuzz_sector \
 	tests/fuzz/fuzz_snapshot \
@@ -61,9 +60,6 @@ tests_fuzz_fuzz_keyfile_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 FUZZ_TESTS += tests/fuzz/fuzz_ticket_file
 tests_fuzz_fuzz_ticket_file_SOURCES = tests/fuzz/fuzz_ticket_file.c
 tests_fuzz_fuzz_ticket_file_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
-FUZZ_TESTS += tests/fuzz/fuzz_seeds
-tests_fuzz_fuzz_seeds_SOURCES = tests/fuzz/fuzz_seeds.c
-tests_fuzz_fuzz_seeds_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 FUZZ_TESTS += tests/fuzz/fuzz_fields
 tests_fuzz_fuzz_fields_SOURCES = tests/fuzz/fuzz_fields.c
 tests_fuzz_fuzz_fields_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)

@@ -1,17 +1,20 @@
-/* Fuzzes the description of a cluster. An accepted input has every value in range and yields a
- * valid configuration for each host. A refusal consists of lines that each begin with the
- * file's name. */
+/* Fuzzes the files that `quadhsm deploy` reads: the description of a cluster, a client.yaml, and
+ * rclone's configuration. An accepted description has every value in range and yields a valid
+ * configuration for each host. A refusal consists of lines that each begin with the file's name. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/text.h"
 #include "cli/deploy/edits.h"
+#include "cli/deploy/endpoints.h"
 #include "cli/deploy/rules.h"
 #include "config/node_config.h"
+#include "config/rclone_config.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NAME "f.yaml"
+#define ROOM 4096u
 
 static void check_error(char *error)
 {
@@ -65,7 +68,7 @@ static void check_host(const struct deploy_config *config, const struct deploy_h
     free(text);
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void fuzz_description(const uint8_t *data, size_t size)
 {
     struct deploy_config *config = NULL;
     char survives[DEPLOY_SURVIVES_ROOM];
@@ -76,7 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (err != QH_OK) {
         QH_ASSERT(err == QH_ECONFIG && config == NULL);
         check_error(error);
-        return 0;
+        return;
     }
     QH_ASSERT(error == NULL && config->output != NULL);
     QH_ASSERT(config->host_count >= 1 && config->host_count <= NODES_MAX);
@@ -101,5 +104,61 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     deploy_config_survives(config, survives);
     deploy_config_free(config);
+}
+
+/* A client.yaml only gets more text in one place, and then lacks no host. */
+static void fuzz_client(const uint8_t *data, size_t size)
+{
+    static const struct deploy_config config = {
+        .client_port = 7600,
+        .host_count = 2,
+        .hosts = {{.address = "a", .kind = NODE_KIND_HSM},
+                  {.address = "::1", .kind = NODE_KIND_HSM}}};
+    MEMORY_SCOPED char *yaml = strndup(size > 0 ? (const char *)data : "", size);
+    MEMORY_SCOPED char *longer = NULL;
+    MEMORY_SCOPED char *again = NULL;
+    size_t same = 0;
+
+    if (yaml == NULL || deploy_endpoints_add(&config, yaml, &longer) != QH_OK || longer == NULL) {
+        return;
+    }
+    while (yaml[same] != '\0' && yaml[same] == longer[same]) {
+        same++;
+    }
+    QH_ASSERT(strcmp(yaml + same, longer + same + strlen(longer) - strlen(yaml)) == 0);
+    QH_ASSERT(deploy_endpoints_add(&config, longer, &again) == QH_OK);
+    QH_ASSERT(again == NULL);
+}
+
+static bool cut(struct bytes config, char ret_text[ROOM])
+{
+    struct text out = text_begin(ret_text, ROOM, "");
+    struct rclone_config_files files;
+    const char *problem = rclone_config_cut(config, "vault:path", "/file-", &out, &files);
+
+    QH_ASSERT(files.count <= RCLONE_CONFIG_FILES_MAX);
+    for (unsigned i = 0; i < files.count; i++) {
+        QH_ASSERT(files.paths[i].base > config.base);
+        QH_ASSERT(files.paths[i].base + files.paths[i].size <= config.base + config.size);
+    }
+    return problem == NULL;
+}
+
+/* Cutting a result again changes nothing, so the result has all remotes that it needs. */
+static void fuzz_rclone(const uint8_t *data, size_t size)
+{
+    char first[ROOM], second[ROOM];
+
+    if (cut((struct bytes){data, size}, first)) {
+        QH_ASSERT(cut(text_bytes(first), second));
+        QH_ASSERT(strcmp(first, second) == 0);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    fuzz_description(data, size);
+    fuzz_client(data, size);
+    fuzz_rclone(data, size);
     return 0;
 }
