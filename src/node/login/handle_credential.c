@@ -577,9 +577,6 @@ static enum qh_err check_authority(const Quadhsm__Request *message, const char *
     return QH_OK;
 }
 
-#define LIMIT_PROGRAM_ROLE                                             \
-    BETWEEN(QUADHSM__ROLE__ROLE_CO, QUADHSM__ROLE__ROLE_CU, QH_EINVAL, \
-            "only crypto officers and crypto users have gateways and credentials")
 #define LIMIT_CLAIM                          \
     AT_MOST(JWT_CLAIM_LENGTH_MAX, QH_ELIMIT, \
             "an issuer, an audience or a subject has at most %u characters")

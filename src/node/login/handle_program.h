@@ -6,6 +6,10 @@
 #include "node/approval/phrase.h"
 #include "node/login/role_record.h"
 
+#define LIMIT_PROGRAM_ROLE                                             \
+    BETWEEN(QUADHSM__ROLE__ROLE_CO, QUADHSM__ROLE__ROLE_CU, QH_EINVAL, \
+            "only crypto officers and crypto users have gateways and credentials")
+
 QH_RESULT handle_program_load_user(const struct request *request, const struct store *store,
                                    const struct directory_user *user,
                                    struct role_record *ret_record);
