@@ -10,6 +10,7 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-region.sh \
 	tests/deploy/run-restart.sh \
 	tests/deploy/run-restore.sh \
+	tests/deploy/run-second-loss.sh \
 	tests/deploy/run-second-recovery.sh \
 	tests/deploy/run-survivors.sh
 dist_check_SCRIPTS += $(DEPLOY_SCENARIOS)

@@ -314,7 +314,9 @@ void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
         bool founds = view->member == config->host_count && i == first;
 
         if (view->seen[i].absent) {
-            (void)deploy_removed(view->cluster, THING_NODE, config->hosts[i].name, plan);
+            if (!view->seen[i].replace) {
+                (void)deploy_removed(view->cluster, THING_NODE, config->hosts[i].name, plan);
+            }
             continue;
         }
         if (needs_rebuilding(view, i) || !deploy_seen_member(&view->seen[i])) {

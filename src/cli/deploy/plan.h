@@ -18,6 +18,7 @@
     X(INIT, init) \
     X(RESTORE, restore) \
     X(ADMIN, admin) \
+    X(TAKE_BACK, take_back) \
     X(KEY_FILE, key_file) \
     X(RECOVER, recover) \
     X(UNLOCK, unlock) \

@@ -40,6 +40,12 @@ static void recovery_close(struct recovery *recovery)
 
 /* ---- the steps ---- */
 
+static int take_back(struct deploy *deploy, const struct deploy_step *step)
+{
+    return deploy_script(deploy, &deploy->config->hosts[step->index], deploy_script_old_data_back,
+                         NULL, "", "taking the old data back", NULL);
+}
+
 static int give_key_file(struct deploy *deploy, const struct deploy_step *step)
 {
     return deploy_rekey(deploy, step->index, NULL);
@@ -69,6 +75,12 @@ static void describe_key_file(const struct deploy_plan *plan, const struct deplo
     text_add(text, "let %s unlock the node, as the file says",
              plan->config->hosts[step->index].unlock.file);
 }
+
+const struct deploy_step_type deploy_step_take_back = {
+    .place = AT_NODE,
+    .text = "start the node with the data that was set aside, because no survivor has other keys",
+    .run = take_back,
+};
 
 const struct deploy_step_type deploy_step_key_file = {
     .place = AT_NODE,
@@ -171,7 +183,12 @@ static int make_plan(struct recovery *recovery)
     return status;
 }
 
-/* Starting a survivor needs no consent, because a reboot would do the same. */
+static bool only_starts(const struct deploy_plan *plan)
+{
+    return (deploy_plan_hosts(plan, STEP_START_OLD) | deploy_plan_hosts(plan, STEP_TAKE_BACK)) != 0;
+}
+
+/* Starting a survivor needs no consent, because it loses nothing. */
 static int start_survivors(struct recovery *recovery)
 {
     const struct deploy *deploy = recovery->runner.deploy;
@@ -185,7 +202,7 @@ static int start_survivors(struct recovery *recovery)
             &deploy->cli->output,
             "note: to go on without a survivor that does not start, name the others with --keep");
     }
-    if (status == EXIT_DONE && deploy_plan_hosts(&recovery->plan, STEP_START_OLD) != 0) {
+    if (status == EXIT_DONE && only_starts(&recovery->plan)) {
         return deploy_fail(
             deploy, EXIT_FAILED, "mend it, or name only the other survivors with --keep",
             "%s has stopped again", deploy_step_place(deploy->config, &recovery->plan.steps[0]));
@@ -360,12 +377,17 @@ static int rejoin_others(struct recovery *recovery)
 {
     struct deploy *deploy = recovery->runner.deploy;
     char names[NAMES_ROOM];
-    int status = deploy_need_client(deploy);
+    int status;
 
     (void)json_object_set(deploy->result, "left_out", recovery->others);
-    if (status == EXIT_DONE) {
-        status = deploy_runner_finish(&recovery->runner);
+    if (!deploy_has_client(deploy)) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "run this again with the --config of an administrator. If all are lost, "
+                           "enroll one at the recovered node, as disasters.md says",
+                           "the cluster is recovered, but no node can join without %s",
+                           deploy->client);
     }
+    status = deploy_runner_finish(&recovery->runner);
     join_names(recovery->others, " ", names);
     if (status == EXIT_DONE && names[0] != '\0') {
         output_say(
@@ -390,7 +412,7 @@ static int recover(struct deploy *deploy)
     if (status == EXIT_DONE) {
         status = make_plan(&recovery);
     }
-    if (status == EXIT_DONE && deploy_plan_hosts(&recovery.plan, STEP_START_OLD) != 0) {
+    if (status == EXIT_DONE && only_starts(&recovery.plan)) {
         status = start_survivors(&recovery);
     }
     if (status == EXIT_DONE) {

@@ -202,6 +202,12 @@ static unsigned make_plan(struct restore *restore)
     plan_admin(restore);
     count = plan->count;
     for (unsigned i = 0; i < config->host_count; i++) {
+        if (restore->seen[i].has_old_data && node_kind_has_master_key(config->hosts[i].kind)) {
+            CONFLICT(plan,
+                     "%s has data that was set aside, and may be newer than the backup: run "
+                     "`quadhsm deploy recover`, or move /var/lib/quadhsm/set-aside-* away there",
+                     config->hosts[i].name);
+        }
         if (!restore->seen[i].reached) {
             NOTE(plan, "ssh does not reach %s: make sure that no old node runs there",
                  config->hosts[i].name);

@@ -18,6 +18,7 @@ extern const char deploy_script_install[];
 extern const char deploy_script_join[];
 extern const char deploy_script_look[];
 extern const char deploy_script_missing_key[];
+extern const char deploy_script_old_data_back[];
 extern const char deploy_script_old_data_finish[];
 extern const char deploy_script_old_data_move[];
 extern const char deploy_script_recover[];

@@ -120,7 +120,7 @@ static void mark_host(const struct deploy_goal *goal, uint64_t wanted, unsigned 
                       struct deploy_seen *seen)
 {
     seen->absent = !seen->reached || (wanted & DEPLOY_HOST(index)) == 0;
-    seen->replace = goal->rebuilds && !seen->absent;
+    seen->replace = goal->rebuilds && (wanted & DEPLOY_HOST(index)) != 0;
 }
 
 /* Without a majority, the host that is not reached may have the only good data. The command could

@@ -233,6 +233,24 @@ static void plan_starts(const struct deploy_survivors *survivors, unsigned best,
     }
 }
 
+/* The recovered node may be lost before the other survivors have joined it. Their old data is then
+ * the best that is left. */
+static void plan_old_data(const struct deploy_survivors *survivors, struct deploy_plan *plan)
+{
+    check_majority(survivors, plan);
+    check_others(survivors, plan);
+    for (unsigned i = 0; i < plan->config->host_count; i++) {
+        if (is_kept(survivors, i) && survivors->seen[i].has_old_data &&
+            node_kind_has_master_key(plan->config->hosts[i].kind)) {
+            deploy_plan_add(plan, STEP_TAKE_BACK, i);
+        }
+    }
+    if (plan->count == 0) {
+        CONFLICT(plan, "ssh reaches no kept host that has keys: correct --keep. If all such hosts "
+                       "are lost, run `quadhsm deploy restore`");
+    }
+}
+
 bool deploy_survivors_need_shares(const struct deploy_seen *best, const struct deploy_plan *plan)
 {
     return strcmp(best->survivor.unlock, "file") != 0 &&
@@ -248,6 +266,8 @@ static void plan_recovery(const struct deploy_seen *seen, unsigned best, struct 
     if (host->unlock.method == CONFIG_UNLOCK_FILE && seen->edits.other_unlock &&
         seen->edits.config != SEEN_CONFIG_FOREIGN && strcmp(seen->state, "locked") != 0) {
         deploy_plan_add(plan, STEP_KEY_FILE, best);
+        NOTE(plan, "if the shares are lost, make new ones afterwards with `quadhsm cluster "
+                   "unlock-shares --replace`");
     } else if (seen->survivor.key_lost) {
         CONFLICT(plan,
                  "%s would not start again, because its key file is missing or was changed: put "
@@ -283,6 +303,10 @@ static void note_logs(const struct deploy_survivors *survivors, unsigned best,
                  seen->survivor.last_index, seen->survivor.last_term,
                  seen->survivor.differs ? ", and its records are damaged" : "");
         }
+        if (is_kept(survivors, i) && i != best && answers(seen) &&
+            seen->kind == NODE_KIND_REPLICA) {
+            NOTE(plan, "%s stays a replica: `quadhsm node promote %s` gives it a vote", name, name);
+        }
         serving = i != best && is_kept(survivors, i) && serves(seen) ? name : serving;
     }
     if (has_majority_on_disks(survivors, config, survivors->seen[best].generation)) {
@@ -308,8 +332,7 @@ unsigned deploy_survivors_plan(const struct deploy_survivors *survivors, struct 
     unsigned best = find_best(survivors, config);
 
     if (best == config->host_count) {
-        CONFLICT(plan, "ssh reaches no kept host that has keys: correct --keep. If all such hosts "
-                       "are lost, run `quadhsm deploy restore`");
+        plan_old_data(survivors, plan);
         return best;
     }
     check_data(survivors, best, plan);

@@ -13,7 +13,7 @@ struct deploy_survivors {
 
 /* Add one of these to the empty @plan:
  *   - conflicts, if a recovery would be wrong or is not known to be safe;
- *   - only STEP_START_OLD, for survivors whose logs are not known until they run;
+ *   - only STEP_START_OLD or STEP_TAKE_BACK, for survivors whose logs are not known until they run;
  *   - the steps at the best survivor, and then those that the other survivors will need;
  *   - at most STEP_UNLOCK, if an earlier run has recovered the cluster.
  * Returns the best survivor's host, which counts only in the last two cases. */

@@ -11,11 +11,6 @@ check_layout() {
     ! mountpoint -q --nofollow "$data/raft" || fail "$data/raft is a mount point; move the data away by hand"
 }
 
-stop_node() {
-    said=$(systemctl stop quadhsmd </dev/null 2>&1) || [ ! -e "$file" ] || fail "$said"
-    ! quadhsm node status >/dev/null 2>&1 || fail 'a node runs there outside the service quadhsmd; stop it'
-}
-
 # Without its configuration the unit does not start, not even after a power failure.
 move_configuration() {
     exists "$file" || return 0
