@@ -62,7 +62,7 @@ static json_t *list_approvals(const struct deploy *deploy)
     return json_loads(job.out, 0, NULL);
 }
 
-static void call_officers(const struct deploy *deploy, const json_t *refusals)
+void deploy_approvals_show(const struct deploy *deploy, const json_t *refusals)
 {
     const struct output *output = &deploy->cli->output;
     JSON_SCOPED json_t *approvals = list_approvals(deploy);
@@ -130,7 +130,6 @@ int deploy_approvals_await(const struct deploy *deploy, const json_t *refusals, 
     struct progress *progress;
     char id[ID_ROOM] = "";
 
-    call_officers(deploy, refusals);
     progress = progress_begin(&deploy->cli->output, true, "waiting for the officers");
     while (answer == ANSWER_OPEN && clock_monotonic_ms() < end_ms) {
         thread_sleep_us(AGAIN_US);

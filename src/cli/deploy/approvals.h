@@ -11,8 +11,10 @@
 /* Read --wait. Without it, a command waits only if it is @patient and runs on a terminal. Returns
  * an exit status. */
 int deploy_approvals_time(const struct deploy *deploy, bool patient, uint32_t *ret_wait_s);
-/* Show the approvals that the errors @refusals name, and wait until officers have signed all. Fails
- * with their list after @wait_s. Returns an exit status. */
+/* Show the approvals that the errors @refusals name. */
+void deploy_approvals_show(const struct deploy *deploy, const json_t *refusals);
+/* Wait until officers have signed them. Fails with their list after @wait_s. Returns an exit
+ * status. */
 int deploy_approvals_await(const struct deploy *deploy, const json_t *refusals, uint32_t wait_s);
 
 #endif

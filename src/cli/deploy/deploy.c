@@ -98,7 +98,7 @@ const struct command deploy_commands[] = {
     {"deploy", "recover", "FILE", 1, 1, "Give the survivors of a lost majority a new one.",
      "The survivor with the newest log becomes the cluster, and the others join it anew. With two\n"
      "survivors, applications can use their keys all the time. Changes that only lost nodes\n"
-     "have are lost. The same command goes on after an interruption.\n\n"
+     "or a witness have are lost. The same command goes on after an interruption.\n\n"
      "The command refuses while it sees a majority, or a running node that is not kept. You\n"
      "confirm by name that all other nodes are off or fenced. No node stops before the command\n"
      "has checked its key file, or the shares. `quadhsm deploy replace` later rebuilds the rest.",

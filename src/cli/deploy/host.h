@@ -13,7 +13,7 @@
 
 /* What a running node says about itself for a recovery. */
 struct deploy_survivor {
-    bool known; /* It has keys, and is alone or locked. An older build does not say it. */
+    bool known;                     /* It is alone or locked. An older build does not say it. */
     uint64_t last_term, last_index; /* of its log */
     char unlock[16];                /* its method */
     char shares[RECOVERY_ID_ROOM];  /* the set that unlocks it; "": none */

@@ -105,9 +105,14 @@ bool deploy_is_replica(const json_t *status, const char *name)
            !json_is_true(json_object_get(node, "voter"));
 }
 
-/* No command can start a node that the file does not describe. */
-static bool may_be_down(const struct deploy *deploy, const char *name)
+/* No wait brings back a node that is left out, or that the file does not describe. */
+static bool may_be_down(const struct deploy *deploy, const json_t *node)
 {
+    const char *name = cli_json_field_text(node, "node");
+
+    if (strcmp(cli_json_field_text(node, "state"), "left out") == 0) {
+        return true;
+    }
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (strcmp(deploy->config->hosts[i].name, name) == 0) {
             return deploy->absent[i];
@@ -140,7 +145,7 @@ static bool all_answer(const struct deploy *deploy, const json_t *status, const 
         const char *name = cli_json_field_text(node, "node");
 
         complete = (except != NULL && strcmp(name, except) == 0) || deploy_takes_part(node) ||
-                   (may_be_down(deploy, name) &&
+                   (may_be_down(deploy, node) &&
                     (deploy_is_replica(status, name) || deploy_has_quorum(status)));
     }
     return complete;
@@ -159,7 +164,7 @@ static struct gone count_gone(const struct deploy *deploy, const json_t *status)
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
 
-        if (!deploy_takes_part(node) && may_be_down(deploy, cli_json_field_text(node, "node"))) {
+        if (!deploy_takes_part(node) && may_be_down(deploy, node)) {
             gone.nodes++;
             gone.voters += json_is_true(json_object_get(node, "voter"));
             gone.servers += node_kind_serves(deploy_json_kind(node));

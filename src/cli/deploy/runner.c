@@ -253,6 +253,9 @@ static int run_pass(struct deploy_runner *runner, struct passes *passes)
     deploy->approvals = refusals;
     status = run_plan(runner, plan, plan->count);
     deploy->approvals = NULL;
+    if (json_array_size(refusals) > 0) {
+        deploy_approvals_show(deploy, refusals);
+    }
     if (status == DEPLOY_WAITS) {
         return deploy_approvals_await(deploy, refusals, runner->wait_s);
     }

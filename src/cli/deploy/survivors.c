@@ -288,6 +288,16 @@ static void plan_recovery(const struct deploy_seen *seen, unsigned best, struct 
     }
 }
 
+/* Only a witness, or a node with damaged records, can be ahead of the best survivor. */
+static bool is_ahead(const struct deploy_seen *seen, const struct deploy_seen *best)
+{
+    const struct deploy_survivor *log = &seen->survivor, *chosen = &best->survivor;
+
+    return seen->generation == best->generation &&
+           (log->last_term != chosen->last_term ? log->last_term > chosen->last_term
+                                                : log->last_index > chosen->last_index);
+}
+
 static void note_logs(const struct deploy_survivors *survivors, unsigned best,
                       struct deploy_plan *plan)
 {
@@ -302,6 +312,12 @@ static void note_logs(const struct deploy_survivors *survivors, unsigned best,
             NOTE(plan, "the log of %s ends with entry %" PRIu64 " of term %" PRIu64 "%s", name,
                  seen->survivor.last_index, seen->survivor.last_term,
                  seen->survivor.differs ? ", and its records are damaged" : "");
+        }
+        if (is_kept(survivors, i) && is_ahead(seen, &survivors->seen[best])) {
+            NOTE(plan,
+                 "%s has later changes than %s, which may be acknowledged ones. A RECOVERY LOSES "
+                 "THEM, because it cannot use that log. Only the return of a majority keeps them",
+                 name, chosen);
         }
         if (is_kept(survivors, i) && i != best && answers(seen) &&
             seen->kind == NODE_KIND_REPLICA) {

@@ -227,7 +227,7 @@ static Quadhsm__Survivor *describe_survivor(const struct node *node)
     Quadhsm__Survivor *survivor = NULL;
     char shares[RECOVERY_ID_ROOM];
 
-    if (control_replica(control) != NULL && node_kind_has_master_key(node->config->kind) &&
+    if (control_replica(control) != NULL &&
         (control_is_alone(node) || control_is_locked(control))) {
         survivor = wire_message_new(&quadhsm__survivor__descriptor);
     }

@@ -177,6 +177,14 @@ START_TEST(an_absent_voter_holds_up_only_the_restarts_that_cost_the_majority)
 }
 END_TEST
 
+START_TEST(nobody_waits_for_a_node_that_is_left_out)
+{
+    answer = "{\"voters\": 1, \"voters_alive\": 1, \"nodes\": [{\"node\": \"rho\", \"role\": "
+             "\"hsm\", \"state\": \"left out\"}]}";
+    ck_assert_int_eq(await(100, false), EXIT_DONE);
+}
+END_TEST
+
 START_TEST(all_hosts_are_asked_in_groups)
 {
     static struct deploy_seen seen[NODES_MAX];
@@ -271,6 +279,7 @@ TEST_MAIN()
     tcase_add_test(tcase, only_an_absent_replica_may_be_down_without_a_majority);
     tcase_add_loop_test(tcase, an_absent_voter_holds_up_only_the_restarts_that_cost_the_majority, 2,
                         6);
+    tcase_add_test(tcase, nobody_waits_for_a_node_that_is_left_out);
     tcase_add_test(tcase, all_hosts_are_asked_in_groups);
     tcase_add_test(tcase, a_node_that_could_not_start_after_its_join_is_a_member_that_is_down);
     tcase_add_test(tcase, a_host_that_ssh_no_longer_reaches_is_not_changed);

@@ -62,6 +62,15 @@ START_TEST(a_higher_term_beats_a_longer_log_unless_its_records_are_damaged)
 }
 END_TEST
 
+START_TEST(a_witness_with_a_newer_log_is_not_chosen_but_named)
+{
+    config->hosts[2].kind = seen[2].kind = NODE_KIND_WITNESS;
+    seen[2].survivor.last_index++;
+    ck_assert_uint_eq(recover(EAST), 0);
+    ck_assert_ptr_nonnull(strstr(plan.notes[2], "n2 has later changes than n0"));
+}
+END_TEST
+
 START_TEST(of_equal_logs_the_only_serving_node_keeps_running)
 {
     (void)snprintf(seen[2].state, sizeof seen[2].state, "locked");
@@ -164,6 +173,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, lose_west, teardown);
     tcase_add_test(tcase, a_higher_term_beats_a_longer_log_unless_its_records_are_damaged);
+    tcase_add_test(tcase, a_witness_with_a_newer_log_is_not_chosen_but_named);
     tcase_add_test(tcase, of_equal_logs_the_only_serving_node_keeps_running);
     tcase_add_test(tcase, a_stopped_survivor_is_started_before_any_choice);
     tcase_add_test(tcase, a_majority_or_a_running_node_elsewhere_forbids_a_recovery);
