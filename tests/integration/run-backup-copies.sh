@@ -63,6 +63,14 @@ check_refused "a missing folder is not made" 1 'No such file' copy alpha "$disk"
 run mkdir "$disk"
 check_refused "a mount point without its disk is refused" 1 "on the node's own disk" copy alpha "$disk"
 check "the cluster warns" warns "node alpha could not copy.*own disk"
+run mount -t tmpfs none /dev/shm
+check_refused "the node's memory is refused" 1 'in its memory' copy alpha /dev/shm
+run umount /dev/shm
+for place in :local,pass=secret:x vault,pass=secret:x vault,key_file=/k,pass=secret:x none://me:secret@vault/x; do
+    for action in copy record drill; do
+        check_refused "$action takes no password in $place" 2 'must have no password' "$quadhsm" backup $action $place
+    done
+done
 run mount -t tmpfs -o size=2m none "$disk"
 at_end disk_remove
 check "another node copies" copy beta "$disk"
@@ -78,7 +86,8 @@ run key generate --type ec:P-256 --label new
 check "a busy cluster passes" soon doctor_says '^ok .*new key waits'
 
 run backdate alpha 20010101 20010201 20010202 20010301 20010302 20010303 20990101
-run backdate beta 20000101
+run backdate beta 20000101 1999{01..12}{01,02}
+check "without numbers, a copy of each day stays" prints_no '^removed .*-1999' copy beta "$disk"
 check "a copy supersedes older ones" prints '^removed .*20010101' copy alpha "$disk" --daily 3 --monthly 3
 check "days and months stay" holds "$disk" '*-20010[23]0[23]T*' 9
 check "the others go" holds "$disk" '*-20010?01T*' 0

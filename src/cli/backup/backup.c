@@ -162,8 +162,8 @@ static void say_copy(const struct output *output, const Quadhsm__CopyState *copy
     if (copy == NULL) {
         output_say(output, "checked copy     unknown: the node does not say");
     } else if (copy->unix_s != 0) {
-        output_say(output, "checked copy     %s, %s", output_time(copy->unix_s, TIME_MINUTE, made),
-                   copy->file);
+        output_say(output, "checked copy     %s%s%s", output_time(copy->unix_s, TIME_MINUTE, made),
+                   copy->file[0] != '\0' ? ", " : "", copy->file);
     } else {
         output_say(output, "checked copy     none%s: see `quadhsm backup copy --help`",
                    copy->superseded ? " that this secret opens" : "");

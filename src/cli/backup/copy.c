@@ -239,13 +239,14 @@ static int store_sums(struct job *job)
     return store(job, COPIES_SUMS, &fd);
 }
 
-/* An owner may forbid deletions on purpose, so a refusal is no failure. */
+/* A run by hand, without the numbers of the daily job, must not delete what that job keeps. An
+ * owner may forbid deletions on purpose, so a refusal is no failure. */
 static int prune(struct job *job)
 {
     const struct options *options = &job->cli->options;
     JSON_SCOPED json_t *old = copies_superseded(
-        job->names, &job->stem, options_number(options, "daily", DEPLOY_BACKUPS_DAILY),
-        options_number(options, "monthly", DEPLOY_BACKUPS_MONTHLY));
+        job->names, &job->stem, options_number(options, "daily", DEPLOY_BACKUPS_KEPT_MAX),
+        options_number(options, "monthly", DEPLOY_BACKUPS_KEPT_MAX));
     json_t *removed = json_array();
     unsigned refusals = 0;
     size_t left;
@@ -293,13 +294,8 @@ int backup_copy_run(struct cli *cli)
     if (job.destination.place[0] == '\0') {
         return output_misuse(&cli->output, "name the folder or REMOTE:PATH for the copy");
     }
-    /* The place is recorded in the cluster, and the options of a remote can be passwords. */
-    if (deploy_backups_is_remote(job.destination.place) &&
-        job.destination.place[strcspn(job.destination.place, ",:")] == ',') {
-        return output_misuse(&cli->output, "put the remote's options into --rclone-config");
-    }
     job.stored = json_array();
-    status = backup_record_open(cli, &job.node);
+    status = backup_record_open(cli, job.destination.place, &job.node);
     for (size_t i = 0; i < sizeof steps / sizeof steps[0] && status == EXIT_DONE; i++) {
         (void)snprintf(job.problem, sizeof job.problem, "%s has failed; the job's log says why",
                        steps[i].doing);
@@ -316,9 +312,9 @@ int backup_copy_run(struct cli *cli)
 const struct option_spec backup_copy_options[] = {
     DESTINATION_OPTION,
     OPT_NUMBER("daily", "N", 1, DEPLOY_BACKUPS_KEPT_MAX,
-               "keep the last copy of each of N days (default: 14)"),
+               "keep the last copy of each of N days (default: all)"),
     OPT_NUMBER("monthly", "N", 0, DEPLOY_BACKUPS_KEPT_MAX,
-               "keep the last copy of each of N months (default: 12)"),
+               "keep the last copy of each of N months (default: all)"),
     OPT_NUMBER("timeout", "SECONDS", 1, TIMEOUT_MAX_S,
                "give up a destination that makes no progress for so long (default: 120)"),
     NODE_SOCKET_INSTEAD_OPTION,

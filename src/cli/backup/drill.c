@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/os/arguments.h"
 #include "base/os/staged.h"
+#include "cli/backup/record.h"
 #include "cli/local/offline.h"
 #include "cli/local/scratch.h"
 #include "cli/shares/backup_input.h"
@@ -212,8 +213,11 @@ int backup_drill_run(struct cli *cli)
     JSON_SCOPED json_t *report = json_object();
     struct scratch scratch = {.pipe = -1};
     bool passed;
-    int status;
+    int status = backup_record_check_place(cli, options_argument(&cli->options, 0));
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     cli->output.local = true;
     add_now(report, "began_unix_s");
     if (!scratch_begin(&scratch, "quadhsm-drill")) {

@@ -13,13 +13,31 @@
 
 #define TEXT_ROOM 256u /* of the texts in BackupCopied */
 
-int backup_record_open(struct cli *cli, struct backup_record_node *ret_node)
+/* rclone takes options in REMOTE,KEY=VALUE:PATH and :TYPE,KEY=VALUE:PATH. It takes no URL with a
+ * login, but the failure would be recorded. */
+int backup_record_check_place(struct cli *cli, const char *place)
+{
+    const char *name = place + strspn(place, ":"), *rest = name + strcspn(name, ",:/");
+    bool has_options = rest[0] == ',' && strchr(rest, '=') != NULL;
+    bool has_login = text_begins(text_bytes(rest), "://") && strchr(rest, '@') != NULL;
+
+    if (has_options || has_login) {
+        return output_misuse(&cli->output, "the place is recorded, so it must have no password: "
+                                           "put the remote's options into --rclone-config");
+    }
+    return EXIT_DONE;
+}
+
+int backup_record_open(struct cli *cli, const char *place, struct backup_record_node *ret_node)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__ClusterStatus question = {.with_setup = true};
-    int status = node_socket_open_or_client(cli);
+    int status = backup_record_check_place(cli, place);
 
     *ret_node = (struct backup_record_node){.raft_id = 0};
+    if (status == EXIT_DONE) {
+        status = node_socket_open_or_client(cli);
+    }
     if (status != EXIT_DONE || !cli->at_socket) {
         return status;
     }
@@ -42,16 +60,31 @@ int backup_record_open(struct cli *cli, struct backup_record_node *ret_node)
     return EXIT_DONE;
 }
 
-/* A mount point without its mount lies on the root file system, wherever the data is. */
+/* A mount point without its mount lies on one of these file systems, wherever the data is. */
+static bool is_of_system(dev_t device)
+{
+    static const char *const folders[] = {"/",    "/var", "/var/tmp", "/tmp",
+                                          "/run", "/dev", "/dev/shm"};
+    struct stat folder;
+
+    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
+        if (stat(folders[i], &folder) == 0 && folder.st_dev == device) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *backup_record_why_near(const struct backup_record_node *node, const char *path)
 {
-    struct stat place, root;
+    struct stat place;
 
-    if (node->raft_id == 0 || stat(path, &place) != 0 || stat("/", &root) != 0 ||
-        (place.st_dev != node->data_device && place.st_dev != root.st_dev)) {
+    if (node->raft_id == 0 || stat(path, &place) != 0 ||
+        (place.st_dev != node->data_device && !is_of_system(place.st_dev))) {
         return NULL;
     }
-    return "it is on the node's own disk, and would be lost with the node: mount other storage "
+    return "it is on the node's own disk or in its memory, and would be lost with the node: mount "
+           "other storage "
            "there, or use a remote";
 }
 
@@ -144,7 +177,7 @@ int backup_record_run(struct cli *cli)
 {
     const char *path = options_argument(&cli->options, 0), *why;
     struct backup_record_node node;
-    int status = backup_record_open(cli, &node);
+    int status = backup_record_open(cli, path, &node);
 
     if (status != EXIT_DONE) {
         return status;

@@ -11,8 +11,10 @@ struct backup_record_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
     uint64_t raft_id, data_device;
 };
-/* Open the socket or the client. */
-int backup_record_open(struct cli *cli, struct backup_record_node *ret_node);
+/* Refuse a @place that can have a password, which must not enter the audit trail or a report. */
+int backup_record_check_place(struct cli *cli, const char *place);
+/* Check @place in that way, and open the socket or the client. */
+int backup_record_open(struct cli *cli, const char *place, struct backup_record_node *ret_node);
 
 /* Why a copy at @path would be lost with @node, or NULL. */
 const char *backup_record_why_near(const struct backup_record_node *node, const char *path);

@@ -92,7 +92,7 @@ static void judge_unsaved(const struct needs_facts *facts, struct need_result *r
         say(result, NEED_UNKNOWN, "cannot tell whether all keys are in a backup: %s",
             facts->unsaved_unknown);
     } else if (facts->unsaved_keys == 0) {
-        say(result, NEED_MET, "no key is newer than the last backup");
+        say(result, NEED_MET, "no key waits for a backup");
     } else if (is_recent(facts->cluster.backup_unix_s, facts->cluster.backup_age_s)) {
         say(result, NEED_MET, "%llu %s for the next backup",
             (unsigned long long)facts->unsaved_keys,
@@ -136,7 +136,7 @@ static void judge_officers(const struct needs_facts *facts, struct need_result *
         cure(result, "add an officer with a key, and have that approved",
              "quadhsm user add NAME --role so --key KEY", officer);
     } else if (facts->officers > 1) {
-        say(result, NEED_MET, "there are %u security officers", facts->officers);
+        say(result, NEED_MET, "there are %u logins of security officers", facts->officers);
     } else {
         say(result, NEED_LACKING,
             "there is no second officer, so one lost password or key stops administration");
