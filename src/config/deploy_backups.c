@@ -29,11 +29,12 @@ void deploy_backups_check(const struct config_value *section)
 {
     struct deploy_backups *backups = section->field;
 
+    /* A number above the maximum tells the plan that the hosts keep their own. */
     if (!config_has(section, "daily")) {
-        backups->daily = DEPLOY_BACKUPS_DAILY;
+        backups->daily = DEPLOY_BACKUPS_KEPT_MAX + 1;
     }
     if (!config_has(section, "monthly")) {
-        backups->monthly = DEPLOY_BACKUPS_MONTHLY;
+        backups->monthly = DEPLOY_BACKUPS_KEPT_MAX + 1;
     }
     if (backups->to == NULL) {
         return;

@@ -29,6 +29,13 @@ check "a second apply has nothing to do" is_settled
 check "the hosts get no other remote" not grep -r private hosts/alpha/etc/quadhsm-backup
 check "and other users read nothing" test -z "$(find hosts/alpha/etc/quadhsm-backup -type f -perm /077)"
 
+sed -i 's/monthly: 12/monthly: 84/' "$file"
+check "the plan shows a new retention" prints 'monthly: 12 -> 84$' deploy apply
+sed -i 's/daily: 14/daily: 7/; /monthly:/d' "$file"
+check "and warns of a shorter one" prints 'daily: 14 -> 7, which deletes' deploy plan
+check "a number that is left out stays" prints '^note: the backups keep .monthly: 84' deploy apply
+check "also in the job" grep -r -e '--daily 7 --monthly 84' hosts/beta/etc/systemd/system/quadhsm-backup.service.d
+
 run rm hosts/beta/etc/quadhsm-backup/rclone-file-0
 check "a lost key is delivered again" prints '^done: beta: copy backups' deploy apply
 run mv .ssh/vault key

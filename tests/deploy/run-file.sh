@@ -112,4 +112,22 @@ check "and its own settings" has beta 'connections: 999'
 run remote beta 'systemctl restart quadhsmd'
 check "it unlocks after a restart by hand" soon remote beta 'quadhsm node status --ready'
 check "and stays in the care of the file" prints_no 'by hand' deploy plan
+
+# ---- roles, also while approvals wait
+
+edit 's/name: shop,/& roles: [co],/'
+echo 'approvals: {need: 2}' >>"$file"
+run officer user add carl --role so --key "$work/carl.crt"
+run with_officers deploy apply
+edit 's/name: shop, roles: .co./name: shop, roles: [cu]/; s/^keep_deleted:.*/keep_deleted: 1d/'
+edit '/^clients:/a\  - {name: boss, admin: true, partitions: [apps], roles: [cu]}\n  - {name: new, partitions: [apps], roles: [cu]}'
+edit '/^clients:/a\  - {name: empty, partitions: []}'
+check "the plan says what an empty list means" prints 'empty gets all partitions' deploy plan
+check_refused "some steps wait" 1 'approval' deploy apply
+check "a new client has only its roles meanwhile" prints '^new .*apps: cu\b' "$quadhsm" client list
+check "a role is exchanged for a lower one" prints '^shop .*apps: cu\b' "$quadhsm" client list
+run with_officers deploy apply
+check "an approved client is limited too" prints '^boss .*apps: cu\b' "$quadhsm" client list
+edit 's/name: shop, roles: .cu./name: shop, roles: [co]/'
+check "no role is exchanged for a higher one" prints 'shop was limited to cu' deploy plan
 finish

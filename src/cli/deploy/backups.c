@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <sodium.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/base64.h"
 #include "base/explain.h"
@@ -19,7 +20,6 @@
 
 /* The variables and the input of scripts/copies.sh. */
 struct delivery {
-    char retention[64];
     char stamp[DEPLOY_STAMP_ROOM];
     char problem[DEPLOY_NOTE_ROOM / 2]; /* "": none */
     char input[4 * RCLONE_FILE_SIZE_MAX];
@@ -103,7 +103,7 @@ static void add_remote(struct delivery *delivery, const struct deploy_backups *b
 
 static void stamp(struct delivery *delivery, const char *to)
 {
-    const char *const parts[] = {to, delivery->retention, delivery->input};
+    const char *const parts[] = {to, delivery->input};
     uint8_t hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256_state state;
 
@@ -124,8 +124,6 @@ static const char *delivery_new(const struct deploy_backups *backups,
     if (delivery == NULL) {
         return "out of memory";
     }
-    (void)snprintf(delivery->retention, sizeof delivery->retention, "--daily %u --monthly %u",
-                   backups->daily, backups->monthly);
     if (backups->rclone_config != NULL) {
         add_remote(delivery, backups);
     }
@@ -168,6 +166,49 @@ void deploy_backups_plan(const struct deploy_view *view, struct deploy_plan *pla
     }
 }
 
+/* A number that the file leaves out must delete no copy, so the highest one of the hosts stays. */
+static unsigned choose_count(const char *key, unsigned in_file, unsigned present, unsigned preset,
+                             struct deploy_plan *plan)
+{
+    if (in_file <= DEPLOY_BACKUPS_KEPT_MAX) {
+        return in_file;
+    }
+    if (present != preset) {
+        NOTE(plan,
+             "the backups keep `%s: %u`, which the file leaves out: write that in the file, or "
+             "another number on purpose",
+             key, present);
+    }
+    return present;
+}
+
+static void plan_retention(const struct deploy_view *view, struct deploy_plan *plan)
+{
+    static const struct deploy_retention preset = {DEPLOY_BACKUPS_DAILY, DEPLOY_BACKUPS_MONTHLY};
+    const struct deploy_backups *file = &view->config->backups;
+    struct deploy_retention most = {0, 0}, present, *wanted = &plan->retention;
+
+    for (unsigned i = 0; i < view->config->host_count; i++) {
+        most.daily = MAX(most.daily, view->seen[i].retention.daily);
+        most.monthly = MAX(most.monthly, view->seen[i].retention.monthly);
+    }
+    present = most.daily != 0 ? most : preset;
+    wanted->daily = choose_count("daily", file->daily, present.daily, preset.daily, plan);
+    wanted->monthly = choose_count("monthly", file->monthly, present.monthly, preset.monthly, plan);
+}
+
+static void show_count(const char *key, unsigned had, unsigned gets, struct deploy_plan *plan)
+{
+    char before[16], after[64];
+
+    if (had != gets) {
+        (void)snprintf(before, sizeof before, "%u", had);
+        (void)snprintf(after, sizeof after, "%u%s", gets,
+                       gets < had ? ", which deletes older copies at once" : "");
+        deploy_plan_change(plan, key, before, after);
+    }
+}
+
 /* An operator who lacks the credentials can go on as long as no host needs them. */
 static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan)
 {
@@ -175,7 +216,10 @@ static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan
 
     for (unsigned i = 0; i < view->config->host_count; i++) {
         const char *present = view->seen[i].copies;
-        bool settled = present[0] != '\0' && (wanted[0] == '\0' || strcmp(present, wanted) == 0);
+        struct deploy_retention had = view->seen[i].retention, gets = plan->retention;
+        bool same =
+            strcmp(present, wanted) == 0 && had.daily == gets.daily && had.monthly == gets.monthly;
+        bool settled = present[0] != '\0' && (wanted[0] == '\0' || same);
 
         if (!backs_up(view, i) || settled) {
             continue;
@@ -185,6 +229,10 @@ static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan
             return;
         }
         deploy_plan_add(plan, STEP_COPIES, i);
+        if (had.daily != 0) {
+            show_count("daily", had.daily, gets.daily, plan);
+            show_count("monthly", had.monthly, gets.monthly, plan);
+        }
     }
     if (problem[0] != '\0') {
         NOTE(plan, "the hosts keep their destination of backups: %s", problem);
@@ -198,6 +246,7 @@ void deploy_backups_plan_last(const struct deploy_view *view, struct deploy_plan
     unsigned count = plan->count;
 
     if (config->backups.to != NULL) {
+        plan_retention(view, plan);
         plan_copies(view, plan);
     }
     if (!config->backup_timer || cli_json_field(view->cluster->backups, last) != 0) {
@@ -234,17 +283,20 @@ static void describe_copies(const struct deploy_plan *plan, const struct deploy_
 
     (void)step;
     text_add(text, "copy backups to %s%s, keep %u daily and %u monthly, and make a copy now",
-             backups->to, backups->rclone_config != NULL ? " with rclone" : "", backups->daily,
-             backups->monthly);
+             backups->to, backups->rclone_config != NULL ? " with rclone" : "",
+             plan->retention.daily, plan->retention.monthly);
 }
 
 static int deliver(struct deploy *deploy, unsigned host, const struct delivery *delivery)
 {
+    char retention[64];
     const struct deploy_variable variables[] = {{"to", deploy->config->backups.to},
-                                                {"retention", delivery->retention},
+                                                {"retention", retention},
                                                 {"stamp", delivery->stamp},
                                                 {NULL, NULL}};
 
+    (void)snprintf(retention, sizeof retention, "--daily %u --monthly %u",
+                   deploy->plan->retention.daily, deploy->plan->retention.monthly);
     return deploy_script(deploy, &deploy->config->hosts[host], deploy_script_copies, variables,
                          delivery->input, "copying a backup", NULL);
 }

@@ -288,6 +288,14 @@ static void find_line(const char *text, const char *name, char *ret_value, size_
     }
 }
 
+static unsigned find_count(const char *text, const char *key)
+{
+    char value[10];
+
+    find_line(text, key, value, sizeof value);
+    return (unsigned)strtoul(value, NULL, 10);
+}
+
 static bool says(const char *text, const char *name, const char *wanted)
 {
     char value[16];
@@ -387,6 +395,8 @@ static void read_seen(const struct deploy_host *host, const struct process_run *
     seen->has_timer = says(text, "timer", "enabled") && says(text, "ticks", "active");
     seen->half_timer = says(text, "timer", "enabled") != says(text, "ticks", "active");
     find_line(text, "copies", seen->copies, sizeof(seen->copies));
+    seen->retention.daily = find_count(text, "daily");
+    seen->retention.monthly = find_count(text, "monthly");
     seen->no_metrics = says(text, "metrics", "failed");
     read_node(text, seen);
     seen->silent = strcmp(seen->service, "active") == 0 && seen->state[0] == '\0';

@@ -22,6 +22,11 @@ struct deploy_survivor {
     bool recovered; /* `cluster recover` has run, and the audit trail does not say so yet. */
 };
 
+/* How many copies of backups a job keeps. A @daily of 0 says that there is no such job. */
+struct deploy_retention {
+    unsigned daily, monthly;
+};
+
 /* The state of a host. Unknown texts are "". */
 struct deploy_seen {
     bool reached;
@@ -47,6 +52,7 @@ struct deploy_seen {
     bool leading;
     bool alone; /* The node has had no leader for some seconds. */
     struct deploy_survivor survivor;
+    struct deploy_retention retention;
     bool has_timer;                 /* quadhsm-backup.timer is enabled and runs */
     bool half_timer;                /* it does only one of the two */
     char copies[DEPLOY_STAMP_ROOM]; /* a hash of the settings with which it has copied a backup */

@@ -74,6 +74,7 @@ struct deploy_step {
     size_t changes;      /* where its old and new values begin in the plan's; 0: it has none */
     uint64_t gateways;   /* of STEP_GATEWAY_USERS: a set of DEPLOY_HOST() */
     bool early;          /* A STEP_REKEY comes before STEP_RECONFIGURE. */
+    bool follows; /* It completes the last step without this mark, and waits while that one does. */
 };
 
 #define DEPLOY_STEPS_MAX                                                                      \
@@ -95,6 +96,7 @@ struct deploy_plan {
     size_t changes_length;
     /* The configurations of the nodes, and from NODES_MAX on those of the gateways. */
     struct deploy_edits edits[NODES_MAX + DEPLOY_GATEWAYS_MAX];
+    struct deploy_retention retention; /* of STEP_COPIES */
     unsigned note_count;
     char notes[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM]; /* differences that will stay */
     unsigned conflict_count;

@@ -53,6 +53,9 @@ static unsigned rank(const struct deploy_config *config, const struct deploy_ste
     bool late = step->kind >= STEP_REPLACE && step->kind <= STEP_PROMOTE &&
                 !node_kind_has_master_key(config->hosts[step->index].kind);
 
+    if (step->kind == STEP_LIMIT) { /* A new client has all roles until then. */
+        return 2u * STEP_CLIENT;
+    }
     if (step->early) {
         return 2u * STEP_RECONFIGURE - 1;
     }

@@ -48,7 +48,6 @@ static bool has_all_partitions(const json_t *client)
 
 /* ---- planning ---- */
 
-/* Either @had is 0, or @gets is a part of it. */
 static void add_step(const struct holder *holder, unsigned partition, unsigned had, unsigned gets,
                      struct deploy_plan *plan)
 {
@@ -60,11 +59,30 @@ static void add_step(const struct holder *holder, unsigned partition, unsigned h
     deploy_plan_change(plan, "roles", roles_text(had, before), roles_text(gets, after));
 }
 
+/* The roles that are left of @has. A client that would have none steps down to the wanted roles
+ * below its own, in the order po, co, cu. If there are none, it keeps its roles. */
+static unsigned roles_left(unsigned has, unsigned wanted)
+{
+    unsigned lower = wanted & (ALL_ROLES << __builtin_ctz(has));
+
+    if ((has & wanted) != 0) {
+        return has & wanted;
+    }
+    return lower != 0 ? lower : has;
+}
+
+static unsigned roles_wanted(const struct holder *holder, unsigned partition)
+{
+    unsigned limit = holder->rights->limits[partition];
+
+    return limit != 0 ? limit : ALL_ROLES;
+}
+
 static void plan_partition(const struct deploy_view *view, const struct holder *holder,
                            unsigned index, unsigned has, struct deploy_plan *plan)
 {
     const char *partition = view->config->partitions[index].name;
-    unsigned limit = holder->rights->limits[index], wanted = limit != 0 ? limit : ALL_ROLES;
+    unsigned wanted = roles_wanted(holder, index), left;
     char text[ROLES_ROOM];
 
     if (has == 0) {
@@ -73,14 +91,15 @@ static void plan_partition(const struct deploy_view *view, const struct holder *
         }
         return;
     }
-    if ((has & ~wanted) != 0 && (has & wanted) != 0) {
-        add_step(holder, index, has, has & wanted, plan);
+    left = roles_left(has, wanted);
+    if (left != has) {
+        add_step(holder, index, has, left, plan);
     }
-    if ((wanted & ~has) != 0) {
+    if ((wanted & ~left) != 0) {
         NOTE(plan,
              "%s was limited to %s in partition %s, and gets no role back: write that under roles: "
              "in the file, or run `quadhsm client grant %s --partition P --role ROLE`",
-             holder->name, roles_text(has, text), partition, holder->name);
+             holder->name, roles_text(left, text), partition, holder->name);
     }
 }
 
@@ -139,9 +158,14 @@ bool deploy_rights_plan_new(const struct deploy_view *view, enum deploy_step_kin
     }
     deploy_plan_add(plan, kind, index);
     plan->steps[plan->count - 1].partitions = partitions;
+    if (partitions == 0 && (kind != STEP_CLIENT || !view->config->clients[index].monitor)) {
+        NOTE(plan, "%s gets all partitions, also future ones, because the file lists none for it",
+             holder.name);
+    }
     for (unsigned i = 0; i < view->config->partition_count; i++) {
-        if ((partitions & DEPLOY_PARTITION(i)) != 0) {
-            plan_partition(view, &holder, i, ALL_ROLES, plan);
+        if ((partitions & DEPLOY_PARTITION(i)) != 0 && roles_wanted(&holder, i) != ALL_ROLES) {
+            add_step(&holder, i, ALL_ROLES, roles_wanted(&holder, i), plan);
+            plan->steps[plan->count - 1].follows = true;
         }
     }
     return true;
@@ -172,21 +196,36 @@ static void describe(const struct deploy_plan *plan, const struct deploy_step *s
              plan->config->partitions[__builtin_ctzll(step->partitions)].name);
 }
 
-static int change(struct deploy *deploy, const struct deploy_step *step)
+static int change_roles(struct deploy *deploy, const struct deploy_step *step, const char *name,
+                        bool grants, unsigned roles)
 {
-    struct holder holder = holder_at(deploy->config, deploy_step_type(step)->place, step->index);
-    bool grants = step->kind == holder.grant;
     struct arguments arguments = {.list = {"client", grants ? "grant" : "deny", "--json", "--yes"}};
 
+    if (roles == 0) {
+        return EXIT_DONE;
+    }
     deploy_rights_add_options(deploy->config, step, &arguments);
-    for (unsigned i = 0; i < DEPLOY_ROLES && step->parts != ALL_ROLES; i++) {
-        if ((step->parts & (1u << i)) != 0) {
+    for (unsigned i = 0; i < DEPLOY_ROLES && roles != ALL_ROLES; i++) {
+        if ((roles & (1u << i)) != 0) {
             arguments_add_option(&arguments, "--role", deploy_role_names[i]);
         }
     }
-    arguments_add_option(&arguments, "--", holder.name);
+    arguments_add_option(&arguments, "--", name);
     return deploy_command(deploy, true, arguments.list,
                           grants ? "granting the partition" : "limiting the roles", NULL);
+}
+
+/* The grant comes first, because a client without a role looks as if it had lost the partition. */
+static int change(struct deploy *deploy, const struct deploy_step *step)
+{
+    struct holder holder = holder_at(deploy->config, deploy_step_type(step)->place, step->index);
+    unsigned wanted = roles_wanted(&holder, (unsigned)__builtin_ctzll(step->partitions));
+    int status = change_roles(deploy, step, holder.name, true, step->parts & wanted);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return change_roles(deploy, step, holder.name, false, step->parts & ~wanted);
 }
 
 const struct deploy_step_type deploy_step_grant = {
@@ -199,7 +238,6 @@ const struct deploy_step_type deploy_step_grant = {
 const struct deploy_step_type deploy_step_limit = {
     .place = AT_CLUSTER,
     .officer = true,
-    .ordered = true,
     .describe = describe,
     .run = change,
 };

@@ -1,7 +1,7 @@
 /* Plans the partitions and roles of clients and gateways. A plan grants a partition that is new for
  * a client, and takes away the roles that the file excludes. It takes no partition away, because
  * programs may depend on it. It gives no role back, because a client lacks a role only if an
- * officer has decided so. Thread: one. */
+ * officer has decided so. It only exchanges a role for a lower one. Thread: one. */
 #ifndef QH_CLI_DEPLOY_RIGHTS_H
 #define QH_CLI_DEPLOY_RIGHTS_H
 

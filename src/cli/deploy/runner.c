@@ -92,7 +92,7 @@ static int run_steps(struct deploy_runner *runner, unsigned count)
 {
     struct deploy *deploy = runner->deploy;
     uint64_t waiting[AT_GATEWAY + 1] = {0}; /* a set of hosts for each place */
-    bool waits = false;
+    bool waits = false, may_follow = false;
 
     for (unsigned i = 0; i < count; i++) {
         const struct deploy_step *step = &deploy->plan->steps[i];
@@ -100,7 +100,9 @@ static int run_steps(struct deploy_runner *runner, unsigned count)
         uint64_t host = type->place != AT_CLUSTER ? DEPLOY_HOST(step->index) : 0;
         int status;
 
-        if ((waits && type->ordered) || (waiting[type->place] & host) != 0) {
+        may_follow = may_follow && step->follows;
+        if ((waits && type->ordered) || (waiting[type->place] & host) != 0 ||
+            (step->follows && !may_follow)) {
             continue;
         }
         status = run_step(deploy, step);
@@ -108,6 +110,7 @@ static int run_steps(struct deploy_runner *runner, unsigned count)
             deploy_removed_remember(deploy, step);
             say_step(deploy, "done", step);
             runner->changed++;
+            may_follow = true;
         } else if (status == DEPLOY_WAITS) {
             say_step(deploy, "needs an approval", step);
             waiting[type->place] |= host;

@@ -3,7 +3,7 @@
 # NAME BASE64.
 : "${to?}"        # a folder, or REMOTE:PATH, without characters that systemd expands
 : "${retention?}" # options of `quadhsm backup copy`
-: "${stamp?}"     # identifies all of this
+: "${stamp?}"     # identifies the destination and the files
 . ./lib/node.sh
 . ./lib/copies.sh
 

@@ -12,6 +12,7 @@ show_service quadhsmd
 echo "timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)"
 echo "ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)"
 show_copies
+show_retention
 
 run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)
 journalctl --quiet --output=cat "_SYSTEMD_INVOCATION_ID=$run" 2>/dev/null |

@@ -20,6 +20,14 @@ show_copies() {
     echo "copies=$(head -n 1 $copies_home/stamp)"
 }
 
+# Prints what the job keeps. Before the first apply, the owner may have written a job by hand.
+show_retention() {
+    for option in daily monthly; do
+        { cat $copies_unit || cat "${copies_unit%/*}"/*.conf; } 2>/dev/null |
+            sed -n "s/^ExecStart=.* --${option}[ =]\([0-9]*\).*/$option=\1/p"
+    done
+}
+
 # Ends the script after a failure, whose reason is in the unit's log.
 backup_systemctl() { # ARGUMENT...
     systemctl --quiet "$@" </dev/null && return
