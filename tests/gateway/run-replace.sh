@@ -66,7 +66,10 @@ check "and logs why" soon grep -q 'gateway reassign' "$work/gateway.log"
 run po user gateways later --role cu --none
 run approved gateway_credential add kms --role cu --token
 check_refused "that needs an approval" 1 'must approve' reassign
-check "one is enough" prints 'may act for users .* again' approved reassign
+run "$quadhsm" client request gateway --dir "$work/mine" --out "$work/mine.csr"
+check_refused "meanwhile no officer gives the successor another key" 1 'keep one officer from renewing' \
+    officer client renew gateway --csr "$work/mine.csr" --dir "$work/renewed" --control "$(socket alpha)"
+check "one approval is enough" prints 'may act for users .* again' approved reassign
 for user in shop till; do
     check "$user is back" soon answers "$user" 200
 done

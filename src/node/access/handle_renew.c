@@ -8,6 +8,7 @@
 #include "crypto/pki/lineage.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
+#include "hsm/succession.h"
 #include "node/access/access.h"
 #include "node/admin/admin.h"
 #include "node/member/witness_signature.h"
@@ -212,15 +213,17 @@ static enum qh_err build_renew(struct request *request, const struct store *stor
 /* ---- by the security officer, on a node's control socket ---- */
 
 /* A client that acts for a user needs no PIN. With that client's certificate, one officer would get
- * around the approvals and the rule so-reset. */
+ * around the approvals and the rule so-reset. The same holds for a successor that is about to get
+ * its users. */
 static bool is_guarded(const struct directory *directory, const struct directory_client *client)
 {
     for (unsigned i = 0; i < directory->user_count; i++) {
         const struct directory_user *user = &directory->users[i];
         const struct directory_partition *partition =
             directory_partition(directory, user->partition);
+        bool waits = client->gateway && succession_user_waits(directory, user, client->name);
 
-        if (directory_credential_trusts(user, client) &&
+        if ((waits || directory_credential_trusts(user, client)) &&
             (directory->approvals_needed > 0 || partition == NULL ||
              partition->rules.so_reset != QUADHSM__SO_RESET__RESET_ALLOW)) {
             return true;
