@@ -120,6 +120,8 @@ process_stop sftp KILL
 check_refused "a server that is gone is named" 1 'connection refused' copy alpha vault:new
 check "the doctor names it too" soon doctor_says '^lacking .*node alpha could not copy'
 check_refused "so is an unknown remote" 1 "didn't find section" copy alpha other:new
+printf '%s\n' '[azure]' 'type = azureblob' 'sas_url = http://127.0.0.1:1/account/box?sig=secret' >>"$RCLONE_CONFIG"
+RCLONE_LOW_LEVEL_RETRIES=1 check_refused "an error of HTTP has its cause, and no URL" 1 'box: dial tcp.*refused' copy alpha azure:box
 run copy alpha "$disk"
 
 # ---- clients, and copies by other tools

@@ -170,6 +170,25 @@ static QH_RESULT start_rclone(struct destination *destination, struct task *task
 
 /* ---- the parent ---- */
 
+/* The query of a URL can be a credential, such as a shared access signature of Azure. */
+static void remove_queries(char *text)
+{
+    for (char *url = strstr(text, "://"); url != NULL; url = strstr(url + 1, "://")) {
+        char *query = url + strcspn(url, "?\" \n"), *end = query + strcspn(query, "\" \n");
+
+        memmove(query, end, strlen(end) + 1);
+    }
+}
+
+/* A failed HTTP request ends a long message with `Get "URL": CAUSE`. */
+static const char *find_cause(const char *message)
+{
+    const char *url = strstr(message, " \"http");
+    const char *end = url != NULL ? strstr(url, "\": ") : NULL;
+
+    return end != NULL ? end + strlen("\": ") : message + strspn(message, "0123456789/: ");
+}
+
 /* The cause is in the last message, which rclone begins with the date and time. */
 static enum qh_err fail_with_log(struct destination *destination, int log, int status)
 {
@@ -188,13 +207,14 @@ static enum qh_err fail_with_log(struct destination *destination, int log, int s
         return fail(destination, err, "the transfer has ended with status %d", status);
     }
     tail[size] = '\0';
+    remove_queries(tail);
     /* An error of S3 or Azure goes on in further lines. */
     line = tail;
     for (char *at = strchr(tail, '\n'); at != NULL; at = strchr(at, '\n')) {
         *at++ = ' ';
         line = *at >= '0' && *at <= '9' ? at : line;
     }
-    return fail(destination, err, "%s", line + strspn(line, "0123456789/: "));
+    return fail(destination, err, "%s", find_cause(line));
 }
 
 static QH_RESULT await(struct destination *destination, const struct task *task,
