@@ -114,9 +114,18 @@ check_refused "a key that no backup has is refused" 1 "no usable backup with key
 
 # ---- generations
 
+put_aside() { # FOLDER
+    mkdir "$work/$1" && find "$work" -maxdepth 1 \( -name alpha -o -name 'alpha.*key*' -o -name alpha.counters \) \
+        -exec mv -t "$work/$1" {} +
+}
+
+back_up_later() { # NAME
+    sleep 1 && soon back_up "$1" # A backup's time has whole seconds.
+}
+
 run node_stop alpha
 mv "$folder"/0-fourth* "$work"
-rm -rf "${work:?}/alpha" "$work"/alpha.*key* "$work"/alpha.counters
+run put_aside first
 node_config alpha east hsm
 check "a cluster is restored from a folder" \
     chooses 5-second "$quadhsm" backup restore "$folder" "${recovery[@]}" --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" --yes
@@ -124,4 +133,22 @@ run node_start alpha
 run soon back_up 0-fifth
 mv "$work"/0-fourth* "$folder"
 check "its backup outranks all of the earlier generation" chooses 0-fifth verify "${recovery[@]}"
+run node_stop alpha
+run put_aside original
+run "$quadhsm" backup restore "$folder" "${recovery[@]}" --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" --yes
+run node_start alpha
+run soon back_up rehearsed
+run node_stop alpha
+run put_aside rehearsal
+mv "$work"/original/* "$work"
+run node_start alpha
+run back_up_later real
+check_refused "a rehearsal does not outrank a cluster that has gone on" 1 "original one later made .*/real" verify "${recovery[@]}"
+run node_stop alpha
+run put_aside lost
+mv "$work"/rehearsal/* "$work"
+run node_start alpha
+run back_up_later sixth
+check "a still later backup is chosen" chooses sixth verify "${recovery[@]}"
+check "with a warning" said "passed over .*/real.*rehearsal"
 finish

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/text.h"
@@ -269,6 +270,62 @@ void backup_choice_free(struct backup_choice *choice)
     free(choice);
 }
 
+/* ---- generations ---- */
+
+/* A rehearsed restore has a higher generation than the real cluster, which goes on. The nodes that
+ * a recovery has left out can go on too, so only the owner knows which generation counts. */
+static bool outlives(const struct candidate *one, const struct candidate *other)
+{
+    return same_cluster(one, other) && one->head.generation < other->head.generation &&
+           one->head.made_unix_s > other->head.made_unix_s;
+}
+
+/* A search for content goes through all generations. A date in the future proves nothing. */
+static bool is_rival(const struct backup_choice *choice, const struct candidate *candidate)
+{
+    return !same_cluster(candidate, choice->chosen) ||
+           (choice->wanted.content == NULL && outlives(candidate, choice->chosen) &&
+            candidate->head.made_unix_s <= clock_unix_ms() / 1000);
+}
+
+static int fail_rival(const struct backup_choice *choice, const struct candidate *rival)
+{
+    const struct candidate *chosen = choice->chosen;
+
+    if (same_cluster(rival, chosen)) {
+        return fail(choice, QH_EREFUSED,
+                    "the cluster has gone on beside a restore or recovery, as after a rehearsal: "
+                    "name the file that counts, and move the other generation's files away\n"
+                    "the restored or recovered cluster made %s\nthe original one later made %s",
+                    chosen->path, rival->path);
+    }
+    return fail(choice, QH_EREFUSED,
+                "it has backups of several clusters: name a file, or give the cluster's "
+                "--recovery or --public-key\nthe newest of %s is %s\nthe newest of %s is %s",
+                chosen->head.cluster_name, chosen->path, rival->head.cluster_name, rival->path);
+}
+
+/* A rehearsal that still runs can also have the latest backup. */
+static void warn_of_overlap(struct backup_choice *choice)
+{
+    const struct candidate *first = choice->chosen;
+
+    for (struct candidate *one = choice->chosen; one < choice->list + choice->count; one++) {
+        if (one->dismissed) {
+            continue;
+        }
+        if (outlives(one, first)) {
+            pass_over(choice, one,
+                      "its generation is older, but went on beside the chosen one; if that one is "
+                      "a rehearsal, name this file");
+            return;
+        }
+        if (one->head.generation == first->head.generation) {
+            first = one;
+        }
+    }
+}
+
 /* ---- whole files ---- */
 
 /* The caller judges an unsigned file when it opens it. A running cluster is the judge of its own
@@ -326,11 +383,7 @@ static int try_candidate(struct backup_choice *choice, struct candidate *candida
         return EXIT_DONE;
     }
     if (choice->chosen != NULL) {
-        return fail(choice, QH_EREFUSED,
-                    "it has backups of several clusters: name a file, or give the cluster's "
-                    "--recovery or --public-key\nthe newest of %s is %s\nthe newest of %s is %s",
-                    choice->chosen->head.cluster_name, choice->chosen->path,
-                    candidate->head.cluster_name, candidate->path);
+        return fail_rival(choice, candidate);
     }
     if (!secret_opens(choice, candidate)) {
         const struct candidate *older = find_openable(choice, candidate);
@@ -359,8 +412,7 @@ int backup_choice_next(struct backup_choice *choice, int *ret_fd, const char **r
     for (size_t i = 0; status == EXIT_DONE && i < choice->count; i++) {
         struct candidate *candidate = &choice->list[i];
 
-        if (!candidate->dismissed &&
-            (choice->chosen == NULL || !same_cluster(candidate, choice->chosen))) {
+        if (!candidate->dismissed && (choice->chosen == NULL || is_rival(choice, candidate))) {
             status = try_candidate(choice, candidate, ret_fd);
         }
     }
@@ -368,6 +420,9 @@ int backup_choice_next(struct backup_choice *choice, int *ret_fd, const char **r
         return status;
     }
     if (choice->chosen != NULL) {
+        if (content == NULL) {
+            warn_of_overlap(choice);
+        }
         *ret_path = choice->chosen->path;
         return EXIT_DONE;
     }
