@@ -42,9 +42,15 @@ run mv .ssh/vault key
 check "an operator without the key leaves the hosts alone" prints '^note: the hosts keep their destination' deploy apply
 run cp .ssh/host .ssh/vault
 check_refused "a wrong key fails at the first host" 1 'unable to authenticate' deploy apply
+check "which keeps the old key" remote alpha 'systemctl start quadhsm-backup'
 run mv key .ssh/vault
-check "the right one is needed only there" prints_no '^done: beta' deploy apply
-check "and ends the warning" is_copied
+check "so nothing is left to do" is_settled
+check "and no warning" is_copied
+sed 's/to: vault/to: valt/' "$file" >typo.yaml
+file=typo.yaml check_refused "an unknown remote is refused" 1 'correct that' deploy plan
+sed '/^backups:/,$d' "$file" >without.yaml
+run rm hosts/beta/etc/systemd/system/quadhsm-backup.service.d/deploy.conf
+file=without.yaml check "without the section, a host without copies is named" prints '^note: beta copies neither' deploy plan
 
 check "a client copies" guide "$quadhsm" 'backup copy'
 run "$quadhsm" backup create monday.qhbackup

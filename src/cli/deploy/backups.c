@@ -101,18 +101,15 @@ static void add_remote(struct delivery *delivery, const struct deploy_backups *b
     }
 }
 
-static void stamp(struct delivery *delivery, const char *to)
+/* The first half of a stamp stands for the place, and the second for the files. */
+static void add_to_stamp(struct delivery *delivery, const char *text)
 {
-    const char *const parts[] = {to, delivery->input};
     uint8_t hash[crypto_hash_sha256_BYTES];
-    crypto_hash_sha256_state state;
+    size_t length = strlen(delivery->stamp);
 
-    (void)crypto_hash_sha256_init(&state);
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        (void)crypto_hash_sha256_update(&state, (const uint8_t *)parts[i], strlen(parts[i]) + 1);
-    }
-    (void)crypto_hash_sha256_final(&state, hash);
-    cli_hex(hash, sizeof delivery->stamp / 2, delivery->stamp, sizeof delivery->stamp);
+    (void)crypto_hash_sha256(hash, (const uint8_t *)text, strlen(text));
+    cli_hex(hash, sizeof delivery->stamp / 4, delivery->stamp + length,
+            sizeof delivery->stamp - length);
 }
 
 /* Returns NULL or a problem. Owns: delivery_free(), in both cases. */
@@ -127,8 +124,12 @@ static const char *delivery_new(const struct deploy_backups *backups,
     if (backups->rclone_config != NULL) {
         add_remote(delivery, backups);
     }
-    stamp(delivery, backups->to);
-    return delivery->problem[0] != '\0' ? delivery->problem : NULL;
+    add_to_stamp(delivery, backups->to);
+    if (delivery->problem[0] != '\0') {
+        return delivery->problem;
+    }
+    add_to_stamp(delivery, delivery->input);
+    return NULL;
 }
 
 void deploy_backups_read(const struct deploy_config *config, struct deploy_cluster *cluster)
@@ -142,7 +143,8 @@ void deploy_backups_read(const struct deploy_config *config, struct deploy_clust
     problem = delivery_new(&config->backups, &delivery);
     if (problem != NULL) {
         (void)snprintf(cluster->copies.problem, sizeof cluster->copies.problem, "%s", problem);
-    } else {
+    }
+    if (delivery != NULL) {
         memcpy(cluster->copies.stamp, delivery->stamp, sizeof delivery->stamp);
     }
 }
@@ -217,9 +219,8 @@ static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan
     for (unsigned i = 0; i < view->config->host_count; i++) {
         const char *present = view->seen[i].copies;
         struct deploy_retention had = view->seen[i].retention, gets = plan->retention;
-        bool same =
-            strcmp(present, wanted) == 0 && had.daily == gets.daily && had.monthly == gets.monthly;
-        bool settled = present[0] != '\0' && (wanted[0] == '\0' || same);
+        bool settled = present[0] != '\0' && text_begins(text_bytes(present), wanted) &&
+                       had.daily == gets.daily && had.monthly == gets.monthly;
 
         if (!backs_up(view, i) || settled) {
             continue;
@@ -239,6 +240,29 @@ static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan
     }
 }
 
+/* This is no conflict, so that an operator without the credentials can rebuild a node. */
+static void note_left_out(const struct deploy_view *view, struct deploy_plan *plan)
+{
+    bool copies = false;
+
+    for (unsigned i = 0; i < view->config->host_count; i++) {
+        copies = copies || view->seen[i].copies[0] != '\0';
+    }
+    if (!copies) {
+        return;
+    }
+    NOTE(plan, "the hosts keep their destination of backups, which the file leaves out: write "
+               "backups: in the file, so that a new or rebuilt host gets it");
+    for (unsigned i = 0; i < view->config->host_count; i++) {
+        if (backs_up(view, i) && view->seen[i].retention.daily == 0) {
+            NOTE(plan,
+                 "%s copies neither backups nor its uses of keys until you apply a file with "
+                 "backups:",
+                 view->config->hosts[i].name);
+        }
+    }
+}
+
 void deploy_backups_plan_last(const struct deploy_view *view, struct deploy_plan *plan)
 {
     const struct deploy_config *config = view->config;
@@ -248,6 +272,8 @@ void deploy_backups_plan_last(const struct deploy_view *view, struct deploy_plan
     if (config->backups.to != NULL) {
         plan_retention(view, plan);
         plan_copies(view, plan);
+    } else {
+        note_left_out(view, plan);
     }
     if (!config->backup_timer || cli_json_field(view->cluster->backups, last) != 0) {
         return;

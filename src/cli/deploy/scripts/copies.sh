@@ -38,10 +38,30 @@ write_unit() { # OPTIONS SETTING...
         "ExecStart=$(command -v quadhsm) backup copy \"$to\" $options --control /run/quadhsm/control.sock" "$@" >$copies_unit
 }
 
+previous=$copies_home/previous.tar
+
+# Only settings that have worked are saved, so a run that was killed leaves them for the next one.
+save_previous() {
+    [ -z "$(show_copies)" ] || (umask 077 && tar -cPf $previous --exclude=$previous $copies_unit $copies_home/*)
+}
+
+remove_files() {
+    rm -f $copies_home/stamp $copies_home/rclone*
+}
+
+# A copy with the old settings ends the cluster's warning about the failed one.
+restore_previous() {
+    [ -e $previous ] && remove_files && tar -xPf $previous && rm $previous || return
+    systemctl daemon-reload </dev/null && systemctl restart quadhsm-backup.service </dev/null >/dev/null 2>&1
+    echo "the host keeps its previous destination" >&2
+}
+
 quadhsm backup copy --help >/dev/null 2>&1 || fail "this host's quadhsm cannot copy backups: run quadhsm deploy upgrade first"
 make_lock
 umask 022
-mkdir -p $copies_home "${copies_unit%/*}" && rm -f $copies_home/stamp $copies_home/rclone* && receive_files || exit
+mkdir -p $copies_home "${copies_unit%/*}" && save_previous || exit
+trap restore_previous EXIT
+remove_files && receive_files || exit
 if [ -e $copies_home/rclone.conf ]; then
     install_rclone
     write_unit "$retention --rclone-config $copies_home/rclone.conf" PrivateNetwork=no \
@@ -54,4 +74,5 @@ systemctl daemon-reload </dev/null || exit
 
 # A run that is under way has the old settings.
 backup_systemctl restart quadhsm-backup.service
+rm -f $previous
 copies_stamp "$stamp"
