@@ -97,6 +97,14 @@ check_refused "nor the folder of its audit file" 1 '/mnt/logs' deploy replace ga
 edit 's|/mnt/logs|/var/log/quadhsm|'
 check "replace brings a node and a gateway back" deploy replace gamma gate --yes
 check "but not the gateway's grant" prints_no '^gate .*web' "$quadhsm" client list
+edit 's/partitions: .apps, web.,$/partitions: [apps, web, more],/; /^partitions:/a\  - {name: more}'
+check "a successor gets a new partition" prints '^done: gate: grant the gateway partition more' deploy apply
+run officer client revoke gate --yes
+run officer client enroll gate --gateway --partition apps --out "$work/narrow"
+run rm "$QUADHSM_CONFIG".grants
+run cp "$work"/narrow/client.{crt,key} "$work/hosts/gate/var/lib/quadhsm-gateway"
+run remote gate 'systemctl restart quadhsm-gateway'
+check "but none that an officer has left out" prints 'the grant gate/more was' deploy plan
 
 # ---- a configuration that was written by hand
 
@@ -119,7 +127,7 @@ edit 's/name: shop,/& roles: [co],/'
 echo 'approvals: {need: 2}' >>"$file"
 run officer user add carl --role so --key "$work/carl.crt"
 run with_officers deploy apply
-edit 's/name: shop, roles: .co./name: shop, roles: [cu]/; s/^keep_deleted:.*/keep_deleted: 1d/'
+edit 's/name: shop, roles: .co./name: shop, roles: [cu]/; s/^keep_deleted:.*/keep_deleted: 7d/'
 edit '/^clients:/a\  - {name: boss, admin: true, partitions: [apps], roles: [cu]}\n  - {name: new, partitions: [apps], roles: [cu]}'
 edit '/^clients:/a\  - {name: empty, partitions: []}'
 check "the plan says what an empty list means" prints 'empty gets all partitions' deploy plan

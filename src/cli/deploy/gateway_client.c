@@ -160,10 +160,11 @@ int deploy_gateway_client_revoke(struct deploy *deploy, const struct deploy_step
     int status = deploy_command(deploy, true, arguments, "revoking the gateway", &answer);
 
     if (status == EXIT_DONE && json_is_null(json_object_get(answer, "waiting"))) {
-        output_say(&deploy->cli->output,
-                   "note: a node of an older version may have forgotten the users of %s: see "
-                   "`quadhsm user list`, and run `quadhsm user gateways` for each",
-                   name);
+        return deploy_fail(
+            deploy, EXIT_FAILED,
+            "run this command again, then see `quadhsm user list`, and run `quadhsm user gateways` "
+            "for each user",
+            "%s is revoked, but a node of an older version may have forgotten its users", name);
     }
     return status;
 }

@@ -102,6 +102,25 @@ static void plan_enrolment(const struct gateway *gateway, enum deploy_step_kind 
     }
 }
 
+/* Any node that serves may get the request. */
+static void plan_revocation(const struct gateway *gateway, struct deploy_plan *plan)
+{
+    for (unsigned i = 0; i < gateway->view->config->host_count; i++) {
+        const struct deploy_seen *node = &gateway->view->seen[i];
+
+        if (node->forgets_users && node_kind_serves(node->kind) && !node->superseded &&
+            strcmp(node->state, "ready") == 0) {
+            CONFLICT(plan,
+                     "%s: node %s is too old to remember its users; run `quadhsm deploy upgrade` "
+                     "first. Or run `quadhsm client revoke %s`, this command, and `quadhsm user "
+                     "gateways` for each user",
+                     gateway->name, node->node, gateway->name);
+            return;
+        }
+    }
+    deploy_plan_add(plan, STEP_GATEWAY_REVOKE, gateway->index);
+}
+
 static void plan_successor(const struct gateway *gateway, struct deploy_plan *plan)
 {
     const json_t *old = gateway->enrolled != NULL ? gateway->enrolled : gateway->revoked;
@@ -110,7 +129,7 @@ static void plan_successor(const struct gateway *gateway, struct deploy_plan *pl
         CONFLICT(plan, "%s: the client of this name is no gateway; give the gateway another name",
                  gateway->name);
     } else if (gateway->enrolled != NULL) {
-        deploy_plan_add(plan, STEP_GATEWAY_REVOKE, gateway->index);
+        plan_revocation(gateway, plan);
     }
     if (old != NULL && json_array_size(json_object_get(old, "access")) == 0) {
         NOTE(plan, "%s had no partition left, so it gets those of the file, without any users",

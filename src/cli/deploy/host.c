@@ -390,6 +390,7 @@ static void read_seen(const struct deploy_host *host, const struct process_run *
     seen->other_certificate = says(text, "certificate", "other");
     seen->unstarted = says(text, "unstarted", "yes");
     seen->wrong_file = says(text, "wrong", "yes");
+    seen->forgets_users = says(text, "reassign", "unknown");
     seen->has_chaos = says(text, "chaos", "yes");
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
     seen->has_timer = says(text, "timer", "enabled") && says(text, "ticks", "active");

@@ -57,6 +57,7 @@ struct deploy_seen {
     bool half_timer;                /* it does only one of the two */
     char copies[DEPLOY_STAMP_ROOM]; /* a hash of the settings with which it has copied a backup */
     bool no_metrics;                /* the node has logged that it cannot serve them */
+    bool forgets_users;             /* of the gateways that it revokes, because it is too old */
     bool has_chaos;                 /* the program quadhsm-chaos is installed */
     bool has_data; /* the node's data directory has data of a cluster; a gateway has its client */
     bool has_old_data;      /* in a folder of old_data.h */

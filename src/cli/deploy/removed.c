@@ -234,24 +234,29 @@ static void subject_of(const json_t *event, char ret_name[NAME_ROOM])
 }
 
 /* A revocation takes all grants, and the officer may have enrolled the client again with fewer. But
- * deploy itself revokes the gateways that it replaces. */
-static bool is_about(const struct census *census, enum deploy_thing thing, const json_t *event,
-                     const char *name)
+ * if the cluster remembers a revoked gateway, only the grants that it had count. */
+static bool is_about(const struct deploy_cluster *cluster, enum deploy_thing thing,
+                     const json_t *event, const char *name)
 {
     const char *partition = cli_json_field_text(event, "partition");
     char subject[NAME_ROOM], grant[NAME_ROOM];
+    const json_t *revoked;
 
     subject_of(event, subject);
     if (thing != THING_GRANT) {
         return strcmp(name, subject) == 0;
     }
     (void)grant_name(subject, partition, grant);
-    return partition[0] != '\0' ? strcmp(name, grant) == 0
-                                : text_begins(text_bytes(name), grant) &&
-                                      deploy_json_has(census->known[THING_CLIENT], subject);
+    if (partition[0] != '\0') {
+        return strcmp(name, grant) == 0;
+    }
+    revoked = deploy_json_find(cluster->revoked_gateways, "name", subject);
+    return text_begins(text_bytes(name), grant) &&
+           (revoked == NULL || deploy_json_roles(revoked, name + strlen(grant)) != 0);
 }
 
-static int ask_trail(struct deploy *deploy, const struct source *source, struct census *census)
+static int ask_trail(struct deploy *deploy, const struct deploy_cluster *cluster,
+                     const struct source *source, struct census *census)
 {
     const char *const arguments[] = {"audit",           "list", "--json", "--operation",
                                      source->operation, NULL};
@@ -268,7 +273,7 @@ static int ask_trail(struct deploy *deploy, const struct source *source, struct 
         const char *name;
 
         for (size_t k = 0; counts && (name = missing_at(census, source->thing, k)) != NULL; k++) {
-            if (is_about(census, source->thing, event, name)) {
+            if (is_about(cluster, source->thing, event, name)) {
                 add_name(census->known[source->thing], name);
             }
         }
@@ -303,7 +308,7 @@ static int ask_cluster(struct deploy *deploy, struct census *census, struct depl
             cluster->trail_unread = true;
             break;
         }
-        status = ask_trail(deploy, &sources[i], census);
+        status = ask_trail(deploy, cluster, &sources[i], census);
     }
     return status;
 }

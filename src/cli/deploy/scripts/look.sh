@@ -13,6 +13,7 @@ echo "timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)"
 echo "ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)"
 show_copies
 show_retention
+quadhsm gateway reassign --help >/dev/null 2>&1 || [ $? != 2 ] || echo reassign=unknown
 
 run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)
 journalctl --quiet --output=cat "_SYSTEMD_INVOCATION_ID=$run" 2>/dev/null |

@@ -285,6 +285,23 @@ START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
 }
 END_TEST
 
+START_TEST(replace_revokes_no_gateway_while_a_node_would_forget_its_users)
+{
+    const struct deploy_seen gateway = {.replace = true};
+
+    describe("hh", "gateways: [{name: www1, address: 10.0.0.9, transit: {listen: '[::]:8200', "
+                   "certificate: a, key: b}}]");
+    be_complete();
+    cluster.gateways = &gateway;
+    make(true);
+    ck_assert_uint_ne(deploy_plan_hosts(&plan, STEP_GATEWAY_REVOKE), 0);
+    seen[1].kind = NODE_KIND_HSM;
+    seen[1].forgets_users = true;
+    make(true);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "n1 is too old"));
+}
+END_TEST
+
 START_TEST(replace_restarts_a_missed_gateway_only_if_its_client_works)
 {
     const struct deploy_seen gateway = {.version = "2",
@@ -363,6 +380,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_survivor_that_the_cluster_has_removed_supersedes_nobody);
     tcase_add_test(tcase, a_stopped_host_whose_node_runs_elsewhere_is_not_started);
     tcase_add_test(tcase, a_gateway_with_an_edited_file_gets_its_new_certificate);
+    tcase_add_test(tcase, replace_revokes_no_gateway_while_a_node_would_forget_its_users);
     tcase_add_test(tcase, replace_restarts_a_missed_gateway_only_if_its_client_works);
     tcase_add_test(tcase, a_timer_that_is_only_enabled_is_switched_off_too);
     tcase_add_test(tcase, only_secrets_that_a_run_has_begun_are_continued);
