@@ -63,14 +63,19 @@ static enum qh_err build_copied(struct request *request, const struct store *sto
     const struct node *node = request->node;
     const Quadhsm__BackupCopied *copied = request->message->backup_copied;
     MESSAGE_SCOPED Qhrec__LastCopy *old = last_copy_load(node);
-    Qhrec__LastCopy last = old != NULL ? *old : (Qhrec__LastCopy)QHREC__LAST_COPY__INIT;
-    Qhrec__CopyFailure own = QHREC__COPY_FAILURE__INIT, *failures[FAILURES_MAX];
+    Qhrec__LastCopy last;
+    Qhrec__CopyFailure own, *failures[FAILURES_MAX];
     struct record_key key = record_key_copy();
     bool local = request->origin == REQUEST_FROM_CONTROL;
     char job[sizeof "client " + CLIENT_NAME_LENGTH_MAX + NODE_NAME_LENGTH_MAX];
     char problem[SHAPE_TEXT_LENGTH_MAX + 1];
 
     (void)store;
+    qhrec__copy_failure__init(&own);
+    qhrec__last_copy__init(&last);
+    if (old != NULL) {
+        last = *old;
+    }
     (void)snprintf(job, sizeof job, "%s %s", local ? "node" : "client",
                    local ? node->config->node : request->client_name);
     last.failures = failures;
