@@ -12,7 +12,8 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-restore.sh \
 	tests/deploy/run-second-loss.sh \
 	tests/deploy/run-second-recovery.sh \
-	tests/deploy/run-survivors.sh
+	tests/deploy/run-survivors.sh \
+	tests/deploy/run-unfinished.sh
 dist_check_SCRIPTS += $(DEPLOY_SCENARIOS)
 TESTS += $(DEPLOY_SCENARIOS)
 EXTRA_DIST += tests/deploy/host tests/deploy/hosts.sh tests/deploy/killing-ssh.sh tests/deploy/kills.sh tests/deploy/operator.sh

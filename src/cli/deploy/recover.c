@@ -294,10 +294,11 @@ static int read_shares(struct recovery *recovery)
     (void)fflush(deploy->cli->output.out);
     status = share_input_unlock(deploy->cli, best->survivor.shares, &recovery->shares);
     if (status != EXIT_DONE) {
-        output_say(&deploy->cli->output,
-                   "no node was stopped. If the shares are lost, keep %s running, write `unlock: "
-                   "{method: file}` for it into the file, and run this again",
-                   name);
+        output_say(
+            &deploy->cli->output,
+            "no node was stopped. If the shares are lost, keep each unlocked survivor running, "
+            "write `unlock: {method: file}` for it into the file, and run this again. If a locked "
+            "survivor is still chosen, stop that one, and leave it out of --keep");
     }
     return status;
 }

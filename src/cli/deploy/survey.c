@@ -123,6 +123,21 @@ static void mark_host(const struct deploy_goal *goal, uint64_t wanted, unsigned 
     seen->replace = goal->rebuilds && (wanted & DEPLOY_HOST(index)) != 0;
 }
 
+/* A node that answers neither on its host nor to the majority is as good as gone. */
+static void mark_hung(struct survey *survey, unsigned index)
+{
+    struct deploy_seen *seen = &survey->seen[index];
+    const json_t *node = deploy_json_find(json_object_get(survey->cluster.status, "nodes"), "node",
+                                          survey->deploy->config->hosts[index].name);
+
+    if (seen->silent && !seen->replace && json_is_false(json_object_get(node, "connected"))) {
+        seen->reached = false;
+        seen->absent = true;
+        (void)snprintf(seen->error, sizeof seen->error,
+                       "its node hangs: restart it, or rebuild it with `quadhsm deploy replace`");
+    }
+}
+
 /* Without a majority, the host that is not reached may have the only good data. The command could
  * then found a second cluster, or start nodes that a recovery has left out. */
 static int mark_hosts(struct survey *survey)
@@ -134,6 +149,7 @@ static int mark_hosts(struct survey *survey)
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         mark_host(goal, goal->nodes, i, &survey->seen[i]);
+        mark_hung(survey, i);
         deploy->absent[i] = survey->seen[i].absent && has_quorum;
     }
     for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
@@ -182,13 +198,16 @@ static const char *find_obstacle(const struct survey *survey, const struct deplo
 
     for (unsigned i = 0; i < config->host_count; i++) {
         if (i != step->index && node_kind_has_master_key(config->hosts[i].kind)) {
-            present += survey->seen[i].reached;
-            absent += !survey->seen[i].reached;
+            /* An empty host counts only if this plan lets it join. */
+            bool unlocks = !survey->seen[i].absent || strcmp(survey->seen[i].state, "ready") == 0;
+
+            present += unlocks;
+            absent += !unlocks;
         }
     }
     if (config->hosts[step->index].unlock.method == CONFIG_UNLOCK_MEMBER && present == 0 &&
         absent > 0) {
-        return "no host is reached that could unlock it";
+        return "no other node is there to unlock it";
     }
     return deploy_restart_obstacle(survey->deploy, survey->cluster.status,
                                    config->hosts[step->index].name);

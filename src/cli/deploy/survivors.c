@@ -52,6 +52,13 @@ json_t *deploy_survivors_others(const struct deploy_survivors *survivors,
 
 /* ---- the best survivor ---- */
 
+/* Does the deploy file unlock the node in another way, and can the node change to that now? */
+static bool can_rekey(const struct deploy_seen *seen)
+{
+    return seen->edits.other_unlock && seen->edits.config != SEEN_CONFIG_FOREIGN &&
+           strcmp(seen->state, "locked") != 0 && strcmp(seen->state, "starting") != 0;
+}
+
 /* Raft's rule for the newer log, within the newest generation and among nodes with sound records.
  * Between equal logs, a node in maintenance loses, and so does the only one that serves clients. */
 static bool is_better(const struct deploy_seen *one, const struct deploy_seen *other)
@@ -62,6 +69,7 @@ static bool is_better(const struct deploy_seen *one, const struct deploy_seen *o
         {one->survivor.last_term, other->survivor.last_term},
         {one->survivor.last_index, other->survivor.last_index},
         {!one->survivor.key_lost, !other->survivor.key_lost},
+        {can_rekey(one), can_rekey(other)},
         {strcmp(one->state, "drained") != 0, strcmp(other->state, "drained") != 0},
         {!serves(one), !serves(other)},
         {node_kind_votes(one->kind), node_kind_votes(other->kind)},
@@ -263,8 +271,7 @@ static void plan_recovery(const struct deploy_seen *seen, unsigned best, struct 
 {
     const struct deploy_host *host = &plan->config->hosts[best];
 
-    if (host->unlock.method == CONFIG_UNLOCK_FILE && seen->edits.other_unlock &&
-        seen->edits.config != SEEN_CONFIG_FOREIGN && strcmp(seen->state, "locked") != 0) {
+    if (host->unlock.method == CONFIG_UNLOCK_FILE && can_rekey(seen)) {
         deploy_plan_add(plan, STEP_KEY_FILE, best);
         NOTE(plan, "if the shares are lost, make new ones afterwards with `quadhsm cluster "
                    "unlock-shares --replace`");

@@ -75,6 +75,9 @@ START_TEST(of_equal_logs_the_only_serving_node_keeps_running)
 {
     (void)snprintf(seen[2].state, sizeof seen[2].state, "locked");
     ck_assert_uint_eq(recover(EAST), 2);
+    seen[0].edits.other_unlock = seen[2].edits.other_unlock = true; /* The shares are lost. */
+    ck_assert_uint_eq(recover(EAST), 0);
+    ck_assert_uint_eq(deploy_plan_hosts(&plan, STEP_KEY_FILE), DEPLOY_HOST(0));
 }
 END_TEST
 
