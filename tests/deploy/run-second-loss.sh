@@ -22,6 +22,9 @@ is_leader alpha || first=beta second=alpha
 host_off "$first"
 check_refused "no older backup is restored" 1 "$second has data that was set aside" \
     deploy restore "$work/older.qhbackup" "${recovery[@]}" --yes
+run remote "$second" 'rm -f /var/lib/quadhsm/set-aside-1/left-out*' # as if it had never heard of the recovery
+check_refused "a recovery asks first" 2 fenced deploy recover --keep east
+check "the old data serves nobody meanwhile" prints '"left_out": true' node_status "$second"
 check "the second survivor is recovered" deploy recover --keep east --fenced "$first,gamma,delta" "${shares[@]}"
 check "it has the key that the backup lacks" key show late
 check "and makes another" key_make later

@@ -15,6 +15,8 @@ unfinished=$(as_node mktemp -d "$last/unfinished-join.XXXXXX") || exit
 as_node find "$data/" -mindepth 1 -maxdepth 1 ! -name 'set-aside-*' ! -name lost+found -exec mv -t "$unfinished" {} + || exit
 as_node find "$last" -mindepth 1 -maxdepth 1 ! -name 'unfinished-join.*' ! -name report.txt ! -name identity \
     -exec cp -a -t "$data" {} + || exit
+# Until a recovery clears this mark, the node serves nobody, and forms no majority with other old nodes.
+as_node touch "$data/left-out" || exit
 cp -pT "$file.${last##*/}" "$file" || exit
 sync -f "$data" "$file" || exit
 as_node cp -pT "$last/identity" "$data/identity" || exit
