@@ -180,13 +180,13 @@ static void remove_queries(char *text)
     }
 }
 
-/* A failed HTTP request ends a long message with `Get "URL": CAUSE`. */
-static const char *find_cause(const char *message)
+/* A failed HTTP request ends a long line of the log with `Get "URL": CAUSE`. */
+static const char *find_cause(const char *line)
 {
-    const char *url = strstr(message, " \"http");
+    const char *url = strstr(line, " \"http");
     const char *end = url != NULL ? strstr(url, "\": ") : NULL;
 
-    return end != NULL ? end + strlen("\": ") : message + strspn(message, "0123456789/: ");
+    return end != NULL ? end + strlen("\": ") : line + strspn(line, "0123456789/: ");
 }
 
 /* The cause is in the last message, which rclone begins with the date and time. */
