@@ -384,8 +384,8 @@ START_TEST(the_largest_frame_is_taken)
     *next++ = 0x82; /* ping: empty */
     *next++ = 0x01;
     *next++ = 0;
-    *next++ = 0xfa; /* field 127: bytes */
-    *next++ = 0x07;
+    *next++ = 0xfa; /* field 2047: bytes */
+    *next++ = 0x7f;
     for (unsigned i = 0; i < 4; i++) { /* its size */
         next[i] = (uint8_t)((field >> (7 * i) & 0x7f) | (i < 3 ? 0x80u : 0));
     }
