@@ -383,7 +383,7 @@ static uint64_t find_data_device(const struct node *node)
 {
     struct stat status;
 
-    return stat(node->config->data, &status) == 0 ? status.st_dev : 0;
+    return node->config->data != NULL && stat(node->config->data, &status) == 0 ? status.st_dev : 0;
 }
 
 static void fill_unsaved(const struct node *node, const struct directory *directory,
