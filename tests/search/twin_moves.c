@@ -50,7 +50,7 @@ static const struct move cluster[] = {
 
     /* Administration */
     APPS("user_remove role=CO name=shop"), APPS("credential_remove id=$credential"),
-    CLUSTER("approval_policy needed=2 kinds=382"),
+    CLUSTER("approval_policy needed=2 kinds=382"), APPS("gateway_reassign gateways=gate decline=1"),
 };
 
 static const struct move names[] = {
@@ -71,6 +71,8 @@ static const struct twin_sequence cluster_sequences[] = {
     {.steps = {CLUSTER("client_access name=bens partition=apps change=DENY"), CLUSTER("client_access name=bens partition=apps")}},
     {.steps = {APPS("program_set role=CO name=robot"), APPS("credential_add role=CO user=robot kind=CLIENT client=bens"),
       APPS("credential_remove id=$credential")}},
+    {.steps = {CLUSTER("gateway_enroll name=gate csr=$csr/second"), APPS("program_set role=CO name=robot gateways=gate"),
+      CLUSTER("client_revoke name=gate")}},
     {.steps = {APPS("role_init role=CO overlap_s=60 pin=" NEW), APPS("role_init role=CO pin=" NEW)}},
     {.steps = {APPS("login role=CO pin=wrong-pin"), APPS("role_unlock role=CO")}, .repeats = LOGINS_TRIES - 1},
     {.steps = {APPS("approval_ask key=$guarded uses=5 within_s=600"), SET("guarded", "+CKA_QUADHSM_DISABLED")}},
