@@ -126,29 +126,23 @@ static void choose_hosts(struct restart *restart)
 
 /* ---- nodes that would stay locked ---- */
 
-/* Can a node other than @name give the master key? Before the turns have begun, a node that is
- * not unlocked counts if it has a key file, or can get the key from @name. */
-static bool has_key_giver(const struct deploy_turns *turns, const char *name, bool begun)
+/* Before the turns have begun, a node that is not unlocked counts if it has a key file, or can get
+ * the key from the node of the host @index. */
+static bool has_key_giver(const struct deploy_turns *turns, unsigned index, bool begun)
 {
     const struct deploy_config *config = turns->deploy->config;
     JSON_SCOPED json_t *state =
         begun ? deploy_peek_cluster(turns->deploy) : json_incref(turns->state);
-    const json_t *nodes = json_object_get(state, "nodes");
-    bool found = false;
+    uint64_t expected = 0;
 
-    for (size_t i = 0; !found && i < json_array_size(nodes); i++) {
-        const json_t *node = json_array_get(nodes, i);
-
-        found = strcmp(cli_json_field_text(node, "node"), name) != 0 &&
-                node_kind_has_master_key(deploy_json_kind(node)) && deploy_takes_part(node);
-    }
-    for (unsigned i = 0; !found && !begun && i < config->host_count; i++) {
+    for (unsigned i = 0; !begun && i < config->host_count; i++) {
         const struct deploy_unlock *unlock = &turns->seen[i].edits.unlock;
 
-        found = strcmp(config->hosts[i].name, name) != 0 &&
-                (unlock->file[0] != '\0' || unlock->method == CONFIG_UNLOCK_MEMBER);
+        if (unlock->file[0] != '\0' || unlock->method == CONFIG_UNLOCK_MEMBER) {
+            expected |= DEPLOY_HOST(i);
+        }
     }
-    return found;
+    return deploy_has_key_giver(config, state, index, expected);
 }
 
 static int refuse_locking(const struct deploy *deploy, const char *name, const char *why)
@@ -182,7 +176,7 @@ static int check_unlocking(const struct deploy_turns *turns, unsigned index, boo
         return refuse_locking(deploy, name,
                               "its node.yaml has a passphrase as unlock method, or cannot be read");
     }
-    if (!has_key_giver(turns, name, begun)) {
+    if (!has_key_giver(turns, index, begun)) {
         return refuse_locking(deploy, name,
                               "no other node is unlocked, so it would need the shares");
     }

@@ -361,6 +361,28 @@ const char *deploy_restart_obstacle(const struct deploy *deploy, const json_t *s
     return NULL;
 }
 
+bool deploy_has_key_giver(const struct deploy_config *config, const json_t *status, unsigned index,
+                          uint64_t expected)
+{
+    const json_t *nodes = json_object_get(status, "nodes");
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+
+        if (strcmp(cli_json_field_text(node, "node"), config->hosts[index].name) != 0 &&
+            node_kind_has_master_key(deploy_json_kind(node)) && deploy_takes_part(node)) {
+            return true;
+        }
+    }
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (i != index && (expected & DEPLOY_HOST(i)) != 0 &&
+            node_kind_has_master_key(config->hosts[i].kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool deploy_may_put_back(const json_t *status, const char *name, const struct deploy_seen *seen)
 {
     bool would_lock = seen->edits.unlock.method == CONFIG_UNLOCK_MEMBER && seen->state[0] != '\0' &&

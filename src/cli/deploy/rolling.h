@@ -30,6 +30,10 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
 /* Why the node @name must keep running while such nodes are down, as a clause, or NULL. */
 const char *deploy_restart_obstacle(const struct deploy *deploy, const json_t *status,
                                     const char *name);
+/* Can another node give the master key to that of the host @index after its restart? The working
+ * nodes of @status count, and the hosts in the set @expected, which will work by then. */
+bool deploy_has_key_giver(const struct deploy_config *config, const json_t *status, unsigned index,
+                          uint64_t expected);
 /* Fails if the running node of the host @index would not start again. @answered: the cluster can be
  * asked. */
 int deploy_check_restart(const struct deploy *deploy, unsigned index,

@@ -194,23 +194,19 @@ static void note_unreached(const char *name, const struct deploy_seen *seen,
 static const char *find_obstacle(const struct survey *survey, const struct deploy_step *step)
 {
     const struct deploy_config *config = survey->deploy->config;
-    unsigned present = 0, absent = 0;
+    const json_t *status = survey->cluster.status;
+    uint64_t planned = 0;
 
     for (unsigned i = 0; i < config->host_count; i++) {
-        if (i != step->index && node_kind_has_master_key(config->hosts[i].kind)) {
-            /* An empty host counts only if this plan lets it join. */
-            bool unlocks = !survey->seen[i].absent || strcmp(survey->seen[i].state, "ready") == 0;
-
-            present += unlocks;
-            absent += !unlocks;
-        }
+        planned |= survey->seen[i].absent ? 0 : DEPLOY_HOST(i);
     }
-    if (config->hosts[step->index].unlock.method == CONFIG_UNLOCK_MEMBER && present == 0 &&
-        absent > 0) {
+    /* The restart waits only if a host of the file could end that wait. */
+    if (config->hosts[step->index].unlock.method == CONFIG_UNLOCK_MEMBER &&
+        !deploy_has_key_giver(config, status, step->index, planned) &&
+        deploy_has_key_giver(config, status, step->index, ~planned)) {
         return "no other node is there to unlock it";
     }
-    return deploy_restart_obstacle(survey->deploy, survey->cluster.status,
-                                   config->hosts[step->index].name);
+    return deploy_restart_obstacle(survey->deploy, status, config->hosts[step->index].name);
 }
 
 static void limit_to_goal(const struct survey *survey, struct deploy_plan *plan)

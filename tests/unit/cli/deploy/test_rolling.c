@@ -177,6 +177,19 @@ START_TEST(an_absent_voter_holds_up_only_the_restarts_that_cost_the_majority)
 }
 END_TEST
 
+START_TEST(a_key_giver_is_another_data_node_that_works_or_is_expected)
+{
+    JSON_SCOPED json_t *status = cluster_without_rho(2);
+
+    config.hosts[0].kind = NODE_KIND_HSM;
+    config.hosts[1] = (struct deploy_host){.name = "n1", .kind = NODE_KIND_HSM};
+    config.hosts[2] = (struct deploy_host){.name = "omega", .kind = NODE_KIND_WITNESS};
+    ck_assert(deploy_has_key_giver(&config, status, 0, 0));
+    ck_assert(!deploy_has_key_giver(&config, status, 1, DEPLOY_HOST(1) | DEPLOY_HOST(2)));
+    ck_assert(deploy_has_key_giver(&config, status, 1, DEPLOY_HOST(0)));
+}
+END_TEST
+
 START_TEST(nobody_waits_for_a_node_that_is_left_out)
 {
     answer = "{\"voters\": 1, \"voters_alive\": 1, \"nodes\": [{\"node\": \"rho\", \"role\": "
@@ -279,6 +292,7 @@ TEST_MAIN()
     tcase_add_test(tcase, only_an_absent_replica_may_be_down_without_a_majority);
     tcase_add_loop_test(tcase, an_absent_voter_holds_up_only_the_restarts_that_cost_the_majority, 2,
                         6);
+    tcase_add_test(tcase, a_key_giver_is_another_data_node_that_works_or_is_expected);
     tcase_add_test(tcase, nobody_waits_for_a_node_that_is_left_out);
     tcase_add_test(tcase, all_hosts_are_asked_in_groups);
     tcase_add_test(tcase, a_node_that_could_not_start_after_its_join_is_a_member_that_is_down);
