@@ -77,6 +77,7 @@ include tests/containers/Makefile.inc
 include tests/integration/Makefile.inc
 include tests/operate/Makefile.inc
 include tests/deploy/Makefile.inc
+include tests/reseal/Makefile.inc
 include tests/year/Makefile.inc
 include tests/security/Makefile.inc
 include tests/search/Makefile.inc

@@ -125,7 +125,9 @@ row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row image all wait in_gcc cluster \
     'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart}.sh
-row deploy all wait in_gcc cluster,host \
+row reseal all wait in_gcc cluster,released,host \
+    'the master key is replaced, by plan and after a theft' 'tests/reseal/*'
+row deploy all wait in_gcc cluster,released,host \
     'quadhsm deploy after disasters, with hosts on loopback; needs root' 'tests/deploy/!(run-killed-*)'
 row killed long wait in_gcc cluster,host \
     'the same commands are killed at each step; needs root' 'tests/deploy/run-killed-*'

@@ -65,6 +65,8 @@ bool directory_read_role(const Qhrec__RoleAuth *message, struct directory_role *
     ret_role->epoch = message->epoch;
     ret_role->old_epoch = message->old_epoch;
     ret_role->old_until_unix_ms = message->old_until_unix_ms;
+    ret_role->exposed = message->exposed;
+    ret_role->old_exposed = message->old_exposed;
     return directory_copy_text(ret_role->verifier, sizeof ret_role->verifier, message->verifier) &&
            directory_copy_text(ret_role->old_verifier, sizeof ret_role->old_verifier,
                                message->old_verifier);
@@ -140,6 +142,7 @@ static enum qh_err add_partition(struct build *build, const struct store_record 
     mark = record_key_returning(partition.id);
     partition.returning = store_get(build->store, record_key_bytes(&mark), &marked);
     partition.incomplete = message->incomplete;
+    partition.first_reseal = message->first_reseal;
     partition.tries = message->tries;
     partition.tries_total = message->tries_total;
     partition.generation = message->generation;
@@ -148,12 +151,17 @@ static enum qh_err add_partition(struct build *build, const struct store_record 
     if (message->export > OBJECT_EXPORT_CLEAR) {
         partition.rules.export = OBJECT_EXPORT_NEVER;
     }
-    err = keyring_partition_open(build->keyring, partition.id, wrapped, &partition.key);
+    err = keyring_partition_open(build->keyring, partition.id, wrapped, &partition.id_key);
+    if (err == QH_OK) {
+        err = keyring_partition_seal_key(build->keyring, partition.id_key,
+                                         partition.first_reseal > 0, &partition.seal_key);
+    }
     if (err == QH_OK && message->marked.len > 0) {
         err = buffer_copy(wire_span(message->marked), &partition.marked);
     }
     if (err != QH_OK) {
-        secret_free(partition.key);
+        secret_free(partition.id_key);
+        secret_free(partition.seal_key);
         return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ECORRUPT;
     }
     build->directory->partitions[build->directory->partition_count++] = partition;
@@ -520,6 +528,7 @@ QH_RESULT directory_build(const struct keyring *keyring, const struct store *sto
     scan(&build, (struct list){"n", &qhrec__node__descriptor, add_node});
     scan(&build, (struct list){"x", &qhrec__removed_node__descriptor, add_removed});
     load_format(&build);
+    directory->frozen = record_count(store, record_key_freeze()) > 0;
     if (build.err == QH_OK && keyring != NULL) {
         build.err = load_sealed(&build);
     }
@@ -539,7 +548,8 @@ void directory_free(struct directory *directory)
         return;
     }
     for (unsigned i = 0; i < directory->partition_count; i++) {
-        secret_free(directory->partitions[i].key);
+        secret_free(directory->partitions[i].id_key);
+        secret_free(directory->partitions[i].seal_key);
         buffer_free(&directory->partitions[i].marked);
     }
     for (unsigned i = 0; i < directory->user_count; i++) {
@@ -710,13 +720,18 @@ unsigned directory_guarded(const struct directory *directory)
 bool directory_concerns(struct bytes record_key)
 {
     static const uint8_t letters[] = {'n', 'x', 'a', 'f', 'p', 'l', 'w'};
-    struct record_key settings = record_key_settings();
-    struct record_key format = record_key_format();
+    static struct record_key (*const singles[])(void) = {record_key_settings, record_key_format,
+                                                         record_key_former, record_key_freeze};
 
     if (record_key.size < 2 || record_key.base[1] != '/') {
         return false;
     }
-    return memchr(letters, record_key.base[0], sizeof letters) != NULL ||
-           bytes_compare(record_key, record_key_bytes(&settings)) == 0 ||
-           bytes_compare(record_key, record_key_bytes(&format)) == 0;
+    for (size_t i = 0; record_key.base[0] == 'c' && i < sizeof singles / sizeof *singles; i++) {
+        struct record_key single = singles[i]();
+
+        if (bytes_compare(record_key, record_key_bytes(&single)) == 0) {
+            return true;
+        }
+    }
+    return memchr(letters, record_key.base[0], sizeof letters) != NULL;
 }

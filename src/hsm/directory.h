@@ -29,6 +29,7 @@ struct directory_role {
     char old_verifier[PASSWORD_VERIFIER_SIZE];
     uint64_t old_epoch;
     uint64_t old_until_unix_ms;
+    bool exposed, old_exposed; /* a stolen node had the verifier */
     struct directory_logins logins;
 };
 
@@ -43,7 +44,9 @@ struct directory_partition {
     bool incomplete; /* a restore from a backup has begun, and has not ended */
     uint64_t generation;
     struct rules rules;
-    struct secret *key;
+    unsigned first_reseal;                  /* Partition.first_reseal */
+    struct secret *id_key;                  /* makes the ids of names, and never changes */
+    struct secret *seal_key;                /* seals the objects */
     struct buffer marked;                   /* Partition.marked: ids of keys */
     struct directory_role roles[HSM_ROLES]; /* by enum hsm_role; PO, CO, CU */
 };
@@ -66,6 +69,7 @@ struct directory_client {
 };
 
 struct directory_credential; /* directory_credential.h */
+struct former;               /* former.h */
 struct succession;           /* succession.h */
 
 /* A named user of a role. */
@@ -133,6 +137,8 @@ struct directory {
     uint32_t repair_after_s;   /* a voter that is silent for so long is replaced; 0: never */
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */
+    bool frozen;
+    struct former *former; /* NULL: the master key was never replaced */
     struct directory_role so;
     unsigned user_count;
     struct directory_user *users; /* sorted by id */

@@ -94,6 +94,11 @@ static const struct {
     [FEATURE_LATE_VOTES] = {12, NULL},
     /* An older leader would close the connection. */
     [FEATURE_ASKED_TRANSFER] = {12, NULL},
+
+    /* An older node would go on making changes. */
+    [FEATURE_FREEZE] = {13, UPGRADE_BEFORE("the cluster can be frozen")},
+    /* An older node would open no object of a resealed partition. */
+    [FEATURE_RESEAL] = {13, NULL},
 };
 
 unsigned formats_version(enum feature feature)

@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (12u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (13u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -63,6 +63,8 @@ enum feature {
     FEATURE_INCOMPLETE,        /* a partition is closed until its restore from a backup ends */
     FEATURE_LATE_VOTES,        /* records with the votes of approvals that are in use */
     FEATURE_ASKED_TRANSFER,    /* a node asks its leader to hand over */
+    FEATURE_FREEZE,            /* the cluster refuses changes until an officer lifts the freeze */
+    FEATURE_RESEAL,            /* a master key that has replaced another */
     FEATURE_COUNT
 };
 

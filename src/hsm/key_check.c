@@ -354,6 +354,7 @@ static QH_RESULT check_deleted(struct walk *walk, const uint8_t *id, struct byte
 {
     struct record_key place = record_key_partition(id);
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    SECRET_SCOPED struct secret *id_key = NULL;
     SECRET_SCOPED struct secret *key = NULL;
     const Qhrec__Partition *partition;
     enum qh_err err = record_open(walk->keyring, record_key_bytes(&place), value,
@@ -363,7 +364,10 @@ static QH_RESULT check_deleted(struct walk *walk, const uint8_t *id, struct byte
         return err;
     }
     partition = (const Qhrec__Partition *)message;
-    err = keyring_partition_open(walk->keyring, id, wire_span(partition->wrapped_key), &key);
+    err = keyring_partition_open(walk->keyring, id, wire_span(partition->wrapped_key), &id_key);
+    if (err == QH_OK) {
+        err = keyring_partition_seal_key(walk->keyring, id_key, partition->first_reseal > 0, &key);
+    }
     return err == QH_OK ? check_partition(walk, id, key, partition->name, true) : err;
 }
 
@@ -399,7 +403,8 @@ QH_RESULT key_check_run(struct key_check *check, const struct keyring *keyring,
     for (unsigned i = 0; walk.err == QH_OK && i < directory->partition_count; i++) {
         const struct directory_partition *partition = &directory->partitions[i];
 
-        walk.err = check_partition(&walk, partition->id, partition->key, partition->name, false);
+        walk.err =
+            check_partition(&walk, partition->id, partition->seal_key, partition->name, false);
     }
     if (walk.err == QH_OK) {
         record_scan(store, record_prefix("d"), visit_deleted, &walk);

@@ -13,12 +13,24 @@
 
 #define KEYRING_CLUSTER_SIZE 16u
 
-enum purpose { RECORDS, TICKETS, MEMBERS, WRAPPING, ONCE, RECEIPTS, HISTORY, AUDIT, PURPOSES };
+enum purpose {
+    RECORDS,
+    TICKETS,
+    MEMBERS,
+    WRAPPING,
+    ONCE,
+    RECEIPTS,
+    HISTORY,
+    AUDIT,
+    OBJECTS,
+    PURPOSES
+};
 
 /* The contexts of the derivation. Stored data depends on them. */
 static const char *const contexts[PURPOSES] = {
-    [RECORDS] = "records", [TICKETS] = "tickets",   [MEMBERS] = "members", [WRAPPING] = "wrapping",
-    [ONCE] = "once",       [RECEIPTS] = "receipts", [HISTORY] = "history", [AUDIT] = "audit"};
+    [RECORDS] = "records",   [TICKETS] = "tickets", [MEMBERS] = "members",
+    [WRAPPING] = "wrapping", [ONCE] = "once",       [RECEIPTS] = "receipts",
+    [HISTORY] = "history",   [AUDIT] = "audit",     [OBJECTS] = "objects"};
 
 struct keyring {
     uint8_t cluster[KEYRING_CLUSTER_SIZE];
@@ -26,6 +38,7 @@ struct keyring {
 };
 
 _Static_assert(KEYRING_CMK_SIZE == SEAL_KEY_SIZE, "the cluster key is one to derive from");
+_Static_assert(SEAL_MAC_SIZE == SEAL_KEY_SIZE, "a MAC can serve as a key");
 
 QH_RESULT keyring_new(const struct secret *cmk, const uint8_t cluster[16],
                       struct keyring **ret_keyring)
@@ -244,4 +257,17 @@ QH_RESULT keyring_partition_open(const struct keyring *keyring,
         return QH_EMALFORMED;
     }
     return seal_open_secret(keyring->keys[WRAPPING], &place, wrapped, ret_key);
+}
+
+QH_RESULT keyring_partition_seal_key(const struct keyring *keyring,
+                                     const struct secret *partition_key, bool resealed,
+                                     struct secret **ret_key)
+{
+    struct bytes value = {secret_view(partition_key), SEAL_KEY_SIZE};
+    enum qh_err err = secret_from(value.base, value.size, ret_key);
+
+    if (err == QH_OK && resealed) {
+        seal_mac(keyring->keys[OBJECTS], value, secret_bytes(*ret_key));
+    }
+    return err;
 }

@@ -4,6 +4,7 @@
  *       -- "tickets"  ticket key: seals tickets of logins
  *       -- "members"  signs node records, which are not encrypted
  *       -- "wrapping" wraps partition keys
+ *       -- "objects"  enters the keys that seal the objects of resealed partitions
  *       -- "once"     makes the ids of idempotent requests
  *       -- "receipts" authenticates proofs of revisions
  *       -- "history"  authenticates log entries and the state of the store
@@ -13,6 +14,7 @@
 #ifndef QH_HSM_KEYRING_H
 #define QH_HSM_KEYRING_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"
@@ -68,5 +70,12 @@ QH_RESULT keyring_partition_new(const struct keyring *keyring,
 QH_RESULT keyring_partition_open(const struct keyring *keyring,
                                  const uint8_t partition[PARTITION_ID_SIZE], struct bytes wrapped,
                                  struct secret **ret_key);
+
+/* Make the key that seals a partition's objects. At first it is @partition_key itself. A thief may
+ * know that key, and a reseal must keep it for the ids of names. So if the partition was @resealed,
+ * the result also depends on the master key. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
+QH_RESULT keyring_partition_seal_key(const struct keyring *keyring,
+                                     const struct secret *partition_key, bool resealed,
+                                     struct secret **ret_key);
 
 #endif

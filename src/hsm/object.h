@@ -221,7 +221,7 @@ QH_RESULT object_encode(const struct object *object, enum object_form form,
  */
 QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **ret_object);
 
-/* Encode and seal, or open and decode. @partition_key: of struct directory_partition. For a session
+/* Encode and seal, or open and decode. @partition_key: directory_partition.seal_key. For a session
  * object @id is NULL, and @counter is the partition's generation.
  * Errors: those of the two steps. Owns: buffer_free(). */
 QH_RESULT object_seal(const struct secret *partition_key, const uint8_t cluster[16],

@@ -4,6 +4,8 @@
  *   c/ca                               its certificate authority
  *   c/t/<token id>                     join tokens
  *   c/format                           the format version that may be written: signed, not sealed
+ *   c/former                           what is kept of replaced master keys (former.h)
+ *   c/freeze                           exists while the cluster is frozen
  *   c/audit                            the end of the audit trail
  *   c/retention                        what has left the audit trail (node/audit/retention.h)
  *   c/exported                         how far the audit trail was exported
@@ -97,6 +99,8 @@ static inline bool record_key_is_of(struct bytes key, char letter, size_t id_siz
 struct record_key record_key_settings(void);
 struct record_key record_key_authority(void);
 struct record_key record_key_format(void);
+struct record_key record_key_former(void);
+struct record_key record_key_freeze(void);
 struct record_key record_key_backup(void);
 struct record_key record_key_copy(void);
 struct record_key record_key_token(const uint8_t id[16]);

@@ -92,8 +92,8 @@ static bool visit_object(void *data, const struct store_record *record)
     enum qh_err err = QH_ECORRUPT;
 
     if (record_key_is_object(record->key, &partition, &id)) {
-        err = object_open_in(opening->partition->key, opening->restored->head.cluster, partition,
-                             id, record->value, false, opening->room, &object);
+        err = object_open_in(opening->partition->seal_key, opening->restored->head.cluster,
+                             partition, id, record->value, false, opening->room, &object);
     }
     if (err == QH_OK) {
         object_free(object);

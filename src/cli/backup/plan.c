@@ -48,7 +48,7 @@ static bool visit_record(void *data, const struct store_record *record)
     enum qh_err err = QH_ECORRUPT;
 
     if (record_key_is_object(record->key, &partition, &id)) {
-        err = object_open_in(walk->partition->key, walk->backup->head.cluster, partition, id,
+        err = object_open_in(walk->partition->seal_key, walk->backup->head.cluster, partition, id,
                              record->value, false, walk->room, &object);
     }
     if (err == QH_OK) {

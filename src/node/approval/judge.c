@@ -52,8 +52,8 @@ bool judge_is_sealed_marked(const struct trial *trial, const uint8_t *partition_
     if (partition == NULL) {
         return true;
     }
-    err = object_open(partition->key, keyring_cluster(keyring), partition->id, id, value, false,
-                      &object);
+    err = object_open(partition->seal_key, keyring_cluster(keyring), partition->id, id, value,
+                      false, &object);
     if (err != QH_OK) {
         return err != QH_ECORRUPT && err != QH_EMALFORMED;
     }

@@ -106,7 +106,7 @@ void phrase_sealed(struct draft *draft, const uint8_t *id, struct bytes value)
         directory_partition(draft->directory, draft->message->partition.data);
     const struct keyring *keyring = view_keyring(draft->request->node->view);
     HSM_OBJECT_SCOPED struct object *object = NULL;
-    enum qh_err err = partition != NULL ? object_open(partition->key, keyring_cluster(keyring),
+    enum qh_err err = partition != NULL ? object_open(partition->seal_key, keyring_cluster(keyring),
                                                       partition->id, id, value, false, &object)
                                         : QH_ENOTFOUND;
 

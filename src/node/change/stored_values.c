@@ -76,8 +76,8 @@ static QH_RESULT fill_values(const struct request *request, Quadhsm__Object *obj
 
     if (partition != NULL && (id == NULL || store_get(control_store(request->node->control),
                                                       record_key_bytes(&key), &record))) {
-        err = object_open(partition->key, keyring_cluster(view_keyring(view)), partition->id, id,
-                          record.value, true, &living);
+        err = object_open(partition->seal_key, keyring_cluster(view_keyring(view)), partition->id,
+                          id, record.value, true, &living);
         err = err == QH_OK ? object_read(living, partition->rules.export, fill_value, object) : err;
     }
     for (size_t at = object->n_attributes; at-- > 0;) {

@@ -63,7 +63,7 @@ const struct object *edits_head(const struct edits *edits, struct bytes name)
     const struct object *head;
     uint8_t id[OBJECT_ID_SIZE];
 
-    named_id(edits->context.partition->key, name, id);
+    named_id(edits->context.partition->id_key, name, id);
     head = edits_get(edits, id);
     return head != NULL && named_is_head(head) ? head : NULL;
 }

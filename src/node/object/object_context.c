@@ -59,7 +59,7 @@ QH_RESULT object_context_open(const struct request *request, struct object_conte
 QH_RESULT object_context_unseal(const struct object_context *context, const uint8_t *id,
                                 struct bytes sealed, bool with_material, struct object **ret_object)
 {
-    return object_open(context->partition->key, context->cluster, context->partition->id, id,
+    return object_open(context->partition->seal_key, context->cluster, context->partition->id, id,
                        sealed, with_material, ret_object);
 }
 
@@ -153,7 +153,7 @@ QH_RESULT object_context_put_session(const struct object_context *context,
 {
     SCOPED(buffer_free) struct buffer sealed = {0};
     enum qh_err err =
-        object_seal(context->partition->key, context->cluster, context->partition->id, NULL,
+        object_seal(context->partition->seal_key, context->cluster, context->partition->id, NULL,
                     context->partition->generation, object, OBJECT_WIDE, &sealed);
 
     return err == QH_OK ? object_answer_add(list, object_context_show(context, object), NULL,
@@ -167,8 +167,9 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
 {
     struct record_key key = record_key_object(context->partition->id, id);
     SCOPED(buffer_free) struct buffer sealed = {0};
-    enum qh_err err = object_seal(context->partition->key, context->cluster, context->partition->id,
-                                  id, counter, object, context->form, &sealed);
+    enum qh_err err =
+        object_seal(context->partition->seal_key, context->cluster, context->partition->id, id,
+                    counter, object, context->form, &sealed);
 
     if (err == QH_OK) {
         change_put(changes, record_key_bytes(&key), buffer_bytes(sealed));

@@ -16,7 +16,7 @@ QH_RESULT to_trash_drop(const struct object_context *context, const struct objec
 
     object_id(object, id);
     err = object_context_salvage(context, id, record->value, true, &older);
-    if (older != NULL && named_return_is_same(context->partition->key, object, older)) {
+    if (older != NULL && named_return_is_same(context->partition->id_key, object, older)) {
         change_delete(changes, record->key);
         (*count)++;
     }

@@ -175,7 +175,7 @@ static QH_RESULT choose_next(struct addition *addition)
     struct store_record record;
     uint8_t id[OBJECT_ID_SIZE];
 
-    named_id(addition->versions->context->partition->key, addition->name, id);
+    named_id(addition->versions->context->partition->id_key, addition->name, id);
     if (!find_record(addition->versions, id, &record)) {
         return QH_ENOTFOUND;
     }
@@ -237,7 +237,7 @@ static QH_RESULT begin_name(struct addition *addition)
 {
     struct object *head = NULL;
     enum qh_err err =
-        named_begin(addition->versions->context->partition->key, addition->name, addition->key,
+        named_begin(addition->versions->context->partition->id_key, addition->name, addition->key,
                     addition->public, false, addition->now_unix_s, &head);
 
     addition->head = head;
@@ -431,7 +431,7 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
     enum qh_err err;
 
     edits_init(&addition.edits, versions->request, versions->context, versions->store);
-    named_id(partition->key, name, id);
+    named_id(partition->id_key, name, id);
     err = versions_load(versions, id, &head);
     addition.head = head;
     addition.is_new = err == QH_ENOTFOUND;

@@ -53,7 +53,7 @@ static QH_RESULT find_other_id(const struct bring_back *back, struct arrival *ar
                                                   arrival->sealed, true, &opened);
 
     if (opened != NULL) {
-        named_return_id(back->edits.context.partition->key, opened, arrival->other_id);
+        named_return_id(back->edits.context.partition->id_key, opened, arrival->other_id);
         arrival->has_other_id = true;
     }
     return err;
@@ -66,7 +66,7 @@ static QH_RESULT compare_key(const struct bring_back *back, struct arrival *arri
     uint8_t id[OBJECT_ID_SIZE];
     enum qh_err err = find_other_id(back, arrival);
 
-    named_return_id(back->edits.context.partition->key, opened, id);
+    named_return_id(back->edits.context.partition->id_key, opened, id);
     object_free(opened);
     *ret_same = memcmp(id, arrival->other_id, sizeof id) == 0;
     return err;

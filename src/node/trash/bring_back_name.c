@@ -26,7 +26,7 @@ static QH_RESULT find_destroyed(const struct bring_back *back, struct bytes name
     uint64_t latest = *head != NULL ? UINT64_MAX : 0;
     size_t position = 0;
 
-    named_id(context->partition->key, name, id);
+    named_id(context->partition->id_key, name, id);
     while (trash_index_next(&back->trash, id, &position, &record)) {
         struct object *found = NULL;
         enum qh_err err = object_context_salvage(context, id, record.value, false, &found);
@@ -56,7 +56,7 @@ static QH_RESULT put_head(struct bring_back *back, struct bytes name, const stru
     enum qh_err err;
 
     if (!is_same(name, named_name(model))) {
-        named_rename(&amendment, back->edits.context.partition->key, name);
+        named_rename(&amendment, back->edits.context.partition->id_key, name);
         amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATE_EVERY, 0);
         amendment_put_flag(&amendment, NAMED_RETURN_MOVES, true);
         named_return_forget_label(&amendment, NAMED_RETURN_LABEL);
@@ -81,7 +81,7 @@ static QH_RESULT invent_head(struct bring_back *back, struct bytes name, struct 
 {
     struct amendment amendment = {.count = 0};
     struct object *head = NULL;
-    enum qh_err err = named_begin(back->edits.context.partition->key, name, place.member, NULL,
+    enum qh_err err = named_begin(back->edits.context.partition->id_key, name, place.member, NULL,
                                   true, node_unix_ms(back->edits.request->node) / 1000u, &head);
 
     if (err == QH_OK) {

@@ -79,7 +79,7 @@ static QH_RESULT add_other_id(const struct object_context *context, const uint8_
     if (key == NULL) {
         return err;
     }
-    named_return_id(context->partition->key, key, id);
+    named_return_id(context->partition->id_key, key, id);
     info->other_id = wire_bytes((struct bytes){id, sizeof id});
     return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
 }

@@ -103,7 +103,7 @@ static QH_RESULT check_one_key(const struct edits *edits, const uint8_t *id,
             continue;
         }
         if (other != NULL && !named_is_head(first) &&
-            !named_return_is_same(partition->key, first, other)) {
+            !named_return_is_same(partition->id_key, first, other)) {
             *ret_detail =
                 "this key stays, because an older node gave its object id to another key "
                 "as well: purge the destroyed one first, after undeleting it if you need it";

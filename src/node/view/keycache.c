@@ -172,7 +172,7 @@ static QH_RESULT open_object(const struct keyring *keyring,
                              struct entry *entry)
 {
     HSM_OBJECT_SCOPED struct object *object = NULL;
-    enum qh_err err = object_open(partition->key, keyring_cluster(keyring), partition->id,
+    enum qh_err err = object_open(partition->seal_key, keyring_cluster(keyring), partition->id,
                                   entry->session ? NULL : entry->name, sealed, true, &object);
 
     if (err != QH_OK) {

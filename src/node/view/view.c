@@ -214,7 +214,7 @@ static QH_RESULT open_record(struct view *view, struct view_state *state,
     if (partition == NULL) {
         return QH_OK;
     }
-    err = object_open_split(partition->key, keyring_cluster(state->keyring), partition_id, id,
+    err = object_open_split(partition->seal_key, keyring_cluster(state->keyring), partition_id, id,
                             record->value, view->room, &split);
     if (err == QH_OK) {
         err = view_entry_new(state->index, record, &split, ret_entry);

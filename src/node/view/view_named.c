@@ -15,7 +15,7 @@ const struct view_object *view_named_head(const struct view *view,
     const struct view_object *found;
     uint8_t id[OBJECT_ID_SIZE];
 
-    named_id(partition->key, name, id);
+    named_id(partition->id_key, name, id);
     found = view_object(view, partition->id, id);
     return found != NULL && named_is_head(found->object) ? found : NULL;
 }

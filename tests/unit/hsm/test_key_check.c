@@ -40,7 +40,7 @@ static void put(struct object *object, bool damaged)
     object_id(object, id);
     key = in_trash ? record_key_destroyed(1, partition->id, id)
                    : record_key_object(partition->id, id);
-    ck_assert_int_eq(object_seal(partition->key, hsm_cluster, partition->id, id, 1, object,
+    ck_assert_int_eq(object_seal(partition->seal_key, hsm_cluster, partition->id, id, 1, object,
                                  OBJECT_COMPACT, &value),
                      QH_OK);
     value.base[value.size - 1] ^= damaged;

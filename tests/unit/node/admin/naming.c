@@ -415,7 +415,7 @@ struct naming_id naming_head(const char *name)
 {
     struct naming_id id;
 
-    named_id(fixture_partition(3)->key, text_span(name), id.base);
+    named_id(fixture_partition(3)->id_key, text_span(name), id.base);
     return id;
 }
 
@@ -481,8 +481,8 @@ static struct object *open_object(struct naming_id id)
     const struct directory_partition *partition = fixture_partition(3);
     struct object *object;
 
-    ck_assert_int_eq(object_open(partition->key, keyring_cluster(fixture.keyring), partition->id,
-                                 id.base, in_view(id)->sealed, true, &object),
+    ck_assert_int_eq(object_open(partition->seal_key, keyring_cluster(fixture.keyring),
+                                 partition->id, id.base, in_view(id)->sealed, true, &object),
                      QH_OK);
     return object;
 }
@@ -504,8 +504,8 @@ static void write_amended(struct naming_id id, const struct amendment *amendment
     struct buffer value;
 
     ck_assert_int_eq(amendment_apply(amendment, opened, &changed), QH_OK);
-    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
-                                 id.base, 0, changed, OBJECT_WIDE, &value),
+    ck_assert_int_eq(object_seal(partition->seal_key, keyring_cluster(fixture.keyring),
+                                 partition->id, id.base, 0, changed, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);

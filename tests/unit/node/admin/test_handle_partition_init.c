@@ -50,7 +50,7 @@ static void put_object(unsigned number, bool destroyable)
     memcpy(id, &number, sizeof number);
     key = record_key_object(first, id);
     ck_assert_int_eq(object_create((struct attributes){list, 3}, false, &object), QH_OK);
-    ck_assert_int_eq(object_seal(fixture_partition(3)->key, hsm_cluster, first, id, 0, object,
+    ck_assert_int_eq(object_seal(fixture_partition(3)->seal_key, hsm_cluster, first, id, 0, object,
                                  OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
@@ -133,8 +133,8 @@ static struct buffer make_session_key(void)
     struct buffer sealed;
 
     ck_assert_int_eq(object_create((struct attributes){list, 4}, false, &object), QH_OK);
-    ck_assert_int_eq(object_seal(partition->key, hsm_cluster, first, NULL, partition->generation,
-                                 object, OBJECT_WIDE, &sealed),
+    ck_assert_int_eq(object_seal(partition->seal_key, hsm_cluster, first, NULL,
+                                 partition->generation, object, OBJECT_WIDE, &sealed),
                      QH_OK);
     object_free(object);
     return sealed;

@@ -119,8 +119,8 @@ static struct buffer seal_note(const uint8_t id[OBJECT_ID_SIZE], enum object_for
     amendment.object = made;
     amendment_put_id(&amendment, id);
     ck_assert_int_eq(amendment_apply(&amendment, made, &object), QH_OK);
-    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
-                                 id, 0, object, form, &value),
+    ck_assert_int_eq(object_seal(partition->seal_key, keyring_cluster(fixture.keyring),
+                                 partition->id, id, 0, object, form, &value),
                      QH_OK);
     object_free(made);
     object_free(object);

@@ -68,8 +68,8 @@ static void put_object(uint8_t fill, const struct attribute *list, unsigned coun
 
     ck_assert_int_eq(object_create(template, false, &object), QH_OK);
     memset(id, fill, sizeof id);
-    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
-                                 id, 0, object, OBJECT_WIDE, &value),
+    ck_assert_int_eq(object_seal(partition->seal_key, keyring_cluster(fixture.keyring),
+                                 partition->id, id, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     key = record_key_object(partition->id, id);
     kept = record_key_destroyed(1000u + fill, partition->id, id);

@@ -150,8 +150,8 @@ void asking_put_key(struct bytes label, bool marked)
                      QH_OK);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, asking.key));
     key = record_key_object(partition->id, asking.key);
-    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
-                                 asking.key, 0, object, OBJECT_WIDE, &value),
+    ck_assert_int_eq(object_seal(partition->seal_key, keyring_cluster(fixture.keyring),
+                                 partition->id, asking.key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
     buffer_free(&value);

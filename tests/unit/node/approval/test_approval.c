@@ -473,7 +473,7 @@ static void put_key_with(CK_ATTRIBUTE_TYPE type)
     ck_assert_uint_eq(object_format(object), type == CKA_QUADHSM_APPROVAL ? 4 : 1);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id_of_key));
     key = record_key_object(partition, id_of_key);
-    ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
+    ck_assert_int_eq(object_seal(fixture_partition(3)->seal_key, keyring_cluster(fixture.keyring),
                                  partition, id_of_key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));

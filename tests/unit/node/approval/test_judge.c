@@ -54,8 +54,8 @@ static void put_key_at(bool marked, uint64_t until_unix_s)
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id_of_key));
     key = until_unix_s > 0 ? record_key_destroyed(until_unix_s, first, id_of_key)
                            : record_key_object(first, id_of_key);
-    ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring), first,
-                                 id_of_key, 0, object, OBJECT_WIDE, &value),
+    ck_assert_int_eq(object_seal(fixture_partition(3)->seal_key, keyring_cluster(fixture.keyring),
+                                 first, id_of_key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
     buffer_free(&value);

@@ -65,7 +65,7 @@ static void put_key_with(CK_ATTRIBUTE_TYPE type)
                      QH_OK);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id_of_key));
     key = record_key_object(partition, id_of_key);
-    ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
+    ck_assert_int_eq(object_seal(fixture_partition(3)->seal_key, keyring_cluster(fixture.keyring),
                                  partition, id_of_key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
@@ -186,7 +186,7 @@ START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
 
     ck_assert_int_eq(fixture_ask(restore, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
-    ck_assert_int_eq(object_open(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
+    ck_assert_int_eq(object_open(fixture_partition(3)->seal_key, keyring_cluster(fixture.keyring),
                                  fixture_partition(3)->id, id_of_key, record.value, true, &object),
                      QH_OK);
     ck_assert(object_flag(object, CKA_QUADHSM_APPROVAL));

@@ -146,7 +146,7 @@ START_TEST(attributes_are_set_and_the_material_stays)
     ck_assert_uint_gt(stored_object->mod_revision, stored_object->create_revision);
     ck_assert_int_eq(seal_counter(stored_object->sealed, &counter), QH_OK);
     ck_assert_uint_eq(counter, 1);
-    ck_assert_int_eq(object_open(directory_partition(view_directory(view), partition)->key,
+    ck_assert_int_eq(object_open(directory_partition(view_directory(view), partition)->seal_key,
                                  keyring_cluster(keyring), partition, id.base,
                                  stored_object->sealed, true, &object),
                      QH_OK);
@@ -167,7 +167,7 @@ static void relabel_it(void)
     struct store_record record;
     struct txn_builder builder;
     struct buffer sealed;
-    const struct secret *secret = directory_partition(view_directory(view), partition)->key;
+    const struct secret *secret = directory_partition(view_directory(view), partition)->seal_key;
 
     with_text(&template, CKA_ID, "theirs");
     ck_assert(store_get(store, record_key_bytes(&key), &record));

@@ -354,7 +354,7 @@ START_TEST(a_copy_by_an_older_build_still_counts_as_stored)
     ck_assert_int_eq(object_with_origins(plain, &unknown, 0, &old), QH_OK);
     assert_value(old, ORIGINS_ATTRIBUTE, none);
     view_enter();
-    ck_assert_int_eq(object_seal(directory_partition(view_directory(view), partition)->key,
+    ck_assert_int_eq(object_seal(directory_partition(view_directory(view), partition)->seal_key,
                                  keyring_cluster(keyring), partition, NULL, 0, old, OBJECT_WIDE,
                                  &sealed),
                      QH_OK);
@@ -618,7 +618,7 @@ static struct buffer old_twin(struct bytes key, bool trusted)
     ck_assert_int_eq(object_create(all_of(&template), true, &plain), QH_OK);
     ck_assert_int_eq(object_with_origins(plain, &origins, 0, &old), QH_OK);
     view_enter();
-    ck_assert_int_eq(object_seal(directory_partition(view_directory(view), partition)->key,
+    ck_assert_int_eq(object_seal(directory_partition(view_directory(view), partition)->seal_key,
                                  keyring_cluster(keyring), partition, NULL, 0, old, OBJECT_WIDE,
                                  &sealed),
                      QH_OK);

@@ -31,7 +31,7 @@ static void put_key_as(const char *label, bool leaves, uint8_t ret_id[OBJECT_ID_
     key = record_key_object(partition, ret_id);
     view_enter();
     ck_assert_int_eq(
-        object_seal(directory_partition(view_directory(fixture.node.view), partition)->key,
+        object_seal(directory_partition(view_directory(fixture.node.view), partition)->seal_key,
                     hsm_cluster, partition, ret_id, 0, object, OBJECT_WIDE, &value),
         QH_OK);
     view_leave();

@@ -647,7 +647,7 @@ static double seconds_since(const struct timespec *start)
 static void fill_store(void)
 {
     struct directory *directory = hsm_directory(keyring, store);
-    const struct secret *key = directory_partition(directory, first)->key;
+    const struct secret *key = directory_partition(directory, first)->seal_key;
 
     for (unsigned number = 0; number < MANY; number += 50) {
         struct txn_builder builder;

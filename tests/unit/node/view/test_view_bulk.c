@@ -34,7 +34,7 @@ static enum qh_err open_object(void *data, const struct store_record *record,
         return QH_OK;
     }
     ck_assert(record_key_is_object(record->key, &partition, &id));
-    ck_assert_int_eq(object_open_split(directory_partition(opener.directory, partition)->key,
+    ck_assert_int_eq(object_open_split(directory_partition(opener.directory, partition)->seal_key,
                                        hsm_cluster, partition, id, record->value, opener.room,
                                        &split),
                      QH_OK);

@@ -91,7 +91,7 @@ static void read_directory(void)
     partition = directory_partition(view_directory(view), first);
     ck_assert_ptr_nonnull(partition);
     ck_assert_str_eq(partition->name, "first");
-    ck_assert_uint_eq(secret_size(partition->key), 32);
+    ck_assert_uint_eq(secret_size(partition->seal_key), 32);
     view_leave();
 }
 
