@@ -89,6 +89,7 @@ static void drop_work(struct request *request)
     }
     free(request->change); /* left over if the control thread's queue was full */
     free(request->details);
+    free(request->sentence);
     free(request->officers);
     free(request->used_keys);
     if (request->named.id.len > 0) {

@@ -84,6 +84,7 @@ struct request {
     /* A keyed hash of the new PIN or password, which the handler has wiped from @message. */
     uint8_t new_pin_mac[32];
     char *details;  /* replaces the arguments in the audit event. Freed with the request */
+    char *sentence; /* for the audit event (approval/sentence.h), or NULL. Freed with the request */
     char *officers; /* their names; NULL: none were needed. Freed with the request */
     struct used_keys *used_keys; /* for the audit trail (used_keys.h); NULL: none were noted */
     /* For a part of a stream (streams.h): the stream's serial number, and whether the usage log had
