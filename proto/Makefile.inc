@@ -7,6 +7,7 @@ PROTO_FILES = \
 	proto/audit.proto \
 	proto/backup.proto \
 	proto/credentials.proto \
+	proto/exposure.proto \
 	proto/names.proto \
 	proto/placement.proto \
 	proto/renewal.proto \

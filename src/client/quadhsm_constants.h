@@ -143,6 +143,7 @@ enum quadhsm_attribute_type {
 #define QUADHSM_CKA_ROTATE_EVERY 0xD148000AUL        /* number of seconds; 0: never */
 #define QUADHSM_CKA_WITH_HMAC 0xD148000BUL           /* flag: each new version gets an HMAC key */
 #define QUADHSM_CKA_HAND_OUT 0xD148000CUL            /* flag: see quadhsm_hand_out() */
+#define QUADHSM_CKA_EXPOSED 0xD148000DUL /* flag, read-only: a stolen node had the key */
 /* The nodes set these numbers, which are times in Unix seconds. */
 #define QUADHSM_CKA_CREATED_AT 0xD1480010UL
 #define QUADHSM_CKA_ACTIVATED_AT 0xD1480011UL

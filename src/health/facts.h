@@ -147,6 +147,18 @@ struct facts_copy {
     bool superseded;    /* if there is none: the last copy needs a secret that was replaced */
 };
 
+/* MasterKeyState of proto/exposure.proto. */
+struct facts_master_key {
+    bool known;
+    unsigned reseals;
+    uint64_t made_unix_s, age_s;
+    bool made_earlier;
+    uint64_t grace_ends_unix_s;
+    uint64_t exposed_objects;
+    unsigned exposed_pins, exposed_credentials;
+    bool acknowledged;
+};
+
 /* The missing gateways come first, so the limit hides none of them for one that works. */
 #define FACTS_GATEWAYS_MAX 64u
 struct facts_gateways {
@@ -177,6 +189,7 @@ struct facts {
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or it is not known */
     int64_t backup_age_s;   /* by the clock of the node that gave the facts */
     struct facts_copy copy;
+    struct facts_master_key master_key;
     struct facts_trail trail;
     struct facts_worn worn;
     struct facts_concerns concerns;
@@ -257,5 +270,11 @@ const char *facts_gateway_seen(const struct facts_gateway *gateway, char room[FA
 /* "the leader prefers east, west; repair replaces a voter after 10m". The text is empty for a
  * cluster without replicas and without these settings. */
 void facts_placement(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
+
+/* "the master key is 12 days old, and was replaced once". The text is empty if nothing is known. */
+void facts_master_key_age(const struct facts_master_key *key, char ret_text[FACTS_TEXT_ROOM]);
+
+/* "3 keys, 1 PIN and 0 credentials". Returns false if nothing is exposed. */
+bool facts_exposed(const struct facts_master_key *key, char ret_text[FACTS_TEXT_ROOM]);
 
 #endif

@@ -69,6 +69,7 @@
     X(VERSIONS, "versions", false)                 \
     X(ROOM, "room", false)                         \
     X(WORN_KEY, "worn_key", false)                 \
+    X(EXPOSURE, "exposure", false)                 \
     X(BACKUP, "backup", false)                     \
     X(AUDIT, "audit", false)
 
@@ -83,9 +84,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also 22 for each node, one for each partition and gateway, and 46 for the cluster. */
+/* Also 22 for each node, one for each partition and gateway, and 48 for the cluster. */
 #define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 46u)
+    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 48u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

@@ -29,6 +29,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_kind.c \
 	src/hsm/object_nested.c \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
+	src/hsm/reseal/exposure.c src/hsm/reseal/exposure.h \
 	src/hsm/named.c src/hsm/named.h \
 	src/hsm/named_return.c src/hsm/named_return.h \
 	src/hsm/object_private.h \

@@ -92,6 +92,7 @@ static bool read_settings(const Qhrec__Settings *message, struct directory *dire
     directory->keep_s = message->keep_s;
     directory->approvals_needed = message->approvals_needed;
     directory->approval_kinds = message->approval_kinds;
+    directory->exposure_acknowledged = message->exposure_acknowledged;
     directory->monitor_off = message->monitor_off;
     directory->unlock_by_member = message->unlock_by_member;
     directory->repair_after_s = message->repair_after_s;

@@ -137,6 +137,7 @@ struct directory {
     uint32_t repair_after_s;   /* a voter that is silent for so long is replaced; 0: never */
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */
+    bool exposure_acknowledged;
     bool frozen;
     struct former *former; /* NULL: the master key was never replaced */
     struct directory_role so;

@@ -11,6 +11,8 @@
 #include "crypto/key/pq_set.h"
 #include "hsm/object_private.h"
 
+static const struct attribute exposed = {CKA_QUADHSM_EXPOSED, {(const uint8_t[]){1}, 1}};
+
 void object_free(struct object *object)
 {
     if (object == NULL) {
@@ -54,6 +56,9 @@ const struct attribute *object_attribute(const struct object *object, CK_ATTRIBU
 {
     const struct attribute *found = find_own(object, type);
 
+    if (type == CKA_QUADHSM_EXPOSED) {
+        return object->exposed ? &exposed : NULL;
+    }
     return found == NULL && object->common != NULL ? find_own(object->common, type) : found;
 }
 
@@ -147,10 +152,10 @@ void object_id(const struct object *object, uint8_t ret_id[OBJECT_ID_SIZE])
     QH_ASSERT(object_unique_id(object_bytes(object, CKA_UNIQUE_ID), ret_id));
 }
 
-/* The readable parts of key material, sorted by type. */
+/* The readable parts of key material and the flag of the header, sorted by type. */
 struct parts {
     unsigned count;
-    struct attribute list[6];
+    struct attribute list[7];
     struct secret *block; /* the values point into it; NULL: into the object's material */
 };
 
@@ -191,6 +196,16 @@ static QH_RESULT open_parts(const struct object *object, struct parts *ret_parts
     return QH_OK;
 }
 
+/* Clients refuse an object with more than ATTRIBUTES_MAX attributes. */
+static void add_exposed(const struct object *object, struct parts *parts)
+{
+    unsigned common_count = object->common != NULL ? object->common->attribute_count : 0;
+
+    if (object->exposed && object->attribute_count + common_count + parts->count < ATTRIBUTES_MAX) {
+        add_part(parts, exposed.type, exposed.value);
+    }
+}
+
 bool object_was_token(const struct object *object)
 {
     return object_attribute(object, OBJECT_WAS_TOKEN) != NULL;
@@ -223,6 +238,7 @@ QH_RESULT object_read(const struct object *object, enum object_export export, ob
     if (object->material != NULL && object_shows(object, export)) {
         err = open_parts(object, &parts);
     }
+    add_exposed(object, &parts);
     do {
         attribute = object_next(object, &walk);
         while (err == QH_OK && next < parts.count &&

@@ -3,13 +3,17 @@
  *
  * The plaintext of an object's value, little-endian:
  *
- *   u8 form, u8 zero, u16 attribute count, u32 material size
+ *   u8 form, u8 flags, u16 attribute count, u32 material size
  *   attributes, sorted by type:
  *     form 1, wide      u64 type, u32 size, value
  *     form 2, compact   u16 type, u8 size, value
  *                       or, if the type is 0xffff or more or the size is 256 or more:
  *                       u16 0xffff, and the attribute in the wide form
  *   material (crypto/key/key.h)
+ *
+ * The only flag is 1, exposed (reseal/exposure.h). Clients see it as the attribute
+ * CKA_QUADHSM_EXPOSED. It is not stored as one, so it also fits into an object that is at its
+ * limits.
  *
  * The compact form nearly halves the record of a small key, and nodes keep all records in memory.
  * Records in the wide form stay valid, and become compact when their object is changed.
@@ -52,6 +56,7 @@ struct object {
     CK_OBJECT_CLASS object_class;
     CK_KEY_TYPE key_type; /* CK_UNAVAILABLE_INFORMATION if it is no key */
     bool token, is_private;
+    bool exposed;     /* Copies and changes keep it. */
     bool was_compact; /* it was decoded from OBJECT_COMPACT; @block is always wide */
     unsigned attribute_count;
     struct attribute *attributes; /* sorted by type; point into @block */
@@ -220,6 +225,11 @@ QH_RESULT object_encode(const struct object *object, enum object_form form,
 /* @with_material false leaves object->material NULL. Errors: QH_EMALFORMED, QH_EVERSION, QH_ENOMEM.
  */
 QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **ret_object);
+
+/* Mark the encoded object @plain in place, if it is a secret key, a private key, or a private data
+ * object with a value. This sets one bit of the header, and allocates nothing.
+ * Errors: QH_EMALFORMED, QH_EVERSION. */
+QH_RESULT object_mark_exposed(uint8_t *plain, size_t size);
 
 /* Encode and seal, or open and decode. @partition_key: directory_partition.seal_key. For a session
  * object @id is NULL, and @counter is the partition's generation.

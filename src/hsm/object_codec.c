@@ -11,6 +11,8 @@
 #include "wire/detail.h"
 
 #define OBJECT_PLAIN_MAX (STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD)
+#define OBJECT_FLAGS_OFFSET 1u /* in the header */
+#define OBJECT_FLAG_EXPOSED 1u
 
 bool object_attribute_fits(CK_OBJECT_CLASS object_class, CK_KEY_TYPE key_type,
                            const struct attribute *attribute)
@@ -109,7 +111,7 @@ QH_RESULT object_encode(const struct object *object, enum object_form form,
     }
     bytes_writer_init(&writer, secret_bytes(plain), size);
     bytes_write_u8(&writer, (uint8_t)form);
-    bytes_write_u8(&writer, 0);
+    bytes_write_u8(&writer, object->exposed ? OBJECT_FLAG_EXPOSED : 0);
     bytes_write_u16(&writer, (uint16_t)object->attribute_count);
     bytes_write_u32(&writer, (uint32_t)material_size);
     for (unsigned i = 0; i < object->attribute_count; i++) {
@@ -128,12 +130,12 @@ QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts)
     struct bytes_reader reader;
     struct bytes attributes;
     uint32_t material_size;
-    uint8_t form, zero;
+    uint8_t form, flags;
     unsigned count;
 
     bytes_reader_init(&reader, plain.base, plain.size);
     form = bytes_read_u8(&reader);
-    zero = bytes_read_u8(&reader);
+    flags = bytes_read_u8(&reader);
     count = bytes_read_u16(&reader);
     material_size = bytes_read_u32(&reader);
     if (reader.failed) {
@@ -142,11 +144,12 @@ QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts)
     if (form != OBJECT_WIDE && form != OBJECT_COMPACT) {
         return QH_EVERSION;
     }
-    if (zero != 0 || count > ATTRIBUTES_MAX || plain.size > OBJECT_PLAIN_MAX ||
-        material_size >= reader.left) {
+    if ((flags & ~OBJECT_FLAG_EXPOSED) != 0 || count > ATTRIBUTES_MAX ||
+        plain.size > OBJECT_PLAIN_MAX || material_size >= reader.left) {
         return QH_EMALFORMED;
     }
     ret_parts->form = (enum object_form)form;
+    ret_parts->exposed = (flags & OBJECT_FLAG_EXPOSED) != 0;
     ret_parts->count = count;
     attributes = bytes_read_span(&reader, reader.left - material_size);
     ret_parts->material = bytes_read_span(&reader, material_size);
@@ -166,6 +169,7 @@ QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **
     if (err != QH_OK) {
         return err;
     }
+    object->exposed = parts.exposed;
     object->was_compact = parts.form == OBJECT_COMPACT;
     if (OBJECT_HEADER_SIZE + object->block_size + parts.material.size > OBJECT_PLAIN_MAX) {
         err = QH_EMALFORMED;
@@ -178,6 +182,29 @@ QH_RESULT object_decode(struct bytes plain, bool with_material, struct object **
     }
     *ret_object = object;
     return QH_OK;
+}
+
+static bool holds_secret(const struct object *object)
+{
+    CK_OBJECT_CLASS object_class = object_ulong(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
+
+    if (object_class == CKO_DATA) {
+        return object_flag(object, CKA_PRIVATE) && object_bytes(object, CKA_VALUE).size > 0 &&
+               object_attribute(object, CKA_QUADHSM_NAME) == NULL;
+    }
+    return object_class == CKO_SECRET_KEY || object_class == CKO_PRIVATE_KEY;
+}
+
+QH_RESULT object_mark_exposed(uint8_t *plain, size_t size)
+{
+    struct object_parts parts;
+    enum qh_err err = object_read_parts((struct bytes){plain, size}, &parts);
+
+    if (err == QH_OK &&
+        holds_secret(&(struct object){.attributes = parts.list, .attribute_count = parts.count})) {
+        plain[OBJECT_FLAGS_OFFSET] |= OBJECT_FLAG_EXPOSED;
+    }
+    return err;
 }
 
 /* The place of a sealed object. */

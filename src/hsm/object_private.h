@@ -136,6 +136,7 @@ struct bytes template_bytes(struct attributes template, CK_ATTRIBUTE_TYPE type);
 struct draft {
     CK_OBJECT_CLASS object_class;
     CK_KEY_TYPE key_type;
+    bool exposed;
     unsigned count, number_count;
     struct attribute list[DRAFT_ATTRIBUTES_MAX]; /* sorted by type */
     uint8_t numbers[DRAFT_ATTRIBUTES_MAX][sizeof(uint64_t)];
@@ -236,6 +237,7 @@ QH_RESULT object_read_list(struct bytes encoded, enum object_form form, unsigned
 /* The parts of an encoded object, which point into it. */
 struct object_parts {
     enum object_form form;
+    bool exposed;
     unsigned count; /* of attributes */
     struct attribute list[ATTRIBUTES_MAX];
     struct bytes material;

@@ -46,6 +46,7 @@ QH_RESULT object_split(struct bytes plain, struct object_split *ret_split)
     }
     ret_split->own_count = ret_split->common_count = 0;
     ret_split->own_size = 0;
+    ret_split->exposed = parts.exposed;
     bytes_writer_init(&common, ret_split->common, sizeof ret_split->common);
     for (unsigned i = 0; i < parts.count; i++) {
         if (is_common(&parts.list[i])) {
@@ -96,6 +97,7 @@ QH_RESULT object_split_join(const struct object_split *split, const struct objec
                                   .key_type = common->key_type,
                                   .token = common->token,
                                   .is_private = common->is_private,
+                                  .exposed = split->exposed,
                                   .attribute_count = split->own_count,
                                   .attributes = room,
                                   .block = block,

@@ -24,6 +24,7 @@
 #define OBJECT_COMMON_SIZE_MAX (ATTRIBUTES_MAX * (12u + OBJECT_COMMON_VALUE_MAX))
 
 struct object_split {
+    bool exposed;
     unsigned own_count, common_count;
     struct attribute own[ATTRIBUTES_MAX]; /* values point into the encoded object */
     size_t own_size;                      /* bytes of these values */

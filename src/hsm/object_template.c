@@ -82,6 +82,7 @@ QH_RESULT draft_init_from(struct draft *draft, const struct object *object)
     memset(draft, 0, sizeof *draft);
     draft->object_class = object->object_class;
     draft->key_type = object->key_type;
+    draft->exposed = object->exposed;
     while ((attribute = object_next(object, &walk)) != NULL) {
         draft_put(draft, attribute->type, attribute->value);
     }
@@ -503,6 +504,7 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
     }
     err = object_from_list((struct attributes){draft->list, draft->count}, ret_object);
     if (err == QH_OK) {
+        (*ret_object)->exposed = draft->exposed;
         (*ret_object)->material = draft->material;
         draft->material = NULL;
     }

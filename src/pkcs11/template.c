@@ -22,6 +22,7 @@ static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_DISABLED:
     case CKA_QUADHSM_WITH_HMAC:
     case CKA_QUADHSM_HAND_OUT:
+    case CKA_QUADHSM_EXPOSED:
         return FLAG;
     case CKA_QUADHSM_VERSION:
     case CKA_QUADHSM_STATE:

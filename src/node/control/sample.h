@@ -22,6 +22,7 @@ struct sample {
     uint64_t lost_revision;
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or the node has no key */
     struct facts_copy copy;
+    struct facts_master_key master_key;
     struct facts_trail trail;
     struct facts_worn worn;
     struct facts_concerns concerns;

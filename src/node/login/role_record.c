@@ -123,6 +123,7 @@ static void end_old(Qhrec__RoleAuth *auth)
     free_text(auth->old_verifier);
     auth->old_verifier = (char *)(uintptr_t)protobuf_c_empty_string;
     auth->old_epoch = 0;
+    auth->old_exposed = false;
     auth->old_until_unix_ms = 0;
 }
 
@@ -146,11 +147,13 @@ static QH_RESULT set_verifier(Qhrec__RoleAuth *auth, const char *verifier,
     if (overlap_until_unix_ms > 0 && auth->verifier[0] != '\0') {
         auth->old_verifier = auth->verifier;
         auth->old_epoch = auth->epoch;
+        auth->old_exposed = auth->exposed;
         auth->old_until_unix_ms = overlap_until_unix_ms;
     } else {
         free_text(auth->verifier);
     }
     auth->verifier = copy;
+    auth->exposed = false;
     raise_epoch(auth);
     return QH_OK;
 }

@@ -41,7 +41,7 @@ struct view_line {
     };
     struct view_entry *_Atomic first; /* NULL: not in use yet, or not any more */
     _Atomic uint32_t count;
-    _Atomic uint32_t key_count; /* only in VIEW_LINE_ALL */
+    _Atomic uint32_t key_count, exposed_count; /* only in VIEW_LINE_ALL */
     enum view_line_kind kind;
 };
 
@@ -404,6 +404,19 @@ static void count_key(const struct line_set *lines, const struct view_entry *ent
     }
 }
 
+static void count_entry(const struct line_set *lines, const struct view_entry *entry, bool added)
+{
+    struct view_line *all = lines->of[VIEW_LINE_ALL];
+
+    QH_ASSERT(all != NULL);
+    count_key(lines, entry, added);
+    if (entry->attributes.exposed && added) {
+        atomic_fetch_add_explicit(&all->exposed_count, 1, memory_order_relaxed);
+    } else if (entry->attributes.exposed) {
+        atomic_fetch_sub_explicit(&all->exposed_count, 1, memory_order_relaxed);
+    }
+}
+
 /* ---- graves ---- */
 
 /* Remember the position of a destroyed object. If memory runs out, the position is lost, and a
@@ -487,7 +500,7 @@ QH_RESULT view_index_add(struct view_index *index, struct view_entry *entry)
             link_entry(lines.of[kind], entry);
         }
     }
-    count_key(&lines, entry, true);
+    count_entry(&lines, entry, true);
     view_table_add(&index->entries, object_hash(index, &key), &entry->node);
     return QH_OK;
 }
@@ -541,8 +554,8 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry)
     if (err != QH_OK) {
         return err;
     }
-    count_key(&old_lines, old, false);
-    count_key(&lines, entry, true);
+    count_entry(&old_lines, old, false);
+    count_entry(&lines, entry, true);
     link_instead(&lines, entry, &old_lines, old);
     cds_lfht_node_init(&entry->node);
     VIEW_RCU_RELEASE(&entry->node);
@@ -563,7 +576,7 @@ static void remove_entry(struct view_index *index, struct view_entry *entry)
     struct line_set lines;
 
     QH_ASSERT(find_lines(index, entry, &lines) == QH_OK);
-    count_key(&lines, entry, false);
+    count_entry(&lines, entry, false);
     bury(index, entry);
     unlink_all(index, &lines, entry);
     view_tags_remove(&index->tags, partition_of(entry), &entry->object);
@@ -628,6 +641,11 @@ const struct view_table *view_index_tags(const struct view_index *index)
 uint64_t view_line_count(const struct view_line *line)
 {
     return atomic_load_explicit(&line->count, memory_order_relaxed);
+}
+
+uint64_t view_line_exposed_count(const struct view_line *line)
+{
+    return atomic_load_explicit(&line->exposed_count, memory_order_relaxed);
 }
 
 uint64_t view_line_key_count(const struct view_line *line)
