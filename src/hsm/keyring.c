@@ -231,18 +231,26 @@ QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record
 
 /* ---- partition keys ---- */
 
+QH_RESULT keyring_partition_wrap(const struct keyring *keyring,
+                                 const uint8_t partition[PARTITION_ID_SIZE],
+                                 const struct secret *key, struct buffer *ret_wrapped)
+{
+    struct seal_place place = {keyring->cluster, {partition, PARTITION_ID_SIZE}, 0};
+
+    return seal(keyring->keys[WRAPPING], &place, (struct bytes){secret_view(key), SEAL_KEY_SIZE},
+                ret_wrapped);
+}
+
 QH_RESULT keyring_partition_new(const struct keyring *keyring,
                                 const uint8_t partition[PARTITION_ID_SIZE], struct secret **ret_key,
                                 struct buffer *ret_wrapped)
 {
-    struct seal_place place = {keyring->cluster, {partition, PARTITION_ID_SIZE}, 0};
     SECRET_SCOPED struct secret *key = NULL;
     enum qh_err err = secret_new(SEAL_KEY_SIZE, &key);
 
     if (err == QH_OK) {
         randombytes_buf(secret_bytes(key), SEAL_KEY_SIZE);
-        err = seal(keyring->keys[WRAPPING], &place, (struct bytes){secret_view(key), SEAL_KEY_SIZE},
-                   ret_wrapped);
+        err = keyring_partition_wrap(keyring, partition, key, ret_wrapped);
     }
     return scoped_give(err, &key, ret_key);
 }

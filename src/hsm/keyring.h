@@ -61,12 +61,15 @@ QH_RESULT keyring_sign(const struct keyring *keyring, struct bytes record_key, s
 QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record_key,
                               struct bytes value, struct bytes *ret_plain); /* in @value */
 
-/* Create a partition key, and also wrap it for the partition's record; or open a wrapped one.
+/* Create a partition key, and wrap it for the partition's record; only wrap one; or open one.
  * Errors: QH_ENOMEM, QH_ESYSTEM; for opening also those of seal_open().
  * Owns: secret_free(), buffer_free(). */
 QH_RESULT keyring_partition_new(const struct keyring *keyring,
                                 const uint8_t partition[PARTITION_ID_SIZE], struct secret **ret_key,
                                 struct buffer *ret_wrapped);
+QH_RESULT keyring_partition_wrap(const struct keyring *keyring,
+                                 const uint8_t partition[PARTITION_ID_SIZE],
+                                 const struct secret *key, struct buffer *ret_wrapped);
 QH_RESULT keyring_partition_open(const struct keyring *keyring,
                                  const uint8_t partition[PARTITION_ID_SIZE], struct bytes wrapped,
                                  struct secret **ret_key);

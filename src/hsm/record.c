@@ -9,6 +9,7 @@
 #include "base/number.h"
 #include "base/secret.h"
 #include "crypto/core/seal.h"
+#include "hsm/record_kinds.h"
 #include "wire/frame.h"
 
 #define RECORD_VERSION 1u
@@ -184,15 +185,11 @@ bool record_key_is_trash(struct bytes key, struct record_trash *ret_trash)
     return true;
 }
 
-/* These records are signed and not sealed, because witnesses and locked nodes must read them. */
 static bool key_is_signed(struct bytes key)
 {
-    struct record_key format = record_key_format();
-    struct record_key unlock = record_key_unlock();
+    const struct record_kind *kind = record_kinds_find(key);
 
-    return (key.size >= 2 && (key.base[0] == 'n' || key.base[0] == 'x') && key.base[1] == '/') ||
-           bytes_compare(key, record_key_bytes(&format)) == 0 ||
-           bytes_compare(key, record_key_bytes(&unlock)) == 0;
+    return kind != NULL && kind->form == RECORD_SIGNED;
 }
 
 /* ---- values ---- */

@@ -12,6 +12,7 @@
  *   c/backup                           the last backup (last_backup.h)
  *   c/copy                             its last checked copy (node/control/last_copy.h)
  *   c/recovered                        the event of the last recovery (node/audit/recovery.h)
+ *   c/left-out                         the generation that a recovery has left out
  *   c/voters                           the voters that the audit trail knows (node/jobs/voters.h)
  *   c/unlock                           the cluster's key, sealed to the owner's shares: signed
  *   n/<raft id, 8 bytes big-endian>    nodes: signed, not sealed
@@ -51,8 +52,8 @@
  *   g/<role><event number>             blocks with older events of officers; role 1 byte, the
  *                                      number of the first event 8 bytes big-endian
  *
- * <...> are raw bytes of fixed size. <until> is a time in Unix seconds, 8 bytes big-endian. Pure.
- * Thread: any. */
+ * <...> are raw bytes of fixed size. <until> is a time in Unix seconds, 8 bytes big-endian. Each
+ * kind also has a row in record_kinds.c. Pure. Thread: any. */
 #ifndef QH_HSM_RECORD_H
 #define QH_HSM_RECORD_H
 

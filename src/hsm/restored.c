@@ -10,7 +10,7 @@
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
-#include "hsm/record.h"
+#include "hsm/record_kinds.h"
 #include "store/txn.h"
 #include "wire/frame.h"
 
@@ -42,16 +42,26 @@ struct restored_rank restored_rank(const struct backup_file_head *head, uint64_t
 
 /* ---- reading ---- */
 
-/* Count a record that is left out. The records m/ go with the old nodes, which are counted. */
-static bool leave_out(struct restored_left_out *left_out, struct bytes key)
+static bool is_resealed(const struct restored *restored, const struct backup_file_record *freeze)
 {
-    bool token = text_begins(key, "c/t/");
-    bool approval = text_begins(key, "q/");
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
-    left_out->join_tokens += token;
-    left_out->approvals += approval;
-    return token || approval || text_begins(key, "b/") || text_begins(key, "m/") ||
-           text_equals(key, "c/copy");
+    return record_open(restored->keyring, freeze->key, freeze->value, &qhrec__freeze__descriptor,
+                       &message) == QH_OK &&
+           ((const Qhrec__Freeze *)message)->resealed;
+}
+
+/* Count a record that is left out. The records m/ go with the old nodes, which are counted. */
+static bool leave_out(struct restored *restored, const struct backup_file_record *record)
+{
+    const struct record_kind *kind = record_kinds_find(record->key);
+
+    if (kind == NULL || kind->restore == RESTORE_KEEPS) {
+        return false;
+    }
+    restored->left_out.join_tokens += text_begins(record->key, "c/t/");
+    restored->left_out.approvals += text_begins(record->key, "q/");
+    return kind->restore != RESTORE_KEEPS_RESEALED || !is_resealed(restored, record);
 }
 
 static QH_RESULT load_records(struct restored *restored, struct backup_reader *reader)
@@ -61,7 +71,7 @@ static QH_RESULT load_records(struct restored *restored, struct backup_reader *r
 
     while (err == QH_OK) {
         err = backup_reader_next(reader, &from);
-        if (err == QH_OK && !leave_out(&restored->left_out, from.key)) {
+        if (err == QH_OK && !leave_out(restored, &from)) {
             struct store_record record = {.key = from.key,
                                           .value = from.value,
                                           .create_revision = from.create_revision,
@@ -154,11 +164,8 @@ static QH_RESULT check_signer(struct restored *restored, const uint8_t *signer)
 
 static QH_RESULT open_records(struct restored *restored, const uint8_t *signer)
 {
-    enum qh_err err = keyring_new(restored->cmk, restored->head.cluster, &restored->keyring);
+    enum qh_err err = check_signer(restored, signer);
 
-    if (err == QH_OK) {
-        err = check_signer(restored, signer);
-    }
     if (err == QH_OK) {
         err = directory_build(restored->keyring, restored->store, &restored->directory);
     }
@@ -185,14 +192,17 @@ QH_RESULT restored_read(struct restored *restored, struct backup_reader *reader,
     err = restored->head.format > formats_current() ? QH_EVERSION
                                                     : backup_reader_unlock(reader, recovery);
     if (err == QH_OK) {
+        err = secret_from(secret_view(backup_reader_master_key(reader)),
+                          BACKUP_FILE_MASTER_KEY_SIZE, &restored->cmk);
+    }
+    if (err == QH_OK) {
+        err = keyring_new(restored->cmk, restored->head.cluster, &restored->keyring);
+    }
+    if (err == QH_OK) {
         err = load_records(restored, reader);
     }
     if (err == QH_ECORRUPT && restored->problem == NULL) {
         restored->problem = backup_reader_problem(reader);
-    }
-    if (err == QH_OK) {
-        err = secret_from(secret_view(backup_reader_master_key(reader)),
-                          BACKUP_FILE_MASTER_KEY_SIZE, &restored->cmk);
     }
     return err == QH_OK ? open_records(restored, backup_reader_signer(reader)) : err;
 }

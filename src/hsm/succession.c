@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "base/text.h"
 #include "hsm/directory_credential.h"
 #include "hsm/directory_private.h"
@@ -149,6 +150,16 @@ const struct succession *succession_last(const struct directory *directory, cons
         }
     }
     return last;
+}
+
+uint64_t succession_next_number(const struct directory *directory)
+{
+    uint64_t number = 0;
+
+    for (unsigned i = 0; i < directory->succession_count; i++) {
+        number = number_max(number, directory->successions[i].number + 1);
+    }
+    return number;
 }
 
 const struct succession *succession_to_drop(const struct directory *directory)

@@ -38,6 +38,8 @@ struct succession {
 
 /* The last revoked gateway with this name, or NULL. */
 const struct succession *succession_last(const struct directory *directory, const char *name);
+/* RevokedGateway.number for the next revocation. */
+uint64_t succession_next_number(const struct directory *directory);
 /* The one to drop when there are SUCCESSIONS_MAX: the oldest, if possible of those not needed. */
 const struct succession *succession_to_drop(const struct directory *directory);
 

@@ -32,6 +32,8 @@ void staged_close(struct staged *file);
 /* Make a private folder and its missing parents, and sync their names. Returns 0, or -1 with errno
  * as mkdir() does. */
 int staged_make_folders(const char *path);
+/* Give the complete folder @part the new name @path, and sync that name. Not on Windows. */
+int staged_commit_folder(const char *part, const char *path);
 
 /* The folder for large temporary files, which $TMPDIR may name. */
 const char *staged_scratch_folder(void);

@@ -267,6 +267,12 @@ int staged_make_folders(const char *path)
     return result;
 }
 
+/* rename() replaces nothing but an empty folder. */
+int staged_commit_folder(const char *part, const char *path)
+{
+    return rename(part, path) == 0 ? sync_folder(path) : errno;
+}
+
 /* Prefer /var/tmp, because /tmp is often in memory. */
 const char *staged_scratch_folder(void)
 {

@@ -1,7 +1,6 @@
 /* Remembers and lists revoked gateways. See revoked.h. */
 #include "node/access/revoked.h"
 
-#include "base/number.h"
 #include "node/access/access.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
@@ -23,9 +22,7 @@ QH_RESULT revoked_keep(const struct node *node, const struct directory_client *c
         return err;
     }
     revoked.client = record;
-    for (unsigned i = 0; i < directory->succession_count; i++) {
-        revoked.number = number_max(revoked.number, directory->successions[i].number + 1);
-    }
+    revoked.number = succession_next_number(directory);
     if (directory->succession_count >= SUCCESSIONS_MAX) {
         key = record_key_succession(succession_to_drop(directory)->revoked.id);
         change_delete(list, record_key_bytes(&key));

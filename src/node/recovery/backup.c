@@ -7,9 +7,10 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "crypto/recovery/backup_file.h"
 #include "hsm/formats.h"
-#include "hsm/record.h"
+#include "hsm/record_kinds.h"
 #include "node/audit/event.h"
 #include "raft-glue/base/aside.h"
 #include "wire/frame.h"
@@ -60,11 +61,11 @@ static void release(struct backup *backup)
 
 /* ---- records ---- */
 
-/* A backup omits the stored answers (r/), which are useless to another generation, and the hash
- * over the store (s/, entry/store_digest.h), which is computed again. */
 static bool is_left_out(struct bytes key)
 {
-    return key.size >= 2 && key.base[1] == '/' && (key.base[0] == 'r' || key.base[0] == 's');
+    const struct record_kind *kind = record_kinds_find(key);
+
+    return kind != NULL && kind->restore == RESTORE_NEVER_SEES;
 }
 
 struct filling {
@@ -130,11 +131,14 @@ static void make_page(struct backup *backup)
 
 static uint64_t count_records(const struct store_view *view)
 {
-    struct record_key answers = record_prefix("r"), digest = record_prefix("s");
+    uint64_t count = store_view_count(view, (struct bytes){NULL, 0});
 
-    return store_view_count(view, (struct bytes){NULL, 0}) -
-           store_view_count(view, record_key_bytes(&answers)) -
-           store_view_count(view, record_key_bytes(&digest));
+    for (const struct record_kind *kind = record_kinds; kind->name != NULL; kind++) {
+        if (kind->restore == RESTORE_NEVER_SEES) {
+            count -= store_view_count(view, text_bytes(kind->name));
+        }
+    }
+    return count;
 }
 
 static void write_partitions(struct backup *backup, const struct directory *directory,

@@ -1,0 +1,102 @@
+/* The table of the kinds of records. */
+#include "hsm/record_kinds.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+/* clang-format off */
+const struct record_kind record_kinds[] = {
+    /* Partitions and their objects. The most frequent kind comes first. */
+    {"o/",          RECORD_OBJECT, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"k/",          RECORD_OBJECT, RESTORE_KEEPS,          RESEAL_KEEPS,           true},
+    {"p/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_EDITS_PARTITION, false},
+    {"d/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_EDITS_PARTITION, true},
+    {"j/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"z/",          RECORD_PLAIN,  RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"u/",          RECORD_PLAIN,  RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"y/",          RECORD_PLAIN,  RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+
+    /* Clients and users. */
+    {"a/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"i/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"f/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"v/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"w/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_EDITS_USER,      false},
+    {"l/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+
+    /* The cluster. */
+    {"c/settings",  RECORD_SEALED, RESTORE_KEEPS,          RESEAL_EDITS_SETTINGS,  false},
+    {"c/ca",        RECORD_SEALED, RESTORE_KEEPS,          RESEAL_RENEWS,          false},
+    {"c/former",    RECORD_SEALED, RESTORE_KEEPS,          RESEAL_RENEWS,          false},
+    {"c/unlock",    RECORD_SIGNED, RESTORE_KEEPS,          RESEAL_RENEWS,          false},
+    {"c/format",    RECORD_SIGNED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"c/freeze",    RECORD_SEALED, RESTORE_KEEPS_RESEALED, RESEAL_DROPS,           false},
+    {"c/backup",    RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"c/copy",      RECORD_SEALED, RESTORE_DROPS,          RESEAL_DROPS,           false},
+
+    /* Nodes. A restore reads n/ in order to remove these nodes for good. */
+    {"n/",          RECORD_SIGNED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"x/",          RECORD_SIGNED, RESTORE_KEEPS,          RESEAL_KEEPS,           false},
+    {"m/",          RECORD_SEALED, RESTORE_DROPS,          RESEAL_DROPS,           false},
+    {"c/t/",        RECORD_SEALED, RESTORE_DROPS,          RESEAL_DROPS,           false},
+    {"c/left-out",  RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+
+    /* Approvals may have been spent after the backup. */
+    {"q/",          RECORD_SEALED, RESTORE_DROPS,          RESEAL_DROPS,           false},
+    {"b/",          RECORD_SEALED, RESTORE_DROPS,          RESEAL_DROPS,           false},
+
+    /* The audit trail. A new signature would vouch for events that a thief may have written. */
+    {"e/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"h/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"g/",          RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"c/audit",     RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"c/retention", RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"c/exported",  RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"c/recovered", RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+    {"c/voters",    RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           false},
+
+    /* Stored answers and the state of the store are useless to another generation. */
+    {"r/",          RECORD_SEALED, RESTORE_NEVER_SEES,     RESEAL_DROPS,           false},
+    {"s/",          RECORD_PLAIN,  RESTORE_NEVER_SEES,     RESEAL_DROPS,           false},
+    {.name = NULL},
+};
+/* clang-format on */
+
+static bool is_of(const struct record_kind *kind, struct bytes key)
+{
+    return kind->name[strlen(kind->name) - 1] == '/' ? text_begins(key, kind->name)
+                                                     : text_equals(key, kind->name);
+}
+
+const struct record_kind *record_kinds_find(struct bytes key)
+{
+    for (const struct record_kind *kind = record_kinds; key.size > 0 && kind->name != NULL;
+         kind++) {
+        if (key.base[0] == (uint8_t)kind->name[0] && is_of(kind, key)) {
+            return kind;
+        }
+    }
+    return NULL;
+}
+
+bool record_kinds_place(const struct record_kind *kind, struct bytes key,
+                        struct record_key *ret_place)
+{
+    struct record_trash trash;
+
+    if (key.size > sizeof ret_place->base) {
+        return false;
+    }
+    if (!kind->in_trash) {
+        memcpy(ret_place->base, key.base, key.size);
+        ret_place->size = key.size;
+        return true;
+    }
+    if (!record_key_is_trash(key, &trash)) {
+        return false;
+    }
+    *ret_place = trash.object != NULL ? record_key_object(trash.partition, trash.object)
+                                      : record_key_partition(trash.partition);
+    return true;
+}
