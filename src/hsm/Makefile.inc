@@ -41,6 +41,8 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/revision_proof.c src/hsm/revision_proof.h \
 	src/hsm/record.c src/hsm/record.h \
 	src/hsm/record_kinds.c src/hsm/record_kinds.h \
+	src/hsm/reseal/trail.c src/hsm/reseal/trail.h \
+	src/hsm/reseal/trail_event.c src/hsm/reseal/trail_event.h \
 	src/hsm/restored.c src/hsm/restored.h \
 	src/hsm/rule.c src/hsm/rule.h \
 	src/hsm/rules.c src/hsm/rules.h \
