@@ -194,7 +194,9 @@ struct facts {
     struct facts_worn worn;
     struct facts_concerns concerns;
     struct facts_gateways gateways;
-    uint32_t repair_after_s; /* A replica replaces a voter that is silent for so long. 0: never */
+    bool frozen;
+    uint64_t freeze_revision; /* as in ClusterState; only the command knows it */
+    uint32_t repair_after_s;  /* A replica replaces a voter that is silent for so long. 0: never */
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */
     unsigned node_count;

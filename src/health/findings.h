@@ -51,6 +51,7 @@
     X(SELF_TEST, "self_test", true)                \
     X(WRONG_RESULTS, "wrong_results", true)        \
     X(OVERLOADED, "overloaded", true)              \
+    X(FROZEN, "frozen", true)                      \
     X(FORGOTTEN, "forgotten", false)               \
     X(FORWARDED, "forwarded", false)               \
     X(RESERVE, "reserve", false)                   \
@@ -84,9 +85,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also 22 for each node, one for each partition and gateway, and 48 for the cluster. */
+/* Also 22 for each node, one for each partition and gateway, and 49 for the cluster. */
 #define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 48u)
+    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 49u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

@@ -371,6 +371,22 @@ static void judge_backup(const struct judge *judge)
     }
 }
 
+static void judge_freeze(const struct judge *judge)
+{
+    struct finding *finding;
+
+    if (!judge->facts->frozen) {
+        return;
+    }
+    finding =
+        ADD(judge, FINDING_FROZEN, FINDING_WARNING,
+            "the cluster is frozen, so it refuses changes of keys, users, clients and settings");
+    findings_advise(
+        finding,
+        "finish the reseal if one is in progress, and then run `quadhsm cluster freeze --off`");
+    findings_brief(finding, "frozen");
+}
+
 void judge_upkeep(const struct judge *judge)
 {
     for (unsigned i = 0; i < judge->facts->gateways.count; i++) {
@@ -378,6 +394,7 @@ void judge_upkeep(const struct judge *judge)
             judge_gateway(judge, &judge->facts->gateways.all[i]);
         }
     }
+    judge_freeze(judge);
     judge_certificates(judge);
     judge_concerns(judge);
     judge_clocks(judge);

@@ -47,6 +47,7 @@ libqh_node_a_SOURCES = \
 	src/node/cluster/handle_cluster.c \
 	src/node/cluster/handle_copied.c \
 	src/node/cluster/handle_endpoints.c \
+	src/node/cluster/handle_freeze.c \
 	src/node/cluster/handle_limits.c \
 	src/node/cluster/handle_members.c \
 	src/node/cluster/handle_placement.c \
@@ -57,6 +58,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/concerns.c src/node/control/concerns.h \
 	src/node/control/control.c src/node/control/control.h \
 	src/node/control/control_private.h \
+	src/node/control/freeze.c src/node/control/freeze.h \
 	src/node/control/job.c src/node/control/job.h \
 	src/node/control/last_copy.c src/node/control/last_copy.h \
 	src/node/control/left_out.c src/node/control/left_out.h \

@@ -51,6 +51,7 @@ static const struct row rows[DETAIL_REASON_COUNT] = {
     ROW(CLIENT, "client", ANY_ERROR, ANYWHERE, "this client", "this certificate",
         "only for clients", "only clients that", "another client's", "the client's certificate",
         "the client has"),
+    ROW(FROZEN, "frozen", QH_EREFUSED, WHOLE, NULL),
 #undef ROW
 };
 

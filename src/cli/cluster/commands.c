@@ -191,6 +191,10 @@ static const struct option_spec prefer_options[] = {
     OPT_FLAG("none", "prefer no region"),
     OPT_END,
 };
+static const struct option_spec freeze_options[] = {
+    OPT_FLAG("off", "lift the freeze"),
+    OPT_END,
+};
 static const struct option_spec repair_options[] = {
     OPT_TEXT("after", "DURATION", "switch it on, for voters that are dead for so long (5s to 30d)"),
     OPT_FLAG("off", "switch it off"),
@@ -296,6 +300,16 @@ const struct command cluster_commands[] = {
      "A repair needs a majority, moves one vote at a time, and is in the audit trail. Choose a\n"
      "time that is longer than a reboot. Only a change needs the security officer's login.",
      "quadhsm cluster repair --after 10m", repair_options, cli_so_options, placement_run_repair},
+    {"cluster", "freeze", "", 0, 0, "Refuse changes, so that the next backup lacks nothing.",
+     "A frozen cluster refuses changes of keys, partitions, users, PINs, clients and settings.\n"
+     "Scheduled rotations, renewals of clients and the emptying of the trash wait. Keys stay\n"
+     "usable. Logins, approvals, backups, the audit trail and the commands for nodes go on.\n\n"
+     "Each security officer can lift the freeze, without an approval. So that this stays\n"
+     "possible, you can still enroll an administrator, renew one at a control socket, and reset\n"
+     "an officer's password. `cluster exposure` also works in full. Make a new backup after any\n"
+     "of these changes.\n\n"
+     "The freeze outlasts restarts. A restored cluster is frozen only if its backup was resealed.",
+     "quadhsm cluster freeze", freeze_options, cli_so_options, cluster_run_freeze},
     {"cluster", "recover", "", 0, 0,
      "Continue from one stopped node after a permanent loss of quorum.",
      "Runs on the node's own machine, as root or as the user that runs quadhsmd.\n\n"

@@ -341,6 +341,8 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         .backup_age_s = state->backup_age_s,
         .copy = fill_copy(state->copy),
         .trail = read_trail(state->audit),
+        .frozen = state->freeze_revision != 0,
+        .freeze_revision = state->freeze_revision,
         .repair_after_s = state->repair_after_s,
     };
     for (size_t i = 0; i < state->n_preferred && i < PREFERRED_REGIONS_MAX; i++) {

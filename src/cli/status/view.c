@@ -471,9 +471,11 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
                                   "keys", (json_int_t)facts->partitions[i].objects));
     }
     return json_pack(
-        "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "
+        "{s:o, s:s, s:b, s:o, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, "
+        "s:o, s:o, "
         "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i, s:o}",
         "cluster", cli_json_text(facts->cluster), "health", verdict_health_name(verdict->health),
+        "frozen", (int)facts->frozen, "freeze_revision", cli_json_nonzero(facts->freeze_revision),
         "verdict", cli_json_text(verdict->headline), "voters", (int)outlook->voters, "voters_alive",
         (int)outlook->answering, "revision", (json_int_t)facts->revision, "term",
         (json_int_t)facts->term, "generation", (json_int_t)facts->generation, "last_index",

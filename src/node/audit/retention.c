@@ -229,17 +229,19 @@ const struct job_type audit_retention_job = {
 /* ---- a full chain of security officers ---- */
 
 /* No single officer can make many of these changes over the network: a client is revoked only once,
- * and a new limit either makes room or releases events. */
+ * a freeze is lifted only once, and a new limit either makes room or releases events. */
 static bool passes_when_full(const struct request *request, const struct facts_trail *use)
 {
     const Quadhsm__Request *message = request->message;
     uint64_t limit = message->op_case == QUADHSM__REQUEST__OP_CLUSTER_LIMITS
                          ? message->cluster_limits->audit_officer_events
                          : 0;
+    bool thaws =
+        message->op_case == QUADHSM__REQUEST__OP_CLUSTER_FREEZE && message->cluster_freeze->off;
 
     return request->officers != NULL || request->origin == REQUEST_FROM_CONTROL ||
-           message->op_case == QUADHSM__REQUEST__OP_CLIENT_REVOKE || limit > use->so_events ||
-           (limit > 0 && limit < use->officer_events_max);
+           message->op_case == QUADHSM__REQUEST__OP_CLIENT_REVOKE || thaws ||
+           limit > use->so_events || (limit > 0 && limit < use->officer_events_max);
 }
 
 QH_RESULT audit_retention_gate(const struct request *request, const Quadhsm__AuditEvent *event,

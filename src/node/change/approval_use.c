@@ -10,6 +10,7 @@
 #include "node/approval/record.h"
 #include "node/change/sources.h"
 #include "node/control/change_list_private.h"
+#include "node/control/freeze.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -22,6 +23,7 @@ const char approval_use_off[] =
 struct taking { /* stored in request->state */
     void (*again)(struct request *request);
     struct approval_export *export; /* NULL for a use of the key */
+    bool stores;                    /* the use ends in a change */
     uint8_t key[OBJECT_ID_SIZE];
     const struct request *request;
     struct sources sources;
@@ -157,10 +159,13 @@ static QH_RESULT take_or_propose(struct request *request, const struct store *st
     const struct taking *taking = request->state;
     struct approval_officers officers;
     SCOPED(approval_record_close) struct approval_record record = {0};
-    enum qh_err err =
-        approval_record_find(request, store, taking->export != NULL ? is_for_export : is_for_use,
-                             taking, &record, &officers);
+    enum qh_err err = taking->stores ? freeze_check(store, ret_detail) : QH_OK;
 
+    if (err != QH_OK) {
+        return err;
+    }
+    err = approval_record_find(request, store, taking->export != NULL ? is_for_export : is_for_use,
+                               taking, &record, &officers);
     if (err == QH_ENOTFOUND) {
         return taking->export != NULL ? propose_export(request, store, taking, list, ret_detail)
                                       : refuse_use(request);
@@ -211,7 +216,7 @@ static void on_taken(struct request *request)
 }
 
 static void take(struct request *request, const uint8_t *key, struct approval_export *export,
-                 void (*again)(struct request *request))
+                 bool stores, void (*again)(struct request *request))
 {
     struct taking *taking;
 
@@ -224,6 +229,7 @@ static void take(struct request *request, const uint8_t *key, struct approval_ex
     }
     taking->again = again;
     taking->export = export;
+    taking->stores = stores;
     memcpy(taking->key, key, sizeof taking->key);
     taking->request = request;
     taking->sources = (struct sources){view_revision(request->node->view), {taking->key}};
@@ -240,20 +246,20 @@ static void take(struct request *request, const uint8_t *key, struct approval_ex
     change_run_before(request, taking->key, build_take, on_taken);
 }
 
-void approval_use_take(struct request *request, const Quadhsm__ObjectRef *ref,
+void approval_use_take(struct request *request, const Quadhsm__ObjectRef *ref, bool stores,
                        void (*again)(struct request *request))
 {
     if (ref->id.len != OBJECT_ID_SIZE) {
         request_answer(request, QH_EAPPROVAL, approval_session_refused);
         return;
     }
-    take(request, ref->id.data, NULL, again);
+    take(request, ref->id.data, NULL, stores, again);
 }
 
 void approval_export_take(struct request *request, struct approval_export *export,
                           void (*again)(struct request *request))
 {
-    take(request, export->key, export, again);
+    take(request, export->key, export, false, again);
 }
 
 /* ---- asking for an approval ---- */

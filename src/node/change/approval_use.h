@@ -15,8 +15,9 @@ extern const char approval_use_off[]; /* what to do while the policy has no appr
 
 /* Subtract one use of the key from its approval, then call @again on a worker with
  * request->approved set. Without an approval the request is answered with QH_EAPPROVAL. The request
- * must have no state. Thread: any that owns the request. */
-void approval_use_take(struct request *request, const Quadhsm__ObjectRef *ref,
+ * must have no state. If the use @stores an object, a frozen cluster refuses it without spending
+ * the approval. Thread: any that owns the request. */
+void approval_use_take(struct request *request, const Quadhsm__ObjectRef *ref, bool stores,
                        void (*again)(struct request *request));
 
 /* The same for an export. Owns: takes @export. */

@@ -23,6 +23,7 @@
 #include "node/change/stored_values.h"
 #include "node/change/turns.h"
 #include "node/control/change_list_private.h"
+#include "node/control/freeze.h"
 #include "node/control/wait.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -468,6 +469,9 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
         err = change->build(request, store, list, ret_detail);
     }
     if (err == QH_OK && list->err == QH_OK) {
+        err = freeze_gate(request, store, list, ret_detail);
+    }
+    if (err == QH_OK && list->err == QH_OK) {
         err = room_gate(request, store, list, ret_detail);
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
@@ -625,7 +629,7 @@ static void begin(struct request *request)
         answer_failure(change, QH_EBUSY);
     } else if (control_is_alone(request->node)) {
         answer_no_majority(change);
-    } else if (work != NULL) {
+    } else if (work != NULL && freeze_revision(control_store(control)) == 0) {
         work(end(change));
     } else {
         attempt(change);
@@ -688,9 +692,20 @@ void change_run_optional(struct request *request, change_build build, uint64_t u
                                   .until_ms = until_ms});
 }
 
+/* This node may lag behind the end of a freeze, so its refusal is confirmed like any other. */
+static enum qh_err build_precheck(struct request *request, const struct store *store,
+                                  struct change_list *list, const char **ret_detail)
+{
+    enum qh_err err = freeze_check(store, ret_detail);
+
+    (void)list;
+    return err == QH_OK ? change_redo(request, request->change->work) : err;
+}
+
 void change_precheck(struct request *request, void (*work)(struct request *request))
 {
-    run(request, &(struct change){.work = work});
+    run(request, &(struct change){
+                     .build = build_precheck, .work = work, .attempts_max = CHANGE_ATTEMPTS_MAX});
 }
 
 void change_run(struct request *request, change_build build)

@@ -32,9 +32,10 @@ typedef enum qh_err (*change_build)(struct request *request, const struct store 
 /* Hand the request to the control thread, then build, propose and answer it. Thread: any that owns
  * the request.
  *
- * The answer can be QH_EINVAL (the request has no request_id), an error of @build, QH_ECONFLICT
- * (all attempts were refused), QH_ENOQUORUM (there is no majority, and the change was not made),
- * QH_EUNKNOWN (no majority confirmed the change in time, so it may still happen), or QH_EBUSY. */
+ * The answer can be QH_EINVAL (the request has no request_id), an error of @build, QH_EREFUSED
+ * (control/freeze.h), QH_ECONFLICT (all attempts were refused), QH_ENOQUORUM (there is no majority,
+ * and the change was not made), QH_EUNKNOWN (no majority confirmed the change in time, so it may
+ * still happen), or QH_EBUSY. */
 void change_run(struct request *request, change_build build);
 /* The same, with more attempts, for a record that many clients change at the same time. */
 void change_run_contended(struct request *request, change_build build);
@@ -55,8 +56,8 @@ void change_run_then(struct request *request, change_build build,
 void change_run_before(struct request *request, const uint8_t key[OBJECT_ID_SIZE],
                        change_build build, void (*then)(struct request *request));
 /* Call this before costly work that ends in change_run(). If the request was done before, it gets
- * its answer now. Without a majority it is refused. Otherwise @work is called on the control
- * thread, and must hand the work to another thread. The possible errors are those of
+ * its answer now. Without a majority, or during a freeze, it is refused. Otherwise @work is called
+ * on the control thread, and must hand the work to another thread. The possible errors are those of
  * change_run(). */
 void change_precheck(struct request *request, void (*work)(struct request *request));
 /* Call this before the functions above for a request of the control socket, because its client

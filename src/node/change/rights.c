@@ -36,7 +36,7 @@ static size_t list_records(const struct request *request, struct record_key ret_
 static bool compare_once(struct change_list *list, const struct store *store,
                          const struct record_key *key)
 {
-    unsigned compares = 0;
+    unsigned compares = 1; /* of txn_build_once() */
 
     for (unsigned i = 0; i < list->count; i++) {
         const struct change_item *item = &list->items[i];

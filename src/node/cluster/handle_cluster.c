@@ -10,6 +10,7 @@
 #include "node/control/client_seen.h"
 #include "node/control/client_times.h"
 #include "node/control/concerns.h"
+#include "node/control/freeze.h"
 #include "node/partition/partition_info.h"
 #include "node/admin/admin.h"
 #include "node/member/node_state.h"
@@ -480,6 +481,7 @@ static QH_RESULT fill_cluster(struct request *request)
     state->store_size_max = directory->store_size_max;
     state->client_count = directory->client_count;
     state->format = formats_writable(directory);
+    state->freeze_revision = freeze_revision(control_store(control));
     state->lost_revision = control_lost_revision(control);
     state->forged_by = node_state_name(directory, status.forged_by);
     if (request->message->cluster_status->confirm > 0) {

@@ -6,6 +6,8 @@
 #include "base/explain.h"
 #include "base/scoped.h"
 #include "node/control/change_list_private.h"
+#include "node/control/freeze.h"
+#include "wire/frame.h"
 
 void change_list_clear(struct change_list *list)
 {
@@ -52,6 +54,14 @@ void change_delete(struct change_list *list, struct bytes key)
     list_add(list, (struct change_item){.step = CHANGE_DELETE}, key, (struct bytes){NULL, 0});
 }
 
+void change_recreate(struct change_list *list, const struct store_record *record)
+{
+    list_add(list, (struct change_item){.step = CHANGE_DELETE, .same_content = true}, record->key,
+             (struct bytes){NULL, 0});
+    list_add(list, (struct change_item){.step = CHANGE_PUT, .same_content = true}, record->key,
+             record->value);
+}
+
 /* All compares precede the first write, regardless of the order in which they were added. */
 static void fill(const struct change_list *list, struct txn_builder *builder)
 {
@@ -87,14 +97,18 @@ QH_RESULT change_list_encode(const struct change_list *list, const uint8_t id[ON
     return txn_build_end(&builder, ret_transaction);
 }
 
-QH_RESULT change_list_propose(const struct change_list *list, struct replica *replica,
+QH_RESULT change_list_propose(struct change_list *list, struct replica *replica,
                               unsigned timeout_ms, propose_cb cb, void *data)
 {
     static const uint8_t answer = 1; /* an empty answer would mark a fenced id */
     SCOPED(buffer_free) struct buffer transaction = {0};
     uint8_t id[ONCE_ID_SIZE];
-    enum qh_err err;
+    const char *detail;
+    enum qh_err err = freeze_gate(NULL, replica_store(replica), list, &detail);
 
+    if (err != QH_OK) {
+        return err;
+    }
     randombytes_buf(id, sizeof id);
     err = change_list_encode(list, id, replica_store(replica),
                              (struct bytes){&answer, sizeof answer}, &transaction);
@@ -163,4 +177,22 @@ QH_RESULT change_put_sealed(struct change_list *list, const struct keyring *keyr
     struct store_record record;
 
     return put_after(list, keyring, key, find(store, key, &record), message);
+}
+
+QH_RESULT change_touch_record(struct change_list *list, const struct keyring *keyring,
+                              const struct store *store, const struct record_key *key,
+                              const ProtobufCMessageDescriptor *type)
+{
+    struct store_record record;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    enum qh_err err = record_load(keyring, store, key, type, &message, &record);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = change_put_record(list, keyring, key, &record, message);
+    if (err == QH_OK && list->err == QH_OK) {
+        list->items[list->count - 1].same_content = true;
+    }
+    return err;
 }

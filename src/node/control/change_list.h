@@ -15,6 +15,8 @@ void change_compare(struct change_list *list, enum txn_compare_kind kind, struct
                     uint64_t argument);
 void change_put(struct change_list *list, struct bytes key, struct bytes value);
 void change_delete(struct change_list *list, struct bytes key);
+/* Delete @record and put it again unchanged, so that it counts as new. */
+void change_recreate(struct change_list *list, const struct store_record *record);
 /* Refuse the change if the record @key is no longer as it is in @store. */
 void change_compare_unchanged(struct change_list *list, const struct store *store,
                               const struct record_key *key);
@@ -34,5 +36,10 @@ QH_RESULT change_update_record(struct change_list *list, const struct control *c
 QH_RESULT change_put_sealed(struct change_list *list, const struct keyring *keyring,
                             const struct store *store, const struct record_key *key,
                             const ProtobufCMessage *message);
+/* Write the record @key again with its content, so that concurrent changes which compare it are
+ * refused. Errors: also those of record_load(). */
+QH_RESULT change_touch_record(struct change_list *list, const struct keyring *keyring,
+                              const struct store *store, const struct record_key *key,
+                              const ProtobufCMessageDescriptor *type);
 
 #endif

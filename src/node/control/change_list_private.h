@@ -12,6 +12,7 @@ struct change_item {
     enum txn_compare_kind kind;
     uint64_t argument;
     struct buffer key, value;
+    bool same_content; /* the transaction leaves the record's plaintext as it is */
 };
 
 struct change_list {
@@ -27,9 +28,10 @@ QH_RESULT change_list_encode(const struct change_list *list, const uint8_t id[ON
                              struct buffer *ret_transaction);
 
 /* Propose a change for which no client needs a stored answer. It gets a random id.
- * Errors: those of change_list_encode() and replica_propose(); @cb is not called then. */
+ * Errors: those of freeze_gate(), change_list_encode() and replica_propose(); @cb is not called
+ * then. */
 #define CHANGE_LIST_TIMEOUT_MS 10000u /* if no request has a deadline for it */
-QH_RESULT change_list_propose(const struct change_list *list, struct replica *replica,
+QH_RESULT change_list_propose(struct change_list *list, struct replica *replica,
                               unsigned timeout_ms, propose_cb cb, void *data);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "node/control/change_list_private.h"
 #include "node/control/control_private.h"
+#include "node/control/freeze.h"
 #include "node/control/shared_time.h"
 #include "node/request/own_request.h"
 
@@ -85,6 +86,7 @@ static void run(struct job *job, uint64_t now_ms)
     job->now_ms = now_ms;
     job->next_ms = now_ms + type->every_ms;
     if (((type->needs & JOB_LEADER) != 0 && !control_is_leader(control)) ||
+        ((type->needs & JOB_THAWED) != 0 && freeze_revision(control_store(control)) != 0) ||
         ((type->needs & JOB_TIME) != 0 && !shared_time_now(job->node, &job->unix_ms))) {
         return;
     }

@@ -24,7 +24,10 @@ enum job_needs {
     /* Most voters share a time (shared_time.h), which the job gets as @unix_ms. Otherwise the run
      * is skipped. A job that destroys, expires or rotates anything reads no other wall clock. */
     JOB_TIME = 1 << 2,
-    JOB_EMPTY = 1 << 3 /* The job runs only before the init or join. */
+    JOB_EMPTY = 1 << 3, /* The job runs only before the init or join. */
+    /* The run is skipped during a freeze (freeze.h). Other jobs run, and the runner silently drops
+     * the changes that the freeze forbids. */
+    JOB_THAWED = 1 << 4
 };
 
 struct job {

@@ -187,6 +187,7 @@ static void add_directory(const struct view *view, const struct directory *direc
     (void)snprintf(facts->cluster, sizeof facts->cluster, "%s", directory->cluster_name);
     facts->store_size_max = directory->store_size_max;
     facts->client_count = directory->client_count;
+    facts->frozen = directory->frozen;
     facts->repair_after_s = directory->repair_after_s;
     facts->preferred_count = directory->preferred_count;
     memcpy(facts->preferred, directory->preferred, sizeof facts->preferred);

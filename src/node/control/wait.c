@@ -107,7 +107,7 @@ static void on_barrier(void *data, const struct propose_result *result)
 
 static void start_barrier(struct control *control)
 {
-    const struct change_list nothing = {.err = QH_OK};
+    struct change_list nothing = {.err = QH_OK};
 
     if (control->barrier_running != 0 || control->barrier_wanted == control->barrier_done ||
         control->replica == NULL) {

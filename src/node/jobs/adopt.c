@@ -102,4 +102,4 @@ static enum qh_err build(struct job *job, struct change_list *list)
                                                              : QH_ENOTFOUND;
 }
 
-const struct job_type adopt_job = {.needs = JOB_UNLOCKED, .build = build};
+const struct job_type adopt_job = {.needs = JOB_UNLOCKED | JOB_THAWED, .build = build};

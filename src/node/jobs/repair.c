@@ -114,9 +114,9 @@ static QH_RESULT put_exchange(const struct job *job, const struct directory *dir
 {
     struct record_key key = record_key_settings();
     struct repair *repair = job->state;
-    MESSAGE_SCOPED ProtobufCMessage *settings = NULL;
     enum qh_err err =
-        control_load_record(job->control, &key, &qhrec__settings__descriptor, &settings);
+        change_touch_record(list, control_keyring(job->control), control_store(job->control), &key,
+                            &qhrec__settings__descriptor);
 
     if (err != QH_OK) {
         return err;
@@ -129,9 +129,7 @@ static QH_RESULT put_exchange(const struct job *job, const struct directory *dir
     if (err == QH_OK) {
         err = votes_put(list, job->control, exchange.demoted, false);
     }
-    return err == QH_OK
-               ? audit_own_update(list, job->node, &key, settings, "repair", repair->details)
-               : err;
+    return err == QH_OK ? audit_own_put(list, job->node, "repair", repair->details) : err;
 }
 
 static enum qh_err build(struct job *job, struct change_list *list)

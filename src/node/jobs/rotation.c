@@ -13,6 +13,7 @@
 
 #include "base/log.h"
 #include "hsm/named.h"
+#include "node/control/freeze.h"
 #include "node/control/wear.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -157,7 +158,7 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
     struct walk *walk = job->state;
     char id[2 * OBJECT_ID_SIZE + 1];
 
-    if (is_lasting(err)) {
+    if (is_lasting(err) && freeze_revision(control_store(job->control)) == 0) {
         log_warning("a scheduled rotation has failed: %s partition=%s id=%s",
                     detail != NULL && detail[0] != '\0' && strstr(detail, walk->name) == NULL
                         ? detail
@@ -175,7 +176,7 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
 }
 
 const struct job_type rotation_job = {.every_ms = 1000,
-                                      .needs = JOB_LEADER | JOB_UNLOCKED | JOB_TIME,
+                                      .needs = JOB_LEADER | JOB_UNLOCKED | JOB_TIME | JOB_THAWED,
                                       .state_size = sizeof(struct walk),
                                       .run = run,
                                       .answered = answered};

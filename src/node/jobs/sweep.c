@@ -56,8 +56,7 @@ static void put_again(struct change_list *list, const struct returning *returnin
                        returning->records[i].mod_revision);
     }
     for (unsigned i = 0; i < returning->count; i++) {
-        change_delete(list, returning->records[i].key);
-        change_put(list, returning->records[i].key, returning->records[i].value);
+        change_recreate(list, &returning->records[i]);
     }
     change_put(list, record_key_bytes(mark), id);
 }

@@ -223,10 +223,6 @@ QH_RESULT role_record_touch_settings(const struct keyring *keyring, const struct
                                      struct change_list *list)
 {
     struct record_key key = record_key_settings();
-    struct store_record record;
-    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
-    enum qh_err err =
-        record_load(keyring, store, &key, &qhrec__settings__descriptor, &message, &record);
 
-    return err == QH_OK ? change_put_record(list, keyring, &key, &record, message) : err;
+    return change_touch_record(list, keyring, store, &key, &qhrec__settings__descriptor);
 }

@@ -171,6 +171,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     directory = view_directory(node->view);
     self = directory_node(directory, status.id);
     state->drained = self != NULL && self->drained;
+    state->frozen = directory->frozen;
     leader = directory_node(directory, status.leading ? status.id : status.leader);
     state->leader = wire_string(leader != NULL ? leader->name : "");
     state->forged_by = node_state_name(directory, status.forged_by);

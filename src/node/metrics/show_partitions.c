@@ -103,6 +103,8 @@ static void show_objects(const struct show *show, const struct directory *direct
     show_gauge(show, "quadhsm_partitions", "Partitions.", directory->partition_count);
     show_gauge(show, "quadhsm_partitions_limit", "How many partitions the cluster may have.",
                directory->partitions_max);
+    show_gauge(show, "quadhsm_frozen", "1 if the cluster is frozen, and refuses changes.",
+               directory->frozen);
     show_gauge(show, "quadhsm_store_limit_bytes",
                "The size of the store from which on new objects are refused.",
                (double)directory->store_size_max);

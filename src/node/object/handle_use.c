@@ -449,7 +449,7 @@ static void ask_officers(struct request *request, struct mech_params *params, st
     } else if (request->whole != NULL) {
         hand_back(request);
     } else {
-        approval_use_take(request, use->ref, run_use);
+        approval_use_take(request, use->ref, false, run_use);
     }
 }
 

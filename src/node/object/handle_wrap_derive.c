@@ -135,7 +135,7 @@ static void end_wrap(struct request *request, const struct approvals *approvals)
     } else if (approvals->export != NULL) {
         approval_export_take(request, approvals->export, run_wrap);
     } else {
-        approval_use_take(request, wrap->wrapping, run_wrap);
+        approval_use_take(request, wrap->wrapping, false, run_wrap);
     }
 }
 
@@ -471,7 +471,9 @@ static void run_making(struct request *request)
     }
     object_free(what.other.object);
     if (asks && err == QH_OK) {
-        approval_use_take(request, making.ref, run_making);
+        bool stores = object_answer_flag(making.template, making.count, CKA_TOKEN, false);
+
+        approval_use_take(request, making.ref, stores, run_making);
     } else if (asks || what.detail != NULL) {
         object_context_answer(request, err, what.detail);
     } else {

@@ -19,7 +19,7 @@ static bool sole_voter;
 
 __typeof__(change_list_propose) __real_change_list_propose;
 TEST_WRAPS(change_list_propose);
-enum qh_err __wrap_change_list_propose(const struct change_list *list, struct replica *replica,
+enum qh_err __wrap_change_list_propose(struct change_list *list, struct replica *replica,
                                        unsigned timeout_ms, propose_cb cb, void *data)
 {
     if (data != &control) {

@@ -1,0 +1,109 @@
+/* Decides which transactions a frozen cluster refuses. See freeze.h. */
+#include "node/control/freeze.h"
+
+#include "base/text.h"
+#include "node/control/change_list_private.h"
+#include "node/request/node.h"
+#include "wire/detail.h"
+
+/* The prefixes of the records that may change during a freeze (hsm/record.h). */
+/* clang-format off */
+static const char *const passing[] = {
+    /* A restore replaces the nodes. */
+    "n/", "x/", "m/", "c/t/", "c/left-out",
+    /* It drops approvals, and the store's own records. */
+    "q/", "b/", "s/",
+    /* Logins and uses go on, and are counted. */
+    "l/", "v/", "j/", "z/",
+    /* The audit trail and the backups go on. */
+    "e/", "h/", "g/", "c/audit", "c/retention", "c/exported", "c/recovered", "c/voters",
+    "c/backup", "c/copy",
+    /* The jobs of a restored cluster make these changes again. */
+    "u/", "c/ca", "c/format",
+    "c/freeze",
+};
+/* clang-format on */
+
+static bool is_passing(struct bytes key)
+{
+    for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
+        if (text_begins(key, passing[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_lasting(const struct change_list *list)
+{
+    for (unsigned i = 0; i < list->count; i++) {
+        const struct change_item *item = &list->items[i];
+
+        if (item->step != CHANGE_COMPARE && !item->same_content &&
+            !is_passing(buffer_bytes(item->key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* To lift the freeze, an officer needs a password and an administrator's client. The answer to a
+ * theft must not wait either. */
+static bool cannot_wait(const struct request *request)
+{
+    const Quadhsm__Request *message = request->message;
+    const struct directory_client *client;
+
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_PASSWORD_RESET:
+    case QUADHSM__REQUEST__OP_GRACE_END:
+    case QUADHSM__REQUEST__OP_EXPOSURE_ACKNOWLEDGE:
+        return true;
+    case QUADHSM__REQUEST__OP_CLIENT_ENROLL:
+        return message->client_enroll->admin;
+    case QUADHSM__REQUEST__OP_CLIENT_REISSUE:
+        client = directory_client_by_name(view_directory(request->node->view),
+                                          message->client_reissue->name);
+        return client != NULL && client->admin;
+    default:
+        return false;
+    }
+}
+
+uint64_t freeze_revision(const struct store *store)
+{
+    struct record_key key = record_key_freeze();
+    struct store_record record;
+
+    return store_get(store, record_key_bytes(&key), &record) ? record.mod_revision : 0;
+}
+
+QH_RESULT freeze_check(const struct store *store, const char **ret_detail)
+{
+    if (freeze_revision(store) == 0) {
+        return QH_OK;
+    }
+    *ret_detail = detail_mark(DETAIL_REASON_FROZEN,
+                              "the cluster is frozen, so the change was not made; keys stay "
+                              "usable; try again after `quadhsm cluster freeze --off`");
+    return QH_EREFUSED;
+}
+
+QH_RESULT freeze_gate(const struct request *request, const struct store *store,
+                      struct change_list *list, const char **ret_detail)
+{
+    struct record_key key = record_key_freeze();
+    struct store_record record;
+
+    if (!is_lasting(list)) {
+        return QH_OK;
+    }
+    change_compare_unchanged(list, store, &key);
+    if (request == NULL || !cannot_wait(request)) {
+        return freeze_check(store, ret_detail);
+    }
+    if (store_get(store, record_key_bytes(&key), &record)) {
+        change_put(list, record.key, record.value);
+    }
+    return QH_OK;
+}
