@@ -26,6 +26,19 @@ QH_RESULT buffer_copy(struct bytes from, struct buffer *ret_buffer)
     return err;
 }
 
+QH_RESULT buffer_join(struct bytes first, struct bytes second, struct buffer *ret_buffer)
+{
+    enum qh_err err = buffer_new(first.size + second.size, ret_buffer);
+
+    if (err == QH_OK && first.size > 0) {
+        memcpy(ret_buffer->base, first.base, first.size);
+    }
+    if (err == QH_OK && second.size > 0) {
+        memcpy(ret_buffer->base + first.size, second.base, second.size);
+    }
+    return err;
+}
+
 void buffer_free(struct buffer *buffer)
 {
     free(buffer->base);

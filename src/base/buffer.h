@@ -19,6 +19,8 @@ struct buffer {
  * Owns: the caller releases *ret_buffer with buffer_free(). */
 QH_RESULT buffer_new(size_t size, struct buffer *ret_buffer);
 QH_RESULT buffer_copy(struct bytes from, struct buffer *ret_buffer);
+/* The same for @first followed by @second. */
+QH_RESULT buffer_join(struct bytes first, struct bytes second, struct buffer *ret_buffer);
 
 /* Release the memory without wiping it, and leave @buffer empty. */
 void buffer_free(struct buffer *buffer);

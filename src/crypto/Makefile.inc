@@ -57,6 +57,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/pki/pem.c \
 	src/crypto/pki/pki.c src/crypto/pki/pki.h \
 	src/crypto/pki/pki_private.h \
+	src/crypto/pki/rollover.c src/crypto/pki/rollover.h \
 	src/crypto/pki/witness.h \
 	src/crypto/recovery/backup_file.c src/crypto/recovery/backup_file.h \
 	src/crypto/recovery/backup_file_private.h \

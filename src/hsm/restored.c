@@ -240,6 +240,12 @@ static QH_RESULT issue_certificate(struct restored *restored, const char *name, 
         err = pki_issue_node(ca, ca_key, buffer_bytes(request), name, now_unix_s,
                              &restored->node_cert);
     }
+    if (err == QH_OK) {
+        err = buffer_copy(wire_span(authority->former_roots), &restored->former_roots);
+    }
+    if (err == QH_OK) {
+        err = buffer_copy(wire_span(authority->cross_certificates), &restored->cross_certificates);
+    }
     return err == QH_OK ? buffer_copy(ca, &restored->ca_cert) : err;
 }
 
@@ -452,6 +458,8 @@ void restored_close(struct restored *restored)
     keyring_free(restored->keyring);
     directory_free(restored->directory);
     free(restored->ca_cert.base);
+    free(restored->former_roots.base);
+    free(restored->cross_certificates.base);
     free(restored->node_cert.base);
 }
 

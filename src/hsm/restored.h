@@ -85,6 +85,7 @@ struct restored { /* all zero at first */
     /* From restored_found(). */
     struct secret *node_key;
     struct buffer ca_cert, node_cert;
+    struct buffer former_roots, cross_certificates; /* as in the record Authority */
     const char *problem; /* after an error: what is wrong with the file, or NULL; static storage */
 };
 

@@ -255,8 +255,10 @@ static enum qh_err open_port(struct node *node)
     enum qh_err err = boot_tls_open(node->config, control_cluster(node->control), &tls);
 
     if (err == QH_OK) {
-        struct tls_server_files files = {
-            .ca_file = tls.ca_file, .cert_file = tls.cert_file, .key = tls.key};
+        struct tls_server_files files = {.ca_file = tls.ca_file,
+                                         .cert_file = tls.cert_file,
+                                         .former_file = tls.former_file,
+                                         .key = tls.key};
 
         err = services_start(node, &files, &node->services);
         if (err == QH_OK) {

@@ -15,14 +15,19 @@ static bool authority_extend(X509 *cert)
            pki_extension_add(cert, cert, NID_key_usage, "critical,keyCertSign,cRLSign");
 }
 
+bool pki_root_sign(X509 *cert, EVP_PKEY *key)
+{
+    return X509_set_issuer_name(cert, X509_get_subject_name(cert)) == 1 && authority_extend(cert) &&
+           pki_extension_add(cert, cert, NID_subject_key_identifier, "hash") &&
+           X509_sign(cert, key, pki_digest(key)) > 0;
+}
+
 static bool authority_fill(X509 *cert, EVP_PKEY *key, const char *cluster_name)
 {
     X509_NAME *name = X509_get_subject_name(cert);
 
     return pki_name_add(name, "O", cluster_name) && pki_name_add(name, "CN", PKI_AUTHORITY_NAME) &&
-           X509_set_issuer_name(cert, name) == 1 && authority_extend(cert) &&
-           pki_extension_add(cert, cert, NID_subject_key_identifier, "hash") &&
-           X509_sign(cert, key, EVP_sha256()) > 0;
+           pki_root_sign(cert, key);
 }
 
 QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struct buffer *ret_cert,

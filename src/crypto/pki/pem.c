@@ -63,6 +63,14 @@ QH_RESULT pki_cert_to_pem(struct bytes cert, struct buffer *ret_pem)
     return pki_to_pem("CERTIFICATE", cert, ret_pem);
 }
 
+QH_RESULT pki_cert_prepend(struct bytes cert, struct bytes rest, struct buffer *ret_pem)
+{
+    SCOPED(buffer_free) struct buffer first = {0};
+    enum qh_err err = pki_cert_to_pem(cert, &first);
+
+    return err == QH_OK ? buffer_join(buffer_bytes(first), rest, ret_pem) : err;
+}
+
 QH_RESULT pki_request_to_pem(struct bytes csr, struct buffer *ret_pem)
 {
     return pki_to_pem("CERTIFICATE REQUEST", csr, ret_pem);

@@ -99,6 +99,8 @@ QH_RESULT pki_cert_pin(struct bytes cert, uint8_t ret_pin[FINGERPRINT_SIZE]);
 QH_RESULT pki_to_pem(const char *label, struct bytes der, struct buffer *ret_pem);
 QH_RESULT pki_cert_to_pem(struct bytes cert, struct buffer *ret_pem);
 QH_RESULT pki_key_to_pem(const struct secret *key, struct secret **ret_pem);
+/* @cert as PEM, followed by the text @rest, without a zero byte. */
+QH_RESULT pki_cert_prepend(struct bytes cert, struct bytes rest, struct buffer *ret_pem);
 /* The first certificate of a PEM text. Errors: QH_EMALFORMED. */
 QH_RESULT pki_cert_from_pem(struct bytes pem, struct buffer *ret_cert);
 /* A private key that is not encrypted, in any form that OpenSSL reads, as PKCS#8 DER.

@@ -47,5 +47,7 @@ X509 *pki_cert_begin(EVP_PKEY *key, uint64_t now_unix_s, uint32_t days);
 bool pki_serial_set(X509 *cert);
 bool pki_name_add(X509_NAME *name, const char *field, const char *text);
 bool pki_extension_add(X509 *cert, X509 *issuer, int nid, const char *text);
+/* Complete @cert, which has its subject, as the root certificate of @key. */
+bool pki_root_sign(X509 *cert, EVP_PKEY *key);
 
 #endif

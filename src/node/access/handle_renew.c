@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "crypto/pki/lineage.h"
+#include "crypto/pki/rollover.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "hsm/succession.h"
@@ -35,6 +36,7 @@ struct renewal {
     const Qhrec__Client *client;
     uint64_t ends_unix_s; /* of the newest certificate */
     struct bytes issued;  /* that certificate; empty if it is not stored */
+    bool former;          /* A former key of the authority has issued it. */
 
     uint64_t now_s;
     Quadhsm__ClientCertificate *answer;
@@ -132,7 +134,7 @@ static QH_RESULT share(const struct keyring *keyring, const struct store *store,
 }
 
 /* Does the caller get the newest certificate instead of a new one? The officer never gets a
- * certificate that was issued by a clock that was ahead. */
+ * certificate that was issued by a clock that was ahead, or before a reseal. */
 static bool is_shared(const struct renewal *renewal)
 {
     struct pki_life life;
@@ -141,7 +143,7 @@ static bool is_shared(const struct renewal *renewal)
         return !renewal->newest;
     }
     if (renewal->officer) {
-        return life.from_s <= renewal->now_s && is_fresh(renewal, &life) &&
+        return life.from_s <= renewal->now_s && !renewal->former && is_fresh(renewal, &life) &&
                pki_cert_fits(renewal->issued, renewal->csr);
     }
     if (renewal->newest) {
@@ -149,6 +151,15 @@ static bool is_shared(const struct renewal *renewal)
     }
     /* The holder of a replaced key never gets a certificate, so share() refuses it. */
     return renewal->now_s < life.until_s || !pki_cert_fits(renewal->issued, renewal->csr);
+}
+
+static bool is_former(const struct keyring *keyring, const struct store *store, struct bytes cert)
+{
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
+    const char *detail;
+
+    return admin_load_authority(keyring, store, &authority, &detail) == QH_OK &&
+           !rollover_is_issuer(wire_span(authority->certificate), cert);
 }
 
 /* @renewal has only the fields from the caller. */
@@ -179,6 +190,7 @@ static QH_RESULT renew_client(struct request *request, const struct store *store
         control_load_record(node->control, &key, &quadhsm__issued_certificate__descriptor, &issued);
     if (err == QH_OK) {
         renewal.issued = wire_span(issued->certificate);
+        renewal.former = is_former(view_keyring(node->view), store, renewal.issued);
     } else if (err != QH_ENOTFOUND) {
         *ret_detail =
             "the record of the client's newest certificate is damaged: revoke the client, "

@@ -63,6 +63,7 @@ QH_RESULT boot_tls_open(const struct node_config *config, const uint8_t cluster[
     enum qh_err err = QH_ENOMEM;
 
     if (asprintf(&tls.ca_file, "%s/" TLS_DIR "/ca.crt", config->data) >= 0 &&
+        asprintf(&tls.former_file, "%s/" TLS_CERT_FORMER_FILE, config->data) >= 0 &&
         asprintf(&tls.cert_file, "%s/" TLS_DIR "/node.crt", config->data) >= 0) {
         err = tls_key_load(config, cluster, &tls.key);
     }
@@ -78,6 +79,7 @@ void boot_tls_close(struct boot_tls *tls)
 {
     free(tls->ca_file);
     free(tls->cert_file);
+    free(tls->former_file);
     secret_free(tls->key);
     *tls = (struct boot_tls){0};
 }
@@ -573,6 +575,9 @@ QH_RESULT boot_finish(const struct node_config *config, const struct boot_files 
 
     if (err == QH_OK && mkdirat(dir_fd, TLS_DIR, 0700) != 0 && errno != EEXIST) {
         err = err_from_errno(errno);
+    }
+    if (err == QH_OK) {
+        err = tls_cert_write_former(config->data, &files->former);
     }
     if (err == QH_OK) {
         err = tls_cert_write(config->data, files->node_cert, files->ca_cert);

@@ -2,6 +2,7 @@
  *
  *   DIR/boot          exists during init or join; the node refuses to start while it exists
  *   DIR/tls/ca.crt  node.crt (with the authority's certificate), and the node's key (tls_key.h)
+ *   DIR/tls/former.crt  cross.crt, only after a reseal (tls_cert.h)
  *   DIR/cmk           the cluster key, sealed (hsm/cmk.h); not on a witness
  *   DIR/cmk.next      the same, sealed for the configuration after a rekey (rekey.h)
  *   DIR/box  box.next  cmk.check   the node's own key, and a spare of the TLS key (box.h)
@@ -16,6 +17,7 @@
 #include "base/err.h"
 #include "base/secret.h"
 #include "config/node_config.h"
+#include "crypto/pki/rollover.h"
 #include "hsm/directory.h"
 #include "node/disk/tls_key.h"
 
@@ -31,6 +33,7 @@ QH_RESULT boot_prepare_state(const struct node_config *config, const char **ret_
 /* The certificates and the key that identify the node to peers and clients. */
 struct boot_tls {
     char *ca_file, *cert_file; /* PEM */
+    char *former_file;         /* PEM; it exists only after a reseal */
     struct secret *key;        /* PKCS#8 DER */
 };
 /* Errors: QH_ENOMEM, and those of tls_key_load(), which are logged. Owns: boot_tls_close(). */
@@ -123,6 +126,7 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
 /* Write the other files, except the addresses (addresses_save()). The certificates are DER. */
 struct boot_files {
     struct bytes ca_cert, node_cert;
+    struct rollover_former former;
     const struct boot_keys *keys;
 };
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files);

@@ -1,8 +1,6 @@
 /* The certificate of the node. */
 #include "node/disk/tls_cert.h"
 
-#include <string.h>
-
 #include "base/number.h"
 #include "base/os/folder.h"
 #include "base/scoped.h"
@@ -10,6 +8,7 @@
 
 #define CERT_FILE "tls/node.crt"
 #define CA_FILE "tls/ca.crt"
+#define CROSS_FILE "tls/cross.crt"
 #define CERT_FILE_SIZE_MAX (16u * PKI_DER_SIZE_MAX) /* bytes */
 #define DAY_S 86400u
 
@@ -18,32 +17,37 @@
 #define NODE_CERT_AGE_MAX_S (PKI_LEAF_DAYS * DAY_S / 3 * 2)
 #endif
 
-/* Concatenate the PEM texts @first and @rest. Owns: buffer_free(). */
-static QH_RESULT join(const struct buffer *first, struct bytes rest, struct buffer *ret_text)
-{
-    enum qh_err err = buffer_new(first->size + rest.size, ret_text);
-
-    if (err == QH_OK) {
-        memcpy(mempcpy(ret_text->base, first->base, first->size), rest.base, rest.size);
-    }
-    return err;
-}
-
-/* Write the file of @authorities, which is PEM text. Then write the node's certificate, followed
- * by the same text. */
+/* Write the file of @authorities, which is PEM text. Then write the chain: the node's certificate,
+ * any cross-certificates, and the same text. OpenSSL follows the first issuer that it finds, so a
+ * root before the cross-certificates would end the path. */
 static QH_RESULT write_chain(const char *dir, struct bytes cert, struct bytes authorities)
 {
-    SCOPED(buffer_free) struct buffer node = {0};
+    SCOPED(buffer_free) struct buffer crosses = {0};
+    SCOPED(buffer_free) struct buffer issuers = {0};
     SCOPED(buffer_free) struct buffer chain = {0};
-    enum qh_err err = pki_cert_to_pem(cert, &node);
+    enum qh_err err = folder_read(dir, CROSS_FILE, CERT_FILE_SIZE_MAX, &crosses);
 
+    if (err == QH_OK || err == QH_ENOTFOUND) {
+        err = buffer_join(buffer_bytes(crosses), authorities, &issuers);
+    }
     if (err == QH_OK) {
-        err = join(&node, authorities, &chain);
+        err = pki_cert_prepend(cert, buffer_bytes(issuers), &chain);
     }
     if (err == QH_OK) {
         err = folder_replace(dir, CA_FILE, authorities);
     }
     return err == QH_OK ? folder_replace(dir, CERT_FILE, buffer_bytes(chain)) : err;
+}
+
+QH_RESULT tls_cert_write_former(const char *dir, const struct rollover_former *former)
+{
+    enum qh_err err;
+
+    if (former->roots.size == 0) {
+        return QH_OK;
+    }
+    err = folder_replace(dir, TLS_CERT_FORMER_FILE, former->roots);
+    return err == QH_OK ? folder_replace(dir, CROSS_FILE, former->crosses) : err;
 }
 
 QH_RESULT tls_cert_write(const char *dir, struct bytes cert, struct bytes ca_cert)
@@ -141,7 +145,6 @@ static QH_RESULT list_authorities(const struct node_config *config, struct bytes
 {
     SCOPED(buffer_free) struct buffer before = {0};
     SCOPED(buffer_free) struct buffer first = {0};
-    SCOPED(buffer_free) struct buffer newest = {0};
     enum qh_err err = folder_read(config->data, CA_FILE, CERT_FILE_SIZE_MAX, &before);
 
     if (err == QH_OK) {
@@ -153,8 +156,7 @@ static QH_RESULT list_authorities(const struct node_config *config, struct bytes
     if (bytes_compare(buffer_bytes(first), ca_cert) == 0) {
         return buffer_copy(buffer_bytes(before), ret_text);
     }
-    err = pki_cert_to_pem(ca_cert, &newest);
-    return err == QH_OK ? join(&newest, buffer_bytes(before), ret_text) : err;
+    return pki_cert_prepend(ca_cert, buffer_bytes(before), ret_text);
 }
 
 QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,

@@ -14,6 +14,14 @@
 #include "base/secret.h"
 #include "config/node_config.h"
 #include "crypto/pki/pki.h"
+#include "crypto/pki/rollover.h"
+
+#define TLS_CERT_FORMER_FILE "tls/former.crt"
+
+/* If the authority has had other keys, write @dir/tls/former.crt with their roots, and cross.crt,
+ * which becomes a part of each later node.crt. These files never change, because every node joins
+ * again after a rollover. Errors: those of folder_replace(). */
+QH_RESULT tls_cert_write_former(const char *dir, const struct rollover_former *former);
 
 /* Write @dir/tls/ca.crt, and then node.crt with the node's certificate and its authority's. Both
  * arguments are DER.

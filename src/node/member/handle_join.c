@@ -238,6 +238,21 @@ static QH_RESULT use_token(struct request *request, const Qhrec__JoinToken *toke
                              &used.base);
 }
 
+static QH_RESULT fill_former(const struct keyring *keyring, const struct store *store,
+                             Quadhsm__JoinDone *done, const char **ret_detail)
+{
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
+    enum qh_err err = admin_load_authority(keyring, store, &authority, ret_detail);
+
+    if (err != QH_OK || authority->former_roots.len == 0) {
+        return err;
+    }
+    done->former_roots = wire_bytes(wire_span(authority->former_roots));
+    done->cross_certificates = wire_bytes(wire_span(authority->cross_certificates));
+    return done->former_roots.data != NULL && done->cross_certificates.data != NULL ? QH_OK
+                                                                                    : QH_ENOMEM;
+}
+
 static QH_RESULT fill_answer(struct request *request, const struct store *store,
                              const uint8_t proof[JOIN_TOKEN_PROOF_SIZE], const char **ret_detail)
 {
@@ -255,6 +270,9 @@ static QH_RESULT fill_answer(struct request *request, const struct store *store,
     done->proof = wire_bytes((struct bytes){proof, JOIN_TOKEN_PROOF_SIZE});
     err = admin_issue(control_keyring(control), store, &order, &done->certificate, &done->ca,
                       ret_detail);
+    if (err == QH_OK) {
+        err = fill_former(control_keyring(control), store, done, ret_detail);
+    }
     if (err == QH_OK && node_kind_has_master_key(kind)) {
         err = admin_seal_cmk(control, join->key_box_pk, done);
     }

@@ -210,6 +210,7 @@ static QH_RESULT keep_answer(const struct node_config *config, const struct join
     const Quadhsm__JoinDone *done = state->response->join;
     const struct boot_files files = {
         .ca_cert = {done->ca.data, done->ca.len},
+        .former = {wire_span(done->former_roots), wire_span(done->cross_certificates)},
         .node_cert = {done->certificate.data, done->certificate.len},
         .keys = &state->keys,
     };

@@ -1,10 +1,13 @@
 /* Configures OpenSSL for the client port. */
 #include "node/port/tls_server.h"
 
+#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/log.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
 #include "crypto/pki/pki.h"
@@ -79,6 +82,16 @@ static bool restrict_context(SSL_CTX *tls)
            SSL_CTX_set_max_proto_version(tls, TLS1_3_VERSION) == 1;
 }
 
+static bool trust_former(SSL_CTX *tls, const char *file)
+{
+    if (file == NULL || (access(file, F_OK) != 0 && errno == ENOENT) ||
+        SSL_CTX_load_verify_file(tls, file) == 1) {
+        return true;
+    }
+    log_error("cannot use the former authorities: copy the file from another node file=%s", file);
+    return false;
+}
+
 QH_RESULT tls_server_new(const struct tls_server_files *files, const struct tls_server_hooks *hooks,
                          SSL_CTX **ret_tls)
 {
@@ -93,7 +106,8 @@ QH_RESULT tls_server_new(const struct tls_server_files *files, const struct tls_
         return QH_ENOMEM;
     }
     SSL_CTX_set_alpn_select_cb(tls, select_protocol, (void *)(uintptr_t)hooks);
-    if (!restrict_context(tls) || tls_context_load(tls, &config) != QH_OK) {
+    if (!restrict_context(tls) || tls_context_load(tls, &config) != QH_OK ||
+        !trust_former(tls, files->former_file)) {
         SSL_CTX_free(tls);
         ERR_clear_error();
         return QH_ETLS;

@@ -22,6 +22,9 @@ struct tls_server_files {
     const char *ca_file, *cert_file; /* PEM; the chain has node and authority */
     const struct secret *key;        /* PKCS#8 DER; the caller can free it after the start */
     const char *key_file;            /* PEM; used only if @key is NULL */
+    /* The roots of the authority's former keys, as PEM. It may be NULL, or not exist. A thief may
+     * have these keys, so it is only for a port at which the enrolled fingerprint decides. */
+    const char *former_file;
 };
 
 struct tls_server_hooks {

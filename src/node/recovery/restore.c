@@ -178,6 +178,8 @@ static QH_RESULT write_files(struct restore *restore)
     const struct restored *restored = &restore->restored;
     const struct boot_files files = {
         .ca_cert = {restored->ca_cert.base, restored->ca_cert.size},
+        .former = {buffer_bytes(restored->former_roots),
+                   buffer_bytes(restored->cross_certificates)},
         .node_cert = {restored->node_cert.base, restored->node_cert.size},
         .keys = &restore->keys,
     };
