@@ -35,6 +35,7 @@ static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_cre
     credential->kind = message->kind;
     credential->created_unix_ms = message->created_unix_ms;
     credential->ends_unix_ms = message->ends_unix_ms;
+    credential->exposed = message->exposed;
     atomic_init(&credential->notes.used_unix_s, message->used_unix_s);
     atomic_init(&credential->notes.rival, message->rival);
     atomic_init(&credential->notes.weak, message->weak);

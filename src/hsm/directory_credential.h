@@ -34,6 +34,7 @@ struct directory_credential {
     uint64_t number;
     uint64_t created_unix_ms;
     uint64_t ends_unix_ms; /* 0: never */
+    bool exposed;
     struct directory_credential_notes notes;
 };
 

@@ -48,6 +48,7 @@ libqh_node_a_SOURCES = \
 	src/node/cluster/handle_copied.c \
 	src/node/cluster/handle_endpoints.c \
 	src/node/cluster/handle_freeze.c \
+	src/node/cluster/handle_exposure.c \
 	src/node/cluster/handle_limits.c \
 	src/node/cluster/handle_members.c \
 	src/node/cluster/handle_placement.c \
@@ -63,6 +64,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/last_copy.c src/node/control/last_copy.h \
 	src/node/control/left_out.c src/node/control/left_out.h \
 	src/node/control/logins_record.c src/node/control/logins_record.h \
+	src/node/control/master_key.c src/node/control/master_key.h \
 	src/node/control/observe.c src/node/control/observe.h \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
 	src/node/control/recovered.c src/node/control/recovered.h src/node/control/recovered_note.h \

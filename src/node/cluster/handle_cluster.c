@@ -16,6 +16,7 @@
 #include "node/member/node_state.h"
 #include "node/control/last_copy.h"
 #include "node/control/left_out.h"
+#include "node/control/master_key.h"
 #include "node/control/witnesses.h"
 #include "node/control/trail.h"
 #include "node/control/wear.h"
@@ -304,6 +305,16 @@ static QH_RESULT fill_copy(const struct request *request, const struct directory
     return QH_OK;
 }
 
+static QH_RESULT fill_master_key(const struct request *request, const struct directory *directory,
+                                 Quadhsm__ClusterState *state)
+{
+    if (control_keyring(request->node->control) == NULL) {
+        return QH_OK;
+    }
+    state->master_key = master_key_state(request->node, sees_all(request, directory));
+    return state->master_key != NULL ? QH_OK : QH_ENOMEM;
+}
+
 static QH_RESULT fill_audit(const struct node *node, Quadhsm__ClusterState *state)
 {
     struct facts_trail use = trail_use_of(node);
@@ -494,6 +505,7 @@ static QH_RESULT fill_cluster(struct request *request)
     return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
                    fill_setup(request, directory, state) == QH_OK &&
                    fill_copy(request, directory, state) == QH_OK &&
+                   fill_master_key(request, directory, state) == QH_OK &&
                    fill_worn(request, directory, state) == QH_OK &&
                    fill_breaches(request, directory, &status, state) == QH_OK &&
                    fill_gateways(request, directory, state) == QH_OK &&

@@ -218,6 +218,7 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     facts->backup_age_s = (int64_t)(facts->now_unix_s - sample->backup_unix_s);
     facts->copy = sample->copy;
     facts->trail = sample->trail;
+    facts->master_key = sample->master_key;
     facts->worn = sample->worn;
     name_forger(status, facts);
     VIEW_SCOPED;

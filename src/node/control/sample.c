@@ -11,6 +11,7 @@
 #include "node/control/control.h"
 #include "node/control/last_copy.h"
 #include "node/control/left_out.h"
+#include "node/control/master_key.h"
 #include "node/control/trail.h"
 #include "node/control/wear.h"
 
@@ -52,6 +53,7 @@ void sample_fill(const struct node *node, struct sample *sample)
     client_seen_gateways(node, &sample->gateways);
     sample->client_ends_unix_s = client_times_first_end(node, NULL, &client);
     sample->trail = trail_use_of(node);
+    sample->master_key = master_key_facts(node);
     wear_list(node, &sample->worn);
     view_leave();
     for (unsigned i = 0; i < sample->status.peer_count; i++) {

@@ -225,6 +225,7 @@ struct source {
     struct object_inherited inherited; /* only of a derivation */
     struct key *key;
     struct key_value other; /* the second key of a derivation, if there is one */
+    bool exposed;           /* A thief has one of the keys, and so may compute the new one. */
     const char *detail;
 };
 
@@ -261,6 +262,7 @@ static QH_RESULT add_other(struct request *request, struct source *what)
     }
     if (err == QH_OK) {
         params->salt = what->other.bytes;
+        what->exposed |= what->other.object->exposed;
     }
     return err;
 }
@@ -342,6 +344,7 @@ static QH_RESULT open_source(struct request *request, const struct making *makin
     err = key_use_open(request, making->ref, making->use, &what->params, &making->context_ticket,
                        &what->key, &base);
     if (err == QH_OK) {
+        what->exposed = base->exposed;
         err = add_template(base, making->own_template, what, &what->of_base);
     }
     if (err == QH_OK && making->use == OBJECT_DERIVE) {
@@ -450,7 +453,10 @@ static QH_RESULT make(struct request *request, const struct making *making, stru
         err = making->use == OBJECT_DERIVE ? derive(what, &made->objects[0])
                                            : share(making, what, made);
     }
-    made->count = err == QH_OK ? 1 : 0;
+    if (err == QH_OK) {
+        made->count = 1;
+        made->objects[0]->exposed = what->exposed;
+    }
     return err;
 }
 
