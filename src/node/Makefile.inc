@@ -213,7 +213,6 @@ libqh_node_a_SOURCES = \
 	src/node/request/node.h \
 	src/node/request/own_request.c src/node/request/own_request.h \
 	src/node/request/rates.c src/node/request/rates.h \
-	src/node/request/referral.c src/node/request/referral.h \
 	src/node/request/request.c src/node/request/request.h \
 	src/node/request/request_place.h \
 	src/node/request/request_result.c \

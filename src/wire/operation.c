@@ -273,7 +273,6 @@ OP(JOIN)             = {"join",             JOINER,  NONE, 0,       CHANGES, COM
 OP(NODE_KEY)         = {"node_key",         JOINER,  NONE, 0,       READS,   QUICK,  NEVER, DRAINED(ANYBODY)},
 OP(NODE_UNLOCK_SHARE) = {"node_unlock_share", CONTROL, NONE, 0,     READS,   QUICK,  NEVER, .locked = true},
 OP(NODE_ZEROIZE)     = {"node_zeroize",     CONTROL, NONE, 0,       READS,   QUICK,  NEVER, .locked = true},
-OP(NODE_REFER)       = {"node_refer",       CONTROL, NONE, 0,       READS,   QUICK,  NEVER, .locked = true},
 OP(NODE_RENEW)       = {"node_renew",       JOINER,  NONE, 0,       READS,   QUICK,  NEVER, DRAINED(ANYBODY),
     .harmless = "A witness renews only its own certificate."},
 };

@@ -208,7 +208,7 @@ NO_CASE = {
         client check, cluster check, cluster status, deploy status, doctor, node list, node status, status, support""",
     "it warns that it has only this node's data, which tests/integration/run-alone.sh checks": "backup create",
     "it acts on one machine, or on a stopped node": """
-        backup restore, cluster prepare, cluster recover, dev, node init, node join, node refer, node rekey, node unlock, zeroize node""",
+        backup restore, cluster prepare, cluster recover, dev, node init, node join, node rekey, node unlock, zeroize node""",
     "it chooses nothing: it makes something new, or sends its argument as it is": """
         backup copy, backup record, backup secret, bench, cluster monitor, cluster token, role reset, zeroize cluster""",
     "it would change the nodes, secrets or clients that the other cases depend on": """

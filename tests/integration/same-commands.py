@@ -18,7 +18,6 @@ WITHOUT_JSON = {
     "deploy recover", "deploy replace", "deploy restore",
     "deploy apply", "deploy relay", "deploy restart", "deploy status", "deploy upgrade",  # need ssh
     "node replace", "node unlock",  # need a dead or a locked node
-    "node refer",  # needs a restored node
 }
 # These fields count objects, although text output counts a key pair once.
 COUNTS = (".keys", ".objects", ".usable")

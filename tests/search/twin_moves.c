@@ -146,7 +146,6 @@ static const struct exception left_out[] = {
     {OP(NODE_UNLOCK), no_client},
     {OP(NODE_UNLOCK_SHARE), no_client},
     {OP(NODE_ZEROIZE), no_client},
-    {OP(NODE_REFER), no_client},
     {OP(PASSWORD_RESET), no_client},
 };
 

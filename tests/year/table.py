@@ -131,7 +131,6 @@ EXEMPT = {
     **dict.fromkeys(["backup copy", "backup record"], "beyond `backup create`, it only changes what the monitoring says"),
     "node init": "each year begins with it",
     "cluster prepare": "it comes before a cluster; tests/integration/run-founding.sh",
-    "node refer": "only after a restore at a new address; tests/reseal/run-released.sh",
     "node show-admin": "only for a cluster of `cluster prepare`",
     "node unlock": "it follows each start of a node that has no key file",
     "cluster token": "it precedes each join",

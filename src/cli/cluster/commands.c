@@ -132,12 +132,6 @@ const struct command node_commands[] = {
      "Also gives back a vote that `quadhsm node drain --move-vote` has taken. The node must then\n"
      "be running, and the command needs the same approval as `quadhsm node promote`.",
      "quadhsm node undrain gamma", NULL, cli_so_options, members_run_undrain},
-    {"node", "refer", "NAME ADDRESS", 2, 2, "Tell this node's clients of a restored node.",
-     "Running programs know only the members of their cluster. If you have restored a\n"
-     "backup at another address, run this on an old node that still serves. ADDRESS is\n"
-     "the restored node's HOST:PORT for clients. The programs move there within seconds.\n\n"
-     "It needs no majority, and lasts until this node stops.",
-     "quadhsm node refer hsm-c 10.0.3.10:7600", NULL, node_socket_options, node_run_refer},
     {"node", "check", "DIR...", 0, OPTIONS_ARGUMENTS_MAX,
      "Check the data of stopped nodes, and compare it.",
      "Reads a data directory as a node does before it starts, and changes nothing. The node must "

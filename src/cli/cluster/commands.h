@@ -11,7 +11,6 @@ extern const struct command status_commands[];
 int node_run_init(struct cli *cli);
 int node_run_join(struct cli *cli);
 int node_run_show_admin(struct cli *cli);
-int node_run_refer(struct cli *cli);
 int node_run_status(struct cli *cli);
 int node_run_check(struct cli *cli);
 int node_run_rekey(struct cli *cli);

@@ -597,25 +597,6 @@ int node_run_show_admin(struct cli *cli)
     return EXIT_DONE;
 }
 
-/* ---- refer ---- */
-
-int node_run_refer(struct cli *cli)
-{
-    Quadhsm__NodeRefer refer = {.node = wire_borrow(cli->options.arguments[0]),
-                                .address = wire_borrow(cli->options.arguments[1])};
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = cli_ask(cli, CLI_OP(node_refer, &refer), CLI_ANY_RESULT, "referring the clients",
-                         &response);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    return output_result(&cli->output,
-                         json_pack("{s:o, s:o}", "node", cli_json_text(refer.node), "address",
-                                   cli_json_text(refer.address)),
-                         "this node now tells its clients of %s at %s", refer.node, refer.address);
-}
-
 /* ---- join ---- */
 
 static int join_node(struct cli *cli, const Quadhsm__NodeState *state)

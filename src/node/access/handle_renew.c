@@ -159,6 +159,7 @@ static bool is_former(const struct keyring *keyring, const struct store *store, 
     const char *detail;
 
     return admin_load_authority(keyring, store, &authority, &detail) == QH_OK &&
+           authority->former_roots.len > 0 &&
            !rollover_is_issuer(wire_span(authority->certificate), cert);
 }
 

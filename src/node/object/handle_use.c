@@ -21,7 +21,6 @@
 #include "node/object/use_batch.h"
 #include "node/request/node.h"
 #include "node/request/rates.h"
-#include "node/request/referral.h"
 #include "node/request/request.h"
 #include "node/request/workers.h"
 #include "node/view/view_named.h"
@@ -158,7 +157,7 @@ static void handle_ping(struct request *request)
     pong->version = wire_string(version_text());
     if (node->view != NULL) {
         view_enter();
-        pong->endpoints_revision = referral_revision(view_directory(node->view));
+        pong->endpoints_revision = view_directory(node->view)->nodes_revision;
         take_revision_proof(node, request->message->ping->receipt);
         give_revision_proof(node, pong);
         if (request->message->ping->with_slots) {

@@ -104,7 +104,6 @@ static const struct {
     {QUADHSM__REQUEST__OP_NODE_UNLOCK_SHARE, &quadhsm__node_unlock_share__descriptor},
     {QUADHSM__REQUEST__OP_ZEROIZE, &quadhsm__zeroize__descriptor},
     {QUADHSM__REQUEST__OP_NODE_ZEROIZE, &quadhsm__node_zeroize__descriptor},
-    {QUADHSM__REQUEST__OP_NODE_REFER, &quadhsm__node_refer__descriptor},
 };
 #define OPERATIONS (sizeof operations / sizeof operations[0])
 
