@@ -1,6 +1,6 @@
-/* Tells for each kind of record how its value is protected, and what a restore and a reseal do with
- * it. record.h says what the kinds hold. tests/checks/records.sh demands a row for each key that
- * the code can build. Pure. Thread: any. */
+/* Tells for each kind of record how its value is protected, and what a restore, a reseal and a
+ * freeze do with it. record.h says what the kinds hold. tests/checks/records.sh demands a row for
+ * each key that the code can build. Pure. Thread: any. */
 #ifndef QH_HSM_RECORD_KINDS_H
 #define QH_HSM_RECORD_KINDS_H
 
@@ -30,11 +30,16 @@ enum record_reseal {
     RESEAL_EDITS_USER
 };
 
+/* A frozen cluster changes only records that the owner would not miss after a restore: the restore
+ * replaces them, a job writes them again, or they count and log what must go on. */
+enum record_freeze { FREEZE_STOPS, FREEZE_ALLOWS };
+
 struct record_kind {
     const char *name; /* a whole key, or a prefix that ends with a slash */
     enum record_form form;
     enum record_restore restore;
     enum record_reseal reseal;
+    enum record_freeze freeze;
     bool in_trash; /* The value is sealed for the key that it had before. */
 };
 

@@ -335,6 +335,16 @@ static QH_RESULT put_last_backup(const struct restored *restored, struct txn_bui
     return put(restored, builder, &key, &last.base);
 }
 
+/* The freeze of a resealed backup becomes an ordinary one, which a later restore drops. */
+static QH_RESULT put_freeze(const struct restored *restored, struct txn_builder *builder)
+{
+    struct record_key key = record_key_freeze();
+    Qhrec__Freeze freeze = QHREC__FREEZE__INIT;
+
+    freeze.since_unix_s = restored->now_unix_ms / 1000;
+    return put(restored, builder, &key, &freeze.base);
+}
+
 /* A damaged end of the trail must not stop the restore. The node reports it. */
 static QH_RESULT put_jump(const struct restored *restored, struct txn_builder *builder)
 {
@@ -418,6 +428,9 @@ static QH_RESULT change_records(struct restored *restored, const struct director
     err = put_self(restored, &builder, self);
     if (err == QH_OK) {
         err = put_last_backup(restored, &builder);
+    }
+    if (err == QH_OK && directory->frozen) {
+        err = put_freeze(restored, &builder);
     }
     if (err == QH_OK) {
         err = put_jump(restored, &builder);

@@ -20,6 +20,10 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
                "tokens of `quadhsm cluster token`. "
                "Clients, PINs and certificates are those of the backup. If no node has an old "
                "address, write a new one into `endpoints` of each client's configuration");
+    if (input->restored.directory->frozen) {
+        output_say(&cli->output, "the cluster begins frozen, because the backup was resealed: when "
+                                 "the other nodes have joined, run `quadhsm cluster freeze --off`");
+    }
 }
 
 static int restore_cluster(struct cli *cli, struct backup_input *input)
@@ -45,6 +49,7 @@ static int restore_cluster(struct cli *cli, struct backup_input *input)
         return status;
     }
     (void)json_object_set(done, "left_out", left_out);
+    (void)json_object_set_new(done, "frozen", json_boolean(input->restored.directory->frozen));
     backup_input_add_origin(done, input);
     say_what_follows(cli, input, done);
     (void)json_object_set_new(done, "cluster",

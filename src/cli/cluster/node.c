@@ -79,7 +79,7 @@ static json_t *state_json(const Quadhsm__NodeState *state)
 {
     return json_pack(
         "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:I, "
-        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b, s:o, s:o, s:b, s:I}",
+        "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b, s:o, s:o, s:b, s:o, s:I}",
         "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
         node_kind_name(wire_kind(&state->base)), "state", state_name(state), "member",
         (int)state->member, "leading", (int)state->leading, "leader", cli_json_text(state->leader),
@@ -96,7 +96,8 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         (int)state->differs, "rsa_batches", rsa_batches_of(state).name, "peer_groups",
         links_json(state), "left_out", (int)state->left_out, "waits_for",
         cli_json_maybe_text(state->waits_for), "survivor", survivor_json(state->survivor), "frozen",
-        (int)state->frozen, "reseals", (json_int_t)state->reseals);
+        state->freeze_revision != 0, "freeze_revision", cli_json_nonzero(state->freeze_revision),
+        "reseals", (json_int_t)state->reseals);
 }
 
 static void add_self_test(struct table *table, const Quadhsm__NodeState *state)
@@ -114,7 +115,7 @@ static void add_self_test(struct table *table, const Quadhsm__NodeState *state)
 
 static void print_history(const struct cli *cli, const Quadhsm__NodeState *state)
 {
-    if (state->frozen) {
+    if (state->freeze_revision != 0) {
         output_say(&cli->output,
                    "frozen: the cluster refuses changes until `quadhsm cluster freeze --off`");
     }

@@ -100,6 +100,9 @@ static bool fail_for(struct fault *fault, int err, enum detail_reason err_reason
             advice = errors[i].advice;
         }
     }
+    if (err_reason == DETAIL_REASON_FROZEN) {
+        reason = FAULT_GENERAL; /* the caller lacks no permission */
+    }
     fault->err = err;
     fault->err_reason = err_reason;
     if (absence_is_of_partition(err_reason)) {

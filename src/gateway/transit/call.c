@@ -53,7 +53,7 @@ bool call_fail(struct call *call, unsigned status, const char *format, ...)
 
 bool call_fail_for(struct call *call, int err, enum detail_reason reason, const char *detail)
 {
-    unsigned status = status_of(err);
+    unsigned status = reason == DETAIL_REASON_FROZEN ? 503 : status_of(err);
     /* The library names its configuration file there, which is not the caller's business. */
     int length = (int)error_length_without_client(detail);
 

@@ -1,37 +1,16 @@
 /* Decides which transactions a frozen cluster refuses. See freeze.h. */
 #include "node/control/freeze.h"
 
-#include "base/text.h"
+#include "hsm/record_kinds.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "wire/detail.h"
 
-/* The prefixes of the records that may change during a freeze (hsm/record.h). */
-/* clang-format off */
-static const char *const passing[] = {
-    /* A restore replaces the nodes. */
-    "n/", "x/", "m/", "c/t/", "c/left-out",
-    /* It drops approvals, and the store's own records. */
-    "q/", "b/", "s/",
-    /* Logins and uses go on, and are counted. */
-    "l/", "v/", "j/", "z/",
-    /* The audit trail and the backups go on. */
-    "e/", "h/", "g/", "c/audit", "c/retention", "c/exported", "c/recovered", "c/voters",
-    "c/backup", "c/copy",
-    /* The jobs of a restored cluster make these changes again. */
-    "u/", "c/ca", "c/format",
-    "c/freeze",
-};
-/* clang-format on */
-
 static bool is_passing(struct bytes key)
 {
-    for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++) {
-        if (text_begins(key, passing[i])) {
-            return true;
-        }
-    }
-    return false;
+    const struct record_kind *kind = record_kinds_find(key);
+
+    return kind != NULL && kind->freeze == FREEZE_ALLOWS;
 }
 
 static bool is_lasting(const struct change_list *list)

@@ -1,8 +1,8 @@
 /* Keeps a frozen cluster from making changes that the restore of its last backup would undo.
  *
  * The cluster is frozen while the record c/freeze exists. A transaction is *lasting* if it alters a
- * record that the owner would miss after a restore. That is every record except those in the table
- * of freeze.c. Each lasting transaction compares c/freeze, so the store refuses one that any node
+ * record that the owner would miss after a restore. hsm/record_kinds.h tells which records these
+ * are. Each lasting transaction compares c/freeze, so the store refuses one that any node
  * built before the freeze.
  *
  * A few lasting requests cannot wait, above all those with which officers regain the access that

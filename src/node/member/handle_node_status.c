@@ -8,6 +8,7 @@
 #include "crypto/lanes/rsa8.h"
 #include "crypto/core/seal.h"
 #include "node/admin/admin.h"
+#include "node/control/freeze.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/soundness.h"
 #include "node/jobs/unlock_shares.h"
@@ -171,7 +172,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     directory = view_directory(node->view);
     self = directory_node(directory, status.id);
     state->drained = self != NULL && self->drained;
-    state->frozen = directory->frozen;
+    state->freeze_revision = freeze_revision(control_store(node->control));
     leader = directory_node(directory, status.leading ? status.id : status.leader);
     state->leader = wire_string(leader != NULL ? leader->name : "");
     state->forged_by = node_state_name(directory, status.forged_by);
