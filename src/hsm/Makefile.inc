@@ -11,6 +11,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/directory_private.h \
 	src/hsm/directory_user.c \
 	src/hsm/formats.c src/hsm/formats.h \
+	src/hsm/former.c src/hsm/former.h \
 	src/hsm/generation.c src/hsm/generation.h \
 	src/hsm/invariants.c src/hsm/invariants.h \
 	src/hsm/join_token.c src/hsm/join_token.h \

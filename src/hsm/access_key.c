@@ -97,6 +97,24 @@ QH_RESULT access_key_seal(const struct keyring *keyring,
                       ACCESS_KEY_SEALED_SIZE, &size);
 }
 
+QH_RESULT access_key_reseal(const struct keyring *from, const struct keyring *to,
+                            const uint8_t credential[CREDENTIAL_ID_SIZE],
+                            uint8_t sealed[ACCESS_KEY_SEALED_SIZE])
+{
+    uint8_t name[LENGTH(purpose) + CREDENTIAL_ID_SIZE], secret[ACCESS_KEY_SECRET_LENGTH];
+    struct seal_place place = place_of(credential, name);
+    size_t size;
+    enum qh_err err =
+        seal_open(keyring_ticket_key(from), &place, (struct bytes){sealed, ACCESS_KEY_SEALED_SIZE},
+                  secret, sizeof secret, &size);
+
+    if (err == QH_OK) {
+        err = access_key_seal(to, credential, (struct bytes){secret, size}, sealed);
+    }
+    sodium_memzero(secret, sizeof secret);
+    return err;
+}
+
 bool access_key_is_current(uint32_t day, uint64_t now_unix_s)
 {
     return day * DAY_S <= now_unix_s + ACCESS_KEY_MARGIN_S &&

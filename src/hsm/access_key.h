@@ -33,6 +33,10 @@ bool access_key_is_secret(struct bytes text);
 QH_RESULT access_key_seal(const struct keyring *keyring,
                           const uint8_t credential[CREDENTIAL_ID_SIZE], struct bytes secret,
                           uint8_t ret_sealed[ACCESS_KEY_SEALED_SIZE]);
+/* Seal the secret anew, in place. Errors: those of seal_open(). */
+QH_RESULT access_key_reseal(const struct keyring *from, const struct keyring *to,
+                            const uint8_t credential[CREDENTIAL_ID_SIZE],
+                            uint8_t sealed[ACCESS_KEY_SEALED_SIZE]);
 
 /* May a gateway have the signing key of @day, counted from 1970, at this time? */
 bool access_key_is_current(uint32_t day, uint64_t now_unix_s);

@@ -42,7 +42,7 @@ static bool decode(const char *prefix, struct bytes text, uint8_t *ret_data, siz
 }
 
 /* The ticket key also authenticates other data, which never has this beginning. */
-static void make_mac(const struct keyring *keyring, const char *prefix, struct bytes data,
+static void make_mac(const struct secret *key, const char *prefix, struct bytes data,
                      uint8_t ret_mac[SEAL_MAC_SIZE])
 {
     static const uint8_t purpose[] = "credential of a program";
@@ -54,7 +54,7 @@ static void make_mac(const struct keyring *keyring, const char *prefix, struct b
     bytes_write_span(&writer, prefix, PREFIX_LENGTH);
     bytes_write_span(&writer, data.base, data.size);
     QH_ASSERT(!writer.failed);
-    seal_mac(keyring_ticket_key(keyring), (struct bytes){input, writer.size}, ret_mac);
+    seal_mac(key, (struct bytes){input, writer.size}, ret_mac);
     sodium_memzero(input, sizeof input);
 }
 
@@ -80,10 +80,10 @@ bool bearer_is_token(struct bytes text)
     return is_token;
 }
 
-void bearer_token_hash(const struct keyring *keyring, struct bytes token,
+void bearer_token_hash(const struct secret *key, struct bytes token,
                        uint8_t ret_hash[BEARER_HASH_SIZE])
 {
-    make_mac(keyring, token_prefix, token, ret_hash);
+    make_mac(key, token_prefix, token, ret_hash);
 }
 
 void bearer_session_make(const struct keyring *keyring, const struct bearer_session *session,
@@ -97,7 +97,8 @@ void bearer_session_make(const struct keyring *keyring, const struct bearer_sess
     bytes_write_span(&writer, session->credential, CREDENTIAL_ID_SIZE);
     bytes_write_u64(&writer, session->epoch);
     bytes_write_u64(&writer, session->ends_unix_ms);
-    make_mac(keyring, session_prefix, (struct bytes){data, FIELDS_SIZE}, data + FIELDS_SIZE);
+    make_mac(keyring_ticket_key(keyring), session_prefix, (struct bytes){data, FIELDS_SIZE},
+             data + FIELDS_SIZE);
     encode(session_prefix, data, sizeof data, ret_text);
     sodium_memzero(data, sizeof data);
 }
@@ -110,7 +111,8 @@ bool bearer_session_open(const struct keyring *keyring, struct bytes text,
     bool ours = decode(session_prefix, text, data, sizeof data);
 
     if (ours) {
-        make_mac(keyring, session_prefix, (struct bytes){data, FIELDS_SIZE}, mac);
+        make_mac(keyring_ticket_key(keyring), session_prefix, (struct bytes){data, FIELDS_SIZE},
+                 mac);
         ours = sodium_memcmp(mac, data + FIELDS_SIZE, sizeof mac) == 0;
     }
     if (ours) {

@@ -22,8 +22,8 @@
 QH_RESULT bearer_token_new(struct secret **ret_token);
 /* Has @text the form of a token? */
 bool bearer_is_token(struct bytes text);
-/* @token must have the form of a token. */
-void bearer_token_hash(const struct keyring *keyring, struct bytes token,
+/* @key is that of former_token_key(). @token must have the form of a token. */
+void bearer_token_hash(const struct secret *key, struct bytes token,
                        uint8_t ret_hash[BEARER_HASH_SIZE]);
 
 struct bearer_session {

@@ -7,6 +7,7 @@
 #include "base/number.h"
 #include "crypto/pki/pki.h"
 #include "hsm/directory_private.h"
+#include "hsm/former.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -286,7 +287,7 @@ static enum qh_err add_user(struct build *build, const struct store_record *reco
     if (directory_has_ended(directory, &user)) {
         return QH_OK;
     }
-    err = directory_read_credentials(message, &user);
+    err = directory_read_credentials(directory->former, message, &user);
     if (err == QH_OK) {
         directory_follow_successions(directory, &user);
         directory->users[directory->user_count++] = user;
@@ -331,16 +332,22 @@ static ProtobufCMessage *open_record(struct build *build, const struct store_rec
     return message;
 }
 
-static bool visit(void *data, const struct store_record *record)
+static void note_result(struct build *build, enum qh_err err)
 {
-    struct build *build = data;
-    MESSAGE_SCOPED ProtobufCMessage *message = open_record(build, record, build->list.type);
-    enum qh_err err = message != NULL ? build->list.add(build, record, message) : QH_OK;
-
     if (err == QH_ECORRUPT) {
         build->directory->damaged++;
     } else if (err != QH_OK) {
         build->err = err;
+    }
+}
+
+static bool visit(void *data, const struct store_record *record)
+{
+    struct build *build = data;
+    MESSAGE_SCOPED ProtobufCMessage *message = open_record(build, record, build->list.type);
+
+    if (message != NULL) {
+        note_result(build, build->list.add(build, record, message));
     }
     return build->err == QH_OK;
 }
@@ -384,6 +391,20 @@ static void load_settings(struct build *build)
         build->directory->partitions_max = 0;
         memset(&build->directory->so, 0, sizeof build->directory->so);
         build->directory->damaged++;
+    }
+}
+
+static void load_former(struct build *build)
+{
+    struct store_record record;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+
+    if (find_record(build, record_key_former(), &record)) {
+        message = open_record(build, &record, &qhrec__former__descriptor);
+    }
+    if (message != NULL) {
+        note_result(build, former_new((const Qhrec__Former *)message,
+                                      keyring_cluster(build->keyring), &build->directory->former));
     }
 }
 
@@ -506,6 +527,7 @@ static QH_RESULT load_sealed(struct build *build)
     directory->clients = room_for(build, "a", sizeof *directory->clients);
     directory->users = room_for(build, "w", sizeof *directory->users);
     load_settings(build);
+    load_former(build);
     scan(build, (struct list){"p", &qhrec__partition__descriptor, add_partition});
     scan(build, (struct list){"a", &qhrec__client__descriptor, add_client});
     scan(build, (struct list){"f", &qhrec__revoked_gateway__descriptor, add_succession});
@@ -557,6 +579,7 @@ void directory_free(struct directory *directory)
         directory_free_credentials(&directory->users[i]);
     }
     directory_free_successions(directory);
+    former_free(directory->former);
     free(directory->partitions);
     free(directory->clients);
     free(directory->users);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "hsm/directory_private.h"
+#include "hsm/former.h"
 #include "wire/frame.h"
 
 /* ---- reading ---- */
@@ -15,7 +16,8 @@ static bool copy_if_set(uint8_t *ret_bytes, size_t size, ProtobufCBinaryData dat
     return data.len == 0 || directory_copy_bytes(ret_bytes, size, data);
 }
 
-static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_credential *credential)
+static QH_RESULT read_one(const struct former *former, const Qhrec__Credential *message,
+                          struct directory_credential *credential)
 {
     bool single = message->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE);
     size_t size = message->authority.len + message->path.len;
@@ -34,8 +36,8 @@ static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_cre
     credential->number = message->number != 0 ? message->number : bytes_read_u64(&id);
     credential->kind = message->kind;
     credential->created_unix_ms = message->created_unix_ms;
-    credential->ends_unix_ms = message->ends_unix_ms;
     credential->exposed = message->exposed;
+    credential->ends_unix_ms = former_credential_end_unix_ms(former, message);
     atomic_init(&credential->notes.used_unix_s, message->used_unix_s);
     atomic_init(&credential->notes.rival, message->rival);
     atomic_init(&credential->notes.weak, message->weak);
@@ -68,7 +70,8 @@ static QH_RESULT read_gateways(const Qhrec__User *message, struct directory_user
     return QH_OK;
 }
 
-QH_RESULT directory_read_credentials(const Qhrec__User *message, struct directory_user *user)
+QH_RESULT directory_read_credentials(const struct former *former, const Qhrec__User *message,
+                                     struct directory_user *user)
 {
     enum qh_err err;
 
@@ -82,7 +85,8 @@ QH_RESULT directory_read_credentials(const Qhrec__User *message, struct director
     user->credentials = calloc(message->n_credentials + 1, sizeof *user->credentials);
     err = user->credentials != NULL ? read_gateways(message, user) : QH_ENOMEM;
     for (size_t i = 0; err == QH_OK && i < message->n_credentials; i++) {
-        err = read_one(message->credentials[i], &user->credentials[user->credential_count++]);
+        err =
+            read_one(former, message->credentials[i], &user->credentials[user->credential_count++]);
     }
     if (err != QH_OK) {
         directory_free_credentials(user);

@@ -24,7 +24,8 @@ void directory_note_owner(struct directory *directory, const struct directory_us
 
 /* directory_credential.c. Read the gateways and credentials of a user whose role is known.
  * Errors: QH_ECORRUPT, QH_ENOMEM. Owns: directory_free_credentials(), after success. */
-QH_RESULT directory_read_credentials(const Qhrec__User *message, struct directory_user *user);
+QH_RESULT directory_read_credentials(const struct former *former, const Qhrec__User *message,
+                                     struct directory_user *user);
 void directory_free_credentials(struct directory_user *user);
 
 /* succession.c. Append the gateway of @message, whose client was read into @revoked.

@@ -206,7 +206,7 @@ QH_RESULT object_unwrap_check(const struct mech_params *mechanism, struct attrib
  * CKA_ALWAYS_SENSITIVE and CKA_NEVER_EXTRACTABLE depend on the base key.
  * Errors: as object_generate(). */
 struct object_history {
-    bool always_sensitive, never_extractable;
+    bool always_sensitive, never_extractable, may_be_forged;
     struct bytes origins; /* of object_origins_inherit(); borrowed */
 };
 struct object_history object_history(const struct object *base);

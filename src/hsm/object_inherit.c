@@ -214,5 +214,6 @@ QH_RESULT object_inherit(const struct object *base, const struct object *other,
     }
     begin(ret_inherited, template);
     ret_inherited->history = object_history(base);
+    ret_inherited->history.may_be_forged |= other != NULL && object_history(other).may_be_forged;
     return take_over(base, other, export, mechanism, ret_inherited);
 }

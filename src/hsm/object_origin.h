@@ -50,6 +50,11 @@ QH_RESULT object_origins_inherit(const struct object *first, const struct object
  * and counts as sensitive and CKA_WRAP_WITH_TRUSTED for good. */
 bool object_was_trusted(const struct object *key);
 
+/* The flag of a session object that a stolen master key has sealed (former.h). Copies and derived
+ * keys inherit it. Such a key never wraps, because a thief may have chosen its value and its
+ * CKA_TRUSTED. No client can set or clear the flag. */
+#define OBJECT_MAY_BE_FORGED (CKA_VENDOR_DEFINED | 0x5148002eUL)
+
 /* The restrictions that a key can get but never lose. An origin's marks also bind its copies. */
 enum object_mark {
     OBJECT_MARK_SENSITIVE = 1u << 0,

@@ -214,7 +214,8 @@ QH_RESULT object_derive_size(struct attributes template, size_t *ret_size)
 struct object_history object_history(const struct object *base)
 {
     return (struct object_history){.always_sensitive = object_flag(base, CKA_ALWAYS_SENSITIVE),
-                                   .never_extractable = object_flag(base, CKA_NEVER_EXTRACTABLE)};
+                                   .never_extractable = object_flag(base, CKA_NEVER_EXTRACTABLE),
+                                   .may_be_forged = object_flag(base, OBJECT_MAY_BE_FORGED)};
 }
 
 /* The new key was "always" sensitive and "never" extractable only if its base was, and if it is so
@@ -224,6 +225,9 @@ static void put_history(struct draft *draft, struct object_history base)
     draft_put_flag(draft, CKA_ALWAYS_SENSITIVE, draft_is_sensitive(draft) && base.always_sensitive);
     draft_put_flag(draft, CKA_NEVER_EXTRACTABLE,
                    !draft_flag(draft, CKA_EXTRACTABLE) && base.never_extractable);
+    if (base.may_be_forged) {
+        draft_put_flag(draft, OBJECT_MAY_BE_FORGED, true);
+    }
     if (base.origins.base != NULL) {
         draft_put(draft, OBJECT_WAS_TOKEN, base.origins);
     }

@@ -8,8 +8,10 @@
 
 #include "base/assert.h"
 #include "base/clocks.h"
+#include "base/number.h"
 #include "crypto/core/seal.h"
 #include "hsm/directory_credential.h"
+#include "hsm/former.h"
 #include "proto/access.pb-c.h"
 
 #define TICKET_ZEROES 6u
@@ -55,8 +57,30 @@ QH_RESULT ticket_seal(const struct keyring *keyring, const struct ticket *ticket
         bytes_write_u64(&writer, ticket->until_unix_ms);
     }
     QH_ASSERT(!writer.failed);
+    place.counter = ticket->master_key;
     return seal_close(keyring_ticket_key(keyring), &place, (struct bytes){plain, writer.size},
                       ret_sealed, TICKET_SIZE_MAX, ret_size);
+}
+
+static const struct former_key *stolen_key_of(const struct directory *directory,
+                                              const struct ticket *ticket)
+{
+    return ticket->stolen ? former_find(directory->former, ticket->master_key, FORMER_LOGINS, 0)
+                          : NULL;
+}
+
+QH_RESULT ticket_issue(const struct keyring *keyring, const struct directory *directory,
+                       const struct ticket *ticket, uint8_t ret_sealed[TICKET_SIZE_MAX],
+                       size_t *ret_size)
+{
+    const struct former_key *key = stolen_key_of(directory, ticket);
+    struct ticket present = *ticket;
+
+    if (ticket->stolen) {
+        return key != NULL ? ticket_seal(key->keyring, ticket, ret_sealed, ret_size) : QH_ETICKET;
+    }
+    present.master_key = former_reseals(directory->former);
+    return ticket_seal(keyring, &present, ret_sealed, ret_size);
 }
 
 static bool ticket_parse(struct bytes plain, struct ticket *ret_ticket)
@@ -104,9 +128,12 @@ uint64_t ticket_end_unix_ms(const struct directory *directory, const struct tick
 {
     const struct directory_credential *credential =
         is_of_program(ticket) ? program_of(directory, ticket).credential : NULL;
+    const struct former_key *key = stolen_key_of(directory, ticket);
+    uint64_t end_unix_ms = directory_credential_earlier(
+        ticket->until_unix_ms, credential != NULL ? credential->ends_unix_ms : 0);
 
-    return directory_credential_earlier(ticket->until_unix_ms,
-                                        credential != NULL ? credential->ends_unix_ms : 0);
+    return directory_credential_earlier(end_unix_ms,
+                                        key != NULL ? key->ends_unix_ms[FORMER_LOGINS] : 0);
 }
 
 const struct directory_role *ticket_credential(const struct directory *directory,
@@ -219,6 +246,64 @@ bool ticket_read(const struct keyring *keyring, struct bytes sealed, struct tick
            ticket_parse((struct bytes){plain, size}, ret_ticket);
 }
 
+bool ticket_is_of_successor(const struct directory *directory, struct bytes sealed)
+{
+    uint64_t number;
+
+    return seal_counter(sealed, &number) == QH_OK &&
+           number == former_reseals(directory->former) + UINT64_C(1);
+}
+
+/* A gateway keeps the ticket that it got for a session token, which must not outlive the token. The
+ * ticket for a chain of certificates looks the same, and the gateway logs in with that again. */
+static bool may_be_of_session(const struct ticket *ticket)
+{
+    return ticket->until_unix_ms != 0;
+}
+
+/* Could this login have been made before the theft? A thief can claim any epoch, so a new PIN would
+ * otherwise end only the real tickets. */
+static bool predates_theft(const struct directory *directory, const struct ticket *ticket)
+{
+    const struct directory_role *role = ticket_credential(directory, ticket);
+    const struct directory_user *user = directory_user(directory, ticket->user);
+
+    if (role == NULL) {
+        return false;
+    }
+    if (is_of_program(ticket)) {
+        return true;
+    }
+    if (ticket->epoch != role->epoch) {
+        return role->old_exposed;
+    }
+    return role->verifier[0] != '\0' ? role->exposed : user != NULL && user->public_key_size > 0;
+}
+
+/* Read a ticket from before a reseal. Returns false unless it still counts. */
+static bool read_former(const struct directory *directory, struct bytes sealed,
+                        uint64_t now_unix_ms, struct ticket *ticket)
+{
+    const struct directory_partition *partition;
+    const struct former_key *key;
+    uint64_t number;
+
+    if (seal_counter(sealed, &number) != QH_OK) {
+        return false;
+    }
+    key = former_find(directory->former, number, FORMER_LOGINS, now_unix_ms);
+    if (key == NULL || !ticket_read(key->keyring, sealed, ticket)) {
+        return false;
+    }
+    ticket->master_key = key->number;
+    ticket->stolen = key->stolen;
+    ticket->expires_unix_ms = number_min(ticket->expires_unix_ms, key->ends_unix_ms[FORMER_LOGINS]);
+    partition = directory_partition(directory, ticket->partition);
+    return (ticket->role == HSM_ROLE_CO || ticket->role == HSM_ROLE_CU) && partition != NULL &&
+           former_knew(key, partition) && !may_be_of_session(ticket) &&
+           (!key->stolen || predates_theft(directory, ticket));
+}
+
 QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *directory,
                       struct bytes sealed, const uint8_t fingerprint[FINGERPRINT_SIZE],
                       uint64_t now_unix_ms, struct ticket *ret_ticket)
@@ -228,7 +313,8 @@ QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *dir
     uint64_t end_unix_ms;
     enum qh_err err;
 
-    if (!ticket_read(keyring, sealed, &ticket)) {
+    if (!ticket_read(keyring, sealed, &ticket) &&
+        !read_former(directory, sealed, now_unix_ms, &ticket)) {
         return QH_ETICKET;
     }
     err = check_owner(directory, &ticket, fingerprint);

@@ -1,7 +1,10 @@
 /* Tickets, which clients get for a login and send with their requests. A ticket is sealed with the
  * ticket key and valid on every node. It ends when the PIN changes (epoch), when it expires, or
  * with the client's enrolment. The ticket of a program also ends with its credential, and when its
- * gateway may no longer act for the user. Pure. */
+ * gateway may no longer act for the user.
+ *
+ * The counter of the seal is the number of the master key. After a reseal, the tickets of
+ * applications also open with a former key (former.h). Pure. */
 #ifndef QH_HSM_TICKET_H
 #define QH_HSM_TICKET_H
 
@@ -27,11 +30,23 @@ struct ticket {
     uint64_t expires_unix_ms;
     uint8_t credential[CREDENTIAL_ID_SIZE]; /* of a program; zero: a login by PIN or key */
     uint64_t until_unix_ms; /* the end of the program's chain or session token; 0: none */
+    bool stolen;            /* A stolen master key has sealed the ticket, so it may be forged. */
+    unsigned master_key;    /* the number of that key, or of the one for ticket_seal() */
 };
 
 /* Errors: QH_EROOM. */
 QH_RESULT ticket_seal(const struct keyring *keyring, const struct ticket *ticket,
                       uint8_t ret_sealed[TICKET_SIZE_MAX], size_t *ret_size);
+
+/* Seal a new ticket, or one that ticket_open() has accepted. The ticket of a
+ * stolen key stays under that key, or a renewal would make a real ticket of a forged one.
+ * Errors: QH_EROOM, QH_ETICKET (that key is gone). */
+QH_RESULT ticket_issue(const struct keyring *keyring, const struct directory *directory,
+                       const struct ticket *ticket, uint8_t ret_sealed[TICKET_SIZE_MAX],
+                       size_t *ret_size);
+
+/* Does the ticket claim a master key that has replaced the one of @directory? */
+bool ticket_is_of_successor(const struct directory *directory, struct bytes sealed);
 
 /* Return false if the ticket is forged. It is not checked, so it gives no rights. */
 bool ticket_read(const struct keyring *keyring, struct bytes sealed, struct ticket *ret_ticket);
@@ -57,7 +72,7 @@ const struct directory_role *ticket_credential(const struct directory *directory
 uint64_t ticket_lifetime_ms(const struct directory *directory, const struct ticket *ticket,
                             bool *ret_limited);
 
-/* The time after which no renewal keeps the login of a program; 0 if there is no such time. */
+/* The time after which no renewal keeps the login; 0 if there is no such time. */
 uint64_t ticket_end_unix_ms(const struct directory *directory, const struct ticket *ticket);
 
 /* Was the ticket issued by a node whose clock is ahead of @now_unix_ms? */

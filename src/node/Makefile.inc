@@ -102,6 +102,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/credentials.c \
 	src/node/jobs/events.c src/node/jobs/jobs.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
+	src/node/jobs/former_keys.c \
 	src/node/jobs/grace.c src/node/jobs/grace.h \
 	src/node/jobs/login_clear.c src/node/jobs/login_clear.h \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \

@@ -10,6 +10,7 @@ extern const struct job_type certificates_witness_job; /* on a witness */
 extern const struct job_type clocks_job;
 extern const struct job_type credentials_job;
 extern const struct job_type events_job;
+extern const struct job_type former_keys_job;
 extern const struct job_type overload_job;
 extern const struct job_type prefer_job;
 extern const struct job_type repair_job;

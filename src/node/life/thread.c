@@ -62,6 +62,7 @@ static const struct job_type *const jobs[] = {
     &soundness_job,      &wear_count_job,      &wear_sweep_job,
     &credentials_job,    &concerns_job,        &founding_job,
     &successors_job,     &overload_job,        &login_clear_job,
+    &former_keys_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "crypto/pki/caller_chain.h"
 #include "hsm/bearer.h"
+#include "hsm/former.h"
 #include "hsm/directory_credential.h"
 #include "hsm/succession.h"
 #include "node/approval/judge.h"
@@ -109,7 +110,8 @@ static QH_RESULT read_new(const struct request *request, struct addition *additi
     credential->ends_unix_ms =
         add->lifetime_s > 0 ? credential->created_unix_ms + add->lifetime_s * UINT64_C(1000) : 0;
     if (add->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN)) {
-        bearer_token_hash(view_keyring(view), wire_span(add->token), credential->hash);
+        bearer_token_hash(former_token_key(view_directory(view)->former, view_keyring(view)),
+                          wire_span(add->token), credential->hash);
         return QH_OK;
     }
     if (add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {

@@ -12,6 +12,7 @@
 #include "hsm/bearer.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
+#include "hsm/former.h"
 #include "hsm/succession.h"
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
@@ -113,7 +114,8 @@ static void find_token(struct search *search, struct bytes token)
     struct bearer_session session;
 
     if (bearer_is_token(token)) {
-        bearer_token_hash(search->keyring, token, search->hash);
+        bearer_token_hash(former_token_key(search->directory->former, search->keyring), token,
+                          search->hash);
         look_for(search, fits_token);
     } else if (bearer_session_open(search->keyring, token, &session)) {
         find_session(search, &session);
@@ -328,7 +330,7 @@ static QH_RESULT add_ticket(const struct search *search, Quadhsm__CredentialLogi
     ticket.expires_unix_ms = directory_credential_earlier(
         search->now_unix_ms + ticket_lifetime_ms(search->directory, &ticket, &limited),
         ticket_end_unix_ms(search->directory, &ticket));
-    err = ticket_seal(search->keyring, &ticket, sealed, &size);
+    err = ticket_issue(search->keyring, search->directory, &ticket, sealed, &size);
     if (err != QH_OK) {
         return err;
     }

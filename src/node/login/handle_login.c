@@ -83,7 +83,8 @@ static QH_RESULT answer_ticket(struct request *request, struct ticket *ticket, u
         lifetime_ms = wanted_ms;
     }
     ticket->expires_unix_ms = node_unix_ms(request->node) + lifetime_ms;
-    err = ticket_seal(view_keyring(request->node->view), ticket, sealed, &size);
+    err = ticket_issue(view_keyring(request->node->view), view_directory(request->node->view),
+                       ticket, sealed, &size);
     if (err == QH_OK) {
         done->ticket = wire_bytes((struct bytes){sealed, size});
         done->lifetime_ms = lifetime_ms;
@@ -240,7 +241,7 @@ static QH_RESULT renew(struct request *request, struct ticket *ticket, const cha
         return err;
     }
     err = answer_ticket(request, ticket, login->lifetime_s * UINT64_C(1000));
-    *ret_detail = err == QH_OK ? NULL : out_of_memory;
+    *ret_detail = err == QH_OK ? NULL : err == QH_ETICKET ? given_ended : out_of_memory;
     return err;
 }
 

@@ -13,6 +13,8 @@
 
 static const char behind[] =
     "this node has no leader, and may not know the login yet: ask another node";
+static const char superseded[] =
+    "the login is from after a reseal, and this node has the old master key: ask another node";
 /* Clients assume that a refusal without a detail comes from a node of the first release
  * (client/policy/failover_freshness.c). */
 static const char ended[] =
@@ -56,6 +58,14 @@ QH_RESULT ticket_judge_as_is(struct request *request, struct bytes sealed, uint6
     enum qh_err err = ticket_open(view_keyring(view), view_directory(view), sealed,
                                   request->fingerprint, now_unix_ms, ret_ticket);
 
+    /* During a reseal, old nodes serve beside new ones. They are frozen, or have no majority. */
+    if (err == QH_ETICKET && ticket_is_of_successor(view_directory(view), sealed)) {
+        if (view_directory(view)->frozen) {
+            *ret_detail = superseded;
+            return QH_ESTALE;
+        }
+        err = QH_ESTALE;
+    }
     if (err == QH_ESTALE && request->basis != QUADHSM__BASIS__BASIS_CONFIRMED) {
         request->needs_majority = true;
         *ret_detail = behind;

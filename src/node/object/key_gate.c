@@ -147,6 +147,11 @@ static QH_RESULT check_mechanism(const struct question *question)
     if (err != QH_OK) {
         return err;
     }
+    if (wish->use == OBJECT_WRAP && object_flag(question->key, OBJECT_MAY_BE_FORGED)) {
+        return refuse(question, QH_EKEYUSE,
+                      "it comes from a session key that a stolen master key has sealed, and so "
+                      "may not wrap: make or import the wrapping key again");
+    }
     if (approval_use_needed(question->request, question->key)) {
         return QH_EAPPROVAL;
     }

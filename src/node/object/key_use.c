@@ -110,8 +110,10 @@ QH_RESULT key_use_open(struct request *request, const Quadhsm__ObjectRef *ref, e
     }
     /* Only opening a session object shows its attributes. A stored key is opened after the gate. */
     if (target.stored == NULL) {
-        err = keycache_get_session(keycache_mine(), view_keyring(view), target.partition,
-                                   wire_span(ref->session), clock_monotonic_ms(), &key, &object);
+        const struct former_scope scope = object_context_scope(request, target.partition);
+
+        err = keycache_get_session(keycache_mine(), &scope, wire_span(ref->session),
+                                   clock_monotonic_ms(), &key, &object);
     } else {
         object = target.stored->object;
     }

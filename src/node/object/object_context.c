@@ -181,21 +181,30 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
     return err;
 }
 
+struct former_scope object_context_scope(const struct request *request,
+                                         const struct directory_partition *partition)
+{
+    return (struct former_scope){.keyring = view_keyring(request->node->view),
+                                 .former = view_directory(request->node->view)->former,
+                                 .partition = partition,
+                                 .now_unix_ms = node_unix_ms(request->node)};
+}
+
 QH_RESULT object_context_session(const struct request *request,
                                  const struct object_context *context,
                                  const Quadhsm__ObjectRef *ref, struct object **ret_object)
 {
     struct bytes sealed = {ref->session.data, ref->session.len};
+    const struct former_scope scope = object_context_scope(request, context->partition);
+    unsigned master_key;
     struct object *object;
     enum qh_err err = object_check_generation(sealed, context->partition->generation);
 
     if (err == QH_OK) {
-        err = object_context_unseal(context, NULL, sealed, true, &object);
+        err = former_open_session(&scope, sealed, &object, &master_key);
     }
     if (err != QH_OK) {
-        /* The object is forged, predates C_InitToken(), or belongs to another partition. It is
-         * reported as not found. */
-        return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ENOTFOUND;
+        return err;
     }
     err = object_context_may_read(request, object->is_private);
     if (err != QH_OK) {

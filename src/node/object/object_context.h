@@ -3,6 +3,7 @@
 #ifndef QH_NODE_OBJECT_OBJECT_CONTEXT_H
 #define QH_NODE_OBJECT_OBJECT_CONTEXT_H
 
+#include "hsm/former.h"
 #include "node/change/change.h"
 #include "node/object/object_answer.h"
 #include "node/request/request.h"
@@ -55,6 +56,9 @@ void object_context_answer_size(struct request *request, size_t size);
 
 /* Check that @ref has either an id or a session object. Errors: QH_EINVAL. */
 QH_RESULT object_context_check_ref(const Quadhsm__ObjectRef *ref);
+/* The keys that open the request's session objects now. The node must be unlocked. */
+struct former_scope object_context_scope(const struct request *request,
+                                         const struct directory_partition *partition);
 /* Open a session object that the client sent, with its key material.
  * Errors: QH_ENOTFOUND (forged, or of another partition), QH_ENOLOGIN, QH_EPERM, QH_ENOMEM,
  * QH_ESYSTEM. Owns: object_free(). */

@@ -18,6 +18,7 @@ struct entry {
     uint8_t partition[PARTITION_ID_SIZE];
     uint8_t name[KEYCACHE_NAME_SIZE]; /* an object's id and zeroes, or a session object's hash */
     uint64_t revision;                /* mod_revision; 0 for a session object */
+    unsigned master_key;              /* the number of the one that has sealed a session object */
     uint64_t used_ms;
     struct key *key;
     bool secret;           /* the key is an AES or HMAC key */
@@ -167,13 +168,15 @@ static struct entry *entry_add(struct keycache *cache, const struct entry *wante
 
 /* ---- Opening. */
 
-static QH_RESULT open_object(const struct keyring *keyring,
-                             const struct directory_partition *partition, struct bytes sealed,
+static QH_RESULT open_object(const struct former_scope *scope, struct bytes sealed,
                              struct entry *entry)
 {
     HSM_OBJECT_SCOPED struct object *object = NULL;
-    enum qh_err err = object_open(partition->seal_key, keyring_cluster(keyring), partition->id,
-                                  entry->session ? NULL : entry->name, sealed, true, &object);
+    const struct directory_partition *partition = scope->partition;
+    enum qh_err err = entry->session
+                          ? former_open_session(scope, sealed, &object, &entry->master_key)
+                          : object_open(partition->seal_key, keyring_cluster(scope->keyring),
+                                        partition->id, entry->name, sealed, true, &object);
 
     if (err != QH_OK) {
         return err;
@@ -194,30 +197,30 @@ static QH_RESULT open_object(const struct keyring *keyring,
 
 /* Find the entry that @wanted names, or open its key. If memory runs out, drop the older half of
  * the cache and try again. */
-static QH_RESULT entry_get(struct keycache *cache, const struct keyring *keyring,
-                           const struct directory_partition *partition, struct bytes sealed,
-                           struct entry *wanted, uint64_t now_ms, struct entry **ret_entry)
+static QH_RESULT entry_get(struct keycache *cache, const struct former_scope *scope,
+                           struct bytes sealed, struct entry *wanted, uint64_t now_ms,
+                           struct entry **ret_entry)
 {
     enum qh_err err;
 
     if (cache == NULL) {
         return QH_ENOMEM;
     }
-    if (cache->keyring != keyring) {
+    if (cache->keyring != scope->keyring) {
         keycache_clear(cache);
-        cache->keyring = keyring;
+        cache->keyring = scope->keyring;
     }
-    memcpy(wanted->partition, partition->id, sizeof wanted->partition);
+    memcpy(wanted->partition, scope->partition->id, sizeof wanted->partition);
     *ret_entry = entry_use(cache, wanted, now_ms);
     if (*ret_entry != NULL) {
         return QH_OK;
     }
-    err = open_object(keyring, partition, sealed, wanted);
+    err = open_object(scope, sealed, wanted);
     while ((err == QH_ENOMEM || err == QH_ESYSTEM) && cache->count > 0) {
         for (unsigned left = cache->count / 2; cache->count > left;) {
             entry_drop(cache, TAILQ_FIRST(&cache->used));
         }
-        err = open_object(keyring, partition, sealed, wanted);
+        err = open_object(scope, sealed, wanted);
     }
     if (err == QH_OK) {
         *ret_entry = entry_add(cache, wanted, now_ms);
@@ -229,31 +232,42 @@ QH_RESULT keycache_get(struct keycache *cache, const struct keyring *keyring,
                        const struct directory_partition *partition,
                        const struct view_object *object, uint64_t now_ms, struct key **ret_key)
 {
+    const struct former_scope scope = {.keyring = keyring, .partition = partition};
     struct entry wanted = {.revision = object->mod_revision};
     struct entry *entry;
     enum qh_err err;
 
     memcpy(wanted.name, object->id, OBJECT_ID_SIZE);
-    err = entry_get(cache, keyring, partition, object->sealed, &wanted, now_ms, &entry);
+    err = entry_get(cache, &scope, object->sealed, &wanted, now_ms, &entry);
     if (err == QH_OK) {
         *ret_key = entry->key;
     }
     return err;
 }
 
-QH_RESULT keycache_get_session(struct keycache *cache, const struct keyring *keyring,
-                               const struct directory_partition *partition, struct bytes sealed,
-                               uint64_t now_ms, struct key **ret_key,
+static bool is_past_grace(const struct entry *entry, const struct former *former,
+                          uint64_t now_unix_ms)
+{
+    return entry->session && entry->master_key != former_reseals(former) &&
+           former_find(former, entry->master_key, FORMER_SESSIONS, now_unix_ms) == NULL;
+}
+
+QH_RESULT keycache_get_session(struct keycache *cache, const struct former_scope *scope,
+                               struct bytes sealed, uint64_t now_ms, struct key **ret_key,
                                const struct object **ret_object)
 {
     struct entry wanted = {.session = true};
     struct entry *entry;
-    enum qh_err err = object_check_generation(sealed, partition->generation);
+    enum qh_err err = object_check_generation(sealed, scope->partition->generation);
 
     if (err == QH_OK) {
         (void)crypto_generichash(wanted.name, sizeof wanted.name, sealed.base, sealed.size, NULL,
                                  0);
-        err = entry_get(cache, keyring, partition, sealed, &wanted, now_ms, &entry);
+        err = entry_get(cache, scope, sealed, &wanted, now_ms, &entry);
+    }
+    if (err == QH_OK && is_past_grace(entry, scope->former, scope->now_unix_ms)) {
+        entry_drop(cache, entry);
+        return QH_ENOTFOUND;
     }
     if (err == QH_OK) {
         *ret_key = entry->key;
@@ -302,6 +316,22 @@ static void drop_removed(struct keycache *cache, const struct view *view)
     }
 }
 
+static void drop_past_grace(struct keycache *cache, const struct former *former)
+{
+    uint64_t now_unix_ms = clock_unix_ms();
+    struct entry *next;
+
+    if (cache == NULL || former == NULL) {
+        return;
+    }
+    for (struct entry *entry = TAILQ_FIRST(&cache->used); entry != NULL; entry = next) {
+        next = TAILQ_NEXT(entry, link);
+        if (is_past_grace(entry, former, now_unix_ms)) {
+            entry_drop(cache, entry);
+        }
+    }
+}
+
 bool keycache_tidy(const struct view *view)
 {
     bool locked;
@@ -310,6 +340,7 @@ bool keycache_tidy(const struct view *view)
     locked = view_keyring(view) == NULL;
     if (!locked) {
         drop_removed(keycache_mine(), view);
+        drop_past_grace(keycache_mine(), view_directory(view)->former);
     }
     view_leave();
     if (locked) {

@@ -7,6 +7,7 @@
 #define QH_NODE_KEYCACHE_H
 
 #include "crypto/key/key.h"
+#include "hsm/former.h"
 #include "node/view/view.h"
 
 #define KEYCACHE_ENTRIES 256u
@@ -31,10 +32,10 @@ void keycache_close(void);            /* call it at the thread's end */
 QH_RESULT keycache_get(struct keycache *cache, const struct keyring *keyring,
                        const struct directory_partition *partition,
                        const struct view_object *object, uint64_t now_ms, struct key **ret_key);
-/* The same for a session object. Also returns its attributes. */
-QH_RESULT keycache_get_session(struct keycache *cache, const struct keyring *keyring,
-                               const struct directory_partition *partition, struct bytes sealed,
-                               uint64_t now_ms, struct key **ret_key,
+/* The same for a session object. Also returns its attributes. The entry of a former master key
+ * ends with the grace. */
+QH_RESULT keycache_get_session(struct keycache *cache, const struct former_scope *scope,
+                               struct bytes sealed, uint64_t now_ms, struct key **ret_key,
                                const struct object **ret_object);
 /* Remove all entries, because the node was locked. */
 void keycache_clear(struct keycache *cache);

@@ -31,8 +31,8 @@ START_TEST(a_token_has_one_spelling_and_a_hash_for_each_cluster)
     ck_assert(bearer_is_token(token));
     ck_assert(!bearer_is_token((struct bytes){token.base, token.size - 1}));
     ck_assert(!bearer_is_token((struct bytes){token.base, token.size + 1}));
-    bearer_token_hash(keyring, token, hash);
-    bearer_token_hash(other, token, foreign);
+    bearer_token_hash(keyring_ticket_key(keyring), token, hash);
+    bearer_token_hash(keyring_ticket_key(other), token, foreign);
     ck_assert_mem_ne(hash, foreign, sizeof hash);
     secret_bytes(secret)[10] = 0xc3;
     ck_assert(!bearer_is_token(token));

@@ -147,8 +147,10 @@ static enum qh_err use_session_key(struct bytes sealed)
     enum qh_err err;
 
     view_enter();
-    err = keycache_get_session(keycache_mine(), fixture.keyring, fixture_partition(3), sealed, 1,
-                               &key, &object);
+    err = keycache_get_session(
+        keycache_mine(),
+        &(struct former_scope){.keyring = fixture.keyring, .partition = fixture_partition(3)},
+        sealed, 1, &key, &object);
     view_leave();
     return err;
 }

@@ -234,8 +234,8 @@ START_TEST(forged_and_foreign_session_keys_are_not_there)
     run_wrap(HSM_ROLE_CU, key, other, &kwp, QH_OK);
     begin_unwrapped(&template, false);
     wrapping.base[30] ^= 1;
-    run_wrap(HSM_ROLE_CU, key, other, &kwp, QH_ECORRUPT);
-    run_unwrap(HSM_ROLE_CU, key, other, &kwp, &template, QH_ECORRUPT);
+    run_wrap(HSM_ROLE_CU, key, other, &kwp, QH_ENOTFOUND);
+    run_unwrap(HSM_ROLE_CU, key, other, &kwp, &template, QH_ENOTFOUND);
     memset(gone.base, 9, OBJECT_ID_SIZE);
     run_wrap(HSM_ROLE_CU, other, span(gone.base, OBJECT_ID_SIZE), &kwp, QH_EKEYTYPE);
     run_wrap(HSM_ROLE_CU, span(gone.base, OBJECT_ID_SIZE), other, &kwp, QH_ENOTFOUND);

@@ -6,6 +6,7 @@
 #include "node/view/key_memory.h"
 #include "tests/unit/fixture/node_fixture.h"
 
+#define SCOPE (&(struct former_scope){.keyring = keyring, .partition = partition})
 #define NOW 1000000u
 
 static struct keycache *cache;
@@ -163,9 +164,8 @@ START_TEST(the_longest_unused_makes_room)
     ck_assert_int_eq(keycache_get(cache, keyring, partition, kept, NOW, &key), QH_OK);
     for (unsigned i = 0; i < KEYCACHE_ENTRIES - 1; i++) {
         fixture_session_aes(16, &sealed);
-        ck_assert_int_eq(keycache_get_session(cache, keyring, partition, buffer_bytes(sealed), NOW,
-                                              &again, &session),
-                         QH_OK);
+        ck_assert_int_eq(
+            keycache_get_session(cache, SCOPE, buffer_bytes(sealed), NOW, &again, &session), QH_OK);
         buffer_free(&sealed);
         ck_assert_uint_le(keycache_count(cache), KEYCACHE_ENTRIES);
     }
@@ -186,25 +186,21 @@ START_TEST(a_session_object_is_known_by_its_bytes)
     uint8_t *bytes;
 
     fixture_session_aes(24, &sealed);
-    ck_assert_int_eq(
-        keycache_get_session(cache, keyring, partition, buffer_bytes(sealed), NOW, &first, &object),
-        QH_OK);
+    ck_assert_int_eq(keycache_get_session(cache, SCOPE, buffer_bytes(sealed), NOW, &first, &object),
+                     QH_OK);
     ck_assert(object_flag(object, CKA_ENCRYPT));
     ck_assert(!object->token);
     ck_assert_ptr_null(object->material);
-    ck_assert_int_eq(keycache_get_session(cache, keyring, partition, buffer_bytes(sealed), NOW,
-                                          &second, &object),
-                     QH_OK);
+    ck_assert_int_eq(
+        keycache_get_session(cache, SCOPE, buffer_bytes(sealed), NOW, &second, &object), QH_OK);
     ck_assert_ptr_eq(first, second);
     bytes = malloc(sealed.size);
     memcpy(bytes, sealed.base, sealed.size);
     bytes[sealed.size / 2] ^= 1;
     changed = (struct bytes){bytes, sealed.size};
-    ck_assert_int_ne(
-        keycache_get_session(cache, keyring, partition, changed, NOW, &second, &object), QH_OK);
+    ck_assert_int_ne(keycache_get_session(cache, SCOPE, changed, NOW, &second, &object), QH_OK);
     changed.size = 10;
-    ck_assert_int_ne(
-        keycache_get_session(cache, keyring, partition, changed, NOW, &second, &object), QH_OK);
+    ck_assert_int_ne(keycache_get_session(cache, SCOPE, changed, NOW, &second, &object), QH_OK);
     ck_assert_uint_eq(keycache_count(cache), 1);
     free(bytes);
     buffer_free(&sealed);
