@@ -264,6 +264,14 @@ groups:
           summary: Repair is on, but no replica can replace a voter
           action: Add a replica, or run "quadhsm cluster repair --off".
 
+      - alert: QuadhsmSecretsExposed
+        expr: group by (cluster) (quadhsm:finding{finding="exposure"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Keys, PINs or credentials that a stolen node had are still in use
+          action: Run "quadhsm cluster exposure", and replace or acknowledge what it lists.
+
       - alert: QuadhsmKeyWorn
         expr: group by (cluster) (quadhsm:finding{finding="worn_key"})
         for: 5m

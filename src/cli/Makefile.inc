@@ -56,6 +56,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/datacheck.c \
 	src/cli/cluster/freeze.c \
 	src/cli/cluster/join_token.c src/cli/cluster/join_token.h \
+	src/cli/cluster/exposure.c \
+	src/cli/cluster/exposure_report.c src/cli/cluster/exposure_report.h \
 	src/cli/cluster/limits.c \
 	src/cli/cluster/members.c \
 	src/cli/cluster/node.c \

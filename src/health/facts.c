@@ -1,6 +1,7 @@
 /* Looks up and describes the facts about a cluster. */
 #include "health/facts.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -267,4 +268,38 @@ void facts_families(uint32_t families, char ret_text[FACTS_TEXT_ROOM])
         roster_add(&names, "families of a newer build");
     }
     (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%s", names.text);
+}
+
+static const char *plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+void facts_master_key_age(const struct facts_master_key *key, char ret_text[FACTS_TEXT_ROOM])
+{
+    struct text text = text_begin(ret_text, FACTS_TEXT_ROOM, "...");
+    uint64_t days = key->age_s / (24 * UINT64_C(3600));
+    char time[32];
+
+    if (key->made_unix_s == 0) {
+        return;
+    }
+    text_add(&text, "the master key is %s%" PRIu64 " day%s old",
+             key->made_earlier ? "at least " : "", days, plural(days));
+    if (key->reseals > 0) {
+        text_add(&text, ", after %u reseal%s", key->reseals, plural(key->reseals));
+    }
+    if (key->grace_ends_unix_s != 0) {
+        text_add(&text, "; the grace period ends at %s UTC",
+                 text_time(key->grace_ends_unix_s, "%Y-%m-%d %H:%M", time, sizeof time));
+    }
+}
+
+bool facts_exposed(const struct facts_master_key *key, char ret_text[FACTS_TEXT_ROOM])
+{
+    (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%" PRIu64 " key%s, %u PIN%s and %u credential%s",
+                   key->exposed_objects, plural(key->exposed_objects), key->exposed_pins,
+                   plural(key->exposed_pins), key->exposed_credentials,
+                   plural(key->exposed_credentials));
+    return key->exposed_objects > 0 || key->exposed_pins > 0 || key->exposed_credentials > 0;
 }

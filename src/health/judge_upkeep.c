@@ -387,8 +387,24 @@ static void judge_freeze(const struct judge *judge)
     findings_brief(finding, "frozen");
 }
 
+/* ---- a theft ---- */
+
+static void judge_exposure(const struct judge *judge)
+{
+    const struct facts_master_key *key = &judge->facts->master_key;
+    char counts[FACTS_TEXT_ROOM];
+
+    if (facts_exposed(key, counts) && !key->acknowledged) {
+        findings_advise(
+            ADD(judge, FINDING_EXPOSURE, FINDING_WARNING, "a theft has exposed %s", counts),
+            "replace what `quadhsm cluster exposure` lists, and accept the rest with its option "
+            "--acknowledge");
+    }
+}
+
 void judge_upkeep(const struct judge *judge)
 {
+    judge_exposure(judge);
     for (unsigned i = 0; i < judge->facts->gateways.count; i++) {
         if (judge->facts->gateways.all[i].missing) {
             judge_gateway(judge, &judge->facts->gateways.all[i]);

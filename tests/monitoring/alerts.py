@@ -221,6 +221,8 @@ JUDGED = [
       'quadhsm_member_behind_entries{instance="a",member="beta"}': "20000"}, "The disk of node beta has stalled"),
     ("a faulty processor", "ComputesWrongly", {**finding("a", "wrong_results", "beta"), **finding("b", "wrong_results", "beta")},
      "Node beta has computed wrong results"),
+    ("secrets that a thief had", "SecretsExposed", finding("a", "exposure"),
+     "Keys, PINs or credentials that a stolen node had are still in use"),
     ("a key near the limit of AES-GCM", "KeyWorn", finding("a", "worn_key"), "A key has used half of the AES-GCM encryptions "
      "that are safe with random IVs"),
     ("a failed self-test", "ComputesWrongly", finding("a", "self_test", "beta"), "Node beta has failed a self-test"),

@@ -224,6 +224,12 @@ static const struct option_spec policy_options[] = {
     OPT_FLAG("drop-shares", "stop unlocking nodes with shares"),
     OPT_END,
 };
+static const struct option_spec exposure_options[] = {
+    OPT_FLAG("acknowledge", "end the warning about all that is still listed"),
+    OPT_FLAG("end-grace", "end the grace period of the last reseals now"),
+    OPT_END,
+};
+
 static const struct option_spec limits_options[] = {
     OPT_NUMBER("partitions", "N", 1, PARTITIONS_MAX,
                "allow this many partitions (1 to 64; a new cluster allows 10)"),
@@ -353,6 +359,13 @@ const struct command cluster_commands[] = {
      "UNKNOWN.\n\n"
      "exit status: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
      "quadhsm cluster check --can-lose 1,0", check_options, cli_client_options, check_run},
+    {"cluster", "exposure", "", 0, 0, "List the keys, PINs and credentials that a thief had.",
+     "A reseal after a theft marks them, and the status warns until they are replaced or\n"
+     "acknowledged. A security officer or an auditor gets the list for all partitions.\n\n"
+     "Both options need a security officer, and print no list. The end of the grace period\n"
+     "ends all session keys from before the reseal. After a theft it also ends the logins\n"
+     "and the access keys from before it.",
+     "quadhsm cluster exposure", exposure_options, cli_so_options, cluster_run_exposure},
     {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
      "Only a change needs the security officer's login. A lower limit of the audit trail drops its "
      "oldest events. The other limits cannot be lowered below their use.\n"

@@ -149,15 +149,17 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
     ret_info->extractable = quadhsm_object_flag(object, CKA_EXTRACTABLE);
     ret_info->sensitive = quadhsm_object_flag(object, CKA_SENSITIVE);
     ret_info->is_private = quadhsm_object_flag(object, CKA_PRIVATE);
+    ret_info->exposed = quadhsm_object_flag(object, CKA_QUADHSM_EXPOSED);
 }
 
 json_t *keyinfo_json(const struct keyinfo *info)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b, s:s*}", "object", info->handle,
-                     "id", info->id, "label", info->label, "type", info->type, "size", info->size,
-                     "usage", info->usage, "extractable", (int)info->extractable, "sensitive",
-                     (int)info->sensitive, "private", (int)info->is_private, "check_value",
-                     info->check_value[0] != '\0' ? info->check_value : NULL);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b, s:s*, s:o*}", "object",
+                     info->handle, "id", info->id, "label", info->label, "type", info->type, "size",
+                     info->size, "usage", info->usage, "extractable", (int)info->extractable,
+                     "sensitive", (int)info->sensitive, "private", (int)info->is_private,
+                     "check_value", info->check_value[0] != '\0' ? info->check_value : NULL,
+                     "exposed", info->exposed ? json_true() : NULL);
 }
 
 /* ---- names, states and tags ---- */
@@ -281,6 +283,9 @@ void keyinfo_print(const struct quadhsm_object *object, const struct output *out
     }
     if (quadhsm_object_flag(object, CKA_QUADHSM_APPROVAL)) {
         table_pair(&table, "approval", STYLE_PLAIN, "officers approve each use");
+    }
+    if (info.exposed) {
+        table_pair(&table, "exposed", STYLE_BAD, "a thief may have its value: replace it");
     }
     add_lifecycle(object, &table);
     table_print(&table, output, 0, false);

@@ -16,7 +16,7 @@ struct keyinfo {
     char size[24];                               /* "2048", "P-256"; "" if it has no size */
     char usage[KEYINFO_TEXT_ROOM];               /* "sign,decrypt" */
     char check_value[8]; /* CKA_CHECK_VALUE of a secret key, in hex; or "" */
-    bool extractable, sensitive, is_private;
+    bool extractable, sensitive, is_private, exposed;
 };
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info);
 /* Write only the label and the id, as a struct keyinfo has them. */

@@ -31,7 +31,7 @@ static const size_t text_offsets[] = {
 /* A struct keyinfo without its unused bytes, because a partition can have a million objects. */
 struct listing_row {
     enum half half;
-    bool extractable, sensitive, is_private;
+    bool extractable, sensitive, is_private, exposed;
     uint8_t state; /* 0: it is no key */
     bool disabled, outside_dates, is_head, is_hmac;
     uint32_t version; /* 0: it belongs to no name */
@@ -45,7 +45,7 @@ struct listing_name {
     char text[KEY_NAME_SIZE_MAX + 1];
     uint64_t newest, least;
     bool disabled, has_newest;
-    size_t version_count, compromised_count; /* The second leaves out the newest version. */
+    size_t version_count, compromised_count, exposed_count; /* The last two leave out the newest. */
 };
 
 /* Only a key with a state obeys its dates, which have the form YYYYMMDD. */
@@ -123,6 +123,7 @@ static struct listing_row *pack(const struct quadhsm_object *object)
         row->extractable = info.extractable;
         row->sensitive = info.sensitive;
         row->is_private = info.is_private;
+        row->exposed = info.exposed;
         pack_state(object, row);
         memcpy(row->texts, texts, size);
     }
@@ -135,7 +136,8 @@ static void unpack(const struct listing_row *row, struct keyinfo *ret_info)
 
     *ret_info = (struct keyinfo){.extractable = row->extractable,
                                  .sensitive = row->sensitive,
-                                 .is_private = row->is_private};
+                                 .is_private = row->is_private,
+                                 .exposed = row->exposed};
     for (size_t i = 0; i < TEXTS; i++, text += strlen(text) + 1) {
         memcpy((char *)ret_info + text_offsets[i], text, strlen(text) + 1);
     }
@@ -152,7 +154,7 @@ QH_RESULT listing_add(struct listing *listing, struct quadhsm_object *const *obj
         }
         listing->rows[listing->count++] = row;
         listing->has_states = listing->has_states || row->is_head || row->disabled ||
-                              row->outside_dates ||
+                              row->outside_dates || row->exposed ||
                               (row->state != 0 && row->state != QUADHSM_ACTIVE);
         if (row->is_head && add_name(listing, objects[i], row) != QH_OK) {
             return QH_ENOMEM;
@@ -258,6 +260,7 @@ static void count_versions(struct listing *listing)
         if (name != NULL && !row->is_head && !row->is_hmac && row->half != HALF_PUBLIC) {
             name->version_count++;
             name->has_newest = name->has_newest || row->version == name->newest;
+            name->exposed_count += row->exposed && row->version != name->newest;
             name->compromised_count +=
                 row->state == QUADHSM_COMPROMISED && row->version != name->newest;
         }
@@ -286,20 +289,23 @@ static void add_state(const struct listing_row *row, const struct listing_name *
                        : row->outside_dates                         ? "outside-dates"
                        : disabled                                   ? ""
                                                                     : "active";
+    char text[TABLE_CELL_ROOM];
 
-    table_cell(table,
-               strcmp(word, "active") == 0 || (word[0] == '\0' && !disabled) ? STYLE_PLAIN
-                                                                             : STYLE_BAD,
-               "%s%s%s", word, disabled && word[0] != '\0' ? "," : "",
-               disabled          ? "disabled"
-               : word[0] != '\0' ? ""
-                                 : "-");
+    (void)snprintf(text, sizeof text, "%s", word);
+    if (disabled) {
+        (void)text_join(text, sizeof text, ",", "disabled");
+    }
+    if (row->exposed) {
+        (void)text_join(text, sizeof text, ",", "exposed");
+    }
+    table_cell(table, text[0] == '\0' || strcmp(text, "active") == 0 ? STYLE_PLAIN : STYLE_BAD,
+               "%s", text[0] != '\0' ? text : "-");
 }
 
 static void add_version(const struct listing *listing, const struct listing_row *row,
                         const struct listing_name *name, struct table *table)
 {
-    char older[48] = "";
+    char older[72] = "";
 
     if (name == NULL || (row->is_head && listing->unfolded)) {
         table_cell(table, STYLE_PLAIN, "-");
@@ -310,6 +316,9 @@ static void add_version(const struct listing *listing, const struct listing_row 
     } else {
         if (name->compromised_count > 0) {
             (void)snprintf(older, sizeof older, ", %zu compromised", name->compromised_count);
+        }
+        if (name->exposed_count > 0) {
+            (void)text_append(older, sizeof older, ", %zu exposed", name->exposed_count);
         }
         table_cell(table, STYLE_PLAIN, "%s:v%" PRIu32 "%s and %zu more%s", name->text, row->version,
                    name->has_newest ? "" : " (destroyed)",

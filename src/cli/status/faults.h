@@ -11,7 +11,8 @@ const char *faults_level_name(enum finding_level level); /* "WARNING" */
 
 /* Owns: the caller owns each result. */
 json_t *faults_json(const struct facts *facts, const struct findings *findings);
-json_t *faults_gateways_json(const struct facts *facts); /* @facts may be NULL */
+json_t *faults_gateways_json(const struct facts *facts);            /* @facts may be NULL */
+json_t *faults_master_key_json(const struct facts_master_key *key); /* null if it is not known */
 /* Returns JSON's null if the node's condition is not known. */
 json_t *faults_condition_json(const struct facts *facts, const struct facts_node *node);
 

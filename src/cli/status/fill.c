@@ -315,6 +315,23 @@ struct facts_copy fill_copy(const Quadhsm__CopyState *state)
                                .superseded = state->superseded};
 }
 
+struct facts_master_key fill_master_key(const Quadhsm__MasterKeyState *state)
+{
+    if (state == NULL) {
+        return (struct facts_master_key){.known = false};
+    }
+    return (struct facts_master_key){.known = true,
+                                     .reseals = state->reseals,
+                                     .made_unix_s = state->made_unix_s,
+                                     .age_s = state->age_s,
+                                     .made_earlier = state->made_earlier,
+                                     .grace_ends_unix_s = state->grace_ends_unix_s,
+                                     .exposed_objects = state->exposed_objects,
+                                     .exposed_pins = state->exposed_pins,
+                                     .exposed_credentials = state->exposed_credentials,
+                                     .acknowledged = state->acknowledged};
+}
+
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts)
 {
@@ -340,6 +357,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         .backup_unix_s = state->backup_unix_s,
         .backup_age_s = state->backup_age_s,
         .copy = fill_copy(state->copy),
+        .master_key = fill_master_key(state->master_key),
         .trail = read_trail(state->audit),
         .frozen = state->freeze_revision != 0,
         .freeze_revision = state->freeze_revision,

@@ -17,6 +17,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
 
 /* @state may be NULL. */
 struct facts_copy fill_copy(const Quadhsm__CopyState *state);
+struct facts_master_key fill_master_key(const Quadhsm__MasterKeyState *state);
 
 /* Returns facts_node.majority_age_ms. An older node tells only when it last knew a leader. */
 uint64_t fill_majority_age_ms(const Quadhsm__Pong *pong);

@@ -377,6 +377,8 @@ void status_view_print(const struct facts *facts, const struct verdict *verdict,
     print_line(output, STYLE_DIM, "%s", text);
     facts_placement(facts, text);
     print_line(output, STYLE_DIM, "%s", text);
+    facts_master_key_age(&facts->master_key, text);
+    print_line(output, STYLE_DIM, "%s", text);
     print_findings(facts, &verdict->findings, output);
     (void)fputc('\n', output->out);
     if (facts->node_count > DIGEST_ROWS_MAX && verdict->outlook.replicas != 0) {
@@ -473,7 +475,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
     return json_pack(
         "{s:o, s:s, s:b, s:o, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, "
         "s:o, s:o, "
-        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i, s:o}",
+        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i, s:o, s:o}",
         "cluster", cli_json_text(facts->cluster), "health", verdict_health_name(verdict->health),
         "frozen", (int)facts->frozen, "freeze_revision", cli_json_nonzero(facts->freeze_revision),
         "verdict", cli_json_text(verdict->headline), "voters", (int)outlook->voters, "voters_alive",
@@ -494,5 +496,5 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         CLI_JSON_LIST(facts->preferred, facts->preferred_count, cli_json_text), "repair_after_s",
         (json_int_t)facts->repair_after_s, "replicas", (int)facts_count(outlook->replicas),
         "replicas_ready", (int)facts_count(outlook->replicas_ready), "gateways",
-        faults_gateways_json(facts));
+        faults_gateways_json(facts), "master_key", faults_master_key_json(&facts->master_key));
 }

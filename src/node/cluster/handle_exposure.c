@@ -3,9 +3,9 @@
  * The list follows the order of the store, and the cursor is the key of a record. So each page has
  * a bounded cost, whatever was destroyed since the page before. Its readers may also read the audit
  * trail, which has the labels and names of keys as well. No other attribute is sent. */
-#include <string.h>
-
 #include "base/number.h"
+#include "base/text.h"
+#include "hsm/former.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named.h"
 #include "node/approval/phrase.h"
@@ -86,14 +86,15 @@ static void add_object(struct listing *listing, const struct directory_partition
     told->id = wire_bytes((struct bytes){id, OBJECT_ID_SIZE});
     told->label = wire_bytes(label);
     told->object_class = object->object_class;
-    told->state = lifecycle_state(object);
+    told->state = (uint32_t)lifecycle_state(object);
     told->disabled = object_flag(object, CKA_QUADHSM_DISABLED);
     told->destroyed = destroyed;
     told->safe = !object->exposed;
     if (is_secret_version(object)) {
-        char name[KEY_NAME_SIZE_MAX + 1] = "";
+        char name[KEY_NAME_SIZE_MAX + 1];
+        struct text text = text_begin(name, sizeof name, "");
 
-        memcpy(name, named_name(object).base, named_name(object).size);
+        text_put(&text, (const char *)named_name(object).base, named_name(object).size);
         told->name = wire_string(name);
         told->version = (uint32_t)named_version(object);
         told->part = named_part(object);
@@ -141,11 +142,12 @@ static void add_destroyed(struct listing *listing, const struct store_record *re
 static void add_deleted(struct listing *listing, const struct store_record *record)
 {
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    const struct former *former = listing->directory->former;
     const Qhrec__Partition *partition;
     struct record_trash trash;
     struct record_key key;
 
-    if (!record_key_is_trash(record->key, &trash)) {
+    if (former == NULL || !record_key_is_trash(record->key, &trash)) {
         return;
     }
     key = record_key_partition(trash.partition);
@@ -154,7 +156,7 @@ static void add_deleted(struct listing *listing, const struct store_record *reco
         return;
     }
     partition = (const Qhrec__Partition *)message;
-    if (partition->first_reseal > 0 &&
+    if (partition->first_reseal > 0 && partition->first_reseal <= former->last_theft &&
         !request_append_text(&listing->page->deleted_partitions,
                              &listing->page->n_deleted_partitions, partition->name)) {
         listing->err = QH_ENOMEM;
@@ -238,11 +240,21 @@ const struct descriptor descriptor_exposure_acknowledge = {
 static enum qh_err build_grace_end(struct request *request, const struct store *store,
                                    struct change_list *list, const char **ret_detail)
 {
-    (void)request;
+    const struct control *control = request->node->control;
+    struct record_key key = record_key_former();
+    MESSAGE_SCOPED Qhrec__Former *former = NULL;
+    enum qh_err err = control_load_record(control, &key, &qhrec__former__descriptor, &former);
+
     (void)store;
-    (void)list;
-    *ret_detail = "the master key was never replaced, so there is no grace period";
-    return QH_EREFUSED;
+    if (err == QH_ENOTFOUND) {
+        *ret_detail = "the master key was never replaced, so there is no grace period";
+        return QH_EREFUSED;
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    (void)former_end_grace(former);
+    return change_update_record(list, control, &key, &former->base);
 }
 
 static void sentence_grace_end(struct draft *draft)

@@ -2,6 +2,7 @@
 #include "node/control/master_key.h"
 
 #include "crypto/pki/pki.h"
+#include "hsm/former.h"
 #include "hsm/ticket.h"
 #include "node/control/control.h"
 #include "wire/frame.h"
@@ -128,6 +129,11 @@ struct facts_master_key master_key_facts(const struct node *node)
     }
     if (former == NULL) {
         date_first_key(node, &facts);
+    } else {
+        facts.reseals = former->reseals;
+        facts.made_unix_s = former->resealed_unix_s;
+        facts.grace_ends_unix_s =
+            former->grace_ends_unix_s > now_unix_s ? former->grace_ends_unix_s : 0;
     }
     if (facts.made_unix_s != 0 && facts.made_unix_s < now_unix_s) {
         facts.age_s = now_unix_s - facts.made_unix_s;

@@ -62,6 +62,24 @@ static void show_backup(const struct show *show)
                show->sample->concerns.texts[FACTS_COPY_FAILED][0] != '\0');
 }
 
+static void show_master_key(const struct show *show)
+{
+    const struct facts_master_key *key = &show->sample->master_key;
+
+    promtext_family(show->text, "quadhsm_master_key_age_seconds", PROMTEXT_GAUGE,
+                    "Seconds since the master key was made; absent on a node without it.");
+    if (key->made_unix_s != 0) {
+        promtext_value(show->text, (double)key->age_s, NULL);
+    }
+    promtext_family(show->text, "quadhsm_exposed_secrets", PROMTEXT_GAUGE,
+                    "Keys, PINs and credentials that a stolen node had, also if acknowledged.");
+    if (key->known) {
+        promtext_value(show->text, (double)key->exposed_objects, "kind", "key", NULL);
+        promtext_value(show->text, key->exposed_pins, "kind", "pin", NULL);
+        promtext_value(show->text, key->exposed_credentials, "kind", "credential", NULL);
+    }
+}
+
 static void show_trail(const struct show *show)
 {
     const struct facts_trail *trail = &show->sample->trail;
@@ -196,6 +214,7 @@ void show_cluster(const struct show *show)
     show_log(show);
     show_faults(show);
     show_backup(show);
+    show_master_key(show);
     show_trail(show);
     VIEW_SCOPED;
     directory = view_directory(show->node->view);
