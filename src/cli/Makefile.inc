@@ -24,6 +24,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/merge.c src/cli/audit/merge.h \
 	src/cli/audit/missing.c src/cli/audit/missing.h \
 	src/cli/audit/receipt.c src/cli/audit/receipt.h \
+	src/cli/audit/resealed.c src/cli/audit/resealed.h \
 	src/cli/audit/rows.c src/cli/audit/rows.h \
 	src/cli/audit/source.c src/cli/audit/source.h \
 	src/cli/audit/verify.c \

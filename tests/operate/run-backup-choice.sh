@@ -138,6 +138,7 @@ run put_aside original
 run "$quadhsm" backup restore "$folder" "${recovery[@]}" --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" --yes
 run node_start alpha
 run soon back_up rehearsed
+check "the first backup of a rehearsal gets a warning" prints "passed over .*/0-fifth.*rehearsal" verify "${recovery[@]}"
 run node_stop alpha
 run put_aside rehearsal
 mv "$work"/original/* "$work"

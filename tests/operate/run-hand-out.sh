@@ -37,6 +37,7 @@ check "it is the key that the cluster has" prints "check value *$(
 )" key show first
 check "the trail has the event, although the partition records nothing" prints '"reference": "first"' \
     officer audit list --operation hand_out --json
+check "with its sentence" prints '"sentence": "hand out the secret key .*first' officer audit list --operation hand_out --json
 
 uuid=$(key show first --json | sed -nE 's/.*"object": "(.{8})(.{4})(.{4})(.{4})(.{12})".*/\1-\2-\3-\4-\5/p')
 check "the trail knows the key by KMIP's identifier" prints hand_out officer audit list --key "$uuid"

@@ -5,6 +5,7 @@
 #include "cli/audit/filter.h"
 #include "cli/audit/receipt.h"
 #include "cli/audit/source.h"
+#include "cli/core/node_socket.h"
 
 static int run_key(struct cli *cli)
 {
@@ -54,9 +55,16 @@ static const struct option_spec receipt_options[] = {
     OPT_END,
 };
 
+static const struct option_spec export_options[] = {
+    AUDIT_FILTER_OPTIONS,
+    NODE_SOCKET_INSTEAD_OPTION,
+    OPT_END,
+};
+
 static const struct option_spec verify_options[] = {
     PUBLIC_KEY_OPTION,
     OPT_MANY("without", "NODE", "accept that this node's key uses are missing"),
+    OPT_TEXT("last-hash", "HASH", "check that this is the trail which a reseal names by this hash"),
     OPT_END,
 };
 
@@ -72,8 +80,9 @@ const struct command audit_commands[] = {
      "The file can be checked without the cluster. With a filter it has the chosen events as JSON "
      "lines instead, which cannot be checked.\n\n"
      "The cluster records an export of the whole trail, and stops warning about the events\n"
-     "in the file.",
-     "quadhsm audit export 2026.qhaudit", audit_filter_options, cli_so_options, audit_export_run},
+     "in the file. With --control, the command needs no login and no majority. The file then\n"
+     "has only that node's key uses, and the cluster does not record the export.",
+     "quadhsm audit export 2026.qhaudit", export_options, cli_so_options, audit_export_run},
     {"audit", "verify", "FILE", 1, 1, "Check that an exported trail is complete and unchanged.",
      "Needs no cluster. Names the first event that is missing, moved, changed or cut off. With a "
      "filter it then shows the chosen events.\n\n"
@@ -88,7 +97,8 @@ const struct command audit_commands[] = {
      "quadhsm audit receipt contract.receipt --public-key 5f0c... --data contract.pdf",
      receipt_options, NULL, run_receipt},
     {"audit", "key", "", 0, 0, "Print the public key that verifies the audit trail.",
-     "Record this key when you create the cluster. It never changes.", "quadhsm audit key", NULL,
-     cli_so_options, run_key},
+     "Record this key when you create the cluster. Only a reseal changes it. Older exports and\n"
+     "receipts then still need the older key.",
+     "quadhsm audit key", NULL, cli_so_options, run_key},
     {.run = NULL},
 };

@@ -6,14 +6,16 @@
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
 #include "cli/audit/live.h"
+#include "cli/audit/resealed.h"
 #include "cli/audit/rows.h"
 #include "cli/audit/verify_file.h"
+#include "cli/core/node_socket.h"
 
 static json_t *result_json(const char *path, const struct audit_checker *trail, uint64_t uses)
 {
-    return json_pack("{s:o, s:I, s:I, s:I}", "file", cli_json_text(path), "first_event",
+    return json_pack("{s:o, s:I, s:I, s:I, s:o}", "file", cli_json_text(path), "first_event",
                      (json_int_t)trail->first_event, "last_event", (json_int_t)trail->events,
-                     "uses", (json_int_t)uses);
+                     "uses", (json_int_t)uses, "reseal", audit_resealed_json(trail));
 }
 
 /* ---- chosen events ---- */
@@ -58,6 +60,7 @@ static int export_lines(struct cli *cli, struct audit_filter *filter, struct sta
                             "%s has %" PRIu64 " events as JSON lines, one event a line", file->path,
                             count);
         output_say(output, "next: an export without filters can be checked without the cluster");
+        audit_resealed_notice(output, &live.chains[0].checker, filter->since_unix_ms);
         (void)audit_live_tell_flaws(&live);
     }
     return status;
@@ -223,20 +226,38 @@ int audit_export_verify(struct cli *cli, int fd, const char *path,
     return status;
 }
 
-static int export_all(struct cli *cli, struct staged *file)
+static int export_all(struct cli *cli, const char *local, struct staged *file)
 {
     struct export export = {.cli = cli, .file = file};
-    int status = write_all(&export, NULL);
+    int status = write_all(&export, local);
 
     if (status == EXIT_DONE) {
         status = outfile_new_commit(file, &cli->output);
     }
-    if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && local == NULL) {
         audit_kept_exported(cli, &export.chains.trail);
+    }
+    if (status == EXIT_DONE) {
         tell_export(&export);
     }
     audit_chains_close(&export.chains);
     return status;
+}
+
+static int export_local(struct cli *cli, const struct audit_filter *filter, struct staged *file)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status;
+
+    if (filter->chooses) {
+        return output_misuse(&cli->output, "--control takes no filter: export all events, and give "
+                                           "the filter to `quadhsm audit verify`");
+    }
+    status = node_socket_open(cli);
+    if (status == EXIT_DONE) {
+        status = cli_ask_node_state(cli, &answer);
+    }
+    return status == EXIT_DONE ? export_all(cli, answer->node->node, file) : status;
 }
 
 int audit_export_run(struct cli *cli)
@@ -248,8 +269,11 @@ int audit_export_run(struct cli *cli)
     if (status == EXIT_DONE) {
         status = outfile_new_begin(&file, &cli->output, options_argument(&cli->options, 0));
     }
-    if (status == EXIT_DONE) {
-        status = filter.chooses ? export_lines(cli, &filter, &file) : export_all(cli, &file);
+    if (status != EXIT_DONE) {
+        return status;
     }
-    return status;
+    if (cli_given(cli, "control")) {
+        return export_local(cli, &filter, &file);
+    }
+    return filter.chooses ? export_lines(cli, &filter, &file) : export_all(cli, NULL, &file);
 }

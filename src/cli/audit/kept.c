@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "cli/audit/resealed.h"
 #include "cli/core/ask.h"
 
 static void say_chain(const struct output *output, const char *whose,
@@ -18,13 +19,14 @@ static void say_chain(const struct output *output, const char *whose,
 
 void audit_kept_say(const struct output *output, const struct audit_checker *trail)
 {
+    audit_resealed_say(output, trail);
     if (trail->older.begun) {
         output_say(output,
                    "  the cluster has dropped the events before %" PRIu64 " at its limits, except",
                    trail->first_event);
         say_chain(output, "security officers", &trail->older.so);
         say_chain(output, "partitions' officers", &trail->older.po);
-    } else if (trail->first_event > 1) {
+    } else if (trail->first_event > 1 && trail->first_event != trail->reseal_event) {
         output_say(output,
                    "  it lacks all events before %" PRIu64 ", also those of officers: an older "
                    "build has dropped them, or an older command has left them out",

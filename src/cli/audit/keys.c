@@ -230,6 +230,12 @@ bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *e
 
     for (size_t i = 0; i < event->n_objects; i++) {
         describe(event, i, &object);
+        /* The newest version has its name as its label. The event of its creation, which says
+         * so, may have been dropped or left behind by a reseal. */
+        if (object.name.size == 0 && event->objects[i]->version > 0) {
+            object.name = object.label;
+            object.version = (uint32_t)event->objects[i]->version;
+        }
         if (hits_of(keys, &object) != 0 || find(keys, object.id, &index)) {
             return true;
         }

@@ -3,6 +3,7 @@
 
 #include "cli/audit/commands.h"
 #include "cli/audit/live.h"
+#include "cli/audit/resealed.h"
 #include "cli/audit/rows.h"
 
 static int show(struct audit_live *live, struct audit_rows *rows)
@@ -25,6 +26,7 @@ static int show(struct audit_live *live, struct audit_rows *rows)
     } else {
         status = audit_rows_end(rows, "\n");
     }
+    audit_resealed_notice(rows->output, &live->chains[0].checker, live->filter->since_unix_ms);
     return audit_live_tell_flaws(live) ? (int)output_exit_status(QH_ECORRUPT) : status;
 }
 

@@ -161,9 +161,9 @@ int audit_receipt_show(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
     err = audit_receipt_read((struct bytes){room, size}, public, &receipt);
     if (err != QH_OK) {
         return output_fail(&cli->output, err,
-                           err == QH_ESIGNATURE
-                               ? "the receipt was changed, or this is not the key of its cluster"
-                               : "this is no receipt",
+                           err == QH_ESIGNATURE ? "the receipt was changed, or this is not the key "
+                                                  "of its cluster; each reseal changes the key"
+                                                : "this is no receipt",
                            "checking %s", path);
     }
     if (data != NULL) {

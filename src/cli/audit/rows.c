@@ -11,6 +11,8 @@
 #include "base/clock.h"
 #include "crypto/mech/mech.h"
 
+#define SENTENCE_ROOM 1024u
+
 /* Events of the cluster's trail have a revision, uses of keys have none. */
 static bool is_use(const Quadhsm__AuditEvent *event)
 {
@@ -31,6 +33,12 @@ static json_t *label_json(ProtobufCBinaryData label)
 
     output_safe((const char *)label.data, label.len, text, sizeof text);
     return json_string(text);
+}
+
+static const char *sentence_of(const Quadhsm__AuditEvent *event, char ret_text[SENTENCE_ROOM])
+{
+    output_safe((const char *)event->sentence.data, event->sentence.len, ret_text, SENTENCE_ROOM);
+    return ret_text;
 }
 
 static void add_text(json_t *json, const char *name, ProtobufCBinaryData text)
@@ -88,6 +96,11 @@ json_t *audit_event_json(const Quadhsm__AuditEvent *event)
                   cli_json_text(event->user), "partition", cli_json_text(event->partition_name),
                   "details", cli_json_text(event->details), "objects", objects_json(event));
 
+    if (event->sentence.len > 0) {
+        char text[SENTENCE_ROOM];
+
+        (void)json_object_set_new(json, "sentence", json_string(sentence_of(event, text)));
+    }
     if (event->approval.len > 0) {
         (void)json_object_set_new(json, "approval", hex_json(event->approval));
         (void)json_object_set_new(json, "officers", cli_json_text(event->officers));
@@ -141,10 +154,21 @@ static void cell_who(struct table *table, const Quadhsm__AuditEvent *event)
     const char *role = cli_role_word((int)event->role);
     bool local = event->client[0] == '\0';
 
+    if (local && event->node[0] == '\0') { /* A reseal has written the event into a backup. */
+        table_cell(table, STYLE_PLAIN, "reseal");
+        return;
+    }
     table_cell(table, STYLE_PLAIN, "%s%s%s%s%s%s%s", event->user,
                event->user[0] != '\0' ? " at " : "", local ? "node " : "",
                local ? event->node : event->client, role[0] != '\0' ? " (" : "", role,
                role[0] != '\0' ? ")" : "");
+}
+
+/* Most sentences are too long for a table, so only a row that names nothing else gets one. */
+static bool needs_sentence(const Quadhsm__AuditEvent *event)
+{
+    return event->sentence.len > 0 && event->partition_name[0] == '\0' &&
+           strchr(event->details, '"') == NULL;
 }
 
 static void cell_what(struct table *table, const Quadhsm__AuditEvent *event)
@@ -166,6 +190,11 @@ static void cell_what(struct table *table, const Quadhsm__AuditEvent *event)
         table_cell(table, STYLE_PLAIN, "%s%s\"%s\"%s%s%s%s", event->details, between, label,
                    event->n_objects > 1 ? " ..." : "", mechanism[0] != '\0' ? " " : "", mechanism,
                    times);
+    } else if (needs_sentence(event)) {
+        char text[SENTENCE_ROOM];
+
+        table_cell(table, STYLE_PLAIN, "%s%s(%s)", event->details, between,
+                   sentence_of(event, text));
     } else {
         table_cell(table, STYLE_PLAIN, "%s%s", event->details,
                    event->details[0] == '\0' && times[0] != '\0' ? times + 2 : times);

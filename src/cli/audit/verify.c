@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/paste.h"
 #include "base/text.h"
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
 #include "cli/audit/filter.h"
 #include "cli/audit/merge.h"
+#include "cli/audit/resealed.h"
 #include "cli/audit/rows.h"
 #include "cli/audit/verify_file.h"
 #include "hsm/audit_jump.h"
@@ -24,6 +26,8 @@ struct verify {
     struct audit_lane lanes[1 + AUDIT_CHAINS_MAX]; /* the trail comes first */
     json_t *restores; /* the events that explain jumps of the numbers */
     uint64_t skipped; /* the numbers that were left out before the last of them */
+    uint8_t last_hash[AUDIT_LINK_SIZE];
+    uint64_t hashed_event; /* the event with --last-hash; 0: none was found */
     enum qh_err err;
 };
 
@@ -69,12 +73,48 @@ static void choose_event(void *data, const Quadhsm__AuditEvent *event)
     lane->end = spool_size(&verify->chosen);
 }
 
+static int read_last_hash(struct verify *verify)
+{
+    const char *text = options_text(&verify->cli->options, "last-hash");
+
+    if (text != NULL && paste_id(text, verify->last_hash, AUDIT_LINK_SIZE) != AUDIT_LINK_SIZE) {
+        return output_misuse(
+            &verify->cli->output,
+            "--last-hash needs 64 hexadecimal digits: the event " TRAIL_EVENT_RESEAL " has them");
+    }
+    return EXIT_DONE;
+}
+
+/* A reseal names the last link of a block. A block without events only claims its link. */
+static void find_last_hash(struct verify *verify, const Quadhsm__AuditBlock *block)
+{
+    const struct audit_checker *trail = &verify->chains.trail;
+
+    if (verify->chains.use_count == 0 && block->older == 0 && block->n_events > 0 &&
+        memcmp(trail->link, verify->last_hash, AUDIT_LINK_SIZE) == 0) {
+        verify->hashed_event = trail->events;
+    }
+}
+
+static int check_last_hash(const struct verify *verify)
+{
+    if (!cli_given(verify->cli, "last-hash") || verify->hashed_event > 0) {
+        return EXIT_DONE;
+    }
+    return output_fail(&verify->cli->output, QH_ENOTFOUND,
+                       "if the reseal's last_event is higher, check a later export; otherwise this "
+                       "is not the trail of the resealed backup, and may be forged",
+                       "looking for --last-hash in %s, which ends with event %" PRIu64,
+                       verify->path, verify->chains.trail.events);
+}
+
 static int take_block(void *data, const Quadhsm__AuditBlock *block)
 {
     struct verify *verify = data;
     enum qh_err err = audit_chains_add(&verify->chains, block, choose_event, verify);
 
     if (err == QH_OK) {
+        find_last_hash(verify, block);
         err = verify->err;
     }
     return err == QH_OK ? EXIT_DONE : audit_chains_fail(&verify->chains, &verify->cli->output, err);
@@ -97,7 +137,7 @@ static int check_file(struct verify *verify)
         return status;
     }
     err = audit_chains_end(&verify->chains);
-    return err == QH_OK ? EXIT_DONE : audit_chains_fail(&verify->chains, output, err);
+    return err == QH_OK ? check_last_hash(verify) : audit_chains_fail(&verify->chains, output, err);
 }
 
 static bool is_excused(const struct cli *cli, const char *node)
@@ -207,6 +247,12 @@ static void tell_whole(const struct verify *verify)
                output_time(whole_until_ms(chains) / 1000, TIME_SECOND, end));
     audit_kept_say(output, &chains->trail);
     tell_restores(verify);
+    if (verify->hashed_event > 0) {
+        output_say(output,
+                   "  the hash proves that events %" PRIu64 " to %" PRIu64 " are those of the "
+                   "resealed backup; the rest of the file has only the old key's signature",
+                   chains->trail.first_event, verify->hashed_event);
+    }
     for (size_t i = 0; i < chains->use_count; i++) {
         tell_uses(output, &chains->uses[i]);
     }
@@ -242,12 +288,14 @@ static json_t *whole_json(const struct verify *verify)
             (void)json_array_append_new(without, cli_json_text(chains->nodes.list[i].name));
         }
     }
-    return json_pack(
-        "{s:I, s:I, s:I, s:I, s:b, s:o, s:o, s:O, s:o}", "first_event",
-        (json_int_t)chains->trail.first_event, "last_event", (json_int_t)chains->trail.events,
-        "end_unix_ms", (json_int_t)whole_until_ms(chains), "uses",
-        (json_int_t)audit_chains_uses(chains), "one_export", chains->mark != 0, "nodes", nodes,
-        "without", without, "restores", verify->restores, "older", audit_kept_json(&chains->trail));
+    return json_pack("{s:I, s:I, s:I, s:I, s:b, s:o, s:o, s:O, s:o, s:o, s:o}", "first_event",
+                     (json_int_t)chains->trail.first_event, "last_event",
+                     (json_int_t)chains->trail.events, "end_unix_ms",
+                     (json_int_t)whole_until_ms(chains), "uses",
+                     (json_int_t)audit_chains_uses(chains), "one_export", chains->mark != 0,
+                     "nodes", nodes, "without", without, "restores", verify->restores, "older",
+                     audit_kept_json(&chains->trail), "reseal", audit_resealed_json(&chains->trail),
+                     "last_hash_event", cli_json_nonzero(verify->hashed_event));
 }
 
 /* Print the verdict as an object whose last field, "events", is still open. */
@@ -302,6 +350,9 @@ int audit_verify_run(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
                             .restores = json_array()};
     int status = audit_filter_read(cli, &verify.filter);
 
+    if (status == EXIT_DONE) {
+        status = read_last_hash(&verify);
+    }
     if (status == EXIT_DONE) {
         status = check_file(&verify);
     }

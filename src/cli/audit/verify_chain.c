@@ -105,13 +105,16 @@ static QH_RESULT check_place(struct audit_checker *checker, const Quadhsm__Audit
     return QH_OK;
 }
 
-static void show(const struct audit_checker *checker, Quadhsm__AuditEvent *event, audit_visit visit,
+static void show(struct audit_checker *checker, Quadhsm__AuditEvent *event, audit_visit visit,
                  void *data)
 {
     char *own = event->node;
 
     if (checker->node[0] != '\0') {
         event->node = (char *)(uintptr_t)checker->node; /* the visitor only reads */
+    } else if (trail_event_read_reseal(event, &checker->reseal)) {
+        checker->reseal_event = event->number;
+        checker->reseal_unix_ms = event->unix_ms;
     }
     visit(data, event);
     event->node = own;
@@ -297,7 +300,7 @@ static QH_RESULT show_older(struct audit_checker *checker, struct audit_older_ch
             QH_OK) {
             return found(checker, "event %" PRIu64 " cannot be read", chain->last_event);
         }
-        visit(data, (const Quadhsm__AuditEvent *)event);
+        show(checker, (Quadhsm__AuditEvent *)event, visit, data);
     }
     return QH_OK;
 }

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "crypto/audit/chain.h"
 #include "crypto/audit/usage.h"
+#include "hsm/reseal/trail_event.h"
 #include "proto/audit.pb-c.h"
 
 #define AUDIT_PROBLEM_ROOM 320u
@@ -54,6 +55,9 @@ struct audit_checker {     /* all zero at first, except @public */
     bool badly_signed;    /* the problem is a signature */
     bool part;            /* earlier events are left out on purpose */
     struct audit_older older; /* only for the cluster's trail */
+    /* The reseal with which the cluster's trail has begun. Event 0: none is known. */
+    uint64_t reseal_event, reseal_unix_ms;
+    struct trail_event_reseal reseal;
     /* Only for a node's chain. */
     char node[NODE_NAME_LENGTH_MAX + 1];
     uint8_t chain[AUDIT_CHAIN_SIZE];

@@ -106,6 +106,18 @@ static QH_RESULT read_members(struct audit_chains *chains, const Quadhsm__AuditB
     return QH_OK;
 }
 
+/* The first block of @trail has a wrong signature, so anybody may have written its events. */
+static const char *advise_on_key(const struct audit_checker *trail)
+{
+    if (trail->reseal_event > 0 &&
+        memcmp(trail->reseal.old_key, trail->public, AUDIT_PUBLIC_SIZE) == 0) {
+        return "the file claims that a reseal has replaced this key, but cannot prove it: get the "
+               "new key (audit.pub) from the cluster's owner";
+    }
+    return "check that --public-key is the key of this file's cluster; each reseal changes it, and "
+           "the event " TRAIL_EVENT_RESEAL " names the one before";
+}
+
 static QH_RESULT add_to_trail(struct audit_chains *chains, const Quadhsm__AuditBlock *block,
                               audit_visit visit, void *data)
 {
@@ -119,8 +131,7 @@ static QH_RESULT add_to_trail(struct audit_chains *chains, const Quadhsm__AuditB
     chains->trail.public = chains->public;
     err = audit_checker_add(&chains->trail, block, see_event, &both);
     if (err != QH_OK && first && chains->trail.badly_signed) {
-        (void)!found(chains, "%s\ncheck that --public-key is the key of this file's cluster",
-                     chains->trail.problem);
+        (void)!found(chains, "%s\n%s", chains->trail.problem, advise_on_key(&chains->trail));
         return QH_ESIGNATURE;
     }
     if (err != QH_OK || both.err != QH_OK) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/os/file.h"
+#include "hsm/reseal/trail_event.h"
 
 #define NAME_ROOM 256u
 
@@ -23,18 +24,17 @@ static const struct {
     [THING_GRANT] = {"grants", "grant", "taken away", "`quadhsm client grant`"},
 };
 
-/* The events that show that the cluster has had a thing. A search for partition_delete would also
- * read every use of a key, and need all nodes. */
+/* The traces in the audit trail that show that the cluster has had a thing. */
 static const struct source {
     enum deploy_thing thing;
-    const char *operation;
-    const char *detail; /* a part of the event's details */
+    enum trail_trace_kind trace;
 } sources[] = {
-    {THING_NODE, "node_remove", ""},           {THING_OFFICER, "user_remove", ", role=so"},
-    {THING_PARTITION, "partition_create", ""}, {THING_CLIENT, "client_revoke", ""},
-    {THING_GATEWAY, "client_revoke", ""},      {THING_GRANT, "client_access", ""},
-    {THING_GRANT, "client_revoke", ""},
+    {THING_NODE, TRACE_NODE_REMOVED},           {THING_OFFICER, TRACE_OFFICER_REMOVED},
+    {THING_PARTITION, TRACE_PARTITION_CREATED}, {THING_CLIENT, TRACE_CLIENT_REVOKED},
+    {THING_GATEWAY, TRACE_CLIENT_REVOKED},      {THING_GRANT, TRACE_ACCESS_CHANGED},
+    {THING_GRANT, TRACE_CLIENT_REVOKED},
 };
+#define SOURCE_COUNT (sizeof sources / sizeof sources[0])
 
 static const char *grant_name(const char *client, const char *partition, char ret_name[NAME_ROOM])
 {
@@ -221,28 +221,14 @@ static int ask_list(const struct deploy *deploy, bool officer, const char *const
                              NULL, "asking what officers have removed");
 }
 
-/* The name is the first quoted text of the details (node/audit/details.c). */
-static void subject_of(const json_t *event, char ret_name[NAME_ROOM])
-{
-    const char *at = strchr(cli_json_field_text(event, "details"), '"');
-    struct text text = text_begin(ret_name, NAME_ROOM, "");
-
-    while (at != NULL && *++at != '\0' && *at != '"') {
-        at += at[0] == '\\' && at[1] != '\0';
-        text_put(&text, at, 1);
-    }
-}
-
 /* A revocation takes all grants, and the officer may have enrolled the client again with fewer. But
  * if the cluster remembers a revoked gateway, only the grants that it had count. */
 static bool is_about(const struct deploy_cluster *cluster, enum deploy_thing thing,
-                     const json_t *event, const char *name)
+                     const char *subject, const char *partition, const char *name)
 {
-    const char *partition = cli_json_field_text(event, "partition");
-    char subject[NAME_ROOM], grant[NAME_ROOM];
+    char grant[NAME_ROOM];
     const json_t *revoked;
 
-    subject_of(event, subject);
     if (thing != THING_GRANT) {
         return strcmp(name, subject) == 0;
     }
@@ -255,11 +241,31 @@ static bool is_about(const struct deploy_cluster *cluster, enum deploy_thing thi
            (revoked == NULL || deploy_json_roles(revoked, name + strlen(grant)) != 0);
 }
 
-static int ask_trail(struct deploy *deploy, const struct deploy_cluster *cluster,
-                     const struct source *source, struct census *census)
+static void see_event(const struct deploy_cluster *cluster, const json_t *event,
+                      struct census *census)
 {
-    const char *const arguments[] = {"audit",           "list", "--json", "--operation",
-                                     source->operation, NULL};
+    const char *partition = cli_json_field_text(event, "partition"), *name;
+    struct trail_trace trace;
+
+    if (strcmp(cli_json_field_text(event, "result"), "done") != 0 ||
+        !trail_event_read_trace(cli_json_field_text(event, "operation"),
+                                cli_json_field_text(event, "details"), &trace)) {
+        return;
+    }
+    for (const struct source *source = sources; source < sources + SOURCE_COUNT; source++) {
+        for (size_t i = 0; (name = missing_at(census, source->thing, i)) != NULL; i++) {
+            if (source->trace == trace.kind &&
+                is_about(cluster, source->thing, trace.name, partition, name)) {
+                add_name(census->known[source->thing], name);
+            }
+        }
+    }
+}
+
+static int ask_trail(struct deploy *deploy, const struct deploy_cluster *cluster,
+                     const char *operation, struct census *census)
+{
+    const char *const arguments[] = {"audit", "list", "--json", "--operation", operation, NULL};
     JSON_SCOPED json_t *events = NULL;
     int status = deploy_ask_password(deploy, false);
 
@@ -267,16 +273,7 @@ static int ask_trail(struct deploy *deploy, const struct deploy_cluster *cluster
         status = ask_list(deploy, true, arguments, &events);
     }
     for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
-        bool counts = strcmp(cli_json_field_text(event, "result"), "done") == 0 &&
-                      strstr(cli_json_field_text(event, "details"), source->detail) != NULL;
-        const char *name;
-
-        for (size_t k = 0; counts && (name = missing_at(census, source->thing, k)) != NULL; k++) {
-            if (is_about(cluster, source->thing, event, name)) {
-                add_name(census->known[source->thing], name);
-            }
-        }
+        see_event(cluster, json_array_get(events, i), census);
     }
     return status;
 }
@@ -294,13 +291,19 @@ static int ask_deleted(struct deploy *deploy, struct census *census)
     return status;
 }
 
+static bool was_resealed(const struct deploy_cluster *cluster)
+{
+    return cli_json_field(json_object_get(cluster->status, "master_key"), "reseals") > 0;
+}
+
 static int ask_cluster(struct deploy *deploy, struct census *census, struct deploy_cluster *cluster)
 {
     bool may_log_in = !deploy->only_plans || deploy->asked || deploy_has_user(deploy) ||
                       cli_given(deploy->cli, "password-file");
+    bool asked = false;
     int status = has_unknown(census, THING_PARTITION) ? ask_deleted(deploy, census) : EXIT_DONE;
 
-    for (size_t i = 0; status == EXIT_DONE && i < sizeof sources / sizeof sources[0]; i++) {
+    for (size_t i = 0; status == EXIT_DONE && i < SOURCE_COUNT; i++) {
         if (!has_unknown(census, sources[i].thing)) {
             continue;
         }
@@ -308,7 +311,11 @@ static int ask_cluster(struct deploy *deploy, struct census *census, struct depl
             cluster->trail_unread = true;
             break;
         }
-        status = ask_trail(deploy, cluster, &sources[i], census);
+        status = ask_trail(deploy, cluster, trail_event_operation(sources[i].trace), census);
+        asked = true;
+    }
+    if (status == EXIT_DONE && asked && was_resealed(cluster)) {
+        status = ask_trail(deploy, cluster, TRAIL_EVENT_CARRIED, census);
     }
     return status;
 }

@@ -2,7 +2,7 @@
  * nothing back that an officer has removed. No single source is enough:
  *
  *   - The audit trail serves an operator at any machine. But it needs a login, drops old events,
- *     and loses the later ones in a restore.
+ *     and loses the later ones in a restore. A reseal carries the names over (hsm/reseal/trail.h).
  *   - Files beside the client's configuration, such as client.yaml.officers, list what deploy has
  *     seen or made from this machine.
  *   - The list of deleted partitions has those whose names `partition undelete` needs.

@@ -14,10 +14,12 @@
 #include "cli/core/parallel.h"
 #include "cli/offsite/copies.h"
 #include "cli/term/progress.h"
+#include "hsm/formats.h"
 #include "hsm/restored.h"
 
 #define TEXT_ROOM 1024u
 #define HEADS_AT_ONCE 6u /* By default, sshd drops connections from the tenth pending login on. */
+#define COPY_PERIOD_S (26u * 3600u) /* A cluster that goes on makes its daily copy within this. */
 
 struct candidate {
     const char *name;
@@ -26,6 +28,8 @@ struct candidate {
     enum qh_err err;         /* of reading the head */
     struct backup_file_head head;
     bool dismissed;
+    bool skimmed, whole;
+    uint8_t signer[BACKUP_FILE_SIGNER_SIZE]; /* if it is whole and signed, otherwise zeroes */
 };
 
 struct backup_choice {
@@ -197,6 +201,32 @@ static const struct candidate *find_openable(const struct backup_choice *choice,
     return NULL;
 }
 
+static bool same_secret(const struct candidate *one, const struct candidate *other)
+{
+    return same_cluster(one, other) &&
+           memcmp(one->head.key_id, other->head.key_id, RECOVERY_ID_SIZE) == 0;
+}
+
+static const struct candidate *oldest_of_secret(const struct backup_choice *choice,
+                                                const struct candidate *member)
+{
+    const struct candidate *oldest = &choice->list[choice->count - 1];
+
+    while (!same_secret(oldest, member)) {
+        oldest--;
+    }
+    return oldest;
+}
+
+/* May a reseal lie between @earlier and @later? A thief can give a new file any rank, so the oldest
+ * files of the two secrets tell their order. */
+static bool may_be_resealed(const struct backup_choice *choice, const struct candidate *earlier,
+                            const struct candidate *later)
+{
+    return same_cluster(earlier, later) && later->head.format >= formats_version(FEATURE_RESEAL) &&
+           oldest_of_secret(choice, later) < oldest_of_secret(choice, earlier);
+}
+
 /* One warning stands for all backups of a cluster. */
 static void dismiss_other_cluster(struct backup_choice *choice, struct candidate *newest)
 {
@@ -305,19 +335,34 @@ static int fail_rival(const struct backup_choice *choice, const struct candidate
                 chosen->head.cluster_name, chosen->path, rival->head.cluster_name, rival->path);
 }
 
+/* Until the original cluster misses its next copy, a rehearsal looks like a real restore. */
+static bool may_go_on(const struct candidate *one, const struct candidate *chosen)
+{
+    return same_secret(one, chosen) &&
+           one->head.generation / RESTORED_GENERATIONS <
+               chosen->head.generation / RESTORED_GENERATIONS &&
+           one->head.made_unix_s + COPY_PERIOD_S > chosen->head.made_unix_s;
+}
+
 /* A rehearsal that still runs can also have the latest backup. */
 static void warn_of_overlap(struct backup_choice *choice)
 {
     const struct candidate *first = choice->chosen;
 
     for (struct candidate *one = choice->chosen; one < choice->list + choice->count; one++) {
-        if (one->dismissed) {
+        if (one->dismissed || may_be_resealed(choice, one, choice->chosen)) {
             continue;
         }
         if (outlives(one, first)) {
             pass_over(choice, one,
                       "its generation is older, but went on beside the chosen one; if that one is "
                       "a rehearsal, name this file");
+            return;
+        }
+        if (may_go_on(one, choice->chosen)) {
+            pass_over(choice, one,
+                      "a restored cluster made the chosen backup soon after this one; if that "
+                      "restore was a rehearsal, name this file");
             return;
         }
         if (one->head.generation == first->head.generation) {
@@ -336,6 +381,15 @@ static bool is_foreign(const struct backup_wanted *wanted, const uint8_t *signer
            backup_origin_judge(signer, wanted->trusted, wanted->secret) == BACKUP_ORIGIN_FOREIGN;
 }
 
+/* A thief with the old master key must not make the owner fetch the old secret. */
+static bool lacks_signature(const struct backup_choice *choice, const struct candidate *candidate)
+{
+    const struct candidate *own = find_openable(choice, candidate);
+
+    return !candidate->head.is_signed && !secret_opens(choice, candidate) && own != NULL &&
+           own->head.format >= formats_version(FEATURE_RESEAL);
+}
+
 /* Read the file to its end, and pass it over unless it is whole. */
 static QH_RESULT skim(struct backup_choice *choice, struct candidate *candidate, int fd)
 {
@@ -349,14 +403,34 @@ static QH_RESULT skim(struct backup_choice *choice, struct candidate *candidate,
     err = backup_reader_skim(reader);
     problem = err == QH_ECORRUPT ? backup_reader_problem(reader)
                                  : backup_origin_check_head(backup_reader_head(reader));
+    candidate->skimmed = true;
+    candidate->whole = err == QH_OK && problem == NULL;
+    if (candidate->whole && backup_reader_signer(reader) != NULL) {
+        memcpy(candidate->signer, backup_reader_signer(reader), sizeof candidate->signer);
+    }
     if (problem != NULL) {
         pass_over(choice, candidate, "it is damaged: %s", problem);
-    } else if (err == QH_OK && is_foreign(&choice->wanted, backup_reader_signer(reader))) {
+    } else if (err == QH_OK && (is_foreign(&choice->wanted, backup_reader_signer(reader)) ||
+                                lacks_signature(choice, candidate))) {
         pass_over(choice, candidate, "the cluster of this %s has not signed it",
                   choice->wanted.trusted != NULL ? "audit key" : "recovery secret");
     }
     backup_reader_free(reader);
     return problem != NULL ? QH_OK : err;
+}
+
+/* Owns: close() *ret_fd, which an error may also set. */
+static int fetch(struct backup_choice *choice, struct candidate *candidate, int *ret_fd)
+{
+    enum qh_err err;
+
+    if (destination_get(&candidate->from, candidate->name, DESTINATION_WHOLE, ret_fd) != QH_OK) {
+        return fail_unread(choice, candidate);
+    }
+    err = skim(choice, candidate, *ret_fd);
+    return err == QH_OK
+               ? EXIT_DONE
+               : output_fail(&choice->cli->output, err, NULL, "reading %s", candidate->path);
 }
 
 /* Choose @candidate or pass it over. Damage to a head can feign another cluster or secret, so only
@@ -365,22 +439,16 @@ static int try_candidate(struct backup_choice *choice, struct candidate *candida
 {
     char id[RECOVERY_ID_ROOM];
     FD_SCOPED int fd = -1;
-    enum qh_err err;
+    int status;
 
     recovery_id_text(candidate->head.key_id, id);
     if (!secret_opens(choice, candidate) && choice->wanted.content != NULL) {
         pass_over(choice, candidate, "it needs another recovery secret, %s", id);
         return EXIT_DONE;
     }
-    if (destination_get(&candidate->from, candidate->name, DESTINATION_WHOLE, &fd) != QH_OK) {
-        return fail_unread(choice, candidate);
-    }
-    err = skim(choice, candidate, fd);
-    if (err != QH_OK) {
-        return output_fail(&choice->cli->output, err, NULL, "reading %s", candidate->path);
-    }
-    if (candidate->dismissed) {
-        return EXIT_DONE;
+    status = fetch(choice, candidate, &fd);
+    if (status != EXIT_DONE || candidate->dismissed) {
+        return status;
     }
     if (choice->chosen != NULL) {
         return fail_rival(choice, candidate);
@@ -400,6 +468,43 @@ static int try_candidate(struct backup_choice *choice, struct candidate *candida
     return EXIT_DONE;
 }
 
+static int fail_resealed(const struct backup_choice *choice, const struct candidate *later)
+{
+    char id[RECOVERY_ID_ROOM];
+
+    recovery_id_text(later->head.key_id, id);
+    return fail(choice, QH_EREFUSED,
+                "it has backups of two master keys, as after a reseal: give the recovery secret or "
+                "the audit key of your last reseal\n"
+                "%s seems to be of the later key, and needs the recovery secret %s\n"
+                "if your last reseal did not make that secret, name a file that you trust",
+                later->path, id);
+}
+
+/* A backup from before a reseal would bring the old master key back, and a thief can forge one. */
+static int check_master_key(struct backup_choice *choice)
+{
+    const struct candidate *chosen = choice->chosen, *cleared = chosen;
+
+    for (struct candidate *one = choice->list; one < choice->list + choice->count; one++) {
+        FD_SCOPED int fd = -1;
+        int status;
+
+        if (same_secret(one, cleared) || !may_be_resealed(choice, chosen, one)) {
+            continue;
+        }
+        status = one->skimmed ? EXIT_DONE : fetch(choice, one, &fd);
+        if (status != EXIT_DONE) {
+            return status;
+        }
+        if (one->whole && memcmp(one->signer, chosen->signer, sizeof one->signer) != 0) {
+            return fail_resealed(choice, one);
+        }
+        cleared = one->whole ? one : cleared; /* Only the secret was replaced. */
+    }
+    return EXIT_DONE;
+}
+
 int backup_choice_next(struct backup_choice *choice, int *ret_fd, const char **ret_path)
 {
     const char *content = choice->wanted.content;
@@ -415,6 +520,9 @@ int backup_choice_next(struct backup_choice *choice, int *ret_fd, const char **r
         if (!candidate->dismissed && (choice->chosen == NULL || is_rival(choice, candidate))) {
             status = try_candidate(choice, candidate, ret_fd);
         }
+    }
+    if (status == EXIT_DONE && choice->chosen != NULL && content == NULL) {
+        status = check_master_key(choice);
     }
     if (status != EXIT_DONE) {
         return status;

@@ -5,8 +5,8 @@
  * them. The module reads the head of every file, and then whole files from the newest one down.
  *
  * It warns of each file that it passes over. It does not guess: it fails if several clusters fit,
- * if the newest file cannot be fetched, if that file needs another recovery secret, or if an
- * earlier generation has made a backup after it.
+ * if the newest file cannot be fetched, if that file needs another recovery secret, if an
+ * earlier generation has made a backup after it, or if a reseal has replaced its master key.
  *
  * Functions that return an int report their errors and return an exit status. Thread: one. */
 #ifndef QH_CLI_SHARES_BACKUP_CHOICE_H

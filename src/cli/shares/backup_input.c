@@ -67,7 +67,10 @@ static int fail(struct cli *cli, const struct backup_input *input, enum qh_err e
                            name_of(input));
     case QH_EPIN:
         recovery_id_text(backup_reader_head(input->reader)->key_id, id);
-        (void)snprintf(detail, sizeof detail, "the recovery secret %s opens this file", id);
+        (void)snprintf(detail, sizeof detail,
+                       "the recovery secret %s opens this file; after a reseal or a new secret, "
+                       "older backups need the old secret, and later ones the new",
+                       id);
         return output_fail(&cli->output, QH_EPERM, detail,
                            "opening %s with another recovery secret", name_of(input));
     default:
@@ -158,7 +161,7 @@ static int fail_foreign(struct cli *cli, const struct backup_input *input)
                            ? "the backup is unsigned, so only the secret can prove its origin: add "
                              "--recovery FILE"
                            : "the cluster with this audit key did not make the backup: use another "
-                             "backup");
+                             "backup; each reseal changes the key");
     } else {
         cli_hex(input->restored.audit_key, AUDIT_PUBLIC_SIZE, key, sizeof key);
         (void)snprintf(
@@ -177,9 +180,11 @@ int backup_input_check_maker(struct cli *cli, struct backup_input *input,
     input->origin = backup_origin_judge(input->restored.audit_key, audit_key, NULL);
     return backup_origin_is_proved(input->origin)
                ? EXIT_DONE
-               : output_fail(&cli->output, QH_ESIGNATURE,
-                             "this cluster did not make the backup: use another backup", "%s",
-                             name_of(input));
+               : output_fail(
+                     &cli->output, QH_ESIGNATURE,
+                     "this cluster did not make the backup, or made it before a reseal: use "
+                     "another backup, or convert this one with `quadhsm backup reseal --like`",
+                     "%s", name_of(input));
 }
 
 void backup_input_say_origin(const struct output *output, const struct backup_input *input)

@@ -9,6 +9,7 @@
 #include "base/explain.h"
 #include "base/role.h"
 #include "node/approval/phrase.h"
+#include "node/audit/details.h"
 #include "wire/operation.h"
 
 #define ASKER_ID_SIZE (1u + CLIENT_ID_SIZE + 1u + USER_ID_SIZE)
@@ -181,25 +182,28 @@ static QH_RESULT bind_all(const struct request *request, struct sentence *senten
 
 /* ---- writing ---- */
 
+static void write_action(struct draft *draft)
+{
+    if (draft->message->recovery.len > 0) {
+        SAY(draft, "override the rule so-reset with the recovery secret, and ");
+    }
+    descriptor_of(draft->request)->sentence.write(draft);
+}
+
 /* Returns false if the sentence is too long. */
 static bool write_once(struct draft *draft, struct sentence *sentence, bool brief)
 {
     Quadhsm__Request__OpCase op_case = draft->message->op_case;
 
     sentence->by_login = draft->whole_trash || op_case == QUADHSM__REQUEST__OP_RECORD_RESTORE;
-    sentence->text.length = 0;
-    sentence->text.failed = false;
-    sentence->text.brief = brief;
+    approval_text_begin(&sentence->text, brief);
     draft->text = &sentence->text;
     draft->clauses = 0;
     SAY(draft, "allows%s: ",
         op_case == QUADHSM__REQUEST__OP_APPROVAL_ASK ? ""
         : sentence->by_login                         ? " in one login"
                                                      : " once");
-    if (draft->message->recovery.len > 0) {
-        SAY(draft, "override the rule so-reset with the recovery secret, and ");
-    }
-    descriptor_of(draft->request)->sentence.write(draft);
+    write_action(draft);
     return !sentence->text.failed && sentence->text.length <= APPROVAL_SENTENCE_LENGTH_MAX;
 }
 
@@ -248,6 +252,53 @@ QH_RESULT sentence_of_export(const struct request *request, const struct object 
 
     write_sentence(&draft, sentence);
     return draft.err;
+}
+
+/* ---- for the audit trail ---- */
+
+/* Nobody signs this text, so it may be cut, and a request that it cannot describe is not refused.
+ */
+static QH_RESULT note(struct request *request, struct draft *draft)
+{
+    static const char cut[] = "...";
+    MEMORY_SCOPED struct approval_text *text = malloc(sizeof *text);
+
+    free(request->sentence);
+    request->sentence = NULL;
+    if (text == NULL) {
+        return QH_ENOMEM;
+    }
+    approval_text_begin(text, true);
+    draft->text = text;
+    draft->request = request;
+    draft->message = request->message;
+    draft->directory = view_directory(request->node->view);
+    write_action(draft);
+    if (draft->err != QH_OK) {
+        return draft->err == QH_ENOMEM ? QH_ENOMEM : QH_OK;
+    }
+    if (text->length > AUDIT_DETAILS_LENGTH_MAX) {
+        memcpy(text->base + AUDIT_DETAILS_LENGTH_MAX - strlen(cut), cut, sizeof cut);
+    }
+    request->sentence = strdup(text->base);
+    return request->sentence != NULL ? QH_OK : QH_ENOMEM;
+}
+
+QH_RESULT sentence_note_change(struct request *request, const struct store *store)
+{
+    /* An export makes a change only to propose or spend its approval. */
+    if (descriptor_of(request)->sentence.write == NULL || request->response->error != QH_OK ||
+        operation_find(request->message->op_case)->approval ==
+            QUADHSM__APPROVAL_KIND__APPROVAL_EXPORT) {
+        return QH_OK;
+    }
+    return note(request, &(struct draft){.store = store});
+}
+
+QH_RESULT sentence_note_export(struct request *request, const struct object *key,
+                               const struct object *wrapping)
+{
+    return key->token ? note(request, &(struct draft){.key = key, .wrapping = wrapping}) : QH_OK;
 }
 
 /* ---- askers ---- */

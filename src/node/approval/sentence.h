@@ -10,7 +10,7 @@
  * therefore stops fitting when a name has passed to another object, or an old value has changed. So
  * a sentence must not show a value that changes by itself, such as the time or a count of objects.
  *
- * Thread: control, inside view_enter(); any thread for sentence_of_export(). */
+ * Thread: control, inside view_enter(); any thread for exports. */
 #ifndef QH_NODE_APPROVAL_SENTENCE_H
 #define QH_NODE_APPROVAL_SENTENCE_H
 
@@ -40,6 +40,14 @@ QH_RESULT sentence_of_request(const struct request *request, const struct store 
  * key. Errors: as above. */
 QH_RESULT sentence_of_export(const struct request *request, const struct object *key,
                              const struct object *wrapping, struct sentence *sentence);
+
+/* Keep the sentence for the request's audit event, whether or not it needs an approval. It lacks
+ * the word "allows", names long values by their hashes, and is cut like the event's details. A
+ * request that officers could not approve, such as the copy of a session object, gets none.
+ * Errors: QH_ENOMEM. */
+QH_RESULT sentence_note_change(struct request *request, const struct store *store);
+QH_RESULT sentence_note_export(struct request *request, const struct object *key,
+                               const struct object *wrapping);
 
 /* Does @row know this field of the operation's message, or of the rules in it? */
 bool sentence_knows(const struct descriptor_sentence *row, const ProtobufCFieldDescriptor *field);

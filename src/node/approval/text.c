@@ -13,6 +13,14 @@
 
 /* ---- text ---- */
 
+void approval_text_begin(struct approval_text *text, bool brief)
+{
+    text->base[0] = '\0';
+    text->length = 0;
+    text->failed = false;
+    text->brief = brief;
+}
+
 void approval_text_add(struct approval_text *text, const char *format, ...)
 {
     struct text view = {text->base, text->length, sizeof text->base, "", text->failed};
@@ -27,8 +35,12 @@ void approval_text_add(struct approval_text *text, const char *format, ...)
 
 static void add_digits(struct approval_text *text, struct bytes value)
 {
-    for (size_t i = 0; i < value.size && !text->failed; i++) {
-        approval_text_add(text, "%02x", value.base[i]);
+    size_t room = sizeof text->base - text->length;
+
+    text->failed = text->failed || 2 * value.size >= room;
+    if (!text->failed) {
+        (void)sodium_bin2hex(text->base + text->length, room, value.base, value.size);
+        text->length += 2 * value.size;
     }
 }
 

@@ -27,6 +27,8 @@ struct approval_text {
     bool brief; /* a long value appears as its size and SHA-256 */
 };
 
+/* Make @text empty, without touching all its memory. */
+void approval_text_begin(struct approval_text *text, bool brief);
 void approval_text_add(struct approval_text *text, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Add a value from a user in quotes. Quotes, backslashes, repeated blanks and all bytes that are

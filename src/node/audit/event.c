@@ -265,6 +265,7 @@ void audit_event_set_asker(Quadhsm__AuditEvent *event, const struct request *req
     if (!single) {
         return;
     }
+    event->sentence = wire_lend(text_bytes(request->sentence));
     event->reference = request->message->reference;
     if (request->gateway) {
         event->caller = request->message->caller;

@@ -129,6 +129,7 @@ size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
     put_string(&line, "user", event->user);
     put_string(&line, "partition", event->partition_name);
     put_string(&line, "details", event->details);
+    put_bytes(&line, "sentence", event->sentence);
     put_string(&line, "officers", event->officers);
     put_bytes(&line, "reference", event->reference);
     put_bytes(&line, "caller", event->caller);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
+#include "hsm/reseal/trail_event.h"
 #include "node/audit/blocks.h"
 #include "node/audit/older.h"
 #include "node/control/change_list_private.h"
@@ -293,6 +294,9 @@ static const struct {
     {"password_reset", OF_SO},
     {AUDIT_JUMP_RESTORE, OF_SO},
     {AUDIT_JUMP_RECOVER, OF_SO},
+    {TRAIL_EVENT_RESEAL, OF_SO},
+    {TRAIL_EVENT_CARRIED, OF_SO},
+    {"client_revoke", OF_SO}, /* in a reseal */
     {"cluster_format", OF_SO},
     {"voters", OF_SO},
     {"repair", OF_SO},

@@ -14,6 +14,7 @@
 #include "crypto/core/seal.h"
 #include "hsm/keyring.h"
 #include "node/approval/gate.h"
+#include "node/approval/sentence.h"
 #include "node/approval/text.h"
 #include "node/audit/event.h"
 #include "node/change/duties.h"
@@ -479,6 +480,9 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
         err = invariants_gate(control_keyring(control), store, list, ret_detail);
+    }
+    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
+        err = sentence_note_change(request, store);
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
         err = approval_gate(request, store, list, ret_detail);

@@ -51,6 +51,9 @@ static void handle_hand_out(struct request *request)
     if (err == QH_OK) {
         err = key_use_value(request, request->message->hand_out->key, OBJECT_HAND_OUT, NULL, &key);
     }
+    if (err == QH_OK) {
+        err = sentence_note_export(request, key.object, NULL);
+    }
     if (err == QH_OK && key.bytes.size > request->message->hand_out->room) {
         lacking = key.bytes.size;
     } else if (err == QH_OK && approval_use_needed(request, key.object)) {

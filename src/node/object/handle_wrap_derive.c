@@ -80,6 +80,10 @@ static QH_RESULT open_approved(struct request *request, const struct mech_params
     if (err == QH_OK) {
         err = object_may_wrap(wrapping, ret_key->object, params);
     }
+    /* A use that is only counted has no sentence, and should not pay for one. */
+    if (err == QH_OK && context.partition->rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
+        err = sentence_note_export(request, ret_key->object, wrapping);
+    }
     if (err == QH_OK && approval_export_needed(request, ret_key->object)) {
         return approval_export_describe(request, ret_key->object, wrapping, &ret_approvals->export);
     }
