@@ -183,6 +183,7 @@ READS: list[tuple[list[str], list[History], str]] = [
     (["credential list {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
     (["gateway revoked"], [History("a gateway was revoked", GATEWAY, REVOKE)], ""),
     (["client list", "audit list --operation client_revoke {so}"], [History("a client was revoked", CLIENT, REVOKE)], ""),
+    (["cluster exposure --json {so}"], [History("the list was acknowledged", "", "cluster exposure --acknowledge {so}")], ""),
     (["backup show"], [History("the setting was changed", "", "backup keep 30d {so}")], ""),
     (["cluster limits"], [History("the setting was changed", "", "cluster limits --store-mib 900 {so}")], ""),
     (["cluster prefer"], [History("the setting was changed", "", "cluster prefer east {so}")], ""),

@@ -161,6 +161,10 @@ static const struct move cluster[] = {
     {"lowers the limit of officers' events", NULL, "cluster_limits audit_officer_events=100 drop_unexported=1", NULL},
     {"says that the trail was exported", NULL, "audit_exported last_event=10", NULL},
 
+    /* After a theft */
+    {"acknowledges what is exposed", NULL, "exposure_acknowledge", NULL},
+    {"ends the grace period", NULL, "grace_end", "The start was never resealed, so it has no grace period."},
+
     /* Clients */
     {"enrolls a second client for herself", NULL, "client_enroll name=annas-second admin=1 csr=$csr/second", NULL},
     {"enrolls a client under the name of Ben's", NULL, "client_enroll name=bens admin=1 csr=$csr/second", NULL},

@@ -12,6 +12,7 @@
 #include "node/control/control.h"
 #include "node/control/master_key.h"
 #include "node/object/object_context.h"
+#include "raft-glue/replica.h"
 #include "wire/frame.h"
 
 #define PAGE_STEPS 1000u    /* records that were examined, plus logins that were listed */
@@ -253,7 +254,9 @@ static enum qh_err build_grace_end(struct request *request, const struct store *
     if (err != QH_OK) {
         return err;
     }
-    (void)former_end_grace(former);
+    if (former_end_grace(former)) {
+        change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
+    }
     return change_update_record(list, control, &key, &former->base);
 }
 

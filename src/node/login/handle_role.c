@@ -64,6 +64,7 @@ static enum qh_err build_init(struct request *request, const struct store *store
     } else if (err == QH_OK) {
         role_record_overlap(&record, node_unix_ms(request->node),
                             request->message->role_init->overlap_s);
+        record.stays_exposed = init->stays_exposed;
         err = role_record_put(keyring, &record, init->verifier, list);
         /* The recorded failures belong to the previous PIN. */
         logins_record_delete(store, partition, role, list);
@@ -100,6 +101,8 @@ static void make_verifier(struct request *request)
     struct login_new_pin *init = request->state;
     bool repeated = is_repeated(request, init->pin, init->present);
 
+    init->stays_exposed = login_is_exposed(
+        request, (enum hsm_role)request->message->role_init->role, NULL, init->pin);
     if (login_make_verifier(request, &init->pin, init->verifier)) {
         if (repeated) {
             memcpy(init->verifier, init->present, sizeof init->present);

@@ -2,6 +2,8 @@
  * partition officer does this, depending on the role. */
 #include "node/login/handle_user.h"
 
+#include <string.h>
+
 #include <sodium.h>
 
 #include "base/explain.h"
@@ -211,6 +213,7 @@ static QH_RESULT change_user(const struct request *request, const struct keyring
         return err;
     }
     if (set->verifier[0] != '\0') {
+        record.stays_exposed = set->stays_exposed;
         err = role_record_put(keyring, &record, set->verifier, list);
         logins_record_delete(store, user->id, user->role, list);
         return err;
@@ -237,10 +240,28 @@ static enum qh_err build_set(struct request *request, const struct store *store,
     return err == QH_OK ? user_list_answer_set(request, user, set->verifier[0] != '\0') : err;
 }
 
+static bool is_exposed(const struct request *request, const struct secret *password)
+{
+    const Quadhsm__UserSet *message = request->message->user_set;
+    enum hsm_role role = (enum hsm_role)message->role;
+    const struct directory_user *user;
+    uint8_t id[USER_ID_SIZE];
+
+    view_enter();
+    user = directory_user_by_name(view_directory(request->node->view), role, partition_of(request),
+                                  message->name);
+    if (user != NULL) {
+        memcpy(id, user->id, sizeof id);
+    }
+    view_leave();
+    return user != NULL && login_is_exposed(request, role, id, password);
+}
+
 static void make_verifier(struct request *request)
 {
     struct login_new_pin *set = request->state;
 
+    set->stays_exposed = is_exposed(request, set->pin);
     if (login_make_verifier(request, &set->pin, set->verifier)) {
         change_run(request, build_set);
     }

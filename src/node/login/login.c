@@ -477,6 +477,40 @@ QH_RESULT login_check_again(struct request *request, uint32_t *ret_tries, const 
     return check_current(request, &credential, ret_tries, ret_detail);
 }
 
+/* Unlike find_role(), this also finds a role as which the client may not log in. */
+static const struct directory_role *auth_of(const struct request *request, enum hsm_role role,
+                                            const uint8_t *user_id)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const struct directory_partition *partition;
+
+    if (user_id != NULL) {
+        const struct directory_user *user = directory_user(directory, user_id);
+
+        return user != NULL ? &user->auth : NULL;
+    }
+    if (hsm_role_is_of_cluster(role)) {
+        return &directory->so;
+    }
+    partition = directory_partition(directory, request->message->partition.data);
+    return partition != NULL ? &partition->roles[role] : NULL;
+}
+
+bool login_is_exposed(const struct request *request, enum hsm_role role, const uint8_t *user,
+                      const struct secret *pin)
+{
+    char verifier[PASSWORD_VERIFIER_SIZE] = "";
+    const struct directory_role *auth;
+
+    view_enter();
+    auth = auth_of(request, role, user);
+    if (auth != NULL && auth->exposed) {
+        memcpy(verifier, auth->verifier, sizeof verifier);
+    }
+    view_leave();
+    return verifier[0] != '\0' && password_check(pin, verifier) == QH_OK;
+}
+
 bool login_make_verifier(struct request *request, struct secret **pin,
                          char ret_verifier[PASSWORD_VERIFIER_SIZE])
 {
@@ -658,6 +692,7 @@ static enum qh_err build_change(struct request *request, const struct store *sto
         err = role_record_end_overlap(keyring, &record, list);
     } else if (err == QH_OK) {
         role_record_overlap(&record, node_unix_ms(request->node), login->overlap_s);
+        record.stays_exposed = login->stays_exposed;
         err = role_record_put(keyring, &record, login->new_verifier, list);
     }
     return err;
@@ -670,6 +705,10 @@ void login_change_pin(struct request *request)
     if (!login_verify(request)) {
         return;
     }
+    login->stays_exposed =
+        login->right && login->new_pin != NULL &&
+        login_is_exposed(request, login->role, is_user(login) ? login->who.user : NULL,
+                         login->new_pin);
     if (!login->right || login->new_pin == NULL ||
         login_make_verifier(request, &login->new_pin, login->new_verifier)) {
         change_run(request, build_change);

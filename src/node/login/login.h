@@ -46,6 +46,7 @@ struct login { /* request->state */
     void (*run)(struct request *request); /* from login_submit(); otherwise NULL */
     struct secret *new_pin;               /* for login_change_pin(), like the next field */
     uint32_t overlap_s;                   /* how long the replaced PIN stays valid */
+    bool stays_exposed;                   /* login_is_exposed() for @new_pin */
 };
 
 /* Move a PIN out of a message. Errors: QH_EPINRANGE (empty), QH_ENOMEM, QH_ESYSTEM. */
@@ -57,6 +58,7 @@ struct login_new_pin {
     struct secret *recovery;               /* only for the reset by the recovery secret */
     char verifier[PASSWORD_VERIFIER_SIZE]; /* "": no PIN was given */
     char present[PASSWORD_VERIFIER_SIZE];  /* only for a role: what this node knows as its PIN */
+    bool stays_exposed;                    /* login_is_exposed() for @pin */
 };
 
 /* Make that state, empty. NULL without memory. */
@@ -102,6 +104,12 @@ void login_submit(struct request *request, void (*run)(struct request *request))
 
 /* Check the PIN and set login->right. Returns false if the request was answered or handed on. */
 bool login_verify(struct request *request);
+
+/* Is @pin the present PIN of @role, or of its @user unless that is NULL, and exposed? Setting
+ * it again then replaces nothing. That is not refused, because a refusal would let an officer try
+ * PINs without a count. Thread: the slow worker. */
+bool login_is_exposed(const struct request *request, enum hsm_role role, const uint8_t *user,
+                      const struct secret *pin);
 
 /* Make the verifier of a new PIN, and free the PIN. Returns false if the request was answered.
  * Thread: the slow worker. */

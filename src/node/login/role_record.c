@@ -173,6 +173,7 @@ QH_RESULT role_record_put(const struct keyring *keyring, struct role_record *rec
         ((Qhrec__Partition *)record->message)->claimable = false; /* it has an owner now */
     }
     if (err == QH_OK) {
+        auth->exposed |= record->stays_exposed;
         record->verifier = auth->verifier;
         record->epoch = auth->epoch;
         err = role_record_write(keyring, record, list);

@@ -21,6 +21,7 @@ struct role_record {
     /* For role_record_put(): the replaced PIN and its tickets stay valid until this time. 0: they
      * become invalid at once. */
     uint64_t overlap_until_unix_ms;
+    bool stays_exposed; /* For role_record_put(): the new PIN is the exposed one again. */
 };
 
 /* Errors: QH_ENOTFOUND, those of record_load(). Owns: role_record_close(). */

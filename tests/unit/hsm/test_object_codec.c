@@ -3,6 +3,7 @@
 #include "hsm/object.h"
 
 #include "crypto/core/seal.h"
+#include "hsm/object_private.h"
 #include "tests/unit/fixture/object_fixture.h"
 
 static const uint8_t cluster[16] = {1}, other_cluster[16] = {2};
@@ -220,7 +221,7 @@ START_TEST(encodings_that_break_the_format_are_refused)
         enum qh_err err;
     } damages[] = {
         {"another form", 0, 3, QH_EVERSION},
-        {"not zero", 1, 1, QH_EMALFORMED},
+        {"an unknown flag", 1, 2, QH_EMALFORMED},
         {"no attributes", 2, 0, QH_EMALFORMED},
         {"more attributes than there are", 2, 5, QH_EMALFORMED},
         {"more attributes than there may be", 3, 1, QH_EMALFORMED},
@@ -298,6 +299,69 @@ START_TEST(an_object_fits_into_a_record_or_is_refused)
     object = created(&template);
     ck_assert_int_eq(object_encode(object, form, &plain), QH_ELIMIT);
     ck_assert_int_eq(object_seal(key, cluster, partition, id, 0, object, form, &sealed), QH_ELIMIT);
+    object_free(object);
+}
+END_TEST
+
+/* Owns: takes @object. */
+static struct object *after_theft(struct object *object)
+{
+    SECRET_SCOPED struct secret *plain = NULL;
+
+    ck_assert_int_eq(object_encode(object, form, &plain), QH_OK);
+    object_free(object);
+    ck_assert_int_eq(object_mark_exposed(secret_bytes(plain), secret_size(plain) - 1),
+                     QH_EMALFORMED);
+    ck_assert_int_eq(object_mark_exposed(secret_bytes(plain), secret_size(plain)), QH_OK);
+    ck_assert_int_eq(object_decode(bytes_of(plain), true, &object), QH_OK);
+    return object;
+}
+
+START_TEST(data_of_the_largest_size_is_exposed_if_it_is_private)
+{
+    static uint8_t big[ATTRIBUTE_SIZE_MAX];
+    struct template template;
+    struct object *object;
+    size_t rest;
+
+    begin(&template, CKO_DATA, CK_UNAVAILABLE_INFORMATION);
+    with_flag(&template, CKA_PRIVATE, _i == 1);
+    with(&template, CKA_VALUE, span(big, sizeof big));
+    object = created(&template);
+    rest = STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD - OBJECT_HEADER_SIZE - object->block_size;
+    object_free(object);
+    with(&template, CKA_APPLICATION, span(big, rest));
+    object = after_theft(after_theft(created(&template)));
+    ck_assert_int_eq(object_flag(object, CKA_QUADHSM_EXPOSED), _i);
+    object_free(object);
+}
+END_TEST
+
+static enum qh_err count_attribute(void *count, CK_ATTRIBUTE_TYPE type, struct bytes value)
+{
+    (void)type;
+    (void)value;
+    ++*(unsigned *)count;
+    return QH_OK;
+}
+
+START_TEST(an_exposed_key_shows_no_more_attributes_than_clients_take)
+{
+    HSM_OBJECT_SCOPED struct object *small = sample();
+    struct attribute list[ATTRIBUTES_MAX];
+    struct object *object;
+    unsigned shown = 0;
+
+    for (unsigned i = 0; i < ATTRIBUTES_MAX; i++) {
+        list[i] = i < small->attribute_count ? small->attributes[i]
+                                             : (struct attribute){0xf0000000UL + i, span(id, 1)};
+    }
+    ck_assert_int_eq(
+        object_from_list((struct attributes){list, ATTRIBUTES_MAX - (unsigned)_i}, &object), QH_OK);
+    object = after_theft(object);
+    ck_assert(object->exposed);
+    ck_assert_int_eq(object_read(object, OBJECT_EXPORT_NEVER, count_attribute, &shown), QH_OK);
+    ck_assert_uint_eq(shown, ATTRIBUTES_MAX);
     object_free(object);
 }
 END_TEST
@@ -406,6 +470,8 @@ static TCase *tests_of(const char *name, void (*use_form)(void))
     tcase_add_test(tcase, values_on_both_sides_of_the_short_size_decode);
     tcase_add_test(tcase, every_truncation_and_every_addition_is_refused);
     tcase_add_test(tcase, an_object_fits_into_a_record_or_is_refused);
+    tcase_add_loop_test(tcase, data_of_the_largest_size_is_exposed_if_it_is_private, 0, 2);
+    tcase_add_loop_test(tcase, an_exposed_key_shows_no_more_attributes_than_clients_take, 0, 2);
     tcase_add_test(tcase, a_sealed_object_opens_in_its_place_alone);
     tcase_add_test(tcase, a_session_object_opens_as_one_alone);
     tcase_add_test(tcase, many_are_opened_through_one_room);
