@@ -139,6 +139,16 @@ static int count_officers(struct cli *cli, struct needs_facts *facts)
     return EXIT_DONE;
 }
 
+static void ask_anchor(const struct quadhsm *handle, struct needs_facts *facts)
+{
+    static struct survey survey; /* too large for the stack */
+
+    survey_run(&survey, handle, handle->config->cache);
+    facts->ca_file = handle->config->ca;
+    facts->anchor = survey.anchor;
+    survey_close(&survey);
+}
+
 static int gather(struct cli *cli, struct needs_facts *facts)
 {
     struct asking asking = {.cli = cli, .cluster = &facts->cluster};
@@ -166,6 +176,9 @@ static int gather(struct cli *cli, struct needs_facts *facts)
     }
     facts->keep_unknown = facts->recovery_unknown;
     ask_approvals(cli, facts);
+    if (facts->cluster.master_key.reseals > 0) {
+        ask_anchor(cli->handle, facts);
+    }
     if (facts->cluster.backup_unix_s != 0) { /* a backup proves a recovery secret to any client */
         facts->has_recovery |= facts->recovery_unknown != NULL;
         facts->recovery_unknown = NULL;
@@ -289,7 +302,7 @@ const struct command doctor_commands[] = {
      .text =
          "Checks for good health, a recovery secret, a recent backup with all keys, the retention\n"
          "of deleted keys, a spare security officer, a third place, unlock keys that are off the\n"
-         "data disks and outlast a reboot, and the same timing on all nodes.\n"
+         "data disks and outlast a reboot, the same timing on all nodes, and a current ca.crt.\n"
          "Prints the commands that fix each problem, and changes nothing. The exit status is 1 if\n"
          "something is lacking or cannot be checked.\n"
          "\n"

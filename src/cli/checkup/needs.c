@@ -391,6 +391,19 @@ static void judge_timing(const struct needs_facts *facts, struct need_result *re
     }
 }
 
+static void judge_anchor(const struct needs_facts *facts, struct need_result *result)
+{
+    if (facts->cluster.master_key.reseals == 0 || facts->anchor == SURVEY_ANCHOR_CURRENT) {
+        say(result, NEED_MET, "this client trusts no former key of the authority");
+    } else if (facts->anchor == SURVEY_ANCHOR_UNKNOWN) {
+        say(result, NEED_UNKNOWN, "cannot tell whether %s is current: see `quadhsm client check`",
+            facts->ca_file);
+    } else {
+        say(result, NEED_LACKING, "%s " SURVEY_FORMER_TEXT, facts->ca_file);
+        cure(result, "on each client, " SURVEY_FORMER_ADVICE, NULL, NULL);
+    }
+}
+
 /* The findings of `quadhsm cluster status`, except those that have rows of their own. */
 static void judge_health(const struct needs_facts *facts, struct need_result *result)
 {
@@ -414,9 +427,15 @@ static void judge_health(const struct needs_facts *facts, struct need_result *re
 }
 
 const struct need needs[] = {
-    {"health", judge_health},        {"recovery_secret", judge_recovery},
-    {"recent_backup", judge_backup}, {"keys_in_backup", judge_unsaved},
-    {"deleted_keys", judge_keep},    {"second_officer", judge_officers},
-    {"third_place", judge_places},   {"unlock_key", judge_unlock},
-    {"same_timing", judge_timing},   {NULL, NULL},
+    {"health", judge_health},
+    {"recovery_secret", judge_recovery},
+    {"recent_backup", judge_backup},
+    {"keys_in_backup", judge_unsaved},
+    {"deleted_keys", judge_keep},
+    {"second_officer", judge_officers},
+    {"third_place", judge_places},
+    {"unlock_key", judge_unlock},
+    {"same_timing", judge_timing},
+    {"authority", judge_anchor},
+    {NULL, NULL},
 };

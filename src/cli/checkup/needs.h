@@ -3,6 +3,7 @@
 #ifndef QH_CLI_CHECKUP_NEEDS_H
 #define QH_CLI_CHECKUP_NEEDS_H
 
+#include "cli/checkup/survey.h"
 #include "health/verdict.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -28,7 +29,9 @@ struct needs_facts {
     struct {
         const char *place_unknown;
         Quadhsm__UnlockPlace place;
-    } unlock[NODES_MAX]; /* in the order of cluster.nodes */
+    } unlock[NODES_MAX];       /* in the order of cluster.nodes */
+    const char *ca_file;       /* of this client */
+    enum survey_anchor anchor; /* looked at only after a reseal */
 };
 
 /* From best to worst. */

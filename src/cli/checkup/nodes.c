@@ -99,7 +99,8 @@ static const char *advise_tls(const char *text)
     if (refused_here) {
         return "\"ca:\" must name the cluster's own ca.crt from `quadhsm client enroll`, not your "
                "company's root or another authority; if it does, the folder and the node belong to "
-               "different clusters: correct \"endpoints:\"";
+               "different clusters: correct \"endpoints:\"; a node from before a reseal is also "
+               "refused";
     }
     if (strstr(text, "unknown ca") != NULL) {
         return "the node does not know the issuer of this client's certificate; use the "
@@ -389,6 +390,10 @@ void checkup_nodes_judge(struct checkup_report *report, const struct survey *sur
     }
     for (size_t i = 0; i < survey->visit_count; i++) {
         judge_visit(report, &survey->visits[i], fault);
+    }
+    if (survey->anchor == SURVEY_ANCHOR_FORMER) {
+        checkup_report_add(report, "authority", FINDING_WARNING, SURVEY_FORMER_ADVICE,
+                           "%s " SURVEY_FORMER_TEXT, config->ca);
     }
     judge_clock(report, survey);
     if (best == NULL) {

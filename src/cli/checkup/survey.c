@@ -2,6 +2,7 @@
 #include "cli/checkup/survey.h"
 
 #include <errno.h>
+#include <openssl/err.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +27,42 @@ const Quadhsm__Response *survey_answer(const struct survey_visit *visit,
     return answer != NULL && answer->error == QH_OK && answer->result_case == results[question]
                ? answer
                : NULL;
+}
+
+/* ---- the client's authorities ---- */
+
+static bool has_signed(const X509 *anchor, X509 *certificate)
+{
+    bool valid = X509_verify(certificate, X509_get0_pubkey(anchor)) == 1;
+
+    ERR_clear_error();
+    return valid;
+}
+
+/* A former key has signed a cross-certificate in the @chain, but not the node's own certificate. */
+static bool is_former(const X509 *anchor, STACK_OF(X509) * chain)
+{
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        if (has_signed(anchor, sk_X509_value(chain, i))) {
+            return i > 0;
+        }
+    }
+    return false;
+}
+
+/* All anchors count, and not only the one that the handshake has used, because a renewal adds the
+ * new one and keeps the others. */
+static void compare_anchors(struct survey *survey, const SSL *ssl)
+{
+    STACK_OF(X509) *anchors =
+        X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(SSL_get_SSL_CTX(ssl)));
+
+    for (int i = 0; i < sk_X509_num(anchors) && survey->anchor != SURVEY_ANCHOR_FORMER; i++) {
+        survey->anchor = is_former(sk_X509_value(anchors, i), SSL_get_peer_cert_chain(ssl))
+                             ? SURVEY_ANCHOR_FORMER
+                             : SURVEY_ANCHOR_CURRENT;
+    }
+    sk_X509_pop_free(anchors, X509_free);
 }
 
 /* ---- one visit ---- */
@@ -102,6 +139,7 @@ static void take_answer(struct survey *survey, struct survey_visit *visit)
     if (visit->asked - 1 == SURVEY_PING) {
         visit->round_trip_ms = visit->ping_ms = took_ms;
         visit->pong_unix_ms = clock_unix_ms();
+        compare_anchors(survey, channel_session(probe_channel_channel(visit->channel)));
     } else if (took_ms < visit->round_trip_ms) {
         visit->round_trip_ms = took_ms;
     }

@@ -513,6 +513,11 @@ const X509 *channel_certificate(const struct channel *channel)
     return SSL_get_certificate(channel->ssl);
 }
 
+const SSL *channel_session(const struct channel *channel)
+{
+    return channel->ssl;
+}
+
 void channel_lock_all(void)
 {
     mutex_lock(&all_lock);

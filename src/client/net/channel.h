@@ -111,6 +111,8 @@ uint64_t channel_progress_ms(const struct channel *channel);
 const char *channel_node(const struct channel *channel);
 /* The client's certificate that the channel presents. Use it only for comparisons. */
 const X509 *channel_certificate(const struct channel *channel);
+/* The TLS session, for a look at the certificates after the handshake. */
+const SSL *channel_session(const struct channel *channel);
 
 /* The handlers of fork(). The first two keep other threads from opening and closing channels during
  * fork(). In the child, channel_abandon_all() closes all channels without telling the nodes,

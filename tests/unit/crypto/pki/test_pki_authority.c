@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/pki/dates.h"
 #include "crypto/pki/pki.h"
+#include "crypto/pki/rollover.h"
 #include "tests/lib/test.h"
 
 #define NOW 1900000000u
@@ -309,6 +311,154 @@ START_TEST(requests_are_read_in_both_forms)
 }
 END_TEST
 
+/* ---- a new key ---- */
+
+static struct rollover_order order_after(const struct rollover *old, uint64_t now)
+{
+    return (struct rollover_order){.cert = span(old->cert),
+                                   .key = old->key,
+                                   .former = {span(old->roots), span(old->crosses)},
+                                   .now_unix_s = now};
+}
+
+static struct rollover roll(const struct rollover *old, uint64_t now)
+{
+    struct rollover_order order = order_after(old, now);
+    struct rollover made;
+    const char *detail;
+
+    ck_assert_int_eq(rollover_make(&order, &made, &detail), QH_OK);
+    return made;
+}
+
+/* Does a client that has only @root accept a node of @authority at the time @now? */
+static bool accepts(struct buffer root, const struct rollover *authority, uint64_t now)
+{
+    struct buffer leaf = issue(authority->cert, authority->key, now);
+    X509 *cert = parse(leaf), *anchor = parse(root), *cross;
+    BIO *pem = BIO_new(BIO_s_mem());
+    STACK_OF(X509) *chain = sk_X509_new_null();
+    X509_STORE *store = X509_STORE_new();
+    X509_STORE_CTX *context = X509_STORE_CTX_new();
+    bool accepted;
+
+    (void)BIO_write(pem, authority->crosses.base, (int)authority->crosses.size);
+    while ((cross = PEM_read_bio_X509(pem, NULL, NULL, NULL)) != NULL) {
+        ck_assert_int_gt(sk_X509_push(chain, cross), 0);
+    }
+    ck_assert_int_gt(sk_X509_push(chain, parse(authority->cert)), 0);
+    ck_assert_int_eq(X509_STORE_add_cert(store, anchor), 1);
+    ck_assert_int_eq(X509_STORE_CTX_init(context, store, cert, chain), 1);
+    X509_STORE_CTX_set_time(context, 0, (time_t)now);
+    X509_STORE_CTX_set_verify_cb(context, pki_dates_verify);
+    accepted = X509_verify_cert(context) == 1;
+    X509_STORE_CTX_free(context);
+    X509_STORE_free(store);
+    sk_X509_pop_free(chain, X509_free);
+    BIO_free(pem);
+    X509_free(anchor);
+    X509_free(cert);
+    buffer_free(&leaf);
+    return accepted;
+}
+
+START_TEST(yearly_rollovers_keep_each_anchor_up_to_the_limit)
+{
+    static const char name[] = "a-cluster-with-the-longest-name-a-cluster-with-the-longest-name";
+    const unsigned last = ROLLOVER_KEYS_MAX + 1;
+    struct rollover all[ROLLOVER_KEYS_MAX + 2] = {{.key = NULL}};
+    uint64_t now = NOW;
+
+    ck_assert_int_eq(secret_setup(), QH_OK);
+    ck_assert_int_eq(pki_authority_new(name, now, &all[0].cert, &all[0].key), QH_OK);
+    for (unsigned i = 1; i <= last; i++) {
+        now += 365ull * DAY;
+        all[i] = roll(&all[i - 1], now);
+        ck_assert(accepts(all[0].cert, &all[i], now) == (i < last));
+        ck_assert(!accepts(all[i].cert, &all[i - 1], now));
+    }
+    for (unsigned i = 0; i <= last; i++) {
+        ck_assert(accepts(all[i].cert, &all[last], now) == (i > 0));
+        rollover_free(&all[i]);
+    }
+}
+END_TEST
+
+START_TEST(an_old_anchor_outlasts_the_renewal_of_the_new_authority)
+{
+    uint64_t later = NOW + 2ull * PKI_AUTHORITY_DAYS * DAY;
+    struct rollover first = {.key = NULL}, second;
+    struct buffer before;
+
+    ck_assert_int_eq(secret_setup(), QH_OK);
+    ck_assert_int_eq(pki_authority_new("test", NOW, &first.cert, &first.key), QH_OK);
+    second = roll(&first, NOW);
+    before = second.cert;
+    ck_assert_int_eq(pki_authority_renew(span(before), second.key, later, &second.cert), QH_OK);
+    ck_assert(accepts(first.cert, &second, later));
+    ck_assert(accepts(before, &second, later));
+    buffer_free(&before);
+    rollover_free(&first);
+    rollover_free(&second);
+}
+END_TEST
+
+/* Owns: @key. */
+static struct rollover owners(EVP_PKEY *key)
+{
+    struct buffer given = make_own(&good, key);
+    struct rollover authority = {.key = NULL};
+    const char *detail;
+
+    ck_assert_int_eq(secret_setup(), QH_OK);
+    authority.key = key_of(key);
+    ck_assert_int_eq(pki_authority_adopt(span(given), authority.key, NOW, &authority.cert, &detail),
+                     QH_OK);
+    buffer_free(&given);
+    EVP_PKEY_free(key);
+    return authority;
+}
+
+/* Returns the reason for a refusal, or "". */
+static const char *roll_to(const struct rollover *old, const struct rollover *owner,
+                           struct rollover *ret_made)
+{
+    struct rollover_order order = order_after(old, NOW);
+    const char *detail = "";
+    enum qh_err err;
+
+    order.owner_cert = span(owner->cert);
+    order.owner_key = owner->key;
+    err = rollover_make(&order, ret_made, &detail);
+    ck_assert_int_eq(err, detail[0] == '\0' ? QH_OK : QH_EINVAL);
+    return detail;
+}
+
+START_TEST(an_owners_successor_needs_the_old_name_and_a_new_key)
+{
+    struct rollover first = owners(EVP_RSA_gen(2048));
+    struct rollover next = owners(EVP_PKEY_Q_keygen(NULL, NULL, "ED25519"));
+    struct rollover other = {.key = NULL}, second, third;
+
+    ck_assert_int_eq(pki_authority_new("test", NOW, &other.cert, &other.key), QH_OK);
+    ck_assert_ptr_nonnull(strstr(roll_to(&first, &other, &second), "another name"));
+    ck_assert_ptr_nonnull(strstr(roll_to(&first, &first, &second), "already had this key"));
+    ck_assert_str_eq(roll_to(&first, &next, &second), "");
+    ck_assert_uint_eq(second.owner_ends_unix_s, NOW + (uint64_t)good.until_days * DAY);
+    ck_assert(accepts(first.cert, &second, NOW));
+    ck_assert(accepts(next.cert, &second, NOW));
+    ck_assert_ptr_nonnull(strstr(roll_to(&second, &first, &third), "already had this key"));
+    third = roll(&second, NOW);
+    ck_assert_uint_eq(third.owner_ends_unix_s, 0);
+    ck_assert(accepts(first.cert, &third, NOW));
+    rollover_free(&first);
+    rollover_free(&next);
+    rollover_free(&other);
+    rollover_free(&second);
+    rollover_free(&third);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("pki_authority");
@@ -321,6 +471,10 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, an_intermediate_authority_of_any_kind_serves, 0, 3);
     tcase_add_test(tcase, defects_of_an_owners_authority_are_named);
     tcase_add_test(tcase, requests_are_read_in_both_forms);
+    tcase_add_test(tcase, yearly_rollovers_keep_each_anchor_up_to_the_limit);
+    tcase_add_test(tcase, an_old_anchor_outlasts_the_renewal_of_the_new_authority);
+    tcase_add_test(tcase, an_owners_successor_needs_the_old_name_and_a_new_key);
+    tcase_set_timeout(tcase, 30);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
