@@ -501,6 +501,14 @@ groups:
           summary: Partition {{ $labels.partition }} is closed, because it is still being restored
           action: Wait for "quadhsm backup restore-partition", or repeat it if it has stopped.
 
+      - alert: QuadhsmFrozen
+        expr: max by (cluster) (quadhsm:finding{finding="frozen"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The cluster is frozen, and refuses changes
+          action: Finish the reseal if one is in progress, and then run "quadhsm cluster freeze --off".
+
       - alert: QuadhsmStoreFull
         expr: |
           max by (cluster) (quadhsm_store_bytes / quadhsm_store_limit_bytes) >= 0.8

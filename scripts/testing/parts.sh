@@ -124,7 +124,7 @@ row missing long wait in_gcc cluster \
 row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row image all wait in_gcc cluster \
-    'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart}.sh
+    'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart,chart-reseal}.sh
 row reseal all wait in_gcc cluster,released,host \
     'the master key is replaced, by plan and after a theft' 'tests/reseal/*'
 row deploy all wait in_gcc cluster,released,host \

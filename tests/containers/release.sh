@@ -51,9 +51,9 @@ upgrade() { guide owner 'upgrade hsm packaging/chart -f values.yaml --wait'; }
 release_install() { # PODS [WORD=VALUE...]
     pod_count=$1
     { guide_text example/quadhsm registry.example/quadhsm:1=localhost/quadhsm:latest && echo 'minReadySeconds: 0'; } >>values.yaml
-    run guide owner 'cluster prepare' "${@:2}"
-    run guide owner 'secret generic hsm-nodes'
-    run guide owner 'helm install'
+    run guide owner '--out owner' "${@:2}"
+    run guide owner '--from-file owner/nodes'
+    run guide owner '--set found=true'
     check "the first install makes $pod_count ready nodes" all_are_ready
     run upgrade
     check "an upgrade removes found" prints '^found: false' kubectl get configmap hsm --output 'jsonpath={.data.node\.yaml}'

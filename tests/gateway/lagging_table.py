@@ -211,7 +211,7 @@ NO_CASE = {
     "it acts on one machine, or on a stopped node": """
         backup restore, cluster prepare, cluster recover, dev, node init, node join, node rekey, node unlock, zeroize node""",
     "it chooses nothing: it makes something new, or sends its argument as it is": """
-        backup copy, backup record, backup secret, bench, cluster monitor, cluster token, role reset, zeroize cluster""",
+        backup copy, backup record, backup secret, bench, cluster freeze, cluster monitor, cluster token, role reset, zeroize cluster""",
     "it would change the nodes, secrets or clients that the other cases depend on": """
         client renew, cluster transfer, cluster unlock-policy, node demote, node drain, node promote, node remove, node replace""",
     "it combines the requests of commands that have cases": """

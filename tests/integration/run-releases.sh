@@ -158,7 +158,8 @@ check_refused "it disables no key, because the older node would still use it" 1 
 check_refused "and makes no name" 1 "$too_early" key generate --type aes:256 --name early
 check "and its export verifies" export_verifies now now mixed 'does not prove that its parts belong together'
 for node in alpha beta; do
-    for words in "cluster token --replica" "node demote beta --yes" "cluster prefer east" "cluster repair --after 1h --yes"; do
+    for words in "cluster token --replica" "node demote beta --yes" "cluster prefer east" "cluster repair --after 1h --yes" \
+        "cluster freeze"; do
         # shellcheck disable=SC2086 # words are wanted
         check_refused "$node of the mixed cluster refuses $words" 1 "must run the new version" near $node as_so $words
     done

@@ -190,6 +190,7 @@ FAULTS = [
     ("a node that has missed the end of a restore", None,
      {'quadhsm_partition_closed{instance="a",partition="apps"}': "0",
       'quadhsm_partition_closed{instance="b",partition="apps"}': "1"}),
+    ("a frozen cluster", "Frozen", finding("a", "frozen")),
     ("a store that is full", "StoreFull",
      {'quadhsm_store_bytes{instance="a"}': "100", 'quadhsm_store_limit_bytes{instance="a"}': "100",
       **finding("a", "store_full")}),

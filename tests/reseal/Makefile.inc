@@ -1,6 +1,7 @@
 # The master key is replaced.
 RESEAL_SCENARIOS =
 RESEAL_SCENARIOS += tests/reseal/run-removed.sh tests/reseal/run-trail.sh
+RESEAL_SCENARIOS += tests/reseal/run-freeze.sh
 dist_check_SCRIPTS += $(RESEAL_SCENARIOS)
 TESTS += $(RESEAL_SCENARIOS)
 EXTRA_DIST += tests/reseal/lib.sh

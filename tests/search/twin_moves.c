@@ -77,10 +77,12 @@ static const struct twin_sequence cluster_sequences[] = {
     {.steps = {APPS("login role=CO pin=wrong-pin"), APPS("role_unlock role=CO")}, .repeats = LOGINS_TRIES - 1},
     {.steps = {APPS("approval_ask key=$guarded uses=5 within_s=600"), SET("guarded", "+CKA_QUADHSM_DISABLED")}},
     {.steps = {CLUSTER("node_demote node=" RIG_SILENT_NODE), CLUSTER("node_promote node=" RIG_SILENT_NODE)}},
+    {.steps = {CLUSTER("cluster_freeze"), CLUSTER("cluster_freeze off=1")}},
 };
 
 static const struct twin_sequence names_sequences[] = {
     {.steps = {SET("data:versions", "+CKA_QUADHSM_DISABLED"), SET("data:versions", "-CKA_QUADHSM_DISABLED")}},
+    {.steps = {CLUSTER("cluster_freeze"), CLUSTER("cluster_freeze off=1")}},
     {.steps = {RULES(" rules.mechanisms=CKM_AES_GCM"), RULES("")}},
     {.steps = {APPS("destroy id=$partner:v1"), APPS("kept_restore items.id=$kept/partner:v1 items.until_unix_s=$until/partner:v1")}},
     {.steps = {APPS("destroy id=$data:v2"), APPS("kept_restore items.id=$kept/data:v2 items.until_unix_s=$until/data:v2")}},

@@ -639,6 +639,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_bring_back.c \
 	tests/unit/node/admin/test_client_seen.c \
 	tests/unit/node/admin/test_duties.c \
+	tests/unit/node/admin/test_freeze.c \
 	tests/unit/node/admin/test_handle_access.c \
 	tests/unit/node/admin/test_handle_cluster.c \
 	tests/unit/node/admin/test_handle_join.c \

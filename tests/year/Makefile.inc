@@ -9,6 +9,7 @@ EXTRA_DIST += \
 	tests/year/draw_mishaps.py \
 	tests/year/draw_nodes.py \
 	tests/year/draw_people.py \
+	tests/year/draw_reseals.py \
 	tests/year/draw_tangles.py \
 	tests/year/draw_versions.py \
 	tests/year/evidence.py \

@@ -3,13 +3,13 @@
 import re
 import sys
 
-from table import DRAWS, EXEMPT, VERSION_DRAWS
+from table import DRAWS, EXEMPT, RESEAL_DRAWS, VERSION_DRAWS
 
 
 def main() -> int:
     found = re.findall(r"^  quadhsm ([a-z]+) +([a-z0-9-]+ )?", sys.stdin.read(), re.MULTILINE)
     listed = {f"{group} {name}".strip() for group, name in found}
-    drawn = {draw.command for draw in DRAWS + VERSION_DRAWS if draw.command and draw.weight > 0}
+    drawn = {draw.command for draw in DRAWS + VERSION_DRAWS + RESEAL_DRAWS if draw.command and draw.weight > 0}
     exempt = {name for name, reason in EXEMPT.items() if reason}
     faults = [
         *(f"`{name}` is neither drawn nor exempt: add it to tests/year/table.py" for name in listed - drawn - exempt),

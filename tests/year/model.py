@@ -40,6 +40,7 @@ class Key:
     id: str
     mechanism: str
     guarded: bool = False  # each use needs an approval
+    exposed: bool = False  # a thief has had it
 
 
 @dataclass
@@ -104,6 +105,11 @@ class Records:
         """Can deleted partitions and keys be restored? They never expire, because a year is shorter than the grace after a jump."""
         return self.guards_loss or self.keep > 0
 
+    def expose(self) -> None:
+        for partition in [*self.partitions.values(), *self.deleted.values()]:
+            for key in [*partition.keys.values(), *partition.destroyed.values()]:
+                key.exposed = True
+
 
 @dataclass
 class Unlock:
@@ -125,6 +131,7 @@ class Node:
 class Backup:
     file: str
     records: Records
+    original: Optional["Backup"] = None  # from which `backup reseal --like` has made this one
 
 
 @dataclass

@@ -32,6 +32,7 @@ check "each command is drawn, or exempt with a reason" covers
 check_refused "a new command would be noticed" 1 '`node melt` is neither' covers "  quadhsm node melt Melts it."
 
 [ $# -gt 0 ] || check "the owner has all keys after each tangle" python3 "$year/year.py" --tangles $((base / 1000 + 1))
+[ $# -gt 0 ] || check "and after two reseals" python3 "$year/year.py" --reseals $((base / 1000 + 1))
 
 for seed in "${seeds[@]}"; do
     python3 "$year/year.py" "$seed"

@@ -147,6 +147,10 @@ qh_again() { # OUTPUT ARGUMENT...
     if [ -e "$1" ]; then qh "${@:2}" --again; else qh "${@:2}"; fi
 }
 
+qh_unless() { # OUTPUT ARGUMENT...: an interrupted run may have made the output
+    [ -e "$1" ] || qh "${@:2}"
+}
+
 # Runs a command that waits for an approval afterwards, and keeps the id of the approval in $proposal.
 propose() { # ARGUMENT...
     command_run "$@" 2>&1 | tee command.out
@@ -314,6 +318,22 @@ signs() { # PARTITION PIN-FILE LABEL ID MECHANISM
     echo "$RANDOM $*" >message
     token "$1" "$2" --sign --id "$4" --mechanism "$5" --signature-format openssl --input-file message \
         --output-file signature && openssl dgst -sha256 -verify "$3.pub" -signature signature message
+}
+
+# ---- reseals
+
+is_frozen() { # PARTITION PIN-FILE LABEL ID MECHANISM
+    signs "$@" && fails_with 1 'is frozen' qh key generate --type aes:256 --label late --partition "$1" --pin-file "$2"
+}
+
+# Has the last command printed the labels with a plus, and none of those with a minus?
+has_listed() { # +LABEL|-LABEL...
+    local word sign
+
+    for word in "$@"; do
+        if grep -qF "\"${word:1}\"" command.out; then sign=+; else sign=-; fi
+        [ "$sign" = "${word:0:1}" ] || { echo "expected $word" && return 1; }
+    done
 }
 
 # ---- the objects of a partition, as files with one id a line

@@ -3,11 +3,12 @@
 import draw_backups
 import draw_keys
 import draw_people
+import draw_reseals
 import draw_versions
 import machines
 from model import Client
 from owner import NotNow, Owner
-from table import DRAWS, TANGLE_DRAWS, VERSION_DRAWS, Draw
+from table import DRAWS, RESEAL_DRAWS, TANGLE_DRAWS, VERSION_DRAWS, Draw
 
 DRAWS_A_YEAR = 24
 VERSIONS_EVERY = 4  # so many draws are followed by one about versions
@@ -91,6 +92,7 @@ def prove(owner: Owner) -> None:
     records.clients = {name: records.clients[name]}
     draw_people.add_officer(owner, only_key=True)
     draw_versions.open_all(owner)
+    draw_reseals.check_exposure(owner)
     for partition, its in records.partitions.items():
         for label in its.keys:
             draw_keys.sign(owner, partition, label)
@@ -128,6 +130,10 @@ def live(owner: Owner, seed: int) -> None:
     for index in range(0 if owner.model.is_dead_end() else TANGLES_A_YEAR):
         owner.random.seed(f"{seed} tangle {index}")
         draw(owner, TANGLE_DRAWS)
+    if not owner.model.is_dead_end():
+        owner.random.seed(f"{seed} reseal")
+        draw(owner, RESEAL_DRAWS)
+        draw(owner, VERSION_DRAWS)
     owner.random.seed(f"{seed} end")
     end(owner)
 
@@ -139,4 +145,19 @@ def live_tangles(owner: Owner, seed: int) -> None:
     (begin_simply if seed % 2 else begin_as_advised)(owner)
     for row in owner.random.sample(TANGLE_DRAWS, len(TANGLE_DRAWS)):
         draw(owner, [row])
+    end(owner)
+
+
+def live_reseals(owner: Owner, seed: int) -> None:
+    """A short year that has each reseal once. Afterwards a key and a name come from a backup that is older than both."""
+    owner.random.seed(seed)
+    owner.shell.comment("the first day")
+    (begin_simply if seed % 2 else begin_as_advised)(owner)
+    draw_versions.generate(owner)
+    draw_backups.cluster_backup(owner)
+    draw_versions.destroy_name(owner)
+    draw_keys.zeroize_key(owner)
+    for row in owner.random.sample(RESEAL_DRAWS, len(RESEAL_DRAWS)):
+        draw(owner, [row])
+    draw_backups.restore_key(owner)
     end(owner)

@@ -8,6 +8,7 @@ import draw_keys as keys
 import draw_mishaps as mishaps
 import draw_nodes as nodes
 import draw_people as people
+import draw_reseals as reseals
 import draw_tangles as tangles
 import draw_versions as versions
 import machines
@@ -119,6 +120,12 @@ TANGLE_DRAWS = [
     Draw("the restore of a partition stops again and again", 1, tangles.stop_restore, "backup restore-partition"),
 ]
 
+# One of these follows the tangles.
+RESEAL_DRAWS = [
+    Draw("the master key is replaced by plan", 1, partial(reseals.reseal, stolen=False), "backup reseal"),
+    Draw("a node is stolen, and the master key is replaced", 1, partial(reseals.reseal, stolen=True), "cluster exposure"),
+]
+
 READS = "it changes nothing in a cluster"
 EXEMPT = {
     "credential add": "a credential is a further way to the keys, and no way of the owner depends on it",
@@ -134,6 +141,7 @@ EXEMPT = {
     "node show-admin": "only for a cluster of `cluster prepare`",
     "node unlock": "it follows each start of a node that has no key file",
     "cluster token": "it precedes each join",
+    "cluster freeze": "it begins and ends each reseal",
     "key wrapping-key": "it makes a key as `key generate` does, and this key cannot sign",
     "migrate softhsm": "it adds keys as `key import` does, and needs another token",
     "migrate pkcs11": "it adds keys as `key import` does, and needs another token",

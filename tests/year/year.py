@@ -15,12 +15,14 @@ def main() -> int:
     parser.add_argument("seed", type=int)
     parser.add_argument("--script", type=Path, help="write the script to this file, also if the year passes")
     parser.add_argument("--verbose", action="store_true", help="print each line and its time before it runs")
-    parser.add_argument("--tangles", action="store_true", help="draw each row of TANGLE_DRAWS once, and nothing else")
+    parser.add_argument("--tangles", dest="live", action="store_const", const=story.live_tangles,
+                        help="draw each row of TANGLE_DRAWS once, and nothing else")
+    parser.add_argument("--reseals", dest="live", action="store_const", const=story.live_reseals, help="the same for RESEAL_DRAWS")
     arguments = parser.parse_args()
     shell, failure = Shell(), None
     shell.verbose = arguments.verbose
     try:
-        (story.live_tangles if arguments.tangles else story.live)(Owner(shell), arguments.seed)
+        (arguments.live or story.live)(Owner(shell), arguments.seed)
     except Failure as error:
         failure = str(error)
     finally:

@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "crypto/lanes/rsa8.h"
 #include "crypto/core/seal.h"
+#include "hsm/former.h"
 #include "node/admin/admin.h"
 #include "node/control/freeze.h"
 #include "node/jobs/member_key.h"
@@ -173,6 +174,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     self = directory_node(directory, status.id);
     state->drained = self != NULL && self->drained;
     state->freeze_revision = freeze_revision(control_store(node->control));
+    state->reseals = former_reseals(directory->former);
     leader = directory_node(directory, status.leading ? status.id : status.leader);
     state->leader = wire_string(leader != NULL ? leader->name : "");
     state->forged_by = node_state_name(directory, status.forged_by);
