@@ -245,36 +245,37 @@ static void cell_versions(struct table *table, const json_t *versions)
 }
 
 static const struct column credential_columns[] = {
-    {"partition", "partition"},
-    {"role", "role"},
-    {"user", "user", STYLE_BOLD},
-    {"kind", "kind"},
-    {"id", "id"},
-    {"ends", "ends_unix_s", .cell = cell_end},
-    {NULL},
+    {"partition", "partition", STYLE_PLAIN, NULL},
+    {"role", "role", STYLE_PLAIN, NULL},
+    {"user", "user", STYLE_BOLD, NULL},
+    {"kind", "kind", STYLE_PLAIN, NULL},
+    {"id", "id", STYLE_PLAIN, NULL},
+    {"ends", "ends_unix_s", STYLE_PLAIN, cell_end},
+    {.head = NULL},
 };
 static const struct column pin_columns[] = {
-    {"partition", "partition"},
-    {"role", "role"},
-    {"user", "user", STYLE_BOLD},
-    {"kind", "kind"},
-    {"ends", "ends_unix_s", .cell = cell_end},
-    {NULL},
+    {"partition", "partition", STYLE_PLAIN, NULL},
+    {"role", "role", STYLE_PLAIN, NULL},
+    {"user", "user", STYLE_BOLD, NULL},
+    {"kind", "kind", STYLE_PLAIN, NULL},
+    {"ends", "ends_unix_s", STYLE_PLAIN, cell_end},
+    {.head = NULL},
 };
 static const struct column object_columns[] = {
-    {"partition", "partition"},     {"object", "object"},
-    {"label", "label", STYLE_BOLD}, {"kind", "kind"},
-    {"state", .cell = cell_state},  {"name", "name"},
-    {">version", "version"},        {NULL},
+    {"partition", "partition", STYLE_PLAIN, NULL}, {"object", "object", STYLE_PLAIN, NULL},
+    {"label", "label", STYLE_BOLD, NULL},          {"kind", "kind", STYLE_PLAIN, NULL},
+    {"state", NULL, STYLE_PLAIN, cell_state},      {"name", "name", STYLE_PLAIN, NULL},
+    {">version", "version", STYLE_PLAIN, NULL},    {.head = NULL},
 };
 static const struct column name_columns[] = {
-    {"partition", "partition"},
-    {"name", "name", STYLE_BOLD},
-    {"exposed versions", "exposed_versions", .cell = cell_versions},
-    {"safe versions", "safe_versions", .cell = cell_versions},
-    {NULL},
+    {"partition", "partition", STYLE_PLAIN, NULL},
+    {"name", "name", STYLE_BOLD, NULL},
+    {"exposed versions", "exposed_versions", STYLE_PLAIN, cell_versions},
+    {"safe versions", "safe_versions", STYLE_PLAIN, cell_versions},
+    {.head = NULL},
 };
-static const struct column partition_columns[] = {{"partition", "partition"}, {NULL}};
+static const struct column partition_columns[] = {{"partition", "partition", STYLE_PLAIN, NULL},
+                                                  {.head = NULL}};
 
 static const struct section {
     const char *field; /* in JSON */

@@ -235,7 +235,7 @@ static void sentence_acknowledge(struct draft *draft)
 
 const struct descriptor descriptor_exposure_acknowledge = {
     .setting = acknowledge,
-    .sentence = {sentence_acknowledge},
+    .sentence = {sentence_acknowledge, .fields = ""},
 };
 
 static enum qh_err build_grace_end(struct request *request, const struct store *store,
@@ -267,5 +267,5 @@ static void sentence_grace_end(struct draft *draft)
 
 const struct descriptor descriptor_grace_end = {
     .build = build_grace_end,
-    .sentence = {sentence_grace_end},
+    .sentence = {sentence_grace_end, .fields = ""},
 };
