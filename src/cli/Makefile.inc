@@ -41,6 +41,10 @@ libqh_cli_a_SOURCES = \
 	src/cli/backup/part.c \
 	src/cli/backup/plan.c src/cli/backup/plan.h \
 	src/cli/backup/record.c src/cli/backup/record.h \
+	src/cli/backup/reseal.c \
+	src/cli/backup/reseal_folder.c src/cli/backup/reseal_folder.h \
+	src/cli/backup/reseal_job.c src/cli/backup/reseal_job.h \
+	src/cli/backup/reseal_plan.c src/cli/backup/reseal_plan.h \
 	src/cli/backup/restore.c \
 	src/cli/backup/verify.c \
 	src/cli/bench/bench.c \

@@ -30,6 +30,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_kind.c \
 	src/hsm/object_nested.c \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
+	src/hsm/reseal/convert.c \
 	src/hsm/reseal/exposure.c src/hsm/reseal/exposure.h \
 	src/hsm/named.c src/hsm/named.h \
 	src/hsm/named_return.c src/hsm/named_return.h \
@@ -42,6 +43,12 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/revision_proof.c src/hsm/revision_proof.h \
 	src/hsm/record.c src/hsm/record.h \
 	src/hsm/record_kinds.c src/hsm/record_kinds.h \
+	src/hsm/reseal/opener.c src/hsm/reseal/opener.h \
+	src/hsm/reseal/renew.c \
+	src/hsm/reseal/reseal.c src/hsm/reseal/reseal.h \
+	src/hsm/reseal/reseal_file.c \
+	src/hsm/reseal/reseal_private.h \
+	src/hsm/reseal/survey.c \
 	src/hsm/reseal/trail.c src/hsm/reseal/trail.h \
 	src/hsm/reseal/trail_event.c src/hsm/reseal/trail_event.h \
 	src/hsm/restored.c src/hsm/restored.h \

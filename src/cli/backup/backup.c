@@ -360,6 +360,17 @@ const struct command backup_commands[] = {
      "left out. Only `quadhsm backup verify` proves who made the file.",
      "quadhsm backup contents monday.qhbackup --recovery recovery.txt", backup_contents_options,
      NULL, backup_contents_run},
+    {"backup", "reseal", "FILE", 1, 1, "Turn a backup into one with a new master key.",
+     "Writes a new folder with the backup, its recovery secret, ca.crt and audit.pub, and with\n"
+     "new unlock shares and a new shared password if the cluster had them. Keys, PINs and\n"
+     "clients stay. Reads everything back, and touches no node. A cluster that is restored from\n"
+     "the result begins frozen. FILE is as in `quadhsm backup verify`.\n\n"
+     "--stolen marks all keys, PINs and credentials as exposed. Without it, --grace is 7d. The\n"
+     "grace counts from this command. The new recovery secret is split like the old one.\n\n"
+     "With --like, an older backup gets the secrets of a present one, so that `quadhsm backup\n"
+     "restore-key` and `restore-partition` take it. The folder then has only the backup.",
+     "quadhsm backup reseal last.qhbackup --recovery recovery.txt --out new", backup_reseal_options,
+     NULL, backup_reseal_run},
     {"backup", "keep", "TIME", 1, 1, "Set how long deleted partitions and keys can be restored.",
      "TIME is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
      "nothing. While the policy on approvals has delete, the period is at least 7 days, and a\n"

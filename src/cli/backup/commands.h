@@ -22,6 +22,9 @@ int backup_contents_run(struct cli *cli);
 /* `drill` restores a backup into a throw-away node, and checks its keys. */
 extern const struct option_spec backup_drill_options[];
 int backup_drill_run(struct cli *cli);
+/* `reseal` turns a backup into one with new secrets. */
+extern const struct option_spec backup_reseal_options[];
+int backup_reseal_run(struct cli *cli);
 /* `restore` starts a lost cluster again from a backup. */
 extern const struct option_spec backup_restore_cluster_options[];
 int backup_restore_cluster(struct cli *cli);

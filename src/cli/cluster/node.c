@@ -337,23 +337,6 @@ static void init_answers_close(struct init_answers *answers)
     buffer_free(&answers->ca_cert);
 }
 
-static int read_authority(struct cli *cli, struct init_answers *answers)
-{
-    const char *cert_file = options_text(&cli->options, "ca-cert");
-    const char *key_file = options_text(&cli->options, "ca-key");
-    int status;
-
-    if (cert_file == NULL && key_file == NULL) {
-        return EXIT_DONE;
-    }
-    if (cert_file == NULL || key_file == NULL) {
-        return output_misuse(&cli->output, "an authority of your own needs both --ca-cert and "
-                                           "--ca-key");
-    }
-    status = pemfile_read_certificate(cli, cert_file, &answers->ca_cert);
-    return status == EXIT_DONE ? pemfile_read_key(cli, key_file, &answers->ca_key) : status;
-}
-
 static int ask_secrets(struct cli *cli, const Quadhsm__NodeState *state,
                        struct init_answers *answers)
 {
@@ -414,7 +397,7 @@ static int init_node(struct cli *cli, const Quadhsm__NodeState *state)
     struct credentials credentials = {0};
     struct init_answers answers = {0};
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = read_authority(cli, &answers);
+    int status = pemfile_read_authority(cli, &answers.ca_cert, &answers.ca_key);
 
     if (status == EXIT_DONE) {
         status = credentials_begin(cli, options_text(&cli->options, "out"),
@@ -469,7 +452,7 @@ static int init_for_request(struct cli *cli, const Quadhsm__NodeState *state)
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     struct init_answers answers = {0};
     struct credentials request = {0};
-    int status = again ? EXIT_DONE : read_authority(cli, &answers);
+    int status = again ? EXIT_DONE : pemfile_read_authority(cli, &answers.ca_cert, &answers.ca_key);
 
     if (status == EXIT_DONE && !again) {
         status = ask_secrets(cli, state, &answers);

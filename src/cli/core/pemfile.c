@@ -102,3 +102,20 @@ int pemfile_read_key(struct cli *cli, const char *path, struct secret **ret_key)
                                  : NULL,
                              "reading %s", path);
 }
+
+int pemfile_read_authority(struct cli *cli, struct buffer *ret_cert, struct secret **ret_key)
+{
+    const char *cert_file = options_text(&cli->options, "ca-cert");
+    const char *key_file = options_text(&cli->options, "ca-key");
+    int status;
+
+    if (cert_file == NULL && key_file == NULL) {
+        return EXIT_DONE;
+    }
+    if (cert_file == NULL || key_file == NULL) {
+        return output_misuse(&cli->output, "an authority of your own needs both --ca-cert and "
+                                           "--ca-key");
+    }
+    status = pemfile_read_certificate(cli, cert_file, ret_cert);
+    return status == EXIT_DONE ? pemfile_read_key(cli, key_file, ret_key) : status;
+}

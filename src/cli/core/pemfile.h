@@ -12,5 +12,7 @@ int pemfile_read_certificate(struct cli *cli, const char *path, struct buffer *r
 int pemfile_read_request(struct cli *cli, const char *path, struct buffer *ret_csr);
 /* PKCS#8 DER. Owns: secret_free(). */
 int pemfile_read_key(struct cli *cli, const char *path, struct secret **ret_key);
+/* Read the files of --ca-cert and --ca-key, if they are given. Owns: both, whatever is returned. */
+int pemfile_read_authority(struct cli *cli, struct buffer *ret_cert, struct secret **ret_key);
 
 #endif

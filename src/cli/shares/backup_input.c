@@ -18,7 +18,6 @@
 #include "base/paste.h"
 #include "base/text.h"
 #include "cli/offsite/copies.h"
-#include "cli/shares/share_input.h"
 #include "config/deploy_backups.h"
 #include "hsm/formats.h"
 
@@ -229,6 +228,25 @@ void backup_input_add_origin(json_t *json, const struct backup_input *input)
 
 /* ---- opening ---- */
 
+static int read_secret(struct cli *cli, struct backup_input *input)
+{
+    return input->secret != NULL
+               ? EXIT_DONE
+               : share_input_recovery_of(cli, input->secret_option, &input->secret, &input->split);
+}
+
+static int choose_secret(struct cli *cli, const struct backup_source *source,
+                         struct backup_input *input)
+{
+    enum qh_err err = QH_OK;
+
+    input->secret_option = source->secret_option != NULL ? source->secret_option : "recovery";
+    if (source->secret != NULL) {
+        err = secret_from(secret_view(source->secret), secret_size(source->secret), &input->secret);
+    }
+    return err == QH_OK ? EXIT_DONE : fail(cli, input, err);
+}
+
 static int open_file(struct cli *cli, struct backup_input *input)
 {
     input->fd = stream_open(input->path, STDIN_FILENO, O_RDONLY);
@@ -267,7 +285,7 @@ static int open_newest(struct cli *cli, const struct backup_source *source,
 {
     const struct destination from = {.place = source->place,
                                      .rclone_config = source->rclone_config};
-    int status = source->without_secret ? EXIT_DONE : share_input_recovery(cli, &input->secret);
+    int status = source->without_secret ? EXIT_DONE : read_secret(cli, input);
     const struct backup_wanted wanted = {.cluster = source->cluster,
                                          .cluster_id = source->cluster_id,
                                          .trusted = trusted_of(input),
@@ -316,7 +334,10 @@ int backup_input_open_source(struct cli *cli, const struct backup_source *source
     int status;
 
     *input = (struct backup_input){.path = source->place, .fd = -1, .copy = -1};
-    status = read_trusted(cli, input);
+    status = choose_secret(cli, source, input);
+    if (status == EXIT_DONE && source->secret_option == NULL) {
+        status = read_trusted(cli, input);
+    }
     if (status == EXIT_DONE) {
         status = open_place(cli, source, input);
     }
@@ -390,7 +411,7 @@ int backup_input_skim(struct cli *cli, struct backup_input *input)
 
 int backup_input_load(struct cli *cli, struct backup_input *input)
 {
-    int status = input->secret != NULL ? EXIT_DONE : share_input_recovery(cli, &input->secret);
+    int status = read_secret(cli, input);
     enum qh_err err;
 
     if (status != EXIT_DONE) {
@@ -434,11 +455,9 @@ int backup_input_search(struct cli *cli, struct backup_input *input,
     return status;
 }
 
-int backup_input_rehearse(struct cli *cli, struct backup_input *input)
+int backup_input_load_own(struct cli *cli, struct backup_input *input)
 {
-    static const struct directory_node stand_in = {.raft_id = 1, .name = "restored"};
     int status = backup_input_load(cli, input);
-    enum qh_err err;
 
     if (status != EXIT_DONE) {
         return status;
@@ -455,8 +474,22 @@ int backup_input_rehearse(struct cli *cli, struct backup_input *input)
                        input->restored.directory->partitions[i].name);
         }
     }
-    err = restored_found(&input->restored, &stand_in, clock_unix_ms() / 1000);
+    return EXIT_DONE;
+}
+
+int backup_input_try_restore(struct cli *cli, struct backup_input *input)
+{
+    static const struct directory_node stand_in = {.raft_id = 1, .name = "restored"};
+    enum qh_err err = restored_found(&input->restored, &stand_in, clock_unix_ms() / 1000);
+
     return err == QH_OK ? EXIT_DONE : fail(cli, input, err);
+}
+
+int backup_input_rehearse(struct cli *cli, struct backup_input *input)
+{
+    int status = backup_input_load_own(cli, input);
+
+    return status == EXIT_DONE ? backup_input_try_restore(cli, input) : status;
 }
 
 QH_RESULT backup_input_hand_over(struct backup_input *input, char ret_path[BACKUP_INPUT_PATH_ROOM])

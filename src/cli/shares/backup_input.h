@@ -7,6 +7,7 @@
 
 #include "cli/core/cli.h"
 #include "cli/shares/backup_choice.h"
+#include "cli/shares/share_input.h"
 #include "hsm/restored.h"
 
 /* For the commands' tables. */
@@ -23,9 +24,12 @@
 #define BACKUP_INPUT_CONTENT_ROOM 320u
 
 struct backup_source {
-    const char *place;         /* a file, a folder or REMOTE:PATH */
-    const char *rclone_config; /* NULL: rclone's own */
-    const char *cluster;       /* only backups of a cluster of this name; NULL: any */
+    const char *place;           /* a file, a folder or REMOTE:PATH */
+    const char *rclone_config;   /* NULL: rclone's own */
+    const char *cluster;         /* only backups of a cluster of this name; NULL: any */
+    const struct secret *secret; /* the recovery secret, which is copied; NULL: it is read */
+    /* A command's second backup has an option instead of --recovery, and ignores --public-key. */
+    const char *secret_option;
     /* For the choice in a folder. */
     const uint8_t *cluster_id; /* NULL: any */
     const char *content;       /* for backup_input_search(), as in "key web"; NULL: none */
@@ -39,7 +43,9 @@ struct backup_input {
     int copy;   /* a file in memory with what was read; -1: none */
     int errnum; /* of a read that failed */
     struct backup_reader *reader;
-    struct secret *secret;    /* the recovery secret */
+    struct secret *secret; /* the recovery secret */
+    const char *secret_option;
+    struct share_split split; /* of the secret, if it was read */
     struct restored restored; /* the records */
     bool has_trusted;         /* --public-key was given */
     uint8_t trusted[AUDIT_PUBLIC_SIZE];
@@ -57,14 +63,18 @@ struct backup_source backup_input_source(const struct cli *cli);
 int backup_input_open(struct cli *cli, bool copy, struct backup_input *ret_input);
 void backup_input_close(struct backup_input *input);
 
-/* Read the rest in one of three ways. Without the secret, which finds damage and checks the
+/* Read the rest in one of four ways. Without the secret, which finds damage and checks the
  * signature against --public-key: */
 int backup_input_skim(struct cli *cli, struct backup_input *input);
 /* With the secret of --recovery, into input->restored, without judging the origin: */
 int backup_input_load(struct cli *cli, struct backup_input *input);
-/* The same, and then judge the origin and do everything that a restore of the cluster does with the
- * records: */
+/* The same, and then refuse a foreign backup: */
+int backup_input_load_own(struct cli *cli, struct backup_input *input);
+/* The same, and then backup_input_try_restore(): */
 int backup_input_rehearse(struct cli *cli, struct backup_input *input);
+
+/* Do everything that a restore of the cluster does with the loaded records. */
+int backup_input_try_restore(struct cli *cli, struct backup_input *input);
 
 /* backup_input_load() for a source with a content. In a folder, it goes back to older backups until
  * @has returns true. */

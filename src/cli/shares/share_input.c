@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/os/stream.h"
+#include "base/text.h"
 #include "cli/term/typed.h"
 
 /* The whole text is searched only at its end, because a search after each line would take long for
@@ -444,6 +445,25 @@ bool share_input_has_more(const struct share_input *input)
 
 /* ---- any input ---- */
 
+/* Look for each comment that share_sheets.c may have written above @share. */
+static unsigned find_count(struct bytes text, const struct secret *share)
+{
+    struct shamir_head head;
+
+    if (share == NULL || shamir_look(cli_span(share), &head) != QH_OK) {
+        return 0;
+    }
+    for (unsigned count = SHAMIR_NEEDED_MIN; count <= SHAMIR_SHARES_MAX; count++) {
+        char comment[48];
+
+        (void)snprintf(comment, sizeof comment, "Share %u of %u of ", head.number, count);
+        if (text_contains(text, comment)) {
+            return count;
+        }
+    }
+    return 0;
+}
+
 int share_input_next(struct cli *cli, struct share_input *input, struct secret **ret_share,
                      struct secret **ret_whole)
 {
@@ -460,6 +480,7 @@ int share_input_next(struct cli *cli, struct share_input *input, struct secret *
                    ? EXIT_DONE
                    : fail_text(cli, input, &reading);
     }
+    input->count = find_count(text_from(input, 0), reading.share);
     forget(input, 0, reading.used);
     input->read_size = 0;
     input->found = true;
@@ -518,7 +539,7 @@ static int join(struct cli *cli, const struct shamir_set *set, struct secret **r
 
 /* Read shares from one file until it ends or the secret is complete. */
 static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
-                     struct shamir_set *set, struct secret **ret_secret)
+                     struct shamir_set *set, unsigned *count, struct secret **ret_secret)
 {
     SCOPED(share_input_close) struct share_input input;
     int status = share_input_open(cli, path, &input);
@@ -533,6 +554,7 @@ static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
         status = share_input_next(cli, &input, &share, ret_secret);
         more = share != NULL;
         if (status == EXIT_DONE && more) {
+            *count = MAX(*count, input.count);
             status = add_share(cli, &input, kind, set, share);
         }
         if (status == EXIT_DONE && more && shamir_set_missing(set) == 0) {
@@ -543,7 +565,7 @@ static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
 }
 
 static int read_secret(struct cli *cli, const char *option, enum shamir_kind kind,
-                       struct shamir_set *set, struct secret **ret_secret)
+                       struct shamir_set *set, unsigned *count, struct secret **ret_secret)
 {
     const char *path = options_many(&cli->options, option, 0);
     struct secret *secret = NULL;
@@ -553,7 +575,7 @@ static int read_secret(struct cli *cli, const char *option, enum shamir_kind kin
         return output_misuse(&cli->output, "%s: --%s FILE", texts[kind].missing, option);
     }
     for (unsigned i = 0; status == EXIT_DONE && secret == NULL && (i == 0 || path != NULL); i++) {
-        status = read_file(cli, path, kind, set, &secret);
+        status = read_file(cli, path, kind, set, count, &secret);
         path = options_many(&cli->options, option, i + 1);
     }
     if (status == EXIT_DONE && secret == NULL) {
@@ -569,11 +591,22 @@ static int read_secret(struct cli *cli, const char *option, enum shamir_kind kin
     return status;
 }
 
-static int read_recovery(struct cli *cli, const char *option, struct secret **ret_secret)
+int share_input_recovery_of(struct cli *cli, const char *option, struct secret **ret_secret,
+                            struct share_split *ret_split)
 {
     SCOPED(shamir_set_close) struct shamir_set set = {0};
+    unsigned count = 0;
+    int status = read_secret(cli, option, SHAMIR_RECOVERY, &set, &count, ret_secret);
 
-    return read_secret(cli, option, SHAMIR_RECOVERY, &set, ret_secret);
+    *ret_split = (struct share_split){set.head.needed, count};
+    return status;
+}
+
+static int read_recovery(struct cli *cli, const char *option, struct secret **ret_secret)
+{
+    struct share_split split;
+
+    return share_input_recovery_of(cli, option, ret_secret, &split);
 }
 
 int share_input_unlock(struct cli *cli, const char *name, struct secret **ret_text)
@@ -582,7 +615,8 @@ int share_input_unlock(struct cli *cli, const char *name, struct secret **ret_te
     SECRET_SCOPED struct secret *secret = NULL;
     char given[RECOVERY_ID_ROOM];
     enum qh_err err;
-    int status = read_secret(cli, "share", SHAMIR_UNLOCK, &set, &secret);
+    unsigned count = 0;
+    int status = read_secret(cli, "share", SHAMIR_UNLOCK, &set, &count, &secret);
 
     if (status != EXIT_DONE) {
         return status;

@@ -11,6 +11,12 @@
 
 #define SHARE_INPUT_SIZE_MAX PASTED_SIZE_MAX /* bytes up to the end of a secret */
 
+/* How a secret is split. Both numbers are 0 for a whole secret. */
+struct share_split {
+    unsigned needed;
+    unsigned count; /* Only the comment above a share has it, so it may be 0 after a read. */
+};
+
 struct share_input {
     const char *name; /* for messages */
     int fd;
@@ -20,6 +26,7 @@ struct share_input {
     size_t size;
     size_t read_size; /* bytes that were read since the last secret */
     bool found;       /* it has had a secret or a share */
+    unsigned count;   /* of all shares, by the comment above the last one; 0: not known */
 };
 
 /* If @path is NULL or "-", read standard input. Closing a terminal discards its unread input, and
@@ -45,6 +52,9 @@ void share_input_repeated(struct cli *cli, const struct share_input *input);
  * shares.
  * Owns: secret_free(). */
 int share_input_recovery(struct cli *cli, struct secret **ret_secret);
+/* The same for the files of @option, which also tells how the secret was split. */
+int share_input_recovery_of(struct cli *cli, const char *option, struct secret **ret_secret,
+                            struct share_split *ret_split);
 
 /* Read enough unlock shares from the files of --share, and check that they restore the secret of
  * the set @name. *ret_text has them for `quadhsm node unlock`. Owns: secret_free(). */

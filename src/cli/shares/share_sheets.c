@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "cli/core/outfile.h"
 #include "cli/reach/cluster_state.h"
-#include "cli/shares/share_input.h"
 #include "cli/term/newfile.h"
 #include "crypto/recovery/backup_file.h"
 
@@ -61,10 +60,14 @@ static int write_sheet(struct cli *cli, const char *path, const char *head,
     if (status == EXIT_DONE) {
         status = outfile_new_write(&file, &cli->output, cli_span(lines));
     }
+    if (status == EXIT_DONE) {
+        status = outfile_new_sync(&file, &cli->output);
+    }
     return status == EXIT_DONE ? outfile_new_commit(&file, &cli->output) : status;
 }
 
-static int write_whole(struct cli *cli, const struct secret *secret, const char *cluster)
+static int write_whole(struct cli *cli, const struct share_sheets *sheets,
+                       const struct secret *secret)
 {
     SECRET_SCOPED struct secret *lines = NULL;
     uint8_t public[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
@@ -82,18 +85,16 @@ static int write_whole(struct cli *cli, const struct secret *secret, const char 
         "# Recovery secret %s of the Quadhsm cluster %s\n"
         "# Only this secret opens the cluster's backups. Print it or copy it to a safe place,\n"
         "# then delete this file. No node has a copy.\n",
-        key_id, cluster);
-    return write_sheet(cli, options_text(&cli->options, "out"), head, lines);
+        key_id, sheets->cluster);
+    return write_sheet(cli, sheets->path, head, lines);
 }
 
 /* The caller frees the result, which is NULL if memory runs out. */
-static char *path_of(const struct cli *cli, unsigned number)
+static char *path_of(const char *folder, unsigned number)
 {
     char *path;
 
-    return asprintf(&path, "%s/share-%u.txt", options_text(&cli->options, "out"), number) >= 0
-               ? path
-               : NULL;
+    return asprintf(&path, "%s/share-%u.txt", folder, number) >= 0 ? path : NULL;
 }
 
 static void write_head(char ret_head[HEAD_ROOM], const struct shamir_head *head, unsigned count,
@@ -115,8 +116,8 @@ static void write_head(char ret_head[HEAD_ROOM], const struct shamir_head *head,
                            : "open the cluster's backups: --recovery FILE, once for each share");
 }
 
-static int write_share(struct cli *cli, const struct secret *share, unsigned count,
-                       const char *cluster)
+static int write_share(struct cli *cli, const struct share_sheets *sheets,
+                       const struct secret *share)
 {
     SECRET_SCOPED struct secret *lines = NULL;
     struct shamir_head head = {.number = 0};
@@ -127,30 +128,31 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
     if (err == QH_OK) {
         err = shamir_write(share, &lines);
     }
-    path = path_of(cli, head.number);
+    path = path_of(sheets->path, head.number);
     if (err != QH_OK || path == NULL) {
         return output_fail(&cli->output, err != QH_OK ? err : QH_ENOMEM, NULL, "making the shares");
     }
-    write_head(text, &head, count, cluster);
+    write_head(text, &head, sheets->split.count, sheets->cluster);
     return write_sheet(cli, path, text, lines);
 }
 
-static void remove_shares(const struct cli *cli)
+static void remove_shares(const char *folder)
 {
     for (unsigned i = 1; i <= SHAMIR_SHARES_MAX; i++) {
-        MEMORY_SCOPED char *path = path_of(cli, i);
+        MEMORY_SCOPED char *path = path_of(folder, i);
 
         (void)(path != NULL && unlink(path));
     }
-    (void)rmdir(options_text(&cli->options, "out"));
+    (void)rmdir(folder);
 }
 
-static int write_shares(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
-                        unsigned needed, unsigned count, const char *cluster)
+static int write_shares(struct cli *cli, const struct share_sheets *sheets,
+                        const struct secret *secret)
 {
-    const char *folder = options_text(&cli->options, "out");
+    const char *folder = sheets->path;
+    unsigned count = sheets->split.count;
     struct secret *shares[SHAMIR_SHARES_MAX] = {NULL};
-    enum qh_err err = shamir_make(kind, secret, needed, count, shares);
+    enum qh_err err = shamir_make(sheets->kind, secret, sheets->split.needed, count, shares);
     int status = EXIT_DONE;
 
     if (err != QH_OK) {
@@ -166,10 +168,10 @@ static int write_shares(struct cli *cli, enum shamir_kind kind, const struct sec
     } else {
         /* The first share is written last, so it shows that the folder is complete. */
         for (unsigned i = count; i > 0 && status == EXIT_DONE; i--) {
-            status = write_share(cli, shares[i - 1], count, cluster);
+            status = write_share(cli, sheets, shares[i - 1]);
         }
         if (status != EXIT_DONE) {
-            remove_shares(cli);
+            remove_shares(folder);
         }
     }
     for (unsigned i = 0; i < count; i++) {
@@ -178,17 +180,22 @@ static int write_shares(struct cli *cli, enum shamir_kind kind, const struct sec
     return status;
 }
 
+int share_sheets_write_at(struct cli *cli, const struct share_sheets *sheets,
+                          const struct secret *secret)
+{
+    return sheets->split.count > 0 ? write_shares(cli, sheets, secret)
+                                   : write_whole(cli, sheets, secret);
+}
+
 int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
                        unsigned needed, unsigned count)
 {
     char cluster[CLUSTER_ROOM];
+    const struct share_sheets sheets = {
+        options_text(&cli->options, "out"), cluster, kind, {needed, count}};
     int status = ask_cluster(cli, cluster);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    return count > 0 ? write_shares(cli, kind, secret, needed, count, cluster)
-                     : write_whole(cli, secret, cluster);
+    return status == EXIT_DONE ? share_sheets_write_at(cli, &sheets, secret) : status;
 }
 
 /* The results are those of share_input_next(). */
@@ -201,10 +208,9 @@ static int read_sheet(struct cli *cli, const char *path, struct secret **ret_sha
     return status == EXIT_DONE ? share_input_next(cli, &input, ret_share, ret_whole) : status;
 }
 
-static int read_whole(struct cli *cli, struct secret **ret_secret)
+int share_sheets_read_file(struct cli *cli, const char *path, struct secret **ret_secret)
 {
     SECRET_SCOPED struct secret *share = NULL;
-    const char *path = options_text(&cli->options, "out");
     int status = read_sheet(cli, path, &share, ret_secret);
 
     return status != EXIT_DONE || *ret_secret != NULL
@@ -212,10 +218,10 @@ static int read_whole(struct cli *cli, struct secret **ret_secret)
                : output_fail(&cli->output, QH_EMALFORMED, "it has no recovery secret", "%s", path);
 }
 
-static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
+static int read_share(struct cli *cli, const char *folder, unsigned number, enum shamir_kind kind,
                       struct shamir_set *set)
 {
-    MEMORY_SCOPED char *path = path_of(cli, number);
+    MEMORY_SCOPED char *path = path_of(folder, number);
     SECRET_SCOPED struct secret *share = NULL;
     SECRET_SCOPED struct secret *whole = NULL;
     const char *detail = "it has no share";
@@ -234,9 +240,9 @@ static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
                : output_fail(&cli->output, err, detail, "reading %s", path);
 }
 
-static bool is_missing(const struct cli *cli, unsigned number)
+static bool is_missing(const char *folder, unsigned number)
 {
-    MEMORY_SCOPED char *path = path_of(cli, number);
+    MEMORY_SCOPED char *path = path_of(folder, number);
 
     return path != NULL && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
 }
@@ -249,7 +255,7 @@ static int check_numbers(struct cli *cli, unsigned needed)
     char detail[200];
 
     for (unsigned i = SHAMIR_SHARES_MAX; i > 0; i--) {
-        if (is_missing(cli, i)) {
+        if (is_missing(options_text(&cli->options, "out"), i)) {
             first_missing = i;
         } else {
             count++;
@@ -279,7 +285,7 @@ int share_sheets_fail_foreign(struct cli *cli)
 static int check_cluster(struct cli *cli)
 {
     static const char before[] = " of the Quadhsm cluster ";
-    MEMORY_SCOPED char *path = path_of(cli, 1);
+    MEMORY_SCOPED char *path = path_of(options_text(&cli->options, "out"), 1);
     char cluster[CLUSTER_ROOM], line[HEAD_ROOM];
     const char *named =
         path != NULL && file_read_line(path, line, sizeof line) ? strstr(line, before) : NULL;
@@ -292,41 +298,54 @@ static int check_cluster(struct cli *cli)
     return status;
 }
 
-int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret)
+/* Also the shares that are not needed now must be intact. */
+int share_sheets_read_folder(struct cli *cli, const char *folder, enum shamir_kind kind,
+                             struct secret **ret_secret)
 {
     SCOPED(shamir_set_close) struct shamir_set set = {0};
     enum qh_err err;
+
+    for (unsigned i = 1; i <= SHAMIR_SHARES_MAX; i++) {
+        int status = is_missing(folder, i) ? EXIT_DONE : read_share(cli, folder, i, kind, &set);
+
+        if (status != EXIT_DONE) {
+            return status;
+        }
+    }
+    if (shamir_set_missing(&set) > 0) {
+        return output_fail(&cli->output, QH_ENOTFOUND,
+                           "it has too few shares: put more of them back", "reading %s", folder);
+    }
+    err = shamir_set_join(&set, ret_secret);
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&cli->output, err == QH_EPIN ? QH_ECORRUPT : err, NULL,
+                                      "putting the shares of %s together", folder);
+}
+
+int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret)
+{
+    const char *out = options_text(&cli->options, "out");
+    SCOPED(shamir_set_close) struct shamir_set set = {0};
     int status;
 
     if (options_number(&cli->options, "of", 0) == 0) {
-        return read_whole(cli, ret_secret);
+        return share_sheets_read_file(cli, out, ret_secret);
     }
-    if (is_missing(cli, 1)) {
+    if (is_missing(out, 1)) {
         return output_fail(
             &cli->output, QH_ENOTFOUND,
             "the file is not there; if the command was interrupted before it wrote this file, the "
             "cluster has not changed: run it with a new folder and without --again",
-            "%s/share-1.txt", options_text(&cli->options, "out"));
+            "%s/share-1.txt", out);
     }
     status = check_cluster(cli);
     if (status == EXIT_DONE) {
-        status = read_share(cli, 1, kind, &set);
+        status = read_share(cli, out, 1, kind, &set);
     }
     if (status == EXIT_DONE) {
         status = check_numbers(cli, set.head.needed);
     }
-    /* Also the shares that are not needed now must be intact. */
-    for (unsigned i = 2; status == EXIT_DONE && i <= options_number(&cli->options, "of", 0); i++) {
-        status = read_share(cli, i, kind, &set);
-    }
-    if (status == EXIT_DONE) {
-        err = shamir_set_join(&set, ret_secret);
-        status = err == QH_OK ? EXIT_DONE
-                              : output_fail(&cli->output, err == QH_EPIN ? QH_ECORRUPT : err, NULL,
-                                            "putting the shares of %s together",
-                                            options_text(&cli->options, "out"));
-    }
-    return status;
+    return status == EXIT_DONE ? share_sheets_read_folder(cli, out, kind, ret_secret) : status;
 }
 
 int share_sheets_check(const struct cli *cli)
@@ -351,7 +370,7 @@ int share_sheets_fail(struct cli *cli, enum qh_err err, const char *what)
     int status;
 
     if (is_refusal(err) && !options_flag(&cli->options, "again")) {
-        remove_shares(cli);
+        remove_shares(out);
         (void)unlink(out);
         return cli_fail(cli, (int)err, "%s", what);
     }

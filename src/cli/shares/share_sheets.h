@@ -3,8 +3,7 @@
 #ifndef QH_CLI_CORE_SHARE_SHEETS_H
 #define QH_CLI_CORE_SHARE_SHEETS_H
 
-#include "cli/core/cli.h"
-#include "crypto/recovery/shamir.h"
+#include "cli/shares/share_input.h"
 
 /* The options --need and --of, for commands that make shares. */
 #define SHARE_SHEETS_NUMBER(name, argument, help, required)                                 \
@@ -27,6 +26,20 @@ int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secr
 /* Read the secret that an earlier call has written. Its shares must be as many as --of and --need
  * say, and not name another cluster. Owns: secret_free(). */
 int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret);
+
+/* The same without options and without a cluster. */
+struct share_sheets {
+    const char *path;
+    const char *cluster; /* its name */
+    enum shamir_kind kind;
+    struct share_split split;
+};
+int share_sheets_write_at(struct cli *cli, const struct share_sheets *sheets,
+                          const struct secret *secret);
+/* Read a whole secret, or all shares that @folder still has. Owns: secret_free(). */
+int share_sheets_read_file(struct cli *cli, const char *path, struct secret **ret_secret);
+int share_sheets_read_folder(struct cli *cli, const char *folder, enum shamir_kind kind,
+                             struct secret **ret_secret);
 
 /* Report that --out has the secret of another cluster. */
 int share_sheets_fail_foreign(struct cli *cli);

@@ -17,7 +17,7 @@
 
 struct reseal_trail {
     const struct restored *old;    /* as restored_read() has left it */
-    const struct keyring *keyring; /* the new one */
+    const struct keyring *keyring; /* seals the new records */
     unsigned reseals;              /* including this one */
     bool stolen;
     uint64_t grace_s;
