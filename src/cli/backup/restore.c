@@ -20,7 +20,7 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
                "tokens of `quadhsm cluster token`. "
                "Clients, PINs and certificates are those of the backup. If no node has an old "
                "address, write a new one into `endpoints` of each client's configuration");
-    if (input->restored.directory->frozen) {
+    if (json_is_true(json_object_get(done, "frozen"))) {
         output_say(&cli->output, "the cluster begins frozen, because the backup was resealed: when "
                                  "the other nodes have joined, run `quadhsm cluster freeze --off`");
     }
@@ -30,6 +30,7 @@ static int restore_cluster(struct cli *cli, struct backup_input *input)
 {
     static const char doing[] = "restoring the cluster";
     JSON_SCOPED json_t *left_out = backup_input_left_out(input);
+    bool frozen = input->restored.directory->frozen; /* The hand-over frees the records. */
     SECRET_SCOPED struct secret *text = NULL;
     char path[BACKUP_INPUT_PATH_ROOM];
     struct arguments options = {.list = {"--restore-cluster", path}};
@@ -49,7 +50,7 @@ static int restore_cluster(struct cli *cli, struct backup_input *input)
         return status;
     }
     (void)json_object_set(done, "left_out", left_out);
-    (void)json_object_set_new(done, "frozen", json_boolean(input->restored.directory->frozen));
+    (void)json_object_set_new(done, "frozen", json_boolean(frozen));
     backup_input_add_origin(done, input);
     say_what_follows(cli, input, done);
     (void)json_object_set_new(done, "cluster",
