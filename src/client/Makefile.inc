@@ -29,6 +29,7 @@ libqh_client_la_SOURCES = \
 	src/client/call/latest.c src/client/call/latest.h \
 	src/client/call/receive.c \
 	src/client/call/send.c \
+	src/client/cluster/avoid.c src/client/cluster/avoid.h \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
 	src/client/cluster/endpoints_file.c \
 	src/client/cluster/greeting.c src/client/cluster/greeting.h \

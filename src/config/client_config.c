@@ -76,7 +76,12 @@ QH_RESULT client_config_parse(const char *path, struct bytes text,
 {
     struct client_config *config = calloc(1, sizeof(*config));
     enum qh_err err = config_parse(&client_config_root, path, text, config, ret_error);
+    const char *avoid = system_variable(CLIENT_CONFIG_AVOID);
 
+    if (err == QH_OK && avoid != NULL) {
+        config->avoid = strdup(avoid);
+        err = config->avoid != NULL ? QH_OK : QH_ENOMEM;
+    }
     if (err != QH_OK) {
         client_config_free(config);
         return err;
@@ -149,6 +154,7 @@ void client_config_free(struct client_config *config)
 {
     if (config != NULL) {
         free(config->path);
+        free(config->avoid);
     }
     value_free(&client_config_root, config);
 }

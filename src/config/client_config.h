@@ -14,11 +14,13 @@
 #include "config/keys.h"
 
 #define CLIENT_CONFIG_ENDPOINTS_MAX 32u
+#define CLIENT_CONFIG_AVOID "QUADHSM_AVOID" /* a variable of the environment */
 
 enum client_config_user { CLIENT_CONFIG_USER_ANY, CLIENT_CONFIG_USER_CO, CLIENT_CONFIG_USER_CU };
 
 struct client_config {
     char *path;
+    char *avoid; /* the value of CLIENT_CONFIG_AVOID (client/cluster/avoid.h), or NULL */
     unsigned endpoint_count;
     struct config_address endpoints[CLIENT_CONFIG_ENDPOINTS_MAX];
     char *ca, *certificate, *key; /* relative ones were joined to the file's folder */

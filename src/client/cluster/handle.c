@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/shield.h"
+#include "client/cluster/avoid.h"
 #include "client/cluster/narrow.h"
 #include "client/core/error.h"
 #include "client/core/notice.h"
@@ -152,9 +153,10 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
 {
     struct channel_target target = {.source = handle->source};
     enum qh_err err;
-    bool known;
+    bool known, avoided;
 
     handle_lock(handle);
+    avoided = avoid_has(handle->config->avoid, endpoint_node(endpoint), endpoint->host);
     known = endpoint_address(endpoint, &target.address);
     if (known) {
         target.segment_size = narrow_segment_size(endpoint, clock_monotonic_ms());
@@ -163,6 +165,10 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
     (void)snprintf(target.node, sizeof target.node, "%s",
                    endpoints_expected(&handle->endpoints, endpoint));
     handle_unlock(handle);
+    if (avoided) {
+        errno = EPERM;
+        return QH_ECONN;
+    }
     if (!known) {
         return QH_ENOTFOUND;
     }
