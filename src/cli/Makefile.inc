@@ -93,7 +93,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/controls.c src/cli/deploy/controls.h \
 	src/cli/deploy/edits.c src/cli/deploy/edits.h \
 	src/cli/deploy/endpoints.c src/cli/deploy/endpoints.h \
-	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
+	src/cli/deploy/deploy.h \
 	src/cli/deploy/gateway.c src/cli/deploy/gateway.h \
 	src/cli/deploy/gateway_client.c src/cli/deploy/gateway_client.h \
 	src/cli/deploy/gateway_plan.c src/cli/deploy/gateway_plan.h \
@@ -108,7 +108,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/placement.c src/cli/deploy/placement.h \
 	src/cli/deploy/plan.c src/cli/deploy/plan.h \
 	src/cli/deploy/planner.c src/cli/deploy/planner.h \
-	src/cli/deploy/recover.c \
+	src/cli/deploy/recover.c src/cli/deploy/recover.h \
 	src/cli/deploy/relay.c \
 	src/cli/deploy/replace.c \
 	src/cli/deploy/restore.c \
@@ -124,10 +124,18 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
 	src/cli/deploy/status.c \
 	src/cli/deploy/steps.c src/cli/deploy/steps.h \
+	src/cli/deploy/stolen.c src/cli/deploy/stolen.h \
 	src/cli/deploy/turns.c src/cli/deploy/turns.h \
 	src/cli/deploy/survey.c src/cli/deploy/survey.h \
 	src/cli/deploy/survivors.c src/cli/deploy/survivors.h \
 	src/cli/deploy/upgrade.c \
+	src/cli/resealing/checks.c src/cli/resealing/checks.h \
+	src/cli/resealing/command.c src/cli/resealing/command.h \
+	src/cli/resealing/hosts.c src/cli/resealing/hosts.h \
+	src/cli/resealing/journal.c src/cli/resealing/journal.h \
+	src/cli/resealing/new_cluster.c src/cli/resealing/new_cluster.h \
+	src/cli/resealing/old_cluster.c src/cli/resealing/old_cluster.h \
+	src/cli/resealing/state.c src/cli/resealing/state.h \
 	src/cli/dev/children.c \
 	src/cli/dev/cluster.c \
 	src/cli/dev/dev.c src/cli/dev/dev.h \
@@ -211,6 +219,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/support/support.c \
 	src/cli/support/system.c \
 	src/cli/support/tarball.c src/cli/support/tarball.h \
+	src/cli/table/deploy.c \
 	src/cli/table/groups.c src/cli/table/groups.h \
 	src/cli/table/groups_all.c \
 	src/cli/table/guess.c src/cli/table/guess.h \

@@ -15,6 +15,12 @@ bool deploy_seen_member(const struct deploy_seen *seen)
     return seen->state[0] != '\0' ? strcmp(seen->state, "uninitialized") != 0 : seen->has_data;
 }
 
+bool deploy_seen_serves(const struct deploy_seen *seen)
+{
+    return node_kind_serves(seen->kind) &&
+           (strcmp(seen->state, "ready") == 0 || strcmp(seen->state, "drained") == 0);
+}
+
 bool deploy_has_quorum(const json_t *status)
 {
     return cli_json_field(status, "voters_alive") * 2 > cli_json_field(status, "voters");
@@ -343,6 +349,10 @@ static void read_node(const char *text, struct deploy_seen *seen)
     seen->kind = deploy_json_kind(node);
     seen->leading = json_is_true(json_object_get(node, "leading"));
     seen->alone = json_is_true(json_object_get(node, "alone"));
+    seen->can_freeze = json_object_get(node, "frozen") != NULL;
+    seen->revision = (uint64_t)cli_json_field(node, "revision");
+    seen->freeze_revision = (uint64_t)cli_json_field(node, "freeze_revision");
+    seen->reseals = (uint64_t)cli_json_field(node, "reseals");
     read_survivor(node, &seen->survivor);
     seen->survivor.recovered = says(text, "recovered", "yes");
 }

@@ -50,7 +50,9 @@ struct deploy_seen {
     bool superseded; /* The cluster has left it behind, or another host has a newer generation. */
     enum node_kind kind; /* reported by the node, if it answers */
     bool leading;
-    bool alone; /* The node has had no leader for some seconds. */
+    bool alone;      /* The node has had no leader for some seconds. */
+    bool can_freeze; /* Its build has format version 13, and tells the next three. */
+    uint64_t revision, freeze_revision, reseals; /* @freeze_revision is 0 unless it is frozen */
     struct deploy_survivor survivor;
     struct deploy_retention retention;
     bool has_timer;                 /* quadhsm-backup.timer is enabled and runs */
@@ -69,6 +71,7 @@ struct deploy_seen {
 
 /* Is the node part of a cluster, running or not? */
 bool deploy_seen_member(const struct deploy_seen *seen);
+bool deploy_seen_serves(const struct deploy_seen *seen);
 
 /* Without a quorum, any list of the cluster may be an old one. @status may be NULL. */
 bool deploy_has_quorum(const json_t *status);

@@ -1,10 +1,11 @@
-/* Founds clusters and joins nodes. See members.h. */
+/* Founds and restores clusters, and joins nodes. See members.h. */
 #include "cli/deploy/members.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -87,6 +88,34 @@ int deploy_enroll_admin(struct deploy *deploy, unsigned index)
     return make_client(deploy, index, words, "enrolling the administrator");
 }
 
+/* ---- restoring ---- */
+
+int deploy_restore(struct deploy *deploy, unsigned index, struct backup_input *input,
+                   const char *public_key)
+{
+    static const char doing[] = "restoring the backup";
+    char size[24], path[BACKUP_INPUT_PATH_ROOM];
+    const struct deploy_variable variables[] = {
+        {"size", size}, {"public_key", public_key != NULL ? public_key : ""}, {NULL, NULL}};
+    struct process_input inputs[2] = {[1].fd = input->copy >= 0 ? input->copy : input->fd};
+    SECRET_SCOPED struct secret *secret = NULL;
+    struct stat file;
+    enum qh_err err =
+        fstat(inputs[1].fd, &file) == 0 ? backup_input_hand_over(input, path) : QH_ESYSTEM;
+
+    if (err == QH_OK) {
+        err = recovery_write(input->secret, &secret);
+    }
+    if (err != QH_OK) {
+        return output_fail(&deploy->cli->output, err, NULL, doing);
+    }
+    inputs[0] = (struct process_input){.base = secret_view(secret), .size = secret_size(secret)};
+    inputs[1].size = (size_t)file.st_size;
+    (void)snprintf(size, sizeof size, "%zu", inputs[0].size);
+    return deploy_script_feed(deploy, &deploy->config->hosts[index], deploy_script_restore,
+                              variables, inputs, 2, doing);
+}
+
 /* ---- joining ---- */
 
 /* With @bound, only this host's node can use the token. */
@@ -105,7 +134,8 @@ static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host
 }
 
 /* The token goes from one command to the other, and is wiped. */
-int deploy_join(struct deploy *deploy, unsigned index, bool replaces)
+int deploy_join(struct deploy *deploy, unsigned index, bool replaces,
+                int (*prepare)(struct deploy *deploy, unsigned index))
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
     SCOPED(process_run_close) struct process_run token = {.out = NULL};
@@ -128,6 +158,9 @@ int deploy_join(struct deploy *deploy, unsigned index, bool replaces)
             QH_OK) {
         status = deploy_fail(deploy, EXIT_FAILED, "its answer has no token",
                              "%s: making a token failed", host->name);
+    }
+    if (status == EXIT_DONE && prepare != NULL) {
+        status = prepare(deploy, index);
     }
     if (status == EXIT_DONE) {
         const struct process_input input = {

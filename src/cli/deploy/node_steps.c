@@ -23,7 +23,7 @@ static int found(struct deploy *deploy, const struct deploy_step *step)
 
 static int join(struct deploy *deploy, const struct deploy_step *step)
 {
-    return deploy_join(deploy, step->index, step->kind != STEP_JOIN);
+    return deploy_join(deploy, step->index, step->kind != STEP_JOIN, NULL);
 }
 
 struct new_file {

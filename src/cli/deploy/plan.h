@@ -64,11 +64,14 @@ enum deploy_step_kind {
 #define DEPLOY_STEP_KIND(KIND, name) STEP_##KIND,
     DEPLOY_STEPS(DEPLOY_STEP_KIND)
 #undef DEPLOY_STEP_KIND
+        STEP_OWN /* of a command that plans for itself */
 };
 
 struct deploy_step {
     enum deploy_step_kind kind;
-    unsigned index;      /* of the host, partition, client, officer or gateway */
+    const struct deploy_step_type *type; /* of STEP_OWN */
+    unsigned index;                      /* of the host, partition, client, officer or gateway */
+    const char *name;                    /* of something that the file lacks; borrowed */
     uint64_t partitions; /* the set that a client gets, or in which its roles change */
     uint32_t parts;      /* a bit for each rule or role that the step changes */
     size_t changes;      /* where its old and new values begin in the plan's; 0: it has none */

@@ -3,13 +3,14 @@
  * The best survivor restarts as a cluster of its own, in a new generation. The other survivors
  * serve the applications until it is unlocked, because only an unlocked node can prove to them that
  * they are left out. They then join it anew, as `deploy replace` would let them. */
-#include "cli/deploy/deploy.h"
+#include "cli/deploy/recover.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/os/terminal.h"
 #include "base/os/thread.h"
+#include "cli/deploy/deploy.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/runner.h"
 #include "cli/deploy/scripts.h"
@@ -27,6 +28,7 @@ struct recovery {
     struct deploy_seen seen[NODES_MAX];
     struct deploy_plan plan;
     unsigned best;
+    bool confirmed;  /* Another command has shown its plan. */
     bool unanswered; /* No node answers the client, and each further try would cost its time-out. */
     json_t *others;  /* the names of the nodes that are not kept */
     struct secret *shares; /* as text; NULL: the survivor needs none */
@@ -358,7 +360,7 @@ static int recover_best(struct recovery *recovery)
 
     recovery->runner.shown = begins;
     recovery->runner.confirm = begins ? NULL : confirm_rest;
-    if (begins) {
+    if (begins && !recovery->confirmed) {
         show_plan(recovery);
         status = confirm_fenced(recovery);
     }
@@ -399,27 +401,45 @@ static int rejoin_others(struct recovery *recovery)
     return status;
 }
 
+static int regain_majority(struct recovery *recovery)
+{
+    struct deploy *deploy = recovery->runner.deploy;
+    void *caller = deploy->command;
+    int status;
+
+    deploy->command = recovery;
+    deploy->keeps_files = true;
+    status = make_plan(recovery);
+    if (status == EXIT_DONE && only_starts(&recovery->plan)) {
+        status = start_survivors(recovery);
+    }
+    if (status == EXIT_DONE) {
+        status = recover_best(recovery);
+    }
+    deploy->command = caller;
+    return status;
+}
+
+int deploy_recover_alone(struct deploy *deploy, uint64_t kept)
+{
+    SCOPED(recovery_close)
+    struct recovery recovery = {.runner.deploy = deploy, .named = kept, .confirmed = true};
+
+    return regain_majority(&recovery);
+}
+
 static int recover(struct deploy *deploy)
 {
     SCOPED(recovery_close)
     struct recovery recovery = {.runner = {.deploy = deploy, .goal.rebuilds = true}};
     int status = read_kept(deploy, &recovery.named);
 
-    deploy->command = &recovery;
-    deploy->keeps_files = true;
     if (status == EXIT_DONE) {
         status = deploy_runner_init(&recovery.runner);
     }
     if (status == EXIT_DONE) {
-        status = make_plan(&recovery);
+        status = regain_majority(&recovery);
     }
-    if (status == EXIT_DONE && only_starts(&recovery.plan)) {
-        status = start_survivors(&recovery);
-    }
-    if (status == EXIT_DONE) {
-        status = recover_best(&recovery);
-    }
-    deploy->command = NULL;
     return status == EXIT_DONE ? rejoin_others(&recovery) : status;
 }
 

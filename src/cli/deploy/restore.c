@@ -10,7 +10,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -22,7 +21,6 @@
 #include "cli/deploy/node_plan.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/runner.h"
-#include "cli/deploy/scripts.h"
 #include "cli/deploy/steps.h"
 #include "cli/shares/backup_input.h"
 
@@ -64,29 +62,8 @@ static int save_mark(const struct restore *restore)
 
 static int send_backup(struct deploy *deploy, const struct deploy_step *step)
 {
-    static const char doing[] = "restoring the backup";
-    struct backup_input *input = &((struct restore *)deploy->command)->input;
-    const char *key = options_text(&deploy->cli->options, "public-key");
-    char size[24], path[BACKUP_INPUT_PATH_ROOM];
-    const struct deploy_variable variables[] = {
-        {"size", size}, {"public_key", key != NULL ? key : ""}, {NULL, NULL}};
-    struct process_input inputs[2] = {[1].fd = input->copy >= 0 ? input->copy : input->fd};
-    SECRET_SCOPED struct secret *secret = NULL;
-    struct stat file;
-    enum qh_err err =
-        fstat(inputs[1].fd, &file) == 0 ? backup_input_hand_over(input, path) : QH_ESYSTEM;
-
-    if (err == QH_OK) {
-        err = recovery_write(input->secret, &secret);
-    }
-    if (err != QH_OK) {
-        return output_fail(&deploy->cli->output, err, NULL, doing);
-    }
-    inputs[0] = (struct process_input){.base = secret_view(secret), .size = secret_size(secret)};
-    inputs[1].size = (size_t)file.st_size;
-    (void)snprintf(size, sizeof size, "%zu", inputs[0].size);
-    return deploy_script_feed(deploy, &deploy->config->hosts[step->index], deploy_script_restore,
-                              variables, inputs, 2, doing);
+    return deploy_restore(deploy, step->index, &((struct restore *)deploy->command)->input,
+                          options_text(&deploy->cli->options, "public-key"));
 }
 
 static int enroll_admin(struct deploy *deploy, const struct deploy_step *step)

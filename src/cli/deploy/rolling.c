@@ -402,9 +402,7 @@ static bool is_needed(const json_t *status, const char *name, const struct deplo
     if (seen->state[0] == '\0') {
         return deploy_takes_part(node);
     }
-    return status != NULL ||
-           (node_kind_serves(seen->kind) &&
-            (strcmp(seen->state, "ready") == 0 || strcmp(seen->state, "drained") == 0));
+    return status != NULL || deploy_seen_serves(seen);
 }
 
 /* *ret_drained says whether this command drained the node, now or in an interrupted run. */

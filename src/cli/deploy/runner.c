@@ -156,6 +156,33 @@ int deploy_runner_steps(struct deploy_runner *runner, const struct deploy_plan *
     return status == EXIT_DONE ? status : say_stopped(runner->deploy, status);
 }
 
+static int run_approved(struct deploy_runner *runner, const struct deploy_plan *plan)
+{
+    struct deploy *deploy = runner->deploy;
+    JSON_SCOPED json_t *refusals = json_array();
+    int status;
+
+    deploy->approvals = refusals;
+    status = run_plan(runner, plan, plan->count);
+    deploy->approvals = NULL;
+    if (json_array_size(refusals) > 0) {
+        deploy_approvals_show(deploy, refusals);
+    }
+    if (status != DEPLOY_WAITS) {
+        return status;
+    }
+    status = deploy_approvals_await(deploy, refusals, runner->wait_s);
+    return status == EXIT_DONE ? DEPLOY_WAITS : status;
+}
+
+int deploy_runner_approved(struct deploy_runner *runner, const struct deploy_plan *plan)
+{
+    int status = run_approved(runner, plan);
+
+    return status == EXIT_DONE || status == DEPLOY_WAITS ? status
+                                                         : say_stopped(runner->deploy, status);
+}
+
 /* ---- one plan after the other ---- */
 
 /* What the passes of a command have in common. */
@@ -247,20 +274,14 @@ static int run_pass(struct deploy_runner *runner, struct passes *passes)
 {
     struct deploy *deploy = runner->deploy;
     const struct deploy_plan *plan = &passes->plan;
-    JSON_SCOPED json_t *refusals = json_array();
     int status;
 
     if (deploy_plan_hosts(plan, STEP_SET_ASIDE) != 0) {
         return set_aside(runner, plan, passes->count == 0);
     }
-    deploy->approvals = refusals;
-    status = run_plan(runner, plan, plan->count);
-    deploy->approvals = NULL;
-    if (json_array_size(refusals) > 0) {
-        deploy_approvals_show(deploy, refusals);
-    }
+    status = run_approved(runner, plan);
     if (status == DEPLOY_WAITS) {
-        return deploy_approvals_await(deploy, refusals, runner->wait_s);
+        return EXIT_DONE;
     }
     if (status == EXIT_DONE && plan->partial) {
         status = deploy_await_cluster(deploy, NULL, false, NULL);

@@ -28,6 +28,9 @@ int deploy_runner_init(struct deploy_runner *runner);
 /* Run the first @count steps of a plan that the caller has made and shown. */
 int deploy_runner_steps(struct deploy_runner *runner, const struct deploy_plan *plan,
                         unsigned count);
+/* The same for all its steps, which may need approvals. Returns DEPLOY_WAITS when the officers have
+ * signed. The caller must then plan again. */
+int deploy_runner_approved(struct deploy_runner *runner, const struct deploy_plan *plan);
 /* Do all that the goal still needs, and print the result. Returns EXIT_UNREACHABLE if one of the
  * goal's hosts was passed over. */
 int deploy_runner_finish(struct deploy_runner *runner);

@@ -7,6 +7,7 @@
 
 extern const char deploy_script_back[];
 extern const char deploy_script_copies[];
+extern const char deploy_script_gateway_authority[];
 extern const char deploy_script_gateway_client[];
 extern const char deploy_script_gateway_endpoints[];
 extern const char deploy_script_gateway_identity[];
@@ -25,5 +26,6 @@ extern const char deploy_script_recover[];
 extern const char deploy_script_restore[];
 extern const char deploy_script_start[];
 extern const char deploy_script_systemctl[];
+extern const char deploy_script_wipe[];
 
 #endif

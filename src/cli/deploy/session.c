@@ -13,6 +13,7 @@
 #include "base/resolver.h"
 #include "base/text.h"
 #include "cli/deploy/rules.h"
+#include "cli/deploy/stolen.h"
 
 #define WHAT_ROOM 600u
 
@@ -79,8 +80,12 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
         }
     }
     status = err == QH_OK
-                 ? run(&deploy)
+                 ? deploy_stolen_load(cli, deploy.config, &deploy.stolen)
                  : output_fail(&cli->output, err, error, "reading the cluster's description");
+    if (status == EXIT_DONE) {
+        status = run(&deploy);
+    }
+    json_decref(deploy.stolen);
     deploy_packages_close(&deploy.packages);
     deploy_config_free(deploy.config);
     secret_free(deploy.password);

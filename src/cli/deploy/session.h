@@ -19,6 +19,7 @@ struct deploy_pin {
 struct deploy {
     struct cli *cli;
     struct deploy_config *config;
+    json_t *stolen;                  /* the hosts that @config leaves out (stolen.h) */
     const struct deploy_plan *plan;  /* while its steps run */
     char *folder;                    /* of the first client, which administers the cluster */
     char *client;                    /* its client.yaml, or the file of --config */

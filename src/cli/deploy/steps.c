@@ -9,7 +9,7 @@ const struct deploy_step_type *deploy_step_type(const struct deploy_step *step)
     static const struct deploy_step_type *const types[] = {DEPLOY_STEPS(ROW)};
 #undef ROW
 
-    return types[step->kind];
+    return step->kind == STEP_OWN ? step->type : types[step->kind];
 }
 
 const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step)

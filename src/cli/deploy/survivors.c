@@ -16,12 +16,6 @@ static bool answers(const struct deploy_seen *seen)
     return deploy_seen_member(seen) && seen->state[0] != '\0';
 }
 
-static bool serves(const struct deploy_seen *seen)
-{
-    return node_kind_serves(seen->kind) &&
-           (strcmp(seen->state, "ready") == 0 || strcmp(seen->state, "drained") == 0);
-}
-
 static const json_t *find_node(const struct deploy_survivors *survivors, const char *name)
 {
     return deploy_json_find(json_object_get(survivors->status, "nodes"), "node", name);
@@ -71,7 +65,7 @@ static bool is_better(const struct deploy_seen *one, const struct deploy_seen *o
         {!one->survivor.key_lost, !other->survivor.key_lost},
         {can_rekey(one), can_rekey(other)},
         {strcmp(one->state, "drained") != 0, strcmp(other->state, "drained") != 0},
-        {!serves(one), !serves(other)},
+        {!deploy_seen_serves(one), !deploy_seen_serves(other)},
         {node_kind_votes(one->kind), node_kind_votes(other->kind)},
     };
 
@@ -330,7 +324,7 @@ static void note_logs(const struct deploy_survivors *survivors, unsigned best,
             seen->kind == NODE_KIND_REPLICA) {
             NOTE(plan, "%s stays a replica: `quadhsm node promote %s` gives it a vote", name, name);
         }
-        serving = i != best && is_kept(survivors, i) && serves(seen) ? name : serving;
+        serving = i != best && is_kept(survivors, i) && deploy_seen_serves(seen) ? name : serving;
     }
     if (has_majority_on_disks(survivors, config, survivors->seen[best].generation)) {
         NOTE(plan, "the hosts that ssh reaches have the data of a majority. If their nodes can "
@@ -360,7 +354,7 @@ unsigned deploy_survivors_plan(const struct deploy_survivors *survivors, struct 
     }
     check_data(survivors, best, plan);
     if (answers(&seen[best]) && seen[best].survivor.recovered) {
-        if (!serves(&seen[best]) && seen[best].survivor.known) {
+        if (!deploy_seen_serves(&seen[best]) && seen[best].survivor.known) {
             deploy_plan_add(plan, STEP_UNLOCK, best);
         }
         return best;

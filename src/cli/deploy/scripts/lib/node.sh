@@ -13,6 +13,11 @@ check_configuration() {
     as_node quadhsmd --config $file --check >&2
 }
 
+stop_node() {
+    said=$(systemctl stop quadhsmd </dev/null 2>&1) || [ ! -e "$file" ] || fail "$said"
+    ! quadhsm node status >/dev/null 2>&1 || fail 'a node runs there outside the service quadhsmd; stop it'
+}
+
 # Fails unless the node answers within 30 seconds.
 restart_node() {
     systemctl restart quadhsmd </dev/null >/dev/null 2>&1 || return

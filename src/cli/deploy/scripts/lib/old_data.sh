@@ -19,11 +19,6 @@ is_same_file() { # PATH PATH
     [ -e "$1" ] && [ -e "$2" ] && [ "$(stat -Lc %d:%i "$1")" = "$(stat -Lc %d:%i "$2")" ]
 }
 
-stop_node() {
-    said=$(systemctl stop quadhsmd </dev/null 2>&1) || [ ! -e "$file" ] || fail "$said"
-    ! quadhsm node status >/dev/null 2>&1 || fail 'a node runs there outside the service quadhsmd; stop it'
-}
-
 # Prints the folder of an interrupted run, or else the first free name.
 choose_folder() {
     for folder in "$data"/set-aside-*; do

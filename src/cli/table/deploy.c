@@ -1,8 +1,11 @@
-/* `quadhsm deploy`: clusters described in a file, over ssh. Each command has a file of its name. */
+/* `quadhsm deploy`: clusters described in a file, over ssh. */
 #include "cli/deploy/deploy.h"
 
+#include "cli/backup/reseal_job.h"
 #include "cli/deploy/approvals.h"
 #include "cli/deploy/gateway.h"
+#include "cli/deploy/recover.h"
+#include "cli/resealing/command.h"
 #include "cli/shares/backup_input.h"
 
 #define WAIT_OPTION DEPLOY_WAIT_OPTION("1h on a terminal")
@@ -39,7 +42,7 @@ static const struct option_spec replace_options[] = {
 static const struct option_spec recover_options[] = {
     OPT_MANY("keep", "REGION|NODE", "the survivors"),
     OPT_MANY("fenced", "NODE,...", "confirm that all other nodes are off or fenced"),
-    OPT_MANY("share", "FILE", "a share of the unlock secret (without it: typed)"),
+    DEPLOY_SHARE_OPTION,
     PACKAGES_OPTION,
     WAIT_OPTION,
     OPT_FLAG("yes", "do not ask, except for the names of --fenced"),
@@ -51,6 +54,19 @@ static const struct option_spec restore_options[] = {
     PACKAGES_OPTION,
     WAIT_OPTION,
     DEPLOY_GATEWAY_OPTIONS,
+    OPT_YES,
+    OPT_END,
+};
+static const struct option_spec reseal_options[] = {
+    BACKUP_INPUT_RECOVERY,
+    OPT_MANY("stolen", "NODE", "a thief has this node; its machine is never contacted"),
+    OPT_FLAG("exposed", "a thief has the master key, but no host of the file"),
+    RESEAL_JOB_OPTIONS,
+    OPT_TEXT("backup", "FILE", "reseal this earlier backup, and lose all later changes"),
+    OPT_FLAG("abort", "go back, unless the resealed backup was restored"),
+    DEPLOY_SHARE_OPTION,
+    PACKAGES_OPTION,
+    WAIT_OPTION,
     OPT_YES,
     OPT_END,
 };
@@ -112,6 +128,17 @@ const struct command deploy_commands[] = {
      "backup and the recovery secret go to the first host through ssh, and are not stored there.",
      "quadhsm deploy restore quad.yaml vault:hsm --recovery recovery.txt", restore_options,
      officer_options, deploy_run_restore},
+    {"deploy", "reseal", "FILE", 1, 1, "Replace the master key, by plan or after a theft.",
+     "Freezes the cluster, reseals its last backup, restores that on one node, and lets the "
+     "others\n"
+     "join anew. Applications use their keys all the time, and changes pause. The new secrets\n"
+     "appear in the output folder. The same command goes on after an interruption.\n\n"
+     "No node is wiped before the new backup and its secret were read back, and never the last\n"
+     "one that serves. So a pair with a stolen node needs a new host in the file. If the stolen\n"
+     "nodes have taken the majority, a survivor is recovered first, which may need --share. A\n"
+     "gateway on a stolen machine is revoked. No later deploy command contacts that machine.",
+     "quadhsm deploy reseal quad.yaml --recovery recovery.txt --stolen gamma --grace 24h",
+     reseal_options, officer_options, resealing_command},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
      "Each node is drained, gets the packages, restarts, and serves clients again before the next\n"
      "one follows. Stops at the first problem. --back returns to older packages, which is "

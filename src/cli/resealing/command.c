@@ -1,0 +1,471 @@
+/* Finds out how far a reseal has come, asks, and does the rest. See command.h. */
+#include "cli/resealing/command.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/os/file.h"
+#include "cli/deploy/endpoints.h"
+#include "cli/deploy/removed.h"
+#include "cli/deploy/rolling.h"
+#include "cli/deploy/steps.h"
+#include "cli/deploy/stolen.h"
+#include "cli/resealing/checks.h"
+#include "cli/resealing/hosts.h"
+#include "cli/resealing/new_cluster.h"
+#include "cli/resealing/old_cluster.h"
+#include "cli/shares/share_input.h"
+
+#define REPEAT_S 86400u /* For this long after its end, the same reseal is a mere repetition. */
+
+static const resealing_planner preparation[] = {resealing_plan_majority, resealing_plan_members,
+                                                resealing_plan_backup};
+#define PREPARATIONS (sizeof preparation / sizeof preparation[0])
+
+/* ---- the command line ---- */
+
+static int read_theft(struct resealing *resealing)
+{
+    struct deploy *deploy = resealing->deploy;
+    const char *name;
+    int status = EXIT_DONE;
+
+    resealing->theft = options_flag(&deploy->cli->options, "exposed");
+    for (unsigned i = 0;
+         status == EXIT_DONE && (name = options_many(&deploy->cli->options, "stolen", i)) != NULL;
+         i++) {
+        resealing->theft = true;
+        status = deploy_stolen_add(deploy->cli, deploy->config, name, deploy->stolen);
+    }
+    /* The client may know only stolen nodes. */
+    return status == EXIT_DONE && resealing->theft ? deploy_endpoints_update(deploy, deploy->client)
+                                                   : status;
+}
+
+/* Does the reseal of the journal answer the theft that the command line names? */
+static bool covers_theft(const struct resealing *resealing)
+{
+    return !resealing->theft ||
+           (resealing->journal.theft != 0 &&
+            resealing->journal.stolen_count == json_array_size(resealing->deploy->stolen));
+}
+
+static int read_secret(struct resealing *resealing, char ret_name[RECOVERY_ID_ROOM])
+{
+    uint8_t key[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
+    int status = resealing->secret != NULL
+                     ? EXIT_DONE
+                     : share_input_recovery_of(resealing->deploy->cli, "recovery",
+                                               &resealing->secret, &resealing->split);
+
+    if (status == EXIT_DONE) {
+        recovery_public(resealing->secret, key);
+        recovery_id(key, id);
+        recovery_id_text(id, ret_name);
+    }
+    return status;
+}
+
+/* ---- before the first wipe ---- */
+
+/* Nothing that an officer has removed comes back, although the file may still have its row. */
+static int find_removed(struct resealing *resealing)
+{
+    struct deploy *deploy = resealing->deploy;
+    struct deploy_cluster cluster = {.status = resealing->status};
+    int status = EXIT_DONE;
+
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
+        const char *name = deploy->config->hosts[i].name;
+
+        if (cluster.removed == NULL && resealing_node(resealing, name) == NULL) {
+            status = deploy_removed_ask(deploy, &cluster);
+        }
+        if (deploy_removed(&cluster, THING_NODE, name, NULL)) {
+            (void)json_array_append_new(resealing->journal.removed, json_string(name));
+        }
+    }
+    json_decref(cluster.removed);
+    return status;
+}
+
+static int find_old_cluster(struct resealing *resealing)
+{
+    const struct deploy *deploy = resealing->deploy;
+    struct resealing_journal *journal = &resealing->journal;
+    int status;
+
+    json_decref(resealing->status);
+    status = deploy_ask_cluster(deploy, resealing->seen, &resealing->status);
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
+        const struct deploy_seen *seen = &resealing->seen[i];
+
+        if (deploy_seen_serves(seen) && !seen->superseded &&
+            seen->generation == (uint64_t)cli_json_field(resealing->status, "generation")) {
+            journal->origin = seen->origin;
+            journal->generation = seen->generation;
+            journal->reseals = seen->reseals;
+            return EXIT_DONE;
+        }
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return deploy_fail(deploy, EXIT_FAILED,
+                       "start and unlock the nodes, and see `quadhsm deploy status`. If all are "
+                       "lost, run `quadhsm backup reseal`, and then `quadhsm deploy restore`",
+                       "ssh reaches no node that serves");
+}
+
+static int survey(struct resealing *resealing)
+{
+    struct resealing_journal *journal = &resealing->journal;
+    char path[PATH_MAX];
+    int status = find_old_cluster(resealing);
+
+    if (status == EXIT_DONE && journal->stage == RESEALING_NONE) {
+        do {
+            journal->number++;
+        } while (file_exists(resealing_path(resealing, RESEALING_NEW, path)) ||
+                 file_exists(resealing_path(resealing, RESEALING_TRAIL, path)));
+        status = deploy_has_quorum(resealing->status) ? find_removed(resealing) : EXIT_DONE;
+    }
+    return status == EXIT_DONE ? resealing_look(resealing) : status;
+}
+
+/* The steps are only shown, because each part is planned again when its turn comes. */
+static int plan_all(struct resealing *resealing, bool prepares)
+{
+    const struct deploy *deploy = resealing->deploy;
+    const struct resealing_hosts seen = resealing->hosts;
+    struct deploy_plan *plan = &resealing->plan;
+
+    deploy_plan_begin(deploy->config, deploy->packages.version, plan);
+    if (prepares) {
+        resealing_check_hosts(resealing);
+    }
+    for (size_t i = 0; prepares && i < PREPARATIONS; i++) {
+        preparation[i](resealing);
+    }
+    if (seen.resealed == 0 && plan->conflict_count == 0) {
+        resealing_plan_restore(resealing);
+    }
+    resealing_plan_joins(resealing);
+    resealing_plan_end(resealing);
+    resealing->hosts = seen;
+    return plan->conflict_count == 0
+               ? EXIT_DONE
+               : deploy_survey_refuse(deploy, plan, "the cluster cannot be resealed yet");
+}
+
+static int confirm(const struct resealing *resealing)
+{
+    const struct deploy *deploy = resealing->deploy;
+    const struct output *output = &deploy->cli->output;
+    const char *cluster = deploy->config->cluster;
+    char folder[PATH_MAX];
+
+    output_say(output, "cluster %s: replace the master key, with the files in %s", cluster,
+               resealing_path(resealing, "", folder));
+    deploy_plan_print(&resealing->plan, output);
+    output_say(output, "what pauses: all changes to keys, users and clients, until the nodes have "
+                       "joined. Under approvals, the officers sign for each node meanwhile. For "
+                       "that time, one node serves all applications");
+    if (cli_given(deploy->cli, "backup")) {
+        output_say(output, "what is lost: all changes since the backup of --backup. Newer keys "
+                           "stay in " RESEALING_BACKUP
+                           ", and destroyed keys, revoked clients and replaced PINs are back");
+    }
+    output_say(output,
+               "the way back: `quadhsm deploy reseal --abort`, until the first node is wiped");
+    return cli_confirm_word(deploy->cli, cluster,
+                            "reseal the cluster %s, and wipe all its nodes one by one", cluster);
+}
+
+static int prepare(struct resealing *resealing)
+{
+    struct deploy *deploy = resealing->deploy;
+    struct resealing_journal *journal = &resealing->journal;
+    int status;
+
+    journal->theft |= resealing->theft;
+    journal->stolen_count = json_array_size(deploy->stolen);
+    status = reseal_job_read_options(deploy->cli, journal->theft != 0, &resealing->job);
+    if (status == EXIT_DONE) {
+        status = survey(resealing);
+    }
+    if (status == EXIT_DONE) {
+        status = plan_all(resealing, true);
+    }
+    if (status == EXIT_DONE) {
+        status = read_secret(resealing, journal->secret);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_rehearse(resealing);
+    }
+    if (status == EXIT_DONE) {
+        status = confirm(resealing);
+    }
+    if (status == EXIT_DONE) {
+        status = deploy_stolen_save(deploy->cli, deploy->config, deploy->stolen);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_journal_save(deploy, journal, RESEALING_PREPARING);
+    }
+    for (size_t i = 0; status == EXIT_DONE && i < PREPARATIONS; i++) {
+        status = resealing_run(resealing, preparation[i]);
+    }
+    return status;
+}
+
+/* ---- after it ---- */
+
+/* The owner may have gone back to the old backup with `deploy restore`. */
+static bool has_old_key_again(const struct resealing *resealing)
+{
+    for (unsigned i = 0; i < resealing->deploy->config->host_count; i++) {
+        if ((resealing->hosts.resealed & resealing->hosts.serving & DEPLOY_HOST(i)) != 0) {
+            return resealing->seen[i].reseals == resealing->journal.reseals;
+        }
+    }
+    return false;
+}
+
+/* Has a node of the new cluster shown itself, to ssh or to the client? */
+static bool is_restored(const struct resealing *resealing)
+{
+    return resealing->hosts.resealed != 0 ||
+           resealing_is_new(resealing, (uint64_t)cli_json_field(resealing->status, "generation"));
+}
+
+static int resume(struct resealing *resealing)
+{
+    const struct deploy *deploy = resealing->deploy;
+    const struct output *output = &deploy->cli->output;
+    char folder[PATH_MAX];
+    int status;
+
+    if (resealing->hosts.resealed == 0 &&
+        (is_restored(resealing) || resealing->journal.stage == RESEALING_THAWED)) {
+        return deploy_fail(deploy, EXIT_UNREACHABLE,
+                           "mend that. If all such nodes are lost, run `quadhsm deploy restore` "
+                           "with the newest backup",
+                           "ssh reaches no node of the resealed cluster");
+    }
+    status = plan_all(resealing, false);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    output_say(output,
+               "cluster %s: an earlier run has written %s, whose grace and revocations stay",
+               deploy->config->cluster, resealing_path(resealing, RESEALING_NEW, folder));
+    deploy_plan_print(&resealing->plan, output);
+    if (resealing->hosts.resealed == 0 && resealing->journal.stage == RESEALING_RESTORED) {
+        output_say(output, "warning: the restored node is gone, so the backup is restored again. "
+                           "If somebody has lifted the freeze there, the changes since are lost");
+    }
+    status = cli_confirm(deploy->cli, "go on with the reseal");
+    return status == EXIT_DONE ? deploy_stolen_save(deploy->cli, deploy->config, deploy->stolen)
+                               : status;
+}
+
+static void say_next(const struct resealing *resealing)
+{
+    const struct deploy *deploy = resealing->deploy;
+    const struct output *output = &deploy->cli->output;
+    char folder[PATH_MAX];
+
+    (void)resealing_path(resealing, RESEALING_NEW, folder);
+    output_say(
+        output,
+        "next: hand out the new secrets in %s, and delete them here. The cluster has no copy. A "
+        "shared password of the security officer is now that of " RESEAL_FOLDER_PASSWORD,
+        folder);
+    output_say(output,
+               "next: give each other client and monitor %s/" RESEAL_FOLDER_AUTHORITY
+               " in place of its own, and restart its programs",
+               folder);
+    output_say(output,
+               "next: give the auditors " RESEAL_FOLDER_AUDIT_KEY
+               ". Keep the old recovery secret %s for older backups, and the old audit key %s for "
+               "older exports",
+               resealing->journal.secret, resealing->journal.audit_key);
+    if (resealing->journal.theft != 0) {
+        output_say(output, "next: replace what `quadhsm cluster exposure` lists%s",
+                   deploy->config->backups.rclone_config != NULL
+                       ? ", and the credentials in rclone_config, which each node had"
+                       : "");
+    }
+}
+
+/* The last plan is that of `deploy replace`. It gives the first node its unlock method, and new
+ * hosts their backup jobs. */
+static int finish(struct resealing *resealing)
+{
+    struct deploy *deploy = resealing->deploy;
+    char folder[PATH_MAX];
+    int status;
+
+    (void)json_object_set_new(deploy->result, "folder",
+                              cli_json_text(resealing_path(resealing, RESEALING_NEW, folder)));
+    resealing->runner.goal.nodes = resealing->hosts.wanted;
+    status = deploy_runner_finish(&resealing->runner);
+    say_next(resealing);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    resealing->journal.ended_unix_s = clock_unix_ms() / 1000;
+    status = resealing_journal_save(deploy, &resealing->journal, RESEALING_ENDED);
+    if (status == EXIT_DONE && !covers_theft(resealing)) {
+        return deploy_fail(deploy, EXIT_FAILED, "run this again with the new recovery secret",
+                           "the reseal has ended, but it had begun before you named this theft");
+    }
+    return status;
+}
+
+static int go_on(struct resealing *resealing)
+{
+    uint64_t stage = resealing->journal.stage;
+    bool restored = stage >= RESEALING_RESTORED || is_restored(resealing);
+    bool has_backup = stage == RESEALING_COMMITTED && resealing_find_ahead(resealing) == NULL;
+    int status = restored || has_backup ? resume(resealing) : prepare(resealing);
+
+    if (status == EXIT_DONE && resealing->hosts.resealed == 0) {
+        status = resealing_run(resealing, resealing_plan_restore);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_follow(resealing);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_run(resealing, resealing_plan_joins);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_run(resealing, resealing_plan_end);
+    }
+    return status == EXIT_DONE ? finish(resealing) : status;
+}
+
+/* ---- going back ---- */
+
+static int go_back(struct resealing *resealing)
+{
+    struct deploy *deploy = resealing->deploy;
+    uint64_t stage = resealing->journal.stage;
+    int status;
+
+    if (stage == RESEALING_NONE) {
+        return output_result(&deploy->cli->output, json_pack("{s:i}", "changed", 0),
+                             "no reseal has begun from this folder, so nothing was changed");
+    }
+    if (stage >= RESEALING_RESTORED || is_restored(resealing)) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "finish the reseal with the same command, without --abort",
+                           "there is no way back, because the resealed backup was restored");
+    }
+    if (stage == RESEALING_COMMITTED && resealing->hosts.reached != resealing->hosts.wanted) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "finish the reseal, or take lost hosts out of the file",
+                           "a host that ssh does not reach may have restored the resealed backup");
+    }
+    status = json_is_false(json_object_get(resealing->status, "frozen")) &&
+                     !deploy_has_quorum(resealing->status)
+                 ? EXIT_DONE
+                 : resealing_thaw(deploy);
+    if (status == EXIT_DONE) {
+        status = resealing_journal_save(deploy, &resealing->journal, RESEALING_NONE);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_discard(resealing);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return output_result(&deploy->cli->output, json_pack("{s:i}", "changed", 1),
+                         "the cluster keeps its master key, and is not frozen%s",
+                         stage == RESEALING_COMMITTED
+                             ? ". If a node was wiped, rebuild it with `quadhsm deploy replace`"
+                             : "");
+}
+
+/* ---- the command ---- */
+
+static void begin_anew(struct resealing *resealing)
+{
+    struct resealing_journal *journal = &resealing->journal;
+
+    resealing_journal_close(journal);
+    *journal = (struct resealing_journal){
+        .number = journal->number, .removed = json_array(), .revoked = json_array()};
+    resealing->hosts.resealed = 0;
+}
+
+/* The recovery secret tells a repetition from the wish for another reseal. */
+static int after_the_end(struct resealing *resealing)
+{
+    const struct resealing_journal *journal = &resealing->journal;
+    char secret[RECOVERY_ID_ROOM], folder[PATH_MAX];
+    int status = read_secret(resealing, secret);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (strcmp(secret, journal->secret) != 0 || !covers_theft(resealing) ||
+        clock_unix_ms() / 1000 - journal->ended_unix_s > REPEAT_S) {
+        begin_anew(resealing);
+        return go_on(resealing);
+    }
+    say_next(resealing);
+    return output_result(&resealing->deploy->cli->output,
+                         json_pack("{s:i, s:o}", "changed", 0, "folder",
+                                   cli_json_text(resealing_path(resealing, RESEALING_NEW, folder))),
+                         "nothing is left to do: the cluster is resealed. Another reseal needs the "
+                         "new recovery secret");
+}
+
+static int run(struct resealing *resealing)
+{
+    struct deploy *deploy = resealing->deploy;
+    int status = deploy_need_client(deploy);
+
+    if (status == EXIT_DONE) {
+        status = resealing_journal_load(deploy, &resealing->journal);
+    }
+    if (status == EXIT_DONE) {
+        status = read_theft(resealing);
+    }
+    if (status == EXIT_DONE) {
+        status = deploy_runner_init(&resealing->runner);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_ask(resealing);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (resealing->journal.stage == RESEALING_NONE || has_old_key_again(resealing)) {
+        begin_anew(resealing);
+    }
+    if (options_flag(&deploy->cli->options, "abort")) {
+        return go_back(resealing);
+    }
+    return resealing->journal.stage == RESEALING_ENDED ? after_the_end(resealing)
+                                                       : go_on(resealing);
+}
+
+static int reseal_cluster(struct deploy *deploy)
+{
+    SCOPED(resealing_close)
+    struct resealing resealing = {
+        .deploy = deploy, .runner = {.deploy = deploy, .goal.rebuilds = true, .shown = true}};
+    int status;
+
+    deploy->command = &resealing;
+    status = run(&resealing);
+    deploy->command = NULL;
+    return status;
+}
+
+int resealing_command(struct cli *cli)
+{
+    return deploy_session(cli, reseal_cluster);
+}
