@@ -129,7 +129,7 @@ row reseal all wait in_gcc cluster,released,host \
     'the master key is replaced, by plan and after a theft' 'tests/reseal/*'
 row deploy all wait in_gcc cluster,released,host \
     'quadhsm deploy after disasters, with hosts on loopback; needs root' 'tests/deploy/!(run-killed-*)'
-row killed long wait in_gcc cluster,host \
+row killed long wait in_gcc cluster,released,host \
     'the same commands are killed at each step; needs root' 'tests/deploy/run-killed-*'
 row operate all wait in_gcc cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'

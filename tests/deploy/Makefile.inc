@@ -5,9 +5,14 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-gateways.sh \
 	tests/deploy/run-killed-pair.sh \
 	tests/deploy/run-killed-region.sh \
+	tests/deploy/run-killed-reseal-loss.sh \
+	tests/deploy/run-killed-reseal-pair.sh \
+	tests/deploy/run-killed-reseal-quad.sh \
 	tests/deploy/run-killed-restore.sh \
 	tests/deploy/run-old-data.sh \
 	tests/deploy/run-region.sh \
+	tests/deploy/run-reseal-pair.sh \
+	tests/deploy/run-reseal-quad.sh \
 	tests/deploy/run-restart.sh \
 	tests/deploy/run-restore.sh \
 	tests/deploy/run-second-loss.sh \
@@ -16,4 +21,5 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-unfinished.sh
 dist_check_SCRIPTS += $(DEPLOY_SCENARIOS)
 TESTS += $(DEPLOY_SCENARIOS)
-EXTRA_DIST += tests/deploy/host tests/deploy/hosts.sh tests/deploy/killing-ssh.sh tests/deploy/kills.sh tests/deploy/operator.sh
+EXTRA_DIST += tests/deploy/host tests/deploy/hosts.sh tests/deploy/killing-ssh.sh tests/deploy/kills.sh tests/deploy/operator.sh \
+	tests/deploy/application.py tests/deploy/reseals.sh tests/deploy/watching-ssh.sh

@@ -19,11 +19,24 @@ run_to_next_point() { # ACTION [ARGUMENT...]
     wait "$group"
 }
 
+points_forget() {
+    rm -rf "$work/points" && mkdir "$work/points" && ln -s "$top_srcdir/tests/deploy/killing-ssh.sh" "$work/points/ssh"
+}
+
+# Leaves the command unfinished, at the first point at which the condition holds.
+killed_until() { # CONDITION ACTION [ARGUMENT...]
+    points_forget || return
+    until "$1"; do
+        with_officers run_to_next_point "${@:2}" >>"$work/kills.log"
+        [ $? -eq 137 ] || { cat "$work/asked" && return 1; }
+    done
+}
+
 # Succeeds if the command does so in the end, and no run has failed except for want of approvals.
 survives_kills() { # ACTION [ARGUMENT...]
     local kills status
 
-    rm -rf "$work/points" && mkdir "$work/points" && ln -s "$top_srcdir/tests/deploy/killing-ssh.sh" "$work/points/ssh" || return
+    points_forget || return
     for ((kills = 0; kills < 300; kills++)); do
         echo "---- deploy $* after $kills kills" >>"$work/kills.log"
         with_officers run_to_next_point "$@" >>"$work/kills.log"

@@ -1,0 +1,44 @@
+#!/bin/bash
+# `quadhsm deploy reseal` on a pair with key files and a shared password: first by plan, and then after a theft.
+# Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/deploy/hosts.sh
+. "$(dirname "$0")/hosts.sh"
+# shellcheck source=tests/deploy/reseals.sh
+. "$(dirname "$0")/reseals.sh"
+
+run pair_deploy
+run applications_start
+
+# ---- by plan
+
+run reseal_watch
+check_refused "the command asks first" 2 yes deploy reseal "${recovery[@]}"
+check_refused "a stolen node must be known" 2 nobody deploy reseal "${recovery[@]}" --stolen nobody --grace 1h --yes
+check_refused "a theft needs a grace period" 2 grace deploy reseal "${recovery[@]}" --stolen beta --yes
+check "nothing is frozen so far" not is_frozen
+run deploy reseal "${recovery[@]}" --yes
+check "the same command line then does nothing" changes_nothing deploy reseal "${recovery[@]}" --yes
+check_resealed
+
+# ---- after a theft
+
+run lead alpha
+run host_steal alpha
+host_off alpha
+run soon is_cut_off beta
+run reseal_watch
+theft=(deploy reseal "${recovery[@]}" --stolen alpha --grace 1h --yes)
+check_refused "the last node is not wiped without a new host" 1 'host' "${theft[@]}"
+check "it has its data" nodes_are_untouched
+run host_add gamma east
+run reseal_watch
+run "${theft[@]}"
+check "the same command line then does nothing" changes_nothing "${theft[@]}"
+check_resealed
+
+host_off "${nodes[@]}"
+run host_on "${nodes[@]}"
+check "the new key files unlock the nodes after a power cut" soon is_whole
+finish
