@@ -6,6 +6,15 @@ set -u
 # shellcheck source=tests/operate/replicas.sh
 . "$(dirname "$0")/replicas.sh"
 
+# A node has the leader's changes a moment before the leader has its answer, and stops calling it late.
+# shellcheck disable=SC2317 # soon calls it
+may_vote() { # NODE
+    local said
+
+    said=$(as_officer ben node undrain "$1" 2>&1)
+    [[ $said != *"vote would be missing"* ]]
+}
+
 node_config alpha east hsm
 node_config beta east hsm
 run cluster_make alpha beta
@@ -32,6 +41,7 @@ check_refused "a stopped node gets no vote" 1 "does not answer" officer node und
 run node_start alpha
 run soon node_is alpha drained
 run nodes_catch_up alpha beta
+run soon may_vote alpha
 check_refused "one officer gives no vote" 1 "must approve" as_officer ben node undrain alpha
 check "the end of the drain gives the vote back" prints "has its vote back" officer node undrain alpha
 check "both nodes vote" voters 2
