@@ -144,6 +144,14 @@ static void give_moved(const struct directory *directory, Quadhsm__Pong *pong)
     }
 }
 
+/* Clients leave the older nodes as soon as one node reports a newer generation. During a reseal
+ * the restored node may wait for its passphrase or shares, and the frozen old nodes have the same
+ * keys, so they must go on serving until then. Call this inside view_enter(). */
+static bool hides_generation(const struct view *view)
+{
+    return view_keyring(view) == NULL && view_directory(view)->frozen;
+}
+
 static void handle_ping(struct request *request)
 {
     struct node *node = request->node;
@@ -158,6 +166,9 @@ static void handle_ping(struct request *request)
     if (node->view != NULL) {
         view_enter();
         pong->endpoints_revision = view_directory(node->view)->nodes_revision;
+        if (hides_generation(node->view)) {
+            pong->generation = 0;
+        }
         take_revision_proof(node, request->message->ping->receipt);
         give_revision_proof(node, pong);
         if (request->message->ping->with_slots) {
