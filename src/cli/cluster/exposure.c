@@ -16,45 +16,41 @@ static int ask(struct cli *cli, struct cli_request request, const char *doing,
                    ret_page);
 }
 
-/* Replace *page, which is NULL at first, by the next one. */
-static int turn_page(struct cli *cli, Quadhsm__Response **page)
+static int read_pages(struct cli *cli, struct exposure_report *report)
 {
-    ANSWER_SCOPED Quadhsm__Response *before = *page;
     Quadhsm__ExposureList list = {.after = {0, NULL}};
-    int status;
 
-    if (before != NULL) {
-        list.after = before->exposure->next;
-    }
-    *page = NULL;
-    status = ask(cli, CLI_OP(exposure_list, &list), listing, page);
-    if (status == EXIT_DONE && (*page)->exposure->next.len > 0 &&
-        bytes_compare(wire_span((*page)->exposure->next), wire_span(list.after)) <= 0) {
-        return cli_malformed(cli, listing);
-    }
-    return status;
+    do {
+        struct bytes before = wire_span(list.after);
+        Quadhsm__Response *answer = NULL;
+        int status = ask(cli, CLI_OP(exposure_list, &list), listing, &answer);
+
+        if (status != EXIT_DONE) {
+            return status;
+        }
+        list.after = answer->exposure->next;
+        if (exposure_report_add(report, answer) != QH_OK) {
+            return cli_report(cli, QH_ENOMEM, NULL, listing);
+        }
+        if (list.after.len > 0 && bytes_compare(wire_span(list.after), before) <= 0) {
+            return cli_malformed(cli, listing);
+        }
+    } while (list.after.len > 0);
+    return EXIT_DONE;
 }
 
 static int run_list(struct cli *cli)
 {
     SCOPED(exposure_report_close) struct exposure_report report = {.objects = NULL};
-    ANSWER_SCOPED Quadhsm__Response *page = NULL;
     int status = cli_login_auditor(cli);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = read_pages(cli, &report);
     }
-    do {
-        status = turn_page(cli, &page);
-        if (status != EXIT_DONE) {
-            return status;
-        }
-        if (exposure_report_add(&report, page->exposure) != QH_OK) {
-            return cli_report(cli, QH_ENOMEM, NULL, listing);
-        }
-    } while (page->exposure->next.len > 0);
-    exposure_report_print(&report, &cli->output);
-    return EXIT_DONE;
+    if (status == EXIT_DONE) {
+        exposure_report_print(&report, &cli->output);
+    }
+    return status;
 }
 
 static int end_grace(struct cli *cli)

@@ -46,9 +46,16 @@ static json_t *login_json(const Quadhsm__ExposedLogin *login)
                      cli_json_nonzero(login->ends_unix_s));
 }
 
-QH_RESULT exposure_report_add(struct exposure_report *report, Quadhsm__ExposurePage *page)
+QH_RESULT exposure_report_add(struct exposure_report *report, Quadhsm__Response *answer)
 {
-    if (report->pins == NULL) {
+    const Quadhsm__ExposurePage *page = answer->exposure;
+
+    if (!ARRAY_GROW(report->answers, report->answer_count)) {
+        wire_message_free(&answer->base);
+        return QH_ENOMEM;
+    }
+    report->answers[report->answer_count++] = answer;
+    if (report->answer_count == 1) {
         report->master_key = fill_master_key(page->master_key);
         report->pins = json_array();
         report->credentials = json_array();
@@ -68,20 +75,21 @@ QH_RESULT exposure_report_add(struct exposure_report *report, Quadhsm__ExposureP
             return QH_ENOMEM;
         }
     }
-    while (page->n_objects > 0) {
+    for (size_t i = 0; i < page->n_objects; i++) {
         if (!ARRAY_GROW(report->objects, report->object_count)) {
             return QH_ENOMEM;
         }
-        report->objects[report->object_count++] = page->objects[--page->n_objects];
+        report->objects[report->object_count++] = page->objects[i];
     }
     return QH_OK;
 }
 
 void exposure_report_close(struct exposure_report *report)
 {
-    for (size_t i = 0; i < report->object_count; i++) {
-        wire_message_free(&report->objects[i]->base);
+    for (size_t i = 0; i < report->answer_count; i++) {
+        wire_message_free(&report->answers[i]->base);
     }
+    free(report->answers);
     free(report->objects);
     json_decref(report->pins);
     json_decref(report->credentials);

@@ -230,6 +230,8 @@ START_TEST(each_flag_and_restriction_has_a_rule_for_twins)
         /* A copy cannot change the list. A list that allows a derivation is there for its results.
          */
         CKA_ALLOWED_MECHANISMS,
+        /* The node passes this flag on to each key that is made from an exposed one. */
+        CKA_QUADHSM_EXPOSED,
         /* These describe one object or its name, and restrict no use of its bytes. */
         CKA_TOKEN, CKA_DESTROYABLE, CKA_QUADHSM_WITH_HMAC, CKA_LOCAL, CKA_ALWAYS_SENSITIVE,
         CKA_NEVER_EXTRACTABLE};

@@ -163,7 +163,6 @@ static const struct {
      "that were never exported"},
     {HSM_ROLE_SO, NULL, "exposure_acknowledge",
      "end the warning about the keys, PINs and credentials that a stolen node had"},
-    {HSM_ROLE_SO, NULL, "grace_end", "end the grace period of the former master keys"},
     {HSM_ROLE_SO, NULL, "monitor_set off=1", "switch the monitor role from on to off"},
     {HSM_ROLE_SO, "monitor_set off=1", "monitor_set", "switch the monitor role from off to on"},
     {HSM_ROLE_SO, "backup_settings keep_s=864000", "backup_settings keep_s=0",
