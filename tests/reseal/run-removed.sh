@@ -4,7 +4,6 @@
 set -u
 # shellcheck source=tests/deploy/hosts.sh
 . "$(dirname "$0")/../deploy/hosts.sh"
-login=(--password-file "$so_password")
 
 run hosts_make alpha
 describe alpha:east
@@ -22,7 +21,7 @@ run officer client deny shop --partition web --yes
 run officer user remove carl --role so --yes
 
 run "$quadhsm" backup create "$work/old.qhbackup"
-run "$quadhsm" backup reseal "$work/old.qhbackup" --recovery "$recovery_secret" --out "$work/new" --revoke taken --yes
+run "$quadhsm" backup reseal "$work/old.qhbackup" "${recovery[@]}" --out "$work/new" --revoke taken --yes
 run cp -f "$work/new/so-password" "$so_password"
 run host_wipe alpha
 run deploy restore "$work/new/resealed.qhbackup" --recovery "$work/new/recovery.txt" --yes

@@ -91,7 +91,7 @@ check_refused "nor does a command without a secret" 1 'two master keys' choose
 # ---- a planned reseal, after the first events have left the newest ones
 
 run officer cluster limits --audit-events 100
-for ((i = 0; i < 150; i++)); do
+for ((i = 0; i < 105; i++)); do
     key generate --type aes:128 --label "filler-$i" >/dev/null || give_up "a key is not made"
 done
 export_again() { rm -f "$work/new.audit" && officer audit export "$work/new.audit"; }

@@ -470,6 +470,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_object_use.c \
 	tests/unit/hsm/test_object_wrap_derive.c \
 	tests/unit/hsm/test_record.c \
+	tests/unit/hsm/test_reseal_trail.c \
 	tests/unit/hsm/test_restored.c \
 	tests/unit/hsm/test_revision_proof.c \
 	tests/unit/hsm/test_lifecycle.c \

@@ -231,9 +231,25 @@ static const struct {
      "access to partitions that are made later"},
 };
 
+/* Count the events whose sentence ends the text of the last approval. */
+static bool count_telling(void *count, const struct store_record *record)
+{
+    const char *wanted = strstr(asking_text(), "\nallows once: ") + strlen("\nallows once: ");
+    MESSAGE_SCOPED ProtobufCMessage *event = NULL;
+
+    ck_assert_int_eq(record_open(view_keyring(fixture.node.view), record->key, record->value,
+                                 &quadhsm__audit_event__descriptor, &event),
+                     QH_OK);
+    *(unsigned *)count +=
+        bytes_compare(wire_span(((Quadhsm__AuditEvent *)event)->sentence),
+                      (struct bytes){(const uint8_t *)wanted, strlen(wanted) - 1}) == 0;
+    return true;
+}
+
 START_TEST(the_sentence_has_names_ids_and_old_and_new_values)
 {
     char wanted[512];
+    unsigned events = 0;
 
     asking.role = rows[_i].role;
     if (rows[_i].before != NULL) {
@@ -241,6 +257,8 @@ START_TEST(the_sentence_has_names_ids_and_old_and_new_values)
     }
     (void)snprintf(wanted, sizeof wanted, "allows once: %s", rows[_i].sentence);
     says(asking_message(rows[_i].request), wanted);
+    record_scan(fixture.store, record_prefix("e"), count_telling, &events);
+    ck_assert_uint_gt(events, 0);
 }
 END_TEST
 
