@@ -149,6 +149,7 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_deploy_plan.c \
 	tests/unit/cli/deploy/test_deploy_rules.c \
 	tests/unit/cli/deploy/test_edits.c \
+	tests/unit/cli/deploy/test_resealing.c \
 	tests/unit/cli/deploy/test_rolling.c \
 	tests/unit/cli/deploy/test_ssh.c \
 	tests/unit/cli/deploy/test_survivors.c \
@@ -245,6 +246,7 @@ tests_unit_client_call_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
 
 UNIT_TESTS += tests/unit/client/cluster/unit
 tests_unit_client_cluster_unit_SOURCES = \
+	tests/unit/client/cluster/test_avoid.c \
 	tests/unit/client/cluster/test_endpoints.c \
 	tests/unit/client/cluster/test_greeting.c \
 	tests/unit/client/cluster/test_lookup.c \

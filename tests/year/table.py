@@ -148,6 +148,7 @@ EXEMPT = {
     "deploy apply": "it needs hosts with ssh and systemd, which tests/package/ has",
     "deploy recover": "it needs hosts with ssh, which tests/deploy/ has",
     "deploy replace": "it needs hosts with ssh, which tests/deploy/ has",
+    "deploy reseal": "it needs hosts with ssh, which tests/deploy/ has; RESEAL_DRAWS take its steps",
     "deploy restore": "it needs hosts with ssh, which tests/deploy/ has",
     "deploy restart": "it needs hosts with ssh, which tests/deploy/ has",
     "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
