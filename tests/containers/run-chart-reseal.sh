@@ -19,16 +19,18 @@ so_password=owner/officer.password
 
 # ---- in place of Kubernetes
 
+pod_run() { ROLE=${node_role[$1]} node_start "$1"; } # POD
+
 pod_start() { # POD
     mkdir -p "$1/secrets" "claims/data-$1" "claims/state-$1" && cp secret/founding.yaml "$1/secrets" &&
         cp "secret/$1.join" "$1/secrets/join" || return 1
     [ "${node_role[$1]}" = witness ] || cp "secret/$1.unlock" "$1/secrets/unlock" || return 1
     sed -n '/^  node\.yaml: |/,/^---/s/^    //p' release.yaml | sed -E "
-        s/\\$\\{POD}/$1/g; s/\\$\\{ROLE_.*/${node_role[$1]}/; s/\\$\\{REGION_.*/main/
+        s/\\$\\{POD}/$1/g; s/ROLE_.*/ROLE}/; s/\\$\\{REGION_.*/main/
         s/hsm-([0-9])\\.hsm\\.[a-z.]+/$net.1\\1/; s/ \"0\\.0\\.0\\.0/ \"$net.1${1#hsm-}/
         s| /run/secrets/quadhsm| $work/$1/secrets|; s| /run/quadhsm| $work/$1|
         s| /var/lib/quadhsm-state| $work/claims/state-$1|; s| /var/lib/quadhsm| $work/claims/data-$1|" >"$1.yaml"
-    node_start "$1"
+    pod_run "$1"
 }
 
 each_pod() { # COMMAND...
@@ -54,8 +56,8 @@ kubectl() { # ARGUMENT...
 }
 
 restore_offline() {
-    "$quadhsm" backup restore new/resealed.qhbackup --recovery /dev/stdin --yes --config hsm-0.yaml --daemon "$bin/quadhsmd" \
-        <new/recovery.txt
+    ROLE=hsm "$quadhsm" backup restore new/resealed.qhbackup --recovery /dev/stdin --yes --config hsm-0.yaml \
+        --daemon "$bin/quadhsmd" <new/recovery.txt
 }
 
 joins() { # POD [OPTION]
@@ -84,14 +86,15 @@ run officer backup secret --out recovery.txt
 check "the cluster is frozen" guide officer 'quadhsm cluster freeze'
 run guide "$quadhsm" 'backup create'
 check "the last backup is resealed" guide "$quadhsm" 'backup reseal' --yes
-for words in 'cluster prepare' 'helm uninstall' 'delete pvc' 'delete secret' 'create secret' 'helm install' 'cp new'; do
-    run guide "$quadhsm" "$words"
+run guide "$quadhsm" 'cluster prepare'
+for words in 'helm uninstall' 'delete pvc' 'delete secret' 'create secret' 'helm install' 'cp new'; do
+    run guide_in eval "$words" # The nodes must be children of this shell.
 done
 check "the nodes have new unlock keys" not cmp owner/nodes/hsm-0.unlock hsm-0/secrets/unlock
 check "the first one waits" soon node_is hsm-0 uninitialized
 run each_pod node_stop
 check "the backup is restored on its volumes" prints 'begins frozen' restore_offline
-run each_pod node_start
+run each_pod pod_run
 run wait_for 30 node_is_ready hsm-0
 run soon node_leads hsm-0
 so_password=new/so-password

@@ -18,6 +18,8 @@ signs() { rm -f signature && key sign "$1" --in "$so_password" --out signature; 
 freeze_revision() { node_status "$1" | sed -nE 's/.*"freeze_revision": *([0-9]+).*/\1/p'; } # NODE
 freeze_is_newer() { [ "$(freeze_revision alpha)" -gt "$1" ]; } # REVISION
 drills() { "$quadhsm" backup drill "$1" --recovery "$recovery_secret" --daemon "$bin/quadhsmd"; } # FILE
+versions() { key versions timed --json | grep -c '"version"'; }
+has_rotated() { [ "$(versions)" -gt "$version_count" ]; }
 
 token() { # BUILD OPTION...
     with_reasons pkcs11-tool --module "$1/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(<"$pins/co")" "${@:2}"
@@ -41,10 +43,13 @@ run key generate --type ec:P-256 --label marked --approval
 run key generate --type aes:256 --name data
 run key generate --type aes:256 --label old
 run key destroy old --yes
+run key generate --type aes:256 --label wrapping --id 02 --approval
+run key generate --type aes:256 --name timed --rotate-every 5s
 
 check "one officer freezes the cluster" prints 'is frozen' as_officer ben cluster freeze
 run nodes_catch_up alpha beta
 revision=$(freeze_revision alpha)
+version_count=$(versions)
 check "the other node knows it" node_is_frozen beta
 check "the command can be repeated" officer_alone cluster freeze
 check "the status calls the cluster degraded" soon reports 'degraded.*frozen' cluster status
@@ -87,7 +92,11 @@ check "Transit encrypts" gateway_answers 200 ciphertext shop POST transit/encryp
 check "officers approve a use" approve_uses marked 1
 check "the marked key signs" signs marked
 check_refused "only once" 1 approv signs marked
-check_refused "a wrong PIN is counted" 4 'tries' patiently key list --partition apps --pin-file "$pins/po"
+run approve_uses wrapping 1
+head -c 40 /dev/zero >wrapped
+refuses "to unwrap a stored key" token "$bin" --unwrap --id 02 --mechanism AES-KEY-WRAP --key-type AES: --input-file wrapped
+check "which has not spent the approved use" key encrypt wrapping --in wrapped --out encrypted
+check_refused "a wrong PIN is counted" 4 '9 more wrong' patiently key list --partition apps --pin-file "$pins/po"
 check "its role is unlocked" as_po role unlock --role co
 check "a backup is made" "$quadhsm" backup create frozen.qhbackup
 check "and passes a drill" drills frozen.qhbackup
@@ -100,6 +109,8 @@ node_kill omega
 run soon reports '"voters": *2,' cluster status --json
 run nodes_catch_up alpha beta
 check "none of this has outdated the backup" test "$(freeze_revision alpha)" = "$revision"
+check "no schedule has rotated a key" test "$(versions)" = "$version_count"
+check "and no job has complained" not grep 'rotation has failed' alpha.log beta.log
 
 # ---- the ways to the end of a freeze
 
@@ -115,9 +126,10 @@ check "an officer gets a new administrator's client" officer client enroll secon
 check "which outdates the backup" freeze_is_newer "$revision"
 run "$quadhsm" client request second --dir third --out second.csr
 check "an administrator is renewed" officer client renew second --dir third --control "$(socket alpha)"
-check "another officer lifts the freeze" prints 'not frozen' as_officer carl cluster freeze --off --config third/client.yaml
+check "another officer lifts the freeze" prints 'not frozen' as_officer carl cluster freeze --off
 check "that can be repeated too" officer_alone cluster freeze --off
 check "changes work again" key rotate data
+check "and so does the schedule" soon has_rotated
 
 # ---- restores
 

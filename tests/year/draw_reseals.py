@@ -93,5 +93,5 @@ def reseal(owner: Owner, stolen: bool) -> None:
     key_generate(owner, [""])
     check_exposure(owner)
     if stolen:
-        owner.must(f"cluster exposure {owner.pick(['--acknowledge', '--end-grace'])} --yes {owner.officer()}")
+        owner.must(f"cluster exposure {owner.pick(['--acknowledge', '--end-grace'])} {owner.officer()}")
     cluster_backup(owner)

@@ -159,5 +159,5 @@ def live_reseals(owner: Owner, seed: int) -> None:
     draw_keys.zeroize_key(owner)
     for row in owner.random.sample(RESEAL_DRAWS, len(RESEAL_DRAWS)):
         draw(owner, [row])
-    draw_backups.restore_key(owner)
+    draw(owner, [row for row in DRAWS if row.command == "backup restore-key"])
     end(owner)
