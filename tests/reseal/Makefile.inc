@@ -1,5 +1,6 @@
 # The master key is replaced.
 RESEAL_SCENARIOS =
+RESEAL_SCENARIOS += tests/reseal/run-authority.sh tests/reseal/run-released.sh
 RESEAL_SCENARIOS += tests/reseal/run-removed.sh tests/reseal/run-trail.sh
 RESEAL_SCENARIOS += tests/reseal/run-freeze.sh
 RESEAL_SCENARIOS += tests/reseal/run-guide.sh
