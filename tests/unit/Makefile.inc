@@ -787,6 +787,7 @@ tests_unit_node_metrics_unit_LDADD = $(NODE_TEST_LIBS)
 UNIT_TESTS += tests/unit/node/object/unit
 tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_exposed.c \
+	tests/unit/node/object/test_former.c \
 	tests/unit/node/object/test_hand_out.c \
 	tests/unit/node/object/test_handle_kind.c \
 	tests/unit/node/object/test_handle_make.c \
