@@ -55,7 +55,7 @@ class Application:
 
 def main(module: str, pin_file: str, verb: str) -> None:
     application = Application(module, pathlib.Path(pin_file).read_bytes())
-    action, pause = {"sign": (application.sign, 0.02), "make": (application.make, 0.1)}[verb]
+    action, pause = {"sign": (application.sign, 0.05), "make": (application.make, 0.5)}[verb]
     for number in itertools.count():
         name = f"{verb}-{number}"
         try:

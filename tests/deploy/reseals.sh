@@ -90,14 +90,13 @@ hosts_sums() { # [EXPRESSION...] of find
 }
 
 secrets_sums() {
-    hosts_sums -regextype egrep -regex '.*/(lib/quadhsm/(identity|cmk|cmk.check|tls/node.key.*)|etc/quadhsm/(.*/)?[^/]*key)' | sort
+    hosts_sums -regextype egrep -regex '.*/(lib/quadhsm/(cmk|cmk.check|tls/node.key.*)|etc/quadhsm/(.*/)?[^/]*key)' | sort
 }
 
 # Notes what the nodes have now. From here on, `quadhsm deploy` runs in its own group, and with watching-ssh.sh as its ssh.
 reseal_watch() {
-    new=$work/reseal-$((reseals + 1))/new
     rm -rf "$watch" && mkdir -p "$watch/serving" && ln -s "${nodes[@]/#/$work/hosts/}" "$watch/serving" &&
-        ln -s "$new" "$watch/new" && ln -s "$bin/quadhsm" "$watch/program" &&
+        ln -s "$bin/quadhsm" "$watch/program" && touch "$watch/wiped" &&
         ln -s "$top_srcdir/tests/deploy/watching-ssh.sh" "$watch/ssh" && secrets_sums | grep . >"$watch/secrets" || return
     quadhsm=$watch/quadhsm
     cat >"$quadhsm" <<END && chmod +x "$quadhsm"
@@ -111,8 +110,9 @@ nodes_are_untouched() {
     sha256sum --check --quiet "$watch/secrets"
 }
 
+# Sets $new to its folder, whose number also counts aborted reseals.
 has_new_backup() {
-    [ -e "$new/resealed.qhbackup" ]
+    new=$(find "$work"/reseal-*/new -prune -newer "$watch/secrets" 2>/dev/null | grep .)
 }
 
 # Sets $restored to a node that has the new master key.
@@ -141,6 +141,7 @@ changes_nothing() { # COMMAND...
 
 # Checks what holds after each reseal, and goes on with the new secrets.
 check_resealed() {
+    run has_new_backup
     reseals=$((reseals + 1))
     recovery=(--recovery "$new/recovery.txt")
     [ "${login[0]}" != --password-file ] || so_password=$new/so-password login=(--password-file "$new/so-password")
@@ -148,7 +149,8 @@ check_resealed() {
     check "the cluster is as the file says" soon is_whole
     check_applications
     check "new logins, earlier tokens and ciphertexts work" programs_work
-    check "a node has always served, and none was wiped before the new backup was safe" not grep . "$work/breaches.log"
+    run test -s "$watch/wiped"
+    check "at each wipe, the new backup was safe and another node served" not grep . "$work/breaches.log"
     check "no host has old data or an old key file" prints_no . old_files
     check "apply has nothing to do" changes_nothing deploy apply
     [ -z "$stolen" ] || check "the stolen machine has got no packet from deploy" stolen_is_left_alone

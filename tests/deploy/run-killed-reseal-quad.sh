@@ -15,9 +15,10 @@ run applications_start
 
 run lead alpha
 run host_steal alpha
+run reseal_watch
+check_refused "a stolen leader must be cut off first" 1 'cut it off' deploy reseal "${recovery[@]}" --stolen alpha --grace 1d --yes
 host_off alpha
 run goes_on make
-run reseal_watch
 run survives_kills reseal "${recovery[@]}" --stolen alpha --grace 1d --yes
 check_resealed
 

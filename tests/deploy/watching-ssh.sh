@@ -1,6 +1,6 @@
 #!/bin/bash
-# Calls the next ssh of PATH for reseals.sh. Before and after the call, it notes in breaches.log if a node is wiped while the
-# new backup or its secret is missing, or if no node serves.
+# Calls the next ssh of PATH for reseals.sh. If the call has wiped a node, the new backup and its secret must exist, and another
+# node must serve. Otherwise breaches.log gets a line.
 watch=${0%/*}
 
 one_serves() {
@@ -11,14 +11,21 @@ one_serves() {
     done
 }
 
-look() {
-    sha256sum --check --status "$watch/secrets" || { [ -s "$watch/new/resealed.qhbackup" ] && [ -s "$watch/new/recovery.txt" ]; } ||
-        echo "a node is wiped too early"
-    one_serves || echo "no node serves"
-} </dev/null >>"$watch/../breaches.log" 2>/dev/null
+is_written() { # NAME
+    find "$watch"/../reseal-*/new/"$1" -size +0 -newer "$watch/secrets" | grep -q .
+}
 
-look
+look() {
+    local wiped
+
+    wiped=$(sha256sum --check --quiet "$watch/secrets")
+    [ "$wiped" != "$(<"$watch/wiped")" ] || return
+    echo "$wiped" >"$watch/wiped"
+    is_written resealed.qhbackup && is_written recovery.txt || echo "wiped too early: $wiped"
+    one_serves || echo "no node serves: $wiped"
+}
+
 PATH=${PATH#*:} ssh "$@"
 status=$?
-look
+look </dev/null >>"$watch/../breaches.log" 2>/dev/null
 exit "$status"

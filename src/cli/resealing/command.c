@@ -121,8 +121,11 @@ static int survey(struct resealing *resealing)
 {
     struct resealing_journal *journal = &resealing->journal;
     char path[PATH_MAX];
-    int status = find_old_cluster(resealing);
+    int status = resealing_await_election(resealing);
 
+    if (status == EXIT_DONE) {
+        status = find_old_cluster(resealing);
+    }
     if (status == EXIT_DONE && journal->stage == RESEALING_NONE) {
         do {
             journal->number++;

@@ -20,6 +20,7 @@
 
 #define PART "part"
 #define FORMAT_WAIT_MS 15000u
+#define LEADER_WAIT_MS 10000u
 #define AGAIN_US 500000u
 
 /* ---- the majority ---- */
@@ -85,9 +86,37 @@ static bool only_stolen_are_missing(const struct resealing *resealing)
            2 * votes >= cli_json_field(resealing->status, "voters");
 }
 
+/* Does a node follow a leader that the operator's client cannot or must not ask? */
+static bool has_hidden_leader(const struct resealing *resealing)
+{
+    for (unsigned i = 0; i < resealing->deploy->config->host_count; i++) {
+        if (deploy_seen_serves(&resealing->seen[i]) && !resealing->seen[i].alone) {
+            return !deploy_has_quorum(resealing->status);
+        }
+    }
+    return false;
+}
+
+int resealing_await_election(struct resealing *resealing)
+{
+    uint64_t end_ms = clock_monotonic_ms() + LEADER_WAIT_MS;
+    int status = EXIT_DONE;
+
+    while (status == EXIT_DONE && has_hidden_leader(resealing) && clock_monotonic_ms() < end_ms) {
+        thread_sleep_us(AGAIN_US);
+        status = resealing_ask(resealing);
+    }
+    return status;
+}
+
 void resealing_plan_majority(struct resealing *resealing)
 {
     if (deploy_has_quorum(resealing->status)) {
+        return;
+    }
+    if (resealing->theft && has_hidden_leader(resealing)) {
+        CONFLICT(&resealing->plan, "a stolen node seems to lead the cluster: switch it off, or cut "
+                                   "it off from all nodes and clients");
         return;
     }
     if (!only_stolen_are_missing(resealing)) {

@@ -5,6 +5,10 @@
 
 #include "cli/resealing/state.h"
 
+/* If the leader is just gone, wait until the nodes have elected another, or know that they cannot.
+ */
+int resealing_await_election(struct resealing *resealing);
+
 /* Each of these is a resealing_planner, and they run in this order. */
 
 /* If the stolen nodes have taken the majority, recover the best survivor. Its own backup could lack
