@@ -17,7 +17,6 @@
 
 #define PAGE_STEPS 1000u    /* records that were examined, plus logins that were listed */
 #define LABEL_SIZE_MAX 160u /* bytes of a label that are sent */
-#define CURSOR_SIZE_MAX 64u
 
 /* ---- the list; control thread, inside view_enter() ---- */
 
@@ -214,8 +213,7 @@ static enum qh_err fill_page(struct request *request)
 }
 
 const struct descriptor descriptor_exposure_list = {
-    .shape = SHAPE(FIELD(ExposureList, after,
-                         AT_MOST(CURSOR_SIZE_MAX, QH_EINVAL, "a cursor has at most %u bytes"))),
+    .shape = SHAPE(FIELD(ExposureList, after, AT_MOST(STORE_KEY_SIZE_MAX, QH_EINVAL, NULL))),
     .read_store = fill_page,
 };
 
