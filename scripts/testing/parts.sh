@@ -45,7 +45,7 @@ row ports all compile in_gcc cluster,windows \
     'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
 row checks default,all compile in_gcc check,lint \
     'style, layers, names, documents, built files, and this table' \
-    tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,reasons,manual,completion,built,parts}.sh
+    tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,reasons,records,manual,completion,built,parts}.sh
 row manual default,all compile in_gcc manual \
     'the manual as a web site: links, navigation, and nothing from other hosts' tests/checks/site.sh
 row runner long compile in_gcc check,lint,manual \
@@ -108,7 +108,7 @@ row kmip all wait in_gcc cluster,kmip \
     'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-{kmip,setup}.sh
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
-    tests/gateway/run-{restrictions,upgrade}.sh
+    tests/gateway/run-{restrictions,upgrade,upgrade-12}.sh
 row detours all,long wait in_gcc cluster,clouds,kmip,grpc \
     "ways around a key's restrictions through copies and derivations" tests/gateway/run-detours.sh
 row lagging long wait in_gcc cluster,clouds,kmip,grpc \

@@ -79,24 +79,3 @@ const struct record_kind *record_kinds_find(struct bytes key)
     }
     return NULL;
 }
-
-bool record_kinds_place(const struct record_kind *kind, struct bytes key,
-                        struct record_key *ret_place)
-{
-    struct record_trash trash;
-
-    if (key.size > sizeof ret_place->base) {
-        return false;
-    }
-    if (!kind->in_trash) {
-        memcpy(ret_place->base, key.base, key.size);
-        ret_place->size = key.size;
-        return true;
-    }
-    if (!record_key_is_trash(key, &trash)) {
-        return false;
-    }
-    *ret_place = trash.object != NULL ? record_key_object(trash.partition, trash.object)
-                                      : record_key_partition(trash.partition);
-    return true;
-}

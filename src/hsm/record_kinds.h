@@ -4,7 +4,9 @@
 #ifndef QH_HSM_RECORD_KINDS_H
 #define QH_HSM_RECORD_KINDS_H
 
-#include "hsm/record.h"
+#include <stdbool.h>
+
+#include "base/bytes.h"
 
 enum record_form {
     RECORD_SEALED, /* with the record key */
@@ -49,9 +51,5 @@ extern const struct record_kind record_kinds[];
 /* Returns NULL if @key has no row. A later build may add records that this one can ignore, so only
  * a reseal takes that for an error. */
 const struct record_kind *record_kinds_find(struct bytes key);
-
-/* Get the key for which the value of @key is sealed. Returns false if @key is malformed. */
-bool record_kinds_place(const struct record_kind *kind, struct bytes key,
-                        struct record_key *ret_place);
 
 #endif

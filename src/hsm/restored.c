@@ -10,6 +10,7 @@
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
+#include "hsm/record.h"
 #include "hsm/record_kinds.h"
 #include "store/txn.h"
 #include "wire/frame.h"

@@ -96,6 +96,13 @@ bench-million: all tests/integration/qh-keys
 		$(srcdir)/tests/bench/run-million.sh
 .PHONY: bench-million
 
+# `backup reseal` beside `backup verify`, for the same two sizes.
+dist_check_SCRIPTS += tests/bench/run-reseal.sh
+bench-reseal: all tests/integration/qh-keys
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-reseal.sh
+.PHONY: bench-reseal
+
 # What an application with a deadline notices when its node freezes
 EXTRA_PROGRAMS += tests/bench/qh-bench-freeze
 tests_bench_qh_bench_freeze_SOURCES = tests/bench/freeze_bench.c

@@ -11,6 +11,7 @@ TREE_CHECKS = \
 	tests/checks/guides.sh \
 	tests/checks/texts.sh \
 	tests/checks/reasons.sh \
+	tests/checks/records.sh \
 	tests/checks/manual.sh \
 	tests/checks/site.sh \
 	tests/checks/completion.sh \

@@ -69,6 +69,20 @@ plant() { # FILE LINE: the breach, at the end of FILE in a new tree
     printf '%b\n' "$2" >>"$work/tree/$1"
 }
 
+plant_key() { # LINE
+    plant src/store/store.c "$1"
+    mkdir "$work/tree/src/hsm" && cp "$top_srcdir/src/hsm/record_kinds.c" "$work/tree/src/hsm/"
+}
+
+check_records() {
+    plant_key 'key_make("c/t/");'
+    must_pass records 'a key with a row'
+    plant_key 'key_make("c/cache");'
+    must_fail records 'a key without a row' 'store.c:3: the record c/cache has no row'
+    plant_key 'record_prefix("t");'
+    must_fail records 'a letter without a row' 'the record t/ has no row'
+}
+
 check_layers() {
     make_tree
     must_pass layers 'a tree without a breach'
@@ -442,6 +456,7 @@ check_tools() {
 }
 
 check_layers
+check_records
 check_stack
 check_loops
 check_names

@@ -22,7 +22,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-sops.sh \
 	tests/gateway/run-transit.sh \
 	tests/gateway/run-unseal.sh \
-	tests/gateway/run-upgrade.sh \
+	tests/gateway/run-upgrade.sh tests/gateway/run-upgrade-12.sh \
 	tests/gateway/run-vault.sh
 dist_check_SCRIPTS += $(GATEWAY_SCENARIOS)
 TESTS += $(GATEWAY_SCENARIOS)

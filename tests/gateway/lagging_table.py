@@ -203,8 +203,8 @@ DOCUMENTED = {("Transit POST keys/{x}", "the key was destroyed")}  # doc/guides/
 
 NO_CASE = {
     "it reads nothing that a change could outdate": """
-        audit key, backup contents, backup drill, backup verify, client request, completion, logout, node check, node show-admin, random,
-        version""",
+        audit key, backup contents, backup drill, backup reseal, backup verify, client request, completion, logout, node check,
+        node show-admin, random, version""",
     "it describes the nodes, and so says itself that one is cut off": """
         client check, cluster check, cluster status, deploy status, doctor, node list, node status, status, support""",
     "it warns that it has only this node's data, which tests/integration/run-alone.sh checks": "backup create",

@@ -3,6 +3,8 @@
 # of its backup. At each step, the gateway, the command and the module of both builds open all data that was made until then. Ends
 # with "N passed, N failed".
 set -u
+# shellcheck source=tests/reseal/lib.sh
+. "$(dirname "$0")/../reseal/lib.sh"
 # shellcheck source=tests/gateway/doors.sh
 . "$(dirname "$0")/doors.sh"
 released_find f284199a || skip "$released"
@@ -179,4 +181,10 @@ check "this build restores the release's backup" restore released
 check "whose node gets a pin for its new key" soon node_has_pins alpha alpha
 check "whose trash has the destroyed name" by old undelete gone
 opens "after the restore" data-released gone twice kmip-released
+
+check "the release's backup is resealed twice" reseal_twice released.qhbackup recovery.txt resealed.qhbackup
+check "and restored" restore resealed
+run officer cluster freeze --off
+check "its trash still has the destroyed name" by old undelete gone
+opens "after the reseals" data-released gone kmip-released
 finish

@@ -3,8 +3,8 @@
 # so do the backups of the second release and of the mixed cluster. The first release made no backups. Ends with
 # "N passed, N failed".
 set -u
-# shellcheck source=tests/lib/cluster.sh
-. "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck source=tests/reseal/lib.sh
+. "$(dirname "$0")/../reseal/lib.sh"
 declare -A build=([now]=$bin)
 for commit in f3f6a33 4bab16c; do
     build[$commit]=$("$top_srcdir/tests/lib/released-build.sh" $commit)
@@ -242,6 +242,14 @@ check "and verifies its export" by 4bab16c run_command audit verify "$work/trail
     --without alpha --without beta
 check "this build says what that file lacks" prints 'lacks all events before [0-9]+, also those of officers' \
     "$quadhsm" audit verify "$work/trail" --public-key "$audit_key" --without alpha --without beta
+
+# ---- the keys of both releases under a new master key
+
+check "the release's backup is resealed twice" reseal_twice "$work/released.qhbackup" "$work/recovery.txt" "$work/resealed.qhbackup"
+check "and restored" restore resealed
+check "it has everything" is_whole
+check "wrong padding gets the same answers" substitutes_are upgraded
+check "the AES key decrypts" prints "the officer" key decrypt aes --in "$work/before.cms" --out -
 
 # ---- a node with a passphrase, whose TLS key the release has also sealed with the master key
 

@@ -117,6 +117,8 @@ check "the audit key proves its origin without the secret" \
 check "in a folder the command chooses the file" prints "^chose $folder/test-" guide "$quadhsm" 'verify /var/backups'
 check "a drill checks its keys" prints "^web +130 " guide "$quadhsm" 'backup drill'
 check "also as JSON" prints '"authentic": true' "$quadhsm" backup verify "$file" "${recovery[@]}" --json
+check "it is resealed" prints "was read back" guide "$quadhsm" '--out new' --yes
+check "and gets the same secrets once more" prints "was read back" guide "$quadhsm" --like-recovery --yes
 head -c -5000 "$file" >"$work/cut.qhbackup"
 run change_byte "$file" "$work/changed.qhbackup" 20000
 run change_byte "$file" "$work/head.qhbackup" 60

@@ -48,6 +48,16 @@ node_wipe() { # NODE
     rm -rf "${work:?}/$1" "$work/$1".{key,counters,tls-key}
 }
 
+# Reseals a file by plan, and the result as after a theft. SECRET and $so_password then have the new secrets.
+reseal_twice() { # FILE SECRET RESULT
+    local once=$work/resealed-once twice=$work/resealed-twice
+
+    "$quadhsm" backup reseal "$1" --recovery "$2" --out "$once" --yes &&
+        "$quadhsm" backup reseal "$once/resealed.qhbackup" --recovery "$once/recovery.txt" --out "$twice" --stolen --grace 7d --yes &&
+        cp "$twice/resealed.qhbackup" "$3" && cp -f "$twice/recovery.txt" "$2" || return 1
+    [ ! -e "$twice/so-password" ] || cp -f "$twice/so-password" "$so_password"
+}
+
 # ---- the steps
 
 reseal_freeze() {

@@ -293,6 +293,7 @@ tests_unit_client_policy_unit_SOURCES = \
 	tests/unit/client/policy/test_rank.c \
 	tests/unit/client/policy/test_refusal.c \
 	tests/unit/client/policy/test_report.c \
+	tests/unit/fixture/backup_fixture.h \
 	tests/unit/fixture/balancer_fixture.h
 tests_unit_client_policy_unit_LDADD = $(CLIENT_TEST_LIBS)
 
@@ -473,6 +474,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_object_wrap_derive.c \
 	tests/unit/hsm/test_record.c \
 	tests/unit/hsm/test_reseal_trail.c \
+	tests/unit/hsm/test_reseal.c \
 	tests/unit/hsm/test_restored.c \
 	tests/unit/hsm/test_revision_proof.c \
 	tests/unit/hsm/test_lifecycle.c \

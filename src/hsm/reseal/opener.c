@@ -9,6 +9,26 @@
 #include "crypto/core/seal.h"
 #include "wire/frame.h"
 
+bool opener_place(const struct record_kind *kind, struct bytes key, struct record_key *ret_place)
+{
+    struct record_trash trash;
+
+    if (key.size > sizeof ret_place->base) {
+        return false;
+    }
+    if (!kind->in_trash) {
+        memcpy(ret_place->base, key.base, key.size);
+        ret_place->size = key.size;
+        return true;
+    }
+    if (!record_key_is_trash(key, &trash)) {
+        return false;
+    }
+    *ret_place = trash.object != NULL ? record_key_object(trash.partition, trash.object)
+                                      : record_key_partition(trash.partition);
+    return true;
+}
+
 /* ---- the keys of partitions ---- */
 
 struct loading {
@@ -46,7 +66,7 @@ static bool visit_partition(void *data, const struct store_record *record)
     struct record_key place;
     enum qh_err err;
 
-    if (!record_kinds_place(loading->kind, record->key, &place) ||
+    if (!opener_place(loading->kind, record->key, &place) ||
         !record_key_is_of(record_key_bytes(&place), 'p', PARTITION_ID_SIZE)) {
         return true;
     }
@@ -154,7 +174,7 @@ QH_RESULT opener_open(struct opener *opener, const struct record_kind *kind,
     struct opened opened = {.kind = kind, .plain.base = secret_view(opener->room)};
     enum qh_err err;
 
-    if (!record_kinds_place(kind, record->key, &opened.place)) {
+    if (!opener_place(kind, record->key, &opened.place)) {
         return QH_EMALFORMED;
     }
     err = by_form[kind->form](opener, record->value, &opened);

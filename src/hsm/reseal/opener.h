@@ -37,6 +37,9 @@ static inline bool opener_is_damage(enum qh_err err)
 QH_RESULT opener_init(struct opener *opener, const struct restored *backup);
 void opener_close(struct opener *opener);
 
+/* Get the key for which the value of @key is sealed. Returns false if @key is malformed. */
+bool opener_place(const struct record_kind *kind, struct bytes key, struct record_key *ret_place);
+
 /* NULL if there is none. */
 const struct opener_partition *opener_partition(const struct opener *opener,
                                                 const uint8_t id[PARTITION_ID_SIZE]);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "crypto/recovery/backup_file.h"
 #include "hsm/formats.h"
+#include "hsm/record.h"
 #include "hsm/record_kinds.h"
 #include "node/audit/event.h"
 #include "raft-glue/base/aside.h"

@@ -266,7 +266,8 @@ END_TEST
 static struct object *derived(bool always_sensitive, bool never_extractable,
                               const struct template *template)
 {
-    struct object_history history = {always_sensitive, never_extractable, {NULL, 0}};
+    struct object_history history = {.always_sensitive = always_sensitive,
+                                     .never_extractable = never_extractable};
     struct object *object = NULL;
 
     ck_assert_int_eq(object_derive(history, bytes_16(), all_of(template), &object), QH_OK);
@@ -340,7 +341,7 @@ END_TEST
 
 START_TEST(nothing_is_derived_for_triple_des)
 {
-    struct object_history history = {true, true, {NULL, 0}};
+    struct object_history history = {.always_sensitive = true, .never_extractable = true};
     struct template template = {.count = 0};
     struct object *object = NULL;
     size_t size;

@@ -6,50 +6,24 @@
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/last_backup.h"
-#include "tests/unit/fixture/hsm_fixture.h"
+#include "tests/unit/fixture/backup_fixture.h"
 #include "wire/frame.h"
-
-#define MADE_S UINT64_C(1800000000)
-#define MADE_MS (MADE_S * 1000)
-#define DAY_MS UINT64_C(86400000)
-#define CMK_FILL 7u
 
 static struct keyring *keyring;
 static struct store *store;
 static struct backup_file_head head;
 static struct restored restored;
-static uint8_t file[65536];
 static const struct secret *signer;
-
-static void put_authority(bool usable)
-{
-    Qhrec__Authority authority = QHREC__AUTHORITY__INIT;
-    struct record_key key = record_key_authority();
-    struct secret *secret;
-    struct buffer cert;
-
-    ck_assert_int_eq(pki_authority_new("test", MADE_S, &cert, &secret), QH_OK);
-    authority.certificate = (ProtobufCBinaryData){cert.size, cert.base};
-    authority.key = (ProtobufCBinaryData){usable ? secret_size(secret) : 9, secret_bytes(secret)};
-    hsm_put(store, keyring, &key, &authority.base);
-    secret_free(secret);
-    buffer_free(&cert);
-}
 
 static void setup(void)
 {
     keyring = hsm_keyring(CMK_FILL);
     signer = keyring_audit_key(keyring);
     store = hsm_store();
-    head = (struct backup_file_head){.cluster_name = "test",
-                                     .format = formats_current(),
-                                     .made_unix_s = MADE_S,
-                                     .revision = 100,
-                                     .generation = 1};
-    memcpy(head.cluster, hsm_cluster, sizeof head.cluster);
+    head = backup_head();
     restored = (struct restored){.cmk = NULL};
     hsm_put_settings(store, keyring);
-    put_authority(true);
+    backup_put_authority(store, keyring, true);
 }
 
 static void teardown(void)
@@ -59,66 +33,15 @@ static void teardown(void)
     keyring_free(keyring);
 }
 
-static bool visit_record(void *data, const struct store_record *record)
-{
-    struct backup_file_record written = {record->key, record->value, record->create_revision,
-                                         record->mod_revision, record->expires_at};
-
-    backup_write_record(data, &written);
-    return true;
-}
-
-static struct bytes back_up(const struct secret *recovery)
-{
-    uint8_t public[RECOVERY_PUBLIC_SIZE], room[sizeof file / 2];
-    size_t size = BACKUP_FILE_HEAD_SIZE;
-    struct backup_writer *writer;
-    struct bytes_writer text;
-    struct secret *cmk;
-
-    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
-    memset(secret_bytes(cmk), CMK_FILL, KEYRING_CMK_SIZE);
-    recovery_public(recovery, public);
-    recovery_id(public, head.key_id);
-    head.record_count = store_record_count(store);
-    ck_assert_int_eq(backup_writer_new(&head, public, cmk, signer, file, &writer), QH_OK);
-    bytes_writer_init(&text, room, sizeof room);
-    backup_write_partitions(&text, NULL, 0);
-    size += backup_writer_part(writer, (struct bytes){room, text.size}, false, file + size);
-    bytes_writer_init(&text, room, sizeof room);
-    store_scan(store, (struct bytes){NULL, 0}, (struct bytes){NULL, 0}, visit_record, &text);
-    ck_assert(!text.failed);
-    size += backup_writer_part(writer, (struct bytes){room, text.size}, true, file + size);
-    backup_writer_free(writer);
-    secret_free(cmk);
-    return (struct bytes){file, size};
-}
-
-static enum qh_err read_file(void *data, uint8_t *base, size_t size, size_t *ret_size)
-{
-    struct bytes *left = data;
-
-    *ret_size = size < left->size ? size : left->size;
-    memcpy(base, left->base, *ret_size);
-    left->base += *ret_size;
-    left->size -= *ret_size;
-    return QH_OK;
-}
-
 /* Make a backup of the store, and restore it a day later. */
 static enum qh_err restore(void)
 {
     static const struct directory_node self = {.raft_id = 5, .name = "alpha"};
-    struct backup_reader *reader;
     struct secret *recovery;
-    struct bytes left;
     enum qh_err err;
 
     ck_assert_int_eq(recovery_new(&recovery), QH_OK);
-    left = back_up(recovery);
-    ck_assert_int_eq(backup_reader_new(read_file, &left, &reader), QH_OK);
-    err = restored_read(&restored, reader, recovery, MADE_MS + DAY_MS);
-    backup_reader_free(reader);
+    err = backup_read_bytes(&restored, backup_make(store, &head, signer, recovery), recovery);
     secret_free(recovery);
     return err == QH_OK ? restored_found(&restored, &self, (MADE_MS + DAY_MS) / 1000) : err;
 }
@@ -186,7 +109,7 @@ START_TEST(an_authentic_file_that_cannot_be_restored_is_refused)
     if (_i == 0) {
         hsm_put_value(store, &settings, hsm_text("no sealed value"));
     } else if (_i == 1) {
-        put_authority(false);
+        backup_put_authority(store, keyring, false);
     } else {
         head.format++;
     }
