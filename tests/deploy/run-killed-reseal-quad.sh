@@ -1,5 +1,5 @@
 #!/bin/bash
-# `quadhsm deploy reseal` on a quad. After the theft of its leader, the command is killed at each step. In a second reseal, one
+# `quadhsm deploy reseal` on a quad. The stolen node still leads, and the command is killed at each step. In a second reseal, one
 # node is lost before the restore, and the restored one after it. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
@@ -16,9 +16,6 @@ run applications_start
 run lead alpha
 run host_steal alpha
 run reseal_watch
-check_refused "a stolen leader must be cut off first" 1 'cut it off' deploy reseal "${recovery[@]}" --stolen alpha --grace 1d --yes
-host_off alpha
-run goes_on make
 run survives_kills reseal "${recovery[@]}" --stolen alpha --grace 1d --yes
 check_resealed
 

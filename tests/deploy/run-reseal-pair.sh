@@ -21,6 +21,7 @@ check "nothing is frozen so far" not is_frozen
 run deploy reseal "${recovery[@]}" --yes
 check "the same command line then does nothing" changes_nothing deploy reseal "${recovery[@]}" --yes
 check_resealed
+check "each node has saved its last key uses, also without a majority" ls "$work"/hosts/{alpha,beta}/var/backups/quadhsm/*.audit
 
 # ---- after a theft
 

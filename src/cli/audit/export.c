@@ -244,6 +244,16 @@ static int export_all(struct cli *cli, const char *local, struct staged *file)
     return status;
 }
 
+/* Without a majority, the command reads the node's own state, and ends with a warning. */
+static void try_majority(struct cli *cli)
+{
+    Quadhsm__AuditRead end = {.after = UINT64_MAX, .jumps = true};
+
+    if (cli_try(cli, CLI_OP(audit_read, &end), CLI_RESULT(AUDIT), NULL) == QH_ENOQUORUM) {
+        cli->freshness = (struct freshness){.kind = FRESHNESS_READ, .state = FRESHNESS_UNCONFIRMED};
+    }
+}
+
 static int export_local(struct cli *cli, const struct audit_filter *filter, struct staged *file)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
@@ -257,7 +267,11 @@ static int export_local(struct cli *cli, const struct audit_filter *filter, stru
     if (status == EXIT_DONE) {
         status = cli_ask_node_state(cli, &answer);
     }
-    return status == EXIT_DONE ? export_all(cli, answer->node->node, file) : status;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    try_majority(cli);
+    return export_all(cli, answer->node->node, file);
 }
 
 int audit_export_run(struct cli *cli)

@@ -56,8 +56,12 @@ static QH_RESULT deliver(struct cli *cli, struct cli_request *request,
         }
     }
     if (cli->at_socket) {
+        bool unconfirmed =
+            cli->freshness.kind == FRESHNESS_READ && cli->freshness.state == FRESHNESS_UNCONFIRMED;
+
         /* This node may lag behind, and the command cannot ask another one. */
-        message->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+        message->level =
+            unconfirmed ? QUADHSM__LEVEL__LEVEL_LOCAL : QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
         return control_ask(&cli->socket, message, ret_answer);
     }
     return request->node != NULL ? client_call_node(cli->handle, request->node, message, ret_answer)
