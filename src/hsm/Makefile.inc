@@ -32,6 +32,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
 	src/hsm/reseal/convert.c \
 	src/hsm/reseal/exposure.c src/hsm/reseal/exposure.h \
+	src/hsm/reseal/former_session.c src/hsm/reseal/former_session.h \
 	src/hsm/named.c src/hsm/named.h \
 	src/hsm/named_return.c src/hsm/named_return.h \
 	src/hsm/object_private.h \

@@ -5,11 +5,8 @@
 
 #include "base/assert.h"
 #include "base/number.h"
-#include "hsm/amendment.h"
-#include "hsm/directory_credential.h"
-#include "hsm/object_origin.h"
-#include "hsm/object_private.h"
-#include "hsm/ticket.h"
+#include "hsm/access_key.h"
+#include "proto/credentials.pb-c.h"
 #include "wire/frame.h"
 
 /* ---- access keys ---- */
@@ -30,12 +27,15 @@ static uint64_t grace_end_unix_s(const Qhrec__Former *record, bool only_stolen)
  * then counts as ended since it was made. */
 static uint64_t end_of(const Qhrec__Credential *credential, uint64_t grace_ends_unix_s)
 {
-    if (!credential->exposed || credential->kind != DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
+    uint64_t end_unix_ms =
+        grace_ends_unix_s > 0 ? grace_ends_unix_s * 1000 : credential->created_unix_ms + 1;
+
+    if (!credential->exposed ||
+        credential->kind != QUADHSM__CREDENTIAL_KIND__CREDENTIAL_ACCESS_KEY) {
         return credential->ends_unix_ms;
     }
-    return directory_credential_earlier(credential->ends_unix_ms,
-                                        grace_ends_unix_s > 0 ? grace_ends_unix_s * 1000
-                                                              : credential->created_unix_ms + 1);
+    return credential->ends_unix_ms != 0 ? number_min(credential->ends_unix_ms, end_unix_ms)
+                                         : end_unix_ms;
 }
 
 uint64_t former_credential_end_unix_ms(const struct former *former,
@@ -52,7 +52,7 @@ QH_RESULT former_reseal_user(const Qhrec__Former *old, const struct keyring *fro
     for (size_t i = 0; err == QH_OK && i < user->n_credentials; i++) {
         Qhrec__Credential *credential = user->credentials[i];
 
-        if (credential->kind != DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
+        if (credential->kind != QUADHSM__CREDENTIAL_KIND__CREDENTIAL_ACCESS_KEY) {
             continue;
         }
         if (credential->id.len != CREDENTIAL_ID_SIZE ||
@@ -124,7 +124,7 @@ QH_RESULT former_next(const Qhrec__Former *old, const struct former_reseal *rese
     qhrec__former__key__init(&replaced);
     replaced.master_key = lend(reseal->master_key);
     replaced.reseals = draft.reseals++;
-    replaced.logins_end_unix_s = reseal->now_unix_s + TICKET_LIFETIME_MS / 1000;
+    replaced.logins_end_unix_s = reseal->now_unix_s + FORMER_LOGINS_S;
     replaced.grace_ends_unix_s = reseal->grace_s > 0 ? reseal->now_unix_s + reseal->grace_s : 0;
     draft.resealed_unix_s = reseal->now_unix_s;
     draft.last_theft = reseal->stolen ? draft.reseals : draft.last_theft;
@@ -217,100 +217,18 @@ const struct secret *former_token_key(const struct former *former, const struct 
     return former != NULL ? former->token_key : keyring_ticket_key(keyring);
 }
 
-static bool counts(const struct former_key *key, enum former_use use, uint64_t now_unix_ms)
-{
-    return now_unix_ms < key->ends_unix_ms[use];
-}
-
 const struct former_key *former_find(const struct former *former, uint64_t number,
                                      enum former_use use, uint64_t now_unix_ms)
 {
     for (unsigned i = 0; former != NULL && i < former->key_count; i++) {
-        if (former->keys[i].number == number && counts(&former->keys[i], use, now_unix_ms)) {
+        if (former->keys[i].number == number && now_unix_ms < former->keys[i].ends_unix_ms[use]) {
             return &former->keys[i];
         }
     }
     return NULL;
 }
 
-bool former_knew(const struct former_key *key, const struct directory_partition *partition)
+bool former_knew(const struct former_key *key, unsigned first_reseal)
 {
-    return partition->first_reseal > 0 && partition->first_reseal - 1 <= key->number;
-}
-
-/* ---- session objects ---- */
-
-static QH_RESULT unless_fault(enum qh_err err)
-{
-    return err == QH_OK || err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ENOTFOUND;
-}
-
-static QH_RESULT unseal(const struct former_scope *scope, const struct secret *seal_key,
-                        struct bytes sealed, struct object **ret_object)
-{
-    return unless_fault(object_open(seal_key, keyring_cluster(scope->keyring), scope->partition->id,
-                                    NULL, sealed, true, ret_object));
-}
-
-/* Other code believes these facts, because only nodes seal objects. A forged object could pose as a
- * stored key. With a wrong length, it could cut a key that is appended to it (object_inherit.c). */
-static bool is_plausible(const struct object *object)
-{
-    size_t size = object->material != NULL ? secret_size(object->material) : 0;
-    uint8_t id[OBJECT_ID_SIZE];
-
-    return !object->token && object_attribute(object, CKA_QUADHSM_NAME) == NULL &&
-           object_unique_id(object_bytes(object, CKA_UNIQUE_ID), id) &&
-           object_class_is_key(object->object_class) == (size > 0) &&
-           (object->object_class != CKO_SECRET_KEY || object->key_type == CKK_DES3 ||
-            object_ulong(object, CKA_VALUE_LEN, 0) == size);
-}
-
-static QH_RESULT distrust(struct object *object, struct object **ret_object)
-{
-    struct amendment amendment = {.object = object};
-
-    if (!is_plausible(object)) {
-        return QH_ENOTFOUND;
-    }
-    object->exposed |=
-        object->object_class == CKO_SECRET_KEY || object->object_class == CKO_PRIVATE_KEY;
-    amendment_put_flag(&amendment, OBJECT_MAY_BE_FORGED, true);
-    return unless_fault(amendment_apply(&amendment, object, ret_object));
-}
-
-static QH_RESULT open_with(const struct former_scope *scope, const struct former_key *key,
-                           struct bytes sealed, struct object **ret_object)
-{
-    const struct directory_partition *partition = scope->partition;
-    SECRET_SCOPED struct secret *seal_key = NULL;
-    HSM_OBJECT_SCOPED struct object *object = NULL;
-    enum qh_err err;
-
-    if (!counts(key, FORMER_SESSIONS, scope->now_unix_ms) || !former_knew(key, partition)) {
-        return QH_ENOTFOUND;
-    }
-    err = keyring_partition_seal_key(key->keyring, partition->id_key,
-                                     partition->first_reseal <= key->number, &seal_key);
-    if (err == QH_OK) {
-        err = unseal(scope, seal_key, sealed, key->stolen ? &object : ret_object);
-    }
-    return err == QH_OK && key->stolen ? distrust(object, ret_object) : err;
-}
-
-QH_RESULT former_open_session(const struct former_scope *scope, struct bytes sealed,
-                              struct object **ret_object, unsigned *ret_number)
-{
-    const struct former *former = scope->former;
-    unsigned number = former_reseals(former);
-    enum qh_err err = unseal(scope, scope->partition->seal_key, sealed, ret_object);
-
-    for (unsigned i = 0; err == QH_ENOTFOUND && former != NULL && i < former->key_count; i++) {
-        number = former->keys[i].number;
-        err = open_with(scope, &former->keys[i], sealed, ret_object);
-    }
-    if (err == QH_OK) {
-        *ret_number = number;
-    }
-    return err;
+    return first_reseal > 0 && first_reseal - 1 <= key->number;
 }

@@ -16,10 +16,11 @@
 #ifndef QH_HSM_FORMER_H
 #define QH_HSM_FORMER_H
 
-#include "hsm/directory.h"
+#include "hsm/keyring.h"
 #include "proto/records.pb-c.h"
 
-#define FORMER_KEYS_MAX 8u /* a further reseal ends the oldest key early */
+#define FORMER_KEYS_MAX 8u                 /* a further reseal ends the oldest key early */
+#define FORMER_LOGINS_S (7u * 24u * 3600u) /* after a planned reseal */
 #define FORMER_GRACE_MAX_S (7u * 24u * 3600u)
 
 enum former_use { FORMER_LOGINS, FORMER_SESSIONS, FORMER_USES };
@@ -79,24 +80,10 @@ const struct secret *former_token_key(const struct former *former, const struct 
 /* The former key @number if it still counts for @use, or else NULL. */
 const struct former_key *former_find(const struct former *former, uint64_t number,
                                      enum former_use use, uint64_t now_unix_ms);
-/* Did @partition exist while @key was the master key? */
-bool former_knew(const struct former_key *key, const struct directory_partition *partition);
+/* Did a partition with this Partition.first_reseal exist while @key was the master key? */
+bool former_knew(const struct former_key *key, unsigned first_reseal);
 /* When @credential ends; 0: never. */
 uint64_t former_credential_end_unix_ms(const struct former *former,
                                        const Qhrec__Credential *credential);
-
-/* The keys that may have sealed a client's session object. */
-struct former_scope {
-    const struct keyring *keyring;
-    const struct former *former;
-    const struct directory_partition *partition;
-    uint64_t now_unix_ms;
-};
-
-/* Open a session object with its material, under the present master key or a former one, whose
- * number *ret_number gets. The object of a stolen key is exposed, and has OBJECT_MAY_BE_FORGED.
- * Errors: QH_ENOTFOUND, QH_ENOMEM, QH_ESYSTEM. Owns: object_free(). */
-QH_RESULT former_open_session(const struct former_scope *scope, struct bytes sealed,
-                              struct object **ret_object, unsigned *ret_number);
 
 #endif

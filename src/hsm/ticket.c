@@ -20,6 +20,7 @@
 #define TICKET_PLAIN_SIZE_MAX (TICKET_PLAIN_SIZE_USER + CREDENTIAL_ID_SIZE + 8u)
 
 _Static_assert(TICKET_PLAIN_SIZE_MAX + SEAL_OVERHEAD <= TICKET_SIZE_MAX, "a ticket has room");
+_Static_assert(FORMER_LOGINS_S * 1000u >= TICKET_LIFETIME_MS, "a planned reseal ends no ticket");
 
 static struct seal_place ticket_place(const struct keyring *keyring)
 {
@@ -300,7 +301,7 @@ static bool read_former(const struct directory *directory, struct bytes sealed,
     ticket->expires_unix_ms = number_min(ticket->expires_unix_ms, key->ends_unix_ms[FORMER_LOGINS]);
     partition = directory_partition(directory, ticket->partition);
     return (ticket->role == HSM_ROLE_CO || ticket->role == HSM_ROLE_CU) && partition != NULL &&
-           former_knew(key, partition) && !may_be_of_session(ticket) &&
+           former_knew(key, partition->first_reseal) && !may_be_of_session(ticket) &&
            (!key->stolen || predates_theft(directory, ticket));
 }
 

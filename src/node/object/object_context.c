@@ -201,7 +201,7 @@ QH_RESULT object_context_session(const struct request *request,
     enum qh_err err = object_check_generation(sealed, context->partition->generation);
 
     if (err == QH_OK) {
-        err = former_open_session(&scope, sealed, &object, &master_key);
+        err = former_session_open(&scope, sealed, &object, &master_key);
     }
     if (err != QH_OK) {
         return err;

@@ -3,7 +3,7 @@
 #ifndef QH_NODE_OBJECT_OBJECT_CONTEXT_H
 #define QH_NODE_OBJECT_OBJECT_CONTEXT_H
 
-#include "hsm/former.h"
+#include "hsm/reseal/former_session.h"
 #include "node/change/change.h"
 #include "node/object/object_answer.h"
 #include "node/request/request.h"

@@ -174,7 +174,7 @@ static QH_RESULT open_object(const struct former_scope *scope, struct bytes seal
     HSM_OBJECT_SCOPED struct object *object = NULL;
     const struct directory_partition *partition = scope->partition;
     enum qh_err err = entry->session
-                          ? former_open_session(scope, sealed, &object, &entry->master_key)
+                          ? former_session_open(scope, sealed, &object, &entry->master_key)
                           : object_open(partition->seal_key, keyring_cluster(scope->keyring),
                                         partition->id, entry->name, sealed, true, &object);
 

@@ -7,7 +7,7 @@
 #define QH_NODE_KEYCACHE_H
 
 #include "crypto/key/key.h"
-#include "hsm/former.h"
+#include "hsm/reseal/former_session.h"
 #include "node/view/view.h"
 
 #define KEYCACHE_ENTRIES 256u
