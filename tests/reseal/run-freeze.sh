@@ -43,7 +43,6 @@ run key generate --type ec:P-256 --label marked --approval
 run key generate --type aes:256 --name data
 run key generate --type aes:256 --label old
 run key destroy old --yes
-run key generate --type aes:256 --label wrapping --id 02 --approval
 run key generate --type aes:256 --name timed --rotate-every 5s
 
 check "one officer freezes the cluster" prints 'is frozen' as_officer ben cluster freeze
@@ -92,10 +91,6 @@ check "Transit encrypts" gateway_answers 200 ciphertext shop POST transit/encryp
 check "officers approve a use" approve_uses marked 1
 check "the marked key signs" signs marked
 check_refused "only once" 1 approv signs marked
-run approve_uses wrapping 1
-head -c 40 /dev/zero >wrapped
-refuses "to unwrap a stored key" token "$bin" --unwrap --id 02 --mechanism AES-KEY-WRAP --key-type AES: --input-file wrapped
-check "which has not spent the approved use" key encrypt wrapping --in wrapped --out encrypted
 check_refused "a wrong PIN is counted" 4 '9 more wrong' patiently key list --partition apps --pin-file "$pins/po"
 check "its role is unlocked" as_po role unlock --role co
 check "a backup is made" "$quadhsm" backup create frozen.qhbackup

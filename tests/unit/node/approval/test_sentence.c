@@ -145,7 +145,7 @@ static const struct {
     {HSM_ROLE_SO, NULL, "cluster_repair", "switch repair off, so that only officers move votes"},
     {HSM_ROLE_SO, NULL, "cluster_prefer", "prefer no region for the leader"},
     {HSM_ROLE_SO, NULL, "cluster_freeze", "freeze the cluster, so that it refuses changes"},
-    {HSM_ROLE_SO, NULL, "cluster_freeze off=1", "lift the freeze of the cluster"},
+    {HSM_ROLE_SO, "cluster_freeze", "cluster_freeze off=1", "lift the freeze of the cluster"},
     {HSM_ROLE_SO, NULL, "node_drain node=beta",
      "drain the hsm node \"beta\" (raft id 2), so that it serves no clients"},
     {HSM_ROLE_SO, NULL, "node_drain node=beta move_vote=1",

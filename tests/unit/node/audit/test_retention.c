@@ -650,6 +650,27 @@ START_TEST(one_officer_cannot_push_out_events_while_approvals_are_on)
 }
 END_TEST
 
+static enum qh_err freeze(bool on)
+{
+    Quadhsm__Request *message = fixture_bare(QUADHSM__REQUEST__OP_CLUSTER_FREEZE);
+
+    message->cluster_freeze->off = !on;
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
+}
+
+/* A frozen cluster refuses a higher limit, so the owner would have no way out. */
+START_TEST(a_freeze_can_be_lifted_while_the_chain_is_full)
+{
+    set_settings(LIMIT, LIMIT, 2);
+    fixture_write_format(FORMAT_CURRENT);
+    ck_assert_int_eq(freeze(true), QH_OK);
+    add(HSM_ROLE_SO, LIMIT);
+    add(HSM_ROLE_CO, 2 * LIMIT);
+    ck_assert_int_eq(freeze(false), QH_OK);
+    ck_assert_int_eq(freeze(true), QH_ELIMIT);
+}
+END_TEST
+
 /* The policy of these tests does not guard the trail, so the lower limit needs no approval. */
 START_TEST(a_lower_limit_releases_only_the_events_that_are_over_it)
 {
@@ -740,6 +761,7 @@ TEST_MAIN()
     tcase_add_test(tcase, blocks_that_leave_the_trail_during_an_export_are_read_once);
     tcase_add_test(tcase, the_owner_is_warned_before_and_after_unexported_events_are_dropped);
     tcase_add_test(tcase, one_officer_cannot_push_out_events_while_approvals_are_on);
+    tcase_add_test(tcase, a_freeze_can_be_lifted_while_the_chain_is_full);
     tcase_add_test(tcase, a_lower_limit_releases_only_the_events_that_are_over_it);
     tcase_add_test(tcase, an_officer_leaves_a_full_chain_by_exporting_lowering_and_raising);
     tcase_add_test(tcase, exports_do_not_grow_a_full_chain);
