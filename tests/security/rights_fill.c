@@ -378,6 +378,9 @@ static void fill_cluster(Quadhsm__Request *message)
     case QUADHSM__REQUEST__OP_CLIENT_RENEW:
         message->client_renew->csr = some(1);
         break;
+    case QUADHSM__REQUEST__OP_CLUSTER_FREEZE:
+        message->cluster_freeze->off = true;
+        break;
     case QUADHSM__REQUEST__OP_BACKUP_READ:
         message->backup_read->backup = some(16);
         break;

@@ -43,8 +43,9 @@ static const char *const read_commands[] = {
 /* clang-format on */
 /* These commands only show a setting, unless they get more than the options of a login. */
 static const char *const show_or_set[] = {
-    "approval policy",       "cluster limits",   "cluster prefer",  "cluster repair",
-    "cluster unlock-policy", "partition policy", "partition rules", NULL};
+    "approval policy",  "cluster exposure", "cluster limits",
+    "cluster prefer",   "cluster repair",   "cluster unlock-policy",
+    "partition policy", "partition rules",  NULL};
 static const char *const login_options[] = {
     "config", "json", "password-file", "pin-file", "role", "user", "user-key", "user-module", NULL};
 
