@@ -31,6 +31,11 @@ check "the trail names a new recovery secret" prints 'recovery secret.* from non
 check "an event has its sentence" prints '"sentence": "revoke the client ..gone' officer audit list --json
 check "with old and new values" said '"sentence": "change the rules .* audit from counts to all"'
 check "and its details as before" said '"details": "name=..gone.."'
+run openssl genrsa -out "$work/rsa.key" 2048
+run openssl pkey -in "$work/rsa.key" -pubout -out "$work/rsa.pub"
+run key generate --type aes:256 --label moving --extractable
+run key export --wrapped --label moving --wrapping-key "$work/rsa.pub" --out "$work/moved"
+check "so has an export" prints '"sentence": "export the secret key ..moving' officer audit list --json
 
 # ---- a theft
 

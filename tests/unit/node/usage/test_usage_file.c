@@ -200,7 +200,8 @@ START_TEST(a_crash_in_the_middle_of_zeroes_cuts_only_what_was_written)
     char path[400];
     off_t before = write_groups((unsigned[]){3, 2}, 2, path), after = size_of(path);
 
-    for (off_t size = after - 1; size >= before; size--) {
+    /* The last few bytes of the seal can be zeroes by chance, and the group is then whole. */
+    for (off_t size = after - 8; size >= before; size--) {
         struct usage_file *file;
         uint64_t cut;
 
