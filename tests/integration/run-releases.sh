@@ -65,7 +65,7 @@ state() {
     key list && as_po key deleted && as_po user list && "$quadhsm" partition rules apps &&
         QUADHSM_CONFIG=$work/web/client.yaml "$quadhsm" key list --partition apps --user cora --user-key "$work/cora.pem" &&
         pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
-            --sign -m SHA256-RSA-PKCS --id 01 -i "$so_password" -o "$work/signature" && cksum <"$work/signature"
+            --sign -m SHA256-RSA-PKCS --id 01 -i "$pins/po" -o "$work/signature" && cksum <"$work/signature"
 }
 
 state_note() { state | sort >"$work/state-first" && grep -q cora "$work/state-first"; }
