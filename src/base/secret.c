@@ -47,6 +47,7 @@ struct secret {
     uint8_t *bytes;   /* in memory of sodium_malloc(): the end touches a guard page */
     uint8_t *block;   /* the reusable block around @bytes, or NULL */
     unsigned process; /* the process that locked it; fork() drops locks */
+    bool is_part;     /* of another secret, which owns the bytes */
 };
 
 /* Each entry is a released block or NULL. There is no lock, because a child of fork() might find it
@@ -250,6 +251,19 @@ QH_RESULT secret_from(const void *base, size_t size, struct secret **ret_secret)
     return err;
 }
 
+QH_RESULT secret_part(struct secret *whole, size_t offset, size_t size, struct secret **ret_part)
+{
+    struct secret *part = malloc(sizeof *part);
+
+    QH_ASSERT(offset <= whole->size && size <= whole->size - offset);
+    if (part == NULL) {
+        return QH_ENOMEM;
+    }
+    *part = (struct secret){.size = size, .bytes = whole->bytes + offset, .is_part = true};
+    *ret_part = part;
+    return QH_OK;
+}
+
 static void release_block(struct secret *secret)
 {
     unsigned process = this_process();
@@ -270,7 +284,7 @@ void secret_free(struct secret *secret)
     }
     if (secret->block != NULL) {
         release_block(secret);
-    } else {
+    } else if (!secret->is_part) {
         sodium_free(secret->bytes); /* wipes, unlocks and unmaps */
     }
     free(secret);

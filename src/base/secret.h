@@ -35,6 +35,10 @@ QH_RESULT secret_new(size_t size, struct secret **ret_secret);
 /* The same, filled with a copy of the @size bytes at @base. The caller wipes the original. */
 QH_RESULT secret_from(const void *base, size_t size, struct secret **ret_secret);
 
+/* Make a secret of @size bytes of @whole, which must outlive it. Each other secret takes a page of
+ * locked memory. Errors: QH_ENOMEM. Owns: secret_free(), which leaves the bytes alone. */
+QH_RESULT secret_part(struct secret *whole, size_t offset, size_t size, struct secret **ret_part);
+
 /* Wipe and release; NULL is allowed. */
 void secret_free(struct secret *secret);
 

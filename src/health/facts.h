@@ -273,7 +273,7 @@ const char *facts_gateway_seen(const struct facts_gateway *gateway, char room[FA
  * cluster without replicas and without these settings. */
 void facts_placement(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
 
-/* "the master key is 12 days old, and was replaced once". The text is empty if nothing is known. */
+/* "the master key is 12 days old, after 1 reseal". The text is empty if nothing is known. */
 void facts_master_key_age(const struct facts_master_key *key, char ret_text[FACTS_TEXT_ROOM]);
 
 /* "3 keys, 1 PIN and 0 credentials". Returns false if nothing is exposed. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "crypto/core/seal.h"
 #include "crypto/pki/pki.h"
 #include "hsm/directory_private.h"
 #include "hsm/former.h"
@@ -122,6 +123,37 @@ static bool read_roles(const Qhrec__Partition *message, struct directory_partiti
     return message->n_roles <= HSM_ROLES;
 }
 
+static QH_RESULT open_keys(const struct keyring *keyring, struct bytes wrapped,
+                           struct directory_partition *partition)
+{
+    SECRET_SCOPED struct secret *id_key = NULL;
+    SECRET_SCOPED struct secret *seal_key = NULL;
+    enum qh_err err = keyring_partition_open(keyring, partition->id, wrapped, &id_key);
+
+    if (err == QH_OK) {
+        err = keyring_partition_seal_key(keyring, id_key, partition->first_reseal > 0, &seal_key);
+    }
+    if (err == QH_OK) {
+        err = secret_new(2 * SEAL_KEY_SIZE, &partition->keys);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    memcpy(secret_bytes(partition->keys), secret_view(id_key), SEAL_KEY_SIZE);
+    memcpy(secret_bytes(partition->keys) + SEAL_KEY_SIZE, secret_view(seal_key), SEAL_KEY_SIZE);
+    err = secret_part(partition->keys, 0, SEAL_KEY_SIZE, &partition->id_key);
+    return err == QH_OK
+               ? secret_part(partition->keys, SEAL_KEY_SIZE, SEAL_KEY_SIZE, &partition->seal_key)
+               : err;
+}
+
+static void free_keys(struct directory_partition *partition)
+{
+    secret_free(partition->id_key);
+    secret_free(partition->seal_key);
+    secret_free(partition->keys);
+}
+
 static enum qh_err add_partition(struct build *build, const struct store_record *record,
                                  const void *opened)
 {
@@ -153,17 +185,12 @@ static enum qh_err add_partition(struct build *build, const struct store_record 
     if (message->export > OBJECT_EXPORT_CLEAR) {
         partition.rules.export = OBJECT_EXPORT_NEVER;
     }
-    err = keyring_partition_open(build->keyring, partition.id, wrapped, &partition.id_key);
-    if (err == QH_OK) {
-        err = keyring_partition_seal_key(build->keyring, partition.id_key,
-                                         partition.first_reseal > 0, &partition.seal_key);
-    }
+    err = open_keys(build->keyring, wrapped, &partition);
     if (err == QH_OK && message->marked.len > 0) {
         err = buffer_copy(wire_span(message->marked), &partition.marked);
     }
     if (err != QH_OK) {
-        secret_free(partition.id_key);
-        secret_free(partition.seal_key);
+        free_keys(&partition);
         return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_ECORRUPT;
     }
     build->directory->partitions[build->directory->partition_count++] = partition;
@@ -571,8 +598,7 @@ void directory_free(struct directory *directory)
         return;
     }
     for (unsigned i = 0; i < directory->partition_count; i++) {
-        secret_free(directory->partitions[i].id_key);
-        secret_free(directory->partitions[i].seal_key);
+        free_keys(&directory->partitions[i]);
         buffer_free(&directory->partitions[i].marked);
     }
     for (unsigned i = 0; i < directory->user_count; i++) {

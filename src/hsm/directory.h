@@ -44,10 +44,11 @@ struct directory_partition {
     bool incomplete; /* a restore from a backup has begun, and has not ended */
     uint64_t generation;
     struct rules rules;
-    unsigned first_reseal;                  /* Partition.first_reseal */
-    struct secret *id_key;                  /* makes the ids of names, and never changes */
-    struct secret *seal_key;                /* seals the objects */
-    struct buffer marked;                   /* Partition.marked: ids of keys */
+    unsigned first_reseal;   /* Partition.first_reseal */
+    struct secret *keys;     /* The next two are parts of it, and so lock one page. */
+    struct secret *id_key;   /* makes the ids of names, and never changes */
+    struct secret *seal_key; /* seals the objects */
+    struct buffer marked;    /* Partition.marked: ids of keys */
     struct directory_role roles[HSM_ROLES]; /* by enum hsm_role; PO, CO, CU */
 };
 

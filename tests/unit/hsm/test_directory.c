@@ -113,6 +113,7 @@ START_TEST(partitions_are_found_by_id_and_name_with_their_keys)
     ck_assert_uint_eq(partition->tries_total, 100);
     ck_assert_uint_eq(partition->mod_revision, 3);
     ck_assert_uint_eq(secret_size(partition->seal_key), 32);
+    ck_assert_ptr_eq(secret_view(partition->seal_key), secret_view(partition->id_key) + 32);
     ck_assert_str_eq(partition->roles[HSM_ROLE_CO].verifier, "verifier");
     ck_assert_uint_eq(partition->roles[HSM_ROLE_CO].epoch, 3);
     ck_assert_str_eq(partition->roles[HSM_ROLE_CU].verifier, "");
