@@ -161,7 +161,7 @@ not_found_by_man() {
 
 unknown_names() {
     grep -ohE '^\.(Xr|Fn|Dv|Er|It [A-Z][a-z]) .*' "${sources[@]}" | grep -oE '\<(quadhsm|QUADHSM)_[A-Za-z0-9_]+' | sort -u |
-        comm -23 - <({ grep -ohE '\w+' "$header" "${header%.h}_constants.h" && echo QUADHSM_LOG; } | sort -u)
+        comm -23 - <({ grep -ohE '\w+' "$header" "${header%.h}_constants.h" && printf '%s\n' QUADHSM_AVOID QUADHSM_LOG; } | sort -u)
 }
 
 unexplained_errors() {
