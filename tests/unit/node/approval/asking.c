@@ -135,17 +135,20 @@ void asking_teardown(void)
 void asking_put_key(struct bytes label, bool marked)
 {
     static const uint8_t yes = 1, size[8] = {32}, id[] = {0xab, 0xcd};
-    const struct attribute list[] = {
-        {CKA_TOKEN, {&yes, 1}}, {CKA_VALUE_LEN, {size, sizeof size}},
-        {CKA_LABEL, label},     {CKA_ID, {id, sizeof id}},
-        {CKA_WRAP, {&yes, 1}},  {marked ? CKA_QUADHSM_APPROVAL : CKA_EXTRACTABLE, {&yes, 1}}};
+    const struct attribute list[] = {{CKA_TOKEN, {&yes, 1}},
+                                     {CKA_VALUE_LEN, {size, sizeof size}},
+                                     {CKA_LABEL, label},
+                                     {CKA_ID, {id, sizeof id}},
+                                     {CKA_WRAP, {&yes, 1}},
+                                     {CKA_UNWRAP, {&yes, 1}},
+                                     {marked ? CKA_QUADHSM_APPROVAL : CKA_EXTRACTABLE, {&yes, 1}}};
     const struct mech_params generation = {.type = CKM_AES_KEY_GEN};
     const struct directory_partition *partition = fixture_partition(3);
     struct object *object = NULL, *none = NULL;
     struct record_key key;
     struct buffer value;
 
-    ck_assert_int_eq(object_generate(&generation, (struct attributes){list, 6},
+    ck_assert_int_eq(object_generate(&generation, (struct attributes){list, 7},
                                      (struct attributes){NULL, 0}, &object, &none),
                      QH_OK);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, asking.key));

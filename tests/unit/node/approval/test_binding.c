@@ -119,6 +119,33 @@ START_TEST(uses_are_for_the_named_client_or_for_any)
 }
 END_TEST
 
+static Quadhsm__Request *unwrap_to_token(void)
+{
+    static const uint8_t yes = 1, secret[8] = {CKO_SECRET_KEY}, aes[8] = {CKK_AES};
+    Quadhsm__Request *message =
+        asking_message("unwrap in=3 unwrapping.id=@key mechanism.type=0x2109 wrapped=@@1");
+    Quadhsm__SetAttributes list = {.n_template_ = 0};
+
+    asking_add_attribute(&list, CKA_TOKEN, (struct bytes){&yes, 1});
+    asking_add_attribute(&list, CKA_CLASS, (struct bytes){secret, sizeof secret});
+    asking_add_attribute(&list, CKA_KEY_TYPE, (struct bytes){aes, sizeof aes});
+    message->unwrap->template_ = list.template_;
+    message->unwrap->n_template_ = list.n_template_;
+    return message;
+}
+
+START_TEST(a_freeze_spends_no_use_on_a_key_that_it_would_not_store)
+{
+    asking_put_key(hsm_text("root"), true);
+    asking_prepare("cluster_freeze");
+    asking.role = HSM_ROLE_CO;
+    ck_assert_int_eq(asking_do("approval_ask in=3 key=@key uses=1 within_s=60"), QH_OK);
+    asking_sign();
+    ck_assert_int_eq(asking_send(unwrap_to_token()), QH_EREFUSED);
+    ck_assert_int_eq(asking_do("use in=3 kind=2 ref.id=@key mechanism.type=0x1081 data=@1"), QH_OK);
+}
+END_TEST
+
 START_TEST(a_name_in_a_token_or_for_uses_waits_for_all_nodes)
 {
     asking_put_key(hsm_text("root"), true);
@@ -432,6 +459,7 @@ TEST_MAIN()
     tcase_add_test(test, the_control_socket_is_a_client_of_its_node);
     tcase_add_test(test, an_export_is_for_its_asker_and_its_mechanism);
     tcase_add_test(test, uses_are_for_the_named_client_or_for_any);
+    tcase_add_test(test, a_freeze_spends_no_use_on_a_key_that_it_would_not_store);
     tcase_add_test(test, a_name_in_a_token_or_for_uses_waits_for_all_nodes);
     tcase_add_loop_test(test, an_approval_ends_when_its_object_or_an_old_value_changes, 0,
                         (int)(sizeof changes / sizeof changes[0]));
