@@ -190,7 +190,6 @@ FAULTS = [
     ("a node that has missed the end of a restore", None,
      {'quadhsm_partition_closed{instance="a",partition="apps"}': "0",
       'quadhsm_partition_closed{instance="b",partition="apps"}': "1"}),
-    ("a frozen cluster", "Frozen", finding("a", "frozen")),
     ("a store that is full", "StoreFull",
      {'quadhsm_store_bytes{instance="a"}': "100", 'quadhsm_store_limit_bytes{instance="a"}': "100",
       **finding("a", "store_full")}),
@@ -263,6 +262,7 @@ JUDGED = [
      "Prometheus takes 2 clusters for one, so a healthy one hides the faults of another"),
     ("a control thread that hangs", "NodeHangs", finding("b", "hangs", "beta"), "Node beta hangs"),
     ("overload", "RefusesRequests", finding("a", "overloaded", "beta"), "Node beta is overloaded and refuses requests"),
+    ("a frozen cluster", "Frozen", finding("a", "frozen"), "The cluster is frozen, and refuses changes"),
     *[(kind, "DiskLow", finding("a", kind, "beta"), "The disk of node beta is almost full, or its usage log fails")
       for kind in ("disk_full", "unrecorded")],
     *[(kind, "HistoryDamaged", finding("a", kind), "The history of the cluster is damaged (%s)" % kind.split("_")[-1])
