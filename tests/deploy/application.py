@@ -24,7 +24,7 @@ class Typed(ctypes.Structure):
 
 
 def template(values: dict[int, bytes]) -> tuple[Any, c_ulong]:
-    return (Typed * len(values))(*[(kind, value, len(value)) for kind, value in values.items()]), c_ulong(len(values))
+    return (Typed * len(values))(*[Typed(kind, value, len(value)) for kind, value in values.items()]), c_ulong(len(values))
 
 
 class Application:

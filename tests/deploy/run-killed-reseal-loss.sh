@@ -33,11 +33,9 @@ check_resealed
 
 run reseal_watch
 run killed_until is_restored reseal "${recovery[@]}" --yes
-run process_signal sign STOP # It does not return to the old nodes.
 host_off "$restored"
 check_refused "the last node is not wiped" 1 'new host' deploy reseal "${recovery[@]}" --yes
 run host_wipe "$restored"
 run deploy reseal "${recovery[@]}" --yes
-run process_signal sign CONT
 check_resealed
 finish

@@ -25,10 +25,8 @@ run lead beta
 host_off gamma
 check_refused "without a node, the command goes on to the joins" 1 approval deploy reseal "${recovery[@]}" --yes
 run is_restored
-run process_signal sign STOP # It does not return to the old nodes.
 run host_wipe "$restored"
 check_refused "it restores again, and ends without the lost node" 3 gamma with_officers deploy reseal "${recovery[@]}" --yes
-run process_signal sign CONT
 check "changes do not wait for that node" goes_on make
 run host_on gamma
 run with_officers deploy reseal "${recovery[@]}" --yes

@@ -7,8 +7,15 @@ set -u
 . "$(dirname "$0")/hosts.sh"
 # shellcheck source=tests/deploy/reseals.sh
 . "$(dirname "$0")/reseals.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
+
+reseal() { # WORDS of the guide
+    guide "$quadhsm" "$1" quad.yaml="$file" SECRET="${recovery[1]}" gamma=alpha --yes "${login[@]}"
+}
 
 run pair_deploy
+guide_open doc/guides/reseal.md 'With a deploy file'
 run applications_start
 
 # ---- by plan
@@ -18,7 +25,8 @@ check_refused "the command asks first" 2 yes deploy reseal "${recovery[@]}"
 check_refused "a stolen node must be known" 2 nobody deploy reseal "${recovery[@]}" --stolen nobody --grace 1h --yes
 check_refused "a theft needs a grace period" 2 grace deploy reseal "${recovery[@]}" --stolen beta --yes
 check "nothing is frozen so far" not is_frozen
-run deploy reseal "${recovery[@]}" --yes
+check "so there is nothing to abort" prints 'no reseal has begun' reseal --abort
+run reseal 'quadhsm deploy reseal quad.yaml --recovery SECRET'
 check "the same command line then does nothing" changes_nothing deploy reseal "${recovery[@]}" --yes
 check_resealed
 check "each node has saved its last key uses, also without a majority" ls "$work"/hosts/{alpha,beta}/var/backups/quadhsm/*.audit
@@ -30,16 +38,16 @@ run host_steal alpha
 host_off alpha
 run soon is_cut_off beta
 run reseal_watch
-theft=(deploy reseal "${recovery[@]}" --stolen alpha --grace 1h --yes)
-check_refused "the last node is not wiped without a new host" 1 'host' "${theft[@]}"
+check_refused "the last node is not wiped without a new host" 1 'new host' reseal --stolen
 check "it has its data" nodes_are_untouched
 run host_add gamma east
 run reseal_watch
-run "${theft[@]}"
-check "the same command line then does nothing" changes_nothing "${theft[@]}"
+run reseal --stolen
+check "the same command line then does nothing" changes_nothing reseal --stolen
 check_resealed
 
 host_off "${nodes[@]}"
 run host_on "${nodes[@]}"
 check "the new key files unlock the nodes after a power cut" soon is_whole
+guide_close
 finish

@@ -1,21 +1,14 @@
 #!/bin/bash
-# `quadhsm deploy reseal` on a quad with a witness, approvals, shares and a gateway, as doc/guides/reseal.md says: first after
-# the theft of a node that still runs, and then by plan. Ends with "N passed, N failed".
-# shellcheck disable=SC2317 # check calls the functions
+# `quadhsm deploy reseal` on a quad with a witness, approvals, shares and a gateway, after the theft of a node that still runs.
+# run-killed-reseal-quad.sh also has a planned one. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/deploy/hosts.sh
 . "$(dirname "$0")/hosts.sh"
 # shellcheck source=tests/deploy/reseals.sh
 . "$(dirname "$0")/reseals.sh"
-# shellcheck source=tests/lib/guide.sh
-. "$(dirname "$0")/../lib/guide.sh"
 
-reseal() { # WORDS of the guide
-    guide "$quadhsm" "$1" quad.yaml="$file" SECRET="${recovery[1]}" --yes "${login[@]}"
-}
-
+theft=(deploy reseal "${recovery[@]}" --stolen gamma --grace 1h --yes)
 run quad_deploy
-guide_open doc/guides/reseal.md 'With a deploy file'
 run applications_start
 
 # The file keeps a client that is revoked, and the new audit trail does not tell of that.
@@ -23,32 +16,23 @@ run sed -i 's/^clients: \[/&{name: gone, partitions: [apps]}, /' "$file"
 run with_officers deploy apply
 run with_officers "$quadhsm" client revoke gone --yes "${login[@]}"
 
-# ---- after a theft
-
 run lead alpha
 run host_steal gamma
 run reseal_watch
-check_refused "the removal waits for the officers" 1 approval reseal --stolen
-check "the owner can still go back" reseal --abort
+check_refused "the removal waits for the officers" 1 approval "${theft[@]}"
+check "the owner can still go back" deploy reseal --abort
 check "no node has lost anything" nodes_are_untouched
-run with_officers reseal --stolen
-check "the same command line then does nothing" changes_nothing reseal --stolen
+run with_officers "${theft[@]}"
+check "the same command line then does nothing" changes_nothing "${theft[@]}"
 check_resealed
 check "the gateway trusts only the new authority" cmp "$new/ca.crt" "$(find "$work/hosts/gate1" -name ca.crt)"
 
 run host_add epsilon west
 check "apply adds a successor" with_officers deploy apply
-
-# ---- by plan
-
-run reseal_watch
-run with_officers reseal 'quadhsm deploy reseal quad.yaml --recovery SECRET'
-check_resealed
 check "no disk has a key that unlocks its node" prints_no . find "$work/hosts" -name unlock.key ! -path '*/omega/*'
 
 host_off "${nodes[@]}"
 run host_on "${nodes[@]}"
 check "the new shares unlock a node after a power cut" node_control unlock alpha --share="$new"/unlock-shares/share-{1,2}.txt
 check "and the others follow" soon is_whole
-guide_close
 finish
