@@ -96,6 +96,8 @@ check "its role is unlocked" as_po role unlock --role co
 check "a backup is made" "$quadhsm" backup create frozen.qhbackup
 check "and passes a drill" drills frozen.qhbackup
 check "the trail is exported" officer_alone audit export trail
+check "a node's own export says how to verify it" prints 'only the uses at alpha, so verify it with --without' \
+    "$quadhsm" audit export own-trail --control "$(socket alpha)"
 node_config omega north witness
 check "a node joins" node_join omega
 run soon reports '"voters_alive": *3,' cluster status --json

@@ -39,6 +39,8 @@ check "so has an export" prints '"sentence": "export the secret key ..moving' of
 
 # ---- a theft
 
+run partition_make counted
+partition=counted run key generate --type ec:P-256 --label web
 run officer audit export "$work/early.audit"
 run copy
 run reseal_freeze
@@ -46,9 +48,11 @@ run officer audit list # waits until the events are in blocks
 run reseal_backup
 old_key=$(cat "$reseal/old-audit.pub")
 old_secret=$reseal/old-recovery.txt
+partition=counted run sign
 check "a node exports without a login" "$quadhsm" audit export "$work/local.audit" --control "$(socket alpha)"
 check "with its uses" prints ' sign ' verify "$work/local.audit" "$old_key" --key web
-run reseal_file --stolen --grace 1h --revoke taken
+check "also those that it has only counted" prints ' sign ' verify "$work/local.audit" "$old_key" --partition counted
+check "a frozen backup causes no warning" prints_no 'not frozen' reseal_file --stolen --grace 1h --revoke taken
 run reseal_restore alpha
 run reseal_thaw
 new_key=$(cat "$reseal/new/audit.pub")
@@ -57,7 +61,7 @@ check "the first event is the reseal" prints '"operation": "cluster_reseal"' \
     grep -m 1 '"operation"' <(officer audit list --json)
 check "it has the facts" prints "stolen=yes grace_s=3600 old_audit_key=$old_key .* revoked=taken" officer audit list --json
 check "no old event is signed again" not said '"operation": "node_init"'
-check "a search says where the trail begins" prints 'began anew' officer audit list --key web
+check "a search says where the trail begins" prints 'began anew .*[0-9] UTC:' officer audit list --key web
 run sign
 check "and finds a version that was made before" prints ' sign ' officer audit list --key web:v1
 run officer audit export "$work/new.audit"

@@ -131,7 +131,8 @@ static int copy_chains(struct export *export)
 
 /* Say now what `verify` will say, while there may still be a remedy. A flawed usage log is exported
  * all the same, because it is evidence. Returns the names of the nodes with missing uses. */
-static json_t *tell_lacks(const struct audit_chains *chains, const struct output *output)
+static json_t *tell_lacks(const struct audit_chains *chains, const char *local,
+                          const struct output *output)
 {
     json_t *names = json_array();
     struct audit_missing missing;
@@ -144,18 +145,25 @@ static json_t *tell_lacks(const struct audit_chains *chains, const struct output
     for (size_t i = 0; i < chains->nodes.count; i++) {
         const struct audit_node *node = &chains->nodes.list[i];
 
-        if (audit_missing_find(&chains->nodes, node, &missing)) {
+        if (!audit_missing_find(&chains->nodes, node, &missing)) {
+            continue;
+        }
+        if (local == NULL || strcmp(node->name, local) == 0) {
             output_aside(output, "quadhsm: ", "uses of keys of node %s: %s", node->name,
                          missing.what);
             output_aside(output, "  ", "%s; this file verifies only with --without %s",
                          missing.remedy, node->name);
-            (void)json_array_append_new(names, cli_json_text(node->name));
+        } else {
+            output_aside(output, "quadhsm: ",
+                         "the file has only the uses at %s, so verify it with --without %s", local,
+                         node->name);
         }
+        (void)json_array_append_new(names, cli_json_text(node->name));
     }
     return names;
 }
 
-static void tell_export(const struct export *export)
+static void tell_export(const struct export *export, const char *local)
 {
     const struct output *output = &export->cli->output;
     const struct audit_checker *trail = &export->chains.trail;
@@ -163,7 +171,7 @@ static void tell_export(const struct export *export)
     uint64_t uses = audit_chains_uses(&export->chains);
     json_t *result = result_json(path, trail, uses);
 
-    (void)json_object_set_new(result, "without", tell_lacks(&export->chains, output));
+    (void)json_object_set_new(result, "without", tell_lacks(&export->chains, local, output));
     (void)output_result(output, result,
                         "%s has events %" PRIu64 " to %" PRIu64 ", and %" PRIu64
                         " events of uses of keys",
@@ -238,7 +246,7 @@ static int export_all(struct cli *cli, const char *local, struct staged *file)
         audit_kept_exported(cli, &export.chains.trail);
     }
     if (status == EXIT_DONE) {
-        tell_export(&export);
+        tell_export(&export, local);
     }
     audit_chains_close(&export.chains);
     return status;

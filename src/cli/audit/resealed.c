@@ -51,7 +51,7 @@ void audit_resealed_notice(const struct output *output, const struct audit_check
 
     if (trail->reseal_event > 0 && since_unix_ms < trail->reseal_unix_ms) {
         output_aside(output, "quadhsm: ",
-                     "the trail began anew with the reseal of %s UTC: for earlier events and uses, "
+                     "the trail began anew with the reseal of %s: for earlier events and uses, "
                      "run `quadhsm audit verify` with a filter on an earlier export",
                      output_time(trail->reseal_unix_ms / 1000, TIME_MINUTE, time));
     }

@@ -225,6 +225,11 @@ QH_RESULT usage_page_read(struct request *request)
     if (err != QH_OK) {
         return err;
     }
+    /* An export on the node precedes its wipe, so no later one gets the counted uses. */
+    if (request->node->usage != NULL && request->origin == REQUEST_FROM_CONTROL &&
+        wanted->after == 0) {
+        usage_flush(request->node->usage);
+    }
     if (request->node->usage == NULL ||
         !usage_look_back(request->node->usage, &page.place, &page.head)) {
         return page.mark != 0 ? add_empty_chain(&page) : QH_OK; /* nothing was recorded here yet */

@@ -17,7 +17,8 @@
 #include "proto/audit.pb-c.h"
 #include "raft-glue/replica.h"
 
-#define LOOK_MS 1000u /* the writer checks the time at least this often */
+#define LOOK_MS 1000u  /* the writer checks the time at least this often */
+#define FLUSH_MS 5000u /* how long usage_flush() waits */
 
 struct usage {
     struct node *node;
@@ -34,6 +35,10 @@ struct usage {
     /* Since the counts were written: refused uses and changes, and use.of_stranger. */
     _Atomic unsigned failures, strangers;
     _Atomic uint64_t refused;
+    _Atomic uint64_t flushes_asked;
+    struct mutex mutex; /* protects the next two fields; only the writer changes them */
+    struct condition flushed;
+    uint64_t flushes_done;
 };
 
 /* ---- any thread ---- */
@@ -354,6 +359,19 @@ bool usage_ended(struct usage *usage)
     return atomic_load(&usage->ended);
 }
 
+void usage_flush(struct usage *usage)
+{
+    uint64_t until_ms = clock_monotonic_ms() + FLUSH_MS;
+    uint64_t number = atomic_fetch_add(&usage->flushes_asked, 1) + 1;
+
+    usage_queue_wake(usage->queue);
+    mutex_lock(&usage->mutex);
+    while (usage->flushes_done < number &&
+           condition_wait_until(&usage->flushed, &usage->mutex, until_ms)) {
+    }
+    mutex_unlock(&usage->mutex);
+}
+
 bool usage_look(struct usage *usage, struct usage_place *ret_place, struct usage_head *ret_head)
 {
     return usage_writer_look(usage->writer, ret_place, ret_head);
@@ -416,6 +434,14 @@ static struct usage_entry *add_counts(struct usage *usage, struct usage_entry *l
     return list;
 }
 
+static void note_flushed(struct usage *usage, uint64_t number)
+{
+    mutex_lock(&usage->mutex);
+    usage->flushes_done = number;
+    condition_broadcast(&usage->flushed);
+    mutex_unlock(&usage->mutex);
+}
+
 static void *run(void *data)
 {
     struct usage *usage = data;
@@ -428,9 +454,11 @@ static void *run(void *data)
         bool ending = atomic_load(&usage->ending) && !atomic_load(&usage->ended);
         struct usage_entry *list = usage_queue_take(usage->queue, ending ? 1 : LOOK_MS);
         uint64_t now_ms = clock_monotonic_ms();
+        uint64_t asked = atomic_load(&usage->flushes_asked);
+        bool flushes = asked > usage->flushes_done;
 
         pulse_beat(&usage->pulse);
-        if (last || now_ms - counts_ms >= USAGE_COUNT_MS) {
+        if (last || flushes || now_ms - counts_ms >= USAGE_COUNT_MS) {
             counts_ms = now_ms;
             list = add_counts(usage, list);
         }
@@ -438,6 +466,9 @@ static void *run(void *data)
         usage_writer_tick(usage->writer, now_ms);
         if (list != NULL || atomic_load(&usage->failing)) {
             atomic_store(&usage->failing, !usage_writer_write(usage->writer, list));
+        }
+        if (flushes) {
+            note_flushed(usage, asked);
         }
         if (last) {
             usage_writer_rest(usage->writer);
@@ -468,6 +499,8 @@ QH_RESULT usage_start(struct node *node)
         return QH_ENOMEM;
     }
     usage->node = node;
+    mutex_init(&usage->mutex);
+    condition_init(&usage->flushed);
     err = usage_counts_new(&usage->counts);
     if (err == QH_OK) {
         err = usage_queue_new(node, &usage->queue);

@@ -54,6 +54,9 @@ void usage_send_away(struct usage *usage, bool on);
 void usage_end(struct usage *usage);
 bool usage_ended(struct usage *usage);
 
+/* Write the counts now, and wait for that unless the disk hangs. Thread: a worker. */
+void usage_flush(struct usage *usage);
+
 /* Return where the log is, and its first and last use. False: there is none yet. Any thread. */
 bool usage_look(struct usage *usage, struct usage_place *ret_place, struct usage_head *ret_head);
 /* The same, but right after a start it waits a moment until the usage log is open. The node must be
