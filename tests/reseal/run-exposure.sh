@@ -66,6 +66,7 @@ check "and the trash, the PINs and the token" evaluate \
 check "an auditor sees which versions are safe" prints '^apps +data +1-2 +[0-9]+$' \
     "$quadhsm" cluster exposure --user audrey --password-file "$pins/cu"
 check "key show has the flag" prints '^exposed ' key show signer
+check "key request warns" grep 'key signer is exposed' <(key request signer --out "$work/request" 2>&1)
 check "key list has it" prints 'signer .* active,exposed' key list
 check "also for older versions" prints 'active +data:v[0-9]+ and 2 more, 2 exposed' key list
 check "the status warns, and stays healthy" status_has "$warns"' and health == "healthy"'
@@ -89,6 +90,7 @@ check "the warning ends, and the marks stay" status_has \
     "not $warns and master_key.grace_ends_unix_s is None and master_key.exposed_pins == 7"
 check "the trail has the end" prints 'end the grace period' officer audit list --operation grace_end
 check "and the acknowledgement" prints 'end the warning' officer audit list --operation exposure_acknowledge
+partition=bulk run key wrapping-key --out "$work/first.pem"
 run officer partition delete bulk --force --yes
 run reseal_by_hand alpha --stolen --grace 0s
 check "another theft warns again" status_has "$warns"
@@ -103,10 +105,15 @@ run officer user reset audrey --role auditor --new-password-file "$pins/cu"
 check "a PIN that is set again stays exposed" status_has 'master_key.exposed_pins == 4'
 run as_po role init --role cu --new-pin-file "$work/another" --overlap 1h
 check "so does the previous PIN during an overlap" report_has '[pin.kind for pin in pins if pin.role == "cu"] == ["previous-pin"]'
+run as_po role init --role cu --new-pin-file "$pins/cu"
+check "also if it is set back" report_has '[pin.kind for pin in pins if pin.role == "cu"] == ["pin"]'
+run as_po role init --role cu --new-pin-file "$work/another" --overlap 1h
 run "$quadhsm" role passwd --partition apps --role cu --pin-file "$work/another" --end-overlap
 run as_po credential add program --role cu --token --replace "$(evaluate 'credentials[0].id' "$work/report")"
+run officer cluster exposure --acknowledge
 run as_po key undelete gone
 check "a key from the trash is exposed" prints '"exposed": true' key show gone --json
+check "and ends the acknowledgement" status_has "$warns"
 for name in signer data fresh gone; do
     run key destroy "$name" --yes
 done
@@ -115,5 +122,19 @@ run as_po role passwd --role po --new-pin-file "$work/another"
 check "one password keeps the warning" prints 'exposed 0 keys, 1 PIN and 0 credentials' "$quadhsm" cluster status
 run "$quadhsm" user passwd audrey --role auditor --password-file "$pins/cu" --new-password-file "$work/another"
 check "an empty list ends it" status_has "not $warns"
+
+# ---- new secrets that would depend on an exposed key
+
+key_warns() { key "$@" 2>&1 | grep 'warning: key wrapping-key is exposed'; }
+
+run officer cluster exposure --acknowledge
+run officer partition undelete bulk
+check "a partition from the trash ends the acknowledgement" status_has "$warns"
+partition=bulk
+run soon key show wrapping-key
+run soon key generate --type aes:256 --label moving --extractable
+check "key wrapping-key warns" key_warns wrapping-key --out "$work/second.pem"
+check "key export warns" key_warns export moving --wrapped --wrapping-key wrapping-key --out "$work/moved"
+check "key import warns" key_warns import --wrapped "$work/moved" --wrapping-key wrapping-key --type aes --label moved
 
 finish

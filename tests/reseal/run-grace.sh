@@ -88,6 +88,8 @@ run officer cluster exposure --end-grace
 check "then the application is logged out" holder $not_logged_in make fourth
 check_refused "and the kept login" 4 'log in again' kept key list --partition apps --role co
 check "the exposed access key has ended" soon access_key_gets 401 first
+status_says() { "$quadhsm" cluster status --json | grep "$1"; }
+check "the status invents no time for that" soon status_says 'was exposed, and has ended'
 check "a new one works" soon access_key_gets 200 second
 check "the gateway logs in again with a bearer token, without a failure" token_works shop
 check "a token from between the reseals works too" token_works till

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "cli/core/outfile.h"
 #include "cli/keyfile/keyfile.h"
+#include "cli/object/describe.h"
 #include "cli/object/find.h"
 #include "cli/object/transfer.h"
 #include "crypto/mech/mech.h"
@@ -157,6 +158,10 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
             wrapping = keyfind_only(cli, &found, KEYFIND_PUBLIC | KEYFIND_SECRET, name);
             status = wrapping != NULL ? EXIT_DONE : EXIT_FAILED;
         }
+    }
+    /* The public half of a pair wraps, but the private half has the flag. */
+    for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
+        keyinfo_warn_exposed(&cli->output, found.objects[i], "open the file");
     }
     return status == EXIT_DONE ? wrap(cli, token, key, wrapping, hash) : status;
 }

@@ -7,6 +7,7 @@
 #include "cli/core/outfile.h"
 #include "cli/key/importer.h"
 #include "cli/key/names.h"
+#include "cli/object/describe.h"
 #include "cli/object/transfer.h"
 #include "cli/term/progress.h"
 #include "client/api/parameter_set.h"
@@ -121,6 +122,7 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
                            "it is not an RSA key that may unwrap; name another with --label",
                            "key %s", label);
     }
+    keyinfo_warn_exposed(&cli->output, found.list[0], "open all that is wrapped for it");
     return write_public(cli, found.list[0], label, false);
 }
 
@@ -377,6 +379,7 @@ static int import_key(struct incoming *incoming)
     if (status != EXIT_DONE) {
         return status;
     }
+    keyinfo_warn_exposed(&incoming->importer->cli->output, incoming->wrapping, "open the file");
     importer_add(incoming->importer, incoming->key, is_new);
     if (incoming->type->object_class == CKO_PRIVATE_KEY) {
         status = create_public(incoming->importer, incoming->key);

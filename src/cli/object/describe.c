@@ -302,6 +302,19 @@ void keyinfo_add_cells(const struct keyinfo *info, struct table *table)
     table_cell(table, STYLE_PLAIN, "%s", info->usage);
 }
 
+void keyinfo_warn_exposed(const struct output *output, const struct quadhsm_object *key,
+                          const char *misuse)
+{
+    struct keyinfo info;
+
+    keyinfo_of(key, &info);
+    if (info.exposed) {
+        output_aside(output, "quadhsm: ",
+                     "warning: key %s is exposed, so a thief can %s: use a new key instead",
+                     info.label[0] != '\0' ? info.label : info.handle, misuse);
+    }
+}
+
 bool keyinfo_stops_libp11(uint64_t object_class, uint64_t key_type)
 {
     return (object_class == CKO_PRIVATE_KEY || object_class == CKO_PUBLIC_KEY) &&

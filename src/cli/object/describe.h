@@ -32,6 +32,10 @@ void keyinfo_add_cells(const struct keyinfo *info, struct table *table);
 /* Return a static warning if an import finds a key whose CKA_EXTRACTABLE is not @wanted. */
 const char *keyinfo_explain_extractable(const struct quadhsm_object *object, bool wanted);
 
+/* If @key is exposed, warn on standard error that a thief can @misuse, except with --json. */
+void keyinfo_warn_exposed(const struct output *output, const struct quadhsm_object *key,
+                          const char *misuse);
+
 /* Does libp11 0.4.12 find no key at all in a partition that has an object of this kind? */
 bool keyinfo_stops_libp11(uint64_t object_class, uint64_t key_type);
 bool keyinfo_object_stops_libp11(const struct quadhsm_object *object);

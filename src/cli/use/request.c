@@ -390,6 +390,7 @@ int use_run_request(struct cli *cli)
         status = usekey_open(cli, CKF_SIGN, &draft.key);
     }
     if (status == EXIT_DONE) {
+        keyinfo_warn_exposed(&cli->output, draft.key.first, "use its certificate");
         status = begin(&draft, self_signed);
     }
     if (status == EXIT_DONE) {

@@ -102,7 +102,10 @@ static void say(const struct survey *survey, enum facts_concern concern, struct 
     char time[32];
 
     say_credential(text, survey, survey->first[concern]);
-    if (concern == FACTS_CREDENTIAL_ENDS) {
+    if (concern == FACTS_CREDENTIAL_ENDS && credential->exposed &&
+        directory_credential_has_ended(credential, survey->now_unix_ms)) {
+        text_add(text, " was exposed, and has ended"); /* The end of a past grace is not kept. */
+    } else if (concern == FACTS_CREDENTIAL_ENDS) {
         text_add(text, " %s at %s UTC",
                  credential->ends_unix_ms > survey->now_unix_ms ? "ends" : "has ended",
                  text_time(credential->ends_unix_ms / 1000, "%Y-%m-%d %H:%M", time, sizeof time));

@@ -499,7 +499,7 @@ static const struct directory_role *auth_of(const struct request *request, enum 
 bool login_is_exposed(const struct request *request, enum hsm_role role, const uint8_t *user,
                       const struct secret *pin)
 {
-    char verifier[PASSWORD_VERIFIER_SIZE] = "";
+    char verifier[PASSWORD_VERIFIER_SIZE] = "", previous[PASSWORD_VERIFIER_SIZE] = "";
     const struct directory_role *auth;
 
     view_enter();
@@ -507,8 +507,12 @@ bool login_is_exposed(const struct request *request, enum hsm_role role, const u
     if (auth != NULL && auth->exposed) {
         memcpy(verifier, auth->verifier, sizeof verifier);
     }
+    if (auth != NULL && auth->old_exposed) {
+        memcpy(previous, auth->old_verifier, sizeof previous);
+    }
     view_leave();
-    return verifier[0] != '\0' && password_check(pin, verifier) == QH_OK;
+    return (verifier[0] != '\0' && password_check(pin, verifier) == QH_OK) ||
+           (previous[0] != '\0' && password_check(pin, previous) == QH_OK);
 }
 
 bool login_make_verifier(struct request *request, struct secret **pin,

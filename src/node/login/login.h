@@ -105,7 +105,7 @@ void login_submit(struct request *request, void (*run)(struct request *request))
 /* Check the PIN and set login->right. Returns false if the request was answered or handed on. */
 bool login_verify(struct request *request);
 
-/* Is @pin the present PIN of @role, or of its @user unless that is NULL, and exposed? Setting
+/* Is @pin an exposed PIN in the record of @role, or of its @user unless that is NULL? Setting
  * it again then replaces nothing. That is not refused, because a refusal would let an officer try
  * PINs without a count. Thread: the slow worker. */
 bool login_is_exposed(const struct request *request, enum hsm_role role, const uint8_t *user,

@@ -31,6 +31,7 @@ QH_RESULT bring_back_open(struct bring_back *back, const struct request *request
 
     edits_init(&back->edits, request, &context, store);
     back->from_backup = from_backup;
+    back->exposes = false;
     back->detail = ret_detail;
     back->answer_count = 0;
     return trash_index_open(&back->trash, store, partition->id);
@@ -436,6 +437,7 @@ QH_RESULT bring_back_object(struct bring_back *back, const struct object *object
         back->edits.returns_names = true;
         result.is_displaced = named_return_is_spare(named_name(now), named_name(object));
     }
+    back->exposes |= object->exposed && !result.was_there;
     *ret_result = result;
     return QH_OK;
 }

@@ -39,4 +39,10 @@ QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object
 QH_RESULT bring_back_commit(const struct bring_back *back, struct request *request,
                             struct change_list *changes);
 
+/* Call this once in a change that brings back a partition, a user or an exposed key. The officers
+ * have acknowledged a list without them, so the status warns again of all that is exposed. This
+ * also does the work of role_record_touch_settings(), and has its errors. */
+QH_RESULT bring_back_renew_warning(const struct request *request, const struct store *store,
+                                   struct change_list *changes);
+
 #endif

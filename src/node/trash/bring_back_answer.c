@@ -7,6 +7,7 @@
 #include "hsm/lifecycle.h"
 #include "node/admin/admin.h"
 #include "node/change/room.h"
+#include "node/login/role_record.h"
 #include "node/object/labels.h"
 #include "node/object/to_trash.h"
 #include "node/request/node.h"
@@ -198,4 +199,22 @@ QH_RESULT bring_back_commit(const struct bring_back *back, struct request *reque
                ? room_for_objects(request, back->edits.store, back->edits.context.partition,
                                   edits_count_new(&back->edits), changes)
                : err;
+}
+
+QH_RESULT bring_back_renew_warning(const struct request *request, const struct store *store,
+                                   struct change_list *changes)
+{
+    const struct control *control = request->node->control;
+    struct record_key key = record_key_settings();
+    MESSAGE_SCOPED Qhrec__Settings *settings = NULL;
+    enum qh_err err = control_load_record(control, &key, &qhrec__settings__descriptor, &settings);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (!settings->exposure_acknowledged) {
+        return role_record_touch_settings(control_keyring(control), store, changes);
+    }
+    settings->exposure_acknowledged = false;
+    return change_update_record(changes, control, &key, &settings->base);
 }

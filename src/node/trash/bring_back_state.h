@@ -9,6 +9,7 @@ struct bring_back {
     struct edits edits;
     struct trash_index trash;
     bool from_backup;
+    bool exposes;        /* An exposed key comes back. */
     const char **detail; /* of an error */
     Quadhsm__KeptInfoList *answer;
     unsigned answer_count;

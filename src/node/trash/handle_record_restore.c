@@ -11,7 +11,6 @@
 #include "node/change/room.h"
 #include "node/control/trash.h"
 #include "node/login/credential_return.h"
-#include "node/login/role_record.h"
 #include "node/trash/bring_back.h"
 #include "wire/frame.h"
 #include "wire/detail.h"
@@ -391,8 +390,8 @@ static enum qh_err build_record_restore(struct request *request, const struct st
             err = restore_object(&restoring, key, value);
         }
     }
-    if (err == QH_OK && restoring.names_change) {
-        err = role_record_touch_settings(view_keyring(request->node->view), store, list);
+    if (err == QH_OK && (restoring.names_change || restoring.back.exposes)) {
+        err = bring_back_renew_warning(request, store, list);
     }
     if (err == QH_OK) {
         err = finish(&restoring);

@@ -11,7 +11,6 @@
 #include "node/control/control.h"
 #include "node/control/trash.h"
 #include "node/login/credential_return.h"
-#include "node/login/role_record.h"
 #include "node/trash/bring_back.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
@@ -282,7 +281,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
         change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
         change_put(restoring->list, record_key_bytes(key),
                    value.size > 0 ? buffer_bytes(value) : restoring->record.value);
-        err = role_record_touch_settings(keyring, restoring->store, restoring->list);
+        err = bring_back_renew_warning(restoring->request, restoring->store, restoring->list);
     }
     return err;
 }
@@ -411,6 +410,9 @@ static QH_RESULT change_objects(struct restoring restoring)
     }
     if (err == QH_OK) {
         err = bring_back_commit(&back, request, restoring.list);
+    }
+    if (err == QH_OK && back.exposes) {
+        err = bring_back_renew_warning(request, restoring.store, restoring.list);
     }
     bring_back_close(&back);
     return err;
