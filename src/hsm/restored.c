@@ -62,6 +62,7 @@ static bool leave_out(struct restored *restored, const struct backup_file_record
     }
     restored->left_out.join_tokens += text_begins(record->key, "c/t/");
     restored->left_out.approvals += text_begins(record->key, "q/");
+    restored->was_frozen |= text_begins(record->key, "c/freeze");
     return kind->restore != RESTORE_KEEPS_RESEALED || !is_resealed(restored, record);
 }
 

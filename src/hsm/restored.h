@@ -76,6 +76,7 @@ struct restored { /* all zero at first */
     uint64_t now_unix_ms; /* the time of the restore */
     struct restored_rank rank;
     struct restored_left_out left_out;
+    bool was_frozen; /* when the backup was made; @directory tells whether the freeze stays */
     struct secret *cmk;
     struct keyring *keyring;
     struct store *store;

@@ -24,6 +24,9 @@ run officer client enroll gateway --gateway --partition apps --out gateway
 run "$quadhsm" user add shop --role co --partition apps --gateway gateway --pin-file "$pins/po"
 run "$quadhsm" credential add shop --role co --access-key --partition apps --pin-file "$pins/po"
 run client_make taken apps
+run client_make idle apps
+run officer client deny idle --partition apps --yes
+run officer cluster unlock-policy --members allow
 run client_make web apps
 run "$quadhsm" backup create old.qhbackup
 old_key=$(officer audit key) || give_up "the trail has no key"
@@ -58,15 +61,21 @@ check_refused "two commands do not write one folder" 1 "another reseal" \
 # ---- the folder
 
 check "a backup is resealed while no node runs" prints "was read back" \
-    reseals --out new/ --stolen --grace 1h --revoke taken --revoke gateway --revoke taken --public-key "$old_key"
+    reseals --out new/ --stolen --grace 1h --revoke taken --revoke gateway --revoke taken --members deny --public-key "$old_key"
 cp printed plan
 check "the remains of a killed command are gone" not test -e new.reseal-part
 check "the plan lists the last change first" is_listed_before "client +web" "credential .*access key of shop"
 check "it warns of the access key" grep -q "access key QUADHSM.* ends 1h after the reseal, and the thief" plan
+check "and of the old password" grep "never set the old one" plan
+check "and that the cluster was not frozen" grep "was not frozen" plan
+check "it has the end of the grace" grep "the grace ends at about 2" plan
+check "a client has its date and its rights" grep -E "idle +2[0-9]{3}-.* for no partition" plan
+check "the settings are those of the result" grep "backup keep: not set.*members unlock: no" plan
 check "the secrets are split as before" has_files new audit.pub ca.crt recovery/share-{1,2,3}.txt resealed.qhbackup so-password \
     unlock-shares/share-{1,2}.txt
 check "only the public files are readable" prints_no . find new -perm /077 ! -name ca.crt ! -name audit.pub
 check "the new secret proves the origin" prints "recovery secret proves" "$quadhsm" backup verify new/resealed.qhbackup "${new_shares[@]}"
+check "its keys are listed as exposed" prints 'first .*exposed' "$quadhsm" backup contents new/resealed.qhbackup "${new_shares[@]}"
 check "and so does the new audit key" "$quadhsm" backup verify new/resealed.qhbackup --public-key "$(cat new/audit.pub)"
 check_refused "the old secret does not open it" 1 "another recovery secret" "$quadhsm" backup verify new/resealed.qhbackup "${shares[@]}"
 check "a backup comes from a pipe" prints '"reseals": 1' from_pipe --recovery typed --whole --out other/whole --yes --json
@@ -74,8 +83,11 @@ check "and gets a whole secret on request" test -s other/whole/recovery.txt
 
 # ---- the cluster
 
+run reseals --out brief --whole --stolen --grace 1s
+asks_to_restore() { "$quadhsm" backup restore brief/resealed.qhbackup --recovery brief/recovery.txt --config alpha.yaml; }
+check "a restore warns of a grace that is over" soon fails_with 2 "grace period of the reseal ended" asks_to_restore
 cat new/recovery/share-[12].txt >"$recovery_secret"
-check "the backup is restored" node_restore alpha new/resealed.qhbackup
+check "the backup is restored" prints "grace period of the reseal ends" node_restore alpha new/resealed.qhbackup
 check "the cluster is frozen" node_is_frozen alpha
 check_refused "the old password has ended" 4 "wrong" officer cluster freeze --off
 so_password=$work/new/so-password

@@ -37,6 +37,9 @@ static QH_RESULT visit_opened(struct walk *walk, const struct store_record *reco
         attributes[i] = quadhsm_bytes(from->attributes[i].type, from->attributes[i].value.base,
                                       from->attributes[i].value.size);
     }
+    if (from->exposed) {
+        attributes[object.attribute_count++] = quadhsm_flag(CKA_QUADHSM_EXPOSED, true);
+    }
     return walk->visit(walk->data, record, &object);
 }
 

@@ -100,13 +100,15 @@ static json_t *result_json(const struct resealing *resealing, const char *folder
 
     recovery_id(made->backup_key, id);
     recovery_id_text(id, key_id);
-    result = json_pack(
-        "{s:o, s:o, s:I, s:I, s:I, s:b, s:s, s:o, s:o, s:o}", "folder", cli_json_text(folder),
-        "cluster", cli_json_text(old->head.cluster_name), "records", (json_int_t)made->record_count,
-        "dropped_damaged", (json_int_t)made->damaged_count, "reseals", (json_int_t)made->reseals,
-        "exposed", made->exposes, "recovery_key", key_id, "audit_key",
-        cli_json_hex(made->audit_key, AUDIT_PUBLIC_SIZE), "old_audit_key",
-        cli_json_hex(old->audit_key, AUDIT_PUBLIC_SIZE), "kept", reseal_plan_rows(old));
+    result = json_pack("{s:o, s:o, s:I, s:I, s:I, s:b, s:s, s:o, s:o, s:o}", "folder",
+                       cli_json_text(folder), "cluster", cli_json_text(old->head.cluster_name),
+                       "records", (json_int_t)made->record_count, "dropped_damaged",
+                       (json_int_t)made->damaged_count, "reseals", (json_int_t)made->reseals,
+                       "exposed", made->exposes, "recovery_key", key_id, "audit_key",
+                       cli_json_hex(made->audit_key, AUDIT_PUBLIC_SIZE), "old_audit_key",
+                       cli_json_hex(old->audit_key, AUDIT_PUBLIC_SIZE), "kept",
+                       reseal_plan_rows(&resealing->job, old));
+    (void)json_object_set_new(result, "was_frozen", json_boolean(old->was_frozen));
     backup_input_add_origin(result, &resealing->input);
     return result;
 }
@@ -152,8 +154,35 @@ static void say_done(const struct resealing *resealing, const char *folder)
         output,
         "next: restore it with `quadhsm backup restore`, join the other nodes, and run `quadhsm "
         "cluster freeze --off`. Then hand the secrets to their keepers, and delete their files. "
-        "Keep "
-        "the old recovery secret for older backups");
+        "Keep the old recovery secret for older backups");
+}
+
+static void say_backup(const struct output *output, const char *lead,
+                       const struct backup_input *input)
+{
+    const struct backup_file_head *head = &input->restored.head;
+    char made[OUTPUT_TIME_ROOM];
+
+    output_say(output, "%scluster %s as of revision %" PRIu64 ", made %s by %s", lead,
+               head->cluster_name, head->revision,
+               output_time(head->made_unix_s, TIME_MINUTE, made), head->node);
+    backup_input_say_origin(output, input);
+}
+
+static void say_plan(const struct resealing *resealing)
+{
+    const struct output *output = &resealing->cli->output;
+
+    say_backup(output, "", &resealing->input);
+    reseal_plan_show(output, &resealing->job, &resealing->input.restored);
+    if (resealing->job.wish.like != NULL) {
+        say_backup(output, "the result gets the secrets of ", &resealing->like);
+    } else if (!resealing->input.restored.was_frozen) {
+        output_say(
+            output,
+            "WARNING: the cluster was not frozen, so a restore loses all changes after "
+            "this backup. To keep them, run `quadhsm cluster freeze`, and reseal a new backup");
+    }
 }
 
 int backup_reseal_run(struct cli *cli)
@@ -162,8 +191,6 @@ int backup_reseal_run(struct cli *cli)
     SCOPED(close_all)
     struct resealing resealing = {
         .cli = cli, .input = {.fd = -1, .copy = -1}, .like = {.fd = -1, .copy = -1}};
-    const struct backup_file_head *head = &resealing.input.restored.head;
-    char made[OUTPUT_TIME_ROOM];
     int status;
 
     cli->output.local = true;
@@ -171,11 +198,7 @@ int backup_reseal_run(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    output_say(&cli->output, "cluster %s as of revision %" PRIu64 ", made %s by %s",
-               head->cluster_name, head->revision,
-               output_time(head->made_unix_s, TIME_MINUTE, made), head->node);
-    backup_input_say_origin(&cli->output, &resealing.input);
-    reseal_plan_show(&cli->output, &resealing.job, &resealing.input.restored);
+    say_plan(&resealing);
     resealing.result = result_json(&resealing, folder);
     status = cli_confirm(cli, "write the resealed backup to %s", folder);
     if (status == EXIT_DONE) {

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "cli/core/pemfile.h"
+#include "hsm/directory_credential.h"
 #include "hsm/former.h"
 
 static int read_grace(struct cli *cli, struct reseal_wish *wish)
@@ -83,16 +84,51 @@ void reseal_job_close(struct reseal_job *job)
     secret_free(job->ca_key);
 }
 
-void reseal_job_revoke(struct reseal_job *job, const char *name)
+static bool is_revoked(const struct reseal_job *job, const char *name)
 {
     for (size_t i = 0; i < job->wish.revoked_count; i++) {
         if (strcmp(job->revoked[i], name) == 0) {
-            return;
+            return true;
         }
+    }
+    return false;
+}
+
+void reseal_job_revoke(struct reseal_job *job, const char *name)
+{
+    if (is_revoked(job, name)) {
+        return;
     }
     QH_ASSERT(job->wish.revoked_count < CLIENTS_MAX);
     job->revoked[job->wish.revoked_count++] = name;
     job->wish.revoked = job->revoked;
+}
+
+bool reseal_job_readmits(const struct reseal_job *job, const struct directory_client *client)
+{
+    return job->wish.like != NULL && !is_revoked(job, client->name) &&
+           directory_credential_client(job->wish.like->directory, client->id) == NULL;
+}
+
+/* Clients that were revoked after the backup stay so. If that would leave no administrator, the
+ * owner must choose among those, and the plan says so. */
+static void repeat_revocations(struct reseal_job *job, const struct directory *old)
+{
+    bool keeps_admin = false;
+
+    for (unsigned i = 0; i < old->client_count; i++) {
+        const struct directory_client *client = &old->clients[i];
+
+        keeps_admin |=
+            client->admin && !is_revoked(job, client->name) && !reseal_job_readmits(job, client);
+    }
+    for (unsigned i = 0; i < old->client_count && job->wish.revoked_count < CLIENTS_MAX; i++) {
+        const struct directory_client *client = &old->clients[i];
+
+        if (reseal_job_readmits(job, client) && (keeps_admin || !client->admin)) {
+            reseal_job_revoke(job, client->name);
+        }
+    }
 }
 
 int reseal_job_prepare(struct cli *cli, struct reseal_job *job, struct backup_input *input)
@@ -112,6 +148,7 @@ int reseal_job_prepare(struct cli *cli, struct reseal_job *job, struct backup_in
     }
     reseal_free(job->reseal);
     job->reseal = NULL;
+    repeat_revocations(job, input->restored.directory);
     err = reseal_new(&input->restored, &job->wish, &job->reseal, &detail);
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&cli->output, err, detail, "resealing %s", input->path);

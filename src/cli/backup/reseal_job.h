@@ -36,6 +36,8 @@ void reseal_job_close(struct reseal_job *job);
 
 /* Revoke a further client. @name is not copied, and may have been named before. */
 void reseal_job_revoke(struct reseal_job *job, const char *name);
+/* Does the result keep @client, although the backup of --like no longer has it? */
+bool reseal_job_readmits(const struct reseal_job *job, const struct directory_client *client);
 
 /* Make all checks and the new secrets for @input, after backup_input_load_own(). Nothing is
  * written, and a later call may prepare another backup instead. Unless options say otherwise, the

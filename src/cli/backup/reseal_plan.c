@@ -2,11 +2,14 @@
 #include "cli/backup/reseal_plan.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <string.h>
 
 #include "base/duration.h"
 #include "base/text.h"
 #include "hsm/directory_credential.h"
+
+#define CLOCK_SLACK_S 300u /* by which this machine may be behind the node that made the backup */
 
 /* ---- the list ---- */
 
@@ -17,9 +20,10 @@ struct listing {
 
 /* The order is that of the revisions, because a thief could forge times and events. A revoked
  * client has no record any more. */
-__attribute__((format(printf, 5, 6))) static void add_row(struct listing *listing,
+__attribute__((format(printf, 6, 7))) static void add_row(struct listing *listing,
                                                           struct record_key key, const char *kind,
-                                                          const char *name, const char *format, ...)
+                                                          const char *name, uint64_t added_unix_s,
+                                                          const char *format, ...)
 {
     size_t place = json_array_size(listing->rows);
     char details[TABLE_CELL_ROOM];
@@ -33,17 +37,21 @@ __attribute__((format(printf, 5, 6))) static void add_row(struct listing *listin
                                                  "revision") < record.mod_revision) {
         place--;
     }
-    (void)json_array_insert_new(listing->rows, place,
-                                json_pack("{s:I, s:s, s:o, s:o}", "revision",
-                                          (json_int_t)record.mod_revision, "kind", kind, "name",
-                                          cli_json_text(name), "details", cli_json_text(details)));
+    (void)json_array_insert_new(
+        listing->rows, place,
+        json_pack("{s:I, s:s, s:o, s:o, s:o}", "revision", (json_int_t)record.mod_revision, "kind",
+                  kind, "name", cli_json_text(name), "added_unix_s", cli_json_nonzero(added_unix_s),
+                  "details", cli_json_text(details)));
 }
 
 static const char *partition_name(const struct directory *directory, const uint8_t *id)
 {
     const struct directory_partition *partition = directory_partition(directory, id);
 
-    return partition != NULL ? partition->name : "a deleted partition";
+    if (partition != NULL) {
+        return partition->name;
+    }
+    return sodium_is_zero(id, PARTITION_ID_SIZE) ? "no partition" : "a deleted partition";
 }
 
 static void add_client(struct listing *listing, const struct directory_client *client)
@@ -55,7 +63,8 @@ static void add_client(struct listing *listing, const struct directory_client *c
         (void)text_join(names, sizeof names, ", ", "%s",
                         partition_name(listing->backup->directory, client->partitions[i]));
     }
-    add_row(listing, record_key_client(client->id), kind, client->name, "for %s",
+    add_row(listing, record_key_client(client->id), kind, client->name, client->enrolled_unix_s,
+            "for %s",
             client->monitor    ? "health and metrics"
             : names[0] != '\0' ? names
                                : "all partitions");
@@ -79,7 +88,8 @@ static void add_user(struct listing *listing, const struct directory_user *user)
 {
     struct record_key key = record_key_user(user->id);
 
-    add_row(listing, key, "user", user->name, "%s of %s%s%s", cli_role_word((int)user->role),
+    add_row(listing, key, "user", user->name, user->created_unix_s, "%s of %s%s%s",
+            cli_role_word((int)user->role),
             hsm_role_is_of_cluster(user->role)
                 ? "the cluster"
                 : partition_name(listing->backup->directory, user->partition),
@@ -89,24 +99,25 @@ static void add_user(struct listing *listing, const struct directory_user *user)
         char id[DIRECTORY_CREDENTIAL_ID_LENGTH + 1];
 
         directory_credential_id_text(user->credentials[i].id, id);
-        add_row(listing, key, "credential", id, "%s of %s",
-                credential_kind(user->credentials[i].kind), user->name);
+        add_row(listing, key, "credential", id, user->credentials[i].created_unix_ms / 1000,
+                "%s of %s", credential_kind(user->credentials[i].kind), user->name);
     }
 }
 
-static void add_settings(struct listing *listing, const struct directory *directory)
+static void add_settings(struct listing *listing, const struct directory *directory,
+                         const struct reseal_made *made)
 {
     char period[DURATION_TEXT_ROOM];
 
     duration_text(directory->keep_s, period);
-    add_row(listing, record_key_settings(), "settings", directory->cluster_name,
-            "approvals: %u, trash: %s, shared password: %s, members unlock: %s",
-            directory->approvals_needed, directory->keep_s > 0 ? period : "none",
+    add_row(listing, record_key_settings(), "settings", directory->cluster_name, 0,
+            "approvals: %u, backup keep: %s, shared password: %s, members unlock: %s",
+            directory->approvals_needed, directory->keep_s > 0 ? period : "not set",
             directory->so.verifier[0] != '\0' ? "yes" : "no",
-            directory->unlock_by_member ? "yes" : "no");
+            made->unlock_by_member ? "yes" : "no");
 }
 
-json_t *reseal_plan_rows(const struct restored *backup)
+json_t *reseal_plan_rows(const struct reseal_job *job, const struct restored *backup)
 {
     const struct directory *directory = backup->directory;
     struct listing listing = {backup, json_array()};
@@ -120,11 +131,11 @@ json_t *reseal_plan_rows(const struct restored *backup)
     for (unsigned i = 0; i < directory->partition_count; i++) {
         const struct directory_partition *partition = &directory->partitions[i];
 
-        add_row(&listing, record_key_partition(partition->id), "partition", partition->name,
+        add_row(&listing, record_key_partition(partition->id), "partition", partition->name, 0,
                 "PINs and rules; objects: %" PRIu64,
                 record_count(backup->store, record_prefix_objects(partition->id)));
     }
-    add_settings(&listing, directory);
+    add_settings(&listing, directory, reseal_made(job->reseal));
     return listing.rows;
 }
 
@@ -167,6 +178,13 @@ static void warn_of_thief(const struct output *output, uint32_t grace_s)
         "  - the old authority, to pose as a node to each client that still has the old ca.crt");
 }
 
+static void say_revoked(const struct output *output, const struct reseal_wish *wish)
+{
+    for (size_t i = 0; i < wish->revoked_count; i++) {
+        output_say(output, "client %s is revoked for good", wish->revoked[i]);
+    }
+}
+
 void reseal_plan_warn(const struct output *output, const struct directory *directory,
                       const struct reseal_wish *wish)
 {
@@ -179,9 +197,7 @@ void reseal_plan_warn(const struct output *output, const struct directory *direc
     if (wish->stolen) {
         warn_of_access_keys(output, directory, wish->grace_s, end);
     }
-    for (size_t i = 0; i < wish->revoked_count; i++) {
-        output_say(output, "client %s is revoked for good", wish->revoked[i]);
-    }
+    say_revoked(output, wish);
     output_say(
         output,
         "the logins of officers, session tokens, join tokens and approvals end with the restore");
@@ -191,7 +207,9 @@ void reseal_plan_warn(const struct output *output, const struct directory *direc
         output_say(output, "the logins of applications go on, and their session keys end %s", end);
     }
     if (directory->so.verifier[0] != '\0') {
-        output_say(output, "the security officer's shared password is replaced");
+        output_say(output, "the security officer's shared password is replaced%s",
+                   wish->stolen ? ": never set the old one again, because the thief has its hash"
+                                : "");
     }
     output_say(output,
                "the audit trail begins anew with another key, so only an export keeps the old one");
@@ -223,6 +241,51 @@ static void say_findings(const struct output *output, const struct reseal_job *j
     }
 }
 
+/* A difference is not refused, because the node's clock may have been the wrong one. */
+static void say_clock(const struct output *output, const struct restored *backup, uint32_t grace_s)
+{
+    uint64_t now_unix_s = backup->now_unix_ms / 1000;
+    char now[OUTPUT_TIME_ROOM], then[OUTPUT_TIME_ROOM];
+
+    if (grace_s > 0) {
+        output_say(output, "this machine's clock says %s, so the grace ends at about %s",
+                   output_time(now_unix_s, TIME_MINUTE, now),
+                   output_time(now_unix_s + grace_s, TIME_MINUTE, then));
+    }
+    if (now_unix_s + CLOCK_SLACK_S < backup->head.made_unix_s) {
+        output_say(output,
+                   "WARNING: this machine's clock is behind the backup of %s, so logins "
+                   "may end too early: set the clock first",
+                   output_time(backup->head.made_unix_s, TIME_MINUTE, then));
+    }
+}
+
+static void say_conversion(const struct output *output, const struct reseal_job *job,
+                           const struct directory *directory)
+{
+    say_revoked(output, &job->wish);
+    for (unsigned i = 0; i < directory->client_count; i++) {
+        if (reseal_job_readmits(job, &directory->clients[i])) {
+            output_say(output,
+                       "WARNING: client %s was revoked since, but stays because a cluster needs "
+                       "an administrator: if you restore the whole cluster, revoke it again",
+                       directory->clients[i].name);
+        }
+    }
+    if (reseal_made(job->reseal)->exposes) {
+        output_say(output, "a theft came after this backup, so its keys, PINs and credentials are "
+                           "marked as exposed");
+        output_say(
+            output,
+            "the thief can forge such a backup: use only a copy that the thief could not write");
+    }
+}
+
+static void cell_added(struct table *table, const json_t *value)
+{
+    table_day(table, (uint64_t)json_integer_value(value));
+}
+
 void reseal_plan_show(const struct output *output, const struct reseal_job *job,
                       const struct restored *backup)
 {
@@ -230,6 +293,7 @@ void reseal_plan_show(const struct output *output, const struct reseal_job *job,
         {">revision", "revision", STYLE_DIM, NULL},
         {"kind", "kind", STYLE_PLAIN, NULL},
         {"name", "name", STYLE_BOLD, NULL},
+        {"added", "added_unix_s", STYLE_PLAIN, cell_added},
         {"details", "details", STYLE_PLAIN, NULL},
         {.head = NULL},
     };
@@ -237,20 +301,18 @@ void reseal_plan_show(const struct output *output, const struct reseal_job *job,
     if (output->json) {
         return;
     }
-    output_say(output, "the new backup keeps these, of which the first was changed last:");
-    output_rows(output, columns, reseal_plan_rows(backup));
+    output_say(output, "the new backup keeps these, of which the first was written last:");
+    output_rows(output, columns, reseal_plan_rows(job, backup));
     if (job->wish.stolen) {
         output_say(output,
-                   "if the thief has added or changed any of them, reseal an earlier backup");
+                   "if the thief has added or changed any of them, reseal an earlier backup. Check "
+                   "all rows, because ordinary work also writes users and settings");
     }
     say_findings(output, job);
     if (job->wish.like == NULL) {
         reseal_plan_warn(output, backup->directory, &job->wish);
-    } else if (reseal_made(job->reseal)->exposes) {
-        output_say(output, "a theft came after this backup, so its keys, PINs and credentials are "
-                           "marked as exposed");
-        output_say(
-            output,
-            "the thief can forge such a backup: use only a copy that the thief could not write");
+        say_clock(output, backup, job->wish.grace_s);
+    } else {
+        say_conversion(output, job, backup->directory);
     }
 }

@@ -5,9 +5,9 @@
 
 #include "cli/backup/reseal_job.h"
 
-/* List the clients, users, credentials, partitions and settings, the last changed first.
+/* List the clients, users, credentials, partitions and settings, the last written first.
  * Owns: json_decref(). */
-json_t *reseal_plan_rows(const struct restored *backup);
+json_t *reseal_plan_rows(const struct reseal_job *job, const struct restored *backup);
 
 /* Say what ends, and what a thief can still use. */
 void reseal_plan_warn(const struct output *output, const struct directory *directory,

@@ -6,6 +6,7 @@
 #include "base/os/arguments.h"
 #include "cli/shares/backup_input.h"
 #include "cli/local/offline.h"
+#include "hsm/former.h"
 
 static void say_what_follows(const struct cli *cli, const struct backup_input *input,
                              const json_t *done)
@@ -23,6 +24,26 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
     if (json_is_true(json_object_get(done, "frozen"))) {
         output_say(&cli->output, "the cluster begins frozen, because the backup was resealed: when "
                                  "the other nodes have joined, run `quadhsm cluster freeze --off`");
+    }
+}
+
+/* The grace of a resealed backup has run since the reseal, by the clock of another machine. */
+static void say_grace(const struct output *output, const struct restored *backup)
+{
+    const struct former *former = backup->directory->former;
+    char end[OUTPUT_TIME_ROOM];
+
+    if (!backup->directory->frozen || former == NULL || former->grace_ends_unix_s == 0) {
+        return;
+    }
+    (void)output_time(former->grace_ends_unix_s, TIME_MINUTE, end);
+    if (former->grace_ends_unix_s > backup->now_unix_ms / 1000) {
+        output_say(output, "the grace period of the reseal ends at %s", end);
+    } else {
+        output_say(output,
+                   "WARNING: the grace period of the reseal ended at %s. If running "
+                   "applications need one, reseal the old backup again",
+                   end);
     }
 }
 
@@ -75,6 +96,7 @@ int backup_restore_cluster(struct cli *cli)
         const struct backup_file_head *head = backup_reader_head(input.reader);
 
         backup_input_say_origin(&cli->output, &input);
+        say_grace(&cli->output, &input.restored);
         (void)backup_reader_partitions(input.reader, &count);
         output_say(&cli->output,
                    "this machine's node becomes cluster %s as of revision %" PRIu64

@@ -38,7 +38,7 @@ static QH_RESULT edit_settings(struct reseal *reseal, ProtobufCMessage *message,
         settings.so = &so;
     }
     settings.backup_key = (ProtobufCBinaryData){RECOVERY_PUBLIC_SIZE, reseal->made.backup_key};
-    settings.unlock_by_member = reseal->unlock_by_member;
+    settings.unlock_by_member = reseal->made.unlock_by_member;
     settings.audit_released = 0; /* This is a position in the old trail. */
     return repack(reseal, &settings.base, opened);
 }

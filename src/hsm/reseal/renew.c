@@ -198,9 +198,9 @@ static QH_RESULT choose_members(struct reseal *reseal, enum reseal_members membe
         *ret_detail = invariants_rule(BREACH_MEMBERS_NEED_SHARES)->refusal;
         return QH_EREFUSED;
     }
-    reseal->unlock_by_member = members == RESEAL_MEMBERS_AS_BEFORE
-                                   ? has_shares && reseal->old->directory->unlock_by_member
-                                   : members == RESEAL_MEMBERS_ALLOW;
+    reseal->made.unlock_by_member = members == RESEAL_MEMBERS_AS_BEFORE
+                                        ? has_shares && reseal->old->directory->unlock_by_member
+                                        : members == RESEAL_MEMBERS_ALLOW;
     return QH_OK;
 }
 

@@ -80,6 +80,15 @@ static uint64_t theft_of(const Qhrec__Former *former)
     return former != NULL ? former->theft_id : 0;
 }
 
+/* A resealed file keeps the generation of its source, and its restore begins a higher one. */
+static bool precedes(const struct restored *one, const struct restored *other)
+{
+    if (one->head.generation != other->head.generation) {
+        return one->head.generation < other->head.generation;
+    }
+    return former_reseals(one->directory->former) < former_reseals(other->directory->former);
+}
+
 static QH_RESULT take_secrets(struct reseal *reseal, const struct restored *like,
                               const char **ret_detail)
 {
@@ -96,6 +105,12 @@ static QH_RESULT take_secrets(struct reseal *reseal, const struct restored *like
     }
     if (err != QH_OK) {
         return err;
+    }
+    if (theft_of(reseal->former) != 0 && theft_of(reseal->former) != theft_of(former) &&
+        precedes(like, reseal->old)) {
+        *ret_detail = "the backup of --like is from before a theft, so the thief could open the "
+                      "result: name the old backup first, and a new one with --like";
+        return QH_EREFUSED;
     }
     memcpy(reseal->made.backup_key, like->directory->backup_key, RECOVERY_PUBLIC_SIZE);
     reseal->format = like->head.format;

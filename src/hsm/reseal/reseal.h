@@ -36,6 +36,7 @@ struct reseal_made {
     struct secret *unlock;      /* NULL: the cluster has no unlock shares */
     struct secret *so_password; /* NULL: the role has no shared password */
     unsigned unlock_needed, unlock_count;
+    bool unlock_by_member;
     struct buffer ca_cert; /* DER */
     bool had_owner_authority;
     uint8_t audit_key[AUDIT_PUBLIC_SIZE];

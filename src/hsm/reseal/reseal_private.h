@@ -28,7 +28,6 @@ struct reseal {
     struct keyring *keyring;
     struct reseal_partition *partitions; /* in the order of the opener's */
     char so_verifier[PASSWORD_VERIFIER_SIZE];
-    bool unlock_by_member;
     unsigned format;
     uint8_t hash[RESEAL_HASH_SIZE]; /* of all that reseal_write() has sealed */
 };
