@@ -11,6 +11,7 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-killed-restore.sh \
 	tests/deploy/run-old-data.sh \
 	tests/deploy/run-region.sh \
+	tests/deploy/run-reseal-absent.sh \
 	tests/deploy/run-reseal-pair.sh \
 	tests/deploy/run-reseal-quad.sh \
 	tests/deploy/run-restart.sh \

@@ -23,7 +23,10 @@
 #include "cli/deploy/runner.h"
 #include "cli/deploy/steps.h"
 #include "cli/shares/backup_input.h"
+#include "config/client_config.h"
+#include "crypto/pki/rollover.h"
 
+#define ANCHORS_SIZE_MAX (1u << 20)
 #define REPEAT_S 3600 /* For this long after its end, the same restore is a mere repetition. */
 
 struct restore {
@@ -141,6 +144,28 @@ static int check_lost(const struct deploy *deploy)
 
 /* ---- the first run ---- */
 
+/* After a reseal, clients refuse the nodes of an older backup, and a thief may have its master key.
+ */
+static void check_authority(struct restore *restore)
+{
+    const struct restored *backup = &restore->input.restored;
+    SCOPED(buffer_free) struct buffer anchors = {NULL, 0};
+    MEMORY_SCOPED char *error = NULL;
+    struct client_config *client = NULL;
+
+    if (client_config_load(restore->runner.deploy->client, &client, &error) == QH_OK &&
+        file_read(client->ca, ANCHORS_SIZE_MAX, &anchors) == QH_OK &&
+        !rollover_is_anchored(buffer_bytes(anchors), buffer_bytes(backup->cross_certificates),
+                              buffer_bytes(backup->node_cert))) {
+        CONFLICT(&restore->plan,
+                 "%s does not accept the backup's authority. If the backup is from before a "
+                 "reseal, it would bring the old master key back: take a later one, or first "
+                 "convert it with `quadhsm backup reseal --like`",
+                 client->ca);
+    }
+    client_config_free(client);
+}
+
 static void plan_admin(struct restore *restore)
 {
     const struct deploy *deploy = restore->runner.deploy;
@@ -176,6 +201,7 @@ static unsigned make_plan(struct restore *restore)
     deploy_node_plan_foresee(&restore->seen[restore->first], restore->first, STEP_RESTORE, plan);
     plan->edits[restore->first].unlock =
         deploy_node_plan_first_unlock(&config->hosts[restore->first]);
+    check_authority(restore);
     plan_admin(restore);
     count = plan->count;
     for (unsigned i = 0; i < config->host_count; i++) {

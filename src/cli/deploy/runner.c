@@ -312,15 +312,19 @@ static int run_passes(struct deploy_runner *runner, struct passes *passes)
 /* ---- the result ---- */
 
 /* The commands may be pasted, so names are quoted. */
-static void say_next(const struct deploy *deploy, const struct passes *passes)
+static void say_next(const struct deploy *deploy, const struct passes *passes, const json_t *state)
 {
     MEMORY_SCOPED char *client = ssh_quote(deploy->client);
     const char *const secrets[] = {deploy->config->shares.out, deploy->config->recovery.out};
+    bool resealed = cli_json_field(json_object_get(state, "master_key"), "reseals") > 0;
 
     for (size_t i = 0; i < sizeof secrets / sizeof secrets[0]; i++) {
         if (secrets[i] != NULL && access(secrets[i], F_OK) == 0) {
             output_say(&deploy->cli->output,
-                       "next: hand out %s and delete it here; the cluster has no copy", secrets[i]);
+                       resealed ? "next: take %s off this machine. Unless the last reseal has made "
+                                  "it, it serves only for older backups"
+                                : "next: hand out %s and delete it here; the cluster has no copy",
+                       secrets[i]);
         }
     }
     for (unsigned i = 0; i < deploy->config->partition_count && client != NULL; i++) {
@@ -366,7 +370,7 @@ static int say_result(const struct deploy_runner *runner, const struct passes *p
     output_json_only(output, result);
     output_say(output, "%s  %s", deploy->config->cluster, cli_json_field_text(state, "verdict"));
     if (!runner->goal.rebuilds) {
-        say_next(deploy, passes);
+        say_next(deploy, passes, state);
     }
     return deploy_survey_check_complete(deploy, &passes->plan);
 }

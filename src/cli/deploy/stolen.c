@@ -116,8 +116,9 @@ int deploy_stolen_load(struct cli *cli, struct deploy_config *config, json_t **r
     }
     if (leave_out(config, *ret_stolen) > 0) {
         output_say(&cli->output,
-                   "note: the hosts in %s are passed over: take them out of the file, and give "
-                   "their successors new names",
+                   "note: the hosts in %s are passed over: take them out of the deploy file, and "
+                   "give their successors new names. If one is not stolen, delete its entry there, "
+                   "and sign no approval of its removal",
                    path);
     }
     return keep_away(cli, config, *ret_stolen);

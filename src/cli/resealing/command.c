@@ -42,12 +42,20 @@ static int read_theft(struct resealing *resealing)
                                                    : status;
 }
 
-/* Does the reseal of the journal answer the theft that the command line names? */
-static bool covers_theft(const struct resealing *resealing)
+/* Does the reseal of the journal answer the theft and the revocations of the command line? */
+static bool covers_options(const struct resealing *resealing)
 {
+    const struct deploy *deploy = resealing->deploy;
+    const struct resealing_journal *journal = &resealing->journal;
+    const char *name;
+
+    for (unsigned i = 0; (name = options_many(&deploy->cli->options, "revoke", i)) != NULL; i++) {
+        if (!deploy_json_has(journal->revoked, name)) {
+            return false;
+        }
+    }
     return !resealing->theft ||
-           (resealing->journal.theft != 0 &&
-            resealing->journal.stolen_count == json_array_size(resealing->deploy->stolen));
+           (journal->theft != 0 && journal->stolen_count == json_array_size(deploy->stolen));
 }
 
 static int read_secret(struct resealing *resealing, char ret_name[RECOVERY_ID_ROOM])
@@ -317,11 +325,18 @@ static int finish(struct resealing *resealing)
     if (status != EXIT_DONE) {
         return status;
     }
+    if (resealing->lost_gateways != 0) {
+        return deploy_fail(
+            deploy, EXIT_UNREACHABLE,
+            "run the same command again when they are back, or out of the file",
+            "the cluster is resealed, but gateways that ssh does not reach keep the old authority");
+    }
     resealing->journal.ended_unix_s = clock_unix_ms() / 1000;
     status = resealing_journal_save(deploy, &resealing->journal, RESEALING_ENDED);
-    if (status == EXIT_DONE && !covers_theft(resealing)) {
-        return deploy_fail(deploy, EXIT_FAILED, "run this again with the new recovery secret",
-                           "the reseal has ended, but it had begun before you named this theft");
+    if (status == EXIT_DONE && !covers_options(resealing)) {
+        return deploy_fail(
+            deploy, EXIT_FAILED, "run this again with the new recovery secret",
+            "the reseal has ended, but it had begun before you named this theft or these clients");
     }
     return status;
 }
@@ -343,9 +358,20 @@ static int go_on(struct resealing *resealing)
         status = resealing_run(resealing, resealing_plan_joins);
     }
     if (status == EXIT_DONE) {
+        status = resealing_find_gateways(resealing);
+    }
+    if (status == EXIT_DONE) {
         status = resealing_run(resealing, resealing_plan_end);
     }
-    return status == EXIT_DONE ? finish(resealing) : status;
+    if (status == EXIT_DONE) {
+        status = finish(resealing);
+    }
+    if (stage == RESEALING_THAWED) {
+        output_say(&resealing->deploy->cli->output,
+                   "note: this run has only continued the last reseal. For another master key, "
+                   "give the present secret with --recovery");
+    }
+    return status;
 }
 
 /* ---- going back ---- */
@@ -402,23 +428,34 @@ static void begin_anew(struct resealing *resealing)
     resealing->hosts.resealed = 0;
 }
 
-/* The recovery secret tells a repetition from the wish for another reseal. */
-static int after_the_end(struct resealing *resealing)
+/* The new master key is in use, so the command may stand for the last reseal or for another one.
+ * The recovery secret tells which. Nobody needs it to finish at a host that has returned. */
+static int after_the_thaw(struct resealing *resealing)
 {
     const struct resealing_journal *journal = &resealing->journal;
+    struct cli *cli = resealing->deploy->cli;
+    bool ended = journal->stage == RESEALING_ENDED;
     char secret[RECOVERY_ID_ROOM], folder[PATH_MAX];
-    int status = read_secret(resealing, secret);
+    int status;
 
+    if (!ended && options_many(&cli->options, "recovery", 0) == NULL) {
+        return go_on(resealing);
+    }
+    status = read_secret(resealing, secret);
     if (status != EXIT_DONE) {
         return status;
     }
-    if (strcmp(secret, journal->secret) != 0 || !covers_theft(resealing) ||
-        clock_unix_ms() / 1000 - journal->ended_unix_s > REPEAT_S) {
+    if (strcmp(secret, journal->secret) != 0 ||
+        (ended && (!covers_options(resealing) ||
+                   clock_unix_ms() / 1000 - journal->ended_unix_s > REPEAT_S))) {
         begin_anew(resealing);
         return go_on(resealing);
     }
+    if (!ended) {
+        return go_on(resealing);
+    }
     say_next(resealing);
-    return output_result(&resealing->deploy->cli->output,
+    return output_result(&cli->output,
                          json_pack("{s:i, s:o}", "changed", 0, "folder",
                                    cli_json_text(resealing_path(resealing, RESEALING_NEW, folder))),
                          "nothing is left to do: the cluster is resealed. Another reseal needs the "
@@ -451,8 +488,8 @@ static int run(struct resealing *resealing)
     if (options_flag(&deploy->cli->options, "abort")) {
         return go_back(resealing);
     }
-    return resealing->journal.stage == RESEALING_ENDED ? after_the_end(resealing)
-                                                       : go_on(resealing);
+    return resealing->journal.stage >= RESEALING_THAWED ? after_the_thaw(resealing)
+                                                        : go_on(resealing);
 }
 
 static int reseal_cluster(struct deploy *deploy)

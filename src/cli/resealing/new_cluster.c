@@ -16,7 +16,6 @@
 #include "cli/term/password.h"
 #include "config/client_config.h"
 
-#define AUTHORITY RESEALING_NEW "/" RESEAL_FOLDER_AUTHORITY
 #define LEARN_US 3000000u /* Clients learn of a new node with their next ping. */
 
 /* ---- the first node ---- */
@@ -106,8 +105,8 @@ static int replace_authority(const struct resealing *resealing, const char *yaml
     MEMORY_SCOPED char *error = NULL;
     struct client_config *config = NULL;
     char path[PATH_MAX];
-    int status =
-        deploy_gateway_read_text(deploy, resealing_path(resealing, AUTHORITY, path), &authority);
+    int status = deploy_gateway_read_text(
+        deploy, resealing_path(resealing, RESEALING_AUTHORITY, path), &authority);
     enum qh_err err;
 
     if (status != EXIT_DONE) {
@@ -298,13 +297,41 @@ static int update_clients(struct deploy *deploy, const struct deploy_step *step)
     return status;
 }
 
+static bool gets_authority(const struct resealing *resealing, unsigned gateway)
+{
+    return (resealing->lost_gateways & DEPLOY_HOST(gateway)) == 0 &&
+           !deploy_json_has(resealing->journal.revoked,
+                            resealing->deploy->config->gateways[gateway].host.name);
+}
+
+int resealing_find_gateways(struct resealing *resealing)
+{
+    const struct deploy *deploy = resealing->deploy;
+    int status = EXIT_DONE;
+
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
+        const struct deploy_host *host = &deploy->config->gateways[i].host;
+        struct deploy_seen seen = {.reached = true};
+
+        if (gets_authority(resealing, i)) {
+            status = deploy_look_with(deploy, host, "", NULL, "", &seen);
+        }
+        if (!seen.reached) {
+            resealing->lost_gateways |= DEPLOY_HOST(i);
+            output_say(&deploy->cli->output, "note: %s is passed over: %.*s", host->name,
+                       (int)strcspn(seen.error, "\n"), seen.error);
+        }
+    }
+    return status;
+}
+
 static int update_gateway(struct deploy *deploy, const struct deploy_step *step)
 {
     const struct resealing *resealing = deploy->command;
     MEMORY_SCOPED char *authority = NULL;
     char path[PATH_MAX];
-    int status =
-        deploy_gateway_read_text(deploy, resealing_path(resealing, AUTHORITY, path), &authority);
+    int status = deploy_gateway_read_text(
+        deploy, resealing_path(resealing, RESEALING_AUTHORITY, path), &authority);
     const struct deploy_variable variables[] = {
         {"ca", authority}, {"restart", resealing->journal.theft != 0 ? "yes" : "no"}, {NULL, NULL}};
 
@@ -340,7 +367,7 @@ void resealing_plan_end(struct resealing *resealing)
     resealing_add(resealing, &step_thaw, 0);
     resealing_add(resealing, &step_clients, 0);
     for (unsigned i = 0; i < config->gateway_count; i++) {
-        if (!deploy_json_has(resealing->journal.revoked, config->gateways[i].host.name)) {
+        if (gets_authority(resealing, i)) {
             resealing_add(resealing, &step_gateway, i);
         }
     }

@@ -15,6 +15,8 @@ void resealing_plan_restore(struct resealing *resealing);
 int resealing_follow(struct resealing *resealing);
 /* Wipe each other node when its token is there, and let it join. */
 void resealing_plan_joins(struct resealing *resealing);
+/* Find and name the gateways that must be passed over. */
+int resealing_find_gateways(struct resealing *resealing);
 /* Lift the freeze, and hand out the new authority. */
 void resealing_plan_end(struct resealing *resealing);
 

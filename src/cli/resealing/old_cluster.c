@@ -379,6 +379,22 @@ int resealing_rehearse(struct resealing *resealing)
     return status;
 }
 
+static int copy_authority(const struct resealing *resealing)
+{
+    SCOPED(buffer_free) struct buffer pem = {NULL, 0};
+    char folder[PATH_MAX];
+    enum qh_err err =
+        pki_cert_to_pem(buffer_bytes(reseal_made(resealing->job.reseal)->ca_cert), &pem);
+
+    if (err == QH_OK) {
+        err = folder_replace(resealing_path(resealing, "", folder), RESEALING_AUTHORITY,
+                             buffer_bytes(pem));
+    }
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&resealing->deploy->cli->output, err, NULL,
+                                      "writing " RESEALING_AUTHORITY);
+}
+
 static int reseal(struct deploy *deploy, const struct deploy_step *step)
 {
     struct resealing *resealing = deploy->command;
@@ -402,8 +418,9 @@ static int reseal(struct deploy *deploy, const struct deploy_step *step)
     }
     cli_hex(input.restored.audit_key, AUDIT_PUBLIC_SIZE, journal->audit_key,
             sizeof journal->audit_key);
-    return reseal_folder_write(deploy->cli, &resealing->job, &input, NULL,
-                               resealing_path(resealing, RESEALING_NEW, folder));
+    status = reseal_folder_write(deploy->cli, &resealing->job, &input, NULL,
+                                 resealing_path(resealing, RESEALING_NEW, folder));
+    return status == EXIT_DONE ? copy_authority(resealing) : status;
 }
 
 int resealing_discard(const struct resealing *resealing)

@@ -12,7 +12,8 @@
 /* The content of the folder reseal-N. */
 #define RESEALING_BACKUP "old.qhbackup"
 #define RESEALING_TRAIL "old.audit"
-#define RESEALING_NEW "new" /* reseal_folder.h */
+#define RESEALING_AUTHORITY "new-ca.crt" /* a copy, for runs after the secrets were handed out */
+#define RESEALING_NEW "new"              /* reseal_folder.h */
 
 /* Sets of DEPLOY_HOST(). */
 struct resealing_hosts {
@@ -33,7 +34,8 @@ struct resealing {
     /* From resealing_look(). */
     struct deploy_seen seen[NODES_MAX];
     struct resealing_hosts hosts;
-    json_t *status; /* of `cluster status`, from resealing_ask(); may be NULL */
+    uint64_t lost_gateways; /* the set that ssh does not reach */
+    json_t *status;         /* of `cluster status`, from resealing_ask(); may be NULL */
     struct deploy_plan plan;
 };
 

@@ -7,7 +7,7 @@
 
 #include "crypto/pki/pki_private.h"
 
-#define PEM_END "-----END CERTIFICATE-----\n"
+#define PEM_END "-----END CERTIFICATE-----"
 #define NO_END "99991231235959Z" /* RFC 5280, 4.1.2.5 */
 
 /* Take the first certificate off @text. The result is empty if there is none. */
@@ -19,6 +19,7 @@ static struct bytes take_pem(struct bytes *text)
 
     if (end != NULL) {
         first.size = (size_t)(end - text->base) + strlen(PEM_END);
+        first.size += first.size < text->size && text->base[first.size] == '\n';
         *text = (struct bytes){text->base + first.size, text->size - first.size};
     }
     return first;
@@ -188,4 +189,30 @@ bool rollover_is_issuer(struct bytes ca_cert, struct bytes cert)
 
     return authority != NULL && issued != NULL &&
            X509_verify(issued, X509_get0_pubkey(authority)) == 1;
+}
+
+static bool leads_to(struct bytes anchor, struct bytes crosses, struct bytes node_cert)
+{
+    for (struct bytes pem = take_pem(&crosses); pem.size > 0; pem = take_pem(&crosses)) {
+        SCOPED(buffer_free) struct buffer cross = {0};
+
+        if (pki_cert_from_pem(pem, &cross) == QH_OK &&
+            rollover_is_issuer(anchor, buffer_bytes(cross))) {
+            return true;
+        }
+    }
+    return rollover_is_issuer(anchor, node_cert);
+}
+
+bool rollover_is_anchored(struct bytes anchors, struct bytes crosses, struct bytes node_cert)
+{
+    for (struct bytes pem = take_pem(&anchors); pem.size > 0; pem = take_pem(&anchors)) {
+        SCOPED(buffer_free) struct buffer anchor = {0};
+
+        if (pki_cert_from_pem(pem, &anchor) == QH_OK &&
+            leads_to(buffer_bytes(anchor), crosses, node_cert)) {
+            return true;
+        }
+    }
+    return false;
 }

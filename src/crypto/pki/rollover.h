@@ -51,5 +51,8 @@ void rollover_free(struct rollover *made);
 
 /* Has the key of @ca_cert signed @cert? Both are DER. */
 bool rollover_is_issuer(struct bytes ca_cert, struct bytes cert);
+/* Does one of a client's @anchors lead to @node_cert, perhaps through @crosses? @node_cert is DER,
+ * and the others are PEM. Only signatures are checked. */
+bool rollover_is_anchored(struct bytes anchors, struct bytes crosses, struct bytes node_cert);
 
 #endif
