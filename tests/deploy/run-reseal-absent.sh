@@ -9,6 +9,15 @@ describe alpha:east beta:east gate1:gateway
 run sed -i '/^approvals:/d' "$file"
 run cluster_deploy
 
+check_refused "two reseals never run at once" 1 'another reseal' flock "$work" "$quadhsm" deploy reseal "$file"
+
+run "$quadhsm" backup create "$work/early.qhbackup"
+run "$quadhsm" user add dora --role so --key "$work/gateway.crt" "${login[@]}"
+run "$quadhsm" backup secret --replace --out "$work/second.txt" "${login[@]}"
+check_refused "an earlier backup opens with its own secret, and must know the officer" 1 'present key of dora' \
+    "$quadhsm" deploy reseal "$file" --backup "$work/early.qhbackup" "${recovery[@]}" --user dora --user-key "$work/gateway.key"
+recovery=(--recovery "$work/second.txt")
+
 host_off gate1
 check_refused "the gateway is passed over, and the new secrets are named" 3 'hand out the new secrets' \
     deploy reseal "${recovery[@]}" --yes
@@ -17,6 +26,10 @@ check "the cluster makes keys" key_make later
 check_refused "the new secret begins another reseal" 3 'keep the old authority' \
     deploy reseal --recovery "$work/reseal-1/new/recovery.txt" --yes
 check "so the master key has changed twice" prints '"reseals": 2' "$quadhsm" cluster status --json
+
+echo 'a password of my own' >"$work/own"
+run "$quadhsm" role passwd --role so --yes --password-file "$work/reseal-2/new/so-password" --new-password-file "$work/own"
+check_refused "a changed password counts" 3 'keep the old authority' "$quadhsm" deploy reseal "$file" --yes --password-file "$work/own"
 
 run mv "$work/reseal-2/new" "$work/safe"
 run host_on gate1

@@ -5,6 +5,7 @@
 
 #include "base/os/file.h"
 #include "cli/deploy/gateway.h"
+#include "cli/login/signer.h"
 #include "config/client_config.h"
 
 /* The node gets its configuration from the file, so the file must have all of it. */
@@ -56,7 +57,7 @@ static void check_data(struct resealing *resealing, unsigned index)
                  "%s: has data that was set aside, and may have keys that the cluster lacks; read "
                  "/var/lib/quadhsm/set-aside-*/report.txt there, and shred the folder",
                  name);
-    } else if (seen->has_old_data) {
+    } else if (seen->has_old_data && deploy_seen_member(seen)) {
         NOTE(plan, "%s also loses the data that was set aside", name);
     }
 }
@@ -163,4 +164,53 @@ int resealing_check_operator(const struct resealing *resealing, const struct res
                        "name another administrator with --config. The backup must have its "
                        "certificate, and --revoke must not name it",
                        "%s could not administer the resealed cluster", deploy->client);
+}
+
+static bool has_same_key(const json_t *officer, const struct directory *directory)
+{
+    static const uint8_t cluster[PARTITION_ID_SIZE];
+    const struct directory_user *before = directory_user_by_name(
+        directory, HSM_ROLE_SO, cluster, cli_json_field_text(officer, "name"));
+    char hash[CLI_SIGNER_HASH_ROOM] = "";
+
+    if (before != NULL && before->public_key_size > 0) {
+        cli_signer_hash((struct bytes){before->public_key, before->public_key_size}, hash);
+    }
+    return before != NULL && strcmp(hash, cli_json_field_text(officer, "key")) == 0;
+}
+
+int resealing_check_officers(const struct resealing *resealing, const struct restored *backup)
+{
+    static const char *const arguments[] = {"user", "list", "--json", NULL};
+    struct deploy *deploy = resealing->deploy;
+    const char *own = options_text(&deploy->cli->options, "user");
+    JSON_SCOPED json_t *users = NULL;
+    int status;
+
+    if (!deploy_has_quorum(resealing->status)) {
+        return EXIT_DONE; /* This is checked again after the recovery. */
+    }
+    status = deploy_ask_password(deploy, false);
+    if (status == EXIT_DONE) {
+        status = deploy_command(deploy, true, arguments, "listing the officers", &users);
+    }
+    for (size_t i = 0; i < json_array_size(users); i++) {
+        const json_t *user = json_array_get(users, i);
+        const char *name = cli_json_field_text(user, "name");
+
+        if (name[0] == '\0' || deploy_json_officer(users, name) != user ||
+            has_same_key(user, backup->directory)) {
+            continue;
+        }
+        if (own != NULL && strcmp(own, name) == 0) {
+            return deploy_fail(
+                deploy, EXIT_FAILED, "log in as another officer, or take a later backup",
+                "the backup lacks the present key of %s, who could not finish the reseal", name);
+        }
+        output_say(&deploy->cli->output,
+                   "warning: the backup lacks the present key of the officer %s. Only the keys of "
+                   "its time can approve the joins",
+                   name);
+    }
+    return status;
 }

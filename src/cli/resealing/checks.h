@@ -9,5 +9,8 @@ void resealing_check_hosts(struct resealing *resealing);
 /* Fails if the operator's client would not be an administrator of the cluster that @backup gives.
  */
 int resealing_check_operator(const struct resealing *resealing, const struct restored *backup);
+/* An earlier @backup brings the officers' earlier keys back. Name those that differ, and fail if
+ * the operator's is one of them. */
+int resealing_check_officers(const struct resealing *resealing, const struct restored *backup);
 
 #endif

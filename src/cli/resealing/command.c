@@ -1,10 +1,15 @@
 /* Finds out how far a reseal has come, asks, and does the rest. See command.h. */
 #include "cli/resealing/command.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/file.h>
 
 #include "base/clock.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
+#include "base/os/folder.h"
+#include "base/os/staged.h"
 #include "cli/deploy/endpoints.h"
 #include "cli/deploy/removed.h"
 #include "cli/deploy/rolling.h"
@@ -273,7 +278,8 @@ static int resume(struct resealing *resealing)
     deploy_plan_print(&resealing->plan, output);
     if (resealing->hosts.resealed == 0 && resealing->journal.stage == RESEALING_RESTORED) {
         output_say(output, "warning: the restored node is gone, so the backup is restored again. "
-                           "If somebody has lifted the freeze there, the changes since are lost");
+                           "If somebody has lifted the freeze there, the changes since are lost. "
+                           "Applications find the new node only if their `endpoints` name it");
     }
     status = cli_confirm(deploy->cli, "go on with the reseal");
     return status == EXIT_DONE ? deploy_stolen_save(deploy->cli, deploy->config, deploy->stolen)
@@ -388,7 +394,9 @@ static int go_back(struct resealing *resealing)
     }
     if (stage >= RESEALING_RESTORED || is_restored(resealing)) {
         return deploy_fail(deploy, EXIT_FAILED,
-                           "finish the reseal with the same command, without --abort",
+                           stage == RESEALING_ENDED
+                               ? "the reseal has ended"
+                               : "finish the reseal with the same command, without --abort",
                            "there is no way back, because the resealed backup was restored");
     }
     if (stage == RESEALING_COMMITTED && resealing->hosts.reached != resealing->hosts.wanted) {
@@ -455,11 +463,12 @@ static int after_the_thaw(struct resealing *resealing)
         return go_on(resealing);
     }
     say_next(resealing);
-    return output_result(&cli->output,
-                         json_pack("{s:i, s:o}", "changed", 0, "folder",
-                                   cli_json_text(resealing_path(resealing, RESEALING_NEW, folder))),
-                         "nothing is left to do: the cluster is resealed. Another reseal needs the "
-                         "new recovery secret");
+    return output_result(
+        &cli->output,
+        json_pack("{s:i, s:o}", "changed", 0, "folder",
+                  cli_json_text(resealing_path(resealing, RESEALING_NEW, folder))),
+        "nothing is left to do: the cluster is resealed. Another reseal needs the "
+        "new recovery secret, and `quadhsm cluster exposure --end-grace` shortens the grace");
 }
 
 static int run(struct resealing *resealing)
@@ -492,13 +501,35 @@ static int run(struct resealing *resealing)
                                                         : go_on(resealing);
 }
 
+/* A second run would replace the secrets that the first one is restoring. */
+static int lock_folder(const struct deploy *deploy, int *ret_fd)
+{
+    const char *folder = deploy->config->output;
+    enum qh_err err;
+
+    (void)staged_make_folders(folder);
+    err = folder_open(folder, NULL, ret_fd);
+    if (err != QH_OK) {
+        return output_fail(&deploy->cli->output, err, NULL, "opening %s", folder);
+    }
+    if (flock(*ret_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+        return deploy_fail(deploy, EXIT_FAILED, "let it end first",
+                           "another reseal is running in %s", folder);
+    }
+    return EXIT_DONE;
+}
+
 static int reseal_cluster(struct deploy *deploy)
 {
     SCOPED(resealing_close)
     struct resealing resealing = {
         .deploy = deploy, .runner = {.deploy = deploy, .goal.rebuilds = true, .shown = true}};
-    int status;
+    FD_SCOPED int lock = -1;
+    int status = lock_folder(deploy, &lock);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     deploy->command = &resealing;
     status = run(&resealing);
     deploy->command = NULL;

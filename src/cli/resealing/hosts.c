@@ -90,6 +90,12 @@ int resealing_wipe(struct resealing *resealing, unsigned index)
     if (status != EXIT_DONE || seen->version[0] == '\0') {
         return status;
     }
+    if (seen->has_old_data && !deploy_seen_member(seen)) {
+        output_say(&deploy->cli->output,
+                   "note: %s has no node to wipe, and keeps the data that was set aside",
+                   host->name);
+        return EXIT_DONE;
+    }
     status =
         deploy_script(deploy, host, deploy_script_wipe, variables, "", "wiping the node", &said);
     if (status == EXIT_DONE && said[0] != '\0' && node_kind_serves(host->kind)) {

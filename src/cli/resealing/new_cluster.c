@@ -124,7 +124,17 @@ static int replace_authority(const struct resealing *resealing, const char *yaml
     return status;
 }
 
-/* If the owner has taken the file away, the command asks as usual. */
+static bool is_refused(const struct deploy *deploy)
+{
+    static const char *const arguments[] = {"user", "list", "--json", NULL};
+    SCOPED(process_run_close) struct process_run job = {.out = NULL};
+
+    return deploy_command_run(deploy, true, arguments, &job) == QH_OK &&
+           deploy_job_has_error(&job, QH_EPIN);
+}
+
+/* If the owner has taken the file away, or has changed the password since, the command asks as
+ * usual. */
 static int take_password(const struct resealing *resealing)
 {
     struct deploy *deploy = resealing->deploy;
@@ -142,6 +152,10 @@ static int take_password(const struct resealing *resealing)
     deploy->password = NULL;
     err = password_get(&ask, &deploy->password, detail);
     deploy->asked = true;
+    if (err == QH_OK && is_refused(deploy)) {
+        secret_cleanup(&deploy->password);
+        deploy->asked = false;
+    }
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&deploy->cli->output, err, detail, "reading %s", path);
 }
@@ -173,9 +187,6 @@ int resealing_follow(struct resealing *resealing)
         status = replace_authority(resealing, deploy->client);
     }
     if (status == EXIT_DONE) {
-        status = take_password(resealing);
-    }
-    if (status == EXIT_DONE) {
         status = start_stopped(resealing);
     }
     if (status != EXIT_DONE) {
@@ -186,8 +197,17 @@ int resealing_follow(struct resealing *resealing)
         output_say(&deploy->cli->output,
                    "note: if the resealed nodes have lost their majority, run `quadhsm deploy "
                    "recover` with the new secrets, and then this command again");
+        return status;
     }
-    return status;
+    if ((resealing->hosts.serving & ~resealing->hosts.resealed) != 0) {
+        char path[PATH_MAX];
+
+        output_say(&deploy->cli->output,
+                   "note: officers at other machines now need %s as their ca.crt. Otherwise they "
+                   "may reach an old node, which lacks the new approvals",
+                   resealing_path(resealing, RESEALING_AUTHORITY, path));
+    }
+    return take_password(resealing);
 }
 
 /* ---- the other nodes ---- */
@@ -267,10 +287,10 @@ static int thaw(struct deploy *deploy, const struct deploy_step *step)
     (void)step;
     if (__builtin_popcountll(resealing->hosts.resealed & resealing->hosts.serving) < 2 &&
         !json_is_false(json_object_get(resealing->status, "frozen"))) {
-        return deploy_fail(
-            deploy, EXIT_FAILED,
-            "add a new host to the file, or accept that with `quadhsm cluster freeze --off`",
-            "the cluster stays frozen, because new keys would rest on one disk");
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "add a new host to the file, rebuild one with `quadhsm deploy replace`, "
+                           "or accept that with `quadhsm cluster freeze --off`",
+                           "the cluster stays frozen, because new keys would rest on one disk");
     }
     status = resealing_journal_save(deploy, &resealing->journal, RESEALING_THAWED);
     return status == EXIT_DONE ? resealing_thaw(deploy) : status;

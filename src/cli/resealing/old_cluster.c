@@ -259,7 +259,7 @@ static int end_file(const struct resealing *resealing, const char *name)
                                       folder, name);
 }
 
-static int write_backup(const struct resealing *resealing, bool is_last)
+static int write_backup(struct resealing *resealing, bool is_last)
 {
     char path[PATH_MAX];
     const char *const arguments[] = {
@@ -271,6 +271,7 @@ static int write_backup(const struct resealing *resealing, bool is_last)
         return deploy_fail(resealing->deploy, EXIT_FAILED, "see `quadhsm deploy status`",
                            "no majority has confirmed that the backup has all changes");
     }
+    resealing->journal.revision = (uint64_t)cli_json_field(made, "revision");
     return status == EXIT_DONE ? end_file(resealing, RESEALING_BACKUP) : status;
 }
 
@@ -304,18 +305,26 @@ static int back_up(struct deploy *deploy, const struct deploy_step *step)
     return status == EXIT_DONE ? write_trail(deploy->command) : status;
 }
 
-/* The owner has chosen an earlier backup, because the thief has written to the cluster. */
-static int load_earlier(const struct resealing *resealing, const char *path,
-                        struct backup_input *input)
+/* The owner has chosen an earlier backup, because the thief has written to the cluster. It must
+ * have the master key of the @last one, but may have another recovery secret. */
+static int load_earlier(const struct resealing *resealing, const char *path, const char *last,
+                        struct backup_input *ret_input)
 {
-    uint8_t audit_key[AUDIT_PUBLIC_SIZE];
-    int status;
+    struct cli *cli = resealing->deploy->cli;
+    SCOPED(backup_input_close) struct backup_input present = {.fd = -1, .copy = -1};
+    int status =
+        backup_input_open_source(cli, &(struct backup_source){.place = last}, false, &present);
 
-    memcpy(audit_key, input->restored.audit_key, sizeof audit_key);
-    backup_input_close(input);
-    status = resealing_load(resealing, path, resealing->secret, input);
-    return status == EXIT_DONE ? backup_input_check_maker(resealing->deploy->cli, input, audit_key)
-                               : status;
+    if (status == EXIT_DONE) {
+        status = backup_input_skim(cli, &present);
+    }
+    if (status == EXIT_DONE) {
+        status = resealing_load(resealing, path, resealing->secret, ret_input);
+    }
+    if (status == EXIT_DONE) {
+        status = backup_input_check_maker(cli, ret_input, backup_reader_signer(present.reader));
+    }
+    return status == EXIT_DONE ? resealing_check_officers(resealing, &ret_input->restored) : status;
 }
 
 static void complete_wish(struct resealing *resealing, const struct directory *directory)
@@ -337,18 +346,15 @@ static void complete_wish(struct resealing *resealing, const struct directory *d
     }
 }
 
-/* *ret_revision is that of the last backup, even if an earlier one is resealed. */
-static int prepare_job(struct resealing *resealing, const char *last, struct backup_input *input,
-                       uint64_t *ret_revision)
+static int prepare_job(struct resealing *resealing, struct backup_input *input)
 {
     struct cli *cli = resealing->deploy->cli;
     const char *earlier = options_text(&cli->options, "backup");
-    int status = resealing_load(resealing, last, resealing->secret, input);
+    char path[PATH_MAX];
+    const char *last = resealing_path(resealing, RESEALING_BACKUP, path);
+    int status = earlier != NULL ? load_earlier(resealing, earlier, last, input)
+                                 : resealing_load(resealing, last, resealing->secret, input);
 
-    *ret_revision = input->restored.head.revision;
-    if (status == EXIT_DONE && earlier != NULL) {
-        status = load_earlier(resealing, earlier, input);
-    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -365,13 +371,10 @@ static int prepare_job(struct resealing *resealing, const char *last, struct bac
 int resealing_rehearse(struct resealing *resealing)
 {
     SCOPED(backup_input_close) struct backup_input input = {.fd = -1, .copy = -1};
-    char last[PATH_MAX];
-    uint64_t revision;
     int status = write_backup(resealing, false);
 
     if (status == EXIT_DONE) {
-        status = prepare_job(resealing, resealing_path(resealing, RESEALING_BACKUP, last), &input,
-                             &revision);
+        status = prepare_job(resealing, &input);
     }
     if (status == EXIT_DONE) {
         reseal_plan_show(&resealing->deploy->cli->output, &resealing->job, &input.restored);
@@ -401,9 +404,8 @@ static int reseal(struct deploy *deploy, const struct deploy_step *step)
     struct resealing_journal *journal = &resealing->journal;
     const struct reseal_wish *wish = &resealing->job.wish;
     SCOPED(backup_input_close) struct backup_input input = {.fd = -1, .copy = -1};
-    char last[PATH_MAX], folder[PATH_MAX];
-    int status = prepare_job(resealing, resealing_path(resealing, RESEALING_BACKUP, last), &input,
-                             &journal->revision);
+    char folder[PATH_MAX];
+    int status = prepare_job(resealing, &input);
 
     (void)step;
     if (status == EXIT_DONE) {
