@@ -16,7 +16,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/invariants.c src/hsm/invariants.h \
 	src/hsm/join_token.c src/hsm/join_token.h \
 	src/hsm/jwt.c src/hsm/jwt.h \
-	src/hsm/key_check.c src/hsm/key_check.h \
+	src/hsm/drill/key_check.c src/hsm/drill/key_check.h \
 	src/hsm/keyring.c src/hsm/keyring.h \
 	src/hsm/last_backup.c src/hsm/last_backup.h \
 	src/hsm/logins.c src/hsm/logins.h \

@@ -52,6 +52,7 @@ libqh_node_a_SOURCES = \
 	src/node/cluster/handle_limits.c \
 	src/node/cluster/handle_members.c \
 	src/node/cluster/handle_placement.c \
+	src/node/control/change_list_propose.c \
 	src/node/control/change_list.c src/node/control/change_list.h \
 	src/node/control/change_list_private.h \
 	src/node/control/client_seen.c src/node/control/client_seen.h \

@@ -1,12 +1,10 @@
 /* The compares and writes of a change. */
-#include <sodium.h>
 #include <stdlib.h>
 
 #include "base/array.h"
 #include "base/explain.h"
 #include "base/scoped.h"
 #include "node/control/change_list_private.h"
-#include "node/control/freeze.h"
 #include "wire/frame.h"
 
 void change_list_clear(struct change_list *list)
@@ -95,25 +93,6 @@ QH_RESULT change_list_encode(const struct change_list *list, const uint8_t id[ON
     txn_build_once(&builder, id, store_revision(store), answer);
     fill(list, &builder);
     return txn_build_end(&builder, ret_transaction);
-}
-
-QH_RESULT change_list_propose(struct change_list *list, struct replica *replica,
-                              unsigned timeout_ms, propose_cb cb, void *data)
-{
-    static const uint8_t answer = 1; /* an empty answer would mark a fenced id */
-    SCOPED(buffer_free) struct buffer transaction = {0};
-    uint8_t id[ONCE_ID_SIZE];
-    const char *detail;
-    enum qh_err err = freeze_gate(NULL, replica_store(replica), list, &detail);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    randombytes_buf(id, sizeof id);
-    err = change_list_encode(list, id, replica_store(replica),
-                             (struct bytes){&answer, sizeof answer}, &transaction);
-    return err == QH_OK ? replica_propose(replica, buffer_bytes(transaction), timeout_ms, cb, data)
-                        : err;
 }
 
 /* ---- records ---- */

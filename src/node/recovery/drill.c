@@ -17,7 +17,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "base/version.h"
-#include "hsm/key_check.h"
+#include "hsm/drill/key_check.h"
 #include "node/control/control.h"
 #include "node/disk/key_file.h"
 

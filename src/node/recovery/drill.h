@@ -1,6 +1,6 @@
 /* Runs the throw-away node of `quadhsm backup drill`. One process restores the backup (restore.h),
- * starts the node from the files that it has written, checks the keys (hsm/key_check.h), waits
- * until the node leads, and ends.
+ * starts the node from the files that it has written, checks the keys (hsm/drill/key_check.h),
+ * waits until the node leads, and ends.
  *
  * The node has no socket (node.isolated), and the kernel refuses it any (syscalls.h). Its unlock
  * key is a file in locked memory, which seals the master key and the node's TLS key. Nothing opens

@@ -1,5 +1,5 @@
 /* Tests that the check of a backup drill finds each kind of bad key, and accuses no good one. */
-#include "hsm/key_check.h"
+#include "hsm/drill/key_check.h"
 
 #include "tests/unit/fixture/hsm_fixture.h"
 #include "tests/unit/fixture/object_fixture.h"

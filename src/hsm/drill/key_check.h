@@ -13,8 +13,8 @@
  *
  * The check ignores states, marks and rules. It takes no data from its caller and returns nothing
  * that a key has computed, so it is no way to use a key. Pure. Thread: any. */
-#ifndef QH_HSM_KEY_CHECK_H
-#define QH_HSM_KEY_CHECK_H
+#ifndef QH_HSM_DRILL_KEY_CHECK_H
+#define QH_HSM_DRILL_KEY_CHECK_H
 
 #include "hsm/directory.h"
 

@@ -1,5 +1,5 @@
 /* Checks that each key of a cluster opens, and that each pair matches. */
-#include "hsm/key_check.h"
+#include "hsm/drill/key_check.h"
 
 #include <sodium.h>
 #include <stdio.h>
