@@ -2,6 +2,7 @@
 # `quadhsm deploy reseal` on a quad. The stolen node still leads, and the command is killed at each step. In a second reseal, one
 # node is lost before the restore, and the restored one after it. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
+# shellcheck disable=SC2154 # is_restored sets $restored
 set -u
 # shellcheck source=tests/deploy/hosts.sh
 . "$(dirname "$0")/hosts.sh"

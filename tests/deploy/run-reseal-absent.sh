@@ -29,11 +29,14 @@ check "so the master key has changed twice" prints '"reseals": 2' "$quadhsm" clu
 
 echo 'a password of my own' >"$work/own"
 run "$quadhsm" role passwd --role so --yes --password-file "$work/reseal-2/new/so-password" --new-password-file "$work/own"
-check_refused "a changed password counts" 3 'keep the old authority' "$quadhsm" deploy reseal "$file" --yes --password-file "$work/own"
+check_refused "a changed password counts" 3 'keep the old authority' "$quadhsm" deploy reseal "$file" --continue --yes \
+    --password-file "$work/own"
 
 run mv "$work/reseal-2/new" "$work/safe"
 run host_on gate1
-check "the rest needs no secret" prints 'only continued the last reseal' deploy reseal --yes
+check_refused "without a secret, the command does not guess which reseal is meant" 1 secret deploy reseal --yes
+check "the rest needs no secret" prints 'only continued the last reseal' deploy reseal --continue --yes
+check_refused "a repetition drops no option" 1 'without some of these' deploy reseal --continue --backup "$work/early.qhbackup"
 check "the gateway has the new authority" cmp "$work/safe/ca.crt" "$(find "$work/hosts/gate1" -name ca.crt)"
 check "apply does not say to hand out the first secrets" prints_no 'hand out' deploy apply
 

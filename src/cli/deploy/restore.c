@@ -160,7 +160,7 @@ static void check_authority(struct restore *restore)
         CONFLICT(&restore->plan,
                  "%s does not accept the backup's authority. If the backup is from before a "
                  "reseal, it would bring the old master key back: take a later one, or first "
-                 "convert it with `quadhsm backup reseal --like`",
+                 "convert it with `quadhsm backup reseal --like`, and reseal the result",
                  client->ca);
     }
     client_config_free(client);

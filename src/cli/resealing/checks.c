@@ -6,6 +6,7 @@
 #include "base/os/file.h"
 #include "cli/deploy/gateway.h"
 #include "cli/login/signer.h"
+#include "cli/resealing/hosts.h"
 #include "config/client_config.h"
 
 /* The node gets its configuration from the file, so the file must have all of it. */
@@ -30,13 +31,12 @@ static void check_configuration(const char *name, const struct deploy_edits *edi
     }
 }
 
-/* Later runs accept old data, because this command's own recovery leaves some. */
 static void check_data(struct resealing *resealing, unsigned index)
 {
     const struct deploy_seen *seen = &resealing->seen[index];
     const char *name = resealing->deploy->config->hosts[index].name;
     struct deploy_plan *plan = &resealing->plan;
-    bool begins = resealing->journal.stage == RESEALING_NONE;
+    const char *unsaved = resealing_unsaved_keys(resealing, index);
 
     if (seen->generation != 0 && (seen->origin != resealing->journal.origin ||
                                   (seen->node[0] != '\0' && strcmp(seen->node, name) != 0))) {
@@ -46,17 +46,8 @@ static void check_data(struct resealing *resealing, unsigned index)
                  "%s: was recovered or restored later than the nodes that answer; see `quadhsm "
                  "deploy status`",
                  name);
-    } else if (begins && seen->generation != 0 &&
-               seen->generation < resealing->journal.generation) {
-        CONFLICT(plan,
-                 "%s: was left out by a recovery or restore, and may have keys that the cluster "
-                 "lacks; first run `quadhsm deploy replace FILE %s`",
-                 name, name);
-    } else if (begins && seen->has_old_data) {
-        CONFLICT(plan,
-                 "%s: has data that was set aside, and may have keys that the cluster lacks; read "
-                 "/var/lib/quadhsm/set-aside-*/report.txt there, and shred the folder",
-                 name);
+    } else if (unsaved != NULL) {
+        CONFLICT(plan, "%s: %s", name, unsaved);
     } else if (seen->has_old_data && deploy_seen_member(seen)) {
         NOTE(plan, "%s also loses the data that was set aside", name);
     }

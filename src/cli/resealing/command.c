@@ -47,7 +47,7 @@ static int read_theft(struct resealing *resealing)
                                                    : status;
 }
 
-/* Does the reseal of the journal answer the theft and the revocations of the command line? */
+/* Does the reseal of the journal have the theft, revocations and backup of the command line? */
 static bool covers_options(const struct resealing *resealing)
 {
     const struct deploy *deploy = resealing->deploy;
@@ -58,6 +58,9 @@ static bool covers_options(const struct resealing *resealing)
         if (!deploy_json_has(journal->revoked, name)) {
             return false;
         }
+    }
+    if (cli_given(deploy->cli, "backup") && journal->earlier == 0) {
+        return false;
     }
     return !resealing->theft ||
            (journal->theft != 0 && journal->stolen_count == json_array_size(deploy->stolen));
@@ -198,6 +201,17 @@ static int confirm(const struct resealing *resealing)
                             "reseal the cluster %s, and wipe all its nodes one by one", cluster);
 }
 
+static void note_checked(const struct resealing *resealing)
+{
+    for (unsigned i = 0; i < resealing->deploy->config->host_count; i++) {
+        const char *name = resealing->deploy->config->hosts[i].name;
+
+        if (resealing->seen[i].reached && !deploy_json_has(resealing->journal.checked, name)) {
+            (void)json_array_append_new(resealing->journal.checked, json_string(name));
+        }
+    }
+}
+
 static int prepare(struct resealing *resealing)
 {
     struct deploy *deploy = resealing->deploy;
@@ -205,6 +219,7 @@ static int prepare(struct resealing *resealing)
     int status;
 
     journal->theft |= resealing->theft;
+    journal->earlier = cli_given(deploy->cli, "backup");
     journal->stolen_count = json_array_size(deploy->stolen);
     status = reseal_job_read_options(deploy->cli, journal->theft != 0, &resealing->job);
     if (status == EXIT_DONE) {
@@ -226,6 +241,7 @@ static int prepare(struct resealing *resealing)
         status = deploy_stolen_save(deploy->cli, deploy->config, deploy->stolen);
     }
     if (status == EXIT_DONE) {
+        note_checked(resealing);
         status = resealing_journal_save(deploy, journal, RESEALING_PREPARING);
     }
     for (size_t i = 0; status == EXIT_DONE && i < PREPARATIONS; i++) {
@@ -340,9 +356,8 @@ static int finish(struct resealing *resealing)
     resealing->journal.ended_unix_s = clock_unix_ms() / 1000;
     status = resealing_journal_save(deploy, &resealing->journal, RESEALING_ENDED);
     if (status == EXIT_DONE && !covers_options(resealing)) {
-        return deploy_fail(
-            deploy, EXIT_FAILED, "run this again with the new recovery secret",
-            "the reseal has ended, but it had begun before you named this theft or these clients");
+        return deploy_fail(deploy, EXIT_FAILED, "run this again with the new recovery secret",
+                           "the reseal has ended, but it had begun without some of these options");
     }
     return status;
 }
@@ -372,7 +387,7 @@ static int go_on(struct resealing *resealing)
     if (status == EXIT_DONE) {
         status = finish(resealing);
     }
-    if (stage == RESEALING_THAWED) {
+    if (status == EXIT_DONE && restored) {
         output_say(&resealing->deploy->cli->output,
                    "note: this run has only continued the last reseal. For another master key, "
                    "give the present secret with --recovery");
@@ -428,47 +443,65 @@ static int go_back(struct resealing *resealing)
 
 static void begin_anew(struct resealing *resealing)
 {
-    struct resealing_journal *journal = &resealing->journal;
+    uint64_t number = resealing->journal.number;
 
-    resealing_journal_close(journal);
-    *journal = (struct resealing_journal){
-        .number = journal->number, .removed = json_array(), .revoked = json_array()};
+    resealing_journal_close(&resealing->journal);
+    resealing->journal = resealing_journal_empty();
+    resealing->journal.number = number;
     resealing->hosts.resealed = 0;
 }
 
-/* The new master key is in use, so the command may stand for the last reseal or for another one.
- * The recovery secret tells which. Nobody needs it to finish at a host that has returned. */
-static int after_the_thaw(struct resealing *resealing)
+static int say_ended(const struct resealing *resealing)
 {
-    const struct resealing_journal *journal = &resealing->journal;
-    struct cli *cli = resealing->deploy->cli;
-    bool ended = journal->stage == RESEALING_ENDED;
-    char secret[RECOVERY_ID_ROOM], folder[PATH_MAX];
-    int status;
+    char folder[PATH_MAX];
 
-    if (!ended && options_many(&cli->options, "recovery", 0) == NULL) {
-        return go_on(resealing);
-    }
-    status = read_secret(resealing, secret);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (strcmp(secret, journal->secret) != 0 ||
-        (ended && (!covers_options(resealing) ||
-                   clock_unix_ms() / 1000 - journal->ended_unix_s > REPEAT_S))) {
-        begin_anew(resealing);
-        return go_on(resealing);
-    }
-    if (!ended) {
-        return go_on(resealing);
-    }
     say_next(resealing);
     return output_result(
-        &cli->output,
+        &resealing->deploy->cli->output,
         json_pack("{s:i, s:o}", "changed", 0, "folder",
                   cli_json_text(resealing_path(resealing, RESEALING_NEW, folder))),
-        "nothing is left to do: the cluster is resealed. Another reseal needs the "
-        "new recovery secret, and `quadhsm cluster exposure --end-grace` shortens the grace");
+        "nothing is left to do: the cluster is resealed. Another reseal needs the new recovery "
+        "secret, and `quadhsm cluster exposure --end-grace` shortens the grace");
+}
+
+/* Once a new master key is in use, the command may stand for the last reseal or for another one. It
+ * stands for the last one only with --continue, or with the recovery secret that it has replaced.
+ */
+static int choose_reseal(struct resealing *resealing)
+{
+    const struct resealing_journal *journal = &resealing->journal;
+    bool ended = journal->stage == RESEALING_ENDED;
+    bool same = options_flag(&resealing->deploy->cli->options, "continue");
+    char secret[RECOVERY_ID_ROOM];
+
+    if (!same) {
+        int status = read_secret(resealing, secret);
+
+        if (status != EXIT_DONE) {
+            return status;
+        }
+        same = strcmp(secret, journal->secret) == 0 &&
+               (!ended || clock_unix_ms() / 1000 - journal->ended_unix_s <= REPEAT_S);
+    }
+    if (same && !ended) {
+        return go_on(resealing);
+    }
+    if (same && covers_options(resealing)) {
+        return say_ended(resealing);
+    }
+    if (same) {
+        return deploy_fail(resealing->deploy, EXIT_FAILED,
+                           "reseal again with the new recovery secret. For a client, `quadhsm "
+                           "client revoke` is enough",
+                           "the last reseal has ended without some of these options");
+    }
+    if (!ended && (resealing->hosts.serving & ~resealing->hosts.resealed) != 0) {
+        return deploy_fail(
+            resealing->deploy, EXIT_FAILED, "first finish it with --continue",
+            "this secret asks for another reseal, but the last one has not reached all nodes");
+    }
+    begin_anew(resealing);
+    return go_on(resealing);
 }
 
 static int run(struct resealing *resealing)
@@ -497,8 +530,14 @@ static int run(struct resealing *resealing)
     if (options_flag(&deploy->cli->options, "abort")) {
         return go_back(resealing);
     }
-    return resealing->journal.stage >= RESEALING_THAWED ? after_the_thaw(resealing)
-                                                        : go_on(resealing);
+    if (resealing->journal.stage == RESEALING_NONE &&
+        options_flag(&deploy->cli->options, "continue")) {
+        return output_misuse(&deploy->cli->output,
+                             "no reseal has begun from this folder: leave --continue out");
+    }
+    return resealing->journal.stage >= RESEALING_RESTORED || is_restored(resealing)
+               ? choose_reseal(resealing)
+               : go_on(resealing);
 }
 
 /* A second run would replace the secrets that the first one is restoring. */

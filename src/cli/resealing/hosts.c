@@ -22,6 +22,24 @@ const char *resealing_find_ahead(const struct resealing *resealing)
     return NULL;
 }
 
+const char *resealing_unsaved_keys(const struct resealing *resealing, unsigned index)
+{
+    const struct deploy_seen *seen = &resealing->seen[index];
+
+    if (deploy_json_has(resealing->journal.checked, resealing->deploy->config->hosts[index].name)) {
+        return NULL;
+    }
+    if (seen->generation != 0 && seen->generation < resealing->journal.generation) {
+        return "it was left out by a recovery or restore, and may have keys that the cluster "
+               "lacks; first run `quadhsm deploy replace` for it";
+    }
+    if (seen->has_old_data) {
+        return "its data that was set aside may have keys that the cluster lacks; read "
+               "/var/lib/quadhsm/set-aside-*/report.txt there, and shred the folder";
+    }
+    return NULL;
+}
+
 const char *resealing_wipe_obstacle(const struct resealing *resealing, unsigned index)
 {
     const struct deploy_seen *seen = &resealing->seen[index];
@@ -45,7 +63,7 @@ const char *resealing_wipe_obstacle(const struct resealing *resealing, unsigned 
         (resealing->hosts.serving & ~DEPLOY_HOST(index)) == 0) {
         return "no other node serves the applications";
     }
-    return NULL;
+    return resealing_unsaved_keys(resealing, index);
 }
 
 static int check_wipe(const struct resealing *resealing, unsigned index)

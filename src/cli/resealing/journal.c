@@ -19,9 +19,9 @@
 static const struct {
     const char *key;
     size_t offset;
-} numbers[] = {NUMBER(stage),      NUMBER(number),       NUMBER(origin),
-               NUMBER(generation), NUMBER(reseals),      NUMBER(revision),
-               NUMBER(theft),      NUMBER(stolen_count), NUMBER(ended_unix_s)};
+} numbers[] = {NUMBER(stage),   NUMBER(number),      NUMBER(origin), NUMBER(generation),
+               NUMBER(reseals), NUMBER(revision),    NUMBER(theft),  NUMBER(stolen_count),
+               NUMBER(earlier), NUMBER(ended_unix_s)};
 
 static uint64_t *number_at(struct resealing_journal *journal, size_t index)
 {
@@ -42,8 +42,15 @@ static bool read_json(const json_t *json, struct resealing_journal *journal)
                        cli_json_field_text(json, "secret")) &&
            text_append(journal->audit_key, sizeof journal->audit_key, "%s",
                        cli_json_field_text(json, "audit_key")) &&
+           json_array_extend(journal->checked, json_object_get(json, "checked")) == 0 &&
            json_array_extend(journal->removed, json_object_get(json, "removed")) == 0 &&
            json_array_extend(journal->revoked, json_object_get(json, "revoked")) == 0;
+}
+
+struct resealing_journal resealing_journal_empty(void)
+{
+    return (struct resealing_journal){
+        .checked = json_array(), .removed = json_array(), .revoked = json_array()};
 }
 
 int resealing_journal_load(const struct deploy *deploy, struct resealing_journal *ret_journal)
@@ -51,7 +58,7 @@ int resealing_journal_load(const struct deploy *deploy, struct resealing_journal
     JSON_SCOPED json_t *json = NULL;
     char path[PATH_MAX];
 
-    *ret_journal = (struct resealing_journal){.removed = json_array(), .revoked = json_array()};
+    *ret_journal = resealing_journal_empty();
     (void)snprintf(path, sizeof path, "%s/" FILE_NAME, deploy->config->output);
     if (!file_exists(path)) {
         return EXIT_DONE;
@@ -69,9 +76,9 @@ int resealing_journal_load(const struct deploy *deploy, struct resealing_journal
 /* Returns NULL without memory. Owns: free(). */
 static char *write_json(struct resealing_journal *journal)
 {
-    JSON_SCOPED json_t *json =
-        json_pack("{s:s, s:s, s:O, s:O}", "audit_key", journal->audit_key, "secret",
-                  journal->secret, "removed", journal->removed, "revoked", journal->revoked);
+    JSON_SCOPED json_t *json = json_pack(
+        "{s:s, s:s, s:O, s:O, s:O}", "audit_key", journal->audit_key, "secret", journal->secret,
+        "removed", journal->removed, "revoked", journal->revoked, "checked", journal->checked);
 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         if (json_object_set_new(json, numbers[i].key,
@@ -99,6 +106,7 @@ int resealing_journal_save(const struct deploy *deploy, struct resealing_journal
 
 void resealing_journal_close(struct resealing_journal *journal)
 {
+    json_decref(journal->checked);
     json_decref(journal->removed);
     json_decref(journal->revoked);
 }

@@ -23,11 +23,16 @@ struct resealing_journal {
     uint64_t revision;                    /* of its last backup */
     uint64_t theft;                       /* 1: the keys are marked as exposed */
     uint64_t stolen_count;                /* entries of deploy.stolen at that time */
+    uint64_t earlier;                     /* 1: the backup of --backup was resealed */
     uint64_t ended_unix_s;
     char secret[RECOVERY_ID_ROOM];                   /* the name of the old recovery secret */
     char audit_key[2 * RECOVERY_AUDIT_KEY_SIZE + 1]; /* the old one */
+    json_t *checked;           /* names of the hosts whose data the confirmed plan has judged */
     json_t *removed, *revoked; /* names of nodes and gateways that the command leaves alone */
 };
+
+/* Owns: resealing_journal_close(). */
+struct resealing_journal resealing_journal_empty(void);
 
 /* Both return an exit status. Owns: resealing_journal_close(), whatever is returned. */
 int resealing_journal_load(const struct deploy *deploy, struct resealing_journal *ret_journal);

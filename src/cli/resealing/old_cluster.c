@@ -312,6 +312,7 @@ static int load_earlier(const struct resealing *resealing, const char *path, con
 {
     struct cli *cli = resealing->deploy->cli;
     SCOPED(backup_input_close) struct backup_input present = {.fd = -1, .copy = -1};
+    char secret[RECOVERY_ID_ROOM];
     int status =
         backup_input_open_source(cli, &(struct backup_source){.place = last}, false, &present);
 
@@ -324,7 +325,18 @@ static int load_earlier(const struct resealing *resealing, const char *path, con
     if (status == EXIT_DONE) {
         status = backup_input_check_maker(cli, ret_input, backup_reader_signer(present.reader));
     }
-    return status == EXIT_DONE ? resealing_check_officers(resealing, &ret_input->restored) : status;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    recovery_id_text(backup_reader_head(present.reader)->key_id, secret);
+    if (strcmp(secret, resealing->journal.secret) != 0) {
+        output_say(&cli->output,
+                   "warning: only the recovery secret %s opens " RESEALING_BACKUP
+                   " with the newer keys, so keep that too. If you lack it, first run `quadhsm "
+                   "backup secret --replace`",
+                   secret);
+    }
+    return resealing_check_officers(resealing, &ret_input->restored);
 }
 
 static void complete_wish(struct resealing *resealing, const struct directory *directory)

@@ -63,6 +63,7 @@ static const struct option_spec reseal_options[] = {
     OPT_FLAG("exposed", "a thief has the master key, but no host of the file"),
     RESEAL_JOB_OPTIONS,
     OPT_TEXT("backup", "FILE", "reseal this earlier backup, and lose all later changes"),
+    OPT_FLAG("continue", "finish the last reseal; after its restore, this needs no secret"),
     OPT_FLAG("abort", "go back, unless the resealed backup was restored"),
     DEPLOY_SHARE_OPTION,
     PACKAGES_OPTION,

@@ -90,6 +90,18 @@ START_TEST(no_wipe_takes_the_last_server_or_foreign_or_new_data)
 }
 END_TEST
 
+START_TEST(old_data_is_wiped_only_if_the_confirmed_plan_has_seen_its_host)
+{
+    JSON_SCOPED json_t *checked = json_pack("[s]", "alpha");
+
+    resealing.journal.generation += _i == 0;
+    resealing.seen[ALPHA].has_old_data = _i == 1;
+    ck_assert_ptr_nonnull(resealing_wipe_obstacle(&resealing, ALPHA));
+    resealing.journal.checked = checked;
+    ck_assert_ptr_null(resealing_wipe_obstacle(&resealing, ALPHA));
+}
+END_TEST
+
 START_TEST(the_restore_takes_a_follower_unless_a_member_is_wiped_already)
 {
     resealing.seen[GAMMA].leading = true;
@@ -129,6 +141,8 @@ TEST_MAIN()
                         sizeof states / sizeof states[0]);
     tcase_add_loop_test(tcase, no_wipe_takes_the_last_server_or_foreign_or_new_data, 0, 4);
     tcase_add_loop_test(tcase, the_restore_takes_a_follower_unless_a_member_is_wiped_already, 0, 2);
+    tcase_add_loop_test(tcase, old_data_is_wiped_only_if_the_confirmed_plan_has_seen_its_host, 0,
+                        2);
     tcase_add_test(tcase, only_stolen_nodes_justify_a_recovery);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
