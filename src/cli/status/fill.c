@@ -332,6 +332,33 @@ struct facts_master_key fill_master_key(const Quadhsm__MasterKeyState *state)
                                      .acknowledged = state->acknowledged};
 }
 
+static void fill_partitions(const Quadhsm__ClusterState *state, struct facts *facts)
+{
+    for (size_t i = 0; i < state->n_partitions && i < PARTITIONS_MAX; i++) {
+        struct facts_partition *partition = &facts->partitions[facts->partition_count++];
+
+        copy(partition->name, sizeof(partition->name), state->partitions[i]->name);
+        partition->objects = state->partitions[i]->object_count;
+        partition->keys_known = state->partitions[i]->keys_case != 0;
+        partition->keys = state->partitions[i]->key_count;
+        partition->max_staleness_s = state->partitions[i]->max_staleness_s;
+        partition->uses_all = state->partitions[i]->uses_all;
+        partition->uses_required = state->partitions[i]->uses_required;
+        partition->returning = state->partitions[i]->returning;
+        if (state->partitions[i]->incomplete && facts->breach_count < FACTS_BREACHES_MAX) {
+            struct facts_breach *breach = &facts->breaches[facts->breach_count++];
+
+            (void)snprintf(breach->state, sizeof(breach->state),
+                           "partition %s is closed, because it is still being restored",
+                           state->partitions[i]->name);
+            copy(breach->remedy, sizeof(breach->remedy),
+                 "wait for `quadhsm backup restore-partition`, or repeat it if it has stopped");
+        }
+    }
+    qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),
+          compare_partitions);
+}
+
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts)
 {
@@ -382,27 +409,5 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         copy(breach->state, sizeof(breach->state), state->breaches[i]->state);
         copy(breach->remedy, sizeof(breach->remedy), state->breaches[i]->remedy);
     }
-    for (size_t i = 0; i < state->n_partitions && i < PARTITIONS_MAX; i++) {
-        struct facts_partition *partition = &facts->partitions[facts->partition_count++];
-
-        copy(partition->name, sizeof(partition->name), state->partitions[i]->name);
-        partition->objects = state->partitions[i]->object_count;
-        partition->keys_known = state->partitions[i]->keys_case != 0;
-        partition->keys = state->partitions[i]->key_count;
-        partition->max_staleness_s = state->partitions[i]->max_staleness_s;
-        partition->uses_all = state->partitions[i]->uses_all;
-        partition->uses_required = state->partitions[i]->uses_required;
-        partition->returning = state->partitions[i]->returning;
-        if (state->partitions[i]->incomplete && facts->breach_count < FACTS_BREACHES_MAX) {
-            struct facts_breach *breach = &facts->breaches[facts->breach_count++];
-
-            (void)snprintf(breach->state, sizeof(breach->state),
-                           "partition %s is closed, because it is still being restored",
-                           state->partitions[i]->name);
-            copy(breach->remedy, sizeof(breach->remedy),
-                 "wait for `quadhsm backup restore-partition`, or repeat it if it has stopped");
-        }
-    }
-    qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),
-          compare_partitions);
+    fill_partitions(state, facts);
 }
