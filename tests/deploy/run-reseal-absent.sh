@@ -34,7 +34,7 @@ check_refused "a changed password counts" 3 'keep the old authority' "$quadhsm" 
 
 run mv "$work/reseal-2/new" "$work/safe"
 run host_on gate1
-check_refused "without a secret, the command does not guess which reseal is meant" 1 secret deploy reseal --yes
+check_refused "without a secret, the command does not guess which reseal is meant" 2 secret deploy reseal --yes
 check "the rest needs no secret" prints 'only continued the last reseal' deploy reseal --continue --yes
 check_refused "a repetition drops no option" 1 'without some of these' deploy reseal --continue --backup "$work/early.qhbackup"
 check "the gateway has the new authority" cmp "$work/safe/ca.crt" "$(find "$work/hosts/gate1" -name ca.crt)"
