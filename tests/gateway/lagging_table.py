@@ -216,7 +216,7 @@ NO_CASE = {
         client renew, cluster transfer, cluster unlock-policy, node demote, node drain, node promote, node remove, node replace""",
     "it combines the requests of commands that have cases": """
         audit export, audit receipt, audit verify, deploy apply, deploy plan, deploy relay, deploy restart,
-        deploy recover, deploy replace, deploy restore, deploy upgrade, gateway connect,
+        deploy recover, deploy replace, deploy reseal, deploy restore, deploy upgrade, gateway connect,
         gateway create, login, migrate softhsm"""}
 
 

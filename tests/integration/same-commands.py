@@ -15,7 +15,7 @@ WITHOUT_JSON = {
     "approval cancel",  # prints none
     "audit receipt",  # needs an application
     "bench",  # runs only on request
-    "deploy recover", "deploy replace", "deploy restore",
+    "deploy recover", "deploy replace", "deploy reseal", "deploy restore",
     "deploy apply", "deploy relay", "deploy restart", "deploy status", "deploy upgrade",  # need ssh
     "node replace", "node unlock",  # need a dead or a locked node
 }
