@@ -132,6 +132,7 @@ static const struct exception left_out[] = {
     {OP(USES_READ), own_state},
     {OP(LEADER_TRANSFER), "It acts on Raft, which the rig lacks."},
     {OP(BACKUP_READ), "A backup is sealed with a random key, so two answers always differ."},
+    {OP(GRACE_END), "It succeeds only after a reseal, which no start has had."},
     {OP(ENCAPSULATE), no_kem},
     {OP(DECAPSULATE), no_kem},
     {OP(ANNOUNCE), no_client},
