@@ -15,6 +15,7 @@ libqh_base_la_SOURCES = \
 	src/base/escape.c src/base/escape.h \
 	src/base/explain.c src/base/explain.h \
 	src/base/key_name.c src/base/key_name.h \
+	src/base/purpose.c src/base/purpose.h \
 	src/base/family.h \
 	src/base/forward.h \
 	src/base/host.c src/base/host.h \

@@ -144,6 +144,7 @@ enum quadhsm_attribute_type {
 #define QUADHSM_CKA_WITH_HMAC 0xD148000BUL           /* flag: each new version gets an HMAC key */
 #define QUADHSM_CKA_HAND_OUT 0xD148000CUL            /* flag: see quadhsm_hand_out() */
 #define QUADHSM_CKA_EXPOSED 0xD148000DUL /* flag, read-only: a stolen node had the key */
+#define QUADHSM_CKA_PURPOSE 0xD148000EUL /* number: enum quadhsm_purpose; it makes a key fixed */
 /* The nodes set these numbers, which are times in Unix seconds. */
 #define QUADHSM_CKA_CREATED_AT 0xD1480010UL
 #define QUADHSM_CKA_ACTIVATED_AT 0xD1480011UL
@@ -162,6 +163,12 @@ enum quadhsm_attribute_type {
 /* The ids of the two keys that KMIP's Re-key has linked. The nodes set them. */
 #define QUADHSM_CKA_REPLACES 0xD1480023UL
 #define QUADHSM_CKA_REPLACED_BY 0xD1480024UL
+/* A fixed key is never copied or shown, and does only the operations of its purpose. */
+enum quadhsm_purpose {
+    QUADHSM_PURPOSE_SIGN = 1,
+    QUADHSM_PURPOSE_ENCRYPT = 2,
+    QUADHSM_PURPOSE_GENERAL = 3
+};
 /* Mechanisms and hashes, by number. */
 /* clang-format off */
 enum quadhsm_mechanism_type {

@@ -29,6 +29,8 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_origin.c src/hsm/object_origin.h \
 	src/hsm/object_kind.c \
 	src/hsm/object_nested.c \
+	src/hsm/gate/fixed.c src/hsm/gate/fixed.h \
+	src/hsm/gate/group.c src/hsm/gate/group.h \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
 	src/hsm/reseal/convert.c \
 	src/hsm/reseal/exposure.c src/hsm/reseal/exposure.h \

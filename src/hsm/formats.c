@@ -102,6 +102,9 @@ static const struct {
 
     /* An older node would refuse the logins, and let anybody at its socket renew a refresher. */
     [FEATURE_ISSUERS] = {14, UPGRADE_BEFORE("a partition can have issuers")},
+
+    /* An older node would copy such a key, and use it for anything. */
+    [FEATURE_FIXED_KEYS] = {15, UPGRADE_BEFORE("keys can be fixed")},
 };
 
 unsigned formats_version(enum feature feature)

@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (14u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (15u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -66,6 +66,7 @@ enum feature {
     FEATURE_FREEZE,            /* the cluster refuses changes until an officer lifts the freeze */
     FEATURE_RESEAL,            /* a master key that has replaced another */
     FEATURE_ISSUERS,           /* issuers of JWTs, and credentials that name them */
+    FEATURE_FIXED_KEYS,        /* keys with a purpose, and the rule fixed-keys */
     FEATURE_COUNT
 };
 

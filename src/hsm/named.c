@@ -538,6 +538,10 @@ QH_RESULT named_next_hmac(const struct object *key, struct object **ret_hmac)
     draft_put_ulong(&template, CKA_VALUE_LEN, HMAC_KEY_SIZE);
     inherit_as(&template, CKA_QUADHSM_APPROVAL, key, CKA_QUADHSM_APPROVAL);
     inherit_as(&template, CKA_DESTROYABLE, key, CKA_DESTROYABLE);
+    if (object_purpose(key) != PURPOSE_NONE) {
+        draft_put_ulong(&template, CKA_QUADHSM_PURPOSE, PURPOSE_SIGN);
+        draft_put_flag(&template, CKA_COPYABLE, false);
+    }
     return object_generate(&mechanism, attributes_of(&template), (struct attributes){NULL, 0},
                            ret_hmac, NULL);
 }

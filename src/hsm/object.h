@@ -34,6 +34,7 @@
 #include "base/cryptoki.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/purpose.h"
 #include "base/scoped.h"
 #include "base/secret.h"
 #include "crypto/mech/mech.h"
@@ -71,6 +72,11 @@ void object_free(struct object *object); /* NULL is allowed */
 static inline void object_cleanup(struct object **object)
 {
     object_free(*object);
+}
+
+static inline bool object_has_secret(const struct object *object)
+{
+    return object->object_class == CKO_SECRET_KEY || object->object_class == CKO_PRIVATE_KEY;
 }
 
 /* Wipe the key material, and keep the attributes. */
@@ -153,13 +159,20 @@ enum object_use {
     OBJECT_ENCAPSULATE,
     OBJECT_DECAPSULATE,
     /* The following have no mechanism of their own, so object_may() does not take them. */
-    OBJECT_JOIN, /* the second key of a derivation */
-    OBJECT_READ, /* the key's value leaves, in the clear or wrapped */
+    OBJECT_JOIN,   /* the second key of a derivation */
+    OBJECT_READ,   /* the key's value is read as an attribute */
+    OBJECT_EXPORT, /* another key wraps it */
     OBJECT_COPY,
     OBJECT_HAND_OUT
 };
 /* Does this use only open or check data that exists already? */
 bool object_use_opens(enum object_use use);
+/* The group that has the name of @use. gate/group.h says if an operation really belongs to it. */
+enum purpose_group object_use_group(enum object_use use);
+/* CKA_QUADHSM_PURPOSE. A key without one may still count as fixed (gate/fixed.h). */
+enum purpose object_purpose(const struct object *object);
+/* Is @type a flag like CKA_SIGN, for a use that @purpose does not have? */
+bool object_purpose_excludes(enum purpose purpose, CK_ATTRIBUTE_TYPE type);
 /* May this key do this with this mechanism? Checks CKA_SIGN and the like, CKA_ALLOWED_MECHANISMS,
  * the key type and the mechanism's flags. lifecycle.h judges the state and the dates.
  * Errors: QH_EKEYUSE, QH_EKEYTYPE, QH_EMECHANISM, QH_EKEYSIZE (object_is_weak()). */

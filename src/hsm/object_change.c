@@ -28,7 +28,7 @@ static bool may_become(const struct draft *draft, const struct object *object,
     case CHANGED_IN_COPY:
         return copy;
     case CHANGED_FREELY:
-        return true;
+        return !object_purpose_excludes(object_purpose(object), rule->type) || value.base[0] == 0;
     case CHANGED_TO_TRUE:
         return value.base[0] == 1 || !draft_flag(draft, rule->type);
     case CHANGED_TO_FALSE:

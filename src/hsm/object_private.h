@@ -23,6 +23,7 @@ enum attribute_kind {
     ATTRIBUTE_NESTED,     /* attributes, as in an encoded object */
     ATTRIBUTE_NAME,       /* base/key_name.h */
     ATTRIBUTE_STATE,      /* 8 bytes: enum lifecycle_state */
+    ATTRIBUTE_PURPOSE,    /* 8 bytes: enum purpose */
     ATTRIBUTE_TAGS        /* base/tags.h */
 };
 

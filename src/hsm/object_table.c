@@ -160,6 +160,8 @@ static const struct attribute_rule table[] = {
 {CKA_QUADHSM_DIGEST, X, CLASS_SECRET, KEYS_AES, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
 {CKA_QUADHSM_REPLACES, X, CLASS_SECRET, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
 {CKA_QUADHSM_REPLACED_BY, X, CLASS_SECRET, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
+/* Fixed keys (gate/fixed.h) */
+{CKA_QUADHSM_PURPOSE, ATTRIBUTE_PURPOSE, HIDDEN_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
 /* Objects that a stolen node had */
 {CKA_QUADHSM_EXPOSED, B, HIDDEN_CLASSES | CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
 };
@@ -325,6 +327,7 @@ bool object_value_fits(const struct attribute_rule *rule, struct bytes value)
         return value.size == 1 && value.base[0] <= 1;
     case ATTRIBUTE_ULONG:
     case ATTRIBUTE_STATE:
+    case ATTRIBUTE_PURPOSE:
         return value.size == sizeof(uint64_t);
     case ATTRIBUTE_BYTES:
     case ATTRIBUTE_TAGS:
@@ -349,6 +352,9 @@ bool object_value_may_be_given(const struct attribute_rule *rule, struct bytes v
     if (rule->kind == ATTRIBUTE_STATE) {
         return object_number_of(value) >= LIFECYCLE_PRE_ACTIVE &&
                object_number_of(value) <= LIFECYCLE_COMPROMISED;
+    }
+    if (rule->kind == ATTRIBUTE_PURPOSE) {
+        return object_number_of(value) != PURPOSE_NONE && object_number_of(value) < PURPOSE_COUNT;
     }
     if (rule->kind == ATTRIBUTE_TAGS) {
         return tags_valid(value);

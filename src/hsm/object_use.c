@@ -22,6 +22,36 @@ CK_FLAGS object_use_flag(enum object_use use)
     return use < sizeof uses / sizeof uses[0] ? uses[use].flag : 0;
 }
 
+enum purpose_group object_use_group(enum object_use use)
+{
+    static const enum purpose_group groups[] = {[OBJECT_SIGN] = PURPOSE_GROUP_SIGN,
+                                                [OBJECT_VERIFY] = PURPOSE_GROUP_VERIFY,
+                                                [OBJECT_ENCRYPT] = PURPOSE_GROUP_ENCRYPT,
+                                                [OBJECT_DECRYPT] = PURPOSE_GROUP_DECRYPT};
+
+    return use < sizeof groups / sizeof groups[0] ? groups[use] : PURPOSE_GROUP_OTHER;
+}
+
+enum purpose object_purpose(const struct object *object)
+{
+    CK_ULONG purpose = object_ulong(object, CKA_QUADHSM_PURPOSE, PURPOSE_NONE);
+
+    return purpose < PURPOSE_COUNT ? (enum purpose)purpose : PURPOSE_COUNT;
+}
+
+bool object_purpose_excludes(enum purpose purpose, CK_ATTRIBUTE_TYPE type)
+{
+    unsigned group =
+        type == CKA_SIGN_RECOVER || type == CKA_VERIFY_RECOVER ? PURPOSE_GROUP_OTHER : 0;
+
+    for (enum object_use use = OBJECT_SIGN; use < OBJECT_JOIN; use++) {
+        if (uses[use].attribute == type) {
+            group = object_use_group(use);
+        }
+    }
+    return (group & ~purpose_groups(purpose)) != 0;
+}
+
 /* An empty or missing list allows all mechanisms. */
 bool object_allows(const struct object *object, CK_MECHANISM_TYPE type)
 {
@@ -47,8 +77,8 @@ static bool is_recovered(const struct object *object, enum object_use use, CK_ME
 bool object_use_opens(enum object_use use)
 {
     return use == OBJECT_VERIFY || use == OBJECT_DECRYPT || use == OBJECT_UNWRAP ||
-           use == OBJECT_DECAPSULATE || use == OBJECT_READ || use == OBJECT_COPY ||
-           use == OBJECT_HAND_OUT;
+           use == OBJECT_DECAPSULATE || use == OBJECT_READ || use == OBJECT_EXPORT ||
+           use == OBJECT_COPY || use == OBJECT_HAND_OUT;
 }
 
 QH_RESULT object_may(const struct object *object, enum object_use use,

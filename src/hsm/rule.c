@@ -98,6 +98,11 @@ const struct rule rule_table[RULE_COUNT] = {
      .argument = "on|off",
      .help = "whether new keys can be made that programs fetch, as KMIP clients do"},
 
+    {.option = "fixed-keys", .json = "fixed_keys", FIELD(fixed_keys),
+     .kind = RULE_SWITCH, .larger_is_stricter = true,
+     .argument = "on|off",
+     .help = "keys need a login, are never copied, and leave only under a trusted key"},
+
     {.option = "export", .json = "export", FIELD(export),
      .kind = RULE_CHOICE, .choices = export_choices,
      .argument = "wrapped|never|clear",

@@ -170,6 +170,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/handle_use.c \
 	src/node/object/handle_use_stream.c \
 	src/node/object/handle_wrap_derive.c \
+	src/node/object/imposed.c src/node/object/imposed.h \
 	src/node/object/key_gate.c src/node/object/key_gate.h \
 	src/node/object/key_use.c src/node/object/key_use.h \
 	src/node/object/labels.c src/node/object/labels.h \

@@ -27,6 +27,7 @@ static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
         return FLAG;
     case CKA_QUADHSM_VERSION:
     case CKA_QUADHSM_STATE:
+    case CKA_QUADHSM_PURPOSE:
     case CKA_QUADHSM_MIN_DECRYPT_VERSION:
     case CKA_QUADHSM_MIN_ENCRYPT_VERSION:
     case CKA_QUADHSM_ROTATE_EVERY:

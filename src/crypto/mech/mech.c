@@ -208,8 +208,8 @@ static bool is_digest_info(CK_MECHANISM_TYPE hash, struct bytes data)
     der_enter(&all, DER_SEQUENCE, &info);
     der_enter(&info, DER_SEQUENCE, &algorithm);
     oid = der_read(&algorithm, DER_OID);
-    if (der_next_is(&algorithm, DER_NULL)) {
-        (void)der_read(&algorithm, DER_NULL);
+    if (der_next_is(&algorithm, DER_NULL) && der_read(&algorithm, DER_NULL).size > 0) {
+        return false;
     }
     digest = der_read(&info, DER_OCTET_STRING);
     return der_done(&algorithm) && der_done(&info) && der_done(&all) &&

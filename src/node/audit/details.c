@@ -454,6 +454,10 @@ static struct bytes traits_of(const Quadhsm__Object *key, char room[AUDIT_TRAITS
             add_text(&text, flags[i].word);
         }
     }
+    if (answered(key, CKA_QUADHSM_PURPOSE).size > 0) {
+        text_add(&text, " purpose=%s",
+                 purpose_name(object_number_of(answered(key, CKA_QUADHSM_PURPOSE))));
+    }
     return text_bytes(room);
 }
 

@@ -403,6 +403,9 @@ static void sentence_key_rotate(struct draft *draft)
             named_version(last->object));
         phrase_object(draft, last->object, last->id);
     }
+    if (rotate->purpose != PURPOSE_NONE) {
+        SAY(draft, ", and is fixed with the purpose %s", purpose_name(rotate->purpose));
+    }
     if (rotate->if_revision != 0) {
         SAY(draft, ", only if the name still has revision %" PRIu64, rotate->if_revision);
     }
@@ -444,11 +447,12 @@ const struct descriptor descriptor_key_name = {
 };
 
 const struct descriptor descriptor_key_rotate = {
-    .shape = SHAPE(SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME)),
+    .shape = SHAPE(SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME),
+                   FIELD(KeyRotate, purpose, AT_MOST(PURPOSE_GENERAL, QH_EINVAL, NULL))),
     .rated = true,
     .handle = handle_key_rotate,
     .judge = judge_key_rotate,
-    .sentence = {sentence_key_rotate, .fields = "name if_revision"},
+    .sentence = {sentence_key_rotate, .fields = "name if_revision purpose"},
 };
 
 const struct descriptor descriptor_key_rotate_due = {

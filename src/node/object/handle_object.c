@@ -257,6 +257,19 @@ static QH_RESULT change_others(const struct object_context *context, const struc
     return err == QH_OK ? edits_commit(&edits, changes) : err;
 }
 
+/* The other keys with these bytes could open all that this one wraps. */
+static QH_RESULT check_trust(const struct object_context *context, const struct object *before,
+                             const struct object *after, const char **ret_detail)
+{
+    if (context->partition->rules.fixed_keys && object_was_trusted(after) &&
+        !object_was_trusted(before) && object_was_token(after)) {
+        *ret_detail = "this key is a copy of another one, so it cannot be trusted: trust a public "
+                      "key with quadhsm key trust";
+        return QH_EREADONLY;
+    }
+    return QH_OK;
+}
+
 /* Open the object that the request names, as the store has it, and write the changed object
  * back. */
 static enum qh_err build_set(struct request *request, const struct store *store,
@@ -288,6 +301,9 @@ static enum qh_err build_set(struct request *request, const struct store *store,
     }
     if (err == QH_OK) {
         err = change_object(request, &object, record.mod_revision, &changed, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = check_trust(&context, object, changed, ret_detail);
     }
     if (err == QH_OK) {
         err = tag_names_claim(request, store,

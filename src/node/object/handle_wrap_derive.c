@@ -74,7 +74,7 @@ static QH_RESULT open_approved(struct request *request, const struct mech_params
     err = key_use_open(request, wrap->wrapping, OBJECT_WRAP, params, &wrap->context_ticket,
                        ret_opened, &wrapping);
     if (err == QH_OK) {
-        err = key_use_value(request, wrap->key, OBJECT_READ, NULL, ret_key);
+        err = key_use_export(request, wrap->key, wrapping, params, ret_key);
     }
     request->approved = approved;
     if (err == QH_OK) {

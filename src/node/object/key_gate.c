@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "hsm/gate/fixed.h"
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
 #include "node/approval/need.h"
@@ -23,6 +24,7 @@ struct question {
     const struct directory_partition *partition;
     const struct object *key;
     const struct key_wish *wish;
+    enum purpose purpose; /* PURPOSE_NONE: the key is not fixed for this request */
     const char **why;
 };
 
@@ -30,6 +32,21 @@ static QH_RESULT refuse(const struct question *question, enum qh_err err, const 
 {
     *question->why = why;
     return err;
+}
+
+/* Only a Use has all of its data. */
+static struct bytes data_of(const struct question *question)
+{
+    const Quadhsm__Request *message = question->request->message;
+
+    return message->op_case == QUADHSM__REQUEST__OP_USE ? wire_span(message->use->data)
+                                                        : (struct bytes){NULL, 0};
+}
+
+/* Raw RSA decryption also makes signatures. */
+static bool decrypts_raw(const struct key_wish *wish)
+{
+    return wish->use == OBJECT_DECRYPT && wish->params->type == CKM_RSA_X_509;
 }
 
 /* ---- what holds for all uses ---- */
@@ -62,7 +79,8 @@ static QH_RESULT check_context(const struct question *question)
 
 static QH_RESULT check_login(const struct question *question)
 {
-    if (question->key->is_private && !is_user(question->request->ticket.role)) {
+    if ((question->key->is_private || question->purpose != PURPOSE_NONE) &&
+        !is_user(question->request->ticket.role)) {
         return QH_ENOLOGIN;
     }
     return question->wish->context_ticket != NULL &&
@@ -71,16 +89,43 @@ static QH_RESULT check_login(const struct question *question)
                : QH_OK;
 }
 
+/* The first origin of a session copy is the stored key that it was made from. */
+static bool has_lost_source(const struct question *question)
+{
+    struct origins origins;
+
+    if (question->key->token || !object_was_token(question->key)) {
+        return false;
+    }
+    object_origins(question->key, &origins);
+    return origins.count == 0 || view_object(question->request->node->view, question->partition->id,
+                                             origins.list[0].id) == NULL;
+}
+
+static QH_RESULT check_purpose(const struct question *question)
+{
+    const struct key_wish *wish = question->wish;
+    const struct fixed_use use = {wish->use, wish->params, data_of(question), wish->wrapping};
+
+    if (question->purpose != PURPOSE_NONE && has_lost_source(question)) {
+        return refuse(question, QH_EKEYUSE,
+                      "it is a session copy of a fixed key, and has ended with that key: restore "
+                      "the key with quadhsm key undelete, or use another one");
+    }
+    return fixed_may(question->key, question->purpose, &use, question->why);
+}
+
 static QH_RESULT check_state(const struct question *question)
 {
     const struct request *request = question->request;
     const Quadhsm__Request *message = request->message;
     bool was_newest = message->op_case == QUADHSM__REQUEST__OP_USE && message->use->name.len > 0 &&
                       message->use->version == 0;
+    bool signs = question->purpose != PURPOSE_NONE && decrypts_raw(question->wish);
 
     return view_named_may(request->node->view, question->partition, question->key,
-                          question->wish->use, was_newest, node_unix_ms(request->node) / 1000u,
-                          question->why);
+                          signs ? OBJECT_SIGN : question->wish->use, was_newest,
+                          node_unix_ms(request->node) / 1000u, question->why);
 }
 
 /* An officer trusts a secret key to wrap others because it cannot open what it has wrapped. A key
@@ -92,11 +137,10 @@ static bool betrays_trust(const struct object *origin, enum object_use use)
             (use == OBJECT_UNWRAP && !object_flag(origin, CKA_UNWRAP)));
 }
 
-/* Raw RSA decryption also makes signatures, which the state of a signing key may forbid. */
+/* The state of a signing key may forbid signatures. */
 static bool signs_raw(const struct object *origin, const struct key_wish *wish)
 {
-    return wish->use == OBJECT_DECRYPT && wish->params->type == CKM_RSA_X_509 &&
-           !object_flag(origin, CKA_DECRYPT);
+    return decrypts_raw(wish) && !object_flag(origin, CKA_DECRYPT);
 }
 
 static QH_RESULT check_origins(const struct question *question)
@@ -136,12 +180,8 @@ static const char only_opens[] =
 
 static QH_RESULT check_mechanism(const struct question *question)
 {
-    const Quadhsm__Request *message = question->request->message;
     const struct rules *rules = &question->partition->rules;
     const struct key_wish *wish = question->wish;
-    /* Only a Use has all of its data. */
-    struct bytes data = message->op_case == QUADHSM__REQUEST__OP_USE ? wire_span(message->use->data)
-                                                                     : (struct bytes){NULL, 0};
     enum qh_err err = soundness_judge_mechanism(wish->params->type, question->why);
 
     if (err != QH_OK) {
@@ -162,7 +202,8 @@ static QH_RESULT check_mechanism(const struct question *question)
     if (object_is_weak(question->key) && !rules->legacy) {
         return refuse(question, QH_EPOLICY, key_gate_weak);
     }
-    return rules_judge_use(rules, question->key, wish->use, wish->params, data, question->why);
+    return rules_judge_use(rules, question->key, wish->use, wish->params, data_of(question),
+                           question->why);
 }
 
 /* The second key contributes as much as the base key, so it must also allow the derivation. */
@@ -192,7 +233,7 @@ static QH_RESULT check_leaving(const struct question *question)
     if (object_flag(question->key, CKA_QUADHSM_HAND_OUT)) {
         return rules_judge_hand_out(&question->partition->rules, question->why);
     }
-    return question->wish->use == OBJECT_READ
+    return question->wish->use != OBJECT_HAND_OUT
                ? QH_OK
                : refuse(
                      question, QH_EUNEXTRACTABLE,
@@ -216,6 +257,7 @@ static QH_RESULT check_use(const struct question *question)
     case OBJECT_JOIN:
         return check_join(question);
     case OBJECT_READ:
+    case OBJECT_EXPORT:
     case OBJECT_HAND_OUT:
         return check_leaving(question);
     case OBJECT_COPY:
@@ -226,12 +268,23 @@ static QH_RESULT check_use(const struct question *question)
 
 /* ---- the gate ---- */
 
+bool key_gate_fixes_all(const struct request *request, const struct directory_partition *partition)
+{
+    (void)request;
+    return partition->rules.fixed_keys;
+}
+
 QH_RESULT key_gate(const struct request *request, const struct directory_partition *partition,
                    const struct object *key, const struct key_wish *wish, const char **ret_why)
 {
-    const struct question question = {request, partition, key, wish, ret_why};
+    const struct question question = {
+        request, partition, key, wish, fixed_purpose(key, key_gate_fixes_all(request, partition)),
+        ret_why};
     enum qh_err err = check_login(&question);
 
+    if (err == QH_OK) {
+        err = check_purpose(&question);
+    }
     if (err == QH_OK) {
         err = check_state(&question);
     }

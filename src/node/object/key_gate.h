@@ -1,5 +1,6 @@
-/* The gate, which judges each key that takes part in a request: by the login, by its state and
- * dates, its version and name, its marks, its attributes, its origins and the partition's rules.
+/* The gate, which judges each key that takes part in a request: by the login, by its purpose, its
+ * state and dates, its version and name, its marks, its attributes, its origins and the partition's
+ * rules.
  *
  * Key material leaves an object in two ways, and both pass here. key_use.h opens keys for handlers,
  * and key_gate_show() prepares objects for answers. tests/checks/gate.sh refuses any other way.
@@ -17,15 +18,19 @@ struct key_wish {
     enum object_use use;
     const struct mech_params *params;          /* NULL for reading, copying and handing out */
     const ProtobufCBinaryData *context_ticket; /* NULL: not needed, or checked at the beginning */
+    const struct object *wrapping;             /* only for OBJECT_EXPORT */
     /* The dispatcher counts each request against the partition's rate. This key counts again. */
     bool is_further;
 };
 
 /* Errors: QH_ENOLOGIN, QH_EKEYUSE, QH_EAPPROVAL, QH_EPOLICY, QH_EUNEXTRACTABLE, QH_EBUSY (only with
- * is_further), and those of soundness_judge_mechanism(), object_may() and rules_judge_use(). Most
- * set *ret_why. */
+ * is_further), and those of fixed_may(), soundness_judge_mechanism(), object_may() and
+ * rules_judge_use(). Most set *ret_why. */
 QH_RESULT key_gate(const struct request *request, const struct directory_partition *partition,
                    const struct object *key, const struct key_wish *wish, const char **ret_why);
+
+/* Does every stored key count as fixed for this request (hsm/gate/fixed.h)? */
+bool key_gate_fixes_all(const struct request *request, const struct directory_partition *partition);
 
 /* What to do about QH_EPOLICY if object_is_weak() is true and the partition does not allow such
  * keys. */

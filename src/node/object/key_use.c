@@ -204,8 +204,8 @@ static QH_RESULT open_material(const struct request *request, const struct objec
                                  &value->object);
 }
 
-QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
-                        const struct mech_params *params, struct key_value *ret_value)
+static QH_RESULT open_value(struct request *request, const Quadhsm__ObjectRef *ref,
+                            const struct key_wish *wish, struct key_value *ret_value)
 {
     struct key_value value = {.object = NULL};
     struct object_context context;
@@ -218,8 +218,7 @@ QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, 
         err = object_context_trace(request, ref, &value.object);
     }
     if (err == QH_OK) {
-        err = pass_gate(request, context.partition, value.object,
-                        &(struct key_wish){.use = use, .params = params});
+        err = pass_gate(request, context.partition, value.object, wish);
     }
     if (err != QH_OK) {
         object_free(value.object);
@@ -231,6 +230,21 @@ QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, 
     }
     *ret_value = value;
     return QH_OK;
+}
+
+QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
+                        const struct mech_params *params, struct key_value *ret_value)
+{
+    return open_value(request, ref, &(struct key_wish){.use = use, .params = params}, ret_value);
+}
+
+QH_RESULT key_use_export(struct request *request, const Quadhsm__ObjectRef *ref,
+                         const struct object *wrapping, const struct mech_params *params,
+                         struct key_value *ret_value)
+{
+    const struct key_wish wish = {.use = OBJECT_EXPORT, .params = params, .wrapping = wrapping};
+
+    return open_value(request, ref, &wish, ret_value);
 }
 
 /* ---- costs ---- */

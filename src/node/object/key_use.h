@@ -36,11 +36,15 @@ struct key_value {
     struct bytes bytes;    /* its key material; empty: it has none */
 };
 
-/* Open an object for OBJECT_JOIN with @params, or for OBJECT_READ, OBJECT_COPY or OBJECT_HAND_OUT
+/* Open an object for OBJECT_JOIN with @params, or for OBJECT_COPY or OBJECT_HAND_OUT
  * without. The result is not cached. Inside view_enter(). Errors: QH_ELOCKED, QH_ENOTFOUND,
  * QH_EPERM, and those of object_open(), object_context_trace() and key_gate(). */
 QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
                         const struct mech_params *params, struct key_value *ret_value);
+/* The same for a key that @wrapping is to wrap with @params. */
+QH_RESULT key_use_export(struct request *request, const Quadhsm__ObjectRef *ref,
+                         const struct object *wrapping, const struct mech_params *params,
+                         struct key_value *ret_value);
 
 /* Is the mechanism slow with this key, although it is quick with others? Enters the view. */
 bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,

@@ -294,10 +294,17 @@ static unsigned count_token(const struct new_objects *new_objects)
     return count;
 }
 
-QH_RESULT new_objects_check(const struct request *request, const struct object_context *context,
+QH_RESULT new_objects_check(struct request *request, const struct object_context *context,
                             const char **ret_detail)
 {
-    return check_kinds(request, context, request->state, ret_detail);
+    struct new_objects *made = request->state;
+    enum qh_err err =
+        imposed_apply(&made->imposed, context, made->objects, made->count, ret_detail);
+
+    if (err == QH_ECONFLICT) {
+        return change_restart(request);
+    }
+    return err == QH_OK ? check_kinds(request, context, made, ret_detail) : err;
 }
 
 /* The private key of a pair comes last, and has the name for both halves. */
@@ -383,7 +390,7 @@ static QH_RESULT answer_session(struct request *request, const struct new_object
     enum qh_err err = object_context_open(request, &context);
 
     if (err == QH_OK) {
-        err = check_kinds(request, &context, new_objects, ret_detail);
+        err = new_objects_check(request, &context, ret_detail);
     }
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, new_objects->count);

@@ -6,6 +6,7 @@
 
 #include "hsm/named.h"
 #include "node/change/sources.h"
+#include "node/object/imposed.h"
 #include "node/object/object_context.h"
 
 #define NEW_OBJECTS_MAX 2u /* a key pair */
@@ -14,6 +15,7 @@ struct new_objects { /* request->state */
     unsigned count;
     struct object *objects[NEW_OBJECTS_MAX];
     struct sources sources;
+    struct imposed imposed;
     uint8_t template_hash[NAMED_NEXT_HASH_SIZE]; /* only of a rotation */
     /* Of an encapsulated secret, for the answer; the size is 0 for other objects. */
     size_t ciphertext_size;
@@ -27,9 +29,10 @@ struct new_objects { /* request->state */
 /* NULL without memory. Owns: the request frees it. */
 struct new_objects *new_objects_new(struct request *request);
 
-/* Check that the partition's rules and all nodes allow the objects of request->state. Inside
- * view_enter(). Errors: those named below. */
-QH_RESULT new_objects_check(const struct request *request, const struct object_context *context,
+/* Complete the objects of request->state (imposed.h), and check that the partition's rules and all
+ * nodes allow them. Inside view_enter(). Errors: those of imposed_apply(), and those named below.
+ */
+QH_RESULT new_objects_check(struct request *request, const struct object_context *context,
                             const char **ret_detail);
 
 /* End the request with the objects in @new_objects, or with the error @err. Objects are refused

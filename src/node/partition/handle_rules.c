@@ -100,6 +100,9 @@ static QH_RESULT change_record(struct request *request, const struct role_record
     if (after.hand_out && view_require(view, FEATURE_HAND_OUT, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
+    if (after.fixed_keys && view_require(view, FEATURE_FIXED_KEYS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
     if (!rules_write(&after, record->message)) {
         return QH_ENOMEM;
     }
