@@ -11,6 +11,7 @@ PROTO_FILES = \
 	proto/names.proto \
 	proto/placement.proto \
 	proto/renewal.proto \
+	proto/rights.proto \
 	proto/role.proto \
 	proto/rules.proto \
 	proto/users.proto \

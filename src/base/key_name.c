@@ -20,6 +20,15 @@ bool key_name_valid(struct bytes name)
     return true;
 }
 
+_Static_assert(KEY_NAME_FOLDER_SIZE_MAX == 64, "key_name_folder_rule has this number");
+const char key_name_folder_rule[] =
+    "this cannot be the name of a folder: use 1 to 64 letters, digits, '_', '-' and '.'";
+
+bool key_name_is_folder(struct bytes folder)
+{
+    return folder.size <= KEY_NAME_FOLDER_SIZE_MAX && key_name_valid(folder);
+}
+
 const char *key_name_state(uint64_t state)
 {
     static const char *const words[] = {"unknown", "pre-active", "active", "deactivated",

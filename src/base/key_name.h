@@ -37,6 +37,11 @@ bool key_name_valid(struct bytes name);
 /* What to tell a user whose name is not valid. */
 extern const char key_name_rule[];
 
+/* The same for a folder, which holds the objects of one program for the sake of rights. */
+#define KEY_NAME_FOLDER_SIZE_MAX 64u
+bool key_name_is_folder(struct bytes folder);
+extern const char key_name_folder_rule[];
+
 /* The word for a value of CKA_QUADHSM_STATE, such as "pre-active", or "unknown". */
 const char *key_name_state(uint64_t state);
 

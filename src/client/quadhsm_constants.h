@@ -145,6 +145,7 @@ enum quadhsm_attribute_type {
 #define QUADHSM_CKA_HAND_OUT 0xD148000CUL            /* flag: see quadhsm_hand_out() */
 #define QUADHSM_CKA_EXPOSED 0xD148000DUL /* flag, read-only: a stolen node had the key */
 #define QUADHSM_CKA_PURPOSE 0xD148000EUL /* number: enum quadhsm_purpose; it makes a key fixed */
+#define QUADHSM_CKA_FOLDER 0xD148000FUL  /* text that the rights of users match; it is set once */
 /* The nodes set these numbers, which are times in Unix seconds. */
 #define QUADHSM_CKA_CREATED_AT 0xD1480010UL
 #define QUADHSM_CKA_ACTIVATED_AT 0xD1480011UL

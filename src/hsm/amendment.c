@@ -51,6 +51,12 @@ void amendment_put_ulong(struct amendment *amendment, CK_ATTRIBUTE_TYPE type, CK
     amendment_put(amendment, type, (struct bytes){number, sizeof number});
 }
 
+void amendment_put_folder(struct amendment *amendment, struct bytes folder)
+{
+    put(amendment, CKA_QUADHSM_FOLDER, folder,
+        bytes_compare(object_bytes(amendment->object, CKA_QUADHSM_FOLDER), folder) == 0);
+}
+
 void amendment_put_id(struct amendment *amendment, const uint8_t id[OBJECT_ID_SIZE])
 {
     char text[2 * OBJECT_ID_SIZE + 1];

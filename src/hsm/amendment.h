@@ -23,6 +23,8 @@ struct amendment {
 void amendment_put(struct amendment *amendment, CK_ATTRIBUTE_TYPE type, struct bytes value);
 void amendment_put_flag(struct amendment *amendment, CK_ATTRIBUTE_TYPE type, bool value);
 void amendment_put_ulong(struct amendment *amendment, CK_ATTRIBUTE_TYPE type, CK_ULONG value);
+/* A missing folder counts as an empty one. */
+void amendment_put_folder(struct amendment *amendment, struct bytes folder);
 void amendment_put_id(struct amendment *amendment, const uint8_t id[OBJECT_ID_SIZE]);
 
 /* Make a changed copy of @object, which is amendment->object with or without its key material.

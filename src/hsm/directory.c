@@ -311,7 +311,7 @@ static enum qh_err add_user(struct build *build, const struct store_record *reco
     if (directory_has_ended(directory, &user)) {
         return QH_OK;
     }
-    err = directory_read_credentials(directory, message, &user);
+    err = directory_read_access(directory, message, &user);
     if (err == QH_OK) {
         directory_follow_successions(directory, &user);
         directory->users[directory->user_count++] = user;
@@ -598,6 +598,7 @@ void directory_free(struct directory *directory)
     }
     for (unsigned i = 0; i < directory->user_count; i++) {
         directory_free_credentials(&directory->users[i]);
+        free(directory->users[i].rights);
     }
     directory_free_issuers(directory);
     directory_free_successions(directory);

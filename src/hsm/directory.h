@@ -72,6 +72,7 @@ struct directory_client {
 struct directory_credential; /* directory_credential.h */
 struct former;               /* former.h */
 struct directory_issuer;     /* directory_credential.h */
+struct key_rights;           /* wire/key_rights.h */
 struct succession;           /* succession.h */
 
 /* A named user of a role. */
@@ -89,6 +90,7 @@ struct directory_user {
     uint8_t (*gateways)[CLIENT_ID_SIZE]; /* some of these clients may have been revoked */
     struct directory_credential *credentials;
     bool reassigned; /* These two name a successor where the record has a revoked gateway. */
+    struct key_rights *rights; /* NULL: the user is unlimited */
 };
 
 /* An entry of the index that finds clients by their certificates. */

@@ -43,4 +43,8 @@ void directory_free_successions(struct directory *directory);
  * the successions that it depends on. They must have been read. */
 void directory_follow_successions(struct directory *directory, struct directory_user *user);
 
+/* Read the credentials and the rights of a user. Errors: QH_ECORRUPT, QH_ENOMEM. */
+QH_RESULT directory_read_access(const struct directory *directory, const Qhrec__User *message,
+                                struct directory_user *user);
+
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "hsm/directory_private.h"
+#include "wire/key_rights.h"
 
 /* A role of the cluster has no partition, and the others have one. */
 static bool read_partition(const Qhrec__User *message, struct directory_user *user)
@@ -43,6 +44,23 @@ bool directory_read_user(const struct store_record *record, const Qhrec__User *m
     ret_user->created_unix_s = message->created_unix_s;
     ret_user->generation = message->generation;
     return directory_read_role(message->auth, &ret_user->auth) && read_partition(message, ret_user);
+}
+
+/* A user whose rights cannot be read is left out, and so never counts as unlimited. */
+QH_RESULT directory_read_access(const struct directory *directory, const Qhrec__User *message,
+                                struct directory_user *user)
+{
+    const char *why = NULL;
+    enum qh_err err = key_rights_read(message->rights, &user->rights, &why);
+
+    if (err != QH_OK) {
+        return err == QH_ENOMEM ? err : QH_ECORRUPT;
+    }
+    err = directory_read_credentials(directory, message, user);
+    if (err != QH_OK) {
+        free(user->rights);
+    }
+    return err;
 }
 
 bool directory_has_ended(const struct directory *directory, const struct directory_user *user)

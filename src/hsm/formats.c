@@ -105,6 +105,8 @@ static const struct {
 
     /* An older node would copy such a key, and use it for anything. */
     [FEATURE_FIXED_KEYS] = {15, UPGRADE_BEFORE("keys can be fixed")},
+    /* An older node would let a limited user use all keys. */
+    [FEATURE_RIGHTS] = {15, UPGRADE_BEFORE("there can be rights or folders")},
 };
 
 unsigned formats_version(enum feature feature)

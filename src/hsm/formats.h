@@ -67,6 +67,7 @@ enum feature {
     FEATURE_RESEAL,            /* a master key that has replaced another */
     FEATURE_ISSUERS,           /* issuers of JWTs, and credentials that name them */
     FEATURE_FIXED_KEYS,        /* keys with a purpose, and the rule fixed-keys */
+    FEATURE_RIGHTS,            /* limited users, and the folders of objects */
     FEATURE_COUNT
 };
 

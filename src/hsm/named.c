@@ -281,6 +281,7 @@ void named_join(struct amendment *amendment, struct named_place place)
     series[KEY_NAME_SERIES_SIZE] = (uint8_t)place.part;
     amendment_put(amendment, CKA_QUADHSM_SERIES, (struct bytes){series, sizeof series});
     amendment_put(amendment, CKA_QUADHSM_NAME, named_name(place.member));
+    amendment_put_folder(amendment, object_bytes(place.member, CKA_QUADHSM_FOLDER));
     amendment_put_ulong(amendment, CKA_QUADHSM_VERSION, place.version);
     amendment_put_ulong(amendment, CKA_QUADHSM_STATE, lifecycle_state(amendment->object));
 }
@@ -329,6 +330,7 @@ QH_RESULT named_begin(const struct secret *partition_key, struct bytes name,
                                      OBJECT_ID_SIZE, NULL, 0) == 0);
     }
     named_rename(&naming, partition_key, name);
+    amendment_put_folder(&naming, object_bytes(first, CKA_QUADHSM_FOLDER));
     draft_init(&draft, CKO_DATA, CK_UNAVAILABLE_INFORMATION);
     put_all(&draft, &naming);
     draft_put_flag(&draft, CKA_TOKEN, true);

@@ -75,7 +75,7 @@ bool named_same_kind(const struct object *key, const struct object *other);
 void named_retire(struct amendment *amendment, struct named_place place);
 /* Has this part such a label? */
 bool named_is_retired(const struct object *key);
-/* Make a key the part at @place. Its label stays. */
+/* Make a key the part at @place. It gets the folder of the name, and its label stays. */
 void named_join(struct amendment *amendment, struct named_place place);
 /* Make a name object that of @name. */
 void named_rename(struct amendment *amendment, const struct secret *partition_key,

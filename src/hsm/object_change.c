@@ -39,6 +39,9 @@ static bool may_become(const struct draft *draft, const struct object *object,
         return true; /* the caller has compared the values */
     case CHANGED_UPWARDS:
         return object_number_of(value) >= lifecycle_state(object);
+    case CHANGED_ONCE:
+        return is_same(draft, rule->type, value) ||
+               (object_bytes(object, rule->type).size == 0 && named_name(object).size == 0);
     case CHANGED_IN_NAME:
         return draft_find(draft, CKA_QUADHSM_SERIES) != NULL;
     }
@@ -148,12 +151,13 @@ static QH_RESULT change_all(const struct object *object, struct attributes chang
     return err == QH_OK ? draft_finish(&draft, ret_object) : err;
 }
 
-/* The owner must be able to stop any key. */
+/* The owner must be able to stop any key, and to bring it under rights. */
 static bool changes_only_state(struct attributes changes)
 {
     for (unsigned i = 0; i < changes.count; i++) {
         if (changes.list[i].type != CKA_QUADHSM_STATE &&
-            changes.list[i].type != CKA_QUADHSM_DISABLED) {
+            changes.list[i].type != CKA_QUADHSM_DISABLED &&
+            changes.list[i].type != CKA_QUADHSM_FOLDER) {
             return false;
         }
     }

@@ -54,6 +54,9 @@ unsigned object_format(const struct object *object)
     bool released = is_released_type(object->key_type) && !object_is_weak(object) &&
                     (params == NULL || is_released_curve(params->value));
 
+    if (object_attribute(object, CKA_QUADHSM_FOLDER) != NULL) {
+        return formats_version(FEATURE_RIGHTS);
+    }
     if (object_purpose(object) != PURPOSE_NONE) {
         return formats_version(FEATURE_FIXED_KEYS);
     }

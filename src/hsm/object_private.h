@@ -22,6 +22,7 @@ enum attribute_kind {
     ATTRIBUTE_MECHANISMS, /* 8 bytes each */
     ATTRIBUTE_NESTED,     /* attributes, as in an encoded object */
     ATTRIBUTE_NAME,       /* base/key_name.h */
+    ATTRIBUTE_FOLDER,     /* the same; empty: none */
     ATTRIBUTE_STATE,      /* 8 bytes: enum lifecycle_state */
     ATTRIBUTE_PURPOSE,    /* 8 bytes: enum purpose */
     ATTRIBUTE_TAGS        /* base/tags.h */
@@ -68,6 +69,7 @@ enum attribute_changed {
     CHANGED_TO_EMPTY, /* which removes it */
     CHANGED_TO_SAME,  /* the template may only have the current value */
     CHANGED_UPWARDS,  /* a state, to the same or a later one */
+    CHANGED_ONCE,     /* from no value to one, in an object without a name */
     CHANGED_IN_NAME   /* freely, but only in a name object */
 };
 

@@ -162,6 +162,8 @@ static const struct attribute_rule table[] = {
 {CKA_QUADHSM_REPLACED_BY, X, CLASS_SECRET, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
 /* Fixed keys (gate/fixed.h) */
 {CKA_QUADHSM_PURPOSE, ATTRIBUTE_PURPOSE, HIDDEN_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
+/* For the rights of limited users (wire/key_rights.h) */
+{CKA_QUADHSM_FOLDER, ATTRIBUTE_FOLDER, CLASS_ANY, KEYS_ANY, MAY, MAY, CHANGED_ONCE, DEFAULT_NONE, false, TWIN_FREE},
 /* Objects that a stolen node had */
 {CKA_QUADHSM_EXPOSED, B, HIDDEN_CLASSES | CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false, TWIN_FREE},
 };
@@ -334,6 +336,8 @@ bool object_value_fits(const struct attribute_rule *rule, struct bytes value)
         return true;
     case ATTRIBUTE_NAME:
         return key_name_valid(value);
+    case ATTRIBUTE_FOLDER:
+        return value.size == 0 || key_name_is_folder(value);
     case ATTRIBUTE_DATE:
         return date_fits(value);
     case ATTRIBUTE_MECHANISMS:

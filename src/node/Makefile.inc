@@ -38,6 +38,8 @@ libqh_node_a_SOURCES = \
 	src/node/change/change.c src/node/change/change.h \
 	src/node/change/duties.c src/node/change/duties.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
+	src/node/change/gates.c src/node/change/gates.h \
+	src/node/change/limited_gate.c src/node/change/limited_gate.h \
 	src/node/change/rights.c src/node/change/rights.h \
 	src/node/change/room.c src/node/change/room.h \
 	src/node/change/sources.c src/node/change/sources.h \
@@ -183,6 +185,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/object_pack.c src/node/object/object_pack.h \
 	src/node/object/parts.c src/node/object/parts.h \
 	src/node/object/shapes.c src/node/object/shapes.h \
+	src/node/object/find_filter.c src/node/object/find_filter.h \
 	src/node/object/slot_list.c src/node/object/slot_list.h \
 	src/node/object/tag_names.c src/node/object/tag_names.h \
 	src/node/object/to_trash.c src/node/object/to_trash.h \
@@ -218,6 +221,7 @@ libqh_node_a_SOURCES = \
 	src/node/request/lanes.c src/node/request/lanes.h \
 	src/node/request/node.h \
 	src/node/request/own_request.c src/node/request/own_request.h \
+	src/node/request/limited.c src/node/request/limited.h \
 	src/node/request/rates.c src/node/request/rates.h \
 	src/node/request/request.c src/node/request/request.h \
 	src/node/request/request_place.h \

@@ -41,6 +41,7 @@ static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_GENERATION:
         return NUMBER;
     case CKA_QUADHSM_NAME:
+    case CKA_QUADHSM_FOLDER:
     case CKA_QUADHSM_TAGS:
     case CKA_QUADHSM_SERIES:
     case CKA_QUADHSM_DIGEST:

@@ -52,6 +52,7 @@ static const struct row rows[DETAIL_REASON_COUNT] = {
         "only for clients", "only clients that", "another client's", "the client's certificate",
         "the client has"),
     ROW(FROZEN, "frozen", QH_EREFUSED, WHOLE, NULL),
+    ROW(RIGHT_MISSING, "right_missing", QH_EPOLICY, WHOLE, NULL),
 #undef ROW
 };
 

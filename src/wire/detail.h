@@ -39,6 +39,7 @@ enum detail_reason {
     DETAIL_REASON_SELF_TEST_FAILED = 18,   /* for a mechanism that the request needs */
     DETAIL_REASON_CLIENT = 19,             /* another client might not get this refusal */
     DETAIL_REASON_FROZEN = 20,             /* the change can succeed after the freeze */
+    DETAIL_REASON_RIGHT_MISSING = 21, /* the user is limited, and its rights do not allow this */
     DETAIL_REASON_COUNT
 };
 

@@ -11,6 +11,7 @@
 #include "node/change/sources.h"
 #include "node/control/change_list_private.h"
 #include "node/control/freeze.h"
+#include "node/request/limited.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -276,6 +277,9 @@ QH_RESULT approval_use_describe(const struct request *request, Quadhsm__Approval
     if (found == NULL) {
         *ret_detail = "there is no such key in this partition";
         return QH_ENOTFOUND;
+    }
+    if (limited_require(request, found->object, LIMITED_ANY_USE, ret_detail) != QH_OK) {
+        return QH_EPOLICY;
     }
     if (!approval_guards(request, found->object)) {
         *ret_detail = "this key can be used without an approval";

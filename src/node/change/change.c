@@ -13,14 +13,10 @@
 #include "base/number.h"
 #include "crypto/core/seal.h"
 #include "hsm/keyring.h"
-#include "node/approval/gate.h"
-#include "node/approval/sentence.h"
 #include "node/approval/text.h"
 #include "node/audit/event.h"
-#include "node/change/duties.h"
-#include "node/change/invariants_gate.h"
+#include "node/change/gates.h"
 #include "node/change/rights.h"
-#include "node/change/room.h"
 #include "node/change/stored_values.h"
 #include "node/change/turns.h"
 #include "node/control/change_list_private.h"
@@ -469,26 +465,8 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
     if (err == QH_OK) {
         err = change->build(request, store, list, ret_detail);
     }
-    if (err == QH_OK && list->err == QH_OK) {
-        err = freeze_gate(request, store, list, ret_detail);
-    }
-    if (err == QH_OK && list->err == QH_OK) {
-        err = room_gate(request, store, list, ret_detail);
-    }
-    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
-        err = duties_gate(request, store, list, ret_detail);
-    }
-    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
-        err = invariants_gate(control_keyring(control), store, list, ret_detail);
-    }
-    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
-        err = sentence_note_change(request, store);
-    }
-    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
-        err = approval_gate(request, store, list, ret_detail);
-    }
-    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
-        err = audit_event_put(list, request, ret_detail);
+    if (err == QH_OK) {
+        err = gates_pass(request, list, ret_detail);
     }
     if (err == QH_ELIMIT && *ret_detail == NULL) {
         *ret_detail = explain_take_limit();

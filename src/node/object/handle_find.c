@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "hsm/named.h"
+#include "node/object/find_filter.h"
 #include "node/object/object_context.h"
 #include "node/object/object_pack.h"
 #include "node/object/shapes.h"
@@ -37,6 +37,7 @@ struct find {
     uint64_t after_created;
     bool from_start; /* after is not set */
     bool more;
+    struct find_filter filter;
     bool has_value; /* of a key; the request itself has counted for the first one */
 };
 
@@ -120,26 +121,6 @@ static void go_on_after(struct find *find, const struct view_object *object)
     find->from_start = false;
 }
 
-/* An auditor lists private keys and their names. The value of any other private data object stays
- * hidden, also from a template that guesses it. */
-static bool audits(const struct request *request)
-{
-    const Quadhsm__Find *message = request->message->find;
-    bool audits = request->ticket.role == HSM_ROLE_AUDITOR;
-
-    for (size_t i = 0; audits && i < message->n_template_; i++) {
-        audits = message->template_[i]->type != CKA_VALUE &&
-                 message->template_[i]->type != CKA_CHECK_VALUE;
-    }
-    return audits;
-}
-
-static bool is_hidden(const struct request *request, const struct object *object)
-{
-    return request->ticket.role == HSM_ROLE_AUDITOR && object->is_private &&
-           object->object_class == CKO_DATA && !named_is_head(object);
-}
-
 /* Sets *ret_full if the page has reached its maximum size. */
 static QH_RESULT add_page(struct request *request, const struct object_context *context,
                           const struct view_page *page, bool *ret_full)
@@ -147,8 +128,7 @@ static QH_RESULT add_page(struct request *request, const struct object_context *
     struct find *find = request->state;
 
     for (unsigned i = 0; i < page->count; i++) {
-        bool hidden = is_hidden(request, page->list[i]->object);
-        enum qh_err err = hidden ? QH_OK : add_found(request, context, page->list[i]);
+        enum qh_err err = add_found(request, context, page->list[i]);
 
         if ((err == QH_ELIMIT || err == QH_EBUSY) && find->count > 0) {
             *ret_full = true;
@@ -157,7 +137,7 @@ static QH_RESULT add_page(struct request *request, const struct object_context *
         if (err != QH_OK) {
             return err;
         }
-        find->count += !hidden;
+        find->count++;
         go_on_after(find, page->list[i]);
     }
     return QH_OK;
@@ -172,9 +152,7 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
     unsigned left = find->limit - find->count;
     struct attribute room[ATTRIBUTES_MAX];
     struct view_page page = {.list = NULL};
-    struct view_query query = {.with_private =
-                                   object_context_sees_private(request) || audits(request),
-                               .after = find->from_start ? NULL : find->after,
+    struct view_query query = {.after = find->from_start ? NULL : find->after,
                                .after_created = find->after_created,
                                .limit = left < slice->objects ? left : slice->objects,
                                .steps = slice->steps,
@@ -189,6 +167,7 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
     }
     if (err == QH_OK) {
         query.partition = context.partition->id;
+        find_filter_attach(&find->filter, request, &query);
         err = view_find(request->node->view, &query, &page);
     }
     if (err != QH_OK) {
@@ -215,12 +194,16 @@ static void find_on(struct request *request, const struct slice *slice)
 {
     struct find *find = request->state;
     struct object_answer answer;
+    const char *detail = NULL;
     bool done = false;
     enum qh_err err = find_slice(request, find, slice, &done);
 
     if (err == QH_OK && !done) {
         request_run_on(request, REQUEST_WORKER, find_on_worker);
         return;
+    }
+    if (err == QH_OK && !find->more && request->message->find->after.len == 0) {
+        err = find_filter_check(&find->filter, &detail);
     }
     if (err == QH_OK) {
         err = object_answer_begin(&answer, request->response, 0);
@@ -229,7 +212,7 @@ static void find_on(struct request *request, const struct slice *slice)
         answer.list->more = find->more;
         err = object_pack_move(&find->pack, &answer.list->base);
     }
-    object_context_answer(request, err, NULL);
+    object_context_answer(request, err, detail);
 }
 
 static void handle_find(struct request *request)

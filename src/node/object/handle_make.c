@@ -15,6 +15,7 @@
 #include "node/object/object_context.h"
 #include "node/object/shapes.h"
 #include "wire/frame.h"
+#include "wire/key_rights.h"
 
 /* ---- create ---- */
 
@@ -337,12 +338,14 @@ static const struct shape_row generate_shape[] = {
 const struct descriptor descriptor_create = {
     .shape = SHAPE(SHAPE_TEMPLATE(CreateObject, template_)),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE | KEY_RIGHT_EXPORT,
     .handle = handle_create,
 };
 
 const struct descriptor descriptor_generate = {
     .shape = generate_shape,
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE,
     .handle = handle_generate,
 };
 
@@ -356,6 +359,7 @@ const struct descriptor descriptor_replace = {
                    SHAPE_GIVEN(Replace, generate, NO_REPLACEMENT), SHAPE_TEMPLATE(Replace, changes),
                    SHAPE_MESSAGE(Replace, generate, generate_shape)),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE,
     .handle = handle_replace,
     .audit.objects = audit_replace,
 };
@@ -363,6 +367,7 @@ const struct descriptor descriptor_replace = {
 const struct descriptor descriptor_copy = {
     .shape = SHAPE(SHAPE_REF(CopyObject, ref), SHAPE_TEMPLATE(CopyObject, template_)),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE | KEY_RIGHT_EXPORT,
     .handle = handle_copy,
     .judge = judge_copy,
     .sentence = {sentence_copy, .fields = "ref template"},

@@ -16,6 +16,7 @@
 #include "node/object/versions.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
+#include "wire/key_rights.h"
 
 /* ---- KeyName ---- */
 
@@ -440,6 +441,7 @@ const struct descriptor descriptor_key_name = {
     .shape = SHAPE(FIELD(KeyName, key, LIMIT_OBJECT_ID),
                    FIELD(KeyName, public_key, LIMIT_OBJECT_ID_OR_NONE), SHAPE_CHECK(check_spelling),
                    FIELD(KeyName, name, LIMIT_FRAME)),
+    .key_rights = KEY_RIGHT_MANAGE,
     .build = build_name,
     .judge = judge_key_name,
     .sentence = {sentence_key_name, .fields = "name key public_key"},
@@ -447,9 +449,12 @@ const struct descriptor descriptor_key_name = {
 };
 
 const struct descriptor descriptor_key_rotate = {
-    .shape = SHAPE(SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME),
-                   FIELD(KeyRotate, purpose, AT_MOST(PURPOSE_GENERAL, QH_EINVAL, NULL))),
+    .shape = SHAPE(
+        SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME),
+        FIELD(KeyRotate, purpose,
+              AT_MOST(PURPOSE_GENERAL, QH_EINVAL, "this node knows only the purposes 1 to %u"))),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE,
     .handle = handle_key_rotate,
     .judge = judge_key_rotate,
     .sentence = {sentence_key_rotate, .fields = "name if_revision purpose"},

@@ -21,6 +21,7 @@
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
+#include "wire/key_rights.h"
 
 /* ---- destroy ---- */
 
@@ -106,6 +107,9 @@ static QH_RESULT finish_lifecycle(const struct request *request, struct object *
                           ? view_require(request->node->view, FEATURE_LIFECYCLE, ret_detail)
                           : QH_OK;
 
+    if (err == QH_OK && object_attribute(*object, CKA_QUADHSM_FOLDER) != NULL) {
+        err = view_require(request->node->view, FEATURE_RIGHTS, ret_detail);
+    }
     if (err == QH_OK && named_is_head(*object)) {
         err = named_check_settings(*object, ret_detail);
     }
@@ -488,6 +492,7 @@ static void audit_set_attributes(const Quadhsm__Request *message, ProtobufCBinar
 
 const struct descriptor descriptor_destroy = {
     .shape = SHAPE(FIELD(Destroy, id, LIMIT_OBJECT_ID)),
+    .key_rights = KEY_RIGHT_MANAGE,
     .handle = handle_destroy,
     .judge = judge_destroy,
     .sentence = {sentence_destroy, .fields = "id", .varying = "if_revision"},
@@ -497,6 +502,7 @@ const struct descriptor descriptor_destroy = {
 const struct descriptor descriptor_set_attributes = {
     .shape = SHAPE(SHAPE_REF(SetAttributes, ref), SHAPE_TEMPLATE(SetAttributes, template_)),
     .rated = true,
+    .key_rights = KEY_RIGHT_MANAGE,
     .handle = handle_set_attributes,
     .judge = judge_set_attributes,
     .sentence = {sentence_set_attributes, .fields = "ref template"},

@@ -19,6 +19,7 @@
 #include "node/object/shapes.h"
 #include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
+#include "node/request/limited.h"
 #include "node/request/node.h"
 #include "node/request/rates.h"
 #include "node/request/request.h"
@@ -259,6 +260,19 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
     return key != NULL ? QH_OK : explain_missing(name, version, part, ret_detail);
 }
 
+/* A user without a right on a name does not learn which of its versions are missing. */
+static QH_RESULT hide_versions(const struct request *request, const struct object_context *context,
+                               enum qh_err err, const char **ret_detail)
+{
+    const struct view_object *head = view_named_head(request->node->view, context->partition,
+                                                     wire_span(request->message->use->name));
+
+    return head != NULL &&
+                   limited_require(request, head->object, LIMITED_ANY_USE, ret_detail) != QH_OK
+               ? QH_EPOLICY
+               : err;
+}
+
 /* The request owns the ref, because a message of wire_unpack_whole() frees no field that was added
  * to it. */
 static void set_ref(struct request *request, const uint8_t id[OBJECT_ID_SIZE])
@@ -271,7 +285,7 @@ static void set_ref(struct request *request, const uint8_t id[OBJECT_ID_SIZE])
 
 /* Give the request's Use the ref of the key that it means. Approvals, batches and the audit trail
  * then see an ordinary use. Enters the view.
- * Errors: QH_ENOLOGIN, QH_EPERM, QH_ENOTFOUND, QH_EKEYTYPE, QH_ELOCKED; *ret_detail. */
+ * Errors: QH_ENOLOGIN, QH_EPERM, QH_ENOTFOUND, QH_EKEYTYPE, QH_EPOLICY, QH_ELOCKED; *ret_detail. */
 static QH_RESULT use_name_resolve(struct request *request, const char **ret_detail)
 {
     const struct view_object *key = NULL;
@@ -284,11 +298,14 @@ static QH_RESULT use_name_resolve(struct request *request, const char **ret_deta
     }
     VIEW_SCOPED;
     err = object_context_open(request, &context);
-    if (err == QH_OK) {
-        err = find_key(request, &context, &key, ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
+    err = find_key(request, &context, &key, ret_detail);
     if (err == QH_OK) {
         set_ref(request, key->id);
+    } else {
+        err = hide_versions(request, &context, err, ret_detail);
     }
     return err;
 }

@@ -32,6 +32,7 @@
 #include "node/object/shapes.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
+#include "wire/key_rights.h"
 
 #define KW_BLOCK_SIZE 8u
 #define DES3_KEY_SIZE 24u
@@ -573,6 +574,7 @@ const struct descriptor descriptor_unwrap = {
               AT_MOST(WRAPPED_SIZE_MAX, QH_EWRAPPEDSIZE, "a wrapped key has at most %u bytes")),
         SHAPE_TEMPLATE(Unwrap, template_), SHAPE_CONTEXT_TICKET(Unwrap)),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE | KEY_RIGHT_EXPORT,
     .handle = handle_making,
 };
 
@@ -580,6 +582,7 @@ const struct descriptor descriptor_derive = {
     .shape = SHAPE(SHAPE_REF(Derive, base_key), SHAPE_MECHANISM(Derive),
                    SHAPE_TEMPLATE(Derive, template_), SHAPE_CONTEXT_TICKET(Derive)),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE | KEY_RIGHT_EXPORT,
     .handle = handle_making,
 };
 
@@ -587,6 +590,7 @@ const struct descriptor descriptor_encapsulate = {
     .shape = SHAPE(SHAPE_REF(Encapsulate, key), SHAPE_MECHANISM(Encapsulate),
                    SHAPE_TEMPLATE(Encapsulate, template_)),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE | KEY_RIGHT_EXPORT,
     .handle = handle_making,
 };
 
@@ -596,5 +600,6 @@ const struct descriptor descriptor_decapsulate = {
               FIELD(Decapsulate, ciphertext, AT_MOST(WRAPPED_SIZE_MAX, QH_ECIPHERTEXTSIZE, NULL)),
               SHAPE_TEMPLATE(Decapsulate, template_), SHAPE_CONTEXT_TICKET(Decapsulate)),
     .rated = true,
+    .key_rights = KEY_RIGHT_CREATE | KEY_RIGHT_EXPORT,
     .handle = handle_making,
 };

@@ -1,10 +1,13 @@
-/* Chooses the purpose of new objects. */
+/* Chooses the purpose and the folder of new objects. */
 #include "node/object/imposed.h"
+
+#include <string.h>
 
 #include "base/explain.h"
 #include "base/text.h"
 #include "hsm/gate/fixed.h"
 #include "node/object/versions.h"
+#include "node/request/limited.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 
@@ -44,13 +47,14 @@ static QH_RESULT choose_purpose(const struct object_context *context, const stru
                                 const char **ret_detail)
 {
     enum purpose before = predecessor != NULL ? object_purpose(predecessor) : PURPOSE_NONE;
+    bool is_limited = limited_rights(context->request) != NULL;
 
     if (!object_has_secret(key)) {
         return QH_OK;
     }
     due->purpose = due->asked != PURPOSE_NONE ? due->asked : before;
-    if (due->purpose == PURPOSE_NONE && key_gate_fixes_all(context->request, context->partition)) {
-        due->purpose = fixed_purpose(key, true);
+    if (due->purpose == PURPOSE_NONE) {
+        due->purpose = key_gate_purpose(context->partition, is_limited, key);
     }
     if ((purpose_groups(due->purpose) & ~purpose_groups(before)) != 0) {
         *ret_detail = explain_text("the key has the purpose %s, and so does its successor: leave "
@@ -58,7 +62,25 @@ static QH_RESULT choose_purpose(const struct object_context *context, const stru
                                    purpose_name(before));
         return QH_ETEMPLATE;
     }
+    if (is_limited && predecessor != NULL &&
+        purpose_groups(due->purpose) != purpose_groups(before)) {
+        return limited_refuse("narrow the purpose of a key that others may use", ret_detail);
+    }
     return QH_OK;
+}
+
+static void choose_folder(const struct request *request, const struct object *predecessor,
+                          struct imposed *due)
+{
+    const struct key_rights *rights = limited_rights(request);
+    struct bytes folder = predecessor != NULL ? object_bytes(predecessor, CKA_QUADHSM_FOLDER)
+                                              : text_bytes(rights != NULL ? rights->folder : "");
+
+    due->has_folder = predecessor != NULL || folder.size > 0;
+    if (folder.size > 0) {
+        (void)text_append(due->folder, sizeof due->folder, "%.*s", (int)folder.size,
+                          (const char *)folder.base);
+    }
 }
 
 static QH_RESULT fix(const struct request *request, enum purpose purpose,
@@ -90,6 +112,9 @@ static QH_RESULT amend(const struct request *request, const struct imposed *due,
     enum qh_err err =
         due->purpose != PURPOSE_NONE ? fix(request, due->purpose, &amendment, ret_detail) : QH_OK;
 
+    if (due->has_folder && (*object)->token) {
+        amendment_put_folder(&amendment, text_bytes(due->folder));
+    }
     if (err == QH_OK && amendment.count > 0) {
         err = amendment_apply(&amendment, *object, &amended);
     }
@@ -120,7 +145,9 @@ QH_RESULT imposed_apply(struct imposed *imposed, const struct object_context *co
     if (err != QH_OK) {
         return err;
     }
-    if (imposed->is_applied && due.purpose != imposed->purpose) {
+    choose_folder(context->request, predecessor, &due);
+    if (imposed->is_applied &&
+        (due.purpose != imposed->purpose || strcmp(due.folder, imposed->folder) != 0)) {
         return QH_ECONFLICT;
     }
     *imposed = due;

@@ -9,6 +9,7 @@
 #include "node/approval/judge.h"
 #include "node/approval/need.h"
 #include "node/jobs/soundness.h"
+#include "node/request/limited.h"
 #include "node/request/node.h"
 #include "node/request/rates.h"
 #include "node/view/view_named.h"
@@ -24,6 +25,7 @@ struct question {
     const struct directory_partition *partition;
     const struct object *key;
     const struct key_wish *wish;
+    bool is_limited;      /* the request's user */
     enum purpose purpose; /* PURPOSE_NONE: the key is not fixed for this request */
     const char **why;
 };
@@ -100,6 +102,65 @@ static bool has_lost_source(const struct question *question)
     object_origins(question->key, &origins);
     return origins.count == 0 || view_object(question->request->node->view, question->partition->id,
                                              origins.list[0].id) == NULL;
+}
+
+static unsigned uses_needed(const struct question *question, const struct object *stored)
+{
+    const struct key_wish *wish = question->wish;
+    enum purpose_group group;
+
+    switch ((int)wish->use) {
+    case OBJECT_READ:
+    case OBJECT_EXPORT:
+    case OBJECT_HAND_OUT:
+        return KEY_RIGHT_EXPORT;
+    case OBJECT_COPY:
+        return LIMITED_ANY_USE;
+    default:
+        group = group_of(wish->use, wish->params, data_of(question));
+        return group == PURPOSE_GROUP_DECRYPT && limited_key_wraps(stored) ? KEY_RIGHT_USE
+                                                                           : (unsigned)group;
+    }
+}
+
+static QH_RESULT check_right_on(const struct question *question, const struct object *stored)
+{
+    return limited_require(question->request, stored, uses_needed(question, stored), question->why);
+}
+
+/* A session object belongs to its program, unless it is a copy from before the user was limited. */
+static QH_RESULT check_right_on_sources(const struct question *question)
+{
+    struct origins origins;
+    enum qh_err err = QH_OK;
+
+    object_origins(question->key, &origins);
+    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
+        const struct view_object *found =
+            view_object(question->request->node->view, question->partition->id, origins.list[i].id);
+
+        if (found != NULL) {
+            err = check_right_on(question, found->object);
+        }
+    }
+    return err;
+}
+
+/* Anybody can use a public key by its id. Its name is private, and so needs the right. */
+static QH_RESULT check_right(const struct question *question)
+{
+    const Quadhsm__Request *message = question->request->message;
+    const struct object *key = question->key;
+    bool is_by_name = message->op_case == QUADHSM__REQUEST__OP_USE && message->use->name.len > 0;
+
+    if (!question->is_limited || (!limited_guards(key) && !is_by_name)) {
+        return QH_OK;
+    }
+    /* Only such a key is not fixed for a limited user. */
+    if (question->wish->use == OBJECT_COPY && object_flag(key, CKA_QUADHSM_HAND_OUT)) {
+        return limited_refuse("copy a key", question->why);
+    }
+    return key->token ? check_right_on(question, key) : check_right_on_sources(question);
 }
 
 static QH_RESULT check_purpose(const struct question *question)
@@ -268,31 +329,36 @@ static QH_RESULT check_use(const struct question *question)
 
 /* ---- the gate ---- */
 
-bool key_gate_fixes_all(const struct request *request, const struct directory_partition *partition)
+static enum qh_err (*const checks[KEY_GATE_STEPS])(const struct question *question) = {
+    [KEY_GATE_LOGIN] = check_login,     [KEY_GATE_RIGHT] = check_right,
+    [KEY_GATE_PURPOSE] = check_purpose, [KEY_GATE_STATE] = check_state,
+    [KEY_GATE_USE] = check_use,         [KEY_GATE_ORIGINS] = check_origins,
+};
+
+enum purpose key_gate_purpose(const struct directory_partition *partition, bool is_limited,
+                              const struct object *key)
 {
-    (void)request;
-    return partition->rules.fixed_keys;
+    return fixed_purpose(key, partition->rules.fixed_keys || is_limited);
 }
 
 QH_RESULT key_gate(const struct request *request, const struct directory_partition *partition,
                    const struct object *key, const struct key_wish *wish, const char **ret_why)
 {
-    const struct question question = {
-        request, partition, key, wish, fixed_purpose(key, key_gate_fixes_all(request, partition)),
-        ret_why};
-    enum qh_err err = check_login(&question);
+    bool is_limited = limited_rights(request) != NULL;
+    const struct question question = {.request = request,
+                                      .partition = partition,
+                                      .key = key,
+                                      .wish = wish,
+                                      .is_limited = is_limited,
+                                      .purpose = key_gate_purpose(partition, is_limited, key),
+                                      .why = ret_why};
+    enum qh_err err = QH_OK;
 
-    if (err == QH_OK) {
-        err = check_purpose(&question);
-    }
-    if (err == QH_OK) {
-        err = check_state(&question);
-    }
-    if (err == QH_OK) {
-        err = check_use(&question);
-    }
-    if (err == QH_OK) {
-        err = check_origins(&question);
+    for (enum key_gate_step step = KEY_GATE_LOGIN; err == QH_OK && step < KEY_GATE_STEPS; step++) {
+        err = checks[step](&question);
+        if (err != QH_OK && wish->refused_at != NULL) {
+            *wish->refused_at = step;
+        }
     }
     if (err == QH_OK && wish->is_further &&
         !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {

@@ -43,6 +43,9 @@ struct descriptor_audit {
 struct descriptor {
     const struct shape_row *shape; /* the limits of the fields of the operation's message */
     bool rated;                    /* it counts against the partition's rule "operations" */
+    /* The uses (wire/key_rights.h) that a limited user needs on each object that the operation
+     * writes or deletes. With 0, such a user can write none. */
+    unsigned key_rights;
 
     /* Check further rights and take PINs out of the message, on the caller's thread. An error
      * answers the request, and otherwise the handler follows. May be NULL. */

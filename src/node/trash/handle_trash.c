@@ -11,6 +11,7 @@
 #include "node/control/control.h"
 #include "node/control/trash.h"
 #include "node/login/credential_return.h"
+#include "node/request/limited.h"
 #include "node/trash/bring_back.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
@@ -87,14 +88,21 @@ static void add_object(struct listing *listing, const struct record_trash *trash
                        const struct store_record *record)
 {
     const struct object_context context = object_context_of(listing->request, listing->partition);
-    Quadhsm__KeptInfo *info = add_info(listing, trash);
+    const struct key_rights *rights = limited_rights(listing->request);
     HSM_OBJECT_SCOPED struct object *object = NULL;
+    Quadhsm__KeptInfo *info;
+    bool opens =
+        object_context_unseal(&context, trash->object, record->value, false, &object) == QH_OK;
 
+    if (rights != NULL && !(opens && limited_sees(rights, object))) {
+        return;
+    }
+    info = add_info(listing, trash);
     if (info == NULL) {
         return;
     }
     info->object = wire_bytes((struct bytes){trash->object, OBJECT_ID_SIZE});
-    if (object_context_unseal(&context, trash->object, record->value, false, &object) != QH_OK) {
+    if (!opens) {
         return;
     }
     info->destroyed_revision = record->mod_revision;

@@ -21,6 +21,7 @@
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 #include "wire/detail.h"
+#include "wire/key_rights.h"
 
 /* The most objects in the trash that one change deletes. A partition's other objects there cannot
  * be opened without its record, and the sweep removes them. */
@@ -397,6 +398,7 @@ const struct descriptor descriptor_zeroize = {
         SHAPE_COUNT(Zeroize, pair, EMPTY_OR(DESCRIPTOR_OBJECTS_MAX, WRONG_PAIR)),
         SHAPE_EACH(Zeroize, pair, EXACTLY(OBJECT_ID_SIZE, WRONG_PAIR)), SHAPE_CHECK(check_target),
         FIELD(Zeroize, key, EMPTY_OR(OBJECT_ID_SIZE, "the id of a key or partition has %u bytes"))),
+    .key_rights = KEY_RIGHT_MANAGE,
     .handle = handle_zeroize,
     .judge = judge_zeroize,
     .sentence = {sentence_zeroize, .fields = "key pair cluster"},

@@ -92,6 +92,9 @@ struct view_query {
     const uint8_t *partition;
     struct attributes template;
     bool with_private;
+    /* A further criterion, which is asked only about objects that match. May be NULL. */
+    bool (*admits)(void *data, const struct object *object);
+    void *data;
     const uint8_t *after; /* start after the object with this id; NULL: from the first one */
     /* Its create_revision, which gives its place even if it is gone; or 0. */
     uint64_t after_created;

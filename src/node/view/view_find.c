@@ -94,7 +94,8 @@ static QH_RESULT add_found(struct view_page *page, const struct view_object *obj
 static bool wanted(const struct view_object *object, const struct view_query *query)
 {
     return (query->with_private || !object->object->is_private) &&
-           object_matches(object->object, query->template);
+           object_matches(object->object, query->template) &&
+           (query->admits == NULL || query->admits(query->data, object->object));
 }
 
 /* At most one object has a given unique id. */

@@ -1,0 +1,28 @@
+/* Decides which of the objects that match a search its caller gets, by the role and the rights.
+ *
+ * A list only omits what a limited user may not see. But a program that looks for one key and finds
+ * none makes a new one. Such a search is therefore refused if it has met only forbidden keys.
+ * Thread: any. */
+#ifndef QH_NODE_OBJECT_FIND_FILTER_H
+#define QH_NODE_OBJECT_FIND_FILTER_H
+
+#include "base/explain.h"
+#include "node/request/limited.h"
+#include "node/view/view.h"
+
+/* Zeroed at first, and kept over the slices of one page. */
+struct find_filter {
+    const struct request *request;
+    const struct key_rights *rights; /* these two are valid for one slice */
+    struct attributes template;
+    bool has_shown; /* an object that needs a right */
+    char refusal[EXPLAIN_ROOM];
+};
+
+/* Limit @query, which has its template. Call this for each slice, inside view_enter(). */
+void find_filter_attach(struct find_filter *filter, const struct request *request,
+                        struct view_query *query);
+/* Call this if the page is the whole result. Errors: QH_EPOLICY, with *ret_detail. */
+QH_RESULT find_filter_check(const struct find_filter *filter, const char **ret_detail);
+
+#endif

@@ -1,0 +1,76 @@
+/* Finds the rights of a request's user, and words their refusals. */
+#include "node/request/limited.h"
+
+#include <string.h>
+
+#include "base/explain.h"
+#include "hsm/named.h"
+#include "node/request/node.h"
+#include "node/view/view.h"
+#include "wire/detail.h"
+
+const struct key_rights *limited_rights(const struct request *request)
+{
+    static const uint8_t shared[USER_ID_SIZE];
+    static const struct key_rights none;
+    const struct ticket *ticket = &request->ticket;
+    const struct directory_user *user;
+
+    if ((ticket->role != HSM_ROLE_CO && ticket->role != HSM_ROLE_CU) ||
+        memcmp(ticket->user, shared, sizeof shared) == 0) {
+        return NULL;
+    }
+    /* The user may have been removed since the request was authorized. */
+    user = directory_user(view_directory(request->node->view), ticket->user);
+    return user != NULL ? user->rights : &none;
+}
+
+struct key_rights_target limited_target(const struct object *object)
+{
+    struct bytes name = named_name(object);
+
+    return (struct key_rights_target){object_bytes(object, CKA_QUADHSM_FOLDER),
+                                      name.size > 0 ? name : object_bytes(object, CKA_LABEL)};
+}
+
+static const char *explain_missing(const char *user, struct key_rights_target target, unsigned uses)
+{
+    char pattern[KEY_RIGHTS_PATTERN_ROOM], words[KEY_RIGHTS_USES_ROOM];
+    bool is_nameless = target.folder.size == 0 && target.text.size == 0;
+
+    return explain_text("the user %s %s%s on '%s': %s", user,
+                        uses == LIMITED_ANY_USE ? "has no right" : "lacks the right ",
+                        key_rights_uses_text(uses, words), key_rights_pattern_for(target, pattern),
+                        is_nameless ? "only this pattern matches an object without a label, so "
+                                      "give the object a label, or let po give the user a folder"
+                                    : "let po run quadhsm rights grant");
+}
+
+QH_RESULT limited_require(const struct request *request, const struct object *object, unsigned uses,
+                          const char **ret_why)
+{
+    struct key_rights_target target = limited_target(object);
+    unsigned allowed = key_rights_allow(limited_rights(request), target);
+
+    if (allowed != 0 && (uses & ~allowed) == 0) {
+        return QH_OK;
+    }
+    *ret_why = detail_mark(DETAIL_REASON_RIGHT_MISSING,
+                           explain_missing(request->user_name, target, uses & ~allowed));
+    return QH_EPOLICY;
+}
+
+bool limited_sees(const struct key_rights *rights, const struct object *object)
+{
+    struct key_rights_target target = limited_target(object);
+
+    return (!limited_guards(object) && target.folder.size == 0) ||
+           key_rights_allow(rights, target) != 0;
+}
+
+QH_RESULT limited_refuse(const char *what, const char **ret_why)
+{
+    *ret_why = detail_mark(DETAIL_REASON_RIGHT_MISSING,
+                           explain_text("a limited user cannot %s: ask an unlimited co", what));
+    return QH_EPOLICY;
+}
