@@ -83,6 +83,7 @@ include tests/security/Makefile.inc
 include tests/search/Makefile.inc
 include tests/monitoring/Makefile.inc
 include tests/gateway/Makefile.inc
+include tests/rights/Makefile.inc
 include tests/history/Makefile.inc
 include tests/chaos/Makefile.inc
 include tests/wan/Makefile.inc

@@ -115,6 +115,8 @@ row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     tests/gateway/run-{issuer-upgrade,restrictions,upgrade,upgrade-12}.sh
 row detours all,long wait in_gcc cluster,clouds,kmip,grpc \
     "ways around a key's restrictions through copies and derivations" tests/gateway/run-detours.sh
+row rights all wait in_gcc cluster,released,clouds,kmip,grpc \
+    'fixed keys and limited users, where they meet other features' 'tests/rights/*'
 row lagging long wait in_gcc cluster,clouds,kmip,grpc \
     'each command at a node with old data' tests/gateway/run-lagging{,-approvals,-reads}.sh
 row lagging-table all wait in_gcc cluster \

@@ -35,7 +35,7 @@ EXTRA_DIST += tests/gateway/issuer.sh tests/gateway/issuer.py
 EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native.py tests/gateway/restrictions.py \
 	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py tests/gateway/scarce.py \
 	tests/gateway/minority.py
-EXTRA_DIST += tests/gateway/balancer.py tests/gateway/restrictions_detours.py
+EXTRA_DIST += tests/gateway/balancer.py tests/gateway/restrictions_detours.py tests/gateway/restrictions_explain.py
 EXTRA_DIST += tests/gateway/lagging.py tests/gateway/lagging_table.py
 
 check_LTLIBRARIES += tests/gateway/scarce.la

@@ -1,0 +1,13 @@
+# Fixed keys and limited users, where they meet other features. doc/internals/rights.md has the table.
+RIGHTS_SCENARIOS = \
+	tests/rights/run-cut-off.sh \
+	tests/rights/run-fixed.sh \
+	tests/rights/run-interfaces.sh \
+	tests/rights/run-objects.sh \
+	tests/rights/run-officers.sh \
+	tests/rights/run-plaintext.sh \
+	tests/rights/run-released.sh
+dist_check_SCRIPTS += $(RIGHTS_SCENARIOS)
+TESTS += $(RIGHTS_SCENARIOS)
+EXTRA_DIST += tests/rights/lib.sh tests/rights/bed.py tests/rights/fixed.py tests/rights/interfaces.py tests/rights/objects.py \
+	tests/rights/plaintext.py tests/rights/released.py
