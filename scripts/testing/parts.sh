@@ -112,7 +112,7 @@ row kmip all wait in_gcc cluster,kmip \
     'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-{kmip,setup}.sh
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
-    tests/gateway/run-{issuer-upgrade,restrictions,upgrade,upgrade-12}.sh
+    tests/gateway/run-{issuer-upgrade,purposes,restrictions,upgrade,upgrade-12}.sh
 row detours all,long wait in_gcc cluster,clouds,kmip,grpc \
     "ways around a key's restrictions through copies and derivations" tests/gateway/run-detours.sh
 row rights all wait in_gcc cluster,released,clouds,kmip,grpc \

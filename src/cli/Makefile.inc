@@ -150,15 +150,18 @@ libqh_cli_a_SOURCES = \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \
 	src/cli/foreign/softhsm.c \
+	src/cli/key/bounds.c src/cli/key/bounds.h \
 	src/cli/key/commands.h \
 	src/cli/key/destroy.c \
 	src/cli/key/export.c \
+	src/cli/key/folder.c \
 	src/cli/key/import.c \
 	src/cli/key/importer.c src/cli/key/importer.h \
 	src/cli/key/key.c \
 	src/cli/key/names.c src/cli/key/names.h \
 	src/cli/key/restrict.c \
 	src/cli/key/state.c \
+	src/cli/key/trust.c src/cli/key/trust.h \
 	src/cli/key/unwrap.c src/cli/key/unwrap.h \
 	src/cli/key/wrap_form.c src/cli/key/wrap_form.h \
 	src/cli/key/wrap_input.c src/cli/key/wrap_input.h \

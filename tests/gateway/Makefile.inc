@@ -16,6 +16,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-opentofu.sh \
 	tests/gateway/run-overload.sh \
 	tests/gateway/run-minority.sh \
+	tests/gateway/run-purposes.sh \
 	tests/gateway/run-replace.sh \
 	tests/gateway/run-restrictions.sh \
 	tests/gateway/run-scarce.sh \
@@ -34,7 +35,7 @@ EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
 EXTRA_DIST += tests/gateway/issuer.sh tests/gateway/issuer.py
 EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native.py tests/gateway/restrictions.py \
 	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py tests/gateway/scarce.py \
-	tests/gateway/minority.py
+	tests/gateway/minority.py tests/gateway/purposes.py
 EXTRA_DIST += tests/gateway/balancer.py tests/gateway/restrictions_detours.py tests/gateway/restrictions_explain.py
 EXTRA_DIST += tests/gateway/lagging.py tests/gateway/lagging_table.py
 

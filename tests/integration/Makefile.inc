@@ -39,6 +39,7 @@ INTEGRATION = \
 	tests/integration/run-outputs.sh \
 	tests/integration/run-pair.sh \
 	tests/integration/run-probes.sh \
+	tests/integration/run-purposes.sh \
 	tests/integration/run-reasons.sh \
 	tests/integration/run-reserve.sh \
 	tests/integration/run-room.sh \

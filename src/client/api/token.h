@@ -82,6 +82,9 @@ struct token_partition {
  * version below 8. */
 bool token_has_approvals(const struct quadhsm_token *token);
 
+/* Ask a node whether the token's partition has the rule fixed-keys. Returns a code of quadhsm.h. */
+int token_fixes_keys(struct quadhsm_token *token, bool *ret_fixes);
+
 /* Like quadhsm_partitions().
  * Owns: release *ret_list with free(). */
 int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, size_t *ret_count);

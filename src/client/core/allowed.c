@@ -13,6 +13,7 @@ void allowed_read(const Quadhsm__Rules *rules, uint32_t abilities, struct allowe
         return;
     }
     ret_allowed->fips = rules->fips;
+    ret_allowed->fixed_keys = rules->fixed_keys;
     ret_allowed->rsa_bits_min = rules->rsa_bits_min;
     ret_allowed->ec_bits_min = rules->ec_bits_min;
     for (size_t i = 0; i < rules->n_mechanisms && i < ALLOWED_MECHANISMS_MAX; i++) {

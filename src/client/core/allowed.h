@@ -15,6 +15,7 @@
 struct allowed {
     bool post_quantum; /* all data nodes can use ML-DSA, ML-KEM and SLH-DSA */
     bool fips;
+    bool fixed_keys;
     unsigned rsa_bits_min, ec_bits_min;
     unsigned mechanism_count; /* 0: all mechanisms are allowed */
     uint64_t mechanisms[ALLOWED_MECHANISMS_MAX];

@@ -1,0 +1,2 @@
+/* The options --purpose and --folder of new keys. */
+#include "cli/key/bounds.h"

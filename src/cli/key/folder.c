@@ -1,0 +1,2 @@
+/* `quadhsm key set --folder`. */
+#include "cli/key/commands.h"

@@ -1,0 +1,1 @@
+"""Fixed keys and limited users."""

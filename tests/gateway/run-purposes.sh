@@ -1,0 +1,3 @@
+#!/bin/bash
+# Fixed keys and limited users.
+exit 77
