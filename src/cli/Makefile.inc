@@ -14,6 +14,10 @@ libqh_cli_a_SOURCES = \
 	src/cli/access/jwks.c src/cli/access/jwks.h \
 	src/cli/access/reassign.c src/cli/access/reassign.h \
 	src/cli/access/renewal.c \
+	src/cli/access/rights.c \
+	src/cli/access/rights_ask.c src/cli/access/rights_ask.h \
+	src/cli/access/rights_draft.c src/cli/access/rights_draft.h \
+	src/cli/access/rights_show.c src/cli/access/rights_show.h \
 	src/cli/access/role.c \
 	src/cli/access/user.c \
 	src/cli/access/user_pages.c src/cli/access/user_pages.h \

@@ -140,6 +140,7 @@ libqh_node_a_SOURCES = \
 	src/node/login/handle_login.c \
 	src/node/login/handle_program.c src/node/login/handle_program.h \
 	src/node/login/handle_reset.c \
+	src/node/login/handle_rights.c src/node/login/handle_rights.h \
 	src/node/login/handle_role.c \
 	src/node/login/handle_user.c src/node/login/handle_user.h \
 	src/node/login/issuer_list.c src/node/login/issuer_list.h \
@@ -148,6 +149,9 @@ libqh_node_a_SOURCES = \
 	src/node/login/login_private.h \
 	src/node/login/login_verify.c \
 	src/node/login/pincache.c src/node/login/pincache.h \
+	src/node/login/rights_explain.c \
+	src/node/login/rights_keys.c src/node/login/rights_keys.h \
+	src/node/login/rights_list.c src/node/login/rights_list.h \
 	src/node/login/role_record.c src/node/login/role_record.h \
 	src/node/login/sealed_pin.c src/node/login/sealed_pin.h \
 	src/node/login/ticket_judge.c src/node/login/ticket_judge.h \

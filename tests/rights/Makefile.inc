@@ -1,7 +1,9 @@
 # Fixed keys and limited users, where they meet other features. doc/internals/rights.md has the table.
 RIGHTS_SCENARIOS = \
+	tests/rights/run-commands.sh \
 	tests/rights/run-cut-off.sh \
 	tests/rights/run-fixed.sh \
+	tests/rights/run-guide.sh \
 	tests/rights/run-interfaces.sh \
 	tests/rights/run-objects.sh \
 	tests/rights/run-officers.sh \

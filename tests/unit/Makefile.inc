@@ -765,6 +765,7 @@ UNIT_TESTS += tests/unit/node/login/unit
 tests_unit_node_login_unit_SOURCES = \
 	tests/unit/node/login/test_handle_credential.c \
 	tests/unit/node/login/test_handle_login.c \
+	tests/unit/node/login/test_handle_rights.c \
 	tests/unit/node/login/test_handle_role.c \
 	tests/unit/node/login/test_handle_user.c \
 	tests/unit/node/login/test_login_pending.c \

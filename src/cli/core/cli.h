@@ -51,6 +51,7 @@ extern const struct command client_commands[];
 extern const struct command credential_commands[];
 extern const struct command gateway_commands[];
 extern const struct command issuer_commands[];
+extern const struct command rights_commands[];
 extern const struct command key_commands[];
 extern const struct command migrate_commands[];
 extern const struct command audit_commands[];

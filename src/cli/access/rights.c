@@ -1,0 +1,1 @@
+#include "cli/access/rights_ask.h"

@@ -1,0 +1,1 @@
+#include "wire/key_rights.h"

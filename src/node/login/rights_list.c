@@ -1,0 +1,1 @@
+#include "node/login/rights_list.h"

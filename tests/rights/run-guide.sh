@@ -1,0 +1,3 @@
+#!/bin/bash
+echo "skipped: this scenario has no checks"
+exit 77

@@ -1,0 +1,1 @@
+#include "node/login/handle_rights.h"
