@@ -89,6 +89,13 @@ bench-objects: all tests/bench/qh-bench-objects tests/integration/qh-keys
 		$(srcdir)/tests/bench/run-objects.sh $(BENCH_OBJECTS_FLAGS)
 .PHONY: bench-objects
 
+# A limited user beside an unlimited one.
+dist_check_SCRIPTS += tests/bench/run-rights.sh
+EXTRA_DIST += tests/bench/rights.py
+bench-rights: all tests/integration/qh-keys
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' $(srcdir)/tests/bench/run-rights.sh
+.PHONY: bench-rights
+
 # A full partition, beside one with a tenth of its keys.
 dist_check_SCRIPTS += tests/bench/run-million.sh
 bench-million: all tests/integration/qh-keys
