@@ -791,6 +791,8 @@ tests_unit_node_metrics_unit_LDADD = $(NODE_TEST_LIBS)
 UNIT_TESTS += tests/unit/node/object/unit
 tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_exposed.c \
+	tests/unit/node/object/test_fixed.c \
+	tests/unit/node/object/test_fixed_table.c \
 	tests/unit/node/object/test_former.c \
 	tests/unit/node/object/test_hand_out.c \
 	tests/unit/node/object/test_handle_kind.c \
@@ -805,6 +807,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_soundness.c \
 	tests/unit/node/object/test_tag_names.c \
 	tests/unit/fixture/handler_answers.c \
+	tests/unit/fixture/handler_records.c \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) -Wl,--wrap=shared_time_estimate_unix_ms \
@@ -1003,6 +1006,7 @@ tests_unit_wire_unit_SOURCES = \
 	tests/unit/wire/test_detail.c \
 	tests/unit/wire/test_effect.c \
 	tests/unit/wire/test_frame.c \
+	tests/unit/wire/test_key_rights.c \
 	tests/unit/wire/test_kind.c \
 	tests/unit/wire/test_operation.c
 tests_unit_wire_unit_LDADD = $(NODE_TEST_LIBS)
