@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/scoped.h"
+#include "client/core/error.h"
 #include "pkcs11/gcm_iv.h"
 #include "pkcs11/operation.h"
 #include "pkcs11/slot.h"
@@ -80,22 +81,43 @@ static CKR_RESULT encrypt_with_node_iv(struct session *session, struct operation
     return CKR_OK;
 }
 
-/* The module makes the IV, because that works with data of any length and with older nodes. Only
- * the rule fips demands an IV from the node. The output has room for the result. */
+/* The module makes the IV if it may, because that works with data of any length and with older
+ * nodes. The rule fips, the purpose encrypt and the right encrypt demand an IV from the node. Only
+ * a refusal tells of the right, and the key remembers it, because each refusal is an audit event.
+ */
+static CKR_RESULT encrypt_with_new_iv(struct session *session, struct operation *operation,
+                                      struct bytes data, uint8_t *out, size_t size)
+{
+    struct mechanism *mechanism = &operation->mechanism;
+    struct objects_value *key = operation->key;
+    bool node_can = mechanism->params.iv_size == MECH_OWN_IV_SIZE && data.size <= USE_DATA_SIZE_MAX;
+    bool prefers_node = quadhsm_object_attribute(key->object, CKA_QUADHSM_PURPOSE) != NULL ||
+                        atomic_load(&key->needs_node_iv);
+    size_t made = 0;
+    CK_RV rv;
+
+    if (slot_has_rule_fips(session->slot) || (node_can && prefers_node)) {
+        return encrypt_with_node_iv(session, operation, data, out, size);
+    }
+    gcm_iv_make(mechanism);
+    rv = operation_use(session, operation, &mechanism->params, data.base, data.size, out, size,
+                       &made);
+    if (rv == CKR_KEY_FUNCTION_NOT_PERMITTED && node_can &&
+        error_has_reason(DETAIL_REASON_RIGHT_MISSING)) {
+        atomic_store(&key->needs_node_iv, true);
+        return encrypt_with_node_iv(session, operation, data, out, size);
+    }
+    return rv == CKR_OK && made != size ? ckr_wrong_size() : rv;
+}
+
+/* The output has room for the result. */
 static CKR_RESULT encrypt_with_token_iv(struct session *session, struct operation *operation,
                                         struct bytes data, const struct output *output)
 {
     struct mechanism *mechanism = &operation->mechanism;
     size_t size = data.size + mechanism->params.tag_bits / 8;
-    CK_RV rv;
+    CK_RV rv = encrypt_with_new_iv(session, operation, data, output->to, size);
 
-    if (slot_has_rule_fips(session->slot)) {
-        rv = encrypt_with_node_iv(session, operation, data, output->to, size);
-    } else {
-        gcm_iv_make(mechanism);
-        rv = operation_use(session, operation, &mechanism->params, data.base, data.size, output->to,
-                           size, &size);
-    }
     if (rv == CKR_OK) {
         gcm_iv_give(mechanism, output->to, size);
         template_set_ulong(output->size, (CK_ULONG)(size + mechanism_attached_iv_size(mechanism)));

@@ -57,6 +57,11 @@ static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
     }
     error = quadhsm_copy(session->slot->token, value->object, template->attributes, template->count,
                          &object);
+    /* A key may count as fixed although it has CKA_COPYABLE. A node explains that refusal, and not
+     * the refusal of an attribute. */
+    if (error == QUADHSM_EREADONLY && quadhsm_error_detail()[0] != '\0') {
+        return CKR_ACTION_PROHIBITED;
+    }
     rv = access_failed(session, login, from, error, ABOUT_OBJECT);
     return rv == CKR_OK ? access_add_copy(session, object, ret_handle) : rv;
 }

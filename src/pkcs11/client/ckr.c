@@ -2,6 +2,7 @@
 #include "pkcs11/client/ckr.h"
 
 #include "base/explain.h"
+#include "client/core/error.h"
 #include "client/core/reason.h"
 
 static const struct {
@@ -112,8 +113,28 @@ static CK_RV explained(CK_RV rv, int error)
     return rv;
 }
 
+/* A limited user gets the same codes for changes as a crypto user. */
+static CK_RV missing_right(enum ckr_about about)
+{
+    switch ((int)about) {
+    case ABOUT_CALL:
+        return CKR_FUNCTION_REJECTED;
+    case ABOUT_NEW:
+        return CKR_TOKEN_WRITE_PROTECTED;
+    case ABOUT_OBJECT:
+        return CKR_ACTION_PROHIBITED;
+    case ABOUT_WRAPPING_KEY:
+        return CKR_KEY_NOT_WRAPPABLE;
+    default:
+        return CKR_KEY_FUNCTION_NOT_PERMITTED;
+    }
+}
+
 CK_RV ckr_from_error(int error, enum ckr_about about)
 {
+    if (error == QUADHSM_EPOLICY && error_has_reason(DETAIL_REASON_RIGHT_MISSING)) {
+        return missing_right(about);
+    }
     if (about == ABOUT_TOKEN && ckr_is_network(error)) {
         return CKR_DEVICE_REMOVED;
     }

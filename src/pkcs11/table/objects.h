@@ -27,7 +27,8 @@ struct objects_value {
     uint64_t sequence;         /* in the order of all values; later values have higher numbers */
     _Atomic(struct key *) key; /* a public key that is ready for use; NULL while a thread uses it */
     bool is_copy; /* It was copied or derived, so the state of another key may bind it. */
-    atomic_bool had_zero_iv; /* gcm_iv.h */
+    atomic_bool had_zero_iv;   /* gcm_iv.h */
+    atomic_bool needs_node_iv; /* a user has lacked the right for the module's IV */
     struct verdict verdicts[VERDICT_KINDS];
 };
 
