@@ -993,7 +993,7 @@ tests_unit_gateway_transit_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=quadhsm_find_name -Wl,--wrap=quadhsm_find_versions -Wl,--wrap=quadhsm_generate \
 	-Wl,--wrap=quadhsm_rotate -Wl,--wrap=quadhsm_set_attributes_if -Wl,--wrap=quadhsm_object_free \
 	-Wl,--wrap=quadhsm_use_many -Wl,--wrap=kind_hint -Wl,--wrap=kind_ask \
-	-Wl,--wrap=confirm_wait_names
+	-Wl,--wrap=confirm_wait_names -Wl,--wrap=token_fixes_keys
 
 UNIT_TESTS += tests/unit/gateway/xks/unit
 tests_unit_gateway_xks_unit_SOURCES = tests/unit/gateway/xks/test_sigv4.c

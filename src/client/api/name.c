@@ -178,8 +178,8 @@ int impl_quadhsm_name_key(struct quadhsm_token *token, const struct quadhsm_obje
     return object_call_first(token, &request, ret_name);
 }
 
-int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
-                        struct quadhsm_object **ret_name)
+int object_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
+                  enum purpose purpose, struct quadhsm_object **ret_name)
 {
     Quadhsm__KeyRotate message;
     Quadhsm__Request request = MESSAGE_REQUEST(KEY_ROTATE, key_rotate, &message);
@@ -191,5 +191,12 @@ int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t 
     quadhsm__key_rotate__init(&message);
     message.name = wire_borrow(name);
     message.if_revision = revision;
+    message.purpose = purpose;
     return object_call_first(token, &request, ret_name);
+}
+
+int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
+                        struct quadhsm_object **ret_name)
+{
+    return object_rotate(token, name, revision, PURPOSE_NONE, ret_name);
 }

@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 
+#include "base/purpose.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -13,6 +14,11 @@ int object_call(struct quadhsm_token *token, Quadhsm__Request *request, size_t c
 /* The same for a change that returns one object or more. Only the first is kept. */
 int object_call_first(struct quadhsm_token *token, Quadhsm__Request *request,
                       struct quadhsm_object **ret_object);
+
+/* quadhsm_rotate() with the purpose of the new version. PURPOSE_NONE keeps that of the last one.
+ * An older node ignores @purpose, so the caller checks the cluster's format version first. */
+int object_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
+                  enum purpose purpose, struct quadhsm_object **ret_name);
 
 /* The fields of a message that object_call_with() fills in. @context_ticket may be NULL. */
 struct object_fields {

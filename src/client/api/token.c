@@ -279,6 +279,27 @@ int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, 
     return list_partitions(handle, "", ret_list, ret_count);
 }
 
+int token_fixes_keys(struct quadhsm_token *token, bool *ret_fixes)
+{
+    MEMORY_SCOPED struct token_partition *list = NULL;
+    struct client_ticket ticket;
+    size_t count = 0;
+    int error = token_partitions(token->handle, &list, &count);
+
+    if (error != QUADHSM_OK) {
+        return error;
+    }
+    client_token_ticket(token, &ticket);
+    *ret_fixes = false;
+    for (size_t i = 0; i < count; i++) {
+        if (memcmp(list[i].public.id, ticket.partition, PARTITION_ID_SIZE) == 0) {
+            *ret_fixes = list[i].allowed.fixed_keys;
+        }
+    }
+    sodium_memzero(&ticket, sizeof ticket);
+    return QUADHSM_OK;
+}
+
 int impl_quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **ret_list,
                             size_t *ret_count)
 {

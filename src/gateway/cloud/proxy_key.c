@@ -22,15 +22,16 @@ bool proxy_key_name(struct proxy_call *call, struct bytes part)
 bool proxy_key_is_named(struct proxy_call *call)
 {
     char label[KEY_NAME_LABEL_ROOM];
-    struct quadhsm_attribute wanted;
+    struct quadhsm_attribute wanted[2];
     struct quadhsm_object **found;
     size_t count;
     int err;
 
     (void)snprintf(label, sizeof label, "%s" KEY_NAME_SUFFIX, call->key);
-    wanted = quadhsm_text(QUADHSM_CKA_LABEL, label);
+    wanted[0] = quadhsm_text(QUADHSM_CKA_LABEL, label);
+    wanted[1] = quadhsm_text(QUADHSM_CKA_NAME, call->key);
     latest_for_thread(LATEST_NEAREST);
-    err = quadhsm_find(call->login->token, &wanted, 1, 1, &found, &count);
+    err = quadhsm_find(call->login->token, wanted, 2, 1, &found, &count);
     latest_for_thread(LATEST_USUAL);
     if (!proxy_call_check(call, err)) {
         return false;

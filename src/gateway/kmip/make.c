@@ -1,5 +1,6 @@
 /* Create, Register and Re-key. */
 #include "client/api/conditional.h"
+#include "client/core/error.h"
 #include "gateway/kmip/verbs.h"
 
 /* What a client says about a key's way out of the cluster. */
@@ -168,6 +169,12 @@ static struct attrs *begin(struct item *item)
     return attrs_read_all(&item->given, item->payload, &item->fault) ? attrs : NULL;
 }
 
+/* A key that stays needs the same rights as one for handing out, but may pass the rules. */
+static bool is_against_rule(int err)
+{
+    return err == QUADHSM_EPOLICY && !error_has_reason(DETAIL_REASON_RIGHT_MISSING);
+}
+
 static bool check_made(struct item *item, int err, bool leaves)
 {
     const struct attr *name = attrs_find(&item->given, KMIP_NAME);
@@ -178,7 +185,7 @@ static bool check_made(struct item *item, int err, bool leaves)
         return fault_set(&item->fault, FAULT_NAME_TAKEN, "%s; the request's first Name is \"%.*s\"",
                          quadhsm_error_detail(), FAULT_TEXT(name->item.value));
     }
-    if (err == QUADHSM_EPOLICY && leaves) {
+    if (is_against_rule(err) && leaves) {
         item->fault.err = err;
         return fault_set(&item->fault, FAULT_PERMISSION_DENIED,
                          "Get could not return this key, so it is not made; send Extractable false "
@@ -208,7 +215,7 @@ static bool create(struct item *item)
         return false;
     }
     err = quadhsm_generate(item->token, &mechanism, template->list, template->count, &item->object);
-    if (err == QUADHSM_EPOLICY && wish == WISH_NONE) {
+    if (is_against_rule(err) && wish == WISH_NONE) {
         err = quadhsm_generate(item->token, &mechanism, template->list, template->count - 1,
                                &item->object);
     }

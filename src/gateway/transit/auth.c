@@ -164,13 +164,15 @@ void auth_login_other(struct call *call)
  * succeeds if another request has just lost the login, so the role is checked afterwards. */
 bool auth_confirm(struct call *call)
 {
-    const struct quadhsm_attribute label = quadhsm_text(QUADHSM_CKA_LABEL, "-");
+    /* No object has an empty name, so the search meets none that a limited user may not see. */
+    const struct quadhsm_attribute nothing[] = {quadhsm_text(QUADHSM_CKA_LABEL, "-"),
+                                                quadhsm_text(QUADHSM_CKA_NAME, "")};
     struct quadhsm_object **found;
     size_t count;
     int err;
 
     latest_for_thread(LATEST_NEAREST);
-    err = quadhsm_find(call->login->token, &label, 1, 1, &found, &count);
+    err = quadhsm_find(call->login->token, nothing, 2, 1, &found, &count);
     latest_for_thread(LATEST_USUAL);
     if (!call_check(call, err)) {
         return false;

@@ -7,6 +7,7 @@
 #include "base/key_name.h"
 #include "base/limits.h"
 #include "base/number.h"
+#include "client/api/token.h"
 #include "client/call/latest.h"
 #include "client/call/confirm.h"
 #include "gateway/transit/field.h"
@@ -327,8 +328,16 @@ static void refuse_options(struct call *call)
     }
 }
 
+/* The narrowest purpose that allows all of Transit's operations. RSA both signs and decrypts. */
+static enum quadhsm_purpose purpose_of(const struct kind *kind)
+{
+    return kind->family == KIND_AES   ? QUADHSM_PURPOSE_ENCRYPT
+           : kind->family == KIND_RSA ? QUADHSM_PURPOSE_GENERAL
+                                      : QUADHSM_PURPOSE_SIGN;
+}
+
 static int generate_secret(const struct call *call, const struct kind *kind, uint32_t size,
-                           uint32_t period_s)
+                           uint32_t period_s, bool fixed)
 {
     bool aes = kind->family == KIND_AES;
     const struct quadhsm_mechanism mechanism =
@@ -350,16 +359,18 @@ static int generate_secret(const struct call *call, const struct kind *kind, uin
         quadhsm_flag(QUADHSM_CKA_WRAP, false),
         quadhsm_flag(QUADHSM_CKA_UNWRAP, false),
         quadhsm_flag(QUADHSM_CKA_DERIVE, false),
+        quadhsm_number(QUADHSM_CKA_PURPOSE, purpose_of(kind)), /* only if @fixed */
     };
     struct quadhsm_object *key = NULL;
     int err = quadhsm_generate(call->login->token, &mechanism, attributes,
-                               sizeof attributes / sizeof *attributes, &key);
+                               sizeof attributes / sizeof *attributes - !fixed, &key);
 
     quadhsm_object_free(key);
     return err;
 }
 
-static int generate_pair(const struct call *call, const struct kind *kind, uint32_t period_s)
+static int generate_pair(const struct call *call, const struct kind *kind, uint32_t period_s,
+                         bool fixed)
 {
     bool rsa = kind->family == KIND_RSA;
     const struct quadhsm_mechanism mechanism =
@@ -387,15 +398,31 @@ static int generate_pair(const struct call *call, const struct kind *kind, uint3
         quadhsm_flag(QUADHSM_CKA_DECRYPT, rsa),
         quadhsm_flag(QUADHSM_CKA_UNWRAP, false),
         quadhsm_flag(QUADHSM_CKA_DERIVE, false),
+        quadhsm_number(QUADHSM_CKA_PURPOSE, purpose_of(kind)), /* only if @fixed */
     };
     struct quadhsm_object *public_key = NULL, *private_key = NULL;
-    int err = quadhsm_generate_pair(call->login->token, &mechanism, public,
-                                    sizeof public / sizeof *public, private,
-                                    sizeof private / sizeof *private, &public_key, &private_key);
+    int err = quadhsm_generate_pair(
+        call->login->token, &mechanism, public, sizeof public / sizeof *public, private,
+        sizeof private / sizeof *private - !fixed, &public_key, &private_key);
 
     quadhsm_object_free(public_key);
     quadhsm_object_free(private_key);
     return err;
+}
+
+/* A partition has the rule fixed-keys only if all nodes know purposes. */
+static int generate(const struct call *call, const struct kind *kind, uint32_t size,
+                    uint32_t period_s)
+{
+    bool fixed = false;
+    int err = token_fixes_keys(call->login->token, &fixed);
+
+    if (err != QUADHSM_OK) {
+        return err;
+    }
+    return kind->family == KIND_AES || kind->family == KIND_HMAC
+               ? generate_secret(call, kind, size != 0 ? size : HMAC_SIZE_MIN, period_s, fixed)
+               : generate_pair(call, kind, period_s, fixed);
 }
 
 /* A node that lags may have a key that was destroyed. Without a majority its key still counts, with
@@ -441,9 +468,7 @@ void keys_create(struct call *call)
     }
     err = find_existing(call, &name);
     if (err == QUADHSM_ENOTFOUND) {
-        err = kind->family == KIND_AES || kind->family == KIND_HMAC
-                  ? generate_secret(call, kind, size != 0 ? size : HMAC_SIZE_MIN, period_s)
-                  : generate_pair(call, kind, period_s);
+        err = generate(call, kind, size, period_s);
         made = err == QUADHSM_OK;
         if (made || err == QUADHSM_EEXIST) {
             err = quadhsm_find_name(call->login->token, call->route->key, &name);

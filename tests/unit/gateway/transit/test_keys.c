@@ -1,6 +1,7 @@
 /* Tests the answers of Transit when the cluster fails between a change and the next read. */
 #include <string.h>
 
+#include "client/api/token.h"
 #include "client/call/confirm.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/router.h"
@@ -20,6 +21,7 @@ TEST_WRAPS(quadhsm_rotate);
 TEST_WRAPS(quadhsm_set_attributes_if);
 TEST_WRAPS(quadhsm_object_free);
 TEST_WRAPS(confirm_wait_names);
+TEST_WRAPS(token_fixes_keys);
 
 static struct quadhsm_object *the_name(void)
 {
@@ -101,6 +103,13 @@ enum qh_err __wrap_confirm_wait_names(struct quadhsm *handle, char *ret_names, s
     (void)handle;
     memset(ret_names, 0, room);
     return QH_OK;
+}
+
+int __wrap_token_fixes_keys(struct quadhsm_token *token, bool *ret_fixes)
+{
+    (void)token;
+    *ret_fixes = false;
+    return QUADHSM_OK;
 }
 
 static void tear_down(void)
