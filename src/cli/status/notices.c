@@ -66,8 +66,10 @@ static void add_loose(json_t *notices, const Quadhsm__LooseKeys *loose)
         uint64_t count;
         const char *ability, *option, *remedy;
     } kinds[] = {
-        {"no_login", loose->no_login, "can be used without a login", "--public-access",
-         "replace them with keys that have CKA_PRIVATE"},
+        {"no_login", loose->no_login,
+         loose->limits_users ? "can be used without a login, and so without any right"
+                             : "can be used without a login",
+         "--public-access", "replace them with keys that have CKA_PRIVATE"},
         {"extractable", loose->extractable, "can be exported", "--extractable",
          "make those that must stay unextractable with `quadhsm key restrict KEY`"},
         {"hand_out", loose->hand_out, "can be handed out to programs", "--hand-out",
@@ -90,6 +92,36 @@ static void add_loose(json_t *notices, const Quadhsm__LooseKeys *loose)
     }
 }
 
+static void add_unfixed(json_t *notices, const char *partition)
+{
+    char what[TEXT_ROOM], advice[TEXT_ROOM];
+
+    (void)snprintf(what, sizeof what,
+                   "partition %s lacks the rule fixed-keys, so programs can copy its keys",
+                   partition);
+    (void)snprintf(advice, sizeof advice,
+                   "try its programs under that rule, then run `quadhsm partition rules %s "
+                   "--fixed-keys on`, or write `fixed_keys: true` in the deploy file",
+                   partition);
+    add(notices, "unfixed_keys", what, advice,
+        json_pack("{s:o}", "partition", cli_json_text(partition)));
+}
+
+static void add_shared_pin(json_t *notices, const char *partition, const char *role)
+{
+    char what[TEXT_ROOM], advice[TEXT_ROOM];
+
+    (void)snprintf(what, sizeof what,
+                   "partition %s has limited users, but the shared PIN of %s can use all its keys",
+                   partition, role);
+    (void)snprintf(advice, sizeof advice,
+                   "give each holder of that PIN a user, then run `quadhsm user remove --role %s "
+                   "--partition %s`",
+                   role, partition);
+    add(notices, "shared_pin", what, advice,
+        json_pack("{s:o, s:s}", "partition", cli_json_text(partition), "role", role));
+}
+
 json_t *notices_of_loose_keys(const Quadhsm__Setup *setup)
 {
     json_t *notices = json_array();
@@ -101,7 +133,18 @@ json_t *notices_of_loose_keys(const Quadhsm__Setup *setup)
         return notices;
     }
     for (size_t i = 0; i < setup->n_loose; i++) {
-        add_loose(notices, setup->loose[i]);
+        const Quadhsm__LooseKeys *loose = setup->loose[i];
+
+        add_loose(notices, loose);
+        if (loose->unfixed) {
+            add_unfixed(notices, loose->partition);
+        }
+        if ((loose->shared_pins & 1u << QUADHSM__ROLE__ROLE_CO) != 0) {
+            add_shared_pin(notices, loose->partition, "co");
+        }
+        if ((loose->shared_pins & 1u << QUADHSM__ROLE__ROLE_CU) != 0) {
+            add_shared_pin(notices, loose->partition, "cu");
+        }
     }
     return notices;
 }

@@ -10,7 +10,8 @@
 
 /* Return the notices about keys that have repeated an IV of zeroes. Owns: json_decref(). */
 json_t *notices_of_zero_ivs(const struct facts_zero_ivs *zero_ivs);
-/* Return those about keys that need no login or can be exported. @setup may be NULL.
+/* Return those about keys that need no login, can be exported or are not fixed, and about
+ * shared PINs beside limited users. @setup may be NULL.
  * Owns: json_decref(). */
 json_t *notices_of_loose_keys(const Quadhsm__Setup *setup);
 /* Prints nothing with --json. */

@@ -451,6 +451,23 @@ static void fill_unsaved(const struct node *node, const struct directory *direct
     }
 }
 
+/* Rights do not bind a login with the shared PIN of a role. */
+static void note_limited(const struct directory *directory,
+                         const struct directory_partition *partition, Quadhsm__LooseKeys *loose)
+{
+    for (unsigned i = 0; !loose->limits_users && i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+
+        loose->limits_users =
+            user->rights != NULL && memcmp(user->partition, partition->id, PARTITION_ID_SIZE) == 0;
+    }
+    for (unsigned role = HSM_ROLE_CO; loose->limits_users && role <= HSM_ROLE_CU; role++) {
+        if (partition->roles[role].verifier[0] != '\0') {
+            loose->shared_pins |= 1u << role;
+        }
+    }
+}
+
 static QH_RESULT add_loose(const struct view *view, const struct directory_partition *partition,
                            Quadhsm__Setup *setup)
 {
@@ -458,14 +475,19 @@ static QH_RESULT add_loose(const struct view *view, const struct directory_parti
     const char *why;
 
     quadhsm__loose_keys__init(&counts);
-    counts.no_login = view_tally(view, partition->id, VIEW_TALLY_NO_LOGIN);
+    note_limited(view_directory(view), partition, &counts);
+    if (!partition->rules.fixed_keys) {
+        counts.unfixed = formats_allow(view_directory(view), FEATURE_FIXED_KEYS);
+        counts.no_login = view_tally(view, partition->id, VIEW_TALLY_NO_LOGIN);
+    }
     if (partition->rules.export != OBJECT_EXPORT_NEVER) {
         counts.extractable = view_tally(view, partition->id, VIEW_TALLY_EXTRACTABLE);
     }
     if (rules_judge_hand_out(&partition->rules, &why) == QH_OK) {
         counts.hand_out = view_tally(view, partition->id, VIEW_TALLY_HAND_OUT);
     }
-    if (counts.no_login + counts.extractable + counts.hand_out == 0) {
+    if (counts.no_login + counts.extractable + counts.hand_out == 0 && !counts.unfixed &&
+        counts.shared_pins == 0) {
         return QH_OK;
     }
     told = request_append_message(&setup->loose, &setup->n_loose, &quadhsm__loose_keys__descriptor);
