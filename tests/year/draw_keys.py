@@ -8,7 +8,8 @@ from owner import Owner
 
 TYPES = [("ec:P-256", "ECDSA-SHA256")] * 3 + [("ec:P-384", "ECDSA-SHA256"), ("rsa:2048", "SHA256-RSA-PKCS")]
 POLICIES = ["--export never", "--export clear", "--export wrapped", "--max-staleness 1h", "--max-staleness none"]
-RULES = ["--fips on", "--login 1m", "--audit all --audit-required on", "--audit nothing", "--operations 100"]
+RULES = ["--fips on", "--login 1m", "--audit all --audit-required on", "--audit nothing", "--operations 100",
+         "--fixed-keys on"]
 STRICT_RULES = ["--mechanisms CKM_AES_GCM", "--rsa-min 4096 --ec-min 384", "--objects 1"]
 NO_RULES = "--mechanisms any --rsa-min none --ec-min none --objects none"
 

@@ -137,6 +137,8 @@ EXEMPT = {
     **dict.fromkeys(["key name", "key set", "key disable", "key enable", "key tag"],
                     "co can undo its effect on each use, and tests/operate/run-rotation.sh combines it with backups"),
     "key restrict": "the key keeps its uses, and backups have unextractable keys as well",
+    **dict.fromkeys(["key trust", "key distrust"], "po can undo it, and backups need no trusted key"),
+    "key trusted": READS,
     "key state": "it ends a key on purpose, as `zeroize key` does",
     **dict.fromkeys(["backup copy", "backup record"], "beyond `backup create`, it only changes what the monitoring says"),
     "node init": "each year begins with it",

@@ -39,7 +39,8 @@ static const char *const use_commands[] = {
 static const char *const read_commands[] = {
     "audit", "approval list", "approval show", "backup show", "client list", "credential list",
     "issuer list", "key deleted", "key export", "key list", "key public", "key show",
-    "key versions", "partition deleted", "partition list", "partition show", "user list",
+    "key trusted", "key versions",
+    "partition deleted", "partition list", "partition show", "user list",
     "gateway revoked", NULL};
 /* clang-format on */
 /* These commands only show a setting, unless they get more than the options of a login. */

@@ -1,7 +1,28 @@
-/* The options --purpose and --folder of new keys. */
+/* The options --purpose and --folder, which bound what a key does and whose rights match it.
+ * Functions that return an int have reported their error, and return an exit status.
+ * Thread: one. */
 #ifndef QH_CLI_KEY_BOUNDS_H
 #define QH_CLI_KEY_BOUNDS_H
 
+#include "base/purpose.h"
 #include "cli/core/cli.h"
+#include "cli/object/attrlist.h"
+
+#define KEYBOUNDS_OPT_PURPOSE \
+    OPT_TEXT("purpose", "sign|encrypt|general", "make a fixed key, which does only this, for ever")
+#define KEYBOUNDS_OPT_FOLDER \
+    OPT_TEXT("folder", "F", "put the key into this folder for ever; see quadhsm rights")
+
+/* Check the values of those options that the command has. This needs no cluster. */
+int keybounds_check(struct cli *cli);
+/* Fail if an option is given that some node does not know. */
+int keybounds_require(struct cli *cli);
+
+enum purpose keybounds_purpose(const struct cli *cli);
+/* Add the options to the template of a new object, which already has its uses. */
+void keybounds_add(const struct cli *cli, uint64_t object_class, struct attrlist *template);
+/* Warn if @object differs from the options. It may have existed before, and a user's own folder
+ * and the folder of a name take precedence. */
+void keybounds_warn(const struct cli *cli, const struct quadhsm_object *object);
 
 #endif

@@ -10,6 +10,7 @@ extern const struct option_spec keyexport_options[], keyimport_options[], keysta
 
 int keydestroy_run(struct cli *cli);
 int keyexport_run(struct cli *cli);
+int keyfolder_run(struct cli *cli); /* `quadhsm key set --folder` */
 int keyimport_run(struct cli *cli);
 int keyrestrict_run(struct cli *cli);
 int keystate_run_disable(struct cli *cli);

@@ -102,7 +102,7 @@ static int confirm(const struct destroying *destroying, uint32_t period_s)
     }
     for (size_t i = 0; i < set->count; i++) {
         if (is_doomed(destroying, &set->list[i]) && !options_flag(&cli->options, "yes")) {
-            keyinfo_print(set->list[i].source, &cli->output);
+            keyinfo_print(set->list[i].source, false, &cli->output);
         }
         if (is_doomed(destroying, &set->list[i]) && !destroying->has_key) {
             warn_of_key(destroying, &set->list[i]);

@@ -8,10 +8,11 @@
 #include "base/cryptoki.h"
 #include "base/limits.h"
 #include "cli/core/outfile.h"
+#include "cli/key/trust.h"
 #include "cli/key/wrap_input.h"
-#include "cli/keyfile/keyfile.h"
 #include "cli/object/describe.h"
 #include "cli/object/find.h"
+#include "client/core/error.h"
 #include "crypto/mech/mech.h"
 
 const struct option_spec keyexport_options[] = {
@@ -25,64 +26,11 @@ const struct option_spec keyexport_options[] = {
     OPT_END,
 };
 
-/* A file that needs a passphrase has a private key, which this command must not read. */
-static enum qh_err refuse_passphrase(void *argument, struct secret **ret_passphrase,
-                                     char ret_detail[KEYFILE_DETAIL_ROOM])
-{
-    (void)argument;
-    (void)ret_passphrase;
-    (void)snprintf(ret_detail, KEYFILE_DETAIL_ROOM,
-                   "it is locked by a passphrase; give a file that has only the public key");
-    return QH_EMALFORMED;
-}
-
-static int read_public(struct cli *cli, const char *path, struct keyfile *ret_file)
-{
-    SECRET_SCOPED struct secret *content = NULL;
-    char detail[KEYFILE_DETAIL_ROOM] = "";
-    enum qh_err err = keyfile_read(path, &content, detail);
-
-    if (err == QH_OK) {
-        err = keyfile_parse(content, refuse_passphrase, NULL, ret_file, detail);
-    }
-    if (err != QH_OK) {
-        (void)output_fail(&cli->output, err, detail, "reading %s", path);
-        return EXIT_FAILED;
-    }
-    if (ret_file->key_count != 1 || ret_file->keys[0].object_class != CKO_PUBLIC_KEY ||
-        ret_file->keys[0].key_type != CKK_RSA) {
-        return output_fail(
-            &cli->output, QH_EKEYTYPE,
-            "it has to be an RSA public key: `openssl pkey -in KEY -pubout` writes one",
-            "reading %s", path);
-    }
-    return EXIT_DONE;
-}
-
-/* Import the wrapping key as a session object, which disappears when this command ends. */
-static int make_public(struct cli *cli, struct quadhsm_token *token, const char *path,
-                       struct quadhsm_object **ret_wrapping)
-{
-    struct attrlist template = {.count = 0};
-    SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
-    int status = read_public(cli, path, &file);
-    int err;
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
-    attrlist_add_number(&template, CKA_KEY_TYPE, CKK_RSA);
-    attrlist_add_flag(&template, CKA_TOKEN, false);
-    attrlist_add_flag(&template, CKA_WRAP, true);
-    attrlist_add_bytes(&template, CKA_MODULUS, file.keys[0].public.modulus);
-    attrlist_add_bytes(&template, CKA_PUBLIC_EXPONENT, file.keys[0].public.public_exponent);
-    err = quadhsm_create(token, template.list, template.count, ret_wrapping);
-    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "taking the key of %s", path);
-}
-
 static const char *reason(int err)
 {
+    if (error_has_reason(DETAIL_REASON_RIGHT_MISSING)) {
+        return quadhsm_error_detail();
+    }
     switch (err) {
     case QUADHSM_EUNEXTRACTABLE:
         return "it was made or imported without --extractable, or restricted later, which cannot "
@@ -90,9 +38,11 @@ static const char *reason(int err)
     case QUADHSM_EPOLICY:
         return "the partition's rules let no key leave it: see `quadhsm partition rules`";
     case QUADHSM_ENOTWRAPPABLE:
-        return "its CKA_WRAP_WITH_TRUSTED asks for a wrapping key that is CKA_TRUSTED";
+        return quadhsm_error_detail()[0] != '\0'
+                   ? quadhsm_error_detail()
+                   : "its CKA_WRAP_WITH_TRUSTED asks for a wrapping key that is CKA_TRUSTED";
     case QUADHSM_EKEYUSE:
-        /* The node gives a reason only if a state or a version is the cause. */
+        /* The node gives a reason only if a state, a version or a purpose is the cause. */
         return quadhsm_error_detail()[0] != '\0'
                    ? quadhsm_error_detail()
                    : "the wrapping key's CKA_WRAP is false: name another";
@@ -147,7 +97,7 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
         return EXIT_FAILED;
     }
     if (access(name, F_OK) == 0) {
-        status = make_public(cli, token, name, &made);
+        status = keytrust_open_file(cli, token, name, &made);
         wrapping = made;
     } else {
         status = keyfind_open(cli, token, name, &found);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cli/key/bounds.h"
 #include "cli/key/importer.h"
 #include "cli/key/names.h"
 #include "cli/key/wrap_form.h"
@@ -37,6 +38,8 @@ const struct option_spec keyimport_options[] = {
     OPT_TEXT("iv", "HEX", "with --wrapped: the IV, if the file does not have it"),
     OPT_TEXT("aad", "HEX", "with --wrapped: the additional data of GCM"),
     OPT_NUMBER("tag-bits", "N", 64, 128, "with --wrapped: the size of GCM's tag (default: 128)"),
+    KEYBOUNDS_OPT_PURPOSE,
+    KEYBOUNDS_OPT_FOLDER,
     OPT_FLAG("transport", "make an AES key that only wraps and unwraps other keys"),
     OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
     OPT_FLAG("sign-only", "do not allow an RSA key to decrypt"),
@@ -333,6 +336,7 @@ static int import_certificate(struct import *import, const struct keyfile_certif
 
     attrlist_add_number(&template, CKA_CLASS, CKO_CERTIFICATE);
     attrlist_add_bytes(&template, CKA_VALUE, certificate->value);
+    keybounds_add(importer->cli, CKO_CERTIFICATE, &template);
     if (has_id) {
         attrlist_add(&template, CKA_ID, id.bytes, id.size);
     }
@@ -466,6 +470,9 @@ int keyimport_run(struct cli *cli)
     bool wrapped = cli_given(cli, "wrapped");
     int status = keynames_choose_label(cli);
 
+    if (status == EXIT_DONE) {
+        status = keybounds_check(cli);
+    }
     if (status != EXIT_DONE) {
         return status;
     }

@@ -2,12 +2,15 @@
 #include "cli/key/importer.h"
 
 #include "base/assert.h"
+#include "cli/key/bounds.h"
 #include "cli/key/names.h"
 #include "cli/object/describe.h"
 
 int importer_open(struct importer *importer)
 {
-    return cli_open_logged_in(importer->cli, QUADHSM_CO, &importer->token);
+    int status = cli_open_logged_in(importer->cli, QUADHSM_CO, &importer->token);
+
+    return status == EXIT_DONE ? keybounds_require(importer->cli) : status;
 }
 
 void importer_close(struct importer *importer)
@@ -51,6 +54,10 @@ void importer_add_uses(const struct importer *importer, uint64_t object_class, u
         attrlist_add_flag(template, CKA_UNWRAP, true);
     } else {
         keyplan_add_uses(template, object_class, key_type, options_flag(options, "sign-only"));
+    }
+    /* A trial may read the key as one of another type, which need not fit the purpose. */
+    if (!importer->trial) {
+        keybounds_add(importer->cli, object_class, template);
     }
 }
 
@@ -125,8 +132,8 @@ int importer_warn_label(const struct importer *importer, const struct attrlist *
 
     attrlist_add_from(&query, template, CKA_CLASS);
     attrlist_add_from(&query, template, CKA_LABEL);
-    status =
-        keyfind_query(importer->cli, importer->token, &query, "keys with the same label", &found);
+    status = keyfind_query_visible(importer->cli, importer->token, &query,
+                                   "keys with the same label", &found);
     for (size_t i = 0; i < found.count; i++) {
         if (name.size == 0 ||
             bytes_compare(attribute_bytes(found.list[i], CKA_QUADHSM_NAME), name) != 0) {
@@ -162,6 +169,7 @@ void importer_add(struct importer *importer, struct quadhsm_object *object, bool
                    "and import it again",
                    importer->label);
     }
+    keybounds_warn(importer->cli, object);
     importer->objects[importer->count] = object;
     importer->made[importer->count++] = made;
 }
@@ -199,7 +207,7 @@ static void take_back(struct importer *importer)
         (void)fprintf(importer->cli->output.err,
                       "quadhsm: warning: a part of the import stays, because it cannot be "
                       "destroyed (%s); run the command again to complete it\n",
-                      quadhsm_error_message(err));
+                      err == QUADHSM_EPOLICY ? quadhsm_error_detail() : quadhsm_error_message(err));
     } else if (destroyed > 0) {
         (void)fprintf(
             importer->cli->output.err,

@@ -30,7 +30,7 @@ void importer_close(struct importer *importer);
 /* Add the attributes of the present key to @template, except its uses and its value. */
 void importer_describe(const struct importer *importer, uint64_t object_class, uint64_t key_type,
                        struct attrlist *template);
-/* Add its uses. A @weak key only decrypts, unwraps and verifies. */
+/* Add its uses, purpose and folder. A @weak key only decrypts, unwraps and verifies. */
 void importer_add_uses(const struct importer *importer, uint64_t object_class, uint64_t key_type,
                        bool weak, struct attrlist *template);
 /* Refuse --transport unless @key_type is CKK_AES. */

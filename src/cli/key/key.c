@@ -3,8 +3,10 @@
 
 #include "base/cryptoki.h"
 #include "cli/core/cli.h"
+#include "cli/key/bounds.h"
 #include "cli/key/commands.h"
 #include "cli/key/names.h"
+#include "cli/key/trust.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/describe.h"
 #include "cli/object/find.h"
@@ -88,6 +90,13 @@ static int log_in_to_read(struct cli *cli, struct quadhsm_token **ret_token)
     return audits ? cli_open_as_auditor(cli, ret_token) : usekey_login(cli, ret_token);
 }
 
+static int read_rule(struct cli *cli, struct quadhsm_token *token, bool *ret_fixes_all)
+{
+    int err = token_fixes_keys(token, ret_fixes_all);
+
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "reading the partition's rules");
+}
+
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
@@ -97,6 +106,9 @@ static int run_list(struct cli *cli)
     int status = log_in_to_read(cli, &token);
 
     add_filters(cli, &filters);
+    if (status == EXIT_DONE) {
+        status = read_rule(cli, token, &listing.fixes_all);
+    }
     if (status == EXIT_DONE) {
         status = filters.count > 0 ? read_filtered(cli, token, &listing)
                                    : read_pages(cli, token, &filters, &listing);
@@ -110,11 +122,23 @@ static int run_list(struct cli *cli)
     return status;
 }
 
+static void show_all(const struct cli *cli, const struct keyfind *found, bool fixes_all)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < found->count; i++) {
+        (void)json_array_append_new(list, keyinfo_ruled_json(found->objects[i], fixes_all));
+        keyinfo_print(found->objects[i], fixes_all, &cli->output);
+    }
+    output_json_only(&cli->output, list);
+}
+
 static int run_show(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     SCOPED(keyfind_close) struct keyfind found = {.count = 0};
+    bool fixes_all = false;
     int status = log_in_to_read(cli, &token);
 
     if (status == EXIT_DONE) {
@@ -123,11 +147,11 @@ static int run_show(struct cli *cli)
     if (status == EXIT_DONE && (found.more || found.count == 0)) {
         status = keyfind_fail_none(cli, &found, name);
     }
-    if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output, CLI_JSON_LIST(found.objects, found.count, keyinfo_object_json));
+    if (status == EXIT_DONE) {
+        status = read_rule(cli, token, &fixes_all);
     }
-    for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
-        keyinfo_print(found.objects[i], &cli->output);
+    if (status == EXIT_DONE) {
+        show_all(cli, &found, fixes_all);
     }
     return status;
 }
@@ -163,6 +187,7 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     if (keyinfo_object_stops_libp11(objects[0])) {
         keyinfo_warn_libp11(&cli->output);
     }
+    keybounds_warn(cli, objects[count - 1]);
     quadhsm_object_free(objects[0]);
     quadhsm_object_free(objects[1]);
     return EXIT_DONE;
@@ -176,7 +201,7 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
     uint64_t object_class = plan->pair ? CKO_PRIVATE_KEY : CKO_SECRET_KEY;
     OBJECTS_SCOPED struct objects found = {0};
     struct keyinfo info;
-    int status = keyfind_query(
+    int status = keyfind_query_visible(
         cli, token,
         ATTRLIST(quadhsm_number(CKA_CLASS, object_class), quadhsm_text(CKA_LABEL, label)), label,
         &found);
@@ -224,6 +249,9 @@ static int run_generate(struct cli *cli)
     const char *problem = NULL;
     int status = keynames_choose_label(cli);
 
+    if (status == EXIT_DONE) {
+        status = keybounds_check(cli);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -240,6 +268,10 @@ static int run_generate(struct cli *cli)
     if (options_flag(&cli->options, "approval")) {
         attrlist_add_flag(plan.pair ? &plan.private : &plan.first, CKA_QUADHSM_APPROVAL, true);
     }
+    keybounds_add(cli, plan.pair ? CKO_PUBLIC_KEY : CKO_SECRET_KEY, &plan.first);
+    if (plan.pair) {
+        keybounds_add(cli, CKO_PRIVATE_KEY, &plan.private);
+    }
     keynames_add_name(cli, plan.pair ? &plan.private : &plan.first);
     status = keynames_add_settings(cli, plan.pair ? &plan.private : &plan.first);
     if (status == EXIT_DONE && options_flag(&cli->options, "hand-out")) {
@@ -247,6 +279,9 @@ static int run_generate(struct cli *cli)
     }
     if (status == EXIT_DONE) {
         status = usekey_login(cli, &token);
+    }
+    if (status == EXIT_DONE) {
+        status = keybounds_require(cli);
     }
     if (status == EXIT_DONE && options_text(&cli->options, "name") == NULL &&
         !options_flag(&cli->options, "hand-out")) {
@@ -275,6 +310,8 @@ static const struct option_spec generate_options[] = {
     KEYNAMES_OPT_HMAC,
     OPT_TEXT("id", "HEX",
              "CKA_ID, the same for both halves of a pair (default: SHA-1 of the public key)"),
+    KEYBOUNDS_OPT_PURPOSE,
+    KEYBOUNDS_OPT_FOLDER,
     OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
     OPT_FLAG("hand-out", "programs may fetch this secret key, by KMIP with its label as Name"),
     OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask"),
@@ -292,6 +329,11 @@ static const struct option_spec list_options[] = {
 };
 static const struct option_spec show_options[] = {AUDITOR_OPTION, OPT_END};
 static const struct option_spec destroy_options[] = {OPT_YES, OPT_END};
+static const struct option_spec rotate_options[] = {KEYBOUNDS_OPT_PURPOSE, OPT_END};
+static const struct option_spec trust_options[] = {
+    OPT_TEXT("label", "L", "of the stored key (default: trusted- and the start of its SHA-256)"),
+    OPT_END,
+};
 
 static const struct option_spec po_options[] = {
     OPT_PARTITION,
@@ -309,6 +351,9 @@ const struct command key_commands[] = {
      "The list is sorted by label, and has one row for a key pair and one for a name with all\n"
      "its versions. It has states unless all keys are active and without a name. With --json\n"
      "it has an element for each object, so a pair has two.\n\n"
+     "Purposes and folders have columns if any key has one. \"by rule\" marks a key that is fixed\n"
+     "only while the partition has the rule fixed-keys. A limited user sees only the private\n"
+     "objects on which it has a right.\n\n"
      "An auditor who has run `quadhsm login` gives --role auditor.",
      "quadhsm key list --partition payments", list_options, common_options, run_list},
     {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,
@@ -316,6 +361,10 @@ const struct command key_commands[] = {
     {"key", "generate", "", 0, 0, "Make a key.",
      "The private half stays in the cluster; without --extractable it cannot even leave wrapped."
      "\n\n"
+     "A key with --purpose is fixed: it is never copied, and leaves only under a key of\n"
+     "`quadhsm key trust`. With sign it only signs and verifies. With encrypt it only encrypts\n"
+     "and decrypts, by AES-GCM with the node's IV, AES key wrap or RSA-OAEP. Most PKCS#11\n"
+     "programs that encrypt need general.\n\n"
      "The Brainpool curves are P256, P320, P384 and P512, each as r1 and t1.\n"
      "`quadhsm status` names the data nodes that lack OpenSSL 3.5 for post-quantum keys.",
      "quadhsm key generate --partition payments --type ec:P-256 --label signing", generate_options,
@@ -377,16 +426,22 @@ const struct command key_commands[] = {
     {"key", "rotate", "NAME|LABEL", 1, 1, "Make the next version of a key.",
      "The new version has the type, the uses and the label of the last one, whose label becomes\n"
      "NAME:vN. Older versions only decrypt and verify. A key without a name first gets its label\n"
-     "as its name. The first rotation after a restore or a recovery skips numbers.",
-     "quadhsm key rotate data --partition payments", NULL, common_options, keynames_run_rotate},
+     "as its name. The first rotation after a restore or a recovery skips numbers.\n\n"
+     "--purpose binds the new version and all later ones, but no older one. It can only narrow\n"
+     "the purpose of the last version.",
+     "quadhsm key rotate data --partition payments", rotate_options, common_options,
+     keynames_run_rotate},
     {"key", "name", "LABEL|ID [NAME]", 1, 2, "Give a key a name, so that it can have versions.",
      "The key becomes version 1 and keeps its label, which is also the default of NAME. The\n"
      "gateway serves only keys with a name.",
      "quadhsm key name data --partition payments", NULL, common_options, keynames_run_name},
     {"key", "versions", "[NAME]", 0, 1, "List the versions of a name, or all names.", NULL,
      "quadhsm key versions data --partition payments", NULL, common_options, keynames_run_versions},
-    {"key", "set", "NAME", 1, 1, "Change a name's schedule and minimum versions.",
-     "Each setting can be changed back, because no version is destroyed.",
+    {"key", "set", "NAME|LABEL|ID", 1, 1, "Change a name's settings, or give a key its folder.",
+     "Each setting of a name can be changed back, because no version is destroyed.\n\n"
+     "--folder is for a key, certificate or data object without a name, and cannot be undone.\n"
+     "It changes all objects with this label or id, and needs an unlimited co. Afterwards only\n"
+     "the rights on that folder match them.",
      "quadhsm key set data --rotate-every 90d --min-decrypt-version 3", keynames_set_options,
      common_options, keynames_run_set},
     {"key", "disable", "NAME|LABEL|ID", 1, 1, "Stop all uses of a key until it is enabled.",
@@ -443,10 +498,26 @@ const struct command key_commands[] = {
     {"key", "export", "LABEL|ID", 1, 1, "Export a key, wrapped by another key.",
      "`quadhsm key public` writes the public key of a pair. With --wrapped, writes the key\n"
      "itself, if its CKA_EXTRACTABLE and the partition's rules allow it. An RSA wrapping key\n"
-     "uses CKM_RSA_AES_KEY_WRAP, and an AES key uses CKM_AES_KEY_WRAP_KWP (RFC 5649).",
+     "uses CKM_RSA_AES_KEY_WRAP, and an AES key uses CKM_AES_KEY_WRAP_KWP (RFC 5649).\n\n"
+     "A fixed key leaves only under a key of `quadhsm key trust`. Give that key's file or label.",
      "quadhsm key export server --partition payments --wrapped --wrapping-key backup.pub \\\n"
      "      --out server.wrapped",
      keyexport_options, cli_co_options, keyexport_run},
+    {"key", "trust", "FILE", 1, 1, "Let fixed keys be exported under a public key.",
+     "Stores the RSA public key of FILE with CKA_TRUSTED. Asks for the PIN of po. The holder of\n"
+     "the private half can read each export, and so can the users of a partition that has this\n"
+     "half. Ask the holder for the key's SHA-256 first, and compare it with\n\n"
+     "  openssl pkey -pubin -in FILE -outform DER | sha256sum",
+     "quadhsm key trust escrow.pub --partition payments --label escrow", trust_options, po_options,
+     keytrust_run_trust},
+    {"key", "trusted", "", 0, 0, "List the public keys under which fixed keys can be exported.",
+     "Asks for the PIN of po.", "quadhsm key trusted --partition payments", NULL, po_options,
+     keytrust_run_list},
+    {"key", "distrust", "FILE|LABEL|ID", 1, 1, "Undo `quadhsm key trust`.",
+     "Clears CKA_TRUSTED of each stored object with this public key, and destroys those that\n"
+     "cannot be modified. Asks for the PIN of po. It changes neither destroyed keys nor backups,\n"
+     "so look at `quadhsm key trusted` after a restore.",
+     "quadhsm key distrust escrow --partition payments", NULL, po_options, keytrust_run_distrust},
     {"key", "wrapping-key", "", 0, 0, "Make or find a key pair for importing wrapped keys.",
      "The private half stays in the cluster and can only unwrap.\n\n"
      "Without --bits a new pair has the first size of 3072, 4096, 6144 and 8192 bits that\n"

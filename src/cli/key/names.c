@@ -9,9 +9,12 @@
 #include "base/duration.h"
 #include "base/key_name.h"
 #include "base/text.h"
+#include "cli/key/bounds.h"
+#include "cli/key/commands.h"
 #include "cli/object/describe.h"
 #include "cli/term/progress.h"
 #include "cli/use/usekey.h"
+#include "client/api/object.h"
 
 #define NAME_ROOM (KEY_NAME_SIZE_MAX + 5) /* output_safe() keeps room for an escaped byte */
 #define OVERDUE_S 120u                    /* two tries of the leader */
@@ -22,6 +25,7 @@ const struct option_spec keynames_set_options[] = {
                "the lowest version that encrypts and signs; 0: only the newest"),
     KEYNAMES_OPT_EVERY,
     KEYNAMES_OPT_HMAC,
+    KEYBOUNDS_OPT_FOLDER,
     OPT_END,
 };
 
@@ -384,7 +388,7 @@ static int rotate(struct cli *cli, struct quadhsm_token *token, const struct qua
     int err;
 
     name_of(before, name);
-    err = quadhsm_rotate(token, name, 0, &head);
+    err = object_rotate(token, name, 0, keybounds_purpose(cli), &head);
     progress_end(progress);
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "rotating %s", name);
@@ -425,8 +429,14 @@ int keynames_run_rotate(struct cli *cli)
 {
     OBJECT_SCOPED struct quadhsm_object *adopted = NULL;
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
-    int status = usekey_open_parts(cli, &key);
+    int status = keybounds_check(cli);
 
+    if (status == EXIT_DONE) {
+        status = usekey_open_parts(cli, &key);
+    }
+    if (status == EXIT_DONE) {
+        status = keybounds_require(cli);
+    }
     if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
         status = usekey_pick(&key);
     }
@@ -451,6 +461,13 @@ int keynames_run_set(struct cli *cli)
     struct attrlist changes = {.count = 0};
     int status = keynames_add_settings(cli, &changes), err;
 
+    if (status == EXIT_DONE && cli_given(cli, "folder")) {
+        return changes.count == 0
+                   ? keyfolder_run(cli)
+                   : output_misuse(
+                         &cli->output,
+                         "--folder is for a key without a name: leave the other settings out");
+    }
     if (status == EXIT_DONE && changes.count == 0) {
         return output_misuse(&cli->output,
                              "give a setting to change; `quadhsm key versions` shows the settings");

@@ -110,7 +110,8 @@ static int fail_attempt(const struct unwrap *unwrap, int err)
                     "the key has another check value; check --check-value, the file and any --iv. "
                     "If the key is padded with zeroes, give its bits, as in --type generic:160");
     }
-    if (err == QUADHSM_ETEMPLATE && unwrap->clues->key_size > 0) {
+    if (err == QUADHSM_ETEMPLATE && unwrap->clues->key_size > 0 &&
+        quadhsm_error_detail()[0] == '\0') {
         return fail(unwrap, err,
                     "the key has another size than --type says, or the wrapping key's "
                     "CKA_UNWRAP_TEMPLATE forbids it; check the bits in --type");

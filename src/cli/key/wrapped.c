@@ -3,6 +3,7 @@
 #include "cli/key/commands.h"
 
 #include "cli/core/outfile.h"
+#include "cli/key/bounds.h"
 #include "cli/key/importer.h"
 #include "cli/key/names.h"
 #include "cli/key/unwrap.h"
@@ -11,6 +12,7 @@
 #include "cli/object/transfer.h"
 #include "cli/term/progress.h"
 #include "client/api/parameter_set.h"
+#include "client/core/error.h"
 #include "crypto/key/material.h"
 
 #define DEFAULT_LABEL "wrapping-key"
@@ -158,6 +160,7 @@ static int create_public(struct importer *importer, const struct quadhsm_object 
     keyplan_add_protection(&template, CKO_PUBLIC_KEY, false);
     keyplan_add_uses(&template, CKO_PUBLIC_KEY, key_type,
                      options_flag(&importer->cli->options, "sign-only"));
+    keybounds_add(importer->cli, CKO_PUBLIC_KEY, &template);
     attrlist_add_bytes(&identity, CKA_ID, attribute_bytes(private, CKA_ID));
     attrlist_add_bytes(&identity, CKA_PUBLIC_KEY_INFO,
                        attribute_bytes(private, CKA_PUBLIC_KEY_INFO));
@@ -263,6 +266,9 @@ static void mend_id(struct importer *importer, struct quadhsm_object **key)
         (void)fprintf(importer->cli->output.err,
                       "quadhsm: warning: the key keeps a random id; give it as "
                       "--id when you import the key's certificate\n");
+        if (error_has_reason(DETAIL_REASON_RIGHT_MISSING)) {
+            cli_notice(importer->cli, "%s", quadhsm_error_detail());
+        }
     }
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/object/attrlist.h"
+#include "client/core/error.h"
 #include "crypto/mech/mech.h"
 
 #define DATA_SIZE 32u      /* two blocks of AES, one hash */
@@ -214,7 +215,8 @@ static enum migrate_verdict by_agreement(struct pair *pair, const struct way *wa
 static bool is_unfit(int error)
 {
     return error == QUADHSM_EMECHANISM || error == QUADHSM_EPARAMETER ||
-           error == QUADHSM_EKEYTYPE || error == QUADHSM_EKEYUSE || error == QUADHSM_EKEYSIZE;
+           error == QUADHSM_EKEYTYPE || error == QUADHSM_EKEYUSE || error == QUADHSM_EKEYSIZE ||
+           error_reason_for(error) == DETAIL_REASON_RIGHT_MISSING;
 }
 
 /* Compare the sizes, because HMAC gives the same result for a short key and its zero-padded

@@ -208,6 +208,7 @@ static void note_losses(struct copy *copy)
         {CKA_DERIVE_TEMPLATE, CKA_DERIVE, "CKA_DERIVE and its template", false},
         {CKA_TRUSTED, CKA_TRUSTED, "CKA_TRUSTED", false},
         {CKA_QUADHSM_HAND_OUT, CKA_QUADHSM_HAND_OUT, "--hand-out", false},
+        {CKA_QUADHSM_FOLDER, CKA_QUADHSM_FOLDER, "its folder", false},
     };
 
     for (size_t i = 0; i < sizeof(losses) / sizeof(losses[0]); i++) {
@@ -495,6 +496,9 @@ static int refuse(struct copy *copy, int err, const char *detail)
     bool never = large || copy->weak || err == QUADHSM_EKEYSIZE || err == QUADHSM_ECURVE ||
                  err == QUADHSM_EKEYTYPE;
 
+    if (error_reason_for(err) == DETAIL_REASON_RIGHT_MISSING) {
+        return decide(copy, MIGRATE_FAILED, detail);
+    }
     if (copy->weak && err == QUADHSM_EPOLICY) {
         detail = TOO_WEAK;
     } else if (copy->key_type == CKK_DES3 && err == QUADHSM_EWRAPPED) {

@@ -31,7 +31,8 @@ static const char *why_kept(const struct trial *trial)
     const char *limit = source->dialect->private_wrap_limit;
     CK_RV unprepared = trial->ways->refusal;
 
-    if (source_flag(source, trial->key, CKA_WRAP_WITH_TRUSTED, false)) {
+    if (source_flag(source, trial->key, CKA_WRAP_WITH_TRUSTED, false) ||
+        source_has(source, trial->key, CKA_QUADHSM_PURPOSE)) {
         return "only a trusted key may wrap it: wrap it with one there, and use `quadhsm key "
                "import --wrapped`";
     }

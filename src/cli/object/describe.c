@@ -160,6 +160,7 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
 {
     uint64_t object_class = attribute_number(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
+    struct bytes folder = attribute_bytes(object, CKA_QUADHSM_FOLDER);
     bool key;
 
     *ret_info = (struct keyinfo){0};
@@ -180,17 +181,35 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
     ret_info->is_private = quadhsm_object_flag(object, CKA_PRIVATE);
     ret_info->exposed = quadhsm_object_flag(object, CKA_QUADHSM_EXPOSED);
     ret_info->origin = key ? origin_of(object) : KEYINFO_NO_KEY;
+    ret_info->purpose = (enum purpose)number_min(
+        attribute_number(object, CKA_QUADHSM_PURPOSE, PURPOSE_NONE), PURPOSE_COUNT);
+    output_safe((const char *)folder.base, folder.size, ret_info->folder, sizeof ret_info->folder);
+}
+
+/* The nodes decide this in fixed_purpose(), and change no attribute for it. */
+void keyinfo_of_ruled(const struct quadhsm_object *object, bool fixes_all, struct keyinfo *ret_info)
+{
+    keyinfo_of(object, ret_info);
+    if (fixes_all && ret_info->purpose == PURPOSE_NONE &&
+        (attrlist_class_is(object, CKO_PRIVATE_KEY) || attrlist_class_is(object, CKO_SECRET_KEY)) &&
+        !quadhsm_object_flag(object, CKA_QUADHSM_HAND_OUT)) {
+        ret_info->purpose = PURPOSE_GENERAL;
+        ret_info->by_rule = true;
+    }
 }
 
 json_t *keyinfo_json(const struct keyinfo *info)
 {
-    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b, s:s*, s:o*, s:s*}", "object",
-                     info->handle, "id", info->id, "label", info->label, "type", info->type, "size",
-                     info->size, "usage", info->usage, "extractable", (int)info->extractable,
-                     "sensitive", (int)info->sensitive, "private", (int)info->is_private,
-                     "check_value", info->check_value[0] != '\0' ? info->check_value : NULL,
-                     "exposed", info->exposed ? json_true() : NULL, "origin",
-                     origins[info->origin].name);
+    return json_pack(
+        "{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b, s:s*, s:o*, s:s*, s:s*, s:o*, s:s*}",
+        "object", info->handle, "id", info->id, "label", info->label, "type", info->type, "size",
+        info->size, "usage", info->usage, "extractable", (int)info->extractable, "sensitive",
+        (int)info->sensitive, "private", (int)info->is_private, "check_value",
+        info->check_value[0] != '\0' ? info->check_value : NULL, "exposed",
+        info->exposed ? json_true() : NULL, "origin", origins[info->origin].name, "purpose",
+        info->purpose != PURPOSE_NONE ? purpose_name(info->purpose) : NULL, "purpose_by_rule",
+        info->by_rule ? json_true() : NULL, "folder",
+        info->folder[0] != '\0' ? info->folder : NULL);
 }
 
 /* ---- names, states and tags ---- */
@@ -224,6 +243,11 @@ static void word_tag(const struct quadhsm_tag *tag, struct tag_words *words)
 
 json_t *keyinfo_object_json(const struct quadhsm_object *object)
 {
+    return keyinfo_ruled_json(object, false);
+}
+
+json_t *keyinfo_ruled_json(const struct quadhsm_object *object, bool fixes_all)
+{
     struct bytes name = attribute_bytes(object, CKA_QUADHSM_NAME);
     json_t *json, *tags = json_array();
     struct tag_words words;
@@ -231,7 +255,7 @@ json_t *keyinfo_object_json(const struct quadhsm_object *object)
     struct keyinfo info;
     uint64_t number;
 
-    keyinfo_of(object, &info);
+    keyinfo_of_ruled(object, fixes_all, &info);
     json = keyinfo_json(&info);
     if (quadhsm_object_number(object, CKA_QUADHSM_VERSION, &number)) {
         (void)json_object_set_new(json, "name", json_stringn((const char *)name.base, name.size));
@@ -287,7 +311,7 @@ static void add_lifecycle(const struct quadhsm_object *object, struct table *tab
     }
 }
 
-void keyinfo_print(const struct quadhsm_object *object, const struct output *output)
+void keyinfo_print(const struct quadhsm_object *object, bool fixes_all, const struct output *output)
 {
     struct keyinfo info;
     struct table table;
@@ -296,13 +320,23 @@ void keyinfo_print(const struct quadhsm_object *object, const struct output *out
         return;
     }
     output_say(output, "%s", "");
-    keyinfo_of(object, &info);
+    keyinfo_of_ruled(object, fixes_all, &info);
     table_init(&table, TABLE_PAIRS);
     table_pair(&table, "label", STYLE_BOLD, "%s", info.label);
     table_pair(&table, "id", STYLE_PLAIN, "%s", info.id);
     table_pair(&table, "object", STYLE_PLAIN, "%s", info.handle);
     table_pair(&table, "type", STYLE_PLAIN, "%s %s", info.type, info.size);
     table_pair(&table, "usage", STYLE_PLAIN, "%s", info.usage);
+    if (info.purpose != PURPOSE_NONE) {
+        table_pair(&table, "purpose", STYLE_PLAIN, "%s%s", purpose_name(info.purpose),
+                   info.by_rule ? ", while the partition has the rule fixed-keys" : "");
+    }
+    if (info.folder[0] != '\0') {
+        table_pair(&table, "folder", STYLE_PLAIN, "%s", info.folder);
+    }
+    if (quadhsm_object_flag(object, CKA_TRUSTED)) {
+        table_pair(&table, "trusted", STYLE_PLAIN, "by the partition officer");
+    }
     if (info.check_value[0] != '\0') {
         table_pair(&table, "check value", STYLE_PLAIN, "%s", info.check_value);
     }

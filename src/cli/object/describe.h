@@ -3,6 +3,7 @@
 #define QH_CLI_OBJECT_DESCRIBE_H
 
 #include "base/bytes.h"
+#include "base/purpose.h"
 #include "cli/term/output.h"
 #include "client/quadhsm.h"
 
@@ -24,19 +25,27 @@ struct keyinfo {
     char type[48];                               /* "RSA private", "AES" */
     char size[24];                               /* "2048", "P-256"; "" if it has no size */
     char usage[KEYINFO_TEXT_ROOM];               /* "sign,decrypt" */
-    char check_value[8]; /* CKA_CHECK_VALUE of a secret key, in hex; or "" */
+    char check_value[8];            /* CKA_CHECK_VALUE of a secret key, in hex; or "" */
+    char folder[KEYINFO_TEXT_ROOM]; /* or "" */
+    enum purpose purpose;
+    bool by_rule; /* Only the rule fixed-keys gives the key this purpose. */
     bool extractable, sensitive, is_private, exposed;
     enum keyinfo_origin origin;
 };
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info);
+/* The same in a partition that has the rule fixed-keys if @fixes_all is set. */
+void keyinfo_of_ruled(const struct quadhsm_object *object, bool fixes_all,
+                      struct keyinfo *ret_info);
 /* Write only the label and the id, as a struct keyinfo has them. */
 void keyinfo_name(struct bytes label, struct bytes id, char ret_label[KEYINFO_TEXT_ROOM],
                   char ret_id[KEYINFO_TEXT_ROOM]);
 json_t *keyinfo_json(const struct keyinfo *info);
 /* keyinfo_json(), and the name, version, state, times and tags that @object has. */
 json_t *keyinfo_object_json(const struct quadhsm_object *object);
+json_t *keyinfo_ruled_json(const struct quadhsm_object *object, bool fixes_all);
 /* Print the same for people, after an empty line. Prints nothing with --json. */
-void keyinfo_print(const struct quadhsm_object *object, const struct output *output);
+void keyinfo_print(const struct quadhsm_object *object, bool fixes_all,
+                   const struct output *output);
 /* Add the cells id, label, type, size and usage. */
 void keyinfo_add_cells(const struct keyinfo *info, struct table *table);
 /* Return a static warning if an import finds a key whose CKA_EXTRACTABLE is not @wanted. */

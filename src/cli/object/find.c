@@ -10,6 +10,7 @@
 #include "base/explain.h"
 #include "base/key_name.h"
 #include "cli/object/describe.h"
+#include "client/core/error.h"
 
 /* ---- asking ---- */
 
@@ -20,6 +21,18 @@ int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct att
                            &ret_found->count);
 
     if (err == QUADHSM_OK) {
+        err = (int)freshness_check(&cli->freshness);
+    }
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
+}
+
+int keyfind_query_visible(struct cli *cli, struct quadhsm_token *token,
+                          const struct attrlist *query, const char *name, struct objects *ret_found)
+{
+    int err = quadhsm_find(token, query->list, query->count, KEYFIND_MAX, &ret_found->list,
+                           &ret_found->count);
+
+    if (err == QUADHSM_OK || error_reason_for(err) == DETAIL_REASON_RIGHT_MISSING) {
         err = (int)freshness_check(&cli->freshness);
     }
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);

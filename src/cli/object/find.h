@@ -41,6 +41,10 @@ void keyfind_close(struct keyfind *found);
  * an exit status. */
 int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
                   const char *name, struct objects *ret_found);
+/* The same for a warning about other keys. Keys on which the user has no right are no error. */
+int keyfind_query_visible(struct cli *cli, struct quadhsm_token *token,
+                          const struct attrlist *query, const char *name,
+                          struct objects *ret_found);
 
 /* For commands that cannot be undone. These two return an exit status. The first one refuses the
  * label of a name with several versions, and may choose again as keyfind_add_versions() does. */

@@ -21,19 +21,20 @@ enum half { HALF_NONE, HALF_PRIVATE, HALF_PUBLIC };
 
 /* The texts of a struct keyinfo, in the order in which they sort the rows. */
 static const size_t text_offsets[] = {
-    offsetof(struct keyinfo, label),       offsetof(struct keyinfo, id),
-    offsetof(struct keyinfo, size),        offsetof(struct keyinfo, type),
-    offsetof(struct keyinfo, handle),      offsetof(struct keyinfo, usage),
-    offsetof(struct keyinfo, check_value),
+    offsetof(struct keyinfo, label),  offsetof(struct keyinfo, id),
+    offsetof(struct keyinfo, folder), offsetof(struct keyinfo, size),
+    offsetof(struct keyinfo, type),   offsetof(struct keyinfo, handle),
+    offsetof(struct keyinfo, usage),  offsetof(struct keyinfo, check_value),
 };
 #define TEXTS (sizeof(text_offsets) / sizeof(text_offsets[0]))
 
 /* A struct keyinfo without its unused bytes, because a partition can have a million objects. */
 struct listing_row {
     enum half half;
-    bool extractable, sensitive, is_private, exposed;
-    uint8_t origin; /* enum keyinfo_origin */
-    uint8_t state;  /* 0: it is no key */
+    bool extractable, sensitive, is_private, exposed, by_rule;
+    uint8_t purpose; /* enum purpose */
+    uint8_t origin;  /* enum keyinfo_origin */
+    uint8_t state;   /* 0: it is no key */
     bool disabled, outside_dates, is_head, is_hmac;
     uint32_t version; /* 0: it belongs to no name */
     uint8_t name_hash[NAME_HASH_SIZE];
@@ -102,14 +103,16 @@ static QH_RESULT add_name(struct listing *listing, const struct quadhsm_object *
     return QH_OK;
 }
 
-static struct listing_row *pack(const struct quadhsm_object *object)
+static struct listing_row *pack(struct listing *listing, const struct quadhsm_object *object)
 {
     struct listing_row *row;
     struct keyinfo info;
     char texts[sizeof(info)];
     size_t size = 0;
 
-    keyinfo_of(object, &info);
+    keyinfo_of_ruled(object, listing->fixes_all, &info);
+    listing->has_purposes = listing->has_purposes || info.purpose != PURPOSE_NONE;
+    listing->has_folders = listing->has_folders || info.folder[0] != '\0';
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text = (const char *)&info + text_offsets[i];
 
@@ -125,6 +128,8 @@ static struct listing_row *pack(const struct quadhsm_object *object)
         row->sensitive = info.sensitive;
         row->is_private = info.is_private;
         row->exposed = info.exposed;
+        row->purpose = (uint8_t)info.purpose;
+        row->by_rule = info.by_rule;
         row->origin = (uint8_t)info.origin;
         pack_state(object, row);
         memcpy(row->texts, texts, size);
@@ -140,6 +145,8 @@ static void unpack(const struct listing_row *row, struct keyinfo *ret_info)
                                  .sensitive = row->sensitive,
                                  .is_private = row->is_private,
                                  .exposed = row->exposed,
+                                 .purpose = (enum purpose)row->purpose,
+                                 .by_rule = row->by_rule,
                                  .origin = (enum keyinfo_origin)row->origin};
     for (size_t i = 0; i < TEXTS; i++, text += strlen(text) + 1) {
         memcpy((char *)ret_info + text_offsets[i], text, strlen(text) + 1);
@@ -150,7 +157,7 @@ QH_RESULT listing_add(struct listing *listing, struct quadhsm_object *const *obj
 {
     for (size_t i = 0; i < count; i++) {
         struct listing_row *row =
-            ARRAY_GROW(listing->rows, listing->count) ? pack(objects[i]) : NULL;
+            ARRAY_GROW(listing->rows, listing->count) ? pack(listing, objects[i]) : NULL;
 
         if (row == NULL) {
             return QH_ENOMEM;
@@ -190,7 +197,7 @@ static int compare_rows(const void *left, const void *right)
 
 /* ---- pairs ---- */
 
-/* Return true if @row is that @half of a key with the label, id, type and size of @private. */
+/* Return true if @row is that @half of a key that is otherwise described like @private. */
 static bool is_half_of(const struct listing_row *row, enum half half, const struct keyinfo *private)
 {
     struct keyinfo info;
@@ -198,6 +205,7 @@ static bool is_half_of(const struct listing_row *row, enum half half, const stru
     unpack(row, &info);
     return row->half == half && strcmp(info.label, private->label) == 0 &&
            strcmp(info.id, private->id) == 0 && strcmp(info.size, private->size) == 0 &&
+           strcmp(info.folder, private->folder) == 0 &&
            strncmp(info.type, private->type, strcspn(private->type, " ") + 1) == 0;
 }
 
@@ -331,16 +339,56 @@ static void add_version(const struct listing *listing, const struct listing_row 
 
 /* ---- printing ---- */
 
+#define COLUMNS_MAX 9u
+
+static void choose_heads(const struct listing *listing, const char *ret_heads[COLUMNS_MAX + 1])
+{
+    const struct {
+        const char *head;
+        bool is_shown;
+    } columns[COLUMNS_MAX] = {
+        {"id", true},
+        {"label", true},
+        {"type", true},
+        {"size", true},
+        {"usage", true},
+        {"purpose", listing->has_purposes},
+        {"folder", listing->has_folders},
+        {"state", listing->has_states},
+        {"version", listing->has_states},
+    };
+    size_t count = 0;
+
+    for (size_t i = 0; i < COLUMNS_MAX; i++) {
+        if (columns[i].is_shown) {
+            ret_heads[count++] = columns[i].head;
+        }
+    }
+    ret_heads[count] = NULL;
+}
+
+static void add_bounds(const struct listing *listing, const struct keyinfo *info,
+                       struct table *table)
+{
+    if (listing->has_purposes) {
+        table_cell(table, STYLE_PLAIN, "%s%s",
+                   info->purpose != PURPOSE_NONE ? purpose_name(info->purpose) : "-",
+                   info->by_rule ? " by rule" : "");
+    }
+    if (listing->has_folders) {
+        table_cell(table, STYLE_PLAIN, "%s", info->folder[0] != '\0' ? info->folder : "-");
+    }
+}
+
 static void print_table(struct listing *listing, const struct output *output)
 {
-    const char *const heads[] = {"id",      "label", "type",
-                                 "size",    "usage", listing->has_states ? "state" : NULL,
-                                 "version", NULL};
+    const char *heads[COLUMNS_MAX + 1];
     size_t search = 0, printed = 0;
     struct keyinfo info;
     struct table table;
 
     count_versions(listing);
+    choose_heads(listing, heads);
     table_init(&table, heads);
     for (size_t i = 0; i < listing->count; i++) {
         if (listing->rows[i]->shown || is_folded(listing, listing->rows[i])) {
@@ -354,6 +402,7 @@ static void print_table(struct listing *listing, const struct output *output)
             search = join_public(listing, search > i ? search : i, &info);
         }
         keyinfo_add_cells(&info, &table);
+        add_bounds(listing, &info, &table);
         if (listing->has_states) {
             add_state(listing->rows[i], name_of(listing, listing->rows[i]), &table);
             add_version(listing, listing->rows[i], name_of(listing, listing->rows[i]), &table);

@@ -9,13 +9,15 @@
 
 struct listing_row;
 struct listing_name;
-struct listing {   /* all zero at first, except @unfolded */
-    bool unfolded; /* Each object of a name has a row, and not only its newest version. */
+struct listing {    /* all zero at first, except the first two fields */
+    bool fixes_all; /* The partition has the rule fixed-keys. */
+    bool unfolded;  /* Each object of a name has a row, and not only its newest version. */
     struct listing_row **rows;
     size_t count;
     struct listing_name *names;
     size_t name_count;
     bool has_states; /* There is a name object, or a key that is not simply active. */
+    bool has_purposes, has_folders;
 };
 
 /* Remember the description of each object, which takes about 180 bytes. Errors: QH_ENOMEM. */

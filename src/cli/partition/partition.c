@@ -481,6 +481,8 @@ const struct command partition_commands[] = {
      "cross-region, or with nodes more than 60 ms apart, this is up to 6 seconds, so\n"
      "choose a minute or more there. Nodes whose build does not know the limit ignore it.\n\n"
      "--hand-out on never concerns keys that exist, and --export never overrides it.\n\n"
+     "--fixed-keys on also binds the keys that exist, except those for handing out. Keys that\n"
+     "are made under the rule stay fixed after it is switched off.\n\n"
      "With --so-reset deny, the security officer needs the recovery secret to set the\n"
      "partition's PINs and users, to lift this rule, and to replace that secret.",
      "quadhsm partition rules payments --fips on --rsa-min 3072", partition_rules_options,

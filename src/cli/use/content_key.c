@@ -5,6 +5,7 @@
 
 #include "base/explain.h"
 #include "base/text.h"
+#include "client/core/error.h"
 
 #define DETAIL_ROOM 1024u
 
@@ -230,7 +231,7 @@ static int unwrap(const struct search *search, const struct candidate *candidate
 /* Does the user learn more from @err than from the result so far? */
 static bool is_better_result(const struct search *search, enum rank rank, int err)
 {
-    if (!is_about_version(err)) {
+    if (!is_about_version(err) || error_reason_for(err) == DETAIL_REASON_RIGHT_MISSING) {
         return true;
     }
     /* The refusal of one guess among several says nothing about the message. */
