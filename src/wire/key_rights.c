@@ -7,6 +7,7 @@
 #include "base/explain.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "wire/frame.h"
 
 /* A word comes before those that it includes. */
 static const struct word {
@@ -101,21 +102,30 @@ static QH_RESULT read_right(const Quadhsm__Right *message, struct key_right *rig
     return err;
 }
 
+QH_RESULT key_rights_check_count(size_t count, const char **ret_why)
+{
+    if (count > KEY_RIGHTS_MAX) {
+        return explain_limit(ret_why,
+                             "a user has at most %u rights: cover several keys with one pattern, "
+                             "such as orders*, or with a folder",
+                             KEY_RIGHTS_MAX);
+    }
+    return QH_OK;
+}
+
 QH_RESULT key_rights_read(const Quadhsm__Rights *message, struct key_rights **ret_rights,
                           const char **ret_why)
 {
     struct key_rights *rights;
-    enum qh_err err = QH_OK;
+    enum qh_err err;
 
     if (message == NULL) {
         *ret_rights = NULL;
         return QH_OK;
     }
-    if (message->n_rights > KEY_RIGHTS_MAX) {
-        return explain_limit(ret_why,
-                             "a user has at most %u rights: cover several keys with one pattern, "
-                             "such as orders*, or with a folder",
-                             KEY_RIGHTS_MAX);
+    err = key_rights_check_count(message->n_rights, ret_why);
+    if (err != QH_OK) {
+        return err;
     }
     if (message->folder[0] != '\0' && !key_name_is_folder(text_bytes(message->folder))) {
         return refuse(ret_why, key_name_folder_rule);
@@ -133,6 +143,48 @@ QH_RESULT key_rights_read(const Quadhsm__Rights *message, struct key_rights **re
         return err;
     }
     *ret_rights = rights;
+    return QH_OK;
+}
+
+/* ---- writing ---- */
+
+static bool fill_message(Quadhsm__Rights *message, const struct key_rights *rights)
+{
+    char pattern[KEY_RIGHTS_PATTERN_ROOM];
+
+    message->folder = wire_string(rights->folder);
+    message->rights = wire_zalloc(KEY_RIGHTS_MAX * sizeof(Quadhsm__Right *));
+    if (message->folder == NULL || message->rights == NULL) {
+        return false;
+    }
+    for (unsigned i = 0; i < rights->count; i++) {
+        Quadhsm__Right *right = wire_message_new(&quadhsm__right__descriptor);
+
+        if (right == NULL) {
+            return false;
+        }
+        message->rights[message->n_rights++] = right;
+        right->uses = rights->list[i].uses;
+        right->pattern = wire_string(key_rights_pattern_text(&rights->list[i], pattern));
+        if (right->pattern == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+QH_RESULT key_rights_write(const struct key_rights *rights, Quadhsm__Rights **ret_message)
+{
+    MESSAGE_SCOPED Quadhsm__Rights *message = NULL;
+
+    if (rights != NULL) {
+        message = wire_message_new(&quadhsm__rights__descriptor);
+        if (message == NULL || !fill_message(message, rights)) {
+            return QH_ENOMEM;
+        }
+    }
+    *ret_message = message;
+    message = NULL;
     return QH_OK;
 }
 
@@ -166,15 +218,26 @@ unsigned key_rights_allow(const struct key_rights *rights, struct key_rights_tar
     return uses;
 }
 
-/* The uses that @rights allow on each object that @narrow matches. */
-static unsigned cover(const struct key_rights *rights, const struct key_right *narrow)
+bool key_rights_covers(const struct key_right *wide, const struct key_right *narrow)
 {
     const struct key_rights_target target = {{(const uint8_t *)narrow->folder, narrow->folder_size},
                                              {(const uint8_t *)narrow->text, narrow->text_size}};
+
+    return (wide->is_prefix || !narrow->is_prefix) && key_rights_match(wide, target);
+}
+
+bool key_rights_same_pattern(const struct key_right *one, const struct key_right *other)
+{
+    return key_rights_covers(one, other) && key_rights_covers(other, one);
+}
+
+/* The uses that @rights allow on each object that @narrow matches. */
+static unsigned cover(const struct key_rights *rights, const struct key_right *narrow)
+{
     unsigned uses = 0;
 
     for (const struct key_right *wide = rights->list; wide < rights->list + rights->count; wide++) {
-        if ((wide->is_prefix || !narrow->is_prefix) && key_rights_match(wide, target)) {
+        if (key_rights_covers(wide, narrow)) {
             uses |= wide->uses;
         }
     }
@@ -209,6 +272,18 @@ const char *key_rights_uses_text(unsigned uses, char ret_text[KEY_RIGHTS_USES_RO
             uses &= ~word->uses;
         }
     }
+    return ret_text;
+}
+
+const char *key_rights_pattern_text(const struct key_right *right,
+                                    char ret_text[KEY_RIGHTS_PATTERN_ROOM])
+{
+    bool has_slash = right->folder_size > 0 || memchr(right->text, '/', right->text_size) != NULL;
+
+    ret_text[0] = '\0';
+    (void)text_append(ret_text, KEY_RIGHTS_PATTERN_ROOM, "%.*s%s%.*s%s", (int)right->folder_size,
+                      right->folder, has_slash ? "/" : "", (int)right->text_size, right->text,
+                      right->is_prefix ? "*" : "");
     return ret_text;
 }
 

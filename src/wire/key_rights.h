@@ -56,6 +56,10 @@ struct key_rights_target {
  * Owns: free(). */
 QH_RESULT key_rights_read(const Quadhsm__Rights *message, struct key_rights **ret_rights,
                           const char **ret_why);
+/* The reverse. Errors: QH_ENOMEM. Owns: wire_message_free(). */
+QH_RESULT key_rights_write(const struct key_rights *rights, Quadhsm__Rights **ret_message);
+/* May a user have so many rights? Errors: QH_ELIMIT, with *ret_why. */
+QH_RESULT key_rights_check_count(size_t count, const char **ret_why);
 /* Read a pattern as a right without uses. Errors: QH_EINVAL, QH_ELIMIT; both with *ret_why. */
 QH_RESULT key_rights_read_pattern(const char *pattern, struct key_right *ret_right,
                                   const char **ret_why);
@@ -63,6 +67,9 @@ QH_RESULT key_rights_read_pattern(const char *pattern, struct key_right *ret_rig
 QH_RESULT key_rights_read_uses(const char *list, unsigned *ret_uses, const char **ret_why);
 
 bool key_rights_match(const struct key_right *right, struct key_rights_target target);
+/* Does the pattern of @wide match each object that the pattern of @narrow can match? */
+bool key_rights_covers(const struct key_right *wide, const struct key_right *narrow);
+bool key_rights_same_pattern(const struct key_right *one, const struct key_right *other);
 /* The uses that @rights allow on @target. This decides for uses, changes and lists. */
 unsigned key_rights_allow(const struct key_rights *rights, struct key_rights_target target);
 /* Does @after allow anything, on any possible object, that @before does not? */
@@ -70,6 +77,8 @@ bool key_rights_widen(const struct key_rights *before, const struct key_rights *
 
 /* These return @ret_text. */
 const char *key_rights_uses_text(unsigned uses, char ret_text[KEY_RIGHTS_USES_ROOM]);
+const char *key_rights_pattern_text(const struct key_right *right,
+                                    char ret_text[KEY_RIGHTS_PATTERN_ROOM]);
 /* A narrow pattern that matches @target. It is valid text whatever bytes the label has, and has no
  * single quote, so a message can show it as the argument of a command. */
 const char *key_rights_pattern_for(struct key_rights_target target,

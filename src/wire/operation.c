@@ -243,6 +243,18 @@ OP(ISSUER_REFRESH)   = {"issuer_refresh",   CLIENT,  NONE, 0,       CHANGES, COM
     .harmless = "It replaces only the keys of an issuer. Officers have approved this client for "
                 "that with `issuer_set`."},
 
+OP(LIMITED_USER_ADD) = {"limited_user_add", CLIENT,  MUST, PO,      CHANGES, ARGON2, DRAINED(ADMINS), .restricts = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The partition has no objects, not even destroyed ones."},
+OP(LIMITED_PROGRAM_ADD) = {"limited_program_add", CLIENT, MUST, PO, CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true,
+    .harmless = "The user cannot log in until it gets a credential."},
+OP(RIGHTS_SET)       = {"rights_set",       CLIENT,  MUST, PO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The user gains nothing and keeps its folder, and officers can grant again. Or the "
+                "partition has no objects, not even destroyed ones."},
+OP(RIGHTS_LIST)      = {"rights_list",      CLIENT,  MUST, SO | PO | AUDITOR, READS,   QUICK,  DRAINED(ADMINS)},
+OP(RIGHTS_EXPLAIN)   = {"rights_explain",   CLIENT,  MUST, PO | AUDITOR, READS,   QUICK,  DRAINED(ADMINS)},
+
 OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
     LEADS_TO(ALL, OFFICERS)},
 OP(APPROVAL_LIST)    = {"approval_list",    CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  DRAINED(ADMINS), .admin = true},

@@ -289,8 +289,9 @@ static int require_issuers(struct cli *cli, struct quadhsm_token *token)
                               NULL);
 }
 
-int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadhsm_token *token),
-                   json_t **ret_json)
+int credential_add(struct cli *cli,
+                   int (*prepare)(struct cli *cli, struct quadhsm_token *token, const void *data),
+                   const void *data, json_t **ret_json)
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "see `quadhsm credential list`; if it has a new token or access key, remove "
@@ -330,7 +331,7 @@ int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadh
         status = require_issuers(cli, token);
     }
     if (status == EXIT_DONE && prepare != NULL) {
-        status = prepare(cli, token);
+        status = prepare(cli, token, data);
     }
     if (status == EXIT_DONE) {
         cli->advice = advice;
@@ -348,7 +349,7 @@ int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadh
 static int run_add(struct cli *cli)
 {
     JSON_SCOPED json_t *json = NULL;
-    int status = credential_add(cli, NULL, &json);
+    int status = credential_add(cli, NULL, NULL, &json);
 
     if (status != EXIT_DONE) {
         return status;

@@ -5,10 +5,11 @@
 #include "cli/core/cli.h"
 
 /* Do what `quadhsm credential add` does, and return its JSON in place of printing it. @prepare may
- * be NULL. It runs after the login of the partition's officer. Both return an exit status.
- * Owns: json_decref(). */
-int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadhsm_token *token),
-                   json_t **ret_json);
+ * be NULL. It runs with @data after the login of the partition's officer. Both return an exit
+ * status. Owns: json_decref(). */
+int credential_add(struct cli *cli,
+                   int (*prepare)(struct cli *cli, struct quadhsm_token *token, const void *data),
+                   const void *data, json_t **ret_json);
 
 /* Open the partition, and log in as its officer, a security officer or an auditor. Returns an exit
  * status. Owns: quadhsm_token_close(), whatever is returned. */

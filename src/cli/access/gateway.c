@@ -11,6 +11,7 @@
 #include "cli/access/credential.h"
 #include "cli/access/credentials.h"
 #include "cli/access/reassign.h"
+#include "cli/access/rights_ask.h"
 #include "cli/access/user_pages.h"
 #include "cli/core/node_socket.h"
 #include "config/gateway_config.h"
@@ -24,12 +25,16 @@ enum protocol { TRANSIT, KMIP, XKS, AZURE, PROTOCOLS };
 static const struct {
     const char *name;
     unsigned port;
-    const char *kinds; /* the options for its credentials */
+    const char *kinds;   /* the options for its credentials */
+    const char *uses;    /* that its programs need on each key; NULL: they differ */
+    const char *own_key; /* a key that they also need, or NULL */
 } protocols[PROTOCOLS] = {
-    [TRANSIT] = {"transit", 8200, "--token, --certificate, --authority or --make-certificate"},
-    [KMIP] = {"kmip", 5696, "--certificate, --authority or --make-certificate"},
-    [XKS] = {"xks", 8443, "--access-key"},
-    [AZURE] = {"azure", 8444, "--certificate or --authority"},
+    [TRANSIT] = {"transit", 8200,
+                 .kinds = "--token, --certificate, --authority or --make-certificate"},
+    [KMIP] = {"kmip", 5696, .kinds = "--certificate, --authority or --make-certificate"},
+    [XKS] = {"xks", 8443, .kinds = "--access-key", .uses = "encrypt,decrypt",
+             .own_key = "xks-health"},
+    [AZURE] = {"azure", 8444, .kinds = "--certificate or --authority", .uses = "encrypt,decrypt"},
 };
 
 /* Read PROTOCOL or PROTOCOL:PORT, and --host. */
@@ -178,8 +183,37 @@ static bool has_gateway(const Quadhsm__UserInfo *user, const char *name)
     return found;
 }
 
-/* The user can exist from a run that has waited for an approval. Its gateways are never changed. */
-static int add_user(struct cli *cli, struct quadhsm_token *token)
+/* Owns: free(), whatever is returned. */
+static int read_rights(struct cli *cli, enum protocol protocol, struct key_rights **rights)
+{
+    const char *uses = protocols[protocol].uses, *key = protocols[protocol].own_key, *why = NULL;
+    int status = rights_ask_options(cli, uses, rights);
+
+    if (status == EXIT_DONE && *rights != NULL && key != NULL &&
+        rights_draft_allow(*rights, key, uses, &why) != QH_OK) {
+        return output_misuse(&cli->output, "the user also needs a right on %s, but %s", key, why);
+    }
+    return status;
+}
+
+static int check_rights(struct cli *cli, struct quadhsm_token *token,
+                        const struct key_rights *wanted)
+{
+    SCOPED(rights_ask_close) struct rights_ask_user user = {0};
+    int status = rights_ask_user(cli, token, &user);
+
+    if (status != EXIT_DONE || rights_draft_same(user.rights, wanted)) {
+        return status;
+    }
+    return output_fail(
+        &cli->output, QH_EEXIST,
+        "the user exists with other rights: take another name, or run `quadhsm rights set` first",
+        "adding the user %s", user.info->name);
+}
+
+/* The user can exist from a run that has waited for an approval. Its gateways and rights are never
+ * changed. @rights is NULL if the command line has none. */
+static int add_user(struct cli *cli, struct quadhsm_token *token, const void *rights)
 {
     SCOPED(user_pages_close) struct user_pages pages = {0};
     char *gateways[OPTIONS_VALUES_MAX];
@@ -208,9 +242,13 @@ static int add_user(struct cli *cli, struct quadhsm_token *token)
                                "adding the user %s", set.name);
         }
     }
-    return status == EXIT_DONE && user == NULL
-               ? cli_ask(cli, adding, CLI_ANY_RESULT, "adding the user", NULL)
-               : status;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (user == NULL) {
+        return rights_ask_with(cli, adding, rights, "adding the user", NULL);
+    }
+    return rights != NULL ? check_rights(cli, token, rights) : EXIT_DONE;
 }
 
 /* Add a line with a path, either in a shell's quotes or for PyKMIP, which takes "%" for a variable.
@@ -341,6 +379,7 @@ static int run_connect(struct cli *cli)
 {
     const char *made = options_text(&cli->options, "make-certificate");
     MEMORY_SCOPED char *cert = cli_path(made, "tls.crt");
+    MEMORY_SCOPED struct key_rights *rights = NULL;
     JSON_SCOPED json_t *added = NULL;
     struct config_address address = {.port = 0};
     enum protocol protocol = TRANSIT;
@@ -350,6 +389,9 @@ static int run_connect(struct cli *cli)
     int status = read_service(cli, options_text(&cli->options, "for"), &protocol, &address);
 
     status = status == EXIT_DONE ? check_kind(cli, protocol) : status;
+    if (status == EXIT_DONE) {
+        status = read_rights(cli, protocol, &rights);
+    }
     if (status == EXIT_DONE && cli_given(cli, "ca") &&
         access(options_text(&cli->options, "ca"), F_OK) != 0) {
         status =
@@ -362,7 +404,7 @@ static int run_connect(struct cli *cli)
         status = provide_certificate(cli, made, &fresh);
         options_supply(&cli->options, "certificate", cert);
     }
-    status = status == EXIT_DONE ? credential_add(cli, add_user, &added) : status;
+    status = status == EXIT_DONE ? credential_add(cli, add_user, rights, &added) : status;
     if (status != EXIT_DONE) {
         settle_certificate(cli, made, cert, fresh);
         return status;
@@ -400,6 +442,7 @@ static const struct option_spec connect_options[] = {
     OPT_MANY("gateway", "NAME", "a gateway that may act for the program"),
     OPT_HOST,
     OPT_TEXT("ca", "FILE", "the authority of the gateway's certificate, for the printed lines"),
+    RIGHTS_ASK_OPTIONS,
     CREDENTIAL_KIND_OPTIONS,
     OPT_TEXT("make-certificate", "DIR", "make the program's tls.crt and tls.key, for three years"),
     OPT_PO_PIN,
@@ -424,7 +467,12 @@ const struct command gateway_commands[] = {
      "Adds the user unless it exists, adds the credential, and prints the lines for the program's\n"
      "configuration. They can have a secret, which is shown only once. The partition's officer "
      "runs\n"
-     "this command, and runs it again after an approval, with --certificate for one that it made.",
+     "this command, and runs it again after an approval, with --certificate for one that it "
+     "made.\n\n"
+     "--allow and --folder limit the user as in `quadhsm user add`, and an existing user must "
+     "have\n"
+     "just these rights. For xks and azure, --allow PATTERN gives encrypt and decrypt. A limited\n"
+     "user of xks also gets these on xks-health.",
      "quadhsm gateway connect shop --for transit --role cu --gateway gw1 --host kms.example.com "
      "--token",
      connect_options, cli_so_options, run_connect},

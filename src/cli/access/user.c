@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "base/text.h"
+#include "cli/access/rights_ask.h"
 #include "cli/access/user_pages.h"
 #include "cli/core/early.h"
 #include "cli/login/manager.h"
@@ -48,14 +49,15 @@ static json_t *user_json(const Quadhsm__UserInfo *info)
     char key[CLI_SIGNER_HASH_ROOM] = "";
 
     cli_signer_hash(wire_span(info->public_key), key);
-    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I, s:o, s:i, s:o}", "name",
+    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I, s:o, s:i, s:o, s:b}", "name",
                      cli_json_maybe_text(info->name), "role", name_of(info->role), "partition",
                      cli_json_maybe_text(info->partition), "password", (int)info->has_password,
                      "key", cli_json_maybe_text(key), "locked", (int)info->locked, "created_unix_s",
                      (json_int_t)info->created_unix_s, "gateways",
                      cli_json_texts(info->gateways, info->n_gateways), "credentials",
                      (int)info->credential_count, "awaited_gateways",
-                     cli_json_texts(info->awaited_gateways, info->n_awaited_gateways));
+                     cli_json_texts(info->awaited_gateways, info->n_awaited_gateways), "limited",
+                     (int)info->limited);
 }
 
 static void say_programs(const struct cli *cli, const Quadhsm__UserInfoList *list)
@@ -100,7 +102,9 @@ static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list
         table_cell(&table, STYLE_PLAIN, "%s", info->has_password ? "yes" : "-");
         table_cell(&table, info->public_key.len > 0 ? STYLE_PLAIN : STYLE_DIM, "%s",
                    key[0] != '\0' ? key : "-");
-        table_cell(&table, STYLE_BAD, "%s", info->locked ? "locked" : "");
+        table_cell(&table, info->locked ? STYLE_BAD : STYLE_PLAIN, "%s%s%s",
+                   info->limited ? "limited" : "", info->limited && info->locked ? ", " : "",
+                   info->locked ? "locked" : "");
     }
     table_print(&table, &cli->output, 0, true);
     say_programs(cli, list);
@@ -170,7 +174,7 @@ static void warn_of_rest(const struct cli *cli, const Quadhsm__UserSet *set,
     }
 }
 
-static int set_user(struct cli *cli, bool change)
+static int set_user(struct cli *cli, bool change, const struct key_rights *rights)
 {
     SECRET_SCOPED struct secret *password = NULL;
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
@@ -201,8 +205,8 @@ static int set_user(struct cli *cli, bool change)
         set.public_key = (ProtobufCBinaryData){.data = key.base, .len = key.size};
         set.password = cli_borrow(password);
         request.token = token;
-        status = cli_ask(cli, request, CLI_ANY_RESULT,
-                         change ? "changing the user" : "adding the user", &answer);
+        status = rights_ask_with(cli, request, rights,
+                                 change ? "changing the user" : "adding the user", &answer);
     }
     if (status == EXIT_DONE && answer->result_case == CLI_RESULT(USERS) &&
         answer->users->n_users == 1) {
@@ -213,8 +217,9 @@ static int set_user(struct cli *cli, bool change)
 }
 
 /* Add a user without a password, or replace the gateways of a user. */
-static int set_program(struct cli *cli, bool change)
+static int set_program(struct cli *cli, bool change, const struct key_rights *rights)
 {
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     const char *name = options_argument(&cli->options, 0);
     char *gateways[OPTIONS_VALUES_MAX];
     Quadhsm__ProgramSet set = {.name = wire_borrow(name), .gateways = gateways, .change = change};
@@ -237,22 +242,38 @@ static int set_program(struct cli *cli, bool change)
     }
     request.if_unsupported = "all nodes must run the new version before programs can have users: "
                              "quadhsm cluster status names those that do not";
-    status = manager_ask(cli, set.role, request, change ? "changing the user" : "adding the user");
+    status = manager_login(cli, set.role, &token);
+    if (status == EXIT_DONE) {
+        request.token = token;
+        status = rights_ask_with(cli, request, rights,
+                                 change ? "changing the user" : "adding the user", NULL);
+    }
     return status == EXIT_DONE ? say_done(cli, change ? "changed" : "added", set.role, name)
                                : status;
 }
 
 static int run_add(struct cli *cli)
 {
+    static const struct cli_advice advice[] = {
+        {QH_EEXIST, "that user keeps its rights, and may be unlimited: see `quadhsm rights list`"},
+        {QH_OK, NULL},
+    };
+    MEMORY_SCOPED struct key_rights *rights = NULL;
+    int status = rights_ask_options(cli, NULL, &rights);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    cli->advice = rights != NULL ? advice : NULL;
     if (!cli_given(cli, "gateway") && !options_flag(&cli->options, "program")) {
-        return set_user(cli, false);
+        return set_user(cli, false, rights);
     }
     if (cli_given(cli, "key") || cli_given(cli, "new-password-file")) {
         return output_misuse(&cli->output,
                              "a program's user has no password and no key: add a credential with "
                              "`quadhsm credential add`");
     }
-    return set_program(cli, false);
+    return set_program(cli, false, rights);
 }
 
 static int run_gateways(struct cli *cli)
@@ -260,12 +281,12 @@ static int run_gateways(struct cli *cli)
     if (cli_given(cli, "gateway") == options_flag(&cli->options, "none")) {
         return output_misuse(&cli->output, "give --gateway for each gateway, or --none");
     }
-    return set_program(cli, true);
+    return set_program(cli, true, NULL);
 }
 
 static int run_reset(struct cli *cli)
 {
-    return set_user(cli, true);
+    return set_user(cli, true, NULL);
 }
 
 /* ---- remove and unlock ---- */
@@ -452,6 +473,7 @@ static const struct option_spec add_options[] = {
     KEY_OPTIONS,
     GATEWAY_OPTION,
     OPT_FLAG("program", "add a program's user that has no gateway"),
+    RIGHTS_ASK_OPTIONS,
     PIN_OPTION,
     SHARE_INPUT_OVERRIDE("recovery"),
     OPT_END,
@@ -494,7 +516,10 @@ const struct command user_commands[] = {
      "stays with the user, who logs in with --user NAME --user-key KEY.\n"
      "--key names the user's certificate or public key.\n\n"
      "With --gateway or --program, the user is a program's and has neither. It logs in with\n"
-     "the tokens and certificates of `quadhsm credential add`.",
+     "the tokens and certificates of `quadhsm credential add`.\n\n"
+     "With --allow or --folder, a co or cu is limited from the start. --folder gives all rights "
+     "in\n"
+     "the folder, unless a pattern of --allow names that folder.",
      "quadhsm user add ann --role so --key ann.crt", add_options, cli_so_options, run_add},
     {"user", "gateways", "NAME", 1, 1, "Choose the gateways that may act for a user.",
      "The named gateways replace the present ones, which `quadhsm user list` shows.",

@@ -36,11 +36,12 @@ struct restoring {
     bool exists;       /* the partition is in the cluster */
     bool closed;       /* it is incomplete there, or this command brings it back so */
     bool can_close;    /* the cluster has FEATURE_INCOMPLETE */
+    bool has_rights;   /* the cluster has FEATURE_RIGHTS */
     bool has_namesake; /* another partition has its name there */
     struct returned returned;
     uint64_t restored; /* objects */
     uint64_t taken;    /* names that stand for other keys than in the backup */
-    json_t *labels, *users, *issuers, *left_out;
+    json_t *labels, *users, *unlimited, *issuers, *left_out;
 };
 
 /* ---- requests ---- */
@@ -177,6 +178,9 @@ static void note_users(struct restoring *restoring, size_t first, size_t count,
 
         if (info != NULL && info->name[0] != '\0') {
             backup_input_note(restoring->users, "%s (%s)", user->name, role);
+            if (user->role != HSM_ROLE_PO && user->rights == NULL) {
+                backup_input_note(restoring->unlimited, "%s (%s)", user->name, role);
+            }
         } else {
             backup_input_note(
                 restoring->left_out, "user %s (%s), %s", user->name, role,
@@ -206,13 +210,37 @@ static QH_RESULT send_credentials(struct restoring *restoring, struct batch *bat
     return err == QH_OK ? send_batch(restoring, batch, ret_response) : err;
 }
 
+static const char because_older[] =
+    "because a node is older: upgrade all nodes, and repeat this with --users";
+
+/* An older node would store such a user, and ignore its rights. */
+static void leave_out_limited(struct restoring *restoring)
+{
+    struct backup_plan *plan = &restoring->plan;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < plan->user_count; i++) {
+        if (directory_user(restoring->input.restored.directory, plan->users[i].key.base + 2)
+                ->rights != NULL) {
+            note_users(restoring, i, 1, NULL, because_older);
+        } else {
+            plan->users[kept++] = plan->users[i];
+        }
+    }
+    plan->user_count = kept;
+}
+
 /* The partition and its first users are one change. An older node takes no users. */
 static int send_partition(struct restoring *restoring)
 {
     const struct backup_plan *plan = &restoring->plan;
-    size_t sent = 0, count = plan->user_count;
+    size_t sent = 0, count;
     bool again = true;
 
+    if (!restoring->has_rights) {
+        leave_out_limited(restoring);
+    }
+    count = plan->user_count;
     while (again) {
         struct batch batch = {.begins = restoring->closed};
         ANSWER_SCOPED Quadhsm__Response *response = NULL;
@@ -228,8 +256,7 @@ static int send_partition(struct restoring *restoring)
             sent += taken;
             again = sent < count;
         } else if (taken > 0 && (err == QH_EINVAL || err == QH_EUNSUPPORTED)) {
-            note_users(restoring, sent, count - sent, NULL,
-                       "because a node is older: upgrade all nodes, and repeat this with --users");
+            note_users(restoring, sent, count - sent, NULL, because_older);
             count = sent;
         } else {
             return cli_fail(restoring->cli, (int)err, "restoring from the backup");
@@ -375,6 +402,7 @@ static int ask_cluster(struct restoring *restoring)
         memcpy(restoring->cluster, response->cluster->cluster.data, sizeof restoring->cluster);
     }
     restoring->can_close = response->cluster->format >= formats_version(FEATURE_INCOMPLETE);
+    restoring->has_rights = response->cluster->format >= formats_version(FEATURE_RIGHTS);
     return cli_ask(restoring->cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS),
                    "asking for the partitions", &restoring->listed);
 }
@@ -526,6 +554,7 @@ static int open_all(struct restoring *restoring, const char *partition)
     restoring->name = partition;
     restoring->labels = json_array();
     restoring->users = json_array();
+    restoring->unlimited = json_array();
     restoring->issuers = json_array();
     restoring->left_out = json_array();
     if (status == EXIT_DONE) {
@@ -545,6 +574,7 @@ static void close_all(struct restoring *restoring)
     cli_answer_cleanup(&restoring->listed);
     json_decref(restoring->labels);
     json_decref(restoring->users);
+    json_decref(restoring->unlimited);
     json_decref(restoring->issuers);
     json_decref(restoring->left_out);
 }
@@ -579,12 +609,13 @@ static void say_partition(struct restoring *restoring)
 
     (void)trash_wait(restoring->cli, name, restoring->plan.object_count, usable);
     output_json_only(
-        output, result_json(restoring,
-                            json_pack("{s:o, s:b, s:I, s:I, s:O, s:O, s:O}", "partition",
-                                      cli_json_text(name), "made", !restoring->exists, "restored",
-                                      (json_int_t)restoring->restored, "there_already",
-                                      (json_int_t)there, "users", restoring->users, "issuers",
-                                      restoring->issuers, "left_out", restoring->left_out)));
+        output,
+        result_json(restoring,
+                    json_pack("{s:o, s:b, s:I, s:I, s:O, s:O, s:O, s:O}", "partition",
+                              cli_json_text(name), "made", !restoring->exists, "restored",
+                              (json_int_t)restoring->restored, "there_already", (json_int_t)there,
+                              "users", restoring->users, "unlimited", restoring->unlimited,
+                              "issuers", restoring->issuers, "left_out", restoring->left_out)));
     if (restoring->exists) {
         output_say(output, "partition %s: %" PRIu64 " %s restored, %" PRIu64 " %s there", name,
                    restoring->restored, restoring->restored == 1 ? "object is" : "objects are",
@@ -594,6 +625,7 @@ static void say_partition(struct restoring *restoring)
                    usable);
     }
     backup_input_say(output, "user", restoring->users);
+    backup_input_say(output, "unlimited, as in the backup", restoring->unlimited);
     backup_input_say(output, "issuer", restoring->issuers);
     say_details(restoring);
 }
@@ -646,6 +678,8 @@ static void warn_of_old_states(const struct restoring *restoring)
         cli_notice(restoring->cli,
                    "missing users come back with the passwords and tokens of the backup, "
                    "also if they were removed since: remove those again");
+        cli_notice(restoring->cli, "they also have the rights of the backup, and existing users "
+                                   "keep theirs: check `quadhsm rights list`");
     }
     if (!restoring->closed) {
         cli_notice(restoring->cli,

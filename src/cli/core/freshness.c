@@ -41,7 +41,7 @@ static const char *const read_commands[] = {
     "issuer list", "key deleted", "key export", "key list", "key public", "key show",
     "key trusted", "key versions",
     "partition deleted", "partition list", "partition show", "user list",
-    "gateway revoked", NULL};
+    "gateway revoked", "rights explain", "rights list", "rights who", NULL};
 /* clang-format on */
 /* These commands only show a setting, unless they get more than the options of a login. */
 static const char *const show_or_set[] = {

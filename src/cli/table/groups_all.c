@@ -70,6 +70,7 @@ const struct group groups_table[] = {
     {"node", "this machine's node, and the cluster's membership", node_commands},
     {"partition", "separate key stores within the cluster", partition_commands},
     {"random", "get random bytes", random_commands},
+    {"rights", "what each user may do with single keys", rights_commands},
     {"role", "the PIN of each partition role", role_commands},
     {"status", "show the cluster's health", status_commands},
     {"support", "write a support bundle", support_commands},

@@ -435,6 +435,10 @@ QH_RESULT audit_event_put(struct change_list *list, const struct request *reques
         return QH_OK;
     }
     fill(&event, request);
+    /* Old and new rights can be longer than other details, and the trail must have all of them. */
+    if (request->details != NULL && descriptor_of(request)->audit.details == NULL) {
+        event.message.details = request->details;
+    }
     err = audit_retention_gate(request, &event.message, ret_detail);
     return err == QH_OK ? put_event(list, request->node, &event.message) : err;
 }

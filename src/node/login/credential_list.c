@@ -6,9 +6,11 @@
 
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
+#include "wire/key_rights.h"
 
 #define PAGE_SIZE_MAX (WIRE_FRAME_SIZE_MAX / 2u) /* The rest is for the shared passwords. */
 #define ITEM_SIZE_MAX 1024u /* bytes of a user or a credential, without gateways and key */
+#define RIGHT_SIZE_MAX (KEY_RIGHTS_PATTERN_ROOM + 16u)
 
 QH_RESULT credential_list_page(const struct directory *directory, ProtobufCBinaryData from,
                                ProtobufCBinaryData *next, struct user_range *range)
@@ -25,6 +27,7 @@ QH_RESULT credential_list_page(const struct directory *directory, ProtobufCBinar
             *next = wire_bytes(id);
             return next->data != NULL ? QH_OK : QH_ENOMEM;
         } else {
+            size += user->rights != NULL ? user->rights->count * RIGHT_SIZE_MAX : 0;
             size += user->public_key_size +
                     (size_t)(1u + user->credential_count) *
                         (ITEM_SIZE_MAX + user->gateway_count * (CLIENT_NAME_LENGTH_MAX + 3u));

@@ -18,6 +18,7 @@
 #include "node/control/trash.h"
 #include "node/login/credential_list.h"
 #include "node/login/handle_program.h"
+#include "node/login/handle_rights.h"
 #include "node/login/handle_user.h"
 #include "node/login/issuer_list.h"
 #include "node/login/role_record.h"
@@ -571,6 +572,7 @@ static void sentence_credential_add(struct draft *draft)
     if (add->overlap_s > 0) {
         approval_text_duration(draft->text, add->overlap_s);
     }
+    handle_rights_say(draft, user != NULL ? user->rights : NULL);
 }
 
 static void sentence_credential_remove(struct draft *draft)

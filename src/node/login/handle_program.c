@@ -5,6 +5,7 @@
 
 #include "hsm/directory_credential.h"
 #include "node/approval/judge.h"
+#include "node/login/handle_rights.h"
 #include "node/login/handle_user.h"
 #include "wire/frame.h"
 
@@ -116,6 +117,9 @@ static enum qh_err build_program(struct request *request, const struct store *st
     if (err == QH_OK) {
         err = find_gateways(request, &gateways, ret_detail);
     }
+    if (err == QH_OK) {
+        err = handle_rights_build_new(request, set->rights, ret_detail);
+    }
     if (err != QH_OK) {
         return err;
     }
@@ -125,6 +129,7 @@ static enum qh_err build_program(struct request *request, const struct store *st
     fields.name = set->name;
     fields.gateways = gateways.ids;
     fields.n_gateways = gateways.count;
+    fields.rights = set->rights;
     return handle_user_put_new(request, store, role, &fields, "", list, ret_detail);
 }
 
@@ -173,6 +178,7 @@ static void sentence_program_set(struct draft *draft)
         phrase_client(draft, set->gateways[i]);
     }
     SAY(draft, "%s", set->n_gateways == 0 ? "none" : "");
+    handle_rights_say_new(draft, set->rights);
 }
 
 /* A gateway can act as a user who has a certificate, and it sees the tokens that pass. */
@@ -193,13 +199,26 @@ static struct judgment judge_program_set(const struct trial *trial)
     return judge_harmless;
 }
 
+static const struct shape_row set_shape[] = {
+    FIELD(ProgramSet, role, LIMIT_PROGRAM_ROLE),
+    FIELD(ProgramSet, name, LIMIT_NAME),
+    SHAPE_COUNT(
+        ProgramSet, gateways,
+        AT_MOST(USER_GATEWAYS_MAX, QH_ELIMIT, "a user has at most %u gateways: name fewer")),
+    SHAPE_EACH(ProgramSet, gateways, LIMIT_NAME),
+    SHAPE_NEW_RIGHTS(ProgramSet),
+    {.kind = SHAPE_KIND_END},
+};
+
 const struct descriptor descriptor_program_set = {
-    .shape = SHAPE(FIELD(ProgramSet, role, LIMIT_PROGRAM_ROLE), FIELD(ProgramSet, name, LIMIT_NAME),
-                   SHAPE_COUNT(ProgramSet, gateways,
-                               AT_MOST(USER_GATEWAYS_MAX, QH_ELIMIT,
-                                       "a user has at most %u gateways: name fewer")),
-                   SHAPE_EACH(ProgramSet, gateways, LIMIT_NAME)),
+    .shape = set_shape,
     .build = build_program,
     .judge = judge_program_set,
-    .sentence = {sentence_program_set, .fields = "name role gateways change"},
+    .sentence = {sentence_program_set, .fields = "name role gateways change rights"},
+};
+
+const struct descriptor descriptor_limited_program_add = {
+    .shape = set_shape,
+    .build = build_program,
+    .sentence = {sentence_program_set, .fields = "name role gateways change rights"},
 };

@@ -12,6 +12,7 @@
 #include "crypto/pki/pki.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
+#include "node/login/handle_rights.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"
 #include "wire/frame.h"
@@ -169,16 +170,21 @@ QH_RESULT handle_user_find(const struct request *request, enum hsm_role role, co
     return QH_OK;
 }
 
-static QH_RESULT add_user(const struct request *request, const struct store *store,
+static QH_RESULT add_user(struct request *request, const struct store *store,
                           struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__UserSet *message = request->message->user_set;
     const struct login_new_pin *set = request->state;
     Qhrec__User fields;
+    enum qh_err err = handle_rights_build_new(request, message->rights, ret_detail);
 
+    if (err != QH_OK) {
+        return err;
+    }
     qhrec__user__init(&fields);
     fields.name = message->name;
     fields.public_key = message->public_key;
+    fields.rights = message->rights;
     return handle_user_put_new(request, store, (enum hsm_role)message->role, &fields, set->verifier,
                                list, ret_detail);
 }
@@ -506,6 +512,7 @@ static void sentence_user_set(struct draft *draft)
 
     if (!set->change) {
         say_new_user(draft, set);
+        handle_rights_say_new(draft, set->rights);
         return;
     }
     SAY(draft, "change ");
@@ -561,15 +568,27 @@ static void sentence_user_passwd(struct draft *draft)
 
 #define SHAPE_USER(T) FIELD(T, role, LIMIT_ROLE(MONITOR)), FIELD(T, name, LIMIT_USER_NAME)
 
+static const struct shape_row set_shape[] = {
+    FIELD(UserSet, password, LIMIT_NEW_PIN),
+    FIELD(UserSet, public_key,
+          AT_MOST(PUBLIC_KEY_SIZE_MAX, QH_ELIMIT, "a public key has at most %u bytes")),
+    SHAPE_USER(UserSet),
+    SHAPE_NEW_RIGHTS(UserSet),
+    {.kind = SHAPE_KIND_END},
+};
+
 const struct descriptor descriptor_user_set = {
-    .shape =
-        SHAPE(FIELD(UserSet, password, LIMIT_NEW_PIN),
-              FIELD(UserSet, public_key,
-                    AT_MOST(PUBLIC_KEY_SIZE_MAX, QH_ELIMIT, "a public key has at most %u bytes")),
-              SHAPE_USER(UserSet)),
+    .shape = set_shape,
     .handle = handle_user_set,
     .judge = judge_user_set,
-    .sentence = {sentence_user_set, .fields = "name role password public_key change"},
+    .sentence = {sentence_user_set, .fields = "name role password public_key change rights"},
+};
+
+const struct descriptor descriptor_limited_user_add = {
+    .shape = set_shape,
+    .handle = handle_user_set,
+    .judge = judge_user_set,
+    .sentence = {sentence_user_set, .fields = "name role password public_key change rights"},
 };
 
 const struct descriptor descriptor_user_remove = {

@@ -12,10 +12,9 @@ QH_RESULT handle_user_find(const struct request *request, enum hsm_role role, co
                            bool exists, const struct directory_user **ret_user,
                            const char **ret_detail);
 
-/* Put a new user of @role. @fields has the name, and may have a public key and gateways. @verifier
- * is "" for a user without a password.
- * Errors: QH_ELIMIT, QH_EREFUSED (the partition is being initialized), those of loading and
- * sealing. */
+/* Put a new user of @role. @fields has the name, and may have a public key, gateways and rights.
+ * @verifier is "" for a user without a password. Errors: QH_ELIMIT, QH_EREFUSED (the partition is
+ * being initialized), those of loading and sealing. */
 QH_RESULT handle_user_put_new(const struct request *request, const struct store *store,
                               enum hsm_role role, const Qhrec__User *fields, const char *verifier,
                               struct change_list *list, const char **ret_detail);

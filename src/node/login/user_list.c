@@ -57,6 +57,7 @@ QH_RESULT user_list_answer_set(struct request *request, const struct directory_u
         key = (struct bytes){before->public_key, before->public_key_size};
     }
     info->has_password = with_password || (before != NULL && before->auth.verifier[0] != '\0');
+    info->limited = before != NULL ? before->rights != NULL : message->rights != NULL;
     info->created_unix_s =
         before != NULL ? before->created_unix_s : node_unix_ms(request->node) / 1000;
     return set_name(info, message->name, key);
@@ -137,6 +138,7 @@ static QH_RESULT add_named(const struct directory *directory, Quadhsm__UserInfoL
     info->locked = user_list_is_locked(partition, user->role, &user->auth.logins);
     info->created_unix_s = user->created_unix_s;
     info->credential_count = user->credential_count;
+    info->limited = user->rights != NULL;
     if (credential_list_gateways(directory, user, &info->gateways, &info->n_gateways) != QH_OK ||
         add_awaited(directory, user, info) != QH_OK) {
         return QH_ENOMEM;

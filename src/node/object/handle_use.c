@@ -202,15 +202,10 @@ static void handle_random(struct request *request)
 
 static enum key_name_part part_for(const Quadhsm__Use *use, const struct object *key)
 {
-    const struct mech_info *info = mech_find(use->mechanism->type);
     bool is_public =
         use->kind == QUADHSM__USE_KIND__USE_VERIFY || use->kind == QUADHSM__USE_KIND__USE_ENCRYPT;
 
-    if (info != NULL && (info->flags & CKF_SIGN) != 0 && mech_takes(info, CKK_GENERIC_SECRET) &&
-        (key->key_type == CKK_AES || !mech_takes(info, key->key_type))) {
-        return KEY_NAME_HMAC;
-    }
-    return key->object_class == CKO_PRIVATE_KEY && is_public ? KEY_NAME_PUBLIC : KEY_NAME_KEY;
+    return key_use_part(key, use->mechanism->type, is_public);
 }
 
 static QH_RESULT explain_missing(const char *name, uint64_t version, enum key_name_part part,

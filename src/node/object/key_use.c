@@ -247,6 +247,17 @@ QH_RESULT key_use_export(struct request *request, const Quadhsm__ObjectRef *ref,
     return open_value(request, ref, &wish, ret_value);
 }
 
+enum key_name_part key_use_part(const struct object *key, CK_MECHANISM_TYPE type, bool is_public)
+{
+    const struct mech_info *info = mech_find(type);
+
+    if (info != NULL && (info->flags & CKF_SIGN) != 0 && mech_takes(info, CKK_GENERIC_SECRET) &&
+        (key->key_type == CKK_AES || !mech_takes(info, key->key_type))) {
+        return KEY_NAME_HMAC;
+    }
+    return key->object_class == CKO_PRIVATE_KEY && is_public ? KEY_NAME_PUBLIC : KEY_NAME_KEY;
+}
+
 /* ---- costs ---- */
 
 #define QUICK_MODULUS_SIZE_MAX 512u /* the public operation of RSA-4096 takes about 100 us */

@@ -3,6 +3,7 @@
 #ifndef QH_NODE_KEY_USE_H
 #define QH_NODE_KEY_USE_H
 
+#include "base/key_name.h"
 #include "hsm/object.h"
 #include "node/request/request.h"
 
@@ -45,6 +46,9 @@ QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, 
 QH_RESULT key_use_export(struct request *request, const Quadhsm__ObjectRef *ref,
                          const struct object *wrapping, const struct mech_params *params,
                          struct key_value *ret_value);
+
+/* The part of @key's version that a use by name takes. With @is_public, a public key can do it. */
+enum key_name_part key_use_part(const struct object *key, CK_MECHANISM_TYPE type, bool is_public);
 
 /* Is the mechanism slow with this key, although it is quick with others? Enters the view. */
 bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,

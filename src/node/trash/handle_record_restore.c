@@ -245,7 +245,10 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
         *restoring->ret_detail = "a user can be restored only together with the user's partition";
         return QH_EINVAL;
     }
-    return put_user(restoring, user, key, value);
+    if (user->rights != NULL) {
+        err = view_require(view, FEATURE_RIGHTS, restoring->ret_detail);
+    }
+    return err == QH_OK ? put_user(restoring, user, key, value) : err;
 }
 
 /* ---- issuers ---- */
