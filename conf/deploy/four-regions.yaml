@@ -44,6 +44,7 @@ officers:
 
 partitions:
   - name: web
+    fixed_keys: true
 
 clients:
   - name: www1

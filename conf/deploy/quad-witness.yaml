@@ -48,6 +48,7 @@ officers:
 
 partitions:
   - name: web
+    fixed_keys: true
 
 clients:
   - name: www1

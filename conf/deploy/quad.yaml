@@ -119,9 +119,12 @@ hosts:
 
 partitions:
   - name: web
+    # Keys need a login, are never copied, and leave only under a key that the partition officer trusts.
+    fixed_keys: true
     # Let a client initialize this partition through PKCS#11, without the security officer.
     # claimable: true
   - name: payments
+    fixed_keys: true
     # Not even extractable keys can leave this partition. A node that does not reach a majority stops serving the
     # partition after 10 minutes.
     export: never

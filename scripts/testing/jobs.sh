@@ -39,6 +39,10 @@ with_packages() { # TEST
     launch_job gcc "$1" QH_PACKAGES="$build/package"
 }
 
+as_limited_user() { # TEST
+    launch_job gcc "$1" QH_PACKAGES="$build/package" QH_LIMITED=yes
+}
+
 in_clang() { # TEST
     launch_job clang "$1"
 }

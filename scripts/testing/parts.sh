@@ -75,6 +75,12 @@ row package long wait with_packages cluster,host,system,debian,deploy \
 row package long wait with_packages cluster,containers,system,debian '' tests/containers/run-podman.sh
 row guides long wait with_packages cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,monitoring,tpm,debian \
     'the text of the guides, on the installed packages; needs root' 'tests/guides/*'
+row limited long wait as_limited_user cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,ceph,go,debian \
+    'the integration guides under the rule fixed-keys, with limited users; needs root' \
+    tests/guides/run-{apache,ca,clouds,codesign,databases,dnssec,gnutls,java,kubernetes,luks,luna-cloudhsm}.sh \
+    tests/guides/run-{nginx,nss,openssh,openvpn,powerdns,strongswan,stunnel,wpa}.sh \
+    tests/interop/run-{calls,database,ejbca}.sh tests/gateway/run-ceph.sh
+row limited long alone as_limited_user cluster,gateway '' tests/gateway/run-{vault,unseal,sops,cosign,opentofu}.sh
 row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
 row damage long alone in_gcc cluster \
@@ -206,6 +212,7 @@ piece_parts=(
     [14]='lagging migrate detours lists'
     [15]='search'
     [16]='killed'
+    [17]='limited'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

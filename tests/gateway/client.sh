@@ -45,6 +45,7 @@ client_prepare() { # PROGRAM
     run gateway_make "${client_settings[@]}"
     run gateway_user keeper co
     run gateway_user app cu
+    run guide_limit keeper:create,manage app:sign,verify,encrypt,decrypt
     run nodes_catch_up alpha beta
     VAULT_TOKEN=$(cat "$work/app.token")
     export VAULT_TOKEN

@@ -73,6 +73,7 @@ run cluster_pair --witness
 partition=storage
 run partition_make storage
 run officer partition rules storage --hand-out on
+run guide_limit
 run kmip_gateway gw1 5696
 run kmip_certificate ceph
 guide_open doc/guides/storage.md

@@ -125,7 +125,8 @@ settled() { # COMMAND...
 
 # Makes the pair alpha and beta, and follows applications.md, which stays open. Afterwards this is the application's machine:
 # the client www1 is in /etc/quadhsm, with openssl.cnf, and the PIN of co is $PIN and in /etc/quadhsm.pin. USER owns them.
-# QUADHSM_CONFIG is unset, and QUADHSM_PIN_FILE takes the place of a typed PIN.
+# QUADHSM_CONFIG is unset, and QUADHSM_PIN_FILE takes the place of a typed PIN. The partition has the rule fixed-keys only with
+# QH_LIMITED (guide-keys.sh), so that the programs are tested both ways.
 guides_cluster() { # [PARTITION [USER]], by default web and www
     local user=${2:-www}
     local -A guide_value=([web]=${1:-web} [www]=$user)
@@ -146,6 +147,7 @@ guides_cluster() { # [PARTITION [USER]], by default web and www
     # A busy machine starts nodes slowly.
     echo 'timeout_ms: 30000' >>/etc/quadhsm/client.yaml
     run guide_sh 'client check'
+    run guide_limit_client /etc/quadhsm/client.yaml
     run rm -r www1 ./*.deb
     run guide_sh /etc/quadhsm.pin
     echo "$PIN" >"$PIN_FILE"

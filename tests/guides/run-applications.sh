@@ -16,6 +16,7 @@ engine_signs() {
 }
 
 guides_cluster
+run settled as_admin guide_sh --fixed-keys
 check "p11-kit shows the token to the application's user" prints 'token: web' runuser -u www -- p11-kit list-modules
 check_refused "another user cannot read the PIN" 1 'Permission denied' runuser -u nobody -- cat /etc/quadhsm.pin
 check "a key is made" settled guide_sh 'key generate'
@@ -31,6 +32,7 @@ guide_check_keys doc/guides/applications.md
 guide_close
 
 # The check of the keys can fail.
+run settled officer partition rules web --fixed-keys off
 run pkcs11-tool --module "$MODULE" --login --pin "$PIN" --keygen --key-type aes:32 --label open --extractable
 run quadhsm key import ca.key --label outside
 for breach in 'open is public' 'open is extractable' 'outside is imported'; do

@@ -45,6 +45,7 @@ dev_shell() { # SCRIPT
 run cluster_single
 run partition_make payments
 partition=payments
+run guide_limit
 
 run gateways_make xks xks.example.com 8443
 guide_open doc/guides/aws-xks.md

@@ -61,6 +61,7 @@ rewrite_reaches() { # VERSION
 
 run cluster_pair
 run partition_make k8s
+run guide_limit
 guide_open doc/guides/kubernetes.md
 check "a key is made" ops 'key generate'
 check "a gateway is enrolled" ops 'client enroll'

@@ -2,6 +2,7 @@
 # doc/guides/rules.md and hand-out.md on the installed packages.
 # shellcheck source=tests/guides/lib.sh
 . "$(dirname "$0")/lib.sh"
+need openssl
 
 generates() { # TYPE
     quadhsm key generate --type "$1" --label "key-$((++keys))"
@@ -21,6 +22,18 @@ check "but not one of the list" generates ec:P-256
 run settled as_admin guide_sh '--mechanisms any'
 check "without the list it works again" generates aes:256
 check_refused "the other rules have stayed" 1 'rule' generates rsa:2048
+
+run settled guide_sh --purpose
+run settled as_admin guide_sh --fixed-keys
+check "older keys are fixed by the rule" prints 'key-3 .*general by rule' quadhsm key list
+run openssl genrsa -out escrow.key 3072
+run openssl pkey -in escrow.key -pubout -out escrow.pub
+run settled guide_sh 'key trust escrow' --pin-file "$pins/po"
+check "the trusted key is listed" prints '^escrow ' guide_sh 'key trusted' --pin-file "$pins/po"
+check "a fixed key leaves under it" guide_sh 'key export'
+run rm orders.wrapped
+run settled guide_sh 'key distrust' --pin-file "$pins/po"
+check_refused "until the trust is withdrawn" 1 'key trust FILE' guide_sh 'key export'
 
 run settled officer backup secret --out recovery.txt
 echo new-po-pin-1234 >po.pin

@@ -33,6 +33,7 @@ make_partition() {
     run partition_make interop
     run replicated client_make app interop
     export QUADHSM_CONFIG=$work/app/client.yaml
+    run guide_limit_client "$QUADHSM_CONFIG"
     PIN_FILE=$pins/co
     PIN=$(cat "$PIN_FILE") SO_PIN=$(cat "$pins/po")
 }

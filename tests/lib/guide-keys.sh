@@ -7,6 +7,9 @@
 #
 #   guide_admits imported 'old|older' 'An imported key is only as secret as its file'
 #   guide_check_keys doc/guides/gnutls.md
+#
+# With QH_LIMITED=yes, the integrations run under the rule fixed-keys, and their programs log in as limited users. Without it, the
+# functions guide_limit* do nothing.
 # shellcheck shell=bash disable=SC2154
 
 guide_exceptions=()
@@ -51,4 +54,37 @@ guide_keys_hold() { # FILE
 
 guide_check_keys() { # FILE, from the top of the tree
     check "the keys are private, unextractable and generated in the cluster, unless $1 says otherwise" guide_keys_hold "$1"
+}
+
+# ---- QH_LIMITED
+
+guide_is_limited() {
+    [ "${QH_LIMITED:-no}" = yes ]
+}
+
+guide_as() { # po|co COMMAND...
+    QUADHSM_CONFIG=$work/admin/client.yaml patiently "${@:2}" --pin-file "$pins/$1"
+}
+
+# Sets the rule in $partition, and lets each USER do only USES, on all keys outside folders.
+guide_limit() { # [USER:USES...]
+    local each
+
+    guide_is_limited || return 0
+    guide_as po partition rules "$partition" --role po --fixed-keys on || return
+    for each in "$@"; do
+        guide_as po rights grant "${each%:*}" "${each#*:}" '*' --partition "$partition" --yes || return
+    done
+    guide_nodes_return
+}
+
+# Sets the rule, and lets a client log in as a user who has only its own folder. The user's password is the PIN of its role.
+guide_limit_client() { # CLIENT.YAML
+    local -a add=(guide_as po user add program --partition "$partition")
+
+    guide_is_limited || return 0
+    "${add[@]}" --role co --folder own --new-password-file "$pins/co" &&
+        "${add[@]}" --role cu --allow 'use:own/*' --new-password-file "$pins/cu" &&
+        guide_as co key generate --partition "$partition" --type aes:256 --label foreign && guide_limit &&
+        echo 'user: program' >>"$1" && fails_with 1 'has no right' key show foreign --config "$1"
 }

@@ -133,7 +133,7 @@ configure_node() {
 make_cluster() {
     inside rm -rf /root/ops /root/www1
     typed 'node init' --password-file password && typed export && soon typed login --password-file password &&
-        soon typed 'partition create' && typed '--role po' --new-pin-file pin &&
+        soon typed 'partition create' && typed --fixed-keys && typed '--role po' --new-pin-file pin &&
         typed '--role co' --pin-file pin --new-pin-file pin && typed 'client enroll'
 }
 
