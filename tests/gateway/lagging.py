@@ -24,7 +24,7 @@ CASES = [case for case in cases(ROUND)
          if re.search(os.environ.get("LAGGING_ONLY", ""), f"{case.line}, {case.history.title}")]
 SHARED = ["apps", *["store", "store-old"] * (ROUND == "plain")]  # the partitions in which several cases have keys and users
 SO = "--password-file so.password"
-ATTRIBUTES = "CLASS STATE DISABLED TAGS NAME VERSION MIN_DECRYPT_VERSION UNIQUE_ID".split()
+ATTRIBUTES = "CLASS STATE DISABLED TAGS NAME VERSION MIN_DECRYPT_VERSION UNIQUE_ID TRUSTED FOLDER".split()
 PASSING = re.compile("unix|revision|serial|(?<!ref)used|failed|seen|expires|^(address|condition|connected|state|entries_behind)$|_ms$")
 DRAWN = re.compile(r'[0-9a-f]{10,}|[0-9-]+ [0-9:]+ UTC|(?<=shares": ")[\w-]+|(?<=check_value": ")\w+|(?<="epoch": )\d+')
 WIDTH = 16  # Commands mostly wait, for the disk or for the stopped node.
@@ -108,6 +108,9 @@ def prepare(case: Case, lines: str, run: str) -> None:
             more: dict[str, Value] = {words[1]: case.name, **dict.fromkeys(words[2:], True)}
             library(partition_of(case)).create(CLASS="CKO_SECRET_KEY", KEY_TYPE="CKK_AES", TOKEN=True, ID=os.urandom(8),
                                                VALUE=os.urandom(32), **more)
+        elif words[0] == "public":
+            private = subprocess.check_output(["openssl", "genrsa", "2048"])
+            subprocess.run(["openssl", "pkey", "-pubout", "-out", f"{case.name}.pub"], input=private, check=True)
         elif words[0] == "relabel":
             (key,) = library("apps").find(LABEL=case.name)
             library("apps").change(key, LABEL=f"{case.name}-old")

@@ -68,6 +68,8 @@ OF_TRANSIT = [
 TRANSIT_LINES = ["Transit DELETE keys/{x}", "Transit POST keys/{x}", "Transit POST keys/{x}/rotate", ALLOW]
 IMPORT = "key import secret --secret aes --label {x} {co}"
 WRAPPING = "key wrapping-key --label {x} --bits 2048 --out {x}.{run} {co}"
+TRUST, DISTRUST = "key trust {x}.pub --label {x} {po}", "key distrust {x}.pub {po}"
+OF_TRUST = [History("the key has become trusted", "public", TRUST), History("the trust was withdrawn", f"public; {TRUST}", DISTRUST)]
 MIGRATE = "migrate pkcs11 --module {module} --source-pin-file pins/co --pin-file pins/co"
 OUTWARDS = f"{MIGRATE} --token {{x}} --config other/client.yaml --partition apps"
 INWARDS = f"other {MIGRATE} --token {{x}} --config admin/client.yaml --partition apps"
@@ -111,6 +113,8 @@ PLAIN: list[tuple[list[str], list[History], str]] = [
     (TRANSIT_LINES, OF_TRANSIT, ""),
     ([IMPORT], [History("the key was destroyed", IMPORT, DESTROY), History("the key is new", "", IMPORT)], ""),
     ([WRAPPING], [History("the key was destroyed", WRAPPING, DESTROY), History("the key is new", "", WRAPPING)], ""),
+    ([TRUST, DISTRUST], OF_TRUST, ""),
+    (["key set {x} --folder f {co}"], OF_KEYS[:3], ""),
     ([OUTWARDS], [History("the source has got a key", made("{x}"), EXTRACTABLE)], ""),
     ([INWARDS], [History("the copy was destroyed", ";".join(f"other {line}" for line in [*made("{x}").split(";"), EXTRACTABLE])
                          + f"; {INWARDS}", DESTROY)], ""),
@@ -180,6 +184,7 @@ READS: list[tuple[list[str], list[History], str]] = [
     (["key decrypt {x} --in {x}.meanwhile --out {x}.{run} {co}"], of_uses("aes:256", ENCRYPT) + of_uses("rsa:2048", ENCRYPT), ""),
     (["key list {co}", "key deleted {po}"],
      [History("a key was destroyed", "make LABEL", DESTROY)], ""),
+    (["key trusted {po}"], OF_TRUST[:1], ""),
     (["partition show {x}", "partition rules {x}", "partition list", "key list {co}"],
      [History("the partition is new", "", made("{x}"), "{x}")], ""),
     (["partition deleted"], [History("a partition was deleted", FILLED, DELETE, "{x}")], ""),

@@ -205,6 +205,7 @@ START_TEST(each_rule_can_be_loosened)
     STRICTER(.export = OBJECT_EXPORT_WRAPPED, .export = OBJECT_EXPORT_CLEAR, "export");
     STRICTER(.max_staleness_s = 10, .max_staleness_s = 11, "max-staleness");
     STRICTER(.max_staleness_s = 10, .max_staleness_s = 0, "max-staleness");
+    STRICTER(.fixed_keys = true, .fixed_keys = false, "fixed-keys");
     STRICTER(.legacy = false, .legacy = true, "legacy");
 }
 END_TEST

@@ -50,7 +50,8 @@ START_TEST(options_go_into_the_message_and_are_printed_as_text_and_json)
         "--fips=on",        "--mechanisms=CKM_ECDSA,CKM_AES_GCM,CKM_ECDSA",
         "--rsa-min=3072",   "--login=8h",
         "--audit=failures", "--objects=none",
-        "--export=never",   "--max-staleness=10m"};
+        "--export=never",   "--max-staleness=10m",
+        "--fixed-keys=on"};
     Quadhsm__PartitionInfo info;
     Quadhsm__Rules nested = QUADHSM__RULES__INIT;
     json_t *json = json_object();
@@ -83,6 +84,7 @@ START_TEST(options_go_into_the_message_and_are_printed_as_text_and_json)
                        "\"rsa_bits_min\":3072,\"ec_bits_min\":null,\"login_s\":28800,"
                        "\"audit\":\"failures\",\"audit_required\":false,\"objects_max\":null,"
                        "\"operations_max\":7"));
+    ck_assert_ptr_nonnull(strstr(dumped, "\"fixed_keys\":true"));
     free(dumped);
     json_decref(json);
 }
