@@ -1,16 +1,21 @@
 /* Fuzzes what the caller of a gateway can send: tokens, session tokens, certificates and JWTs. No
  * input is a session token of the cluster, and no chain leads to an authority that has issued
- * nothing. If Jansson also reads the claims of a JWT, both find the same. */
+ * nothing. If Jansson also reads the claims of a JWT, both find the same.
+ *
+ * Also fuzzes the rights of a user, as an option, a file and a message. */
 #include <jansson.h>
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "cli/access/rights_draft.h"
 #include "crypto/pki/caller_chain.h"
 #include "hsm/bearer.h"
 #include "hsm/jwt.h"
 #include "tests/fuzz/fuzz.h"
+#include "wire/frame.h"
 
 #define NOW_UNIX_S 1800000000u
 #define HEADER "eyJhbGciOiJSUzI1NiJ9."
@@ -103,6 +108,55 @@ static void fuzz_jwt(const uint8_t *data, size_t size)
     }
 }
 
+/* Rights mean the same after the way through a message and a file, and revoking only narrows. */
+static void check_rights(const struct key_rights *rights)
+{
+    MEMORY_SCOPED struct key_rights *sent = NULL;
+    MEMORY_SCOPED struct key_rights *filed = rights_draft_new(NULL);
+    MESSAGE_SCOPED Quadhsm__Rights *message = NULL;
+    json_t *file = json_pack("{s:s?, s:[]}", "folder",
+                             rights->folder[0] != '\0' ? rights->folder : NULL, "rights");
+    const char *why;
+
+    QH_ASSERT(key_rights_write(rights, &message) == QH_OK);
+    QH_ASSERT(key_rights_read(message, &sent, &why) == QH_OK);
+    QH_ASSERT(rights_draft_same(rights, sent));
+    for (unsigned i = 0; i < rights->count; i++) {
+        QH_ASSERT(json_array_append_new(json_object_get(file, "rights"),
+                                        rights_draft_right_json(&rights->list[i])) == 0);
+    }
+    QH_ASSERT(rights_draft_read_json(filed, file, &why) == QH_OK);
+    QH_ASSERT(rights_draft_same(rights, filed));
+    json_decref(file);
+    for (unsigned i = 0; i < rights->count; i++) {
+        (void)rights_draft_revoke(filed, &rights->list[i]);
+        QH_ASSERT(!key_rights_widen(rights, filed));
+    }
+    QH_ASSERT(filed->count == 0);
+}
+
+static void fuzz_rights(struct bytes input)
+{
+    MEMORY_SCOPED char *text =
+        input.size > 0 ? strndup((const char *)input.base, input.size) : strdup("");
+    MEMORY_SCOPED struct key_rights *draft = rights_draft_new(NULL);
+    MEMORY_SCOPED struct key_rights *read = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    json_t *file = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
+    const char *why;
+
+    if (file != NULL ? rights_draft_read_json(draft, file, &why) == QH_OK
+                     : rights_draft_settle_in(draft, text, &why) == QH_OK ||
+                           rights_draft_allow(draft, text, "use", &why) == QH_OK) {
+        check_rights(draft);
+    }
+    json_decref(file);
+    if (wire_unpack(&quadhsm__rights__descriptor, input, &message) == QH_OK &&
+        key_rights_read((const Quadhsm__Rights *)message, &read, &why) == QH_OK) {
+        check_rights(read);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct bytes input = {data, size};
@@ -123,5 +177,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         caller_chain_free(chain);
     }
     fuzz_jwt(data, size);
+    fuzz_rights(input);
     return 0;
 }

@@ -204,7 +204,7 @@ def state() -> Iterator[str]:
                  "other key list --partition apps --pin-file pins/co"]:
         yield from listed(line)
     for partition in SHARED:
-        for line in ("key deleted", "user list", "credential list", "issuer list"):
+        for line in ("key deleted", "user list", "credential list", "issuer list", "rights list"):
             yield from listed(f"{line} --partition {partition} --pin-file pins/po")
         for key in library(partition).find():
             values = {name: library(partition).attribute(key, name) for name in ["LABEL", *ATTRIBUTES]}

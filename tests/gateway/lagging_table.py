@@ -89,6 +89,7 @@ RESTORE = "backup restore-partition before.qhbackup {x} --recovery recovery.txt 
 
 USER = "user add {x} --role co --new-password-file pins/cu {po}"
 PROGRAM = "user add {x} --role co --program {po}"
+LIMITED, MAY_VERIFY = f"{PROGRAM} --allow sign:{{x}}", "rights grant {x} verify {x} --yes {po}"
 OVERLAP = "role init --role co --new-pin-file pins/cu --overlap 1h --yes {po}"
 CREDENTIAL = "credential add {x} --role co --token {po}"
 ISSUER = "issuer add {x} --url {x} --refresher gateway {po}"
@@ -133,6 +134,8 @@ PLAIN: list[tuple[list[str], list[History], str]] = [
       "user passwd {x} --role co --partition {p} --password-file pins/cu --new-password-file pins/co"], of_users(USER), ""),
     (["user unlock {x} --role co {po}"], [History("the user was locked", USER, "guess apps --user {x}")], ""),
     ([CREDENTIAL, "user gateways {x} --role co --gateway gateway {po}"], of_users(PROGRAM), ""),
+    (["rights grant {x} encrypt {x} --yes {po}", "rights revoke {x} verify {x} {po}", "rights set {x} --unlimited --yes {po}"],
+     [History("the user is new", "", LIMITED), History("the user has got a right", LIMITED, MAY_VERIFY)], ""),
     (["credential remove {credential} --yes {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
     ([ISSUER, "issuer change {x} --leeway 2m {po}", "issuer remove {x} --yes {po}"],
      [History("the issuer is new", "", ISSUER), History("the issuer was removed", ISSUER, "issuer remove {x} --yes {po}")], ""),
@@ -190,6 +193,8 @@ READS: list[tuple[list[str], list[History], str]] = [
     (["partition deleted"], [History("a partition was deleted", FILLED, DELETE, "{x}")], ""),
     (["user list {po}", "key list --partition {p} --user {x} --pin-file pins/cu"], of_users(USER), ""),
     (["credential list {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
+    (["rights list {x} {po}", "rights who {x} {po}", "rights explain {x} manage {x} {po}"],
+     [History("the user has got a right", f"make LABEL; {LIMITED}", "rights grant {x} manage {x} {po}")], ""),
     (["issuer list {po}"], [History("the issuer is new", "", ISSUER)], ""),
     (["gateway revoked"], [History("a gateway was revoked", GATEWAY, REVOKE)], ""),
     (["client list", "audit list --operation client_revoke {so}"], [History("a client was revoked", CLIENT, REVOKE)], ""),

@@ -255,6 +255,34 @@ static Quadhsm__Role role_of(unsigned about)
                                           : QUADHSM__ROLE__ROLE_CU;
 }
 
+/* These requests have no name of a user, so they change nothing. */
+static bool fill_rights(Quadhsm__Request *message, unsigned about)
+{
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_LIMITED_USER_ADD:
+        message->limited_user_add->role = QUADHSM__ROLE__ROLE_CU;
+        message->limited_user_add->rights = wire_message_new(&quadhsm__rights__descriptor);
+        return true;
+    case QUADHSM__REQUEST__OP_LIMITED_PROGRAM_ADD:
+        message->limited_program_add->role = QUADHSM__ROLE__ROLE_CU;
+        message->limited_program_add->rights = wire_message_new(&quadhsm__rights__descriptor);
+        return true;
+    case QUADHSM__REQUEST__OP_RIGHTS_SET:
+        message->rights_set->role = QUADHSM__ROLE__ROLE_CU;
+        message->rights_set->unlimited = true;
+        return true;
+    case QUADHSM__REQUEST__OP_RIGHTS_EXPLAIN:
+        message->rights_explain->role = QUADHSM__ROLE__ROLE_CU;
+        message->rights_explain->use = wire_string("sign");
+        return true;
+    case QUADHSM__REQUEST__OP_RIGHTS_LIST:
+        message->rights_list->key = wire_string((about & ABOUT_PRIVATE) != 0 ? "stranger" : "");
+        return true;
+    default:
+        return false;
+    }
+}
+
 /* These requests name a user that does not exist. */
 static bool fill_user(Quadhsm__Request *message, unsigned about)
 {
@@ -433,7 +461,7 @@ Quadhsm__Request *rights_fill(unsigned op, unsigned about, const struct rights_s
     message->op_case = (Quadhsm__Request__OpCase)op;
     message->ping = (Quadhsm__Ping *)operation; /* one of a union of pointers */
     if (!fill_object(message, scenario, about) && !fill_role(message, about) &&
-        !fill_user(message, about) && !fill_owner(message, about)) {
+        !fill_user(message, about) && !fill_rights(message, about) && !fill_owner(message, about)) {
         fill_cluster(message);
     }
     return message;

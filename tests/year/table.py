@@ -130,6 +130,7 @@ READS = "it changes nothing in a cluster"
 EXEMPT = {
     "credential add": "a credential is a further way to the keys, and no way of the owner depends on it",
     "credential remove": "the partition's officer can add another credential",
+    **dict.fromkeys(["rights grant", "rights revoke", "rights set"], "the partition's officer can lift each limit again"),
     **dict.fromkeys(["issuer add", "issuer change", "issuer refresh", "issuer remove"],
                     "an issuer serves only credentials, and no way of the owner depends on these"),
     **dict.fromkeys(["gateway create", "gateway connect"], "it gives programs a further way to the keys, as `credential add` does"),
@@ -165,6 +166,7 @@ EXEMPT = {
     **dict.fromkeys([
         "node check", "node status", "cluster status", "node list", "cluster check", "partition list",
         "partition show", "partition deleted", "user list", "credential list", "issuer list",
+        "rights list", "rights who", "rights explain",
         "approval list", "approval show", "client list", "gateway revoked",
         "client check", "client request", "key list", "key versions", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "backup contents", "backup drill",

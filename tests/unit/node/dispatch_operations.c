@@ -12,6 +12,22 @@ static void fill_program(Quadhsm__Request *message)
     case QUADHSM__REQUEST__OP_PROGRAM_SET:
         message->program_set->role = QUADHSM__ROLE__ROLE_CO;
         break;
+    case QUADHSM__REQUEST__OP_LIMITED_USER_ADD:
+        message->limited_user_add->role = QUADHSM__ROLE__ROLE_CU;
+        message->limited_user_add->rights = wire_message_new(&quadhsm__rights__descriptor);
+        break;
+    case QUADHSM__REQUEST__OP_LIMITED_PROGRAM_ADD:
+        message->limited_program_add->role = QUADHSM__ROLE__ROLE_CU;
+        message->limited_program_add->rights = wire_message_new(&quadhsm__rights__descriptor);
+        break;
+    case QUADHSM__REQUEST__OP_RIGHTS_SET:
+        message->rights_set->role = QUADHSM__ROLE__ROLE_CU;
+        message->rights_set->unlimited = true;
+        break;
+    case QUADHSM__REQUEST__OP_RIGHTS_EXPLAIN:
+        message->rights_explain->role = QUADHSM__ROLE__ROLE_CU;
+        message->rights_explain->use = wire_string("sign");
+        break;
     case QUADHSM__REQUEST__OP_GATEWAY_REASSIGN:
         message->gateway_reassign->gateways = wire_zalloc(sizeof(char *));
         message->gateway_reassign->gateways[0] = wire_string("stranger");
