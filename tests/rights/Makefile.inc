@@ -8,7 +8,8 @@ RIGHTS_SCENARIOS = \
 	tests/rights/run-objects.sh \
 	tests/rights/run-officers.sh \
 	tests/rights/run-plaintext.sh \
-	tests/rights/run-released.sh
+	tests/rights/run-released.sh \
+	tests/rights/run-restore-older.sh
 dist_check_SCRIPTS += $(RIGHTS_SCENARIOS)
 TESTS += $(RIGHTS_SCENARIOS)
 EXTRA_DIST += tests/rights/lib.sh tests/rights/bed.py tests/rights/fixed.py tests/rights/interfaces.py tests/rights/objects.py \

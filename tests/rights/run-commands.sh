@@ -169,7 +169,7 @@ check "a user takes the most rights" po rights set free --from "$work/a.json"
 check_refused "and no more" 1 'at most 32 rights' po rights grant free sign x
 run officer approval policy --needed 2
 check_refused "other rights need an approval" 1 'approval' po rights set free --from "$work/b.json"
-id=$(field 'j["approvals"][0]["id"]' "$quadhsm" approval list)
+id=$(field 'j[0]["id"]' "$quadhsm" approval list)
 check "whose text has each byte of the old and the new ones" prints "^$((2 * 32 * 128))\$" \
     field 'j["text"].count("\\x5c")' "$quadhsm" approval show "$id"
 for name in ann ben; do

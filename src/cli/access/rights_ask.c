@@ -82,9 +82,6 @@ int rights_ask_user(struct cli *cli, struct quadhsm_token *token, struct rights_
     struct cli_request request = CLI_OP(rights_list, &list);
     int status;
 
-    if (name[0] == '\0') {
-        return output_misuse(&cli->output, "a shared PIN has no rights: name a user");
-    }
     request.token = token;
     request.if_unsupported = rights_ask_upgrade;
     status = cli_ask(cli, request, CLI_RESULT(RIGHTS), reading, &user->answer);

@@ -85,7 +85,6 @@ static int ask_all(struct cli *cli, struct quadhsm_token *token, const char *key
 static int list_all(struct cli *cli, struct quadhsm_token *token)
 {
     SCOPED(user_pages_close) struct user_pages pages = {0};
-    const char *role = options_text(&cli->options, "role");
     JSON_SCOPED json_t *users = json_array();
     int status = ask_all(cli, token, NULL, &pages);
 
@@ -94,7 +93,7 @@ static int list_all(struct cli *cli, struct quadhsm_token *token)
         MEMORY_SCOPED struct key_rights *rights = NULL;
 
         status = rights_ask_parse(cli, info, &rights);
-        if (status == EXIT_DONE && (role == NULL || info->role == cli_role_of(role))) {
+        if (status == EXIT_DONE) {
             (void)json_array_append_new(users, rights_show_user(cli, info, rights));
         }
     }
@@ -118,7 +117,10 @@ int rights_show_list(struct cli *cli)
         return status;
     }
     if (options_argument(&cli->options, 0) == NULL) {
-        return list_all(cli, token);
+        return cli_given(cli, "role")
+                   ? output_misuse(&cli->output,
+                                   "--role chooses between two users of one name: also give USER")
+                   : list_all(cli, token);
     }
     status = rights_ask_user(cli, token, &user);
     if (status == EXIT_DONE) {
@@ -130,11 +132,8 @@ int rights_show_list(struct cli *cli)
 /* ---- keys ---- */
 
 /* The security officer may not ask about keys, so a password in the environment does not count. */
-static int open_for_key(struct cli *cli, const char *key, struct quadhsm_token **token)
+static int open_for_key(struct cli *cli, struct quadhsm_token **token)
 {
-    if (key[0] == '\0') {
-        return output_misuse(&cli->output, "KEY is empty: give the id of a key without a label");
-    }
     if (cli_role_variable(QUADHSM__ROLE__ROLE_SO) != NULL && !cli_given(cli, "user") &&
         !cli_given(cli, "password-file")) {
         return cli_open_logged_in(cli, QUADHSM_PO, token);
@@ -234,7 +233,7 @@ int rights_show_who(struct cli *cli)
     const char *key = options_argument(&cli->options, 0);
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     SCOPED(user_pages_close) struct user_pages pages = {0};
-    int status = open_for_key(cli, key, &token);
+    int status = open_for_key(cli, &token);
 
     if (status == EXIT_DONE) {
         status = ask_all(cli, token, key, &pages);
@@ -358,7 +357,7 @@ int rights_show_explain(struct cli *cli)
     int status = read_mechanism(cli, &explain);
 
     if (status == EXIT_DONE) {
-        status = open_for_key(cli, explain.key, &token);
+        status = open_for_key(cli, &token);
     }
     if (status == EXIT_DONE) {
         status = rights_ask_user(cli, token, &user);
