@@ -53,8 +53,10 @@ static QH_RESULT choose_purpose(const struct object_context *context, const stru
         return QH_OK;
     }
     due->purpose = due->asked != PURPOSE_NONE ? due->asked : before;
-    if (due->purpose == PURPOSE_NONE) {
-        due->purpose = key_gate_purpose(context->partition, is_limited, key);
+    /* In a change that is built again, @key already has the purpose that was due before. */
+    if (due->purpose == PURPOSE_NONE && (context->partition->rules.fixed_keys || is_limited) &&
+        fixed_purpose(key, true) != PURPOSE_NONE) {
+        due->purpose = PURPOSE_GENERAL;
     }
     if ((purpose_groups(due->purpose) & ~purpose_groups(before)) != 0) {
         *ret_detail = explain_text("the key has the purpose %s, and so does its successor: leave "
