@@ -31,6 +31,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_nested.c \
 	src/hsm/gate/fixed.c src/hsm/gate/fixed.h \
 	src/hsm/gate/group.c src/hsm/gate/group.h \
+	src/hsm/gate/tombstone.c src/hsm/gate/tombstone.h \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
 	src/hsm/reseal/convert.c \
 	src/hsm/reseal/exposure.c src/hsm/reseal/exposure.h \

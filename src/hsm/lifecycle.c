@@ -59,7 +59,12 @@ static int64_t day_of(const uint8_t digits[sizeof(CK_DATE)])
     return 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + number % 100;
 }
 
-/* The days from a date of @key to today in UTC. An empty date gives 0. */
+int64_t lifecycle_days_since(const uint8_t date[sizeof(CK_DATE)], uint64_t now_unix_s)
+{
+    return day_of((const uint8_t *)"19700101") + (int64_t)(now_unix_s / 86400u) - day_of(date);
+}
+
+/* An empty date gives 0. */
 static int64_t days_since(const struct object *key, CK_ATTRIBUTE_TYPE type, uint64_t now_unix_s)
 {
     const struct attribute *date = object_attribute(key, type);
@@ -67,8 +72,7 @@ static int64_t days_since(const struct object *key, CK_ATTRIBUTE_TYPE type, uint
     if (date == NULL || date->value.size != sizeof(CK_DATE)) {
         return 0;
     }
-    return day_of((const uint8_t *)"19700101") + (int64_t)(now_unix_s / 86400u) -
-           day_of(date->value.base);
+    return lifecycle_days_since(date->value.base, now_unix_s);
 }
 
 static const char *why_not(const struct object *key, enum object_use use, uint64_t now_unix_s)

@@ -24,6 +24,9 @@ bool lifecycle_is_used(const struct object *object);
 /* The value of CKA_QUADHSM_TAGS. It is empty if there is none, or if @object is NULL. */
 struct bytes lifecycle_tags(const struct object *object);
 
+/* The days from a CK_DATE to today in UTC. */
+int64_t lifecycle_days_since(const uint8_t date[sizeof(CK_DATE)], uint64_t now_unix_s);
+
 /* May @key do this now? Errors: QH_EKEYUSE, with *ret_why. */
 QH_RESULT lifecycle_may(const struct object *key, enum object_use use, uint64_t now_unix_s,
                         const char **ret_why);

@@ -119,6 +119,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/soundness.c src/node/jobs/soundness.h \
 	src/node/jobs/successors.c \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
+	src/node/jobs/tombstones.c src/node/jobs/tombstones.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \
 	src/node/jobs/watch.c src/node/jobs/watch.h \
@@ -168,6 +169,7 @@ libqh_node_a_SOURCES = \
 	src/node/member/member_query.c src/node/member/member_query.h \
 	src/node/member/node_state.h \
 	src/node/member/witness_signature.c src/node/member/witness_signature.h \
+	src/node/object/bury.c src/node/object/bury.h \
 	src/node/object/edits.c src/node/object/edits.h \
 	src/node/object/handle_find.c \
 	src/node/object/handle_hand_out.c \
@@ -268,6 +270,7 @@ libqh_node_a_SOURCES = \
 	src/node/view/view_find.c \
 	src/node/view/view_index.c src/node/view/view_index.h \
 	src/node/view/view_object.h \
+	src/node/view/view_lineage.c src/node/view/view_lineage.h \
 	src/node/view/view_named.c src/node/view/view_named.h \
 	src/node/view/view_origin.c src/node/view/view_origin.h \
 	src/node/view/view_private.h \

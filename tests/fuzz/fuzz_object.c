@@ -5,7 +5,20 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "hsm/gate/tombstone.h"
 #include "hsm/object_origin.h"
+
+static void try_tombstone(struct bytes value)
+{
+    const struct tombstone tombstone = tombstone_decode(value);
+    uint8_t room[TOMBSTONE_SIZE];
+    const char *why;
+
+    QH_ASSERT(value.size < sizeof room ||
+              memcmp(tombstone_encode(&tombstone, room).base, value.base, sizeof room) == 0);
+    QH_ASSERT(tombstone_may(&tombstone, OBJECT_SIGN, tombstone.since_unix_s, &why) == QH_OK ||
+              tombstone_exceeds(&tombstone, &(struct tombstone){0}));
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -220,6 +233,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     QH_ASSERT(secret_setup() == QH_OK);
     try_decode((struct bytes){data, size});
+    try_tombstone((struct bytes){data, size});
     bytes_reader_init(&reader, data, size);
     try_templates(&reader);
     return 0;

@@ -161,17 +161,17 @@ class Row(NamedTuple):
     restriction: dict[str, Value]
     goals: list[Goal]
     binds_earlier: bool = True  # also the descendants from before the restriction
-    outlasts: bool = False  # it binds the later descendants also when the key is destroyed
+    is_stored: bool = True
 
 
 GUARD = flags("WRAP_WITH_TRUSTED")
 LEAVES: list[Goal] = [leaves_without_trust, leaves_in_a_stream, leaves_behind_known_bytes]
 ENDS: list[dict[str, Value]] = [flags("DISABLED"), {"STATE": "DEACTIVATED"}, {"STATE": "COMPROMISED"}]
 ROWS = [
-    Row("a wrapping key", partial(make_aes, "WRAP"), flags("TRUSTED"), [decrypts, unwraps], binds_earlier=False, outlasts=True),
-    Row("a stored key", partial(make_aes, "EXTRACTABLE"), GUARD, LEAVES, outlasts=True),
-    Row("a session key", partial(make_aes, "EXTRACTABLE", token=False), GUARD, LEAVES, binds_earlier=False),
-    Row("a stored key", partial(make_aes, "EXTRACTABLE"), flags("EXTRACTABLE", False), LEAVES, outlasts=True),
+    Row("a wrapping key", partial(make_aes, "WRAP"), flags("TRUSTED"), [decrypts, unwraps], binds_earlier=False),
+    Row("a stored key", partial(make_aes, "EXTRACTABLE"), GUARD, LEAVES),
+    Row("a session key", partial(make_aes, "EXTRACTABLE", token=False), GUARD, LEAVES, binds_earlier=False, is_stored=False),
+    Row("a stored key", partial(make_aes, "EXTRACTABLE"), flags("EXTRACTABLE", False), LEAVES),
     *[Row("an AES key", partial(make_aes, "ENCRYPT"), end, [encrypts]) for end in ENDS],
     *[Row("an RSA key that only signs", make_rsa, end, [signs, signs_by_decrypting]) for end in ENDS]]
 
@@ -187,9 +187,9 @@ def check(row: Row) -> None:
     later = descendants(changed, "the key")
     keys = later | (earlier if row.binds_earlier else {})
     report(f"{title}: {len(keys)} descendants obey", [way for goal in row.goals for way in ways_to(goal, keys)])
-    if row.outlasts:
+    if row.is_stored:
         library.call("destroy", key.id)
-        report(f"{title}: they obey after it is destroyed", [way for goal in row.goals for way in ways_to(goal, later)])
+        report(f"{title}: they obey after it is destroyed", [way for goal in row.goals for way in ways_to(goal, keys)])
 
 
 def main() -> None:

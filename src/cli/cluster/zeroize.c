@@ -573,6 +573,8 @@ const struct command zeroize_commands[] = {
      "Unlike `quadhsm key destroy`, keeps no restorable copy, and makes all nodes remove the key\n"
      "from their logs and snapshots now. Reports what remains, and where. Also works on a\n"
      "destroyed key that could still be restored. Asks for the PIN of co.\n\n"
+     "The key's session copies in running applications end. Its stored copies stay, and keep its\n"
+     "restrictions.\n\n"
      "Without --whole, the command refuses a name with several versions, and a version with an\n"
      "HMAC key. If several live or destroyed keys fit, it lists their ids.",
      "quadhsm zeroize key signing --partition payments", key_options, cli_co_options, run_key},

@@ -448,7 +448,10 @@ const struct command key_commands[] = {
      "A name or its label means all its versions, and NAME:vN or an id one. Copies of the key\n"
      "stop as well.",
      "quadhsm key disable data --partition payments", NULL, common_options, keystate_run_disable},
-    {"key", "enable", "NAME|LABEL|ID", 1, 1, "Undo `quadhsm key disable`.", NULL,
+    {"key", "enable", "NAME|LABEL|ID", 1, 1, "Undo `quadhsm key disable`.",
+     "A stored copy of a destroyed key keeps that key's restrictions. Enabling the copy lifts "
+     "those\n"
+     "that could be lifted from the key: disabled, not active yet, dates and minimum versions.",
      "quadhsm key enable data --partition payments", NULL, common_options, keystate_run_enable},
     {"key", "state", "LABEL|ID STATE", 2, 2, "Activate a key, or end its use for new data.",
      "STATE is active, deactivated or compromised. In the last two a key only decrypts and\n"
@@ -459,7 +462,7 @@ const struct command key_commands[] = {
      "The key can then no longer be wrapped or read, and its other uses stay. A name or its label\n"
      "means all its versions and those that rotations make later, and NAME:vN or an id one.\n"
      "Asks first, unless --yes is given.\n\n"
-     "Copies of the key are bound for as long as the key exists. The command names other stored\n"
+     "Copies of the key are bound, also after it is destroyed. The command names other stored\n"
      "keys that are extractable and seem to have the same value. It changes neither destroyed\n"
      "versions nor backups, so repeat it after restoring a key.",
      "quadhsm key restrict signing --partition payments", destroy_options, common_options,

@@ -102,8 +102,8 @@ static int change_all(struct restricting *restricting, const struct objects *key
     return EXIT_DONE;
 }
 
-/* The restriction binds a copy only while @object exists, and binds neither the source of @object
- * nor a second import. Two secret keys can share a check value by chance, so this only warns. */
+/* The restriction binds neither the source of @object nor a second import. Two secret keys can
+ * share a check value by chance, so this only warns. */
 static int warn_of_twins(struct restricting *restricting, const struct quadhsm_object *object)
 {
     bool is_secret = attrlist_class_is(object, CKO_SECRET_KEY);

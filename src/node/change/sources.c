@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "hsm/gate/tombstone.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "node/view/view_named.h"
@@ -45,6 +46,8 @@ static bool compare_object(struct comparison *comparison, const uint8_t id[OBJEC
 
     if (head != NULL) {
         (void)compare_record(comparison, record_key_object(partition->id, head->id));
+    } else if (found == NULL) {
+        (void)compare_record(comparison, tombstone_key(partition->id, id));
     }
     return compare_record(comparison, record_key_object(partition->id, id));
 }

@@ -206,7 +206,7 @@ static QH_RESULT build_surplus(const struct node *node, const struct store *stor
 
 /* ---- objects without a partition ---- */
 
-static bool is_gone(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE])
+bool sweep_is_gone(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE])
 {
     struct record_key key = record_key_partition(partition);
     struct store_record record;
@@ -230,7 +230,7 @@ static bool find_orphan(const struct store *store, uint8_t ret_partition[PARTITI
         if (!record_key_is_object(record_key_bytes(&found), &partition, &object)) {
             return false;
         }
-        if (is_gone(store, partition)) {
+        if (sweep_is_gone(store, partition)) {
             memcpy(ret_partition, partition, PARTITION_ID_SIZE);
             return true;
         }
@@ -291,7 +291,7 @@ static bool visit_destroyed(void *data, const struct store_record *record)
     if (search->partition == NULL ||
         memcmp(search->partition, trash.partition, PARTITION_ID_SIZE) != 0) {
         search->partition = trash.partition;
-        search->gone = is_gone(search->store, trash.partition);
+        search->gone = sweep_is_gone(search->store, trash.partition);
     }
     if (search->gone) {
         change_delete(search->list, record->key);
@@ -332,7 +332,7 @@ static QH_RESULT build_users(const struct node *node, const struct store *store,
         struct record_key key = record_key_user(user->id);
         struct record_key logins = record_key_logins(user->id, (uint32_t)user->role);
 
-        if (!hsm_role_is_of_cluster(user->role) && is_gone(store, user->partition)) {
+        if (!hsm_role_is_of_cluster(user->role) && sweep_is_gone(store, user->partition)) {
             change_compare(list, TXN_ABSENT, record_key_bytes(&partition), 0);
             change_delete(list, record_key_bytes(&key));
             change_delete(list, record_key_bytes(&logins));
@@ -352,7 +352,7 @@ static QH_RESULT build_issuers(const struct node *node, const struct store *stor
         struct record_key partition = record_key_partition(issuer->partition);
         struct record_key key = record_key_issuer(issuer->id);
 
-        if (is_gone(store, issuer->partition)) {
+        if (sweep_is_gone(store, issuer->partition)) {
             change_compare(list, TXN_ABSENT, record_key_bytes(&partition), 0);
             change_delete(list, record_key_bytes(&key));
             return QH_OK;

@@ -23,6 +23,9 @@
 extern const struct job_type sweep_job;         /* the work that needs no time */
 extern const struct job_type sweep_expired_job; /* removes the records whose time is over */
 
+/* Is the partition neither in use nor in the trash? */
+bool sweep_is_gone(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE]);
+
 /* Build the change of the next step. If @node is NULL, no event is recorded and no user is removed.
  * Otherwise call this inside view_enter().
  * Errors: QH_ENOTFOUND (there is nothing to do), those of audit_own_put(). */

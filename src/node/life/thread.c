@@ -35,6 +35,7 @@
 #include "node/jobs/names.h"
 #include "node/jobs/soundness.h"
 #include "node/jobs/sweep.h"
+#include "node/jobs/tombstones.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
 #include "node/control/wear.h"
@@ -60,10 +61,10 @@ static const struct job_type *const jobs[] = {
     &adopt_job,          &client_seen_job, /* after the certificates, whose check makes it write */
     &left_out_job,       &zeroize_job,         &repair_job,
     &prefer_job,         &rotation_job,        &sweep_expired_job,
-    &soundness_job,      &wear_count_job,      &wear_sweep_job,
-    &zero_iv_job,        &credentials_job,     &concerns_job,
-    &founding_job,       &successors_job,      &overload_job,
-    &login_clear_job,    &former_keys_job,
+    &tombstones_job,     &soundness_job,       &wear_count_job,
+    &wear_sweep_job,     &zero_iv_job,         &credentials_job,
+    &concerns_job,       &founding_job,        &successors_job,
+    &overload_job,       &login_clear_job,     &former_keys_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

@@ -360,11 +360,14 @@ static void answer(const struct control *control, const struct waiting *waiting,
         zeroize_report_add(report,
                            "copies inside: keys that were copied from it or imported again; "
                            "check `quadhsm key list` and `quadhsm key deleted`");
+        if (!view_allows(control->node->view, FEATURE_FIXED_KEYS)) {
+            zeroize_report_add(report, "session copies: nodes of an older version still use them; "
+                                       "upgrade all nodes, or restart the applications");
+        }
     }
     zeroize_report_add(report,
-                       "copies outside: keys that were exported or wrapped, files that they "
-                       "were imported from, and session objects that applications have "
-                       "copied; the cluster does not know of them");
+                       "copies outside: keys that were exported or wrapped, and files that they "
+                       "were imported from; the cluster does not know of them");
     request_answer(request, QH_OK, NULL);
 }
 

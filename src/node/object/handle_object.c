@@ -13,6 +13,7 @@
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/audit/details.h"
+#include "node/object/bury.h"
 #include "node/object/labels.h"
 #include "node/object/parts.h"
 #include "node/object/shapes.h"
@@ -54,6 +55,7 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
         err = parts_remove(&edits, destroy->id.data, ret_detail);
     }
     if (err == QH_OK) {
+        bury_destroyed(&context, store, destroy->id.data, changes);
         err = edits_commit(&edits, changes);
     }
     if (err == QH_OK) {
@@ -274,6 +276,11 @@ static QH_RESULT check_trust(const struct object_context *context, const struct 
     return QH_OK;
 }
 
+static bool enables(const Quadhsm__SetAttributes *set)
+{
+    return !object_answer_flag(set->template_, set->n_template_, CKA_QUADHSM_DISABLED, true);
+}
+
 /* Open the object that the request names, as the store has it, and write the changed object
  * back. */
 static enum qh_err build_set(struct request *request, const struct store *store,
@@ -322,6 +329,9 @@ static enum qh_err build_set(struct request *request, const struct store *store,
 
         audit_object_changes(object, changed, details);
         err = audit_details_replace(request, details);
+    }
+    if (err == QH_OK && enables(request->message->set_attributes)) {
+        err = bury_waive(&context, store, &changed, changes);
     }
     if (err == QH_OK) {
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);

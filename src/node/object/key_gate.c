@@ -191,39 +191,43 @@ static QH_RESULT check_state(const struct question *question)
 
 /* An officer trusts a secret key to wrap others because it cannot open what it has wrapped. A key
  * with the same bytes must not do so either. */
-static bool betrays_trust(const struct object *origin, enum object_use use)
+static bool betrays_trust(unsigned origin_flags, enum object_use use)
 {
-    return object_was_trusted(origin) &&
-           ((use == OBJECT_DECRYPT && !object_flag(origin, CKA_DECRYPT)) ||
-            (use == OBJECT_UNWRAP && !object_flag(origin, CKA_UNWRAP)));
+    return (origin_flags & TOMBSTONE_TRUSTED) != 0 &&
+           ((use == OBJECT_DECRYPT && (origin_flags & TOMBSTONE_NO_DECRYPT) != 0) ||
+            (use == OBJECT_UNWRAP && (origin_flags & TOMBSTONE_NO_UNWRAP) != 0));
 }
 
 /* The state of a signing key may forbid signatures. */
-static bool signs_raw(const struct object *origin, const struct key_wish *wish)
+static bool signs_raw(unsigned origin_flags, const struct key_wish *wish)
 {
-    return decrypts_raw(wish) && !object_flag(origin, CKA_DECRYPT);
+    return decrypts_raw(wish) && (origin_flags & TOMBSTONE_NO_DECRYPT) != 0;
 }
 
 static QH_RESULT check_origins(const struct question *question)
 {
     const struct directory_partition *partition = question->partition;
+    const struct view *view = question->request->node->view;
     enum object_use use = question->wish->use;
     struct origins origins;
     enum qh_err err = QH_OK;
 
     object_origins(question->key, &origins);
     for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
-        const struct view_object *found =
-            view_object(question->request->node->view, partition->id, origins.list[i].id);
+        const uint8_t *id = origins.list[i].id;
+        const struct view_object *found = view_object(view, partition->id, id);
+        unsigned flags = found != NULL
+                             ? tombstone_flags_of(found->object)
+                             : view_origin_remains(view, partition->id, question->key, id).flags;
 
         if (found != NULL && found->object->is_private &&
             !is_user(question->request->ticket.role)) {
             err = QH_ENOLOGIN; /* Older nodes derived public twins of private keys. */
-        } else if (found != NULL && betrays_trust(found->object, use)) {
+        } else if (betrays_trust(flags, use)) {
             err =
                 refuse(question, QH_EKEYUSE,
                        "it holds the bytes of a trusted key that may not do this: use another key");
-        } else if (found != NULL && signs_raw(found->object, question->wish)) {
+        } else if (signs_raw(flags, question->wish)) {
             err = refuse(question, QH_EKEYUSE,
                          "it is a copy of a key that may not decrypt, and CKM_RSA_X_509 could "
                          "sign: use a padding");

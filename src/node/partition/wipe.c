@@ -4,6 +4,8 @@
  *      ^                     |                            |
  *      +---------------------+----------------------------+  a transaction was refused
  *
+ * The tombstone of a version needs the settings of its name, so name objects go in a second scan.
+ *
  * The partition's record holds the id of the request that started this, and every transaction
  * compares this record. If another change modifies the record, the transactions are refused. They
  * are then built again, provided that the id is still there. The id also survives the failure of
@@ -13,10 +15,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
+#include "hsm/named.h"
 #include "hsm/record.h"
 #include "node/control/change_list_private.h"
 #include "node/control/control.h"
 #include "node/control/trash.h"
+#include "node/object/bury.h"
 #include "node/object/to_trash.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -27,6 +32,8 @@ struct wipe { /* request->state */
     bool ending;  /* the transaction in flight removes the id from the record */
     bool scanned; /* every object was examined */
     bool refused;
+    bool has_names;      /* the scan has met a name object */
+    bool takes_names;    /* this is the second scan */
     bool is_trash_clear; /* no outdated record there would outlast its object's new one */
     struct to_trash_search outdated;
     enum qh_err err;          /* the first error */
@@ -71,7 +78,7 @@ static QH_RESULT propose(struct wipe *wipe, struct change_list *list)
 }
 
 struct batch {
-    const struct wipe *wipe;
+    struct wipe *wipe;
     uint64_t until_unix_s; /* the objects stay in the trash until then; 0: no trash */
     struct record_key keys[WIPE_DELETES_MAX];
     unsigned count, visits;
@@ -79,7 +86,7 @@ struct batch {
     struct record_key last;
 };
 
-/* Moving an object to the trash takes two writes, and its value adds to the transaction. */
+/* An object takes one write, one for its tombstone, and one for its value in the trash. */
 static bool is_full(const struct batch *batch)
 {
     return batch->until_unix_s > 0
@@ -88,7 +95,7 @@ static bool is_full(const struct batch *batch)
 }
 
 /* An object that does not open may be destroyed, as in a request to destroy a single object. */
-static bool may_go(const struct wipe *wipe, const struct store_record *record)
+static bool may_go(struct wipe *wipe, const struct store_record *record)
 {
     const struct view_object *found;
     const uint8_t *partition, *id;
@@ -97,6 +104,10 @@ static bool may_go(const struct wipe *wipe, const struct store_record *record)
         return false;
     }
     found = view_object(wipe->request->node->view, partition, id);
+    if (found != NULL && named_is_head(found->object) && !wipe->takes_names) {
+        wipe->has_names = true;
+        return false;
+    }
     return found == NULL || object_flag(found->object, CKA_DESTROYABLE);
 }
 
@@ -118,44 +129,59 @@ static bool visit_object(void *data, const struct store_record *record)
 
 /* A repeated request may run at another node meanwhile. Without the compare, both nodes would put
  * the object into the trash, under different times. */
-static void remove_object(const struct wipe *wipe, const struct record_key *key,
-                          uint64_t until_unix_s, struct change_list *list)
+static void remove_object(const struct object_context *context, const struct store *store,
+                          const struct record_key *key, uint64_t until_unix_s,
+                          struct change_list *list)
 {
     const uint8_t *partition, *id;
     struct store_record record;
 
-    if (until_unix_s > 0 && store_get(store_of(wipe), record_key_bytes(key), &record) &&
-        record_key_is_object(record_key_bytes(key), &partition, &id)) {
+    QH_ASSERT(store_get(store, record_key_bytes(key), &record));
+    QH_ASSERT(record_key_is_object(record.key, &partition, &id));
+    change_compare(list, TXN_AT_REVISION, record.key, record.mod_revision);
+    bury_destroyed(context, store, id, list);
+    if (until_unix_s > 0) {
         struct record_key in_trash = record_key_destroyed(until_unix_s, partition, id);
 
-        change_compare(list, TXN_AT_REVISION, record.key, record.mod_revision);
         change_put(list, record_key_bytes(&in_trash), record.value);
     }
-    change_delete(list, record_key_bytes(key));
+    change_delete(list, record.key);
 }
 
-/* Propose to destroy the next objects, starting after the previous batch. */
-static QH_RESULT propose_batch(struct wipe *wipe)
+/* Destroy the next objects, starting after the previous batch. */
+static QH_RESULT build_batch(struct wipe *wipe, struct change_list *list)
 {
     struct record_key prefix = record_prefix_objects(wipe->request->message->partition.data);
     struct batch batch = {.wipe = wipe};
-    struct change_list list = {.err = QH_OK};
+    struct object_context context;
+    VIEW_SCOPED;
+    enum qh_err err = object_context_open(wipe->request, &context);
 
-    view_enter();
+    if (err != QH_OK) {
+        return err;
+    }
     batch.until_unix_s = trash_until_unix_s(wipe->request->node);
     store_scan(store_of(wipe), record_key_bytes(&prefix), record_key_bytes(&wipe->after),
                visit_object, &batch);
-    view_leave();
     if (batch.last.size == 0) {
         wipe->scanned = true;
         return QH_OK;
     }
     wipe->after = batch.last;
-    if (batch.count == 0) {
-        return QH_OK;
-    }
     for (unsigned i = 0; i < batch.count; i++) {
-        remove_object(wipe, &batch.keys[i], batch.until_unix_s, &list);
+        remove_object(&context, store_of(wipe), &batch.keys[i], batch.until_unix_s, list);
+    }
+    return list->err;
+}
+
+static QH_RESULT propose_batch(struct wipe *wipe)
+{
+    struct change_list list = {.err = QH_OK};
+    enum qh_err err = build_batch(wipe, &list);
+
+    if (err != QH_OK || list.count == 0) {
+        change_list_clear(&list);
+        return err;
     }
     return propose(wipe, &list);
 }
@@ -252,10 +278,15 @@ static QH_RESULT step(struct wipe *wipe, bool *ret_done, bool *ret_later)
     if (!wipe->scanned && !wipe->refused) {
         err = scan(wipe, ret_later);
     }
-    if (err == QH_OK && wipe->scanned && wipe->in_flight == 0 && !wipe->ending) {
-        err = propose_end(wipe, (Qhrec__Partition *)message);
+    if (err != QH_OK || !wipe->scanned || wipe->in_flight > 0 || wipe->ending) {
+        return err;
     }
-    return err;
+    if (wipe->has_names && !wipe->takes_names) {
+        start_again(wipe);
+        wipe->takes_names = *ret_later = true;
+        return QH_OK;
+    }
+    return propose_end(wipe, (Qhrec__Partition *)message);
 }
 
 static void tick(struct wipe *wipe)

@@ -6,8 +6,8 @@
 
 #include "node/request/request.h"
 
-#define WIPE_DELETES_MAX 48u        /* objects per transaction without the trash */
-#define WIPE_TRASH_MAX 30u          /* objects per transaction with the trash */
+#define WIPE_DELETES_MAX 30u        /* objects per transaction without the trash */
+#define WIPE_TRASH_MAX 20u          /* objects per transaction with the trash */
 #define WIPE_TRASH_SIZE_MAX 110000u /* bytes of their values; the last object may exceed it */
 #define WIPE_IN_FLIGHT_MAX 8u       /* transactions at once: they share entries of the log */
 #define WIPE_VISITS_MAX 512u        /* objects looked at for one transaction */

@@ -17,6 +17,7 @@
 #include "node/control/control.h"
 #include "node/control/trash_index.h"
 #include "node/life/zeroize.h"
+#include "node/object/bury.h"
 #include "node/object/parts.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
@@ -149,6 +150,7 @@ static QH_RESULT remove_key(struct request *request, struct edits *edits, Protob
         *ret_detail = "nothing was destroyed, because the key is in use again: zeroize it as co";
         return QH_EREFUSED;
     }
+    bury_zeroized(&edits->context, edits->store, id.data, list);
     return name_destroyed(request->response->kept, id, object, NULL);
 }
 

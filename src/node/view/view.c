@@ -39,7 +39,7 @@ struct view_loading {
     struct store_view *records;
     enum qh_err err;
     /* Only for the control thread. */
-    struct record_key *written; /* the objects that were written after @records was frozen */
+    struct record_key *written; /* objects and tombstones, since @records was frozen */
     size_t written_count;
     bool outdated; /* @written does not tell all changes */
 };
@@ -330,7 +330,8 @@ static void replace_directory(struct view *view, struct view_state *state,
     view_rcu_later(&old->rcu, release_directory);
 }
 
-static void apply_object(struct view *view, struct view_state *state, const struct store *store,
+/* @key is that of an object or a tombstone. */
+static void apply_record(struct view *view, struct view_state *state, const struct store *store,
                          struct bytes key)
 {
     const uint8_t *partition, *id;
@@ -338,6 +339,7 @@ static void apply_object(struct view *view, struct view_state *state, const stru
     struct store_record record;
 
     if (!record_key_is_object(key, &partition, &id)) {
+        require(view_lineage_update(view_index_own_lineage(state->index), store, key));
         return;
     }
     if (store_get(store, key, &record)) {
@@ -353,13 +355,14 @@ static void apply_object(struct view *view, struct view_state *state, const stru
     }
 }
 
-static void note_written(struct view_loading *loading, const uint8_t *partition, const uint8_t *id)
+static void note_written(struct view_loading *loading, struct bytes key)
 {
     if (!ARRAY_GROW(loading->written, loading->written_count)) {
         loading->outdated = true;
         return;
     }
-    loading->written[loading->written_count++] = record_key_object(partition, id);
+    memcpy(loading->written[loading->written_count].base, key.base, key.size);
+    loading->written[loading->written_count++].size = key.size;
 }
 
 /* The mark of a restored partition is made together with the partition's record. Its many updates
@@ -390,13 +393,14 @@ void view_applied(struct view *view, const struct store *store, struct bytes tra
     for (unsigned i = 0; i < txn.write_count; i++) {
         const uint8_t *partition, *id;
 
-        if (!record_key_is_object(txn.writes[i].key, &partition, &id)) {
+        if (!record_key_is_object(txn.writes[i].key, &partition, &id) &&
+            !tombstone_is_key(txn.writes[i].key, &partition, &id)) {
             continue;
         }
         if (state->keyring != NULL) {
-            apply_object(view, state, store, txn.writes[i].key);
+            apply_record(view, state, store, txn.writes[i].key);
         } else if (view->loading != NULL) {
-            note_written(view->loading, partition, id);
+            note_written(view->loading, txn.writes[i].key);
         }
     }
     atomic_store_explicit(&view->damaged, state->damaged, memory_order_relaxed);
@@ -459,6 +463,9 @@ void view_loading_run(struct view_loading *loading)
     size_t count = state->keyring != NULL ? store_view_count(loading->records, prefix) : 0;
 
     loading->err = view_index_new(count, &state->index);
+    if (loading->err == QH_OK && state->keyring != NULL) {
+        loading->err = view_lineage_load(view_index_own_lineage(state->index), loading->records);
+    }
     if (loading->err == QH_OK && count > 0) {
         loading->err = view_bulk_load(state->index, loading->records, load_record, loading);
         sodium_memzero(secret_bytes(loading->view->room), secret_size(loading->view->room));
@@ -534,7 +541,7 @@ static void catch_up(struct view_loading *loading, const struct store *store)
 {
     replace_directory(loading->view, loading->state, store);
     for (size_t i = 0; i < loading->written_count; i++) {
-        apply_object(loading->view, loading->state, store, record_key_bytes(&loading->written[i]));
+        apply_record(loading->view, loading->state, store, record_key_bytes(&loading->written[i]));
     }
 }
 

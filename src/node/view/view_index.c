@@ -63,6 +63,7 @@ struct grave {
 struct view_index {
     struct view_table entries, lines, graves, tags;
     struct view_commons commons;
+    struct view_lineage lineage;
     struct view_line *recent[VIEW_LINES];  /* the most recently used line of each kind, or NULL */
     struct grave *oldest[VIEW_GRAVES_MAX]; /* a ring */
     unsigned grave_next;
@@ -465,6 +466,7 @@ QH_RESULT view_index_new(size_t object_count, struct view_index **ret_index)
         view_table_open(&index->lines, 2 * object_count, view_table_release) != QH_OK ||
         view_table_open(&index->graves, 0, view_table_release) != QH_OK ||
         view_table_open(&index->tags, 0, view_table_release) != QH_OK ||
+        view_lineage_open(&index->lineage) != QH_OK ||
         view_commons_open(&index->commons) != QH_OK) {
         view_index_free(index);
         return QH_ENOMEM;
@@ -482,6 +484,7 @@ void view_index_free(struct view_index *index)
     view_table_close(&index->lines);
     view_table_close(&index->graves);
     view_table_close(&index->tags);
+    view_lineage_close(&index->lineage);
     view_table_close(&index->commons.table);
     free(index);
 }
@@ -497,6 +500,22 @@ static struct view_entry *own_entry(struct view_index *index, const struct objec
     return view_table_find_own(&index->entries, object_hash(index, key), match_entry, key);
 }
 
+static QH_RESULT add_to_tables(struct view_index *index, const struct view_entry *entry)
+{
+    enum qh_err err = view_tags_add(&index->tags, partition_of(entry), &entry->object);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    return view_lineage_add(&index->lineage, partition_of(entry), entry->object.object);
+}
+
+static void remove_from_tables(struct view_index *index, const struct view_entry *entry)
+{
+    view_tags_remove(&index->tags, partition_of(entry), &entry->object);
+    view_lineage_remove(&index->lineage, partition_of(entry), entry->object.object);
+}
+
 QH_RESULT view_index_add(struct view_index *index, struct view_entry *entry)
 {
     struct object_key key = {partition_of(entry), entry->object.id};
@@ -504,7 +523,7 @@ QH_RESULT view_index_add(struct view_index *index, struct view_entry *entry)
     enum qh_err err = find_lines(index, entry, &lines);
 
     if (err == QH_OK) {
-        err = view_tags_add(&index->tags, key.partition, &entry->object);
+        err = add_to_tables(index, entry);
     }
     if (err != QH_OK) {
         return err;
@@ -563,7 +582,7 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry)
         err = find_lines(index, entry, &lines);
     }
     if (err == QH_OK) {
-        err = view_tags_add(&index->tags, key.partition, &entry->object);
+        err = add_to_tables(index, entry);
     }
     if (err != QH_OK) {
         return err;
@@ -578,7 +597,7 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry)
                                    &entry->node) == &old->node);
     urcu_memb_read_unlock();
     unlink_all(index, &old_lines, old);
-    view_tags_remove(&index->tags, key.partition, &old->object);
+    remove_from_tables(index, old);
     view_common_drop(&index->commons, old->common);
     view_rcu_later(&old->rcu, release_entry);
     return QH_OK;
@@ -593,7 +612,7 @@ static void remove_entry(struct view_index *index, struct view_entry *entry)
     count_entry(&lines, entry, false);
     bury(index, entry);
     unlink_all(index, &lines, entry);
-    view_tags_remove(&index->tags, partition_of(entry), &entry->object);
+    remove_from_tables(index, entry);
     view_table_remove(&index->entries, &entry->node);
     view_common_drop(&index->commons, common);
 }
@@ -645,6 +664,16 @@ const struct view_line *view_index_line(const struct view_index *index,
     struct line_key key = {.partition = partition, .kind = kind, .value = value};
 
     return view_table_find(&index->lines, line_hash(index, &key), match_line, &key);
+}
+
+struct view_lineage *view_index_own_lineage(struct view_index *index)
+{
+    return &index->lineage;
+}
+
+const struct view_lineage *view_index_lineage(const struct view_index *index)
+{
+    return &index->lineage;
 }
 
 const struct view_table *view_index_tags(const struct view_index *index)

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "node/view/view_lineage.h"
 #include "node/view/view_object.h"
 #include "node/view/view_tags.h"
 #include "store/store.h"
@@ -57,6 +58,7 @@ void view_index_remove(struct view_index *index, const uint8_t partition[PARTITI
 /* Remove up to @count_max objects of a partition. Returns true if none is left. */
 bool view_index_remove_partition(struct view_index *index,
                                  const uint8_t partition[PARTITION_ID_SIZE], unsigned count_max);
+struct view_lineage *view_index_own_lineage(struct view_index *index);
 
 /* The readers' functions, inside view_enter(). */
 const struct view_object *view_index_object(const struct view_index *index,
@@ -67,6 +69,7 @@ const struct view_line *view_index_line(const struct view_index *index,
                                         const uint8_t partition[PARTITION_ID_SIZE],
                                         enum view_line_kind kind, struct bytes value);
 const struct view_table *view_index_tags(const struct view_index *index);
+const struct view_lineage *view_index_lineage(const struct view_index *index);
 uint64_t view_line_count(const struct view_line *line);
 /* Count the keys of a VIEW_LINE_ALL, as view_key_count() does. */
 uint64_t view_line_key_count(const struct view_line *line);

@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/explain.h"
 #include "hsm/lifecycle.h"
-#include "hsm/object_origin.h"
+#include "node/view/view_origin.h"
 
 const struct view_object *view_named_head(const struct view *view,
                                           const struct directory_partition *partition,
@@ -125,6 +125,11 @@ QH_RESULT view_named_may(const struct view *view, const struct directory_partiti
 
         if (found != NULL) {
             err = judge_one(view, partition, found->object, use, false, now_unix_s, ret_why);
+        } else {
+            struct tombstone remains =
+                view_origin_remains(view, partition->id, key, origins.list[i].id);
+
+            err = tombstone_may(&remains, use, now_unix_s, ret_why);
         }
     }
     return err;

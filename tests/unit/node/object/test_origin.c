@@ -252,7 +252,7 @@ START_TEST(a_later_restriction_of_the_origin_binds_any_descendant)
     (void)copy(&last, descendant, false);
     destroy(key);
     try_wrap(span(last.base, last.size), QH_EUNEXTRACTABLE);
-    try_wrap(descendant, QH_OK); /* it has only the marks that it was made with */
+    try_wrap(descendant, QH_EUNEXTRACTABLE);
 }
 END_TEST
 
