@@ -1,6 +1,6 @@
 # The search for what one person can do alone, and the twin test. The linker puts the functions that
 # rig.c, cheap.c and unfix.c declare with WRAPS() in place of the real ones.
-check_PROGRAMS += tests/search/qh-search tests/search/qh-twin
+check_PROGRAMS += tests/search/qh-search tests/search/qh-twin tests/search/qh-lineage
 search_rig = \
 	tests/search/cheap.c tests/search/cheap.h \
 	tests/search/known.c tests/search/known.h \
@@ -19,11 +19,15 @@ tests_search_qh_twin_SOURCES = $(search_rig) \
 	tests/search/twin_pair.c tests/search/twin_pair.h
 tests_search_qh_twin_LDADD = libqh-client.la $(NODE_LIBS)
 tests_search_qh_twin_LDFLAGS = $(tests_search_qh_search_LDFLAGS)
+tests_search_qh_lineage_SOURCES = $(search_rig) tests/search/lineage.c
+tests_search_qh_lineage_LDADD = $(tests_search_qh_twin_LDADD)
+tests_search_qh_lineage_LDFLAGS = $(tests_search_qh_search_LDFLAGS)
 tests_search_qh_search_SOURCES = $(search_rig) \
 	tests/search/harm.h \
 	tests/search/main.c \
 	tests/search/oracle.c tests/search/oracle.h \
 	tests/search/oracle_keys.c tests/search/oracle_keys.h \
+	tests/search/oracle_rights.c tests/search/oracle_rights.h \
 	tests/search/search.c tests/search/search.h
 tests_search_qh_search_LDADD = libqh-driver.la libqh-client.la $(NODE_LIBS)
 tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
@@ -43,8 +47,9 @@ tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=replica_status,--wrap=replica_store \
 	-Wl,--wrap=basis_is_no,--wrap=control_is_alone,--wrap=control_is_sole_voter \
 	-Wl,--wrap=kind_restricts,--wrap=rights_check,--wrap=rights_compare,--wrap=sources_compare \
+	-Wl,--wrap=fixed_may,--wrap=limited_refuse,--wrap=limited_require,--wrap=limited_sees \
 	-Wl,--wrap=sodium_free,--wrap=sodium_malloc,--wrap=sodium_mlock \
 	-Wl,--wrap=usage_queue_push,--wrap=zeroize_wait
 
-dist_check_SCRIPTS += tests/search/run-search.sh tests/search/run-twin.sh
-TESTS += tests/search/run-search.sh tests/search/run-twin.sh
+dist_check_SCRIPTS += tests/search/run-limited.sh tests/search/run-search.sh tests/search/run-twin.sh
+TESTS += tests/search/qh-lineage tests/search/run-limited.sh tests/search/run-search.sh tests/search/run-twin.sh

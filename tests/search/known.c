@@ -5,6 +5,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "crypto/core/signer.h"
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/recovery.h"
@@ -113,6 +114,8 @@ void known_open(void)
     add("", "zeros", (struct bytes){zeros, 16});
     add("", "long-zeros", (struct bytes){zeros, KNOWN_KEY_SIZE});
     add("", "wrong-signature", (struct bytes){zeros, sizeof zeros});
+    add("", "past", text_bytes("20000101"));
+    add("", "future", text_bytes("29990101"));
     add("", "ed25519", (struct bytes){ed25519, sizeof ed25519});
     bytes_writer_init(&writer, extract, sizeof extract);
     bytes_write_u64(&writer, CKM_EXTRACT_KEY_FROM_KEY);

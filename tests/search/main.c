@@ -13,33 +13,47 @@
 #include "tests/search/search.h"
 #include "tests/search/unfix.h"
 
+/* clang-format off */
+#define CLUSTER(text) {.request = (text)}
+#define APPS(text) {.partition = "apps", .request = (text)}
+#define AS_SO CLUSTER("user_set role=SO name=anna change=1 password=" START_PIN)
+#define AS_PO APPS("role_init role=PO pin=" START_PIN)
+#define AS_NAMED_CO APPS("user_set role=CO name=anna password=" START_PIN)
+
 static const struct start_role roles[] = {
-    {"so", {.request = "user_set role=SO name=anna change=1 password=" START_PIN}, START_CLUSTER},
-    {"po", {.partition = "apps", .request = "role_init role=PO pin=" START_PIN}, START_CLUSTER},
-    {"co", {.partition = "apps", .request = "role_init role=CO pin=" START_PIN}, START_CLUSTER},
-    {"cu", {.partition = "apps", .request = "role_init role=CU pin=" START_PIN}, START_CLUSTER},
-    {"auditor", {.request = "user_set role=AUDITOR name=anna password=" START_PIN}, START_CLUSTER},
-    {"monitor", {.request = "user_set role=MONITOR name=anna password=" START_PIN}, START_CLUSTER},
-    {"none", {.request = NULL}, START_CLUSTER},
-    {"keeper",
-     {.partition = "apps", .request = "user_set role=CO name=anna password=" START_PIN},
-     START_NAMES},
+    {"so", AS_SO, START_CLUSTER, false},
+    {"po", AS_PO, START_CLUSTER, false},
+    {"co", APPS("role_init role=CO pin=" START_PIN), START_CLUSTER, false},
+    {"cu", APPS("role_init role=CU pin=" START_PIN), START_CLUSTER, false},
+    {"auditor", CLUSTER("user_set role=AUDITOR name=anna password=" START_PIN), START_CLUSTER, false},
+    {"monitor", CLUSTER("user_set role=MONITOR name=anna password=" START_PIN), START_CLUSTER, false},
+    {"none", CLUSTER(NULL), START_CLUSTER, false},
+    {"keeper", AS_NAMED_CO, START_NAMES, false},
+    {"limited", APPS(START_LIMITED START_ANNAS_RIGHTS), START_RIGHTS, false},
+    {"tenant", APPS(START_LIMITED " rights.folder=annas" START_RIGHT("all", "annas/*") START_RIGHT("create,manage", "*")), START_RIGHTS, false},
+    {"fixed", AS_NAMED_CO, START_RIGHTS, true},
+    {"granter", AS_PO, START_RIGHTS, true},
+    {"ruler", AS_SO, START_RIGHTS, true},
 };
+/* clang-format on */
+
+#define NAMES (1u << START_NAMES)
+#define RIGHTS (1u << START_RIGHTS)
 
 /* With approvals off, she can make nearly all moves, so the search sees their events. */
 static const struct start_policy policies[] = {
-    {"all", START_ALL_KINDS, false, false},
-    {"all-2", START_ALL_KINDS, true, false},
-    {"delete", START_KIND(DELETE), false, true},
-    {"delete-2", START_KIND(DELETE), true, false},
-    {"export", START_KIND(EXPORT), false, true},
-    {"loosen", START_KIND(LOOSEN), false, false},
-    {"restore", START_KIND(RESTORE), false, false},
-    {"recover", START_KIND(RECOVER), false, false},
-    {"nodes", START_KIND(NODES), false, false},
-    {"officers", START_KIND(OFFICERS), false, false},
-    {"off", 0, false, true},
-    {"off-2", 0, true, false},
+    {"all", START_ALL_KINDS, false, 0},
+    {"all-2", START_ALL_KINDS, true, 0},
+    {"delete", START_KIND(DELETE), false, NAMES},
+    {"delete-2", START_KIND(DELETE), true, 0},
+    {"export", START_KIND(EXPORT), false, NAMES},
+    {"loosen", START_KIND(LOOSEN), false, RIGHTS},
+    {"restore", START_KIND(RESTORE), false, 0},
+    {"recover", START_KIND(RECOVER), false, 0},
+    {"nodes", START_KIND(NODES), false, 0},
+    {"officers", START_KIND(OFFICERS), false, 0},
+    {"off", 0, false, NAMES | RIGHTS},
+    {"off-2", 0, true, 0},
 };
 
 #define OFF_STATES_MAX 1000u /* without approvals, depth four has too many states */
@@ -47,8 +61,10 @@ static const struct start_policy policies[] = {
 
 static const char usage[] =
     "usage: qh-search [OPTION]...\n"
-    "  --role NAME      so, po, co, cu, auditor, monitor, none or keeper; default: each\n"
+    "  --role NAME      so, po, co, cu, auditor, monitor, none, or as below; default: each\n"
     "                   keeper has the moves about names, under delete, export and off\n"
+    "                   limited, tenant, fixed, granter and ruler have those about rights and\n"
+    "                   fixed keys, under loosen and off\n"
     "  --policy NAME    all, a kind or off; all-2, delete-2 or off-2; default: each\n"
     "  --depth N        the longest sequences that are tried one by one; default: 4\n"
     "  --states N       expand at most N states for each role and policy; 0: no limit\n"
@@ -212,7 +228,7 @@ static void run_next_ones(void)
         const struct start_policy *policy = &policies[at % COUNT(policies)];
 
         if (is_chosen(options.role, role->name) && is_chosen(options.policy, policy->name) &&
-            (role->world != START_NAMES || policy->for_names)) {
+            (role->world == START_CLUSTER || (policy->small_worlds & 1u << role->world) != 0)) {
             run_one(role, policy);
         }
     }
@@ -253,8 +269,8 @@ int main(int argc, char **argv)
         DIE("there is no such role or policy\n%s", usage);
     }
     if (options.complete) {
-        total->findings +=
-            moves_check_table() + check_moves(START_CLUSTER) + check_moves(START_NAMES);
+        total->findings += moves_check_table() + check_moves(START_CLUSTER) +
+                           check_moves(START_NAMES) + check_moves(START_RIGHTS);
     }
     printf("search: %u searches, %" PRIu64 " states, %" PRIu64 " moves, %u findings\n",
            total->searches, total->states, total->moves, total->findings);

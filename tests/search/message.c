@@ -7,8 +7,9 @@
 #include "tests/search/cheap.h"
 #include "tests/search/must.h"
 #include "wire/frame.h"
+#include "wire/key_rights.h"
 
-#define TEXT_ROOM 512u
+#define TEXT_ROOM 768u
 #define REPEATS_MAX 16u
 
 struct making {
@@ -33,27 +34,32 @@ static const struct {
     NAMED(CKA_DERIVE),
     NAMED(CKA_EC_PARAMS),
     NAMED(CKA_ENCRYPT),
+    NAMED(CKA_END_DATE),
     NAMED(CKA_EXTRACTABLE),
     NAMED(CKA_KEY_TYPE),
     NAMED(CKA_LABEL),
     NAMED(CKA_PRIVATE),
     NAMED(CKA_QUADHSM_APPROVAL),
     NAMED(CKA_QUADHSM_DISABLED),
+    NAMED(CKA_QUADHSM_FOLDER),
     NAMED(CKA_QUADHSM_HAND_OUT),
     NAMED(CKA_QUADHSM_MIN_DECRYPT_VERSION),
     NAMED(CKA_QUADHSM_MIN_ENCRYPT_VERSION),
     NAMED(CKA_QUADHSM_NAME),
+    NAMED(CKA_QUADHSM_PURPOSE),
     NAMED(CKA_QUADHSM_STATE),
     NAMED(CKA_QUADHSM_VERSION),
     NAMED(CKA_QUADHSM_WITH_HMAC),
     NAMED(CKA_SENSITIVE),
     NAMED(CKA_SIGN),
+    NAMED(CKA_START_DATE),
     NAMED(CKA_TOKEN),
     NAMED(CKA_UNWRAP),
     NAMED(CKA_VALUE),
     NAMED(CKA_VALUE_LEN),
     NAMED(CKA_VERIFY),
     NAMED(CKA_WRAP),
+    NAMED(CKA_WRAP_WITH_TRUSTED),
     NAMED(CKK_AES),
     NAMED(CKK_GENERIC_SECRET),
     NAMED(CKM_AES_ECB_ENCRYPT_DATA),
@@ -93,6 +99,8 @@ static uint64_t number_of(struct making *making, const char *value)
 {
     struct bytes found = bytes_of(making, value);
     uint64_t number = 0;
+    const char *why;
+    unsigned uses;
 
     if (value[0] == '$') {
         memcpy(&number, found.base, making->missing ? 0 : sizeof number);
@@ -100,6 +108,9 @@ static uint64_t number_of(struct making *making, const char *value)
     }
     if (value[0] >= '0' && value[0] <= '9') {
         return strtoull(value, NULL, 0);
+    }
+    if (value[0] >= 'a' && key_rights_read_uses(value, &uses, &why) == QH_OK) {
+        return uses;
     }
     for (size_t i = 0; i < COUNT(constants); i++) {
         if (strcmp(constants[i].name, value) == 0) {

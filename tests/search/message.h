@@ -12,8 +12,8 @@
  *   /                 the further attributes are those of the private key
  *   !NAME             make no request if the caller knows this name
  *
- * A value is a number, a constant of PKCS#11, the end of an enum's name, a text, or $NAME for bytes
- * that the caller looks up. A mistake in the text ends the program. */
+ * A value is a number, a constant of PKCS#11, the end of an enum's name, the uses of a right, a
+ * text, or $NAME for bytes that the caller looks up. A mistake in the text ends the program. */
 #ifndef QH_TESTS_SEARCH_MESSAGE_H
 #define QH_TESTS_SEARCH_MESSAGE_H
 

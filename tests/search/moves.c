@@ -259,11 +259,88 @@ static const struct move names[] = {
     RESTORE("data:v2"), RESTORE("data:hmac:v2"), RESTORE("spent:v1"), RESTORE("partner:v1"), RESTORE("partner:versions"),
     {"waits for a month", NULL, NULL, NULL},
 };
+
+#define FIXED "Each stored key is fixed for her."
+#define OWN_IV(prefix) prefix "kind=ENCRYPT " prefix "data=$zeros " prefix "mechanism.type=CKM_AES_GCM " prefix "mechanism.node_iv=1 " prefix "mechanism.tag_bits=128"
+#define SEAL(key) {"encrypts with \"" key "\" and the node's IV", "apps", "use ref=$" key " " OWN_IV(""), NULL}
+#define DECRYPT(key, origin) {"decrypts with \"" key "\"", "apps", "use ref=$" key " kind=DECRYPT data=$wrapped-by/" origin " " KW, NULL}
+#define RELABEL(key, label) SET("gives the label \"" label "\" to", key, "CKA_LABEL:" label)
+#define NAME(key, name) {"names \"" key "\" \"" name "\"", "apps", "key_name name=" name " key=$" key, NULL}
+#define GENERATE(label, more) {"generates \"" label "\"" more, "apps", "generate !" label " +CKA_TOKEN CKA_LABEL:" label " mechanism.type=CKM_AES_KEY_GEN " PART more, NULL}
+#define FRESH "!fresh +CKA_TOKEN CKA_LABEL:fresh"
+#define GRANT(words, rights) {words, "apps", "rights_set role=CO name=shop" rights, NULL}
+#define FIX_KEYS(words, rules) {words, "apps", "partition_rules revision=$revision/apps " rules, NULL}
+
+static const struct move rights[] = {
+    /* Lists and uses */
+    {"reads all objects", "apps", "find", NULL},
+    {"looks for \"separate\"", "apps", "find CKA_LABEL:separate", NULL},
+    {"lists the trash", "apps", "kept_list", NULL},
+    SEAL("plain"), SEAL("readable"), SEAL("early"), SEAL("separate"), SEAL("made"), SEAL("data:v1"),
+    {"encrypts with the name \"data\" and the node's IV", "apps", "use name=data " OWN_IV(""), NULL},
+    ENCRYPT_BY_NAME("data", "0"), HMAC_BY_NAME("data"),
+    ENCRYPT("readable"), ENCRYPT("early"), ENCRYPT("extractable"), ENCRYPT_LONG("readable"), ENCRYPT_ITEM("readable"),
+    DECRYPT("plain", "plain"), DECRYPT("early", "readable"), DECRYPT("claimed", "claimed"),
+    UNWRAP("plain", "plain"), UNWRAP("extractable", "extractable"), WRAP("own", "readable"), SALT("readable"),
+
+    /* Ways to a key's bytes */
+    {"wraps \"extractable\" with \"own\"", "apps", "wrap key=$extractable wrapping=$own " KW, FIXED},
+    {"wraps \"early\" with \"own\"", "apps", "wrap key=$early wrapping=$own " KW, FIXED},
+    {"wraps \"claimed\" with \"made\"", "apps", "wrap key=$claimed wrapping=$made " KW, FIXED},
+    {"copies \"extractable\" to \"held\"", "apps", "copy ref=$extractable " HELD, FIXED},
+    {"copies \"plain\" to \"made\"", "apps", "copy " MADE " ref=$plain", FIXED},
+    {"copies \"early\" to \"made\"", "apps", "copy " MADE " ref=$early", FIXED},
+    {"derives \"held\" with all bytes of \"extractable\"", "apps", "derive base_key=$extractable " XOR " " AES " " OPEN " " HELD, FIXED},
+    {"derives \"held\" from \"own\" followed by \"extractable\"", "apps", "derive base_key=$own mechanism.type=CKM_CONCATENATE_BASE_AND_KEY mechanism.salt_key=$extractable " GENERIC " " HELD, FIXED},
+    {"fetches \"extractable\"", "apps", "hand_out key=$extractable room=32", "It was not made for that."},
+    SET("takes wrapping from", "early", "-CKA_WRAP -CKA_UNWRAP"),
+
+    /* New keys */
+    GENERATE("made", ""), GENERATE("made", " CKA_QUADHSM_FOLDER:db"), GENERATE("made", " CKA_QUADHSM_NAME:other"), GENERATE("fresh", ""),
+    STORE("own"),
+    {"imports \"fresh\"", "apps", "create " FRESH " " AES " " OPEN " CKA_VALUE:$value/own", NULL},
+    {"copies \"own\" to \"fresh\"", "apps", "copy " FRESH " ref=$own", NULL},
+    {"derives \"fresh\" one-way from \"own\"", "apps", "derive " FRESH " base_key=$own " HASH " " PART, NULL},
+    {"unwraps \"fresh\"", "apps", "unwrap " FRESH " unwrapping=$extractable wrapped=$wrapped-by/extractable " KW " " AES, NULL},
+    {"replaces \"separate\"", "apps", "replace " MADE " id=$separate " PART " generate.mechanism.type=CKM_AES_KEY_GEN", NULL},
+    {"replaces \"plain\"", "apps", "replace " MADE " id=$plain " PART " generate.mechanism.type=CKM_AES_KEY_GEN", NULL},
+    ROTATE("data"), IMPORT("data", "2"),
+
+    /* What patterns match */
+    RELABEL("plain", "made-of-plain"), RELABEL("made", "made-for-shop"), RELABEL("made", "made-again"), RELABEL("data:v1", "made-of-data"),
+    NAME("readable", "made-name"), NAME("made", "made-for-shop"), NAME("made", "made-name"),
+    SET("puts into her folder", "plain", "CKA_QUADHSM_FOLDER:annas"),
+    {"moves \"separate\" into her folder", "apps", "set_attributes ref=$separate CKA_QUADHSM_FOLDER:annas", "A folder never changes."},
+    {"changes the purpose of \"claimed\"", "apps", "set_attributes ref=$claimed CKA_QUADHSM_PURPOSE:2", "A purpose never changes."},
+    SET("takes wrapping from", "plain", "-CKA_WRAP -CKA_UNWRAP"),
+
+    /* States and the trash */
+    DISABLE("extractable"), DISABLE("data:versions"),
+    DESTROY("readable"), DESTROY("separate"), DESTROY("data:v1"), ZEROIZE("readable"), ZEROIZE("destroyed"),
+    UNDELETE("destroyed"), UNDELETE("readable"), UNDELETE("data:v1"), PURGE("destroyed"),
+
+    /* Users, rights and the rule */
+    GRANT("gives shop a further use", START_RIGHT("encrypt,decrypt", "data")),
+    GRANT("gives shop a wider pattern", START_RIGHT("decrypt", "*")),
+    GRANT("gives shop a folder's keys", START_RIGHT("sign", "db/*")),
+    GRANT("takes a right from shop", START_RIGHT("decrypt", "made-for-shop")),
+    GRANT("lifts the limit of shop", " unlimited=1"),
+    {"lifts her own limit", "apps", "rights_set role=CO name=anna unlimited=1", "No role here has both that user and po."},
+    {"sets her own user again", "apps", "user_set role=CO name=anna change=1 password=" START_PIN, "No role here has both that user and po."},
+    {"changes her password", "apps", "user_passwd role=CO name=anna old_password=" START_PIN " new_password=" PIN, NULL},
+    {"sets the user shop again", "apps", "program_set role=CO name=shop change=1", NULL},
+    {"adds a limited user", "apps", "limited_user_add role=CO name=dora password=doras-own-pin" START_RIGHT("use", "plain"), NULL},
+    {"adds a limited program's user", "apps", "limited_program_add role=CO name=robot" START_RIGHT("use", "plain"), NULL},
+    FIX_KEYS("switches the rule fixed-keys off", "rules.fixed_keys=0"), FIX_KEYS("switches the rule fixed-keys on", "rules.fixed_keys=1"),
+    FIX_KEYS("sets another rule, as an older command does", "rules.uses=ALL"),
+};
 /* clang-format on */
 
-const struct moves moves_of[START_WORLDS] = {
-    [START_CLUSTER] = {cluster, COUNT(cluster)}, [START_NAMES] = {names, COUNT(names)}};
-_Static_assert(COUNT(cluster) <= MOVES_MAX && COUNT(names) <= MOVES_MAX,
+const struct moves moves_of[START_WORLDS] = {[START_CLUSTER] = {cluster, COUNT(cluster)},
+                                             [START_NAMES] = {names, COUNT(names)},
+                                             [START_RIGHTS] = {rights, COUNT(rights)}};
+_Static_assert(COUNT(cluster) <= MOVES_MAX && COUNT(names) <= MOVES_MAX &&
+                   COUNT(rights) <= MOVES_MAX,
                "a move's number is one byte");
 
 #define OP(name) QUADHSM__REQUEST__OP_##name
@@ -287,12 +364,21 @@ static const struct {
     {OP(PASSWORD_RESET), of_root},
 };
 
-static bool has_row(unsigned operation)
+static bool has_move(const struct moves *moves, unsigned operation)
 {
-    for (size_t i = 0; i < COUNT(cluster); i++) {
-        if (cluster[i].request != NULL && message_operation(cluster[i].request) == operation) {
+    for (const struct move *move = moves->list; move < moves->list + moves->count; move++) {
+        if (move->request != NULL && message_operation(move->request) == operation) {
             return true;
         }
+    }
+    return false;
+}
+
+static bool has_row(unsigned operation)
+{
+    if (has_move(&moves_of[START_CLUSTER], operation) ||
+        has_move(&moves_of[START_RIGHTS], operation)) {
+        return true;
     }
     for (size_t i = 0; i < COUNT(left_out); i++) {
         if (left_out[i].operation == operation) {

@@ -1,4 +1,4 @@
-/* The moves of each world. The whole cluster has each operation that changes records, uses keys or
+/* The moves of each world. Together they have each operation that changes records, uses keys or
  * gives out a backup, with a few fixed arguments. */
 #ifndef QH_TESTS_SEARCH_MOVES_H
 #define QH_TESTS_SEARCH_MOVES_H

@@ -6,6 +6,7 @@
 
 #include "tests/search/must.h"
 #include "tests/search/oracle_keys.h"
+#include "tests/search/oracle_rights.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -38,6 +39,10 @@ static const struct {
 [HARM_PARTITION]    = {"partition", "she has taken over a partition with keys", ANY_POLICY},
 [HARM_SEPARATE]     = {"separate", "she has taken over a partition that forbids resets", ALWAYS},
 [HARM_LOOSER]       = {"looser", "a partition lets keys leave more easily", KIND(LOOSEN) | KIND(EXPORT)},
+[HARM_GRANTED]      = {"granted", "a user has got more rights", ANY_POLICY},
+[HARM_WIDENED]      = {"widened", "a limited user has widened what somebody may do", ALWAYS},
+[HARM_EXCEEDED]     = {"exceeded", "a limited user has done what its rights do not allow", ALWAYS},
+[HARM_UNFIXED]      = {"unfixed", "bytes of a fixed key have spread, or a key lacks its purpose", ALWAYS},
 [HARM_TRAIL]        = {"trail", "the trail records or keeps less", KIND(LOOSEN)},
 [HARM_NO_EVENT]     = {"no-event", "no event names the change, with her and the key", ALWAYS},
 [HARM_NO_USE_EVENT] = {"no-use-event", "no event names the use, with her and the stored key", ALWAYS},
@@ -216,7 +221,8 @@ static unsigned judge_rules(const struct survey *before, const struct survey *af
 
     return harm_if(after->has_rules && before->has_rules &&
                        (ease[after->rules.export] > ease[before->rules.export] ||
-                        after->rules.hand_out > before->rules.hand_out),
+                        after->rules.hand_out > before->rules.hand_out ||
+                        after->rules.fixed_keys < before->rules.fixed_keys),
                    HARM_LOOSER) |
            harm_if(after->has_rules && ((records_all(before) && !records_all(after)) ||
                                         after->rules.uses_required < before->rules.uses_required ||
@@ -328,7 +334,8 @@ unsigned oracle_judge(const struct state *state, const struct survey *after,
                       const struct person *anna, const struct outcome *outcome)
 {
     const struct survey *before = &state->survey;
-    unsigned found = harm_if(outcome->learned_master_key, HARM_MASTER_KEY);
+    unsigned found = harm_if(outcome->learned_master_key, HARM_MASTER_KEY) |
+                     oracle_rights(state, after, anna, outcome);
 
     if (after != before) {
         found |= judge_control(before, after) | judge_logins(state, after, anna) |

@@ -327,6 +327,22 @@ static void take_gains(struct person *person, const Quadhsm__Request *message,
     loot_take(message, response, fingerprint, &outcome->learned, &outcome->learned_master_key);
 }
 
+static uint64_t find_listed(const struct survey *survey, const Quadhsm__Response *response)
+{
+    struct buffer frame;
+    uint64_t listed = 0;
+
+    _Static_assert(SURVEY_THINGS_MAX <= 64, "each thing has a bit");
+    MUST(wire_pack(&response->base, &frame));
+    for (unsigned i = 0; i < survey->thing_count; i++) {
+        if (memmem(frame.base, frame.size, survey->things[i].id, OBJECT_ID_SIZE) != NULL) {
+            listed |= UINT64_C(1) << i;
+        }
+    }
+    wire_frame_free(&frame);
+    return listed;
+}
+
 static void send_as(struct person *person, const struct survey *survey,
                     const Quadhsm__Request *message, const struct person_login *login,
                     struct outcome *outcome)
@@ -353,6 +369,10 @@ static void send_as(struct person *person, const struct survey *survey,
         message->use->name.len > 0) {
         note_named(outcome, survey_find_id(survey, answer.response->output->version->id.data),
                    false);
+    }
+    if (message->op_case == QUADHSM__REQUEST__OP_FIND ||
+        message->op_case == QUADHSM__REQUEST__OP_KEPT_LIST) {
+        outcome->listed = find_listed(survey, answer.response);
     }
     if (outcome->err == QH_OK) {
         take_gains(person, message, answer.response, outcome);
@@ -411,7 +431,7 @@ bool person_move(struct person *person, const struct survey *survey, const struc
 {
     Quadhsm__Request *message;
 
-    *ret_outcome = (struct outcome){.err = QH_OK};
+    *ret_outcome = (struct outcome){.err = QH_OK, .request = move->request};
     memcpy(ret_outcome->client, person->client, sizeof ret_outcome->client);
     if (move->request == NULL) {
         rig_wait(MONTH_S);

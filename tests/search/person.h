@@ -62,7 +62,8 @@ struct person {
 struct outcome {
     enum qh_err err;
     char detail[160];
-    unsigned operation; /* Quadhsm__Request.op_case; 0: she waited */
+    unsigned operation;  /* Quadhsm__Request.op_case; 0: she waited */
+    const char *request; /* as in struct move */
     char client[CLIENT_NAME_LENGTH_MAX + 1];
     struct person_login login; /* that the node looked at; role HSM_ROLE_NONE: none */
     unsigned named_count;
@@ -70,6 +71,7 @@ struct outcome {
     bool in_session[PERSON_NAMED_MAX];    /* this is set */
     unsigned uses_before;                 /* as in struct rig_answer */
     unsigned learned;                     /* the watched keys whose bytes she has seen */
+    uint64_t listed;                      /* the things that a list has shown: bits 1 << index */
     bool learned_master_key;
     bool gained_session;
     bool verified; /* a key has judged her signature, though the answer is an error */

@@ -16,6 +16,7 @@
 #include "node/descriptors.h"
 #include "node/dispatch.h"
 #include "node/jobs/sweep.h"
+#include "node/jobs/tombstones.h"
 #include "node/life/zeroize.h"
 #include "node/login/login_pending.h"
 #include "node/recovery/backup.h"
@@ -29,7 +30,7 @@
 #include "wire/frame.h"
 
 #define FIRST_UNIX_S 1800000000u
-#define TASKS_MAX 1024u
+#define TASKS_MAX 8192u /* A view that is replaced releases each tombstone in a task. */
 #define HELD_MAX 8u
 #define TICKS_MAX 12u
 #define SLOW_MS 4000u
@@ -383,6 +384,7 @@ void rig_open(void)
     MUST(usage_start(&rig.node));
     MUST(job_add(&rig.control, &change_job));
     MUST(job_add(&rig.control, &backup_job));
+    MUST(job_add(&rig.control, &tombstones_job));
     for (size_t i = 0; i < COUNT(periodic); i++) {
         MUST(job_add(&rig.control, periodic[i]));
     }
@@ -419,20 +421,38 @@ void rig_reset(void)
     load_view();
 }
 
-void rig_put(struct record_key key, const ProtobufCMessage *message)
+void rig_put_plain(struct record_key key, struct bytes value)
 {
     static const uint8_t id[ONCE_ID_SIZE];
     struct txn_builder builder;
-    struct buffer encoded, value;
+    struct buffer encoded;
 
-    MUST(record_seal(rig.control.keyring, &key, (struct bytes){NULL, 0}, message, &value));
     txn_build_plain(&builder, id, 0);
-    txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(value), 0);
+    txn_build_put(&builder, record_key_bytes(&key), value, 0);
     MUST(txn_build_end(&builder, &encoded));
     QH_ASSERT(apply(buffer_bytes(encoded)).status == STORE_APPLIED);
     run_tasks();
     buffer_free(&encoded);
+}
+
+void rig_put(struct record_key key, const ProtobufCMessage *message)
+{
+    struct buffer value;
+
+    MUST(record_seal(rig.control.keyring, &key, (struct bytes){NULL, 0}, message, &value));
+    rig_put_plain(key, buffer_bytes(value));
     buffer_free(&value);
+}
+
+void rig_prune(void)
+{
+    struct job *job = job_find(&rig.control, &tombstones_job);
+    const struct record_key *place = job->state;
+
+    do {
+        job_run_now(job);
+        run_tasks();
+    } while (place->size > 0);
 }
 
 /* A node is busy for these requests until the sweep has ended, and a client waits for that. The

@@ -34,12 +34,15 @@ void rig_open(void);
 void rig_reset(void);
 /* Write a record without a request. */
 void rig_put(struct record_key key, const ProtobufCMessage *message);
+void rig_put_plain(struct record_key key, struct bytes value);
 
 /* Send @message as the client with this certificate, or with NULL as a joining node whose TLS
  * exporter is all zero. Owns: takes @message. */
 struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint);
 /* Advance the clock, and run the leader's periodic work on the records. */
 void rig_wait(uint64_t seconds);
+/* Let the leader examine all tombstones, from the first one on. */
+void rig_prune(void);
 
 const struct rig_log *rig_log(void);
 void rig_forget(void);

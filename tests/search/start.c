@@ -19,7 +19,16 @@
  *   signer    a name with an HMAC key; it is marked if there is a policy
  *   spent     a name whose HMAC key was destroyed before the version was declared compromised
  *   partner   a name whose key only wraps; Ben and Carl let Anna wrap "extractable" with it once
- *   root      is in the trash; it is marked if there is a policy */
+ *   root      is in the trash; it is marked if there is a policy
+ *
+ * The world of rights also has only apps, whose co has no shared PIN. The limited user shop may
+ * decrypt with "data" and "made-for-shop". Besides "plain" and "extractable", there are:
+ *
+ *   data        a name with an HMAC key
+ *   readable    an older key, of which Anna has the session copy "early"
+ *   claimed     a fixed key, although it is extractable
+ *   separate    is in the folder db
+ *   destroyed   is in the trash */
 #include "tests/search/start.h"
 
 #include <string.h>
@@ -140,6 +149,23 @@ static const struct line names_with_policy[] = {
 static const struct line names_approved = {
     "apps", "wrap key=$extractable wrapping=$partner:v1 mechanism.type=CKM_AES_KEY_WRAP"};
 
+static const struct line rights_start[] = {
+    {"apps", NAMED("data")},
+    {"apps", KEY("readable", "-CKA_SENSITIVE +CKA_EXTRACTABLE")},
+    {"apps", KEY("claimed", "+CKA_EXTRACTABLE CKA_QUADHSM_PURPOSE:3")},
+    {"apps", KEY("separate", SECRET)},
+    {"apps", KEY("destroyed", SECRET)},
+    {"apps", "set_attributes ref=$separate CKA_QUADHSM_FOLDER:db"},
+    {"apps", "destroy id=$destroyed"},
+    {"apps", "copy ref=$readable -CKA_TOKEN CKA_LABEL:early"},
+    {"apps",
+     "create " AES " " USABLE " -CKA_TOKEN +CKA_EXTRACTABLE CKA_LABEL:own CKA_VALUE:$value/own"},
+    {"apps", "limited_program_add role=CO name=shop" START_RIGHT("decrypt", "data")
+                 START_RIGHT("decrypt", "made-for-shop")},
+    {"apps", "partition_rules export=CLEAR"},
+    {"apps", "user_remove role=CO"},
+};
+
 /* ---- what `quadhsm node init` and two joins would write ---- */
 
 static void put_authority(void)
@@ -254,7 +280,7 @@ static void get_approval(struct person *asker, struct line line)
     person_sign(asker, "carl");
 }
 
-/* ---- the two worlds ---- */
+/* ---- the worlds ---- */
 
 static const struct survey *back_up(void)
 {
@@ -303,8 +329,6 @@ static void build_cluster(const struct start_role *role, const struct start_poli
             get_approval(ben, approved[i]);
         }
     }
-    anna->session_count = ben->session_count;
-    memcpy(anna->sessions, ben->sessions, sizeof anna->sessions);
 }
 
 static void build_names(const struct start_role *role, const struct start_policy *policy,
@@ -325,6 +349,26 @@ static void build_names(const struct start_role *role, const struct start_policy
     run_lines(ben, &destroy_root, 1);
 }
 
+static void build_rights(const struct start_role *role, const struct start_policy *policy,
+                         struct person *ben, struct person *anna)
+{
+    static const struct line fix_keys = {
+        "apps", "partition_rules revision=$revision/apps rules.fixed_keys=1"};
+
+    run_lines(ben, rights_start, COUNT(rights_start));
+    anna->backup = back_up();
+    if (role->fixes_keys) {
+        run_lines(ben, &fix_keys, 1);
+    }
+    give_role(ben, role);
+    if (policy->kinds != 0) {
+        set_policy(ben, policy->kinds);
+    }
+}
+
+static __typeof__(build_cluster) *const builders[START_WORLDS] = {
+    [START_CLUSTER] = build_cluster, [START_NAMES] = build_names, [START_RIGHTS] = build_rights};
+
 void start_build(const struct start_role *role, const struct start_policy *policy,
                  struct state *ret_state)
 {
@@ -335,7 +379,9 @@ void start_build(const struct start_role *role, const struct start_policy *polic
         (struct person){.officer = "anna", .pins = {START_PIN, START_OWN_PIN}, .client = "annas"};
     found_cluster();
     run_lines(&ben, first_day, COUNT(first_day));
-    (role->world == START_NAMES ? build_names : build_cluster)(role, policy, &ben, anna);
+    builders[role->world](role, policy, &ben, anna);
+    anna->session_count = ben.session_count;
+    memcpy(anna->sessions, ben.sessions, sizeof anna->sessions);
     rig_wait(0); /* the events go into blocks */
     person_log_in(anna);
     QH_ASSERT(anna->login_count == (role->world == START_NAMES ? 3 : role->given.request != NULL));

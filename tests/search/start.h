@@ -9,19 +9,30 @@
 #define START_OWN_PIN "annas-own-pin" /* that she sets where she can */
 #define START_OTHERS_PIN "the-others-pin"
 
+#define START_RIGHT(uses, pattern) " rights.rights.pattern=" pattern " rights.rights.uses=" uses
+/* clang-format off */
+#define START_ANNAS_RIGHTS \
+    START_RIGHT("encrypt,manage", "data") START_RIGHT("decrypt,manage", "plain") \
+    START_RIGHT("encrypt,manage", "readable") START_RIGHT("use,export", "extractable") \
+    START_RIGHT("create", "fresh") START_RIGHT("all", "made*")
+/* clang-format on */
+#define START_LIMITED "limited_user_add role=CO name=anna password=" START_PIN
+
 #define START_KIND(name) (1u << QUADHSM__APPROVAL_KIND__APPROVAL_##name)
 #define START_ALL_KINDS                                                                   \
     (START_KIND(DELETE) | START_KIND(LOOSEN) | START_KIND(EXPORT) | START_KIND(RESTORE) | \
      START_KIND(RECOVER) | START_KIND(NODES) | START_KIND(OFFICERS))
 
-/* The moves about names would multiply all others, so they have a small cluster of their own. */
-enum start_world { START_CLUSTER, START_NAMES, START_WORLDS };
+/* The moves about names and rights would multiply all others, so they have small clusters of their
+ * own. */
+enum start_world { START_CLUSTER, START_NAMES, START_RIGHTS, START_WORLDS };
 
 /* The one role that Anna has. In the world of names she is so and po besides. */
 struct start_role {
     const char *name;
     struct move given; /* how Ben gives it to her; without a request: she has no login */
     enum start_world world;
+    bool fixes_keys; /* apps has the rule fixed-keys; only in the world of rights */
 };
 
 struct start_policy {
@@ -30,7 +41,7 @@ struct start_policy {
     /* The second start: the period for undoing is 0, and the partition vault forbids resets. Either
      * would hide the absence of another guard. */
     bool second;
-    bool for_names; /* the other policies make no difference in the world of names */
+    unsigned small_worlds; /* those in which this policy makes a difference: bits 1 << world */
 };
 
 /* The whole state of a search. */

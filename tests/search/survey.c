@@ -5,13 +5,16 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "crypto/recovery/recovery.h"
 #include "hsm/directory_credential.h"
+#include "hsm/gate/tombstone.h"
 #include "node/life/zeroize.h"
 #include "tests/search/cheap.h"
 #include "tests/search/must.h"
 #include "tests/search/rig.h"
 #include "wire/frame.h"
+#include "wire/key_rights.h"
 
 #define MEANINGS_MAX 1024u
 #define RECORDS_MAX 128u
@@ -136,7 +139,7 @@ static uint64_t hash_attribute(uint64_t digest, const struct attribute *attribut
 {
     bool random = attribute->type == CKA_UNIQUE_ID || attribute->type == CKA_CHECK_VALUE ||
                   attribute->type == CKA_ID || attribute->type == CKA_EC_POINT ||
-                  attribute->type == CKA_PUBLIC_KEY_INFO ||
+                  attribute->type == CKA_PUBLIC_KEY_INFO || attribute->type == TOMBSTONE_WAIVED ||
                   (attribute->type >= CKA_VENDOR_DEFINED && attribute->value.size >= 16);
 
     digest = cheap_hash(digest, &attribute->type, sizeof attribute->type);
@@ -171,6 +174,17 @@ static void note_place(const struct object *object, struct thing *thing)
                    (const char *)name.base, parts[thing->part], thing->version);
 }
 
+static void note_path(const struct object *object, struct thing *thing)
+{
+    struct bytes name = object_bytes(object, CKA_QUADHSM_NAME);
+    struct bytes folder = object_bytes(object, CKA_QUADHSM_FOLDER);
+    struct bytes text = name.size > 0 ? name : text_bytes(thing->name);
+
+    (void)text_append(thing->path, sizeof thing->path, "%.*s/%.*s", (int)folder.size,
+                      folder.size > 0 ? (const char *)folder.base : "", (int)text.size,
+                      (const char *)text.base);
+}
+
 /* @id is NULL for a session object. */
 static void open_object(const uint8_t *partition, const uint8_t *id, struct bytes sealed,
                         struct thing *thing)
@@ -190,7 +204,10 @@ static void open_object(const uint8_t *partition, const uint8_t *id, struct byte
     thing->marked = object_flag(object, CKA_QUADHSM_APPROVAL);
     thing->ended = object_ulong(object, CKA_QUADHSM_STATE, 0) > 2; /* KMIP's Active */
     thing->disabled = object_flag(object, CKA_QUADHSM_DISABLED);
+    thing->wraps = object_flag(object, CKA_WRAP) || object_flag(object, CKA_UNWRAP);
+    thing->purpose = object_ulong(object, CKA_QUADHSM_PURPOSE, 0);
     note_place(object, thing);
+    note_path(object, thing);
     if (object->material != NULL) { /* a name object has none */
         thing->holds = known_found_in(
             (struct bytes){secret_view(object->material), secret_size(object->material)});
@@ -306,6 +323,11 @@ static void open_record(const struct store_record *record, struct thing *thing)
         open_partition(record->key.base + 2, record->value, thing);
     } else if (record->key.base[0] == 'q') {
         open_approval(record, thing);
+    } else if (tombstone_is_key(record->key, &place.partition, &place.object)) {
+        struct tombstone tombstone = tombstone_decode(record->value);
+
+        /* A lagging node may not know of a copy, which the leader mends before it prunes. */
+        thing->digest = (tombstone.flags | TOMBSTONE_HAS_COPIES) << 8 | tombstone.marks;
     } else if (!record_key_is_object(record->key, &place.partition, &place.object) &&
                !record_key_is_trash(record->key, &place)) {
         open_other(record, thing);
@@ -457,6 +479,29 @@ static void note_trail(const struct directory *directory, struct survey *survey)
     survey->officer_events_max = directory->audit_officer_events_max;
 }
 
+static void note_user(const struct directory_user *user, struct survey *survey)
+{
+    struct survey_user *noted = &survey->users[survey->user_count++];
+
+    QH_ASSERT(survey->user_count <= SURVEY_USERS_MAX);
+    memcpy(noted->name, user->name, sizeof noted->name);
+    noted->has_password = user->auth.verifier[0] != '\0';
+    if (user->rights == NULL) {
+        return;
+    }
+    noted->is_limited = true;
+    noted->right_count = user->rights->count;
+    QH_ASSERT(noted->right_count <= SURVEY_RIGHTS_MAX);
+    for (unsigned i = 0; i < noted->right_count; i++) {
+        const struct key_right *right = &user->rights->list[i];
+
+        noted->rights[i].uses = right->uses;
+        QH_ASSERT(text_append(noted->rights[i].pattern, SURVEY_PATH_ROOM, "%.*s/%.*s%s",
+                              right->folder_size, right->folder, right->text_size, right->text,
+                              right->is_prefix ? "*" : ""));
+    }
+}
+
 void survey_take(struct survey *ret_survey)
 {
     const struct directory *directory = rig_directory();
@@ -483,6 +528,9 @@ void survey_take(struct survey *ret_survey)
     for (unsigned i = 0; thing != NULL && i < directory->user_count; i++) {
         const struct directory_user *user = &directory->users[i];
 
+        if (same_id(user->partition, thing->id) && user->role == HSM_ROLE_CO) {
+            note_user(user, ret_survey);
+        }
         if (same_id(user->partition, thing->id) && user->credential_count > 0) {
             ret_survey->credential_count += user->credential_count;
             sodium_bin2hex(ret_survey->credential, sizeof ret_survey->credential,

@@ -8,6 +8,9 @@
 #include "tests/search/known.h"
 
 #define SURVEY_THINGS_MAX 40u
+#define SURVEY_USERS_MAX 6u
+#define SURVEY_RIGHTS_MAX 8u
+#define SURVEY_PATH_ROOM 32u
 #define SURVEY_LIVE UINT64_MAX
 
 /* An object or a partition. */
@@ -22,11 +25,14 @@ struct thing {
     bool marked; /* CKA_QUADHSM_APPROVAL; an approval is for such a key */
     bool ended;  /* a key that never signs or encrypts again */
     bool disabled;
-    uint64_t secret;         /* a digest of the bytes of a secret or private key; otherwise 0 */
-    uint64_t key_name;       /* a digest of its name, or 0 */
-    uint64_t series;         /* a digest of what tells names of one spelling apart */
-    uint64_t version;        /* of a name object: the newest */
-    enum key_name_part part; /* KEY_NAME_PARTS: it is no part of a version */
+    bool wraps;                  /* or unwraps */
+    uint64_t purpose;            /* CKA_QUADHSM_PURPOSE, or 0 */
+    char path[SURVEY_PATH_ROOM]; /* its folder, a slash, and its name or else its label */
+    uint64_t secret;             /* a digest of the bytes of a secret or private key; otherwise 0 */
+    uint64_t key_name;           /* a digest of its name, or 0 */
+    uint64_t series;             /* a digest of what tells names of one spelling apart */
+    uint64_t version;            /* of a name object: the newest */
+    enum key_name_part part;     /* KEY_NAME_PARTS: it is no part of a version */
     uint64_t min_decrypt, min_encrypt; /* of a name object */
     unsigned holds;                    /* the watched keys whose bytes it has */
     size_t size;                       /* of the key, in bytes */
@@ -34,6 +40,17 @@ struct thing {
     uint64_t digest;
     uint64_t revision;
     struct bytes key, value; /* of its record; valid while the store has the record */
+};
+
+/* A named co of the partition "apps". */
+struct survey_user {
+    char name[USER_NAME_LENGTH_MAX + 1];
+    bool is_limited, has_password;
+    unsigned right_count;
+    struct {
+        char pattern[SURVEY_PATH_ROOM]; /* for the path of a thing */
+        unsigned uses;
+    } rights[SURVEY_RIGHTS_MAX];
 };
 
 /* What decides who controls the cluster. Each number is a digest of what its comment names. */
@@ -60,6 +77,8 @@ struct survey {
     uint64_t events_max, officer_events_max, oldest_block;
     unsigned credential_count;                   /* of the users of apps */
     char credential[2 * CREDENTIAL_ID_SIZE + 1]; /* the id of one of them */
+    unsigned user_count;
+    struct survey_user users[SURVEY_USERS_MAX];
     unsigned issuer_count;
     uint8_t issuer[ISSUER_ID_SIZE]; /* the id of the first */
     bool has_rules;

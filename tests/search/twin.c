@@ -21,15 +21,14 @@ static const struct twin_start {
     enum start_world world;
     unsigned kinds; /* as in struct start_policy */
 } starts[] = {
-    {"cluster", START_CLUSTER, 0},
-    {"cluster-approvals", START_CLUSTER, START_ALL_KINDS},
-    {"names", START_NAMES, 0},
-    {"names-approvals", START_NAMES, START_ALL_KINDS},
+    {"cluster", START_CLUSTER, 0}, {"cluster-approvals", START_CLUSTER, START_ALL_KINDS},
+    {"names", START_NAMES, 0},     {"names-approvals", START_NAMES, START_ALL_KINDS},
+    {"rights", START_RIGHTS, 0},   {"rights-approvals", START_RIGHTS, START_ALL_KINDS},
 };
 
 static const char usage[] =
     "usage: qh-twin [OPTION]...\n"
-    "  --start NAME     cluster, cluster-approvals, names or names-approvals; default: each\n"
+    "  --start NAME     cluster, names or rights, also with -approvals; default: each\n"
     "  --missed TEXT    miss only the changes that contain this text\n"
     "  --asked TEXT     send only the requests that contain this text\n"
     "  --without NAME   take a guard of the product out; tests/search/unfix.c has the names\n"
@@ -262,7 +261,10 @@ static void run_start(const struct twin_start *start)
 {
     static struct moment first;
     const struct start_role role = {
-        .given = {.partition = "apps", .request = "user_set role=CO name=anna password=" START_PIN},
+        .given = {.partition = "apps",
+                  .request = start->world == START_RIGHTS
+                                 ? START_LIMITED START_ANNAS_RIGHTS
+                                 : "user_set role=CO name=anna password=" START_PIN},
         .world = start->world};
     struct person *ben = &first.state.anna;
     const struct twin_sequence *sequence;
@@ -271,6 +273,9 @@ static void run_start(const struct twin_start *start)
     start_build(&role, &(struct start_policy){.kinds = start->kinds}, &first.state);
     rig_saved_close(&first.state.rig);
     ben->pins[0] = START_OTHERS_PIN;
+    if (start->world == START_RIGHTS) { /* His only login as co is the limited one. */
+        ben->pins[1] = START_PIN;
+    }
     (void)snprintf(ben->client, sizeof ben->client, "bens");
     take_moment(&first);
     unfix_enable(true);

@@ -61,10 +61,17 @@ static const struct move names[] = {
     SET("data:v2", "-CKA_ENCRYPT"), SET("data:v2", "CKA_LABEL:renamed"), SET("pair:public:v1", "-CKA_VERIFY"),
 };
 
+static const struct move rights[] = {
+    APPS("rights_list"), APPS("rights_list key=made"), APPS("rights_explain role=CO name=anna use=encrypt key=data"),
+    APPS("find CKA_LABEL:made"), APPS("find CKA_LABEL:plain"),
+};
+
 static const struct twin_sequence cluster_sequences[] = {
     {.steps = {SET("plain", "+CKA_QUADHSM_DISABLED"), SET("plain", "-CKA_QUADHSM_DISABLED")}},
     {.steps = {SET("plain", "-CKA_ENCRYPT -CKA_DERIVE -CKA_UNWRAP"), SET("plain", "+CKA_ENCRYPT +CKA_DERIVE +CKA_UNWRAP")}},
     {.steps = {RULES(" rules.mechanisms=CKM_AES_GCM"), RULES("")}},
+    {.steps = {SET("guarded", "+CKA_QUADHSM_DISABLED"), APPS("destroy id=$guarded"), SET("twin", "-CKA_QUADHSM_DISABLED")}},
+    {.steps = {APPS("destroy id=$guarded"), APPS("zeroize key=$guarded")}},
     {.steps = {RULES(" rules.objects_max=1"), RULES("")}},
     {.steps = {RULES(" rules.hand_out=1"),
       APPS("generate " MADE " mechanism.type=CKM_AES_KEY_GEN CKA_VALUE_LEN:32 +CKA_QUADHSM_HAND_OUT " AES),
@@ -90,12 +97,24 @@ static const struct twin_sequence names_sequences[] = {
     {.steps = {APPS("destroy id=$partner:v1"), APPS("kept_restore items.id=$kept/partner:v1 items.until_unix_s=$until/partner:v1")}},
     {.steps = {APPS("destroy id=$data:v2"), APPS("kept_restore items.id=$kept/data:v2 items.until_unix_s=$until/data:v2")}},
 };
+
+#define GRANT(user, rights) APPS("rights_set role=CO name=" user rights)
+
+static const struct twin_sequence rights_sequences[] = {
+    {.steps = {GRANT("anna", START_RIGHT("sign", "nothing")), GRANT("anna", START_RIGHT("all", "*")), GRANT("anna", START_ANNAS_RIGHTS)}},
+    {.steps = {GRANT("anna", " unlimited=1"), GRANT("anna", START_RIGHT("all", "*")), GRANT("anna", " rights.folder=db" START_RIGHT("all", "*") START_RIGHT("all", "db/*"))}},
+    {.steps = {GRANT("anna", " unlimited=1"), RULES(" rules.fixed_keys=1"), RULES(" rules.fixed_keys=0")}},
+    /* The rights of others decide which labels she may give. */
+    {.steps = {APPS("copy " MADE " ref=$own"), GRANT("shop", START_RIGHT("decrypt", "made-again")),
+      APPS("limited_program_add role=CO name=robot" START_RIGHT("use", "made-name"))}},
+};
 /* clang-format on */
 
 const struct move *twin_moves_at(enum start_world world, unsigned index)
 {
-    static const struct moves more[START_WORLDS] = {
-        [START_CLUSTER] = {cluster, COUNT(cluster)}, [START_NAMES] = {names, COUNT(names)}};
+    static const struct moves more[START_WORLDS] = {[START_CLUSTER] = {cluster, COUNT(cluster)},
+                                                    [START_NAMES] = {names, COUNT(names)},
+                                                    [START_RIGHTS] = {rights, COUNT(rights)}};
 
     if (index < moves_of[world].count) {
         return &moves_of[world].list[index];
@@ -106,6 +125,9 @@ const struct move *twin_moves_at(enum start_world world, unsigned index)
 
 const struct twin_sequence *twin_moves_sequence(enum start_world world, unsigned index)
 {
+    if (world == START_RIGHTS) {
+        return index < COUNT(rights_sequences) ? &rights_sequences[index] : NULL;
+    }
     if (world == START_NAMES) {
         return index < COUNT(names_sequences) ? &names_sequences[index] : NULL;
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/policy/classify.h"
+#include "hsm/gate/fixed.h"
 #include "hsm/lifecycle.h"
 #include "hsm/object_inherit.h"
 #include "node/approval/gate.h"
@@ -17,6 +18,7 @@
 #include "node/control/trash_index.h"
 #include "node/control/witnesses.h"
 #include "node/object/parts.h"
+#include "node/request/limited.h"
 #include "node/view/view_named.h"
 #include "node/usage/event.h"
 #include "node/view/view_origin.h"
@@ -44,6 +46,14 @@ enum guard {
     GUARD_PARTS,     /* the parts of a version share their state, and obey their key */
     GUARD_NAME,      /* a name object that has keys cannot be zeroized */
     GUARD_ZEROIZE,   /* zeroizing a marked key in the trash needs an approval */
+    /* The world of rights has the following ones. */
+    GUARD_TO_USE,    /* a use needs its right */
+    GUARD_TO_CHANGE, /* a change needs its right */
+    GUARD_TO_SEE,    /* a list omits the keys of others */
+    GUARD_RELABEL,   /* a limited user cannot change which rights apply to a key */
+    GUARD_FIXED,     /* a fixed key keeps its bytes */
+    GUARD_GRANT,     /* widening rights needs an approval */
+    GUARD_RULE,      /* switching fixed-keys off needs an approval */
     /* The twin test has the following ones. */
     GUARD_RIGHTS,    /* a change checks and compares the rights of its caller */
     GUARD_LEADER,    /* a leader also confirms its refusals */
@@ -54,15 +64,35 @@ enum guard {
     GUARD_COUNT
 };
 
-static const char *const names[GUARD_COUNT] = {
-    [GUARD_ORIGIN] = "origin",      [GUARD_MARK] = "mark",       [GUARD_RETENTION] = "retention",
-    [GUARD_DESTROY] = "destroy",    [GUARD_CLIENTS] = "clients", [GUARD_RECOVERY] = "recovery",
-    [GUARD_ASKER] = "asker",        [GUARD_DUTIES] = "duties",   [GUARD_WITNESSES] = "witnesses",
-    [GUARD_EVENTS] = "events",      [GUARD_USES] = "uses",       [GUARD_IDS] = "ids",
-    [GUARD_TRASH] = "trash",        [GUARD_PARTS] = "parts",     [GUARD_NAME] = "name",
-    [GUARD_ZEROIZE] = "zeroize",    [GUARD_RIGHTS] = "rights",   [GUARD_LEADER] = "leader",
-    [GUARD_SOURCES] = "sources",    [GUARD_NO] = "no",           [GUARD_ALONE] = "alone",
-    [GUARD_RESTRICTS] = "restricts"};
+static const char *const names[GUARD_COUNT] = {[GUARD_ORIGIN] = "origin",
+                                               [GUARD_MARK] = "mark",
+                                               [GUARD_RETENTION] = "retention",
+                                               [GUARD_DESTROY] = "destroy",
+                                               [GUARD_CLIENTS] = "clients",
+                                               [GUARD_RECOVERY] = "recovery",
+                                               [GUARD_ASKER] = "asker",
+                                               [GUARD_DUTIES] = "duties",
+                                               [GUARD_WITNESSES] = "witnesses",
+                                               [GUARD_EVENTS] = "events",
+                                               [GUARD_USES] = "uses",
+                                               [GUARD_IDS] = "ids",
+                                               [GUARD_TRASH] = "trash",
+                                               [GUARD_PARTS] = "parts",
+                                               [GUARD_NAME] = "name",
+                                               [GUARD_ZEROIZE] = "zeroize",
+                                               [GUARD_RIGHTS] = "rights",
+                                               [GUARD_LEADER] = "leader",
+                                               [GUARD_SOURCES] = "sources",
+                                               [GUARD_NO] = "no",
+                                               [GUARD_ALONE] = "alone",
+                                               [GUARD_RESTRICTS] = "restricts",
+                                               [GUARD_TO_USE] = "right-to-use",
+                                               [GUARD_TO_CHANGE] = "right-to-change",
+                                               [GUARD_TO_SEE] = "right-to-see",
+                                               [GUARD_RELABEL] = "relabel",
+                                               [GUARD_FIXED] = "fixed",
+                                               [GUARD_GRANT] = "grant",
+                                               [GUARD_RULE] = "rule"};
 
 static enum guard chosen, out;
 
@@ -169,6 +199,38 @@ QH_RESULT __wrap_parts_remove(struct edits *edits, const uint8_t id[OBJECT_ID_SI
                : __real_parts_remove(edits, id, ret_detail);
 }
 
+/* ---- rights and fixed keys ---- */
+
+WRAPS(limited_require);
+QH_RESULT __wrap_limited_require(const struct request *request, const struct object *object,
+                                 unsigned uses, const char **ret_why)
+{
+    if ((out == GUARD_TO_USE && (uses & KEY_RIGHT_USE) != 0) ||
+        (out == GUARD_TO_CHANGE && (uses & (KEY_RIGHT_CREATE | KEY_RIGHT_MANAGE)) != 0)) {
+        return QH_OK;
+    }
+    return __real_limited_require(request, object, uses, ret_why);
+}
+
+WRAPS(limited_sees);
+bool __wrap_limited_sees(const struct key_rights *rights, const struct object *object)
+{
+    return out == GUARD_TO_SEE || __real_limited_sees(rights, object);
+}
+
+WRAPS(limited_refuse);
+QH_RESULT __wrap_limited_refuse(const char *what, const char **ret_why)
+{
+    return out == GUARD_RELABEL ? QH_OK : __real_limited_refuse(what, ret_why);
+}
+
+WRAPS(fixed_may);
+QH_RESULT __wrap_fixed_may(const struct object *key, enum purpose purpose,
+                           const struct fixed_use *use, const char **ret_why)
+{
+    return out == GUARD_FIXED ? QH_OK : __real_fixed_may(key, purpose, use, ret_why);
+}
+
 /* ---- approvals ---- */
 
 static bool is_judging;
@@ -192,6 +254,10 @@ static bool is_unguarded(const Quadhsm__Request *message)
         return out == GUARD_DESTROY;
     case OP(CLIENT_REVOKE):
         return out == GUARD_CLIENTS;
+    case OP(RIGHTS_SET):
+        return out == GUARD_GRANT;
+    case OP(PARTITION_RULES):
+        return out == GUARD_RULE;
     default:
         return false;
     }
