@@ -78,6 +78,8 @@ run officer partition rules apps --fixed-keys on
 check "the doctor is content" prints_no 'fixed-keys|shared PIN' doctor
 check "the list shows what the rule fixes" prints 'old .* general by rule' key list
 check "so does the key" prints '"purpose_by_rule": true' key show old --json
+run officer user add eve --role auditor --new-password-file "$so_password"
+check "and an auditor's list" prints 'general by rule' officer key list --partition apps --user eve
 check_refused "it now needs a trusted key" 1 'key trust FILE' exports old
 check_refused "a private key's file is not trusted" 1 'RSA public key' po key trust escrow.key
 sha256=$(openssl pkey -pubin -in escrow.pub -outform DER | sha256sum | cut -c 1-64)

@@ -67,6 +67,7 @@ guide_as() { # po|co COMMAND...
 }
 
 # Sets the rule in $partition, and lets each USER do only USES, on all keys outside folders.
+# shellcheck disable=SC2120 # the scenarios pass users
 guide_limit() { # [USER:USES...]
     local each
 
