@@ -68,12 +68,11 @@ static void overview_print(FILE *file)
 {
     (void)fputs(USAGE, file);
     print_two_columns(file);
-    (void)fputs("groups of commands:\n", file);
+    (void)fputs("groups (--help explains each, and `quadhsm help --all` lists all commands):\n",
+                file);
     for (const struct group *at = next_shown(NULL, false); at != NULL; at = next_shown(at, false)) {
         (void)fprintf(file, "  %-10s %s\n", at->name, at->text);
     }
-    (void)fputs("--help explains each group and command. `quadhsm help --all` lists them all.\n",
-                file);
 }
 
 static void print_commands(const struct group *group, FILE *file)

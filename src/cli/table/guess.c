@@ -8,7 +8,7 @@
 #include "cli/table/groups.h"
 #include "cli/term/similar.h"
 
-#define GUESSES_MAX 9u
+#define GUESSES_MAX 10u
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 
 /* The first row that matches is taken. An empty name stands for the group. */

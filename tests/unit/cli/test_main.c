@@ -244,7 +244,8 @@ START_TEST(unknown_command_gets_a_suggestion)
                       "%s %s", at->group, at->name);
     }
     ck_assert_int_eq(RUN("ls"), 2);
-    says("`quadhsm key list`, `quadhsm node list`, `quadhsm partition list` or `quadhsm user "
+    says("`quadhsm key list`, `quadhsm node list`, `quadhsm partition list`, `quadhsm rights list` "
+         "or `quadhsm user "
          "list`?");
     ck_assert_int_eq(RUN("key", "delete", "site"), 2);
     says("Did you mean `quadhsm key destroy`?");
