@@ -1,8 +1,10 @@
 """The library, the PKCS#11 module and the command of a build, in the partition "apps". It runs in the folder of cluster.sh.
 
 Library and Module have the same methods for what both can do. Each refusal is a Refused with the interface's own code.
+A named user has the PIN of its role as its password.
 """
 import ctypes
+import json
 import os
 import re
 import struct
@@ -15,6 +17,7 @@ SOURCE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
 KINDS = ["sign", "verify", "encrypt", "decrypt"]
 ROOM = 1024  # for an output, beyond the size of the input
 IV = bytes(12)
+AS_PO = ["--partition", "apps", "--pin-file", "pins/po"]
 SECRET: dict[str, Value] = {"CLASS": "CKO_SECRET_KEY", "KEY_TYPE": "CKK_GENERIC_SECRET", "TOKEN": False}
 
 
@@ -30,9 +33,10 @@ def source(path: str) -> str:
 NUMBERS = {name: int(number, 0) for name, number in re.findall(
     r"QUADHSM_(\w+) (?:= )?(0x[0-9a-fA-F]+|\d+)", source("src/client/quadhsm.h") + source("src/client/quadhsm_constants.h"))}
 ERRORS = {number: name for name, number in NUMBERS.items() if name.startswith("E")}
-RETURN_VALUES = {0x11: "ATTRIBUTE_SENSITIVE", 0x30: "DEVICE_ERROR", 0x62: "KEY_SIZE_RANGE", 0x67: "KEY_INDIGESTIBLE",
-                 0x68: "KEY_FUNCTION_NOT_PERMITTED", 0x69: "KEY_NOT_WRAPPABLE", 0x6A: "KEY_UNEXTRACTABLE",
-                 0x70: "MECHANISM_INVALID", 0xD1: "TEMPLATE_INCONSISTENT", 0x200: "FUNCTION_REJECTED"}
+RETURN_VALUES = {
+    0x07: "ARGUMENTS_BAD", 0x11: "ATTRIBUTE_SENSITIVE", 0x1B: "ACTION_PROHIBITED", 0x30: "DEVICE_ERROR", 0x62: "KEY_SIZE_RANGE",
+    0x67: "KEY_INDIGESTIBLE", 0x68: "KEY_FUNCTION_NOT_PERMITTED", 0x69: "KEY_NOT_WRAPPABLE", 0x6A: "KEY_UNEXTRACTABLE",
+    0x70: "MECHANISM_INVALID", 0x71: "MECHANISM_PARAM_INVALID", 0xD1: "TEMPLATE_INCONSISTENT", 0x200: "FUNCTION_REJECTED"}
 
 
 class Refused(Exception):
@@ -93,21 +97,25 @@ class Object(NamedTuple):
 
 
 class Mech(NamedTuple):
-    """NAME lacks CKM_. DATA and SECOND are parameters of derivations."""
+    """NAME lacks CKM_. DATA and SECOND are parameters of derivations. For AES-GCM, DATA replaces the IV of zeroes."""
     name: str
     data: bytes = b""
     second: Optional[Object] = None
+    node_iv: bool = False
 
 
 class Library:
-    def __init__(self, build: str, partition: str = "apps", role: str = "co") -> None:
+    def __init__(self, build: str, partition: str = "apps", role: str = "co", user: str = "") -> None:
         self.lib = ctypes.CDLL(f"{build}/.libs/libquadhsm.so")
         self.lib.quadhsm_error_detail.restype = self.lib.quadhsm_error_message.restype = c_char_p
         self.lib.quadhsm_object_attribute.restype = ctypes.POINTER(structure(type=c_uint64, value=c_void_p, size=c_size_t))
         self.handle, self.token, pin = c_void_p(), c_void_p(), read(f"pins/{role}")
         assert self.lib.quadhsm_open(client_config("admin", 60000).encode(), byref(self.handle)) == 0
         assert self.lib.quadhsm_token_open_name(self.handle, partition.encode(), byref(self.token)) == 0
-        self.call("login", NUMBERS[role.upper()], pin, c_size_t(len(pin)))
+        if user:
+            self.call("login_user", NUMBERS[role.upper()], user.encode(), pin, c_size_t(len(pin)))
+        else:
+            self.call("login", NUMBERS[role.upper()], pin, c_size_t(len(pin)))
 
     def set_timeout(self, timeout_ms: int) -> None:
         assert self.lib.quadhsm_set_timeout(self.handle, timeout_ms) == 0
@@ -134,11 +142,12 @@ class Library:
     def mechanism(mech: Mech) -> Any:
         made = Mechanism(NUMBERS[f"CKM_{mech.name}"], hkdf_salt_key=mech.second.pointer if mech.second else None)
         if mech.name == "AES_GCM":
-            made.iv, made.iv_size, made.tag_bits = IV, len(IV), 128
+            made.iv, made.iv_size, made.tag_bits = None if mech.node_iv else mech.data or IV, len(IV), 128
         elif mech.name in ("AES_CBC", "AES_CBC_PAD"):
             made.iv, made.iv_size = bytes(16), 16
-        elif mech.name == "RSA_PKCS_OAEP":
+        elif mech.name in ("RSA_PKCS_OAEP", "RSA_AES_KEY_WRAP"):
             made.hash, made.mgf = NUMBERS["CKM_SHA256"], NUMBERS["CKG_MGF1_SHA256"]
+            made.key_bits = 256 * (mech.name == "RSA_AES_KEY_WRAP")
         elif mech.name == "HKDF_DERIVE":
             made.hash, made.extract = NUMBERS["CKM_SHA256"], True
         elif mech.name == "ECDH1_DERIVE":
@@ -220,7 +229,7 @@ class Library:
 class Module:
     """It takes the objects of a Library, and finds each handle once."""
 
-    def __init__(self, build: str, library: Library, timeout_ms: int = 60000) -> None:
+    def __init__(self, build: str, library: Library, timeout_ms: int = 60000, user: str = "") -> None:
         self.library, self.session, pin = library, c_ulong(), read("pins/co")
         self.handles: dict[Object, c_ulong] = {}
         self.lib = ctypes.CDLL(f"{build}/.libs/libquadhsm-pkcs11.so")
@@ -230,7 +239,10 @@ class Module:
         self.call("Initialize", None)
         self.call("GetSlotList", 1, byref(slot), byref(count))
         self.call("OpenSession", slot, c_ulong(6), None, None, byref(self.session))
-        self.ask("Login", c_ulong(1), pin, c_ulong(len(pin)))
+        if user:
+            self.ask("LoginUser", c_ulong(1), pin, c_ulong(len(pin)), user.encode(), c_ulong(len(user)))
+        else:
+            self.ask("Login", c_ulong(1), pin, c_ulong(len(pin)))
 
     def call(self, function: str, *arguments: Any) -> None:
         value = getattr(self.lib, f"C_{function}")(*arguments)
@@ -262,7 +274,7 @@ class Module:
         def address(data: bytes) -> int:
             return ctypes.cast(c_char_p(data), c_void_p).value or 0
 
-        words = {"AES_GCM": [address(IV), len(IV), 8 * len(IV), 0, 0, 128],
+        words = {"AES_GCM": [address(mech.data or IV), len(IV), 8 * len(IV), 0, 0, 128],
                  "RSA_PKCS_OAEP": [NUMBERS["CKM_SHA256"], NUMBERS["CKG_MGF1_SHA256"], 1, 0, 0],
                  "ECDH1_DERIVE": [NUMBERS["CKD_NULL"], 0, 0, len(mech.data), address(mech.data)],
                  "AES_ECB_ENCRYPT_DATA": [address(mech.data), len(mech.data)]}.get(mech.name, [])
@@ -319,18 +331,34 @@ class Module:
 
 
 class Command:
-    def __init__(self, build: str, timeout_ms: int = 60000) -> None:
+    def __init__(self, build: str, timeout_ms: int = 60000, user: str = "") -> None:
         self.program, self.config = f"{build}/quadhsm", client_config("admin", timeout_ms)
+        self.user = ["--user", user] if user else []
+
+    def attempt(self, *arguments: str, data: bytes = b"") -> "subprocess.CompletedProcess[bytes]":
+        return subprocess.run([self.program, *arguments], input=data, capture_output=True, check=False,
+                              env={**os.environ, "QUADHSM_CONFIG": self.config})
 
     def run(self, *arguments: str, data: bytes = b"") -> bytes:
-        done = subprocess.run([self.program, *arguments], input=data, capture_output=True, check=False,
-                              env={**os.environ, "QUADHSM_CONFIG": self.config})
+        done = self.attempt(*arguments, data=data)
         if done.returncode != 0:
             raise Refused(f"exit {done.returncode}", done.stderr.decode())
         return done.stdout
 
     def key(self, *arguments: str, data: bytes = b"", role: str = "co") -> bytes:
-        return self.run("key", *arguments, "--partition", "apps", "--pin-file", f"pins/{role}", data=data)
+        return self.run("key", *arguments, "--partition", "apps", "--pin-file", f"pins/{role}", *self.user, data=data)
+
+    def po(self, *arguments: str) -> bytes:
+        return self.run(*arguments, *AS_PO)
+
+    def limit(self, user: str, *rights: str) -> None:
+        """Replaces the user's rights. Each is USES:PATTERN."""
+        with open("rights.json", "w", encoding="ascii") as file:
+            json.dump({"rights": [dict(zip(("uses", "pattern"), right.split(":", 1))) for right in rights]}, file)
+        self.po("rights", "set", user, "--from", file.name, "--yes")
+
+    def unlimit(self, user: str) -> None:
+        self.po("rights", "set", user, "--unlimited", "--yes")
 
     def officer(self, *arguments: str) -> bytes:
         return self.run(*arguments, "--password-file", "so.password")

@@ -3,7 +3,8 @@
     restrictions.py BUILD
 
 Each restriction has keys of its own, of all kinds that can have it. All paths first work with these keys. Then the keys get the
-restriction, and restrictions_model.py says which paths must refuse them, and why. Prints a line for each restriction and event.
+restriction, and restrictions_model.py says which paths must refuse them, and why. `quadhsm rights explain` must agree. A key has
+its purpose from the start. Rules and rights apply to the unrestricted keys. Prints a line for each restriction and event.
 """
 import os
 import re
@@ -17,7 +18,8 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 import restrictions_model as model
 from doors import Azure, Gateway, Kmip, Kubernetes, Transit, Xks
 from native import SECRET, Command, Library, Mech, Module, Object, Refused, Value
-from restrictions_model import NONE, OF_KEYS, RULES, Restriction
+from restrictions_explain import Explainer
+from restrictions_model import NONE, OF_KEYS, OF_USERS, RULES, Restriction
 from restrictions_paths import COPIED, PATHS, Clients, Key, Path, gaps
 
 BUILD = sys.argv[1]
@@ -27,6 +29,8 @@ HASTY_MS = 100
 # "cloud" has the uses that Azure and KMIP demand, and "turning" is only rotated.
 KINDS = {"aes": "key name hmac", "ec": "key name hmac public", "rsa": "key name public", "cloud": "key name",
          "turning": "key name", "generic": "key name", "plain": "key", "fixed": "key", "fetched": "key"}
+OF_PURPOSES = {"sign": "ec rsa generic", "encrypt": "aes rsa cloud turning plain", "general": "aes ec rsa cloud turning generic plain"}
+AES_VALUES = {kind: os.urandom(32) for kind in ("aes", "plain")}  # of the unrestricted keys, and of those with a purpose
 CHANGES: dict[str, dict[str, Value]] = {
     "disabled": {"DISABLED": True}, "deactivated": {"STATE": "DEACTIVATED"}, "compromised": {"STATE": "COMPROMISED"},
     "not started": {"START_DATE": "29990101"}, "ended": {"END_DATE": "20000101"}, "still allowed": {"MIN_ENCRYPT_VERSION": 1},
@@ -47,8 +51,8 @@ def big(**numbers: int) -> dict[str, Value]:
 
 
 def make_aes(uses: str, **attributes: Value) -> Object:
-    return library.create(CLASS="CKO_SECRET_KEY", KEY_TYPE="CKK_AES", VALUE=os.urandom(32), **READABLE,
-                          **(flags("WRAP UNWRAP", False) | flags(f"ENCRYPT DECRYPT {uses}")), **attributes)
+    return library.create(CLASS="CKO_SECRET_KEY", KEY_TYPE="CKK_AES", **READABLE,
+                          **(flags("WRAP UNWRAP", False) | flags(f"ENCRYPT DECRYPT {uses}") | {"VALUE": os.urandom(32)} | attributes))
 
 
 def make_rsa(**attributes: Value) -> Object:
@@ -80,9 +84,16 @@ def make_objects(kind: str, name: str, born: dict[str, Value]) -> dict[str, Obje
 
 
 def make_key(kind: str, name: str, restriction: Restriction) -> Key:
-    objects = make_objects(kind, name, {"STATE": "PRE_ACTIVE"} if restriction.effect == "pre-active" else {})
+    born: dict[str, Value] = {"STATE": "PRE_ACTIVE"} if restriction.effect == "pre-active" else {}
+    if restriction.through == "purpose":
+        born["PURPOSE"] = f"PURPOSE_{restriction.effect.upper()}"
+    if kind in AES_VALUES and (restriction == NONE or "PURPOSE" in born):
+        born["VALUE"] = AES_VALUES[kind]
+    objects = make_objects(kind, name, born)
     if "hmac" in KINDS[kind]:
         (objects["hmac"],) = library.find(LABEL=f"{name}:hmac:v1")
+    if "PURPOSE" in born:
+        return Key(kind, name, objects)
     for part in [part for copied, part in COPIED if copied == kind]:
         objects[f"copy of the {part}"] = library.copy(objects[part], token=True)
     if kind == "aes":
@@ -90,7 +101,17 @@ def make_key(kind: str, name: str, restriction: Restriction) -> Key:
     return Key(kind, name, objects)
 
 
+def make_trusted() -> Object:
+    """It is long enough for the rule on sizes."""
+    key = library.create(CLASS="CKO_PUBLIC_KEY", KEY_TYPE="CKK_RSA", **flags("TOKEN WRAP"),
+                         **big(MODULUS=rsa.generate_private_key(65537, 3072).public_key().public_numbers().n, PUBLIC_EXPONENT=65537))
+    approved(Library(BUILD, role="po").change, key, TRUSTED=True)
+    return key
+
+
 def can_have(kind: str, restriction: Restriction) -> bool:
+    if restriction.through == "purpose":
+        return kind in OF_PURPOSES[restriction.effect].split()
     if kind == "fixed":
         return restriction.effect in ("unrestricted", "disabled", "deactivated", "compromised") and restriction.through == "key"
     return restriction.through in KINDS[kind].split()
@@ -128,6 +149,19 @@ def is_for(refusal: Refused, path: Path, reason: str) -> bool:
             and (refusal.text is None or re.search(model.REASONS[reason][0], refusal.text) is not None))
 
 
+def judge(path: Path, clients: Clients, key: Key, restriction: Restriction, explainer: Optional[Explainer]) -> Optional[str]:
+    """Returns the fault of one cell."""
+    reasons = list(filter(None, [model.verdict(restriction, use) for use in path.uses]))[:1]
+    reasons += ["bystander"] * model.stops_bystander(restriction, path.uses[0])
+    refusal = attempt(path, clients, key)
+    reason = next((reason for reason in reasons if refusal is not None and is_for(refusal, path, reason)), None)
+    if refusal is None and reasons:
+        return f"it works, and must be refused as {reasons[0]}"
+    if refusal is not None and reason is None:
+        return f"it must {f'be refused as {reasons[0]}' if reasons else 'work'}, and says {refusal}"
+    return explainer.fault(path, key, reason) if explainer else None
+
+
 def describe(path: Path) -> str:
     return f"{path.interface}, {path.title}, {path.uses[0].kind} {path.uses[0].part}"
 
@@ -141,7 +175,8 @@ def report(sentence: str, faults: list[str]) -> None:
 class Table:
     def __init__(self) -> None:
         self.bystander = make_aes("WRAP UNWRAP DERIVE", LABEL="bystander")
-        self.secret = library.create(**SECRET, VALUE=os.urandom(32), DERIVE=True)
+        self.secret = library.create(**SECRET, VALUE=os.urandom(32), DERIVE=True, EXTRACTABLE=True)
+        self.trusted = make_trusted()
         self.keys = {restriction: {kind: make_key(kind, f"{kind}-{number}", restriction)
                                    for kind in KINDS if can_have(kind, restriction)}
                      for number, restriction in enumerate(OF_KEYS)}
@@ -151,39 +186,40 @@ class Table:
             self.keys[restriction]["cloud"].kubernetes = Kubernetes(gateway)
         self.clients = self.connect()
 
-    def connect(self, timeout_ms: int = 60000) -> Clients:
+    def connect(self, timeout_ms: int = 60000, user: str = "") -> Clients:
         """A module that is initialized again knows no earlier verdict."""
         point = library.attribute(self.keys[NONE]["ec"].objects["public"], "EC_POINT") or b""
-        return Clients(library, Module(BUILD, library, timeout_ms), Command(BUILD, timeout_ms), Transit(), Kmip(), Xks(), Azure(),
-                       self.bystander, self.secret, point)
+        return Clients(Library(BUILD, user=user) if user else library, Module(BUILD, library, timeout_ms, user),
+                       Command(BUILD, timeout_ms, user), Transit(), Kmip(), Xks(), Azure(), self.bystander, self.secret,
+                       self.trusted, point)
 
-    def ask(self, keys: dict[str, Key], restriction: Restriction, chosen: Callable[[Path], bool]) -> tuple[int, list[str]]:
-        paths, faults = [path for path in PATHS if path.uses[0].kind in keys and chosen(path)], []
-        for path in paths:
-            reason = next(filter(None, [model.verdict(restriction, use) for use in path.uses]), None)
-            refusal = attempt(path, self.clients, keys[path.uses[0].kind])
-            if refusal is None and reason is not None:
-                faults.append(f"{describe(path)}: it works, and must be refused as {reason}")
-            elif refusal is not None and (reason is None or not is_for(refusal, path, reason)):
-                faults.append(f"{describe(path)}: it must {f'be refused as {reason}' if reason else 'work'}, and says {refusal}")
-        return len(paths), faults
+    def ask(self, keys: dict[str, Key], restriction: Restriction, chosen: Callable[[Path], bool],
+            explains: bool = False) -> tuple[int, list[str]]:
+        explainer = Explainer(command) if explains else None
+        cells = [(path, judge(path, self.clients, key, restriction, explainer)) for path in filter(chosen, PATHS)
+                 if (key := keys.get(path.uses[0].kind)) and path.uses[0].part in key.objects]
+        return len(cells), [f"{describe(path)}: {fault}" for path, fault in cells if fault]
 
     def check(self, event: str, chosen: Callable[[Path], bool] = lambda _: True,
-              restrictions: Optional[list[Restriction]] = None) -> None:
+              restrictions: Optional[list[Restriction]] = None, explains: bool = False) -> None:
         for restriction in restrictions or OF_KEYS:
-            count, faults = self.ask(self.keys.get(restriction, self.keys[NONE]), restriction, chosen)
+            count, faults = self.ask(self.keys.get(restriction, self.keys[NONE]), restriction, chosen, explains)
             if count > 0:
                 report(f"{event}, {restriction}: {count} paths", faults)
 
     def check_unrestricted(self) -> None:
         """A pre-active key cannot make samples, so it gets those of the unrestricted one."""
         for restriction, keys in self.keys.items():
+            if restriction.through == "purpose":
+                for kind, key in keys.items():
+                    key.samples.spare = self.keys[NONE][kind].samples
+                continue
             if restriction.effect != "pre-active":
                 count, faults = self.ask(keys, NONE, lambda path: restriction == NONE or path.interface != "command")
                 report(f"at first {count} paths work with the keys for: {restriction}", faults)
                 continue
             for kind, key in keys.items():
-                key.samples = dict(self.keys[NONE][kind].samples)
+                key.samples.update(self.keys[NONE][kind].samples)
             ciphertext, key_id = keys["cloud"].samples["kubernetes"]
             keys["cloud"].samples["kubernetes"] = ciphertext, keys["cloud"].name.encode() + key_id[key_id.index(b":"):]
 
@@ -191,8 +227,19 @@ class Table:
         for rule, (setting, lifting) in RULES.items():
             command.officer("partition", "rules", "apps", *setting.split())
             self.clients = self.connect()
-            self.check("under a rule", restrictions=[rule])
-            command.officer("partition", "rules", "apps", *lifting.split())
+            self.check("under a rule", restrictions=[rule], explains=True)
+            approved(command.officer, "partition", "rules", "apps", *lifting.split())
+
+    def check_rights(self) -> None:
+        """The user shop comes through the gateway, and clerk through the other interfaces."""
+        for restriction in OF_USERS:
+            rights = [f"{restriction.effect}:{key.name}" for key in self.keys[NONE].values() if restriction.effect != "none"]
+            for user in "clerk", "shop":
+                approved(command.limit, user, "all:bystander", *rights)
+            self.clients = self.connect(user="clerk")
+            self.check("for a limited user", restrictions=[restriction], explains=True)
+        for user in "clerk", "shop":
+            approved(command.unlimit, user)
 
     def rate_fault(self, path: Path, end: float) -> Optional[str]:
         """One operation is allowed in each second, so no more calls can work. A call that times out is repeated."""
@@ -278,7 +325,7 @@ def main() -> None:
         for key in keys.values():
             restrict(key, restriction)
     restricted = time.monotonic()
-    table.check("at once", lambda path: path.interface != "module")
+    table.check("at once", lambda path: path.interface != "module", explains=True)
     time.sleep(max(0, restricted + MODULE_DELAY_S - time.monotonic()))
     table.check("with the module's old handles", lambda path: path.interface == "module")
 
@@ -298,6 +345,7 @@ def main() -> None:
     table.clients = table.connect()
     table.check("back from a backup")
     table.check_rules()
+    table.check_rights()
 
     destroy([target for keys in table.keys.values() for key in keys.values() if key.kind != "turning"
              for part, target in key.objects.items() if "session" not in part])

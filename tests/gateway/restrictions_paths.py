@@ -14,9 +14,17 @@ from wire import b64
 
 TEXT = b"sixteen bytes..."
 LONG = bytes(2**20 + 1)
-GCM, KWP, OAEP, HMAC = Mech("AES_GCM"), Mech("AES_KEY_WRAP_KWP"), Mech("RSA_PKCS_OAEP"), Mech("SHA256_HMAC")
+GCM, KWP, OAEP, HMAC = Mech("AES_GCM", b"twelve bytes"), Mech("AES_KEY_WRAP_KWP"), Mech("RSA_PKCS_OAEP"), Mech("SHA256_HMAC")
 ECDSA, PKCS1 = Mech("ECDSA_SHA256"), Mech("SHA256_RSA_PKCS")
 COPIED = [("aes", "key"), ("aes", "hmac"), ("ec", "key"), ("ec", "public"), ("plain", "key"), ("cloud", "key")]
+
+
+class Samples(dict[str, Any]):
+    """A key that can never make a sample takes that of a key with the same value."""
+    spare: dict[str, Any] = {}
+
+    def __missing__(self, name: str) -> Any:
+        return self.spare[name]
 
 
 @dataclass
@@ -25,13 +33,13 @@ class Key:
     kind: str
     name: str
     objects: dict[str, Object]
-    samples: dict[str, Any] = field(default_factory=dict)
+    samples: Samples = field(default_factory=Samples)
     kubernetes: Optional[Kubernetes] = None
 
 
 @dataclass
 class Clients:
-    """BYSTANDER and SECRET are unrestricted keys for the paths that take two, and POINT is a public key on P-256."""
+    """BYSTANDER, SECRET and TRUSTED are unrestricted keys for the paths that take two, and POINT is a public key on P-256."""
     library: Library
     module: Module
     command: Command
@@ -41,6 +49,7 @@ class Clients:
     azure: Azure
     bystander: Object
     secret: Object
+    trusted: Object
     point: bytes
 
 
@@ -113,6 +122,8 @@ def in_bulk(part: str, clients: Clients, key: Key, verb: str, mech: Mech, data: 
     other = ("encrypt", clients.bystander, GCM, TEXT, b"")
     first, *own, last = clients.library.use_many([other, (verb, key.objects[part], mech, data, tag),
                                                   (verb, key.name, mech, data, tag), other])
+    if part == "public" and isinstance(own[1], Refused) and own[1].code == "EPOLICY":
+        raise own[1]  # only its name needs a right
     assert not any(isinstance(result, Refused) and result.code in ("EKEYUSE", "EAPPROVAL") for result in (first, last))
     if len({result.code if isinstance(result, Refused) else "" for result in own}) > 1:
         raise Refused("some items", str(own))
@@ -127,25 +138,30 @@ def cipher_paths() -> Iterator[Path]:
             ways: list[tuple[str, str, str, Use, Any]] = [
                 (interface, "", "use", Use(verb, kind, target), partial(by_object, interface, target))
                 for interface in ("library", "module") for target in with_copies(kind, part, interface)]
-            whole = Use(verb, kind, part)
+            whole = Use(verb, kind, part, by_name=True)
             if kind in ("aes", "ec", "rsa"):
                 ways += [("library", " by name", "use", whole, partial(by_name, 1)),
                          ("library", " in bulk", "use_many", whole, partial(in_bulk, part))]
             if kind in ("aes", "ec"):
-                ways += [("module", " in parts", "use", whole, partial(in_parts, part))]
+                ways += [("module", " in parts", "use", Use(verb, kind, part), partial(in_parts, part))]
             if kind in ("aes", "ec") and verb in ("sign", "encrypt"):
                 ways += [("library", " with the newest", "use", whole._replace(newest=True), partial(by_name, 0))]
             for interface, words, covers, use, how in ways:
-                use = use._replace(in_module=interface == "module" and part == "public")
+                use = use._replace(in_module=interface == "module" and part == "public", mechanism=mech.name, caller_iv=mech == GCM)
                 yield Path(interface, verb + words, f"node {covers}", [use], partial(one_use, how, verb, mech))
 
 
 def material_paths(interface: str, kind: str, part: str) -> Iterator[Path]:
     """The paths that make or let out keys."""
     def path(verb: str, covers: str, run: Callable[[Any, Object, Clients, Key], object], title: str = "", code: str = "") -> Path:
-        return Path(interface, title or verb, f"node {covers}", [Use(verb, kind, part)],
+        use = Use(verb, kind, part, mechanism=mechanisms.get(title or verb, ""), wraps_stored=(title or verb) == "wrap")
+        return Path(interface, title or verb, f"node {covers}", [use],
                     lambda c, k: run(native(c, interface), k.objects[part], c, k), code)
 
+    wrapping = OAEP if kind == "rsa" else KWP
+    mechanisms = {**dict.fromkeys(["wrap", "wrap a session key", "unwrap"], wrapping.name), "be wrapped": KWP.name,
+                  "be wrapped with trust": "RSA_AES_KEY_WRAP", "join": "CONCATENATE_BASE_AND_KEY",
+                  "derive": "ECDH1_DERIVE" if kind == "ec" else "AES_ECB_ENCRYPT_DATA"}
     is_library, is_stored = interface == "library", "session" not in part
     if kind != "fetched":  # such a key has no copies
         yield path("copy", "copy", lambda n, o, c, k: n.copy(o))
@@ -154,6 +170,8 @@ def material_paths(interface: str, kind: str, part: str) -> Iterator[Path]:
     if "public" in part or "hmac" in part:
         return
     yield path("be wrapped", "wrap", lambda n, o, c, k: n.wrap(c.bystander, KWP, o))
+    if is_library:
+        yield path("be wrapped", "wrap", lambda n, o, c, k: n.wrap(c.trusted, Mech("RSA_AES_KEY_WRAP"), o), "be wrapped with trust")
     if kind == "rsa":
         yield path("unwrap", "unwrap", lambda n, o, c, k: n.unwrap(o, OAEP, k.samples["wrapped"]))
         return
@@ -170,6 +188,8 @@ def material_paths(interface: str, kind: str, part: str) -> Iterator[Path]:
     if kind == "fetched":
         return
     yield path("wrap", "wrap", lambda n, o, c, k: keep(k, "wrapped", n.wrap(o, KWP, c.bystander)))
+    if is_library:
+        yield path("wrap", "wrap", lambda n, o, c, k: n.wrap(o, KWP, c.secret), "wrap a session key")
     yield path("unwrap", "unwrap", lambda n, o, c, k: n.unwrap(o, KWP, k.samples["wrapped"]))
     yield path("derive", "derive", lambda n, o, c, k: n.derive(o, Mech("AES_ECB_ENCRYPT_DATA", TEXT)))
     yield path("join", "derive", lambda n, o, c, k: n.derive(c.bystander, Mech("CONCATENATE_BASE_AND_KEY", second=o)))
@@ -186,9 +206,9 @@ def native_paths() -> Iterator[Path]:
                lambda c, k: c.library.value_in(c.library.find(LABEL=k.name)[0]), "no value")
     yield Path("library", "be a salt", "node derive", [Use("join", "generic", "key")],
                lambda c, k: c.library.derive(c.secret, Mech("HKDF_DERIVE", second=k.objects["key"])))
-    yield Path("library", "sign much", "node use_long", [Use("sign", "aes", "hmac")],
+    yield Path("library", "sign much", "node use_long", [Use("sign", "aes", "hmac", mechanism=HMAC.name)],
                lambda c, k: c.library.use("sign", k.objects["hmac"], HMAC, LONG))
-    yield Path("library", "encrypt much", "node use_long", [Use("encrypt", "aes", "key")],
+    yield Path("library", "encrypt much", "node use_long", [Use("encrypt", "aes", "key", mechanism=GCM.name, caller_iv=True)],
                lambda c, k: c.library.use("encrypt", k.objects["key"], GCM, LONG))
     yield Path("library", "hand out", "node hand_out", [Use("hand out", "fetched", "key")],
                lambda c, k: c.library.output("hand_out", k.objects["key"].id, last=(None,)))
@@ -221,7 +241,10 @@ def command_paths() -> Iterator[Path]:
         (Use("wrap", "aes", "key"), "wrap", lambda c, k: command_export(c, f"{k.name}:v1", "bystander")),
         (Use("be wrapped", "plain", "key"), "wrap", lambda c, k: command_export(c, "bystander", k.name)),
         (Use("rotate", "turning", "key"), "key_rotate", lambda c, k: c.command.key("rotate", k.name))]
+    mechanisms = {("sign", "ec"): ECDSA, ("sign", "aes"): HMAC, ("verify", "rsa"): PKCS1, ("encrypt", "aes"): Mech("AES_KEY_WRAP"),
+                  ("decrypt", "rsa"): OAEP, ("wrap", "aes"): KWP, ("be wrapped", "plain"): KWP, ("rotate", "turning"): Mech("")}
     for use, covers, run in rows:
+        use = use._replace(mechanism=mechanisms[use.verb, use.kind].name, looks_up=True, wraps_stored=use.verb == "wrap")
         yield Path("command", use.verb, f"node {covers}", [use], run)
 
 
@@ -251,8 +274,9 @@ def transit_paths() -> Iterator[Path]:
             ("sign", "signature", "ec", "key"), ("verify", "signature", "ec", "public"),
             ("hmac", "hmac", "aes", "hmac"), ("verify", "hmac", "aes", "hmac"), ("rewrap", "ciphertext", "aes", "key")]
     for verb, made, kind, part in rows:
-        use = Use({"hmac": "sign", "rewrap": "decrypt"}.get(verb, verb), kind, part)
-        uses = [use, *[Use("encrypt", kind, part, True)] * (verb == "rewrap")]
+        mech = HMAC if part == "hmac" else {"aes": GCM, "rsa": OAEP, "ec": ECDSA}[kind]
+        use = Use({"hmac": "sign", "rewrap": "decrypt"}.get(verb, verb), kind, part, mechanism=mech.name, by_name=True)
+        uses = [use, *[use._replace(verb="encrypt", newest=True)] * (verb == "rewrap")]
         version = int(use.verb in ("sign", "encrypt"))
         for batch in (False, True):
             option = "/sha2-256" * (batch and made != "ciphertext")
@@ -261,7 +285,7 @@ def transit_paths() -> Iterator[Path]:
         if version and kind != "rsa":
             yield Path("Transit", f"{verb} with the newest", f"Transit POST transit/{verb}/K", [use._replace(newest=True)],
                        partial(transit_use, verb, "", made, 0, False))
-    yield Path("Transit", "datakey", "Transit POST transit/datakey/O/K", [Use("encrypt", "aes", "key")],
+    yield Path("Transit", "datakey", "Transit POST transit/datakey/O/K", [Use("encrypt", "aes", "key", mechanism=GCM.name, by_name=True)],
                lambda c, k: c.transit.ask(f"datakey/plaintext/{k.name}", key_version=1))
     yield Path("Transit", "rotate", "Transit POST transit/keys/K/rotate", [Use("rotate", "turning", "key")],
                lambda c, k: c.transit.ask(f"keys/{k.name}/rotate"))
@@ -272,7 +296,7 @@ def kmip_paths(kind: str, part: str) -> Iterator[Path]:
         return str(uuid.UUID(bytes=key.objects[part].id))
 
     def path(title: str, covers: str, verb: str, run: Run) -> Path:
-        return Path("KMIP", title, f"KMIP {covers}", [Use(verb, kind, part)], run)
+        return Path("KMIP", title, f"KMIP {covers}", [Use(verb, kind, part, mechanism=GCM.name * (verb != "hand out"))], run)
 
     yield path("Encrypt", "encrypt", "encrypt", lambda c, k: keep(k, "kmip", c.kmip.encrypt(uid(k), TEXT)))
     yield path("Decrypt", "decrypt", "decrypt", lambda c, k: is_text(c.kmip.decrypt(uid(k), k.samples["kmip"])))
@@ -288,7 +312,7 @@ def socket_of(key: Key) -> Kubernetes:
 
 
 def cloud_paths() -> Iterator[Path]:
-    encrypt, decrypt = Use("encrypt", "cloud", "key"), Use("decrypt", "cloud", "key")
+    encrypt, decrypt = (Use(verb, "cloud", "key", mechanism=GCM.name, by_name=True) for verb in ("encrypt", "decrypt"))
     newest = encrypt._replace(newest=True)
     rows: list[tuple[str, str, Use, Run]] = [
         ("XKS", "encrypt", newest, lambda c, k: keep(k, "xks", c.xks.encrypt(k.name, TEXT))),
@@ -298,7 +322,7 @@ def cloud_paths() -> Iterator[Path]:
         ("Kubernetes", "Encrypt", newest, lambda c, k: keep(k, "kubernetes", socket_of(k).encrypt(TEXT))),
         ("Kubernetes", "Decrypt", decrypt, lambda c, k: is_text(socket_of(k).decrypt(*k.samples["kubernetes"])))]
     for interface, title, use, run in rows:
-        yield Path(interface, title, f"{interface} {title}", [use], run)
+        yield Path(interface, title, f"{interface} {title}", [use._replace(mechanism=KWP.name) if interface == "Azure" else use], run)
     yield Path("Kubernetes", "Status", "Kubernetes Status", [newest], lambda c, k: socket_of(k).status(), "unhealthy")
 
 

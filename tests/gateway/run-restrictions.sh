@@ -11,6 +11,7 @@ run officer partition rules apps --hand-out on --export clear
 run officer backup secret --out recovery.txt
 run officer backup keep 7d
 run doors_prepare
+run "$quadhsm" user add clerk --role co --partition apps --pin-file "$pins/po" --new-password-file "$pins/co"
 for name in anna ben; do
     run openssl genpkey -algorithm ed25519 -out $name.pem
     run officer user add $name --role so --key $name.pem

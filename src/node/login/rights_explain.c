@@ -10,14 +10,17 @@
 #include "base/explain.h"
 #include "base/text.h"
 #include "hsm/gate/group.h"
+#include "hsm/rules_judge.h"
 #include "node/approval/need.h"
 #include "node/login/rights_keys.h"
 #include "node/login/rights_list.h"
 #include "node/object/key_gate.h"
 #include "node/object/key_use.h"
 #include "node/object/object_context.h"
+#include "node/object/versions.h"
 #include "node/request/limited.h"
 #include "node/view/view_named.h"
+#include "node/view/view_origin.h"
 #include "wire/frame.h"
 
 #define HASH_SIZE 32u /* of SHA-256 */
@@ -68,8 +71,9 @@ static const char *refuser_of(struct outcome outcome)
         [KEY_GATE_LOGIN] = "role",  [KEY_GATE_RIGHT] = "right",   [KEY_GATE_PURPOSE] = "purpose",
         [KEY_GATE_STATE] = "state", [STEP_APPROVAL] = "approval", [STEP_ALLOWED] = ""};
     /* The key's own list of mechanisms refuses without a reason. */
-    bool is_rule =
-        outcome.err == QH_EPOLICY || (outcome.err == QH_EMECHANISM && outcome.why != NULL);
+    bool is_rule = outcome.err == QH_EPOLICY || outcome.err == QH_EKEYSIZE ||
+                   outcome.err == QH_ECURVE ||
+                   (outcome.err == QH_EMECHANISM && outcome.why != NULL);
 
     if (words[outcome.step] != NULL) {
         return words[outcome.step];
@@ -215,6 +219,10 @@ static void try_wrapping(struct rehearsal *rehearsal, const struct object *key,
     if (outcome.err == QH_OK && wrapping->token) {
         outcome =
             pass_gate(rehearsal, wrapping, (struct key_wish){.use = OBJECT_WRAP, .params = params});
+    } else if (outcome.err == QH_OK) {
+        /* The user's own key does not exist yet, so the rules judge only the mechanism. */
+        outcome.err = rules_judge_generate(&rehearsal->keys.partition->rules, params->type,
+                                           CKF_WRAP, 0, &outcome.why);
     }
     if (outcome.err == QH_OK) {
         outcome = (struct outcome){object_may_wrap(wrapping, key, params), KEY_GATE_USE, NULL};
@@ -248,15 +256,32 @@ static void try_export(struct rehearsal *rehearsal, const struct object *key,
     try_wrapping(rehearsal, key, &own, params);
 }
 
+/* A copy leaves only as its origins may today. */
 static void judge_export(struct rehearsal *rehearsal, const struct object *key)
+{
+    HSM_OBJECT_SCOPED struct object *marked = NULL;
+    enum qh_err err =
+        view_origin_apply(rehearsal->keys.view, rehearsal->keys.partition->id, key, &marked);
+
+    if (err != QH_OK) {
+        keep_best(rehearsal, (struct outcome){err, KEY_GATE_ORIGINS, NULL}, NULL);
+    } else {
+        try_mechanisms(rehearsal, marked != NULL ? marked : key, try_export);
+    }
+}
+
+/* The rule on exports also stops the wrapping key. */
+static void judge_wrap(struct rehearsal *rehearsal, const struct object *key)
 {
     static const struct outcome never = {
         QH_EPOLICY, KEY_GATE_USE, "no key leaves this partition: see quadhsm partition rules"};
 
     if (rehearsal->keys.partition->rules.export == OBJECT_EXPORT_NEVER) {
         keep_best(rehearsal, never, NULL);
+    } else if (rehearsal->deed->use == OBJECT_WRAP) {
+        judge_use(rehearsal, key);
     } else {
-        try_mechanisms(rehearsal, key, try_export);
+        judge_export(rehearsal, key);
     }
 }
 
@@ -292,8 +317,24 @@ static QH_RESULT find_trusted(struct rehearsal *rehearsal)
 
 /* ---- changes ---- */
 
-/* Rules and approvals depend on the attributes of a change, so only the role and the right count.
- */
+static struct outcome judge_rotation(const struct rehearsal *rehearsal, const struct object *key)
+{
+    const struct rights_keys *keys = &rehearsal->keys;
+    const struct view_object *head = view_named_head(keys->view, keys->partition, named_name(key));
+    const char *why = NULL;
+    enum qh_err err = versions_check_rules(&keys->partition->rules, key, &why);
+
+    if (err != QH_OK) {
+        return (struct outcome){err, KEY_GATE_USE, why};
+    }
+    if (head != NULL && object_flag(head->object, CKA_QUADHSM_DISABLED)) {
+        return (struct outcome){QH_EKEYUSE, KEY_GATE_STATE, versions_disabled};
+    }
+    return allowed_unless(approval_use_needed(&rehearsal->request, key));
+}
+
+/* Rules and approvals depend on the attributes of a change, which are known only for a rotation.
+ * Otherwise only the role and the right count. */
 static void judge_change(struct rehearsal *rehearsal, const struct object *key)
 {
     struct outcome outcome = {object_context_may_change(&rehearsal->request, true, true),
@@ -305,7 +346,12 @@ static void judge_change(struct rehearsal *rehearsal, const struct object *key)
         outcome.err =
             limited_require(&rehearsal->request, key, rehearsal->deed->rights, &outcome.why);
     }
-    keep_best(rehearsal, outcome.err == QH_OK ? allowed_unless(false) : outcome, NULL);
+    if (outcome.err == QH_OK) {
+        bool rotates = rehearsal->deed->rights == KEY_RIGHT_CREATE && rehearsal->keys.by_name;
+
+        outcome = rotates ? judge_rotation(rehearsal, key) : allowed_unless(false);
+    }
+    keep_best(rehearsal, outcome, NULL);
 }
 
 /* ---- the operation ---- */
@@ -319,12 +365,12 @@ static const struct deed deeds[] = {
     {"encrypt", judge_use, OBJECT_ENCRYPT, .flag = CKF_ENCRYPT, .kind = KIND(ENCRYPT),
      .public_half = true},
     {"decrypt", judge_use, OBJECT_DECRYPT, .flag = CKF_DECRYPT, .kind = KIND(DECRYPT)},
-    {"wrap", judge_use, OBJECT_WRAP, .flag = CKF_WRAP, .public_half = true},
+    {"wrap", judge_wrap, OBJECT_WRAP, .flag = CKF_WRAP, .public_half = true},
     {"unwrap", judge_use, OBJECT_UNWRAP, .flag = CKF_UNWRAP},
     {"derive", judge_use, OBJECT_DERIVE, .flag = CKF_DERIVE},
     {"encapsulate", judge_use, OBJECT_ENCAPSULATE, .flag = CKF_ENCAPSULATE, .public_half = true},
     {"decapsulate", judge_use, OBJECT_DECAPSULATE, .flag = CKF_DECAPSULATE},
-    {"export", judge_export, OBJECT_EXPORT, .flag = CKF_WRAP},
+    {"export", judge_wrap, OBJECT_EXPORT, .flag = CKF_WRAP},
     {"hand-out", judge_hand_out, .use = OBJECT_HAND_OUT},
     {"create", judge_change, .rights = KEY_RIGHT_CREATE},
     {"import", judge_change, .rights = KEY_RIGHT_CREATE | KEY_RIGHT_EXPORT},

@@ -7,7 +7,6 @@
 #include "hsm/lifecycle.h"
 #include "hsm/named.h"
 #include "hsm/named_return.h"
-#include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/control/wear.h"
@@ -168,21 +167,6 @@ static QH_RESULT choose_label(const struct object_context *context, struct model
     return err == QH_OK ? label_model(&model->key, label) : err;
 }
 
-static QH_RESULT judge_rules(const struct object_context *context, const struct object *key,
-                             const char **ret_detail)
-{
-    CK_MECHANISM_TYPE type;
-    enum qh_err err = named_next_mechanism(key, &type, ret_detail);
-
-    if (err == QH_OK) {
-        err = rules_judge_generate(&context->partition->rules, type,
-                                   key->object_class == CKO_SECRET_KEY ? CKF_GENERATE
-                                                                       : CKF_GENERATE_KEY_PAIR,
-                                   0, ret_detail);
-    }
-    return err == QH_OK ? rules_judge_made(&context->partition->rules, key, ret_detail) : err;
-}
-
 /* Inside view_enter(). */
 static QH_RESULT find_model(const struct request *request, struct model *model,
                             const char **ret_detail)
@@ -211,7 +195,7 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     }
     public =
         view_named_part(view, context.partition->id, named_beside(key->object, KEY_NAME_PUBLIC));
-    err = judge_rules(&context, key->object, ret_detail);
+    err = versions_check_rules(&context.partition->rules, key->object, ret_detail);
     if (err == QH_OK) {
         err = open_model(request, &context, key, &model->key);
     }

@@ -17,6 +17,9 @@
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
+#include "hsm/rules_judge.h"
+
+const char versions_disabled[] = "the key is disabled: run quadhsm key enable first";
 
 #define NAME_OF(name) (int)(name).size, (const char *)(name).base
 
@@ -157,6 +160,20 @@ static uint64_t generation_of(const struct addition *addition)
     return atomic_load(&addition->versions->request->node->generation);
 }
 
+QH_RESULT versions_check_rules(const struct rules *rules, const struct object *key,
+                               const char **ret_detail)
+{
+    CK_MECHANISM_TYPE type;
+    enum qh_err err = named_next_mechanism(key, &type, ret_detail);
+
+    if (err == QH_OK) {
+        err = rules_judge_generate(
+            rules, type, key->object_class == CKO_SECRET_KEY ? CKF_GENERATE : CKF_GENERATE_KEY_PAIR,
+            0, ret_detail);
+    }
+    return err == QH_OK ? rules_judge_made(rules, key, ret_detail) : err;
+}
+
 bool versions_is_scheduled(const struct request *request)
 {
     return request->message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE;
@@ -183,7 +200,7 @@ static QH_RESULT choose_next(struct addition *addition)
         return refuse(addition, QH_ECONFLICT, object_context_changed);
     }
     if (object_flag(addition->head, CKA_QUADHSM_DISABLED)) {
-        return refuse(addition, QH_EKEYUSE, "the key is disabled: run quadhsm key enable first");
+        return refuse(addition, QH_EKEYUSE, versions_disabled);
     }
     addition->version =
         named_next_number(addition->head, generation_of(addition), addition->now_unix_s);

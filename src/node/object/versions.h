@@ -39,6 +39,14 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
 QH_RESULT versions_load(const struct versions *versions, const uint8_t id[OBJECT_ID_SIZE],
                         struct object **ret_object);
 
+/* Why a disabled name gets no further version. */
+extern const char versions_disabled[];
+
+/* Do @rules allow a next version like @key? Errors: those of named_next_mechanism() and of
+ * hsm/rules_judge.h. Thread: any. */
+QH_RESULT versions_check_rules(const struct rules *rules, const struct object *key,
+                               const char **ret_detail);
+
 /* Is @request a rotation by the schedule, and not by a client? */
 bool versions_is_scheduled(const struct request *request);
 /* The message of a rotation of either kind. */
