@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cli/core/variables.h"
 #include "cli/term/password.h"
+#include "client/core/error.h"
 #include "client/api/client.h"
 #include "client/cluster/handle.h"
 
@@ -70,14 +71,16 @@ int cli_fail(struct cli *cli, int err, const char *format, ...)
 
 int cli_refuse(struct cli *cli, enum qh_err err, const char *detail, const char *format, ...)
 {
+    bool lacks_right = detail != NULL && error_reason_for((int)err) == DETAIL_REASON_RIGHT_MISSING;
     char what[OPTIONS_ERROR_ROOM];
 
     TEXT_FORMAT(what, sizeof(what), format);
     if (freshness_defer(&cli->freshness, err)) {
         return EXIT_FAILED;
     }
-    if (freshness_is_denial(err) && freshness_has_doubts(&cli->freshness)) {
-        return freshness_fail(&cli->freshness, &cli->output, err_message(err), what);
+    if ((lacks_right || freshness_is_denial(err)) && freshness_has_doubts(&cli->freshness)) {
+        return freshness_fail(&cli->freshness, &cli->output,
+                              lacks_right ? detail : err_message(err), what);
     }
     return output_fail(&cli->output, err, detail, "%s", what);
 }
