@@ -110,8 +110,10 @@ untyped='tests/monitoring/alerts.py tests/monitoring/dashboard.py tests/operate/
 pythons() {
     find scripts tests tools -name '*.py' | grep -vxF "$(echo "$untyped" | tr ' ' '\n')" | LC_ALL=C sort >"$work/typed"
     xargs -r dirname <"$work/typed" | sort -u | while read -r folder; do
+        imported=
+        [ "$folder" != tests/rights ] || imported=tests/gateway:tests/interop
         grep "^$folder/[^/]*\$" "$work/typed" |
-            xargs env -u MYPYPATH mypy --config-file= --strict --no-error-summary --cache-dir "${QH_CACHE:-$work}/mypy" 2>&1
+            MYPYPATH=$imported xargs mypy --config-file= --strict --no-error-summary --cache-dir "${QH_CACHE:-$work}/mypy" 2>&1
     done
 }
 
