@@ -1,4 +1,4 @@
-# doc/guides/containers.md shows these values in use. NAME stands for the name of the release.
+# doc/guides/helm.md shows these values in use. NAME stands for the name of the release.
 
 # The image of `scripts/package --image`, in your registry. Required.
 image: ""

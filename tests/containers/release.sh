@@ -1,4 +1,4 @@
-# A release of the chart and its two applications, set up by the commands of doc/guides/containers.md. Sourced by bash before
+# A release of the chart and its two applications, set up by the commands of doc/guides/helm.md. Sourced by bash before
 # anything else, not run.
 #
 #   release_install PODS [WORD=VALUE...]   founds the cluster; the words change `quadhsm cluster prepare`
@@ -9,7 +9,7 @@
 # shellcheck source=tests/lib/guide.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/guide.sh"
 need curl
-guide_open doc/guides/containers.md
+guide_open doc/guides/helm.md
 guide_value=([packaging/chart]=$top_srcdir/packaging/chart)
 nodes=app.kubernetes.io/component=node
 gateways=app.kubernetes.io/component=gateway

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The reseal of doc/guides/containers.md, without Kubernetes. Each pod is a process with the configuration that Helm renders, and
+# The reseal of doc/guides/helm.md, without Kubernetes. Each pod is a process with the configuration that Helm renders, and
 # its volumes and the Secret are folders. run-guide.sh shows the restore in real pods. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check and the guide call the functions
 set -u
@@ -66,7 +66,7 @@ joins() { # POD [OPTION]
 
 # ---- the first installation
 
-guide_open doc/guides/containers.md 'Replace the master key'
+guide_open doc/guides/helm.md 'Replace the master key'
 guide_place='Replace the master key'
 guide_value=([packaging/chart]=$top_srcdir/packaging/chart)
 echo 'image: quadhsm' >values.yaml

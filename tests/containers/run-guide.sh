@@ -1,5 +1,5 @@
 #!/bin/bash
-# doc/guides/containers.md on Kubernetes: a pair is installed and backed up, loses one volume, and then all of them.
+# doc/guides/helm.md on Kubernetes: a pair is installed and backed up, loses one volume, and then all of them.
 # Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/containers/release.sh
@@ -36,7 +36,7 @@ has_first_authority() { # POD
     in_pod "$1" node show-admin --ca | cmp - owner/admin/ca.crt
 }
 
-guide_open doc/guides/containers.md Prepare 'Install on Kubernetes' 'Connect an application' 'Back up' 'Replace a lost volume' Restore
+guide_open doc/guides/helm.md Prepare 'Install on Kubernetes' 'Connect an application' 'Back up' 'Replace a lost volume' Restore
 kubernetes_start a b c
 release_install 3
 check "the witness sees no unlock key" fails_with 1 'No such file' in_pod hsm-2 backup verify /run/secrets/quadhsm/unlock
