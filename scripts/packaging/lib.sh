@@ -5,6 +5,8 @@
 # shellcheck shell=bash disable=SC2034
 # shellcheck source=scripts/packaging/conda.sh
 . "$(dirname "${BASH_SOURCE[0]}")/conda.sh"
+# shellcheck source=scripts/packaging/sbom.sh
+. "$top/scripts/packaging/sbom.sh"
 output=$(realpath -m "${QH_PACKAGE_OUTPUT:-$top/build/package}")
 cd "$top" || exit 1
 unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CONFIG_SITE
