@@ -9,6 +9,7 @@ set -u -o pipefail
 . "$(dirname "$0")/lib.sh"
 name=localhost/quadhsm:latest
 user=7600
+# The group 0 may also write to these, because an engine gives that group to a user whom the image does not know, as on OpenShift.
 user_folders=(etc/quadhsm run/quadhsm var/lib/quadhsm var/lib/quadhsm-state)
 oci=application/vnd.oci.image
 
@@ -63,7 +64,7 @@ add_libraries() {
 make_root() {
     mkdir -p "$tree" && cd "$tree" &&
         mkdir -p usr/lib usr/lib64 var/lib/dpkg/status.d dev proc sys tmp "${user_folders[@]}" &&
-        chmod 1777 tmp && ln -s usr/lib usr/lib64 . && cp -L /etc/os-release etc/ &&
+        chmod 1777 tmp && chmod g+w "${user_folders[@]}" && ln -s usr/lib usr/lib64 . && cp -L /etc/os-release etc/ &&
         printf '%s\n' root:x:0:0::/:/nonexistent "quadhsm:x:$user:$user::/var/lib/quadhsm:/nonexistent" >etc/passwd &&
         printf '%s\n' root:x:0: "quadhsm:x:$user:" >etc/group &&
         echo 'hosts: files dns' >etc/nsswitch.conf && cd "$top" && add_product && add_libraries
@@ -71,7 +72,7 @@ make_root() {
 
 # tar sets the owners, so this needs no root. The same packages give the same bytes.
 archive() { # OWNER ARGUMENT...
-    tar --format=gnu --sort=name --mtime="@$epoch" --numeric-owner --owner="$1" --group="$1" "${@:2}"
+    tar --format=gnu --sort=name --mtime="@$epoch" --numeric-owner --owner="$1" --group=0 "${@:2}"
 }
 
 # Moves a file into the layout, and prints the fields of its descriptor.
@@ -88,11 +89,12 @@ digest_of() { # FIELDS
 
 # packaging/container/Containerfile has the same settings.
 make_layout() {
-    local layer config manifest file=$work/blob
+    local layer config manifest platform file=$work/blob
 
+    platform="\"os\": \"linux\", \"architecture\": \"$(dpkg --print-architecture)\""
     mkdir -p "$layout/blobs/sha256" && cp "$output/quadhsm-root.tar" "$file" && layer=$(blob "$file" layer.v1.tar) || return
     cat >"$file" <<END
-{"created": "$(date -u -d "@$epoch" +%FT%TZ)", "os": "linux", "architecture": "$(dpkg --print-architecture)",
+{"created": "$(date -u -d "@$epoch" +%FT%TZ)", $platform,
  "config": {"User": "$user:$user", "Env": ["PATH=/usr/bin:/usr/sbin", "QUADHSM_LOG=stderr"], "Entrypoint": ["quadhsm"],
             "WorkingDir": "/var/lib/quadhsm"},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$(digest_of "$layer")"]}, "history": [{"created_by": "scripts/package --image"}]}
@@ -102,7 +104,7 @@ END
     manifest=$(blob "$file" manifest.v1+json) || return
     say '{"imageLayoutVersion": "1.0.0"}' >"$layout/oci-layout"
     cat >"$layout/index.json" <<END
-{"schemaVersion": 2, "manifests": [{$manifest,
+{"schemaVersion": 2, "mediaType": "$oci.index.v1+json", "manifests": [{$manifest, "platform": {$platform},
  "annotations": {"io.containerd.image.name": "$name", "org.opencontainers.image.ref.name": "$name"}}]}
 END
     cat >"$layout/manifest.json" <<END

@@ -15,8 +15,11 @@ def path(descriptor):
     assert (hashlib.sha256(file.read_bytes()).hexdigest(), file.stat().st_size) == (file.name, descriptor["size"]), file
     return file
 
-manifest = json.loads(path(json.load(open("layout/index.json"))["manifests"][0]).read_text())
+index = json.load(open("layout/index.json"))
+manifest = json.loads(path(index["manifests"][0]).read_text())
 config = json.loads(path(manifest["config"]).read_text())
+assert index["mediaType"] == "application/vnd.oci.image.index.v1+json"
+assert index["manifests"][0]["platform"] == {"os": "linux", "architecture": config["architecture"]}
 assert config["rootfs"]["diff_ids"] == [layer["digest"] for layer in manifest["layers"]]
 assert config["config"]["User"] == "7600:7600"
 print(path(manifest["layers"][0]))
@@ -24,9 +27,10 @@ END
 }
 
 # In a mount namespace of its own, so that nothing is mounted below $work when that is removed.
-inside() { # ARGUMENT...
+inside() { # USER:GROUP ARGUMENT...
+    # shellcheck disable=SC2016 # the inner shell expands it
     unshare --mount sh -c 'mount --rbind /dev root/dev && mount -t proc proc root/proc &&
-        exec env -i PATH=/usr/bin:/usr/sbin chroot --userspec 7600:7600 root quadhsm "$@"' sh "$@"
+        exec env -i PATH=/usr/bin:/usr/sbin chroot --userspec "$0" root quadhsm "$@"' "$@"
 }
 
 package() { QH_PACKAGE_OUTPUT=$work/again "$top_srcdir/scripts/package" --image "$@"; }
@@ -41,6 +45,8 @@ check "the image has four programs, and no shell" test "$(cd root/usr && echo *b
 check "it has the module" test -s root/usr/lib/*/pkcs11/libquadhsm-pkcs11.so
 check "it names the version of OpenSSL" grep '^Version: 3' root/var/lib/dpkg/status.d/libssl3*
 check "its user runs a node and a gateway, and makes a key" \
-    inside dev --gateway --dir /var/lib/quadhsm -- quadhsm key generate --type ec:P-256 --label site
-check "and a support bundle" inside dev --dir /var/lib/quadhsm -- quadhsm support --out /tmp/support.tar.gz
+    inside 7600:7600 dev --gateway --dir /var/lib/quadhsm -- quadhsm key generate --type ec:P-256 --label site
+check "and a support bundle" inside 7600:7600 dev --dir /var/lib/quadhsm -- quadhsm support --out /tmp/support.tar.gz
+check "a user without a name, as on OpenShift, does so too" \
+    inside 1000680000:0 dev --gateway --dir /var/lib/quadhsm/other -- quadhsm support --out /var/lib/quadhsm-state/support.tar.gz
 finish
