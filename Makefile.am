@@ -38,7 +38,7 @@ dist_check_SCRIPTS =
 TESTS =
 CLEANFILES =
 EXTRA_DIST = \
-	.clang-format .ci/run README.md HACKING.md SECURITY.md tests/.shellcheckrc \
+	.clang-format .ci/run .dockerignore README.md HACKING.md SECURITY.md tests/.shellcheckrc \
 	conf doc packaging scripts
 
 LOG_COMPILER = $(top_srcdir)/tests/lib/launch.sh

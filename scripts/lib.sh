@@ -3,6 +3,9 @@
 
 unset CDPATH # with it, cd prints the folder
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# shellcheck source=scripts/container.sh
+. "$top/scripts/container.sh"
+[ "${BASH_VERSINFO[0]}" -ge 4 ] || system_require # an older bash cannot read the rest
 # shellcheck source=scripts/mirrors.sh
 . "$top/scripts/mirrors.sh"
 
@@ -211,8 +214,7 @@ packages_install() { # PACKAGE...
     local -a missing
     local before
 
-    command -v dpkg-query >/dev/null ||
-        die "this is not Debian: install by hand what corresponds to: $*"
+    system_require
     mapfile -t missing < <(packages_missing "$@")
     if [ "${#missing[@]}" -eq 0 ]; then
         return 0

@@ -61,13 +61,22 @@ add_libraries() {
     done
 }
 
+# The packages may be of another version than this tree.
+add_sbom() {
+    local folder=$tree/usr/share/quadhsm/sbom version
+    local -a packages=("$tree"/var/lib/dpkg/status.d/*)
+
+    version=$("$tree/usr/bin/quadhsm" --version | awk 'NR == 1 { print $2 }') && mkdir -p "$folder" &&
+        sbom_installed libraft2 "${packages[@]##*/}" | sbom_write container quadhsm "$version" "$epoch" >"$folder/quadhsm-image.cdx.json"
+}
+
 make_root() {
     mkdir -p "$tree" && cd "$tree" &&
         mkdir -p usr/lib usr/lib64 var/lib/dpkg/status.d dev proc sys tmp "${user_folders[@]}" &&
         chmod 1777 tmp && chmod g+w "${user_folders[@]}" && ln -s usr/lib usr/lib64 . && cp -L /etc/os-release etc/ &&
         printf '%s\n' root:x:0:0::/:/nonexistent "quadhsm:x:$user:$user::/var/lib/quadhsm:/nonexistent" >etc/passwd &&
         printf '%s\n' root:x:0: "quadhsm:x:$user:" >etc/group &&
-        echo 'hosts: files dns' >etc/nsswitch.conf && cd "$top" && add_product && add_libraries
+        echo 'hosts: files dns' >etc/nsswitch.conf && cd "$top" && add_product && add_libraries && add_sbom
 }
 
 # tar sets the owners, so this needs no root. The same packages give the same bytes.

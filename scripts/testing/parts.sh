@@ -137,6 +137,8 @@ row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row image all wait in_gcc cluster \
     'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart,chart-reseal}.sh
+row foreign all wait in_gcc cluster \
+    'the scripts on systems that cannot build; needs root' tests/containers/run-foreign.sh
 row reseal all wait in_gcc cluster,released,host \
     'the master key is replaced, by plan and after a theft' 'tests/reseal/*'
 row deploy all wait in_gcc cluster,released,host \
@@ -186,6 +188,8 @@ row browser long alone in_gcc manual,browser \
 row containers long idle in_gcc cluster,containers \
     'the image in podman and Compose, and the chart with real kubelets; needs root' \
     tests/containers/run-{podman,compose,guide,pair,quad}.sh
+row source long alone in_gcc cluster,containers,system \
+    'podman builds the image from a clean clone, and runs the quickstart and a test; needs root' tests/containers/run-source.sh
 row transit long alone in_gcc cluster,gateway \
     "the gateway's Transit API beside Vault" tests/gateway/run-compare.sh
 row tools long alone in_gcc cluster,gateway \
@@ -215,7 +219,8 @@ piece_parts=(
     [14]='lagging migrate detours lists'
     [15]='search'
     [16]='killed'
-    [17]='limited'
+    [19]='limited'
+    [17]='source'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

@@ -1,19 +1,27 @@
 # What the scenarios with containers share. Sourced by bash before anything else, because it starts the scenario again in
 # mount, network and process namespaces of its own. They have no route out, and all containers end with them.
+# A scenario that needs Debian's mirror sets $online first, and keeps this machine's network.
 #
 #   image_make       builds $image from the build directory, or from the Debian packages in $QH_PACKAGES
 #   machine_cover    hides what an engine would change on this machine
 # shellcheck shell=bash disable=SC2034
 if [ -z "${QH_OWN_NETWORK:-}" ]; then
-    namespaces=(--mount --net --pid --fork --kill-child --mount-proc)
+    namespaces=(--mount --pid --fork --kill-child --mount-proc)
+    [ -n "${online-}" ] || namespaces+=(--net)
     if ! unshare "${namespaces[@]}" true 2>/dev/null; then
         echo "skipped: this user may not make namespaces; run the scenario as root"
         exit 77
     fi
     QH_OWN_NETWORK=yes exec unshare "${namespaces[@]}" "$0" "$@"
 fi
-ip link set lo up || exit 1
-unset LD_PRELOAD {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
+unset LD_PRELOAD
+if [ -n "${online-}" ]; then
+    name_servers=$(cat /etc/resolv.conf)
+else
+    name_servers='# no name server'
+    ip link set lo up || exit 1
+    unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
+fi
 # shellcheck source=tests/lib/scenario.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/scenario.sh"
 image=$work/build/package/quadhsm-image.tar
@@ -38,7 +46,7 @@ machine_cover() {
     for path in $(findmnt --noheadings --list --types cgroup,cgroup2 --output TARGET); do
         mount -o remount,bind,ro "$path" || return
     done
-    install /dev/stdin "$work/runc" <<END && file_cover /etc/resolv.conf '# no name server' && export HOME=$work
+    install /dev/stdin "$work/runc" <<END && file_cover /etc/resolv.conf "$name_servers" && export HOME=$work
 #!/bin/bash
 # Only crun has the option with which podman turns control groups off.
 while [ \$# -gt 0 ]; do

@@ -7,13 +7,18 @@
 need podman runc iptables curl
 
 # podman's default limits are above the hard limits of some machines. The only name server is that of the first network.
-engine_start() {
+# podman knows no registry, so a short name means a local image.
+engine_open() {
+    local network='dns_servers = ["10.89.0.1"]'
+
+    [ -z "${online-}" ] || network='netns = "host"'
+    unset CONTAINER_HOST QH_ENGINE QH_BASE_IMAGE QH_IMAGE QH_NETWORK
     export CONTAINERS_CONF=$work/containers.conf
     cat >"$CONTAINERS_CONF" <<END
 [containers]
 cgroups = "disabled"
 default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
-dns_servers = ["10.89.0.1"]
+$network
 log_driver = "k8s-file"
 [network]
 network_backend = "cni"
@@ -25,5 +30,8 @@ runtime = "runc"
 runtime_supports_nocgroup = ["runc"]
 runtimes = {runc = ["$work/runc"]}
 END
-    image_make && machine_cover && mkdir "$work/path" && ln -s "$(command -v podman)" "$work/path/docker" && PATH=$work/path:$PATH
+    machine_cover && mount -t tmpfs tmpfs /etc/containers/registries.conf.d && file_cover /etc/containers/registries.conf '' &&
+        mkdir "$work/path" && ln -s "$(command -v podman)" "$work/path/docker" && PATH=$work/path:$PATH
 }
+
+engine_start() { image_make && engine_open; }

@@ -11,7 +11,8 @@ set -u
 export DOCKER_HOST=unix:///run/podman.sock
 
 docker() { "$conda/compose/bin/docker-compose" "${@:2}"; } # compose ARGUMENT...
-owner() { "$bin/quadhsm" "$@" --config owner/admin/client.yaml; }
+PATH=$top_srcdir/packaging/container:$PATH
+owner() { command quadhsm "$@" --config owner/admin/client.yaml; }
 
 # Without systemd, podman does not run the checks by itself.
 all_are_healthy() {
@@ -24,10 +25,10 @@ run engine_start
 run podman load --input "$image"
 process_start engine podman system service --time 0 "$DOCKER_HOST"
 run process_soon engine test -S /run/podman.sock
-run cp "$top_srcdir"/packaging/container/* .
+run cp "$top_srcdir"/packaging/container/*.yaml .
 at_end compose_end
 guide_open doc/guides/containers.md Prepare Compose
-run guide "$bin/quadhsm" 'cluster prepare'
+run guide_sh 'cluster prepare'
 run guide owner chmod
 check "the first start makes three containers" guide owner FOUND=true
 check "they become healthy" wait_for 60 all_are_healthy
@@ -36,6 +37,8 @@ run guide owner 'show-admin --ca'
 check "the owner makes a partition" owner partition create kept --password-file owner/officer.password
 check "a second start, without FOUND, succeeds" guide owner 'up --detach'
 check "the nodes are healthy" wait_for 60 all_are_healthy
+run guide_sh 'export QH_NETWORK'
+check "the command reaches all nodes" soon prints healthy guide_sh 'quadhsm status'
 guide_close
 sed 's/127.0.0.1/hsm-1/' owner/admin/client.yaml >owner/admin/inside.yaml
 check "a container on the network finds the cluster healthy" soon prints healthy podman run --rm --network quadhsm_default \

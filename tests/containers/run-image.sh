@@ -26,6 +26,16 @@ print(path(manifest["layers"][0]))
 END
 }
 
+sbom_is_whole() {
+    python3 -I - "$(root/usr/bin/quadhsm --version)" <<'END'
+import json, sys
+
+sbom = json.load(open("root/usr/share/quadhsm/sbom/quadhsm-image.cdx.json"))
+assert sbom["metadata"]["component"]["version"] in sys.argv[1].split()
+assert {"glibc", "gzip", "libuv1", "openssl", "raft"} <= {component["name"] for component in sbom["components"]}
+END
+}
+
 # In a mount namespace of its own, so that nothing is mounted below $work when that is removed.
 inside() { # USER:GROUP ARGUMENT...
     # shellcheck disable=SC2016 # the inner shell expands it
@@ -44,6 +54,7 @@ run tar -x -p -f "$(cat printed)" -C root
 check "the image has four programs, and no shell" test "$(cd root/usr && echo *bin/*)" = 'bin/gzip bin/quadhsm sbin/quadhsm-gateway sbin/quadhsmd'
 check "it has the module" test -s root/usr/lib/*/pkcs11/libquadhsm-pkcs11.so
 check "it names the version of OpenSSL" grep '^Version: 3' root/var/lib/dpkg/status.d/libssl3*
+check "its SBOM lists the libraries" sbom_is_whole
 check "its user runs a node and a gateway, and makes a key" \
     inside 7600:7600 dev --gateway --dir /var/lib/quadhsm -- quadhsm key generate --type ec:P-256 --label site
 check "and a support bundle" inside 7600:7600 dev --dir /var/lib/quadhsm -- quadhsm support --out /tmp/support.tar.gz
