@@ -116,7 +116,7 @@ static void judge_concerns(const struct judge *judge)
              "its refresher, or name another one with `quadhsm issuer change`"},
         [FACTS_COPY_FAILED] = {FINDING_BACKUP,
                                "correct the cause, then repeat the copy there: `systemctl start "
-                               "quadhsm-backup`, or `quadhsm backup copy`"},
+                               "quadhsm-backup`, the CronJob, or `quadhsm backup copy`"},
     };
 
     for (unsigned i = 0; i < FACTS_CONCERNS; i++) {

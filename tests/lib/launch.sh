@@ -19,6 +19,8 @@ export QUADHSM_LOG="${QUADHSM_LOG:-syslog=/dev/null}"
 
 # The commands take no defaults and no logins from the person who runs the tests.
 unset QUADHSM_DEV_HOME QUADHSM_PARTITION QUADHSM_PIN_FILE QUADHSM_PASSWORD_FILE
+# The doctor gives the same remedies if the tests run in a pod.
+unset KUBERNETES_SERVICE_HOST
 
 # With quickhash.so a PIN costs no time. These tests have the real Argon2id: the unit tests of it, scenarios whose
 # nodes get other environments, and whatever measures. So does every test that is started by hand.

@@ -1,6 +1,7 @@
 /* `quadhsm doctor` asks each node about its setup, and prints what needs.c makes of the answers. */
 #include <string.h>
 
+#include "base/os/system.h"
 #include "cli/checkup/checkup.h"
 #include "cli/checkup/needs.h"
 #include "cli/core/ask.h"
@@ -183,6 +184,7 @@ static int gather(struct cli *cli, struct needs_facts *facts, json_t **ret_notic
     verdict_judge(&facts->cluster, &verdict_default_limits, &facts->verdict);
     facts->recovery_unknown = facts->backup_unknown = facts->officers_unknown = silent;
     facts->unsaved_unknown = silent;
+    facts->in_pod = system_variable("KUBERNETES_SERVICE_HOST") != NULL;
     parallel_run(facts_all(&facts->cluster), ask_setup, &asking);
     *ret_notices = gather_notices(&asking);
     for (unsigned i = 0; i < facts->cluster.node_count; i++) {
@@ -284,10 +286,10 @@ static int report(const struct output *output, const struct needs_facts *facts, 
         }
     }
     for (const struct need *need = needs; need->name != NULL; need++) {
-        struct need_result result = {0};
+        struct need_result result;
         char later[NEED_TEXT_ROOM];
 
-        need->judge(facts, &result);
+        needs_judge(need, facts, &result);
         if (verdict_changes_wait(&facts->verdict) && result.cure.commands[0] != NULL &&
             findings_need_leader(result.cure.commands[0], "quadhsm ")) {
             (void)snprintf(later, sizeof(later), "%s" FINDING_LATER, result.cure.advice);

@@ -8,6 +8,8 @@
 #include "base/text.h"
 
 #define DAY_S 86400
+#define IN_VALUES " in the chart's values, and upgrade the release"
+#define BACKUP_JOB "kubectl create job NAME --from cronjob/RELEASE-backup"
 
 __attribute__((format(printf, 3, 4))) static void
 say(struct need_result *result, enum need_state state, const char *format, ...)
@@ -34,8 +36,17 @@ static void judge_recovery(const struct needs_facts *facts, struct need_result *
         say(result, NEED_LACKING, "there is no recovery secret, so no backup can be made");
         cure(result, "make one, and keep it away from the nodes",
              "quadhsm backup secret --out recovery.txt", "recovery: {out: recovery.txt}");
+        result->pods =
+            (struct need_cure){"make one on your own machine, because a pod loses its files",
+                               {result->cure.commands[0]}};
     }
 }
+
+static const struct need_cure backup_in_pods = {
+    "if there is no daily job, set backup.to or backup.claim" IN_VALUES
+    "; run the job, and read its log",
+    {BACKUP_JOB},
+};
 
 static bool is_recent(uint64_t unix_s, int64_t age_s)
 {
@@ -60,6 +71,7 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
         say(result, NEED_LACKING, "%s", failure);
         result->cure.advice = "correct the cause, then repeat that job: on a node with `systemctl "
                               "start quadhsm-backup`";
+        result->pods = (struct need_cure){"correct the cause, then repeat that job", {BACKUP_JOB}};
         return;
     }
     if (is_recent(copy->unix_s, age_s)) {
@@ -83,6 +95,7 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
          "record`",
          "quadhsm backup copy PLACE",
          copy->unix_s == 0 && !copy->superseded ? "backups: {to: PLACE}" : NULL);
+    result->pods = backup_in_pods;
 }
 
 /* A busy cluster always has keys that wait for the next backup. */
@@ -102,6 +115,7 @@ static void judge_unsaved(const struct needs_facts *facts, struct need_result *r
             (unsigned long long)facts->unsaved_keys,
             facts->unsaved_keys == 1 ? "key is" : "keys are");
         cure(result, "make one into a folder", "quadhsm backup create .", NULL);
+        result->pods = backup_in_pods;
     }
 }
 
@@ -146,6 +160,8 @@ static void judge_officers(const struct needs_facts *facts, struct need_result *
 }
 
 /* ---- places ---- */
+
+#define JOIN_POD "; then let its pod join"
 
 /* The voters of a cluster, and those of the region whose loss is the worst. */
 struct layout {
@@ -249,14 +265,18 @@ static void judge_places(const struct needs_facts *facts, struct need_result *re
         cure(result, "start a witness in a new region, and run the second command on its machine",
              "quadhsm cluster token --witness --out token",
              "hosts: [{name: NAME, region: REGION, address: ADDRESS, role: witness}]");
+        result->pods.advice = "add a witness in a new region to `nodes`" IN_VALUES JOIN_POD;
     } else {
         cure(result,
              "start an hsm node in another region, run the second command on its machine, and "
              "then ask the doctor again",
              "quadhsm cluster token --out token",
              "hosts: [{name: NAME, region: REGION, address: ADDRESS}]");
+        result->pods.advice = "add an hsm node in another region to `nodes`" IN_VALUES JOIN_POD;
     }
     result->cure.commands[1] = "quadhsm node join --token-file token";
+    result->pods.commands[0] = result->cure.commands[0];
+    result->pods.commands[1] = "kubectl exec -i POD -- quadhsm node join --token-file - <token";
 }
 
 /* ---- the unlock keys ---- */
@@ -292,28 +312,35 @@ static const struct {
     enum need_state state;
     const char *before, *after; /* the names of the nodes */
     const char *advice;         /* NULL: that of cure_unlock() */
+    const char *pods; /* NULL: only a host has this fault, because a pod has its key in a Secret */
 } faults[] = {
     {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the key file of",
      " is unreadable or was changed, so a restart would fail",
      "put back the file of unlock.file, or else NODE.tls-key; without a copy, make a backup "
+     "while the node runs, and replace the node",
+     "put back the key in the pod's Secret, or the file on a host; without a copy, make a backup "
      "while the node runs, and replace the node"},
     {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK, NEED_LACKING, "the data directory of",
      " is in memory, so a reboot destroys the keys there",
-     "on one node after the other: stop it, move the directory to a disk, and change data:"},
+     "on one node after the other: stop it, move the directory to a disk, and change data:",
+     "give one node after the other a data volume on a disk, and replace it with `quadhsm node "
+     "replace`"},
     {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
      "a reboot destroys the unlock key of",
      ", because its unlock.file, or else NODE.tls-key in the folder of state:, is in memory or "
      "among temporary files",
-     NULL},
+     NULL, NULL},
     {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK, NEED_LACKING,
-     "the unlock key is on the data disk of", ", so a copy of that disk opens all keys", NULL},
+     "the unlock key is on the data disk of", ", so a copy of that disk opens all keys", NULL,
+     NULL},
     {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO, NEED_LACKING, "a rekey is unfinished on",
      ", so a second secret may open the keys there",
      "restart the node with the unlock section that the rekey printed, or withdraw it with "
-     "`quadhsm node rekey` there"},
+     "`quadhsm node rekey` there",
+     NULL},
     {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN, NEED_UNKNOWN,
      "cannot tell where the unlock key of",
-     " is: the node does not see which disks hold unlock.file and its data", NULL},
+     " is: the node does not see which disks hold unlock.file and its data", NULL, NULL},
 };
 
 static void judge_unlock(const struct needs_facts *facts, struct need_result *result)
@@ -347,6 +374,7 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
         say(result, faults[i].state, "%s %s%s%s", faults[i].before, names, faults[i].after,
             unknown != 0 ? "; cannot tell for some other nodes" : "");
         result->cure.advice = faults[i].advice;
+        result->pods.advice = faults[i].pods;
         if (faults[i].advice == NULL) {
             cure_unlock(facts, count == 1, result);
         }
@@ -371,6 +399,8 @@ static void judge_timing(const struct needs_facts *facts, struct need_result *re
         if (findings->all[i].kind == FINDING_TIMING) {
             say(result, NEED_LACKING, "%s", findings->all[i].what);
             cure(result, findings->all[i].advice, NULL, "timing: cross-region");
+            result->pods.advice = "give all nodes the same timing, cross-region if the voters are "
+                                  "in several regions: set settings.timing" IN_VALUES;
             return;
         }
     }
@@ -439,3 +469,28 @@ const struct need needs[] = {
     {"authority", judge_anchor},
     {NULL, NULL},
 };
+
+/* Nodes do not say who has deployed them, but only a pod has a name in a Service's domain. */
+static bool is_on_kubernetes(const struct needs_facts *facts)
+{
+    for (unsigned i = 0; i < facts->cluster.node_count; i++) {
+        if (strstr(facts->cluster.nodes[i].address, ".svc.cluster.") != NULL) {
+            return true;
+        }
+    }
+    return facts->in_pod;
+}
+
+void needs_judge(const struct need *need, const struct needs_facts *facts,
+                 struct need_result *ret_result)
+{
+    *ret_result = (struct need_result){0};
+    need->judge(facts, ret_result);
+    if (!is_on_kubernetes(facts)) {
+        return;
+    }
+    ret_result->deploy[0] = NULL;
+    if (ret_result->pods.advice != NULL) {
+        ret_result->cure = ret_result->pods;
+    }
+}

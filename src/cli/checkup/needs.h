@@ -32,6 +32,7 @@ struct needs_facts {
     } unlock[NODES_MAX];       /* in the order of cluster.nodes */
     const char *ca_file;       /* of this client */
     enum survey_anchor anchor; /* looked at only after a reseal */
+    bool in_pod;               /* The command runs on Kubernetes. */
 };
 
 /* From best to worst. */
@@ -48,6 +49,7 @@ struct need_result {
     char what[NEED_TEXT_ROOM];
     struct need_cure cure, alternative;
     const char *deploy[NEED_COMMANDS_MAX + 1]; /* the lines of a deploy file that do the same */
+    struct need_cure pods; /* for a cluster of the Helm chart, if the cures above do not fit it */
 };
 
 struct need {
@@ -58,5 +60,9 @@ struct need {
 
 /* In the order in which an operator can meet them. The last row has no name. */
 extern const struct need needs[];
+
+/* Judge one need, and keep only the cures that fit the place where the cluster runs. */
+void needs_judge(const struct need *need, const struct needs_facts *facts,
+                 struct need_result *ret_result);
 
 #endif

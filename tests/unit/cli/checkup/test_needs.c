@@ -19,8 +19,7 @@ static enum need_state judge(const char *name)
     while (strcmp(need->name, name) != 0) {
         need++;
     }
-    result = (struct need_result){0};
-    need->judge(&facts, &result);
+    needs_judge(need, &facts, &result);
     return result.state;
 }
 
@@ -242,6 +241,31 @@ START_TEST(the_shipped_deploy_files_have_what_the_doctor_wants)
 }
 END_TEST
 
+START_TEST(pods_get_cures_without_systemd_and_deploy_files)
+{
+    lay_out("aaA");
+    ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
+    ck_assert_ptr_nonnull(result.deploy[0]);
+    facts.in_pod = _i == 0;
+    (void)snprintf(facts.cluster.nodes[1].address, sizeof facts.cluster.nodes[1].address, "%s",
+                   facts.in_pod ? "10.0.0.1:7600" : "hsm-1.hsm.default.svc.cluster.local:7600");
+    for (const struct need *need = needs; need->name != NULL; need++) {
+        (void)judge(need->name);
+        ck_assert_ptr_null(result.deploy[0]);
+    }
+    ck_assert_int_eq(judge("third_place"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.cure.commands[1], "kubectl exec"));
+    ck_assert_int_eq(judge("deleted_keys"), NEED_LACKING);
+    ck_assert_str_eq(result.cure.commands[0], "quadhsm backup keep 7d");
+    ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.cure.advice, "backup.to"));
+    facts.cluster.concerns.texts[FACTS_COPY_FAILED][0] = 'x';
+    ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
+    ck_assert_ptr_null(strstr(result.cure.advice, "systemctl"));
+    ck_assert_ptr_nonnull(strstr(result.cure.commands[0], "cronjob/"));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("checkup_needs");
@@ -259,6 +283,7 @@ TEST_MAIN()
     tcase_add_test(tests, a_key_on_an_unknown_disk_has_a_cure_without_a_file);
     tcase_add_test(tests, deleted_keys_must_be_kept_for_a_day);
     tcase_add_loop_test(tests, the_shipped_deploy_files_have_what_the_doctor_wants, 0, 4);
+    tcase_add_loop_test(tests, pods_get_cures_without_systemd_and_deploy_files, 0, 2);
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }
