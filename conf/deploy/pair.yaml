@@ -13,7 +13,7 @@ admin: ops
 # This folder gets a folder for each client, with its certificate and key. The default is a folder with the cluster's
 # name, beside this file.
 output: example
-# A folder with the Debian packages, which scripts/package makes in build/package.
+# A folder with the packages, which scripts/package makes in build/package.
 packages: packages
 # For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
 # chaos: true

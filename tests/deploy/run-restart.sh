@@ -1,6 +1,6 @@
 #!/bin/bash
-# `quadhsm deploy restart` and `upgrade` with hosts that are off, nodes that would stay locked, and a kill.
-# Ends with "N passed, N failed".
+# `quadhsm deploy restart` and `upgrade` with hosts that are off, nodes that would stay locked, packages that do not fit, and a
+# kill. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/deploy/hosts.sh
@@ -22,6 +22,10 @@ killed_after_one() {
 run hosts_make alpha beta omega gate1
 describe alpha:east beta:west omega:north gate1:gateway
 run sed -i 's/name: omega,/& role: witness,/; /^approvals:/d' "$file"
+run remote gate1 'printf "#!/bin/sh\necho glibc 2.28\n" | install /dev/stdin /usr/sbin/getconf'
+check_refused "one old system stops the first apply" 1 'gate1: has glibc 2.28' cluster_deploy
+check "before any host changes" remote alpha 'test ! -e /usr/sbin/quadhsmd'
+run remote gate1 'rm /usr/sbin/getconf'
 run cluster_deploy
 run signer_start
 
@@ -40,6 +44,9 @@ run officer cluster unlock-policy --members allow
 run remote beta 'sed -i.kept "s/method: member/method: passphrase/" /etc/quadhsm/node.yaml'
 check_refused "so would a passphrase" 1 passphrase deploy restart --yes
 run remote beta 'mv /etc/quadhsm/node.yaml.kept /etc/quadhsm/node.yaml'
+run mkdir "$work/newer"
+run touch "$work/newer"/quadhsm{,-node}_2_all.deb
+check_refused "an upgrade needs the files of all hosts" 1 'gate1: .*needs quadhsm-gateway_2' deploy upgrade --packages "$work/newer"
 check "no node has stopped so far" test "$(node_stops "${nodes[@]}")" = "$stops"
 
 stops=$(node_stops omega)

@@ -1,6 +1,7 @@
-/* Fuzzes the files that `quadhsm deploy` reads: the description of a cluster, a client.yaml, and
- * rclone's configuration. An accepted description has every value in range and yields a valid
- * configuration for each host. A refusal consists of lines that each begin with the file's name. */
+/* Fuzzes the files that `quadhsm deploy` reads: the description of a cluster, a client.yaml,
+ * rclone's configuration, and the name of a package. An accepted description has every value in
+ * range and yields a valid configuration for each host. A refusal consists of lines that each begin
+ * with the file's name. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +9,7 @@
 #include "base/text.h"
 #include "cli/deploy/edits.h"
 #include "cli/deploy/endpoints.h"
+#include "cli/deploy/packages.h"
 #include "cli/deploy/rules.h"
 #include "config/node_config.h"
 #include "config/rclone_config.h"
@@ -155,10 +157,24 @@ static void fuzz_rclone(const uint8_t *data, size_t size)
     }
 }
 
+/* A script splits the names at blanks, and writes files with them. */
+static void fuzz_package(const uint8_t *data, size_t size)
+{
+    MEMORY_SCOPED char *file = strndup(size > 0 ? (const char *)data : "", size);
+    struct deploy_package package;
+
+    if (file != NULL && deploy_packages_parse(file, &package)) {
+        QH_ASSERT(strcmp(package.file, file) == 0);
+        QH_ASSERT(strpbrk(file, "/ \t\n*?[") == NULL);
+        QH_ASSERT(package.version[0] != '\0' && strstr(file, package.version) != NULL);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     fuzz_description(data, size);
     fuzz_client(data, size);
     fuzz_rclone(data, size);
+    fuzz_package(data, size);
     return 0;
 }

@@ -217,7 +217,7 @@ static bool plan_gateway(const struct gateway *gateway, struct deploy_plan *plan
         return false;
     }
     if (seen->version[0] == '\0') {
-        deploy_plan_add(plan, STEP_GATEWAY_INSTALL, gateway->index);
+        deploy_plan_install(plan, STEP_GATEWAY_INSTALL, gateway->index, seen);
     } else if (seen->compared != 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
              name, seen->version, gateway->view->version);
@@ -259,7 +259,8 @@ void deploy_gateway_plan(const struct deploy_view *view, struct deploy_plan *pla
 
 static int install(struct deploy *deploy, const struct deploy_step *step)
 {
-    return deploy_install_gateway(deploy, step->index);
+    return deploy_install_at(deploy, &deploy->config->gateways[step->index].host, true,
+                             &deploy->plan->choices[NODES_MAX + step->index]);
 }
 
 static int configure(struct deploy *deploy, const struct deploy_step *step)

@@ -21,6 +21,11 @@ bool deploy_seen_serves(const struct deploy_seen *seen)
            (strcmp(seen->state, "ready") == 0 || strcmp(seen->state, "drained") == 0);
 }
 
+bool deploy_seen_outdated(const struct deploy_seen *seen)
+{
+    return seen->version[0] == '\0' || seen->compared < 0;
+}
+
 bool deploy_has_quorum(const json_t *status)
 {
     return cli_json_field(status, "voters_alive") * 2 > cli_json_field(status, "voters");
@@ -402,6 +407,7 @@ static void read_seen(const struct deploy_host *host, const struct process_run *
     seen->wrong_file = says(text, "wrong", "yes");
     seen->forgets_users = says(text, "reassign", "unknown");
     seen->has_chaos = says(text, "chaos", "yes");
+    seen->has_firewalld = says(text, "firewalld", "active");
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
     seen->has_timer = says(text, "timer", "enabled") && says(text, "ticks", "active");
     seen->half_timer = says(text, "timer", "enabled") != says(text, "ticks", "active");
@@ -417,6 +423,24 @@ static void read_seen(const struct deploy_host *host, const struct process_run *
     present = collect_lines(text, "present=");
     applied = collect_lines(text, "applied=");
     deploy_edits_judge(host, present, applied, wanted, seen->has_data, &seen->edits);
+}
+
+static void choose_packages(const struct deploy *deploy, const char *text, bool gateway,
+                            struct deploy_seen *seen)
+{
+    struct deploy_system system;
+
+    if (!seen->reached || deploy->packages.count == 0) {
+        return;
+    }
+    find_line(text, "system", system.id, sizeof(system.id));
+    find_line(text, "manager", system.manager, sizeof(system.manager));
+    find_line(text, "processor", system.processor, sizeof(system.processor));
+    find_line(text, "architecture", system.architecture, sizeof(system.architecture));
+    find_line(text, "glibc", system.glibc, sizeof(system.glibc));
+    find_line(text, "format", system.format, sizeof(system.format));
+    find_line(text, "rival", system.rival, sizeof(system.rival));
+    seen->choice = deploy_packages_choose(&deploy->packages, &system, gateway, seen->refusal);
 }
 
 static int look(const struct deploy *deploy, unsigned first, unsigned count,
@@ -436,12 +460,14 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
     status = round_run(&round, "looking at the hosts");
     for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
         const struct deploy_host *host = round.hosts[i];
+        struct deploy_seen *seen = &ret_seen[host - &deploy->config->hosts[first]];
         MEMORY_SCOPED char *wanted = NULL;
 
         if (deploy_config_node(deploy->config, host, &host->unlock, &wanted) != QH_OK) {
             return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "looking at the hosts");
         }
-        read_seen(host, &round.jobs[i], wanted, &ret_seen[host - &deploy->config->hosts[first]]);
+        read_seen(host, &round.jobs[i], wanted, seen);
+        choose_packages(deploy, round.jobs[i].out, false, seen);
     }
     return status;
 }
@@ -467,58 +493,69 @@ int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host
     status = round_run(&round, "looking at the hosts");
     if (status == EXIT_DONE) {
         read_seen(host, &round.jobs[0], wanted, ret_seen);
+        choose_packages(deploy, round.jobs[0].out, true, ret_seen);
     }
     return status;
 }
 
 /* ---- installing and starting ---- */
 
-static void round_add_install(struct round *round, const struct deploy_host *host, bool gateway)
+static void round_add_install(struct round *round, const struct deploy_host *host, bool gateway,
+                              const struct deploy_choice *choice)
 {
     const struct deploy *deploy = round->deploy;
-    const struct deploy_packages *packages = &deploy->packages;
-    char files[DEPLOY_PACKAGES_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)] = "";
+    char files[DEPLOY_CHOICE_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)] = "";
     const struct deploy_variable variables[] = {{"files", files},
+                                                {"version", deploy->packages.version},
                                                 {"back", deploy->back ? "yes" : "no"},
                                                 {"chaos", deploy->config->chaos ? "yes" : "no"},
                                                 {"gateway", gateway ? "yes" : "no"},
                                                 {NULL, NULL}};
 
     /* The list is "NAME SIZE NAME SIZE". Names have no blanks. */
-    for (unsigned i = 0; i < packages->count; i++) {
-        (void)text_append(files, sizeof(files), "%s %zu ", packages->files[i].name,
-                          packages->files[i].size);
+    for (unsigned i = 0; i < choice->count; i++) {
+        (void)text_append(files, sizeof(files), "%s %zu ", choice->files[i]->file,
+                          choice->files[i]->size);
     }
-    round_add(round, host, deploy_script_install, variables);
-    for (unsigned k = 0; k < packages->count; k++) {
-        round_feed(round, (struct process_input){.fd = packages->files[k].fd,
-                                                 .size = packages->files[k].size});
+    round_add(round, host, choice->script, variables);
+    for (unsigned i = 0; i < choice->count; i++) {
+        round_feed(round, (struct process_input){.fd = choice->files[i]->fd,
+                                                 .size = choice->files[i]->size});
     }
 }
 
-int deploy_install(const struct deploy *deploy, uint64_t hosts)
+static int fail_without_packages(const struct deploy *deploy, const struct deploy_host *host)
+{
+    return deploy_fail(deploy, EXIT_FAILED,
+                       "make it with scripts/package, and name its folder with --packages",
+                       "%s: the package for this host is missing", host->name);
+}
+
+int deploy_install(const struct deploy *deploy, uint64_t hosts, const struct deploy_choice *choices)
 {
     SCOPED(round_close) struct round round = {.deploy = deploy};
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if ((hosts & DEPLOY_HOST(i)) != 0) {
-            round_add_install(&round, &deploy->config->hosts[i], false);
+        if ((hosts & DEPLOY_HOST(i)) == 0) {
+            continue;
         }
+        if (choices[i].count == 0) {
+            return fail_without_packages(deploy, &deploy->config->hosts[i]);
+        }
+        round_add_install(&round, &deploy->config->hosts[i], false, &choices[i]);
     }
     return round_check(&round, "installing the packages");
 }
 
-int deploy_install_gateway(const struct deploy *deploy, unsigned index)
+int deploy_install_at(const struct deploy *deploy, const struct deploy_host *host, bool gateway,
+                      const struct deploy_choice *choice)
 {
-    const struct deploy_host *host = &deploy->config->gateways[index].host;
     SCOPED(round_close) struct round round = {.deploy = deploy};
 
-    if (!deploy_packages_has(&deploy->packages, "quadhsm-gateway")) {
-        return deploy_fail(deploy, EXIT_FAILED,
-                           "make it with scripts/package, and name its folder with --packages",
-                           "%s: the package quadhsm-gateway is missing", host->name);
+    if (choice->count == 0) {
+        return fail_without_packages(deploy, host);
     }
-    round_add_install(&round, host, true);
+    round_add_install(&round, host, gateway, choice);
     return round_check(&round, "installing the packages");
 }
 

@@ -33,14 +33,16 @@ struct deploy_seen {
     bool absent;     /* No step is planned here: the host is gone, or the command is for others. */
     bool replace;    /* The command may rebuild this node or gateway. */
     char error[600]; /* why it was not reached */
-    char version[DEPLOY_PACKAGE_NAME_MAX + 1]; /* of the package quadhsm-node */
+    char version[DEPLOY_PACKAGE_NAME_MAX + 1]; /* of the installed package */
     int compared; /* this version with that of the packages here: negative if it is older */
-    struct deploy_edits edits; /* of its configuration */
-    char service[24];          /* the output of systemctl is-active */
-    bool former_build;         /* the daemon was not restarted after an upgrade of the package */
-    bool replaced_libraries;   /* the same for a library that it has loaded */
-    char state[24];            /* of the node: ready, uninitialized, ...; "": it does not answer */
-    bool silent;               /* Its service runs without an answer, so it may not be down. */
+    struct deploy_choice choice;              /* of the packages here */
+    char refusal[DEPLOY_PACKAGES_ERROR_ROOM]; /* why none of them fits */
+    struct deploy_edits edits;                /* of its configuration */
+    char service[24];                         /* the output of systemctl is-active */
+    bool former_build;       /* the daemon was not restarted after an upgrade of the package */
+    bool replaced_libraries; /* the same for a library that it has loaded */
+    char state[24];          /* of the node: ready, uninitialized, ...; "": it does not answer */
+    bool silent;             /* Its service runs without an answer, so it may not be down. */
     char node[NODE_NAME_LENGTH_MAX + 1];
     char cluster_id[64];
     char cluster[64];
@@ -61,6 +63,7 @@ struct deploy_seen {
     bool no_metrics;                /* the node has logged that it cannot serve them */
     bool forgets_users;             /* of the gateways that it revokes, because it is too old */
     bool has_chaos;                 /* the program quadhsm-chaos is installed */
+    bool has_firewalld;             /* It runs, and closes all our ports by default. */
     bool has_data; /* the node's data directory has data of a cluster; a gateway has its client */
     bool has_old_data;      /* in a folder of old_data.h */
     bool has_request;       /* a node has begun to join; a gateway has made a certificate request */
@@ -72,6 +75,8 @@ struct deploy_seen {
 /* Is the node part of a cluster, running or not? */
 bool deploy_seen_member(const struct deploy_seen *seen);
 bool deploy_seen_serves(const struct deploy_seen *seen);
+/* Has the host no package, or an older one than those here? */
+bool deploy_seen_outdated(const struct deploy_seen *seen);
 
 /* Without a quorum, any list of the cluster may be an old one. @status may be NULL. */
 bool deploy_has_quorum(const json_t *status);
@@ -100,10 +105,12 @@ _Static_assert(NODES_MAX <= 64, "a set has a bit for each host");
 /* The set with the host called @name, or else with the hosts of the region @name. */
 uint64_t deploy_hosts_named(const struct deploy_config *config, const char *name);
 
-int deploy_install(const struct deploy *deploy, uint64_t hosts);
-/* Install quadhsm-gateway on the host of the gateway @index, and the command unless a node there
- * determines its version. */
-int deploy_install_gateway(const struct deploy *deploy, unsigned index);
+/* Install choices[index] on the nodes of @hosts. */
+int deploy_install(const struct deploy *deploy, uint64_t hosts,
+                   const struct deploy_choice *choices);
+/* The same for one node or @gateway. */
+int deploy_install_at(const struct deploy *deploy, const struct deploy_host *host, bool gateway,
+                      const struct deploy_choice *choice);
 /* Restart the nodes of @hosts, and wait until they answer. Those of @written first get their
  * configuration, with the unlock section of edits[index]. If a node does not start, it gets its old
  * file back. */
@@ -114,7 +121,8 @@ int deploy_rekey(struct deploy *deploy, unsigned index, void *unused);
 /* Run systemctl with @words, for the backups of the host @index. */
 int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *words);
 
-/* Inspect @host with another @script, which prints the same lines. @wanted is its configuration. */
+/* Inspect a gateway's @host with @script, which prints the same lines. @wanted is its
+ * configuration. */
 int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host,
                      const char *script, const struct deploy_variable *variables,
                      const char *wanted, struct deploy_seen *ret_seen);

@@ -14,6 +14,9 @@
 #include "cli/deploy/scripts.h"
 #include "hsm/join_token.h"
 
+/* Red Hat's sudo does not search the folder of the tarball's command. */
+#define RELAY_PATH "PATH=/usr/local/bin:/usr/sbin:/usr/bin"
+
 /* ---- the first client ---- */
 
 /* Run @job here, while ssh relays the connections of the socket @fd to the node's control socket.
@@ -22,7 +25,7 @@ static int run_relayed(const struct deploy *deploy, const struct deploy_host *ho
                        struct process_run *job, const char *doing)
 {
     SCOPED(deploy_remote_free) struct deploy_remote remote = {.script = NULL};
-    const char *const words[] = {"quadhsm", "deploy", "relay", NULL};
+    const char *const words[] = {"env", RELAY_PATH, "quadhsm", "deploy", "relay", NULL};
     struct arguments relay;
     const struct process_listener listener = {.fd = fd, .arguments = relay.list};
     enum qh_err err = deploy_remote_command(host, words, &remote, &relay);

@@ -51,8 +51,10 @@ static void plan_package(const struct deploy_view *view, unsigned index, struct 
     /* A host of another build gets quadhsm-chaos with its upgrade. */
     bool chaos = view->config->chaos && !seen->has_chaos && seen->compared == 0;
 
-    if (chaos) {
-        deploy_plan_add(plan, STEP_CHAOS, index);
+    if (chaos && empty) {
+        deploy_plan_add(plan, STEP_CHAOS, index); /* It comes with the other packages. */
+    } else if (chaos) {
+        deploy_plan_install(plan, STEP_CHAOS, index, seen);
     }
     if ((empty || chaos) && view->version[0] == '\0') {
         CONFLICT(plan,
@@ -62,7 +64,7 @@ static void plan_package(const struct deploy_view *view, unsigned index, struct 
                  empty ? "has no packages, and none" : "lacks quadhsm-chaos, and no packages");
     }
     if (empty || (seen->replace && seen->compared < 0 && !deploy_seen_member(seen))) {
-        deploy_plan_add(plan, STEP_INSTALL, index);
+        deploy_plan_install(plan, STEP_INSTALL, index, seen);
     } else if (seen->compared != 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
              name, seen->version, view->version);
@@ -272,8 +274,8 @@ void deploy_node_plan_foresee(const struct deploy_seen *seen, unsigned index,
     if (deploy_seen_member(seen)) {
         deploy_plan_add(plan, STEP_SET_ASIDE, index);
     }
-    if (seen->version[0] == '\0' || seen->compared < 0) {
-        deploy_plan_add(plan, STEP_INSTALL, index);
+    if (deploy_seen_outdated(seen)) {
+        deploy_plan_install(plan, STEP_INSTALL, index, seen);
     }
     if (seen->version[0] == '\0' && plan->version[0] == '\0') {
         CONFLICT(plan, "%s: has no packages; name their folder with --packages or packages:",
@@ -302,6 +304,16 @@ static void check_kept(const struct deploy_view *view, unsigned index, struct de
     }
 }
 
+static void note_firewall(const struct deploy_view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+
+    if (view->seen[index].has_firewalld && !deploy_seen_member(&view->seen[index])) {
+        NOTE(plan, "%s runs firewalld: see that the TCP ports %u and %u are open there",
+             config->hosts[index].name, (unsigned)config->client_port, (unsigned)config->peer_port);
+    }
+}
+
 void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
 {
     const struct deploy_config *config = view->config;
@@ -319,6 +331,7 @@ void deploy_node_plan(const struct deploy_view *view, struct deploy_plan *plan)
             }
             continue;
         }
+        note_firewall(view, i, plan);
         if (needs_rebuilding(view, i) || !deploy_seen_member(&view->seen[i])) {
             check_kept(view, i, plan);
         }

@@ -93,7 +93,12 @@ static int change_role(struct deploy *deploy, const struct deploy_step *step)
 static void describe_install(const struct deploy_plan *plan, const struct deploy_step *step,
                              struct text *text)
 {
-    (void)step;
+    const struct deploy_choice *choice = &plan->choices[step->index];
+
+    if (choice->count == 1) {
+        text_add(text, "install %s", choice->files[0]->file);
+        return;
+    }
     text_add(text, "install %s%s", plan->version[0] != '\0' ? "quadhsm-node " : "the packages",
              plan->version);
 }

@@ -30,6 +30,20 @@ void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsig
     plan->steps[plan->count++] = (struct deploy_step){.kind = kind, .index = index};
 }
 
+void deploy_plan_install(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index,
+                         const struct deploy_seen *seen)
+{
+    const struct deploy_config *config = plan->config;
+    bool gateway = kind == STEP_GATEWAY_INSTALL;
+    const char *name = gateway ? config->gateways[index].host.name : config->hosts[index].name;
+
+    deploy_plan_add(plan, kind, index);
+    plan->choices[gateway ? NODES_MAX + index : index] = seen->choice;
+    if (seen->refusal[0] != '\0') {
+        CONFLICT(plan, "%s: %s", name, seen->refusal);
+    }
+}
+
 void deploy_plan_change(struct deploy_plan *plan, const char *key, const char *before,
                         const char *after)
 {

@@ -99,7 +99,8 @@ struct deploy_plan {
     size_t changes_length;
     /* The configurations of the nodes, and from NODES_MAX on those of the gateways. */
     struct deploy_edits edits[NODES_MAX + DEPLOY_GATEWAYS_MAX];
-    struct deploy_retention retention; /* of STEP_COPIES */
+    struct deploy_choice choices[NODES_MAX + DEPLOY_GATEWAYS_MAX]; /* of packages, likewise */
+    struct deploy_retention retention;                             /* of STEP_COPIES */
     unsigned note_count;
     char notes[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM]; /* differences that will stay */
     unsigned conflict_count;
@@ -174,6 +175,9 @@ uint64_t deploy_plan_hosts(const struct deploy_plan *plan, enum deploy_step_kind
 
 /* For the files that plan. Lines beyond DEPLOY_NOTES_MAX are dropped. */
 void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index);
+/* Add a step that installs on the host @seen. It is a conflict if no package fits. */
+void deploy_plan_install(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index,
+                         const struct deploy_seen *seen);
 /* Show the old and the new value of @key below the last step. */
 void deploy_plan_change(struct deploy_plan *plan, const char *key, const char *before,
                         const char *after);

@@ -59,7 +59,7 @@ static int prepare_hosts(struct deploy *deploy, unsigned count)
         struct progress *progress =
             progress_begin(&deploy->cli->output, false, "installing the packages");
 
-        status = deploy_install(deploy, hosts[STEP_INSTALL] | hosts[STEP_CHAOS]);
+        status = deploy_install(deploy, hosts[STEP_INSTALL] | hosts[STEP_CHAOS], plan->choices);
         progress_end(progress);
     }
     if (status != EXIT_DONE) {

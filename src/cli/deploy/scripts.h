@@ -1,4 +1,4 @@
-/* The scripts that `quadhsm deploy` runs on hosts, as root in Debian's shell (ssh.h).
+/* The scripts that `quadhsm deploy` runs on hosts, as root in dash or bash (ssh.h).
  *
  * For each deploy_script_NAME below, scripts.awk embeds scripts/NAME.sh, with the files of
  * scripts/lib/ that it sources. A script begins by describing its variables and its input. */
@@ -15,7 +15,9 @@ extern const char deploy_script_gateway_look[];
 extern const char deploy_script_gateway_probe[];
 extern const char deploy_script_gateway_request[];
 extern const char deploy_script_gateway_start[];
-extern const char deploy_script_install[];
+extern const char deploy_script_install_deb[];
+extern const char deploy_script_install_rpm[];
+extern const char deploy_script_install_tarball[];
 extern const char deploy_script_join[];
 extern const char deploy_script_look[];
 extern const char deploy_script_missing_key[];

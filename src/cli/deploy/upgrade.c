@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/turns.h"
 
@@ -35,6 +36,43 @@ static int check_direction(const struct deploy *deploy, const char *name,
     return EXIT_DONE;
 }
 
+static bool gateway_needs_turn(const struct deploy_seen *seen)
+{
+    return seen->has_data && seen->edits.config != SEEN_CONFIG_NONE &&
+           (has_other_version(seen) || strcmp(seen->service, "active") != 0);
+}
+
+static void add_refusal(const char *name, const struct deploy_seen *seen, struct text *refusals)
+{
+    if (seen->refusal[0] != '\0') {
+        text_add(refusals, "%s: %s\n", name, seen->refusal);
+    }
+}
+
+/* An upgrade that could not reach its last host does not begin. */
+static int check_packages(const struct deploy_turns *upgrade)
+{
+    const struct deploy_config *config = upgrade->deploy->config;
+    char detail[DEPLOY_DETAIL_ROOM];
+    struct text refusals = text_begin(detail, sizeof(detail), "");
+
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (needs_packages(upgrade, i)) {
+            add_refusal(config->hosts[i].name, &upgrade->seen[i], &refusals);
+        }
+    }
+    for (unsigned i = 0; i < config->gateway_count; i++) {
+        if (gateway_needs_turn(&upgrade->gateways[i])) {
+            add_refusal(config->gateways[i].host.name, &upgrade->gateways[i], &refusals);
+        }
+    }
+    if (detail[0] != '\0') {
+        return deploy_fail(upgrade->deploy, EXIT_FAILED, detail,
+                           "the packages do not fit all hosts, so nothing was changed");
+    }
+    return EXIT_DONE;
+}
+
 static int choose_hosts(struct deploy_turns *upgrade)
 {
     const struct deploy *deploy = upgrade->deploy;
@@ -51,7 +89,7 @@ static int choose_hosts(struct deploy_turns *upgrade)
         }
     }
     deploy_turns_order(upgrade, hosts);
-    return EXIT_DONE;
+    return check_packages(upgrade);
 }
 
 /* ---- one host ---- */
@@ -65,7 +103,8 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
     int status = EXIT_DONE;
 
     if (needs_packages(upgrade, index)) {
-        status = deploy_install(deploy, DEPLOY_HOST(index));
+        status = deploy_install_at(deploy, &deploy->config->hosts[index], false,
+                                   &upgrade->seen[index].choice);
     }
     if (status == EXIT_DONE) {
         status = deploy_turns_restart(upgrade, index);
@@ -122,13 +161,13 @@ static int change_gateways(struct deploy_turns *upgrade)
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
         const char *name = deploy->config->gateways[i].host.name;
 
-        if (!seen[i].has_data || seen[i].edits.config == SEEN_CONFIG_NONE ||
-            (!has_other_version(&seen[i]) && strcmp(seen[i].service, "active") == 0)) {
+        if (!gateway_needs_turn(&seen[i])) {
             continue;
         }
         status = check_direction(deploy, name, &seen[i]);
         if (status == EXIT_DONE) {
-            status = deploy_install_gateway(deploy, i);
+            status =
+                deploy_install_at(deploy, &deploy->config->gateways[i].host, true, &seen[i].choice);
         }
         if (status == EXIT_DONE) {
             status = deploy_gateway_start(deploy, i, GATEWAY_RESTART);

@@ -69,6 +69,9 @@ static void check_host(struct resealing *resealing, unsigned index)
     if (seen->version[0] == '\0' && plan->version[0] == '\0') {
         CONFLICT(plan, "%s: has no packages; name their folder with --packages or packages:", name);
     }
+    if (deploy_seen_outdated(seen) && seen->refusal[0] != '\0') {
+        CONFLICT(plan, "%s: %s", name, seen->refusal);
+    }
     if (seen->state[0] != '\0' && !seen->can_freeze) {
         CONFLICT(
             plan, "%s: runs a build that cannot be resealed; first run `quadhsm deploy upgrade`%s",

@@ -127,9 +127,11 @@ int resealing_start(struct resealing *resealing, unsigned index, const struct de
 {
     const struct deploy_seen *seen = &resealing->seen[index];
     struct deploy_edits *edits = resealing->plan.edits;
-    int status = seen->version[0] == '\0' || seen->compared < 0
-                     ? deploy_install(resealing->deploy, DEPLOY_HOST(index))
-                     : EXIT_DONE;
+    int status =
+        deploy_seen_outdated(seen)
+            ? deploy_install_at(resealing->deploy, &resealing->deploy->config->hosts[index], false,
+                                &seen->choice)
+            : EXIT_DONE;
 
     if (status != EXIT_DONE) {
         return status;

@@ -9,9 +9,8 @@
 #include "cli/shares/backup_input.h"
 
 #define WAIT_OPTION DEPLOY_WAIT_OPTION("1h on a terminal")
-#define PACKAGES_OPTION         \
-    OPT_TEXT("packages", "DIR", \
-             "the folder with the Debian packages (default: packages: in the file)")
+#define PACKAGES_OPTION \
+    OPT_TEXT("packages", "DIR", "the folder with the packages (default: packages: in the file)")
 #define ADOPT_OPTION \
     OPT_MANY("adopt", "HOST", "take over its configuration, which was written by hand")
 #define CLIENT_OPTION          \

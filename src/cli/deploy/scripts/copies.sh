@@ -6,6 +6,7 @@
 : "${stamp?}"     # identifies the destination and the files
 . ./lib/node.sh
 . ./lib/copies.sh
+. ./lib/system.sh
 
 apt_get() { # ARGUMENT...
     said=$(DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=120 "$@" </dev/null 2>&1 9<&-)
@@ -13,8 +14,21 @@ apt_get() { # ARGUMENT...
 
 install_rclone() {
     command -v rclone >/dev/null && return
-    set -- install --no-install-recommends rclone ca-certificates
-    apt_get "$@" || { apt_get update && apt_get "$@"; } || fail "cannot install rclone: $(echo "$said" | tail -n 6)"
+    case $manager in
+    dpkg)
+        set -- install --no-install-recommends rclone ca-certificates
+        apt_get "$@" || { apt_get update && apt_get "$@"; }
+        ;;
+    rpm) said=$(dnf -q -y install rclone ca-certificates </dev/null 2>&1 9<&-) ;;
+    *) said='this host has neither apt nor dnf' && false ;;
+    esac || fail "cannot install rclone: $(echo "$said" | tail -n 6)
+install it there yourself, on Red Hat from EPEL, and run this command again"
+}
+
+# The rclone of Ubuntu 22.04 is too old. systemd searches /usr/local/bin first.
+check_rclone() {
+    PATH=/usr/local/bin:$PATH rclone rcat --help </dev/null 2>&1 | grep -q -e '--size int' ||
+        fail "this host's rclone is older than 1.56; put a newer one into /usr/local/bin, and run this command again"
 }
 
 # The group quadhsm must not read credentials, because log shippers are in it.
@@ -38,11 +52,13 @@ write_unit() { # OPTIONS SETTING...
         "ExecStart=$(command -v quadhsm) backup copy \"$to\" $options --control /run/quadhsm/control.sock" "$@" >$copies_unit
 }
 
-previous=$copies_home/previous.tar
+previous=$copies_home/previous
 
 # Only settings that have worked are saved, so a run that was killed leaves them for the next one.
 save_previous() {
-    [ -z "$(show_copies)" ] || (umask 077 && tar -cPf $previous --exclude=$previous $copies_unit $copies_home/*)
+    [ -n "$(show_copies)" ] || return 0
+    rm -rf $previous && mkdir -m 700 $previous && cp -p $copies_unit $previous/.unit &&
+        find $copies_home -maxdepth 1 -type f -exec cp -p -t $previous {} +
 }
 
 remove_files() {
@@ -51,7 +67,8 @@ remove_files() {
 
 # A copy with the old settings ends the cluster's warning about the failed one.
 restore_previous() {
-    [ -e $previous ] && remove_files && tar -xPf $previous && rm $previous || return
+    [ -e $previous/.unit ] && remove_files && cp -p $previous/* $copies_home && cp -p $previous/.unit $copies_unit || return
+    rm -r $previous
     systemctl daemon-reload </dev/null && systemctl restart quadhsm-backup.service </dev/null >/dev/null 2>&1
     echo "the host keeps its previous destination" >&2
 }
@@ -64,6 +81,7 @@ trap restore_previous EXIT
 remove_files && receive_files || exit
 if [ -e $copies_home/rclone.conf ]; then
     install_rclone
+    check_rclone
     write_unit "$retention --rclone-config $copies_home/rclone.conf" PrivateNetwork=no \
         'RestrictAddressFamilies=AF_INET AF_INET6' "InaccessiblePaths=-$data -/etc/quadhsm" || exit
 else
@@ -74,5 +92,5 @@ systemctl daemon-reload </dev/null || exit
 
 # A run that is under way has the old settings.
 backup_systemctl restart quadhsm-backup.service
-rm -f $previous
+rm -rf $previous
 copies_stamp "$stamp"

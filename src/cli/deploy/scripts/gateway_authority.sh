@@ -6,6 +6,6 @@
 
 [ -e "$home/client.yaml" ] || exit 0
 make_gateway_lock
-! printf %s "$ca" | as_gateway cmp -s - "$home/ca.crt" || exit 0
+! printf %s "$ca" | is_stored ca.crt || exit 0
 printf %s "$ca" | put ca.crt || exit
 [ "$restart" = no ] || [ "$(systemctl is-active quadhsm-gateway)" != active ] || systemctl restart quadhsm-gateway </dev/null

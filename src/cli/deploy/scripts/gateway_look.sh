@@ -15,7 +15,7 @@ show_service quadhsm-gateway
 as_gateway quadhsm-gateway --config "$file" --check >/dev/null 2>&1 || echo wrong=yes
 
 for stem in $(bundle_stems "$certificate"); do
-    if ! bundle_file "$certificate" "$stem" | as_gateway cmp -s - "$home/$stem.crt"; then
+    if ! bundle_file "$certificate" "$stem" | is_stored "$stem.crt"; then
         echo certificate=other
         break
     fi

@@ -28,6 +28,7 @@ fi
 [ ! -e "$data/join-attempt" ] || echo request=yes
 ! ls -d "$data"/set-aside-* >/dev/null 2>&1 || echo aside=yes
 [ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes
+! command -v firewall-cmd >/dev/null || echo "firewalld=$(systemctl is-active firewalld 2>/dev/null)"
 
 # A node may run although its configuration, which names the socket, has become unreadable.
 echo status=

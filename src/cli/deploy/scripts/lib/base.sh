@@ -1,7 +1,11 @@
 # shellcheck shell=sh
 # What every script begins with.
 set -u
-export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin
+export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin
+
+# The tarball's programs come first, because the host may also have the client's package of another build.
+tarball_version=/usr/local/lib/quadhsm/version
+[ ! -e $tarball_version ] || PATH=/usr/local/sbin:/usr/local/bin:$PATH
 
 fail() { # MESSAGE
     echo "$1" >&2

@@ -23,6 +23,11 @@ put() { # NAME
     as_gateway sh -c 'cat >"$1.new" && mv -f "$1.new" "$1"' sh "$home/$1"
 }
 
+# Is standard input the same as a file in that folder? Not every system has cmp.
+is_stored() { # NAME
+    [ "$(sha256sum)" = "$(as_gateway cat "$home/$1" </dev/null 2>/dev/null | sha256sum)" ]
+}
+
 # A bundle has a file for each port, between the lines "#port STEM" and "#port".
 bundle_stems() { # BUNDLE
     printf %s "$1" | sed -n 's/^#port \([a-z]*\)$/\1/p'

@@ -1,43 +1,22 @@
 # shellcheck shell=sh
-# Installs packages, whose files come on standard input.
-: "${files?}"   # NAME SIZE NAME SIZE ...
+# Installs Debian's packages or the portable .deb with apt.
 : "${back?}"    # yes allows older versions
 : "${chaos?}"   # yes adds quadhsm-chaos on a node
 : "${gateway?}" # yes installs for a gateway, no for a node
-. ./lib/base.sh
+. ./lib/install.sh
 
 set -e
 export DEBIAN_FRONTEND=noninteractive
-folder=$(mktemp -d /var/tmp/quadhsm.XXXXXX)
-trap 'rm -rf "$folder"' EXIT
-trap 'exit 1' HUP INT TERM
-chmod 755 "$folder"
-
-logged() { # COMMAND...
-    "$@" </dev/null >>"$folder/log" 2>&1 9<&-
-}
-
-is_installed() { # PACKAGE
-    case $(dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null) in
-    ?[!nc]*) true ;;
-    *) false ;;
-    esac
-}
 
 # A host gets the packages of its role, and those that it has already. A guest is a gateway on a node's host. It gets
 # only its own package, because the others change in the node's turn.
 is_wanted() { # PACKAGE
     case $1:$chaos:$role in
-    quadhsm-gateway:*:gateway | quadhsm-gateway:*:guest) true ;;
+    quadhsm-server:* | quadhsm-gateway:*:gateway | quadhsm-gateway:*:guest) true ;;
     *:guest | quadhsm-node:*:gateway) false ;;
     quadhsm:* | quadhsm-node:* | quadhsm-chaos:yes:node) true ;;
     *) is_installed "$1" ;;
     esac
-}
-
-receive() { # NAME SIZE
-    head -c "$2" >"$folder/$1"
-    [ "$(stat -c %s "$folder/$1")" = "$2" ] || fail "$1 did not arrive whole"
 }
 
 # A package that dpkg was replacing keeps its version, so apt would not install that version again.
@@ -59,12 +38,10 @@ else
 fi
 
 chosen=
-set -- $files
-while [ $# -gt 0 ]; do
-    receive "$1" "$2"
-    mend_half_installed "${1%%_*}" "$folder/$1"
-    ! is_wanted "${1%%_*}" || chosen="$chosen $folder/$1"
-    shift 2
+for path in "$folder"/*.deb; do
+    name=${path##*/}
+    mend_half_installed "${name%%_*}" "$path"
+    ! is_wanted "${name%%_*}" || chosen="$chosen $path"
 done
 
 # quadhsm-chaos needs the quadhsm of its own build, so it is removed if the files lack it.
@@ -82,7 +59,4 @@ case $(dpkg-query -W -f '${db:Status-Status} ' 'quadhsm*' 2>/dev/null) in
 esac
 apt-get check </dev/null >/dev/null 2>&1 || options="$options --fix-broken --no-remove"
 
-install_chosen || { logged apt-get -q update && install_chosen; } || {
-    tail -n 12 "$folder/log" >&2
-    exit 1
-}
+install_chosen || { logged apt-get -q update && install_chosen; } || fail_with_log
