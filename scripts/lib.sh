@@ -58,12 +58,13 @@ system_packages=(debootstrap xz-utils)
 deploy_packages=(prometheus python3-yaml rclone)
 mirrors_packages=(gpg gpg-agent)
 guides_packages=(sudo)
-portable_packages=(rpm debian-archive-keyring) # scripts/package --portable
+portable_packages=(rpm debian-archive-keyring) # scripts/package --portable and --server
 arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyring)
 windows_packages=(gcc-mingw-w64-x86-64-win32 debian-archive-keyring perl xz-utils zip) # scripts/package --windows
 # Without the preloader, a randomly placed heap can cover an address that Wine needs, and Wine then exits silently with 1.
 wine_packages=(wine64 wine64-preloader unzip opensc)
 emulator_packages=(qemu-user)
+machine_packages=(qemu-system-arm cpio kmod e2fsprogs) # a whole emulated machine
 grpc_packages=(python3-grpcio)
 gateway_packages=(curl python3-hvac)
 balancer_packages=(haproxy)

@@ -4,15 +4,7 @@
 # application could no longer read its key or renew its certificate. It needs no scripts either, because the dynamic
 # loader searches /usr/lib64 without its cache.
 
-# rpm 4.14 of Red Hat 8 reads this. The files are stripped already, and may be for another processor.
-%global _binary_payload w6.gzdio
-%global _binary_filedigest_algorithm 8
-%global _build_id_links none
-%global __os_install_post %{nil}
-%global debug_package %{nil}
-# The module is loaded by its path, and the .pc file must not make the package need pkg-config.
-%global __provides_exclude_from /pkcs11/
-%global __requires_exclude_from /pkgconfig/
+%include packaging/rpm/macros.inc
 
 Name: quadhsm-client
 Version: %{qh_version}
@@ -30,17 +22,4 @@ of a cluster. It has its own OpenSSL, and needs only glibc. It contains no node.
 cp -a %{qh_stage}/. %{buildroot}
 
 %files
-%defattr(-,root,root,-)
-/usr/bin/quadhsm
-/usr/include/quadhsm.h
-/usr/include/quadhsm_constants.h
-/usr/lib64/libquadhsm.so*
-/usr/lib64/pkcs11/libquadhsm-pkcs11.so
-/usr/lib64/pkgconfig/quadhsm.pc
-/usr/share/bash-completion/completions/quadhsm
-/usr/share/fish/vendor_completions.d/quadhsm.fish
-/usr/share/p11-kit/modules/quadhsm.module
-/usr/share/zsh/site-functions/_quadhsm
-%doc /usr/share/doc/quadhsm-client
-%doc /usr/share/man/man*/*
-%license /usr/share/licenses/quadhsm-client
+%include packaging/rpm/files.inc

@@ -1,20 +1,24 @@
 # Builds of this tree for other Linux systems and processors. Sourced by bash, not run.
 #
-#   portable_configure aarch64 -O2     sets $built, the build folder
+#   portable_configure client aarch64 -O2     sets $built, the build folder
 #   cross_make -O2 all
 #
-# A PROCESSOR is x86_64 or aarch64. The libraries are always those of Debian 12, with its security updates, because the
-# archives of later releases need functions that glibc 2.28 lacks.
+# A KIND is client or server, and a PROCESSOR is x86_64 or aarch64. The libraries are always those of Debian 12, with its security
+# updates, because the archives of later releases need functions that glibc 2.28 lacks.
 # shellcheck shell=bash disable=SC2034
 # shellcheck source=scripts/packaging/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-glibc_version=2.28
+declare -A glibc_version=([client]=2.28 [server]=2.34)
 declare -A debian_architecture=([x86_64]=amd64 [aarch64]=arm64)
 declare -A sysroot_package=([x86_64]=sysroot_linux-64 [aarch64]=sysroot_linux-aarch64)
-# The packages whose archives are linked into the client, and those that only have headers or a licence for it.
+# The packages whose archives are linked into the programs, and those that only have headers or a licence for them.
 bundled_packages=(libssl-dev libsodium-dev libyaml-dev libprotobuf-c-dev libjansson-dev libgfshare-dev)
 other_packages=(libnss3-dev libnspr4-dev libgfshare2)
+# The shared libraries that the node and the gateway bring with them. The second line is what libmicrohttpd needs.
+shared_packages=(libraft2 liblz4-1 libuv1 liburcu8 libhttp-parser2.9 libnghttp2-14 libmicrohttpd12
+    libgnutls30 libp11-kit0 libffi8 libidn2-0 libunistring2 libtasn1-6 libnettle8 libhogweed6 libgmp10)
+shared_headers=(libraft-dev libuv1-dev liburcu-dev libhttp-parser-dev libnghttp2-dev libmicrohttpd-dev)
 
 # ---- libraries of Debian
 
@@ -23,13 +27,15 @@ debian_download() { # FOLDER ARCHITECTURE PACKAGE...
 
     rm -rf "$1" && mkdir -p "$1/root" && bookworm_download "$@" || return
     for deb in "$1"/*.deb; do
-        dpkg-deb -x "$deb" "$1/root" && dpkg-deb -W "$deb" >>"$1/versions" || return
+        # shellcheck disable=SC2016 # dpkg-deb expands them
+        dpkg-deb -x "$deb" "$1/root" &&
+            dpkg-deb -W --showformat '${Package} ${source:Package} ${source:Version}\n' "$deb" >>"$1/versions" || return
     done
     rm -rf "$1/lists" "$1/cache" "$1"/*.deb
 }
 
 # Unpack packages, without those that they depend on, and set $libraries to their root. The file $libraries/../versions
-# lists them. They are fetched again after a day, so that a package does not miss a fix.
+# lists them with their sources. They are fetched again after a day, so that a package does not miss a fix.
 debian_libraries() { # NAME PROCESSOR PACKAGE...
     local folder=$ports/debian-$1-$2
 
@@ -72,15 +78,15 @@ cross_make() { # CFLAGS ARGUMENT...
     logged "$built.log" building make -j"${QH_JOBS:-$(nproc)}" -C "$built" CFLAGS="$1" "${@:2}"
 }
 
-# ---- the portable client
+# ---- the portable packages
 
-# Set $sysroot to glibc 2.28 as Red Hat's compiler built it, $portable_cc to a compiler for it, and $emulator to the
+# Set $sysroot to the oldest glibc as Red Hat's compiler built it, $portable_cc to a compiler for it, and $emulator to the
 # words that run its programs here.
-portable_tools() { # PROCESSOR
+portable_tools() { # PROCESSOR GLIBC
     local gcc=$1-linux-gnu-gcc
 
-    conda_environment "sysroot-$1" linux-64 "${sysroot_package[$1]}=$glibc_version"
-    sysroot=$conda/sysroot-$1/$1-conda-linux-gnu/sysroot
+    conda_environment "sysroot-$2-$1" linux-64 "${sysroot_package[$1]}=$2"
+    sysroot=$conda/sysroot-$2-$1/$1-conda-linux-gnu/sysroot
     # Debian's cross compilers look into the folders of their own glibc in spite of --sysroot.
     portable_cc="$gcc --sysroot=$sysroot -B$sysroot/usr/lib64 -L$sysroot/usr/lib64 -L$sysroot/lib64"
     portable_cc+=" -nostdinc -isystem $("$gcc" -print-file-name=include) -idirafter $sysroot/usr/include"
@@ -88,13 +94,22 @@ portable_tools() { # PROCESSOR
     [ "$1" = "$(uname -m)" ] || emulator=("qemu-$1" -L "$sysroot")
 }
 
-# Set $built to a configured build folder of the client.
-portable_configure() { # PROCESSOR CFLAGS
-    portable_tools "$1"
-    debian_libraries client "$1" "${bundled_packages[@]}" "${other_packages[@]}"
-    # The links to the shared libraries lead nowhere. Without them the linker takes the archives.
-    find "$libraries" -name '*.so' -type l -delete
-    built=$ports/portable-$1${2// /}
-    cross_configure "$1" "$portable_cc" --disable-node --enable-private-openssl --prefix=/usr --libdir=/usr/lib64 \
-        CFLAGS="${2/-Werror/}" LDFLAGS="-L$libraries/usr/lib/$1-linux-gnu -Wl,--no-undefined" LIBS='-lpthread -ldl'
+# Set $built to a configured build folder.
+portable_configure() { # KIND PROCESSOR CFLAGS
+    local folder
+    local -a packages=("${bundled_packages[@]}" "${other_packages[@]}") options=(--disable-node)
+
+    if [ "$1" = server ]; then
+        packages+=("${shared_packages[@]}" "${shared_headers[@]}")
+        # pkg-config would want the headers of GnuTLS.
+        options=(MICROHTTPD_CFLAGS=' ' MICROHTTPD_LIBS=-lmicrohttpd)
+    fi
+    portable_tools "$2" "${glibc_version[$1]}"
+    debian_libraries "$1" "$2" "${packages[@]}"
+    folder=$libraries/usr/lib/$2-linux-gnu
+    # Without its link to a shared library, the linker takes a package's archive.
+    find "$folder" -name '*.so' \( -xtype l -o -name libgfshare.so \) -delete
+    built=$ports/$1-$2${3// /}
+    cross_configure "$2" "$portable_cc" "${options[@]}" --enable-private-openssl --prefix=/usr --libdir=/usr/lib64 \
+        CFLAGS="${3/-Werror/}" LDFLAGS="-L$folder -Wl,-rpath-link,$folder:$sysroot/lib64 -Wl,--no-undefined" LIBS='-lpthread -ldl'
 }

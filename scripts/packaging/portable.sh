@@ -1,69 +1,90 @@
 #!/bin/bash
-# Build the client for Linux with glibc 2.28 or newer, as a tarball and an RPM. scripts/package calls this and describes
-# it. QH_PACKAGE_CFLAGS replaces the flags -O2.
+# Build the packages for Linux systems other than Debian. scripts/package calls this and describes it.
+#
+#   portable.sh client|server [PROCESSOR]...
+#
+# For tests, QH_PACKAGE_CFLAGS replaces the flags -O2, and QH_PACKAGE_VERSION the version of the packages.
 set -u
 # shellcheck source=scripts/packaging/cross.sh
 . "$(dirname "$0")/cross.sh"
+# shellcheck source=scripts/packaging/server.sh
+. "$top/scripts/packaging/server.sh"
 umask 022
-name=quadhsm-client
+kind=$1
+shift
+name=quadhsm-$kind
 flags=${QH_PACKAGE_CFLAGS:--O2}
+contained=("${bundled_packages[@]}")
+if [ "$kind" = server ]; then
+    contained+=("${shared_packages[@]}")
+    output+=/server # Its .deb conflicts with the native ones, so one *.deb must not match both.
+fi
 
-# Prints "LIBRARY VERSION" for each library that is linked in, with Debian's version.
+# Prints "LIBRARY VERSION" for each library in the package, as Debian names its source.
 bundled_versions() {
-    grep -wFf <(printf '%s\n' "${bundled_packages[@]}") "$libraries/../versions" |
-        sed 's/-dev\t/ /; s/^libssl /openssl /; s/^lib\(jansson\|protobuf-c\) /\1 /'
+    grep -f <(printf '^%s \n' "${contained[@]}") "$libraries/../versions" | cut -d ' ' -f 2,3 | sort -u
 }
 
 stage_documents() {
-    local package documents=$stage/usr/share/doc/$name licences=$stage/usr/share/licenses/$name
+    local package documents=$stage/usr/share/doc/$name licences=$stage/usr/share/licenses/$name sbom=$stage/usr/share/quadhsm/sbom
 
-    mkdir -p "$documents" "$licences" && install -m 644 conf/client.yaml doc/examples/sign.c "$documents" || return
-    for package in "${bundled_packages[@]}"; do
+    mkdir -p "$documents" "$licences" "$sbom" && install -m 644 conf/client.yaml doc/examples/sign.c "$documents" || return
+    for package in "${contained[@]}"; do
         install -m 644 "$libraries/usr/share/doc/$package/copyright" "$licences/${package%-dev}.copyright" || return
     done
     install -m 644 /usr/share/common-licenses/Apache-2.0 "$licences" &&
-        { say "These libraries of Debian 12 are linked into the programs:" && bundled_versions; } >"$licences/LIBRARIES"
+        say "The package contains these libraries of Debian 12. Their sources are at https://snapshot.debian.org/" >"$licences/LIBRARIES" &&
+        bundled_versions >>"$licences/LIBRARIES" &&
+        bundled_versions | sbom_from_debian debian 12 | sbom_write application "$name" "$version" "$epoch" >"$sbom/$name.cdx.json"
+}
+
+client_stage() {
+    rm -r "$stage/usr/share/man/man8"
 }
 
 # Install into $stage what the RPM has.
-stage_files() { # PROCESSOR
-    rm -f "$stage"/usr/lib64/{,pkcs11/}*.la "$stage/usr/share/man/man8/quadhsmd.8" &&
-        rmdir "$stage/usr/share/man/man8" &&
-        "$1-linux-gnu-strip" --strip-unneeded "$stage/usr/bin/quadhsm" "$stage"/usr/lib64/{libquadhsm.so.*.*,pkcs11/*.so} &&
+stage_files() {
+    rm -f "$stage"/usr/lib64/{,pkcs11/}*.la &&
         stage_documents &&
+        "${kind}_stage" &&
+        "$processor-linux-gnu-strip" --strip-unneeded "$stage"/usr/*bin/* "$stage"/usr/lib64/{libquadhsm.so.*.*,pkcs11/*.so} &&
         find "$stage" -exec touch -h -d "@$epoch" {} +
 }
 
 # Scanners for vulnerabilities find linked libraries by the names bundled(LIBRARY).
-make_rpm() { # PROCESSOR
-    bundled_versions | sed -E 's/(.*) ([^-]*)-.*/Provides: bundled(\1) = \2/' >"$stage.provides" &&
-        SOURCE_DATE_EPOCH=$epoch rpmbuild -bb --target "$1-linux" packaging/rpm/$name.spec \
+make_rpm() {
+    bundled_versions | sed -E 's/(.*) ([0-9]+:)?([^-+]*).*/Provides: bundled(\1) = \3/' >"$stage.provides" &&
+        SOURCE_DATE_EPOCH=$epoch rpmbuild -bb --target "$processor-linux" "packaging/rpm/$name.spec" \
             --define "qh_version $version" --define "qh_stage $stage" --define "_topdir $built/rpm" \
             --define "_dbpath $built/rpm/db" --define "_tmppath $built/rpm/tmp" --define "_rpmdir $output" \
             --define '_rpmfilename %{NAME}-%{VERSION}-%{RELEASE}.%{ARCH}.rpm' --define '_buildhost quadhsm' \
-            --define 'use_source_date_epoch_as_buildtime 1'
+            --define 'use_source_date_epoch_as_buildtime 1' --define "qh_glibc ${glibc_version[$kind]}"
 }
 
 # The tarball works wherever it is unpacked. It has no file for p11-kit, because that file needs an absolute path.
-make_tarball() { # PROCESSOR
-    local folder=$name-$version-linux-$1
+make_tarball() {
+    local folder=$name-$version-linux-$processor
 
     # shellcheck disable=SC2016 # pkg-config expands them
-    mv "$stage/usr/lib64" "$stage/usr/lib" && rm -r "$stage/usr/share/p11-kit" && mv "$stage/usr" "$stage/$folder" &&
+    mkdir -p "$stage/usr/lib" && mv "$stage"/usr/lib64/* "$stage/usr/lib" && rm -r "$stage"/usr/{lib64,share/p11-kit} &&
+        mv "$stage/usr" "$stage/$folder" &&
         sed -i 's|^prefix=.*|prefix=${pcfiledir}/../..|; s|=/usr/lib64|=${prefix}/lib|; s|=/usr/include|=${prefix}/include|' \
-            "$stage/$folder/lib/pkgconfig/quadhsm.pc" &&
-        tar -czf "$output/$folder.tar.gz" -C "$stage" --sort=name --mtime="@$epoch" --owner=root:0 --group=root:0 "$folder"
+            "$stage/$folder/lib/pkgconfig/quadhsm.pc" || return
+    [ "$kind" = client ] || server_add_installer "$stage/$folder" || return
+    tar -czf "$output/$folder.tar.gz" -C "$stage" --sort=name --mtime="@$epoch" --owner=root:0 --group=root:0 "$folder"
 }
 
-build() { # PROCESSOR
-    say "building the client for $1, version $version ..."
-    portable_configure "$1" "$flags"
+build() {
+    say "building the $kind for $processor, version $version ..."
+    portable_configure "$kind" "$processor" "$flags"
     stage=$built/stage
-    rm -rf "$stage" "$built/rpm" "$output/$name"-*[.-]"$1".{rpm,tar.gz}
+    rm -rf "$stage" "$built/rpm" "$output/$name"-*[.-]"$processor".{rpm,tar.gz} "$output/$name"_*_"${debian_architecture[$processor]}".deb
     cross_make "$flags" install DESTDIR="$stage" QUADHSM_FOR_BUILD="${emulator[*]} ./quadhsm"
-    logged "$built.log" "collecting the files" stage_files "$1"
-    logged "$built.log" "making the RPM" make_rpm "$1"
-    logged "$built.log" "making the tarball" make_tarball "$1"
+    [ "$kind" = client ] || server_link
+    logged "$built.log" "collecting the files" stage_files
+    logged "$built.log" "making the RPM" make_rpm
+    [ "$kind" = client ] || logged "$built.log" "making the .deb" server_make_deb
+    logged "$built.log" "making the tarball" make_tarball
 }
 
 [ $# -gt 0 ] || set -- x86_64 aarch64
@@ -78,9 +99,10 @@ for processor in "$@"; do
 done
 packages_install "${packages[@]}"
 find_version
+version=${QH_PACKAGE_VERSION:-$version}
 mkdir -p "$output" || exit 1
 for processor in "$@"; do
-    build "$processor"
+    build
 done
 say "the packages are in ${output#"$top"/}:"
-(cd "$output" && ls -- "$name"-*)
+(cd "$output" && ls -- "$name"[-_]*)

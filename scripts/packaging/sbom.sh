@@ -27,13 +27,13 @@ sbom_installed() ( # PACKAGE...
     sed '/^raft /d' <<<"$sources" | sbom_from_debian "$ID" "${VERSION_ID:-$VERSION_CODENAME}"
 )
 
-# Print the document for the libraries on standard input. It fails without any, so a failure earlier in a pipe is not lost. There is
-# no serial number, so that the same package has the same bytes.
-sbom_write() { # application|container NAME VERSION EPOCH
+# Print the document for the libraries on standard input. It fails without any, so a failure earlier in a pipe is not lost, unless
+# the last argument is "none". There is no serial number, so that the same package has the same bytes.
+sbom_write() { # application|container NAME VERSION EPOCH [none]
     local lines word='[[:alnum:].+~:_-]+'
 
     lines=$(LC_ALL=C sort -u)
-    if grep -qvxE "$word $word pkg:[[:alnum:]./@%?=&~:_-]+" <<<"$lines"; then
+    if [ "$lines${5-}" != none ] && grep -qvxE "$word $word pkg:[[:alnum:]./@%?=&~:_-]+" <<<"$lines"; then
         echo "the list of libraries in $2 is empty or malformed: $lines" >&2
         return 1
     fi

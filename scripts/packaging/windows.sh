@@ -16,6 +16,8 @@ copy_files() { # FOLDER
     mkdir "$1/licenses" && cp "$libraries"/licenses/*.txt "$1/licenses/" &&
         cp /usr/share/doc/mingw-w64-common/copyright "$1/licenses/mingw-w64.txt" &&
         { say "quadhsm $version" && cut -d ' ' -f 1,2 "$libraries"/*.stamp; } | sed 's/$/\r/' >"$1/VERSIONS.txt" &&
+        cat "$libraries"/*.stamp | sbom_from_upstream | cat - <(sbom_installed mingw-w64-common) |
+        sbom_write application quadhsm-client "$version" "$epoch" >"$1/quadhsm-client.cdx.json" &&
         SOURCE_DATE_EPOCH=$epoch x86_64-w64-mingw32-strip "$1"/*.{dll,exe}
 }
 

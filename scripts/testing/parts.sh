@@ -197,7 +197,11 @@ row tools long alone in_gcc cluster,gateway \
     tests/gateway/run-{vault,unseal,sops,cosign,opentofu}.sh
 row portable long alone in_gcc cluster,portable,arm64,emulator \
     'the tarball and the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' \
-    tests/ports/run-{signers,portable,rpm,compile-arm64,arm64}.sh
+    tests/ports/run-{signers,portable,rpm,arm64}.sh
+row server long alone in_gcc cluster,portable,arm64,emulator,machine \
+    'the portable node: the drill on glibc 2.34, an emulated ARM64 machine, and its packages; needs root' \
+    tests/ports/run-server{,-arm64}.sh
+row server long alone with_packages cluster,portable,host,system,debian '' tests/ports/run-server-packages.sh
 row windows long alone in_gcc cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
 
@@ -221,6 +225,7 @@ piece_parts=(
     [16]='killed'
     [19]='limited'
     [17]='source'
+    [18]='server'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

@@ -288,6 +288,10 @@ int main(int argc, char **argv)
     if (status >= 0) {
         return status;
     }
+    if (!daemon_keep_openssl_private()) {
+        (void)fprintf(stderr, "%s\n", err_message(QH_ENOMEM));
+        return 1;
+    }
     if (gateway_config_load(path, &config, &error) != QH_OK) {
         (void)fprintf(stderr, "%s\n", error != NULL ? error : err_message(QH_ENOMEM));
         free(error);

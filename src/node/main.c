@@ -497,6 +497,10 @@ int main(int argc, char **argv)
     if (status >= 0) {
         return status;
     }
+    if (!daemon_keep_openssl_private()) {
+        (void)fprintf(stderr, "%s\n", err_message(QH_ENOMEM));
+        return 1;
+    }
     if (options.fork != NULL && options.dirs != NULL) {
         return divergence_show(options.dirs[0], options.fork) == QH_OK ? 0 : 1;
     }

@@ -217,7 +217,9 @@ check_without_systemd() {
     check "only the daemon uses libraft" only_daemon_uses_libraft
     check "quadhsm-chaos has a package of its own" prints '^quadhsm-chaos: ' inside dpkg-query -S /usr/bin/quadhsm-chaos
     check "quadhsm only suggests it" test "$(dpkg-deb -f "$root"/packages/quadhsm_*.deb | grep -i ':.*chaos')" = \
-        'Suggests: quadhsm-chaos, quadhsm-doc'
+        'Suggests: quadhsm-chaos, quadhsm-doc, rclone'
+    check "the node's SBOM lists libraft" prints 'pkg:deb/debian/raft@0\.15\.0' \
+        python3 -m json.tool "$root/usr/share/quadhsm/sbom/quadhsm-node.cdx.json"
     check "the links to the library's man pages survive their compression" \
         prints 'Fo quadhsm_verify' inside zcat /usr/share/man/man3/quadhsm_verify.3.gz
     check "zsh has the completion in its path" inside test -s /usr/share/zsh/vendor-completions/_quadhsm

@@ -1,12 +1,14 @@
-# The client on other systems and processors (doc/platforms.md). scripts/testing/parts.sh says which of these tests
+# The product on other systems and processors (doc/platforms.md). scripts/testing/parts.sh says which of these tests
 # belong to --all, and which only to --long.
 PORT_SCENARIOS = \
 	tests/ports/run-arm64.sh \
-	tests/ports/run-compile-arm64.sh \
 	tests/ports/run-conda.sh \
 	tests/ports/run-mirrors.sh \
 	tests/ports/run-portable.sh \
 	tests/ports/run-rpm.sh \
+	tests/ports/run-server-arm64.sh \
+	tests/ports/run-server-packages.sh \
+	tests/ports/run-server.sh \
 	tests/ports/run-signers.sh
 
 dist_check_SCRIPTS += $(PORT_SCENARIOS)

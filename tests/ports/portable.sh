@@ -3,7 +3,7 @@
 # After make_packages:
 #   $rpm       the RPM
 #   $client    the unpacked tarball
-#   $sysroot   glibc 2.28
+#   $sysroot   the oldest glibc that they are for
 # shellcheck shell=bash disable=SC2034,SC2154
 # shellcheck source=tests/ports/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -13,22 +13,23 @@ client=$work/client
 # Other systems cannot load this build's quickhash.so, so only the nodes and the command of this build get it.
 foreign=(env -u LD_PRELOAD)
 
-make_packages() { # PROCESSOR CFLAGS
+make_packages() { # client|server PROCESSOR CFLAGS
     local status
+    local -A option=([client]=--portable [server]=--server)
 
     refuse_sanitizers
     [ "$(uname -m)" = x86_64 ] || skip "the portable packages are built on x86_64"
-    flags=$2
-    QH_PACKAGE_OUTPUT=$work/packages QH_PACKAGE_CFLAGS=$flags "${foreign[@]}" "$top_srcdir/scripts/package" --portable "$1" \
+    flags=$3
+    QH_PACKAGE_OUTPUT=$work/packages QH_PACKAGE_CFLAGS=$flags "${foreign[@]}" "$top_srcdir/scripts/package" "${option[$1]}" "$2" \
         >"$work/check.out" 2>&1
     status=$?
     [ "$status" -ne 77 ] || skip "$(tail -n 1 "$work/check.out")"
-    count_check "$status" "the packages for $1 are built with $flags"
+    count_check "$status" "the $1's packages for $2 are built with $flags"
     [ "$status" -eq 0 ] || finish
-    portable_configure "$1" "$flags"
-    rpm=$(echo "$work/packages"/quadhsm-client-*."$1".rpm)
-    mkdir "$client"
-    run tar -xf "$work/packages"/quadhsm-client-*-linux-"$1".tar.gz -C "$client" --strip-components=1
+    portable_configure "$1" "$2" "$flags"
+    rpm=$(find "$work/packages" -name "quadhsm-$1-*.$2.rpm")
+    mkdir -p "$client"
+    run tar -xf "${rpm%/*}/quadhsm-$1"-*-linux-"$2".tar.gz -C "$client" --strip-components=1
 }
 
 # Compile a program for the system of the packages, into $work.
@@ -105,6 +106,30 @@ has_licences() {
         rpm_query --provides | grep -E '^bundled\(openssl\) = 3\.0\.[0-9]+$'
 }
 
+sbom_lists() { # client|server LIBRARY...
+    local library file=share/quadhsm/sbom/quadhsm-$1.cdx.json
+
+    rpm_query --list | grep -x "/usr/$file" && python3 -m json.tool "$client/$file" >"$work/sbom" || return
+    for library in openssl libsodium libyaml protobuf-c jansson libgfshare "${@:2}"; do
+        grep "\"purl\": \"pkg:deb/debian/$library@[0-9]" "$work/sbom" || return
+    done
+}
+
+# This machine has the same libraries, so its dpkg knows their sources.
+private_sources() {
+    # shellcheck disable=SC2016 # dpkg-query expands it
+    find "$client/lib/quadhsm" -name '*.so.*' -printf '*-gnu/%f\n' | sed 's/\.so\..*/.so.*/' | xargs dpkg-query -S | cut -d : -f 1 |
+        xargs dpkg-query -W -f '${source:Package}\n' | sort -u
+}
+
+check_server_files() {
+    check "the command, the library and the module need no library except glibc" need_only_glibc
+    # shellcheck disable=SC2046 # the names are words
+    check "the SBOM lists each library" sbom_lists server raft $(private_sources)
+    check "the RPM offers no private library to other packages" prints_no '^lib[^q]' rpm_query --provides
+    check "no file names the folder of the build" not grep -rlF "$top_srcdir/" "$client"
+}
+
 check_files() {
     check "the programs need no library except glibc" need_only_glibc
     check "they need no glibc after 2.28" need_old_glibc
@@ -114,6 +139,7 @@ check_files() {
     check "the RPM has the same programs as the tarball" rpm_has_the_same_programs
     check "it requires only glibc" rpm_needs_only_glibc
     check "both have the licences of the linked libraries" has_licences
+    check "both list them in an SBOM" sbom_lists client
     check "the man page has the commands" grep -F 'key generate' "$client/share/man/man1/quadhsm.1"
     check "no file names the folder of the build" not grep -rlF "$top_srcdir/" "$client"
 }

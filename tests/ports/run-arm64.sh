@@ -7,7 +7,7 @@
 . "$(dirname "$0")/portable.sh"
 module=$client/lib/pkcs11/libquadhsm-pkcs11.so
 
-make_packages aarch64 '-O2 -Werror'
+make_packages client aarch64 '-O2 -Werror'
 check_files
 check "the RPM is for ARM64" prints '^aarch64$' rpm_query --qf '%{ARCH}'
 compile_signers

@@ -74,14 +74,14 @@ check_without_daemon() {
         echo "skipped: the messages for a machine without quadhsmd, because quadhsmd is installed here"
         return
     fi
-    check_refused "quadhsm dev says that nodes need Debian" 1 'quadhsm-node, which exists only for Debian' \
+    check_refused "quadhsm dev names the packages with a node" 1 'quadhsm-node or quadhsm-server' \
         env PATH=/usr/bin "$client/bin/quadhsm" dev -- true
     check_refused "a command for a node's data says where to run it" 1 "run this on the node's machine" \
         env PATH=/usr/bin "$client/bin/quadhsm" node check --config "$work/alpha.yaml"
 }
 
 check_refused "an unknown processor is refused" 1 'write x86_64 or aarch64' "$top_srcdir/scripts/package" --portable arm64
-make_packages x86_64 '-O0 -Werror'
+make_packages client x86_64 '-O0 -Werror'
 check_files
 old_glibc=("${foreign[@]}" "$sysroot/lib64/ld-linux-x86-64.so.2" --inhibit-cache --library-path "$sysroot/lib64")
 compile_signers

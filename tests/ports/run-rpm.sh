@@ -87,7 +87,7 @@ check_upgrade_and_removal() {
 }
 
 unshare --mount true 2>/dev/null || skip "a root of its own needs root and a mount namespace"
-make_packages x86_64 '-O2 -Werror'
+make_packages client x86_64 '-O2 -Werror'
 check_files
 compile_signers
 compile_conform

@@ -70,6 +70,7 @@ check "the module exports what it does on Linux" exports_as_on_linux "$installed
 check "so does the library" exports_as_on_linux "$installed/quadhsm.dll" "$bin/.libs/libquadhsm.so"
 check "the file has the key storage provider, its command and its check" ls "$installed"/{quadhsm-ksp.{dll,exe},check-ksp.ps1}
 check "the package names its OpenSSL" grep '^openssl 3\.' "$installed/VERSIONS.txt"
+check "so does its SBOM" prints '"pkg:generic/openssl@3\.' python3 -m json.tool "$installed/quadhsm-client.cdx.json"
 
 # ---- a new client
 

@@ -16,4 +16,9 @@ void daemon_notify(const char *state);
 #define DAEMON_LACKS_MEMORY "KiB of locked memory and may lock"
 #define DAEMON_LACKS_FILES "file descriptors and may open"
 
+/* With --enable-private-openssl, keep OpenSSL from loading any openssl.cnf, whose providers are
+ * made for the system's OpenSSL. This does not start OpenSSL, so its allocator can still be
+ * replaced. Returns false if there is no memory. Thread: before any other. */
+bool daemon_keep_openssl_private(void);
+
 #endif

@@ -12,6 +12,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "config.h"
+
 bool daemon_restrict(void)
 {
     const struct rlimit none = {0, 0};
@@ -48,4 +50,9 @@ void daemon_notify(const char *state)
     (void)!sendto(fd, state, strlen(state), MSG_NOSIGNAL, (struct sockaddr *)&address,
                   (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length));
     (void)close(fd);
+}
+
+bool daemon_keep_openssl_private(void)
+{
+    return !PRIVATE_OPENSSL || setenv("OPENSSL_CONF", "", 1) == 0;
 }

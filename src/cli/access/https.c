@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/http.h>
 #include <openssl/ssl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
@@ -15,6 +16,7 @@
 #include "base/number.h"
 #include "base/scoped.h"
 #include "base/text.h"
+#include "config.h"
 
 /* ---- the answer ---- */
 
@@ -225,6 +227,26 @@ static QH_RESULT open_socket(struct exchange *exchange)
     return err;
 }
 
+/* A private OpenSSL knows only the paths of the system that built it. Returns 1 on success. */
+static int load_system_authorities(SSL_CTX *context)
+{
+    static const char *const bundles[] = {
+        "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Red Hat, Fedora */
+        "/etc/ssl/ca-bundle.pem",                            /* SUSE */
+    };
+    bool search = PRIVATE_OPENSSL && getenv(X509_get_default_cert_file_env()) == NULL &&
+                  getenv(X509_get_default_cert_dir_env()) == NULL;
+
+    for (size_t i = 0; search && i < sizeof bundles / sizeof bundles[0]; i++) {
+        if (SSL_CTX_load_verify_file(context, bundles[i]) == 1) {
+            return 1;
+        }
+        ERR_clear_error();
+    }
+    return SSL_CTX_set_default_verify_paths(context);
+}
+
 static QH_RESULT prepare_tls(struct exchange *exchange)
 {
     const char *ca_file = exchange->request->ca_file;
@@ -235,7 +257,7 @@ static QH_RESULT prepare_tls(struct exchange *exchange)
         return QH_ENOMEM;
     }
     if ((ca_file != NULL ? SSL_CTX_load_verify_file(context, ca_file)
-                         : SSL_CTX_set_default_verify_paths(context)) != 1) {
+                         : load_system_authorities(context)) != 1) {
         return refuse(exchange, "the authorities cannot be read: give --ca-file a file in PEM");
     }
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);

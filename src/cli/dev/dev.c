@@ -215,8 +215,8 @@ static int run_dev(struct cli *cli)
     }
     if (!installed_daemon(named, dev.daemon)) {
         return output_fail(&cli->output, QH_ENOTFOUND,
-                           "it was not found: install the package quadhsm-node, which exists only "
-                           "for Debian, build without --disable-node, or give the path of "
+                           "it was not found: install the package quadhsm-node or "
+                           "quadhsm-server, build without --disable-node, or give the path of "
                            "quadhsmd with --daemon",
                            "looking for the program %s", named != NULL ? named : "quadhsmd");
     }
