@@ -29,7 +29,7 @@ void bearer_token_hash(const struct secret *key, struct bytes token,
 struct bearer_session {
     uint8_t user[USER_ID_SIZE];
     uint8_t credential[CREDENTIAL_ID_SIZE];
-    uint64_t epoch; /* of the user */
+    uint64_t epoch; /* of the user, XORed with directory_credential_tag() */
     uint64_t ends_unix_ms;
 };
 

@@ -198,6 +198,31 @@ bool directory_credential_lacks_keys(const struct directory_credential *credenti
     return credential->issuer != NULL && credential->issuer->terms.keys.size == 0;
 }
 
+/* The ids of clients are random. */
+static uint64_t tag_of(const uint8_t client[CLIENT_ID_SIZE])
+{
+    struct bytes_reader reader;
+
+    bytes_reader_init(&reader, client, CLIENT_ID_SIZE);
+    return bytes_read_u64(&reader);
+}
+
+uint64_t directory_credential_tag(const struct directory_credential *credential)
+{
+    return credential != NULL && credential->issuer != NULL ? tag_of(credential->issuer->refresher)
+                                                            : 0;
+}
+
+bool directory_credential_tag_is_valid(const struct directory *directory, uint64_t tag)
+{
+    bool valid = tag == 0;
+
+    for (unsigned i = 0; !valid && i < directory->client_count; i++) {
+        valid = tag_of(directory->clients[i].id) == tag;
+    }
+    return valid;
+}
+
 uint64_t directory_credential_earlier(uint64_t one, uint64_t other)
 {
     return one == 0 || (other != 0 && other < one) ? other : one;

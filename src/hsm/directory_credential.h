@@ -96,6 +96,12 @@ bool directory_credential_has_ended(const struct directory_credential *credentia
                                     uint64_t now_unix_ms);
 /* While its issuer has no keys, the logins and sessions of a credential are refused. */
 bool directory_credential_lacks_keys(const struct directory_credential *credential);
+/* A session must end for good when the refresher that sent its key is revoked. Its token and its
+ * tickets therefore have the user's epoch XORed with this tag of the present refresher. The tag is
+ * 0 without a refresher, or if @credential is NULL. */
+uint64_t directory_credential_tag(const struct directory_credential *credential);
+/* Is @tag 0, or that of a client that is still enrolled? */
+bool directory_credential_tag_is_valid(const struct directory *directory, uint64_t tag);
 /* The earlier of two ends, of which 0 means never. */
 uint64_t directory_credential_earlier(uint64_t one, uint64_t other);
 

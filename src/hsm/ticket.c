@@ -63,6 +63,23 @@ QH_RESULT ticket_seal(const struct keyring *keyring, const struct ticket *ticket
                       ret_sealed, TICKET_SIZE_MAX, ret_size);
 }
 
+static struct directory_credential_match program_of(const struct directory *directory,
+                                                    const struct ticket *ticket)
+{
+    const struct directory_user *user = directory_user(directory, ticket->user);
+
+    return (struct directory_credential_match){
+        user, user != NULL ? directory_credential(user, ticket->credential) : NULL};
+}
+
+/* With another refresher the ticket's epoch is wrong, so the gateway logs in again. */
+static uint64_t tag_of(const struct directory *directory, const struct ticket *ticket)
+{
+    return is_of_program(ticket)
+               ? directory_credential_tag(program_of(directory, ticket).credential)
+               : 0;
+}
+
 static const struct former_key *stolen_key_of(const struct directory *directory,
                                               const struct ticket *ticket)
 {
@@ -80,6 +97,7 @@ QH_RESULT ticket_issue(const struct keyring *keyring, const struct directory *di
     if (ticket->stolen) {
         return key != NULL ? ticket_seal(key->keyring, ticket, ret_sealed, ret_size) : QH_ETICKET;
     }
+    present.epoch ^= tag_of(directory, ticket);
     present.master_key = former_reseals(directory->former);
     return ticket_seal(keyring, &present, ret_sealed, ret_size);
 }
@@ -114,15 +132,6 @@ static bool ticket_parse(struct bytes plain, struct ticket *ret_ticket)
     ret_ticket->role = (enum hsm_role)role;
     ret_ticket->context = context == 1;
     return role > HSM_ROLE_NONE && role < HSM_ROLES && context <= 1 && zeroes;
-}
-
-static struct directory_credential_match program_of(const struct directory *directory,
-                                                    const struct ticket *ticket)
-{
-    const struct directory_user *user = directory_user(directory, ticket->user);
-
-    return (struct directory_credential_match){
-        user, user != NULL ? directory_credential(user, ticket->credential) : NULL};
 }
 
 uint64_t ticket_end_unix_ms(const struct directory *directory, const struct ticket *ticket)
@@ -323,6 +332,7 @@ QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *dir
     if (err != QH_OK) {
         return err;
     }
+    ticket.epoch ^= tag_of(directory, &ticket);
     role = ticket_credential(directory, &ticket);
     if (!is_admitted(directory, &ticket) || !is_ready(&ticket, role) ||
         role->epoch < ticket.epoch) {

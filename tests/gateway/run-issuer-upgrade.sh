@@ -11,6 +11,11 @@ released_find ccef57a9 || skip "$released"
 
 healthy() { prints '"health": *"healthy"' "$quadhsm" cluster status --json; }
 issuer_add() { as_po issuer add ci --url "$issuer_url" --refresher keys1; }
+
+refresher_return() {
+    nodes_catch_up alpha beta && as_po issuer change ci --refresher keys1 && nodes_catch_up alpha beta && refresh
+}
+
 restore() { officer backup restore-partition backup apps --recovery "$recovery_secret" --yes "$@"; }
 freeze_revision() { "$quadhsm" cluster status --json | grep -E '"freeze_revision": *[1-9]'; }
 
@@ -72,6 +77,7 @@ check "its issuer comes back with it" soon logs_in second
 run officer partition delete apps --force --yes
 run officer partition purge apps --yes
 check "after a purge, it comes from a backup" soon prints "issuer.* ci$" restore
+run refresher_return
 check "and works" soon logs_in second
 
 run officer partition rules apps --so-reset deny
@@ -79,6 +85,7 @@ run as_po issuer remove ci --yes
 run officer backup secret --out newer.txt --recovery "$recovery_secret" --replace
 check_refused "the rule so-reset keeps a removed issuer out" 1 "present-recovery" restore --users
 run restore --users --present-recovery newer.txt
+run refresher_return
 recovery_secret=$work/newer.txt
 
 # ---- a freeze and a reseal

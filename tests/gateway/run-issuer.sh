@@ -156,6 +156,10 @@ run refresh
 
 # ---- another refresher
 
+# The gateway keeps its ticket for the idle session, because nobody uses that session while it would be refused.
+run session_begin week4
+run session_gets 200
+run mv pod.token idle.token
 run session_begin week4
 run session_gets 200
 run "$quadhsm" backup create stolen
@@ -171,6 +175,10 @@ check_refused "the keys do not return without a refresher" 1 "never have a key" 
 run change --refresher keys1
 check "or with another" is_unknown week4
 refresher=namesake check "which sends its own" refresh
+check "the sessions of the revoked one stay ended" session_gets 403
+check "also one that was idle" gateway_answers 403 . idle GET auth/token/lookup-self
+run session_begin week4
+run session_gets 200
 
 run officer client enroll keys2 --monitor --out keys2
 fingerprint=$(openssl x509 -in keys2/client.crt -outform der | sha256sum | cut -d' ' -f1)
@@ -182,6 +190,7 @@ run officer_alone client renew keys2 --control "$(socket alpha)" --csr second.cs
 check_refused "a second key needs a new approval" 1 "must approve" as_po issuer change ci --refresher keys2
 check "which shows both" prints " or $fingerprint, may" "$quadhsm" approval list --json
 run change --refresher keys2
+check "a session outlasts a change of the refresher" session_gets 200
 run officer client revoke keys1 --yes
 check "the keys stay if the successor is named first" session_begin week4
 
@@ -201,7 +210,14 @@ run restore stolen
 check "it revives no key of a revoked refresher" is_unknown week4
 check "and no session" session_gets 403
 run as_po issuer remove ci --yes
+run "$quadhsm" client request keys2 --dir third --out third.csr
+run officer_alone client renew keys2 --control "$(socket alpha)" --csr third.csr --dir third
+run cp keys2/{ca.crt,client.yaml} third
 check "it brings a missing issuer back" prints "issuer.* ci$" restore backup
-check "with its credentials" logs_in week4
+check "and says what is left to do" grep 'issuer change ci --refresher' printed
+refresher=third check_refused "a key that one officer gave its refresher meanwhile is useless" 1 "refreshes no such issuer" refresh
+run change --refresher keys2
+refresher=third check "until the officers approve it" refresh
+check "the issuer has its credentials" logs_in week4
 guide_close
 finish

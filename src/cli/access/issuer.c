@@ -132,8 +132,8 @@ static int change(struct cli *cli, struct quadhsm_token *token, const Quadhsm__I
     int status;
 
     if (info->refresher_revoked && !no_refresher && !cli_given(cli, "refresher")) {
-        return output_misuse(&cli->output, "the refresher was revoked: give --refresher CLIENT or "
-                                           "--no-refresher");
+        return output_misuse(&cli->output, "the refresher was revoked or not restored: give "
+                                           "--refresher CLIENT or --no-refresher");
     }
     status = read_settings(cli, &set, &keys);
     if (status != EXIT_DONE) {

@@ -289,6 +289,12 @@ static int send_issuer(struct restoring *restoring, const struct directory_issue
                           issuer->name);
     } else if (response->kept->kept[0]->name[0] != '\0') {
         backup_input_note(restoring->issuers, "%s", issuer->name);
+        if (issuer->refreshed) {
+            backup_input_note(restoring->left_out,
+                              "the refresher of issuer %s, and its keys: the partition officer "
+                              "runs quadhsm issuer change %s --refresher CLIENT",
+                              issuer->name, issuer->name);
+        }
     }
     return EXIT_DONE;
 }

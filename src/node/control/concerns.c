@@ -166,7 +166,7 @@ static void say_late_issuer(const struct directory *directory,
     text_add(text, "the refresh of issuer %s in partition %s is late: ", issuer->name,
              directory_partition(directory, issuer->partition)->name);
     if (refresher == NULL) {
-        text_add(text, "its refresher was revoked, so it has no keys");
+        text_add(text, "its refresher was revoked or not restored, so it has no keys");
     } else if (issuer->refreshed_unix_s == 0) {
         text_add(text, "client %s has sent no keys yet", refresher->name);
     } else {

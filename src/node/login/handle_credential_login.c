@@ -110,7 +110,8 @@ static void find_session(struct search *search, const struct bearer_session *ses
     if (credential != NULL && !directory_credential_has_ended(credential, now_unix_ms) &&
         !directory_credential_lacks_keys(credential) &&
         directory_partition(search->directory, user->partition) != NULL &&
-        user->auth.epoch == session->epoch && now_unix_ms < session->ends_unix_ms &&
+        directory_credential_tag_is_valid(search->directory, user->auth.epoch ^ session->epoch) &&
+        now_unix_ms < session->ends_unix_ms &&
         session->ends_unix_ms - now_unix_ms <=
             session_lifetime_ms(search, search->meant) + TICKET_CLOCK_TOLERANCE_MS) {
         search->found = search->meant;
@@ -376,7 +377,8 @@ static QH_RESULT add_session(const struct search *search, uint64_t ends_unix_ms,
     const struct directory_user *user = search->found.user;
     uint64_t latest_unix_ms = directory_credential_earlier(
         search->now_unix_ms + session_lifetime_ms(search, search->found), ends_unix_ms);
-    struct bearer_session session = {.epoch = user->auth.epoch,
+    struct bearer_session session = {.epoch = user->auth.epoch ^
+                                              directory_credential_tag(search->found.credential),
                                      .ends_unix_ms = choose_end(search, latest_unix_ms)};
     char text[BEARER_SESSION_LENGTH + 1];
 

@@ -253,6 +253,18 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
 
 /* ---- issuers ---- */
 
+/* While no issuer named the refresher, one officer could renew that client for another key. The
+ * issuer therefore gets the id of no client, as if its refresher had been revoked. */
+static QH_RESULT put_without_refresher(const struct restoring *restoring, Qhrec__Issuer issuer,
+                                       const uint8_t id[ISSUER_ID_SIZE], struct bytes value)
+{
+    static const uint8_t nobody[CLIENT_ID_SIZE];
+    bool refreshed = issuer.refresher.len > 0;
+
+    issuer.refresher = wire_lend((struct bytes){nobody, sizeof nobody});
+    return put_new(restoring, record_key_issuer(id), value, &issuer.base, refreshed);
+}
+
 /* The answer is like that for a user. It omits an issuer whose name another one has now. */
 static QH_RESULT put_issuer(struct restoring *restoring, const Qhrec__Issuer *issuer,
                             const uint8_t id[ISSUER_ID_SIZE], struct bytes value)
@@ -280,7 +292,7 @@ static QH_RESULT put_issuer(struct restoring *restoring, const Qhrec__Issuer *is
     }
     restoring->names_change = true;
     err = room_for_issuers(directory, ++restoring->issuers_added, restoring->ret_detail);
-    return err == QH_OK ? put_new(restoring, record_key_issuer(id), value, NULL, false) : err;
+    return err == QH_OK ? put_without_refresher(restoring, *issuer, id, value) : err;
 }
 
 static QH_RESULT restore_issuer(struct restoring *restoring, struct bytes key, struct bytes value)
@@ -552,7 +564,7 @@ static void sentence_record_restore(struct draft *draft)
         SAY(draft, " with the PINs and rules of that time, its users, and all its objects");
     }
     if (whole && formats_allow(draft->directory, FEATURE_ISSUERS)) {
-        SAY(draft, "; issuers of JWTs come back with their keys and refreshers");
+        SAY(draft, "; issuers of JWTs come back without their refreshers");
     }
     SAY(draft, "; a key can lack marks and restrictions that it got after the backup");
 }

@@ -428,7 +428,7 @@ START_TEST(a_restore_from_a_backup_names_the_partition_and_what_is_wanted)
     ck_assert_int_eq(asking_send(mixed), QH_EINVAL);
     says(whole,
          RESTORE FIRST " with the PINs and rules of that time, its users, and all its objects; "
-                       "issuers of JWTs come back with their keys and refreshers" OLDER);
+                       "issuers of JWTs come back without their refreshers" OLDER);
 }
 END_TEST
 
