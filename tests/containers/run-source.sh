@@ -59,7 +59,7 @@ check "the README has the guide's command" grep -xF "$(guide_block doc/guides/co
 run guide_sh 'docker build'
 guide_close podman run --rm localhost/quadhsm
 check "the image has the clone's version" prints "$(git rev-parse --short=8 HEAD)" podman run --rm localhost/quadhsm --version
-check "it runs a node and a gateway, and makes a key" makes_a_key
+check "it runs a node and a gateway, finds the module, and makes a key" prints_no 'not found' makes_a_key
 check "also for a user without a name" makes_a_key --user 1000680000:0 --passwd=false
 check "it has the files and settings of scripts/package --image" equals_the_archive
 check "no stage has the owner's secrets" podman run --rm localhost/stage test ! -e owner
