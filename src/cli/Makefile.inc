@@ -75,10 +75,12 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/members.c \
 	src/cli/cluster/node.c \
 	src/cli/cluster/placement.c src/cli/cluster/placement.h \
+	src/cli/cluster/pods.c src/cli/cluster/pods.h \
 	src/cli/cluster/prepare.c \
 	src/cli/cluster/preview.c src/cli/cluster/preview.h \
 	src/cli/cluster/recover.c \
 	src/cli/cluster/rekey.c \
+	src/cli/cluster/roll.c \
 	src/cli/cluster/unlock_shares.c \
 	src/cli/cluster/zeroize.c \
 	src/cli/core/ask.c src/cli/core/ask.h \

@@ -223,6 +223,7 @@ NO_CASE = {
     "it describes the nodes, and so says itself that one is cut off": """
         client check, cluster check, cluster status, deploy status, doctor, node list, node status, status, support""",
     "it warns that it has only this node's data, which tests/integration/run-alone.sh checks": "backup create",
+    "it asks only Kubernetes and the probe ports": "cluster roll",
     "it runs again each minute, and the twin test has its requests": "issuer refresh",
     "it acts on one machine, or on a stopped node": """
         backup restore, cluster prepare, cluster recover, dev, node init, node join, node rekey, node unlock, zeroize node""",

@@ -144,6 +144,7 @@ EXEMPT = {
     **dict.fromkeys(["backup copy", "backup record"], "beyond `backup create`, it only changes what the monitoring says"),
     "node init": "each year begins with it",
     "cluster prepare": "it comes before a cluster; tests/integration/run-founding.sh",
+    "cluster roll": "it needs Kubernetes; tests/containers/run-regions.sh",
     "node show-admin": "only for a cluster of `cluster prepare`",
     "node unlock": "it follows each start of a node that has no key file",
     "cluster token": "it precedes each join",

@@ -1,4 +1,4 @@
-/* A client for one GET. See https.h. */
+/* A client for one request without a body. See https.h. */
 #include "cli/access/https.h"
 
 #include <errno.h>
@@ -108,6 +108,7 @@ struct url {
 };
 
 struct exchange {
+    const char *method;
     const struct https_request *request;
     struct url server, proxy;
     BIO *socket;
@@ -307,9 +308,10 @@ static QH_RESULT send_request(struct exchange *exchange)
     char head[2048] = "";
 
     if (!text_append(head, sizeof head,
-                     "GET %s HTTP/1.1\r\nHost: %s%s%s\r\nUser-Agent: quadhsm\r\nAccept: */*\r\n"
+                     "%s %s HTTP/1.1\r\nHost: %s%s%s\r\nUser-Agent: quadhsm\r\nAccept: */*\r\n"
                      "Accept-Encoding: identity\r\nConnection: close%s",
-                     url->path, url->host, usual_port ? "" : ":", usual_port ? "" : url->port,
+                     exchange->method, url->path, url->host, usual_port ? "" : ":",
+                     usual_port ? "" : url->port,
                      token.size > 0 ? "\r\nAuthorization: Bearer " : "")) {
         return refuse(exchange, "the request would have more than %zu bytes: give a shorter URL",
                       sizeof head);
@@ -346,26 +348,11 @@ static QH_RESULT receive(struct exchange *exchange, struct buffer *answer)
     return size > 0 ? QH_OK : refuse(exchange, "the server has not answered: try again");
 }
 
-static QH_RESULT unpack(struct exchange *exchange, struct buffer *answer)
+QH_RESULT https_call(const char *method, const struct https_request *request, unsigned *ret_status,
+                     struct buffer *ret_body, char ret_detail[HTTPS_DETAIL_ROOM])
 {
-    unsigned status = https_unpack(answer);
-
-    if (status == 0) {
-        return refuse(exchange, "the answer is not HTTP, or is cut off: check the URL");
-    }
-    if (status != 200) {
-        return refuse(exchange, "the server answers with the status %u: %s", status,
-                      status / 100 == 3                ? "give the keys' final address with --from"
-                      : status == 401 || status == 403 ? "give --from, and a valid --token-file"
-                                                       : "check the URL, or try again");
-    }
-    return QH_OK;
-}
-
-QH_RESULT https_get(const struct https_request *request, struct buffer *ret_body,
-                    char ret_detail[HTTPS_DETAIL_ROOM])
-{
-    SCOPED(close_exchange) struct exchange exchange = {.request = request, .detail = ret_detail};
+    SCOPED(close_exchange)
+    struct exchange exchange = {.method = method, .request = request, .detail = ret_detail};
     SCOPED(buffer_free) struct buffer answer = {NULL, 0};
     enum qh_err err;
 
@@ -390,8 +377,29 @@ QH_RESULT https_get(const struct https_request *request, struct buffer *ret_body
     if (err == QH_OK) {
         err = receive(&exchange, &answer);
     }
-    if (err == QH_OK) {
-        err = unpack(&exchange, &answer);
+    if (err != QH_OK) {
+        return err;
     }
-    return err == QH_OK ? buffer_copy(buffer_bytes(answer), ret_body) : err;
+    *ret_status = https_unpack(&answer);
+    return *ret_status != 0
+               ? buffer_copy(buffer_bytes(answer), ret_body)
+               : refuse(&exchange, "the answer is not HTTP, or is cut off: check the URL");
+}
+
+QH_RESULT https_get(const struct https_request *request, struct buffer *ret_body,
+                    char ret_detail[HTTPS_DETAIL_ROOM])
+{
+    unsigned status = 0;
+    enum qh_err err = https_call("GET", request, &status, ret_body, ret_detail);
+
+    if (err != QH_OK || status == 200) {
+        return err;
+    }
+    buffer_free(ret_body);
+    (void)snprintf(ret_detail, HTTPS_DETAIL_ROOM, "the server answers with the status %u: %s",
+                   status,
+                   status / 100 == 3                ? "give the keys' final address with --from"
+                   : status == 401 || status == 403 ? "give --from, and a valid --token-file"
+                                                    : "check the URL, or try again");
+    return QH_EREFUSED;
 }

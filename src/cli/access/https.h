@@ -18,6 +18,9 @@ struct https_request {
 
 /* A body may be cut off, so its format must show where it ends.
  * Errors: QH_EREFUSED with a detail, QH_ENOMEM. Owns: buffer_free(). */
+QH_RESULT https_call(const char *method, const struct https_request *request, unsigned *ret_status,
+                     struct buffer *ret_body, char ret_detail[HTTPS_DETAIL_ROOM]);
+/* The same for an issuer's document. Any status except 200 is an error. */
 QH_RESULT https_get(const struct https_request *request, struct buffer *ret_body,
                     char ret_detail[HTTPS_DETAIL_ROOM]);
 

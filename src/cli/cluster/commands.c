@@ -180,6 +180,12 @@ static const struct option_spec prepare_options[] = {
     OPT_REQUIRED("out", "DIR", "a new folder"),
     OPT_END,
 };
+static const struct option_spec roll_options[] = {
+    OPT_REQUIRED("namespace", "NAME", "the namespace of the StatefulSets"),
+    OPT_MANY("peer", "HOST:PORT", "the probe address of a voter that runs elsewhere"),
+    OPT_NUMBER("timeout", "SECONDS", 1, 86400, "wait so long for each pod (default: 900)"),
+    OPT_END,
+};
 static const struct option_spec token_options[] = {
     OPT_FLAG("witness", "make the token for a witness, which gets no keys"),
     OPT_FLAG("replica", "make the token for a replica, which gets all keys and no vote"),
@@ -277,6 +283,13 @@ const struct command cluster_commands[] = {
      "DIR/officer.password. `quadhsm node show-admin` later prints client.crt and ca.crt.",
      "quadhsm cluster prepare --cluster prod --admin alice --nodes a,b --witness w --out prod",
      prepare_options, NULL, cluster_run_prepare},
+    {"cluster", "roll", "SET...", 1, OPTIONS_ARGUMENTS_MAX,
+     "Replace the Helm chart's outdated pods, one at a time.",
+     "The chart runs this in a pod after each upgrade of a list of nodes. Each SET is the\n"
+     "StatefulSet of one node. A pod is deleted only while all other nodes are ready, unless its\n"
+     "own node is empty or does not run. The command uses its pod's service account.",
+     "quadhsm cluster roll hsm-a hsm-b --namespace hsm --peer 192.0.2.3:7603", roll_options, NULL,
+     cluster_run_roll},
     {"cluster", "token", "", 0, 0, "Make a token with which one new node can join.",
      "Prints only the token, unless --out names a file. The token admits one node, once. Keep it\n"
      "secret until it is used.\n\n"

@@ -32,6 +32,7 @@ int placement_run_prefer(struct cli *cli);
 int cluster_run_status(struct cli *cli);
 int cluster_run_nodes(struct cli *cli);
 int cluster_run_prepare(struct cli *cli);
+int cluster_run_roll(struct cli *cli);
 int cluster_run_token(struct cli *cli);
 int cluster_run_recover(struct cli *cli);
 int cluster_run_unlock_shares(struct cli *cli);

@@ -1,0 +1,251 @@
+/* `quadhsm cluster roll` is the rolling update of the Helm chart's list of nodes.
+ *
+ * Each node has a StatefulSet of its own, because the pods of one set share their Secrets.
+ * Kubernetes would update all sets at once, and knows nothing of nodes elsewhere. The sets
+ * therefore have the strategy OnDelete, and this command deletes their outdated pods in turn.
+ *
+ * Each round asks Kubernetes and all probe ports anew, so the command may be killed anywhere. A new
+ * pod that does not become ready stops the update, and is the first that a corrected one replaces.
+ */
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/clock.h"
+#include "base/os/fd.h"
+#include "base/os/ip_socket.h"
+#include "base/os/thread.h"
+#include "base/resolver.h"
+#include "base/segment.h"
+#include "base/text.h"
+#include "cli/cluster/commands.h"
+#include "cli/cluster/pods.h"
+
+#define AGAIN_US 1000000u
+#define PROBE_MS 3000u /* for each step of a question to a probe port */
+#define TIMEOUT_S 900u /* The chart allows a node ten minutes for its start. */
+#define NAME_LENGTH_MAX 63u
+#define OBSTACLES_ROOM 1024u
+
+struct member {
+    const char *name;      /* of its set, or the address of a peer */
+    struct pods_state pod; /* A peer counts as a current and available pod. */
+    char word[32];         /* from its probe port; "": no answer */
+    bool replaced;
+};
+
+struct roll {
+    struct cli *cli;
+    struct pods pods;
+    struct member members[OPTIONS_ARGUMENTS_MAX + OPTIONS_VALUES_MAX]; /* sets, and then peers */
+    unsigned set_count, count;
+    char obstacles[OBSTACLES_ROOM]; /* as last printed */
+};
+
+/* ---- what the nodes say ---- */
+
+static int dial(const struct config_address *address)
+{
+    struct resolver_answer found;
+    int fd = -1;
+
+    resolver_start(address->host);
+    resolver_wait(address->host, clock_monotonic_ms() + PROBE_MS);
+    resolver_peek(address->host, address->port, &found);
+    for (unsigned i = 0; i < found.count && fd < 0; i++) {
+        fd = ip_socket_connect(&found.addresses[i], "", SEGMENT_LEAST, PROBE_MS);
+    }
+    return fd;
+}
+
+static void probe(struct member *member)
+{
+    static const char request[] = "GET /readyz?strict HTTP/1.0\r\n\r\n";
+    FD_SCOPED int fd = member->pod.probe.host[0] != '\0' ? dial(&member->pod.probe) : -1;
+    uint8_t bytes[512];
+    struct buffer answer = {bytes, 0};
+    ssize_t size;
+
+    member->word[0] = '\0';
+    if (fd < 0) {
+        return;
+    }
+    ip_socket_limit(fd, PROBE_MS, PROBE_MS);
+    (void)send(fd, request, strlen(request), MSG_NOSIGNAL);
+    size = recv(fd, bytes, sizeof bytes, MSG_WAITALL);
+    answer.size = size > 0 ? (size_t)size : 0;
+    if (https_unpack(&answer) != 0) {
+        (void)text_append(member->word, sizeof member->word, "%.*s", (int)answer.size,
+                          (const char *)bytes);
+        member->word[strcspn(member->word, "\n")] = '\0';
+        text_make_printable(member->word);
+    }
+}
+
+static QH_RESULT survey(struct roll *roll)
+{
+    for (unsigned i = 0; i < roll->set_count; i++) {
+        enum qh_err err = pods_read(&roll->pods, roll->members[i].name, &roll->members[i].pod);
+
+        if (err != QH_OK) {
+            return err;
+        }
+    }
+    for (unsigned i = 0; i < roll->count; i++) {
+        probe(&roll->members[i]);
+    }
+    return QH_OK;
+}
+
+/* ---- the rules ---- */
+
+static bool answers(const struct member *member)
+{
+    return member->word[0] != '\0';
+}
+
+static bool is_ready(const struct member *member)
+{
+    return member->pod.available && strcmp(member->word, "ready") == 0;
+}
+
+static bool is_empty(const struct member *member)
+{
+    return strcmp(member->word, "uninitialized") == 0;
+}
+
+/* An unready node is not expendable, because it may be the last one that uses the keys. */
+static bool may_stop(const struct roll *roll, const struct member *member)
+{
+    if (is_empty(member) || (!member->pod.running && !answers(member))) {
+        return true;
+    }
+    for (unsigned i = 0; i < roll->count; i++) {
+        if (&roll->members[i] != member && !is_ready(&roll->members[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct member *find_next(struct roll *roll)
+{
+    for (unsigned i = 0; i < roll->set_count; i++) {
+        if (roll->members[i].pod.revision == PODS_OUTDATED && may_stop(roll, &roll->members[i])) {
+            return &roll->members[i];
+        }
+    }
+    return NULL;
+}
+
+/* An upgrade that changes no node must also succeed without a majority. */
+static bool is_done(const struct roll *roll)
+{
+    for (unsigned i = 0; i < roll->set_count; i++) {
+        const struct member *member = &roll->members[i];
+        bool works = member->replaced ? is_ready(member) || is_empty(member) : answers(member);
+
+        if (member->pod.revision != PODS_CURRENT || !works) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- the command ---- */
+
+static void say_obstacles(struct roll *roll, const char *obstacles)
+{
+    if (strcmp(obstacles, roll->obstacles) != 0) {
+        (void)snprintf(roll->obstacles, sizeof roll->obstacles, "%s", obstacles);
+        cli_notice(roll->cli, "waiting: %s", obstacles);
+    }
+}
+
+static void say_unready(struct roll *roll)
+{
+    char text[OBSTACLES_ROOM] = "";
+
+    for (unsigned i = 0; i < roll->count; i++) {
+        const struct member *member = &roll->members[i];
+
+        if (!is_ready(member)) {
+            (void)text_join(text, sizeof text, ", ", "%s %s%s", member->name,
+                            answers(member) ? "says " : "does not answer", member->word);
+        }
+    }
+    say_obstacles(roll, text);
+}
+
+/* Returns true if a pod was deleted. */
+static bool advance(struct roll *roll)
+{
+    struct member *next = find_next(roll);
+
+    if (next == NULL) {
+        say_unready(roll);
+        return false;
+    }
+    next->replaced = true; /* A request that fails may still have arrived. */
+    if (pods_delete(&roll->pods, next->name) != QH_OK) {
+        say_obstacles(roll, roll->pods.problem);
+        return false;
+    }
+    cli_notice(roll->cli, "replacing the pod of %s", next->name);
+    return true;
+}
+
+static int read_options(struct cli *cli, struct roll *roll)
+{
+    const char *peer;
+
+    roll->pods.namespace = options_text(&cli->options, "namespace");
+    if (!text_is_name(roll->pods.namespace, NAME_LENGTH_MAX, "-")) {
+        return output_misuse(&cli->output, "--namespace is no name: write letters, digits and -");
+    }
+    roll->set_count = roll->count = cli->options.argument_count;
+    for (unsigned i = 0; i < roll->set_count; i++) {
+        roll->members[i].name = options_argument(&cli->options, i);
+        if (!text_is_name(roll->members[i].name, NAME_LENGTH_MAX, "-")) {
+            return output_misuse(&cli->output, "a SET is no name: write letters, digits and -");
+        }
+    }
+    for (unsigned i = 0; (peer = options_many(&cli->options, "peer", i)) != NULL; i++) {
+        struct member *member = &roll->members[roll->count++];
+
+        *member =
+            (struct member){.name = peer, .pod = {.revision = PODS_CURRENT, .available = true}};
+        if (config_address_parse(peer, &member->pod.probe) != QH_OK) {
+            return output_misuse(&cli->output, "--peer is no address: write HOST:PORT");
+        }
+    }
+    return EXIT_DONE;
+}
+
+int cluster_run_roll(struct cli *cli)
+{
+    uint64_t timeout_ms = options_number(&cli->options, "timeout", TIMEOUT_S) * UINT64_C(1000);
+    uint64_t since_ms = clock_monotonic_ms();
+    struct roll roll = {.cli = cli};
+    int status = read_options(cli, &roll);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (!pods_have_account()) {
+        return output_misuse(&cli->output, "this is no pod of Kubernetes: run `helm upgrade`, or "
+                                           "`quadhsm deploy restart` for hosts");
+    }
+    while (clock_monotonic_ms() - since_ms < timeout_ms) {
+        if (survey(&roll) != QH_OK) {
+            say_obstacles(&roll, roll.pods.problem);
+        } else if (is_done(&roll)) {
+            return output_result(&cli->output, json_pack("{s:i}", "pods", (int)roll.set_count),
+                                 "all pods are up to date");
+        } else if (advance(&roll)) {
+            since_ms = clock_monotonic_ms();
+        }
+        thread_sleep_us(AGAIN_US);
+    }
+    (void)text_append(roll.obstacles, sizeof roll.obstacles, "; mend that, and upgrade again");
+    return output_fail(&cli->output, QH_EREFUSED, roll.obstacles, "replacing the pods");
+}
