@@ -73,7 +73,7 @@ kmip_packages=(curl python3-pykmip libmongocrypt0)
 ceph_packages=(ceph-common ceph-mon ceph-osd radosgw python3-boto3)
 monitoring_packages=(prometheus chromium)
 containers_packages=(catatonit containerd containernetworking-plugins runc prometheus
-    podman golang-github-containernetworking-plugin-dnsname iptables)
+    podman golang-github-containernetworking-plugin-dnsname iptables openssh-client openssh-server rclone)
 browser_packages=(chromium curl iproute2)
 go_packages=(golang-go golang-github-thalesignite-crypto11-dev)
 interop_packages=(

@@ -135,7 +135,7 @@ row missing long wait in_gcc cluster \
     'a gateway that is idle, dies and is retired, as the status shows it' tests/gateway/run-status.sh
 row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
-row image all wait in_gcc cluster \
+row image all wait in_gcc cluster,deploy \
     'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart,chart-reseal}.sh
 row foreign all wait in_gcc cluster \
     'the scripts on systems that cannot build; needs root' tests/containers/run-foreign.sh
@@ -187,7 +187,7 @@ row browser long alone in_gcc manual,browser \
     "the manual's search in Chromium" 'tests/site/*'
 row containers long idle in_gcc cluster,containers \
     'the image in podman and Compose, and the chart with real kubelets; needs root' \
-    tests/containers/run-{podman,compose,guide,pair,quad}.sh
+    tests/containers/run-{podman,compose,guide,pair,quad,regions,released}.sh
 row source long alone in_gcc cluster,containers,system \
     'podman builds the image from a clean clone, and runs the quickstart and a test; needs root' tests/containers/run-source.sh
 row transit long alone in_gcc cluster,gateway \

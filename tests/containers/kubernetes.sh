@@ -2,9 +2,8 @@
 #
 #   kubernetes_start a a b    one machine for each word, which is its zone
 #
-# All machines and pods are on one bridge. There is no kube-proxy, so only headless Services work, and nothing enforces a
-# NetworkPolicy. The namespace "default" has the Pod Security level "restricted". The scenario itself cannot resolve the
-# cluster's names, like an owner's machine.
+# All machines and pods are on one bridge, and share one kube-proxy. Nothing enforces a NetworkPolicy. The namespace "default" has
+# the Pod Security level "restricted". The scenario itself cannot resolve the cluster's names, like an owner's machine.
 # shellcheck shell=bash
 # shellcheck source=scripts/packaging/conda.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../../scripts/packaging/conda.sh"
@@ -16,28 +15,43 @@ fi
 # shellcheck source=tests/containers/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || skip "the programs of Kubernetes are for x86-64"
-need containerd runc catatonit openssl
+need containerd runc catatonit openssl iptables
 PATH=$PATH:$conda/kubelet/bin:$conda/helm/bin
 for program in etcd kubectl helm; do
     hash -p "$(PATH=$conda/kubelet/bin:$conda/helm/bin command -v "$program")" "$program"
 done
 export KUBECONFIG=$work/kubeconfig
 control_plane=10.19.0.100
+images=() # the archives that each machine imports
+
+# Makes localhost/NAME:latest from the folder NAME.
+image_pack() { # NAME CONFIG-AS-JSON
+    mkdir "$1.image" && tar -c -f "$1.image/layer.tar" -C "$1" . || return
+    cat >"$1.image/config.json" <<END
+{"os": "linux", "architecture": "amd64", "config": $2,
+ "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum <"$1.image/layer.tar" | cut -c 1-64)"]}}
+END
+    printf '[{"RepoTags": ["localhost/%s:latest"], "Config": "config.json", "Layers": ["layer.tar"]}]' "$1" >"$1.image/manifest.json"
+    tar -c -f "$1.tar" -C "$1.image" manifest.json config.json layer.tar && images+=("$work/$1.tar")
+}
+
+# The same for an image that has these programs of this machine in /usr/bin, with their libraries.
+image_of_programs() { # NAME PROGRAM...
+    install -D -t "$1/usr/bin" "${@:2}" &&
+        ldd "${@:2}" | awk '/\/.*\(0x/ { print $(NF - 1) }' | sort -u | xargs cp --dereference --parents -t "$1" &&
+        image_pack "$1" "{\"Env\": [\"PATH=/usr/bin\"], \"Entrypoint\": [\"${2##*/}\"]}"
+}
 
 # Each pod needs a process that only holds its namespaces.
-pause_image_make() {
-    mkdir pause && tar -c -f pause/layer.tar -C "$(dirname "$(command -v catatonit)")" catatonit || return
-    cat >pause/config.json <<END
-{"os": "linux", "architecture": "amd64", "config": {"User": "65535", "Entrypoint": ["/catatonit", "-P"]},
- "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum <pause/layer.tar | cut -c 1-64)"]}}
-END
-    echo '[{"RepoTags": ["localhost/pause:latest"], "Config": "config.json", "Layers": ["layer.tar"]}]' >pause/manifest.json
-    tar -c -f pause.tar -C pause manifest.json config.json layer.tar
+images_make() {
+    image_make && images+=("$image") && install -D -t pause "$(command -v catatonit)" &&
+        image_pack pause '{"User": "65535", "Entrypoint": ["/catatonit", "-P"]}'
 }
 
 # With a fixed address, the bridge does not take that of a pod, which may end.
 bridge_make() {
-    ip link add pods address 02:00:00:00:19:01 type bridge && ip address add "$control_plane/16" dev pods && ip link set pods up
+    ip link add pods address 02:00:00:00:19:01 type bridge && ip address add "$control_plane/16" dev pods && ip link set pods up &&
+        echo 1 >/proc/sys/net/ipv4/ip_forward
 }
 
 api_server_start() {
@@ -55,7 +69,7 @@ clusters: [{name: test, cluster: {server: "https://$control_plane:6443", certifi
 users: [{name: admin, user: {token: "$token"}}]
 END
     process_start etcd "$conda/kubelet/bin/etcd" --data-dir /run/etcd --log-level error
-    process_start apiserver kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir pki --bind-address "$control_plane" \
+    process_start apiserver kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir pki --bind-address 0.0.0.0 \
         --advertise-address "$control_plane" --service-cluster-ip-range 10.96.0.0/24 --token-auth-file pki/tokens.csv \
         --authorization-mode RBAC --service-account-issuer https://kubernetes.default.svc.cluster.local \
         --service-account-key-file pki/account.key --service-account-signing-key-file pki/account.key \
@@ -71,6 +85,9 @@ controllers_start() {
     process_start controllers kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
         --flex-volume-plugin-dir /run/plugins --service-account-private-key-file pki/account.key --root-ca-file pki/apiserver.crt
     process_start scheduler kube-scheduler --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0
+    # With these zeroes, kube-proxy changes no setting of the whole machine.
+    process_start proxy kube-proxy --kubeconfig "$KUBECONFIG" --hostname-override machine1 --masquerade-all --oom-score-adj 0 \
+        --conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 }
 
 # Stands in for a provisioner. A volume is used once. Its type is "local", because fsGroup does not apply to hostPath.
@@ -106,15 +123,18 @@ END
 
 machine_start() { # NUMBER ZONE
     process_start "machine$1" unshare --mount --pid --fork --kill-child --mount-proc \
-        "$top_srcdir/tests/containers/machine" "$@" pause.tar "$image"
+        "$top_srcdir/tests/containers/machine" "$@" "${images[@]}"
 }
 
 # The storage classes are "standard", "zone-ZONE", and "shared" for a volume that all machines reach.
 kubernetes_start() { # ZONE...
+    run images_make
+    kubernetes_boot "$@"
+}
+
+kubernetes_boot() { # ZONE...
     local number
 
-    run image_make
-    run pause_image_make
     run machine_cover
     run bridge_make
     run api_server_start
@@ -123,7 +143,7 @@ kubernetes_start() { # ZONE...
     for number in $(seq $#); do
         run ip address add "10.19.0.$number/16" dev pods
         machine_start "$number" "${!number}"
-        volumes_print standard 6 "machine$number" >>volumes.yaml
+        volumes_print standard 12 "machine$number" >>volumes.yaml
         volumes_print "zone-${!number}" 1 "machine$number" >>volumes.yaml
     done
     run kubectl apply --filename volumes.yaml

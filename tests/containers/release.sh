@@ -11,9 +11,10 @@
 need curl
 guide_open doc/guides/helm.md
 guide_value=([packaging/chart]=$top_srcdir/packaging/chart)
+first_image=localhost/quadhsm:latest
 nodes=app.kubernetes.io/component=node
 gateways=app.kubernetes.io/component=gateway
-declare -A lines_judged=([signer]=0 [encrypter]=0)
+declare -A lines_judged=() # of each application that runs
 echo co-pin-of-shop >co.pin
 echo po-pin-of-shop >po.pin
 
@@ -39,6 +40,10 @@ pod_field() { kubectl get pod "$1" --output "jsonpath={$2}"; } # POD PATH
 
 pod_ids() { kubectl get pods --selector "$1" --output 'jsonpath={range .items[*]}{.metadata.uid}{"\n"}{end}'; } # SELECTOR
 
+all_are_new() { # FILE SELECTOR
+    pod_ids "$2" >ids.now && not grep -Fxf "$1" ids.now
+}
+
 forward_to() { # POD
     process_stop forward
     process_start forward kubectl port-forward "$1" 7600
@@ -47,10 +52,9 @@ forward_to() { # POD
 
 upgrade() { guide owner 'upgrade hsm packaging/chart -f values.yaml --wait'; }
 
-# Nothing makes the new pod wait, so only readiness and the clients' own ways protect the calls.
 release_install() { # PODS [WORD=VALUE...]
     pod_count=$1
-    { guide_text example/quadhsm registry.example/quadhsm:1=localhost/quadhsm:latest && echo 'minReadySeconds: 0'; } >>values.yaml
+    guide_text example/quadhsm registry.example/quadhsm:1="$first_image" >>values.yaml
     run guide owner '--out owner' "${@:2}"
     run guide owner '--from-file owner/nodes'
     run guide owner '--set found=true'
@@ -98,6 +102,7 @@ nodes_evict() {
 
 # Starts the guide's pod with another name and command, and with a folder of this machine.
 application_start() { # NAME FOLDER MOUNT-POINT COMMAND-AS-JSON
+    lines_judged[$1]=0
     guide_text apiVersion: registry.example/shop:1=localhost/quadhsm:latest |
         kubectl patch --local --filename - --output yaml --patch "
 metadata: {name: $1}
@@ -109,7 +114,8 @@ spec:
   volumes: [{name: host, hostPath: {path: $2}}]" | kubectl apply --filename -
 }
 
-applications_start() {
+# The words are further values of the gateways.
+signer_start() { # [KEY: VALUE]
     local module
 
     run kubectl create namespace shop
@@ -120,22 +126,31 @@ applications_start() {
     run guide owner 'sed -i'
     run guide officer 'gateway create'
     run guide owner 'secret generic hsm-gateway'
-    run guide owner 'name orders'
-    run guide as_po 'user add'
-    run guide owner '/openid/v1/jwks'
-    run guide as_po 'issuer add'
-    run guide as_po 'credential add'
     run guide owner 'secret generic hsm --namespace'
-    { guide_text gateway: && echo '  headless: true'; } >>values.yaml
+    { guide_text gateway: && echo "  $*"; } >>values.yaml
     run upgrade
 
     module=/usr/lib/$(gcc -print-multiarch)/pkcs11/libquadhsm-pkcs11.so
     run install -D "$bin/tests/drill/qh-load" tools/qh-load
     run application_start signer "$work/tools" /tools \
         "[/tools/qh-load, --module, $module, --pin-file, /etc/quadhsm/co.pin, --seconds, '0', --threads, '2', --rate, '5']"
+}
+
+encrypter_start() {
+    run guide owner 'name orders'
+    run guide as_po 'user add shop'
+    run guide owner '/openid/v1/jwks'
+    run guide as_po 'issuer add'
+    run guide as_po 'credential add'
     run application_start encrypter /usr /usr "$(python3 -c 'import json, sys; print(json.dumps(["python3", "-c", sys.stdin.read()]))' \
         <"$top_srcdir/tests/containers/encrypt.py")"
     check "one pod signs through the module, and another encrypts with its service account" calls_work
+}
+
+# With a headless Service, the encrypter knows each gateway, and tries another one if a machine is lost.
+applications_start() {
+    signer_start headless: true
+    encrypter_start
 }
 
 application_log() { kubectl logs --namespace shop "$@"; } # POD [OPTION...]
@@ -151,7 +166,7 @@ has_worked() { # POD LINES
 calls_work() {
     local pod
 
-    for pod in signer encrypter; do
+    for pod in "${!lines_judged[@]}"; do
         wait_for 60 has_worked "$pod" $(($(application_log "$pod" | wc -l) + 1)) || return
     done
 }
@@ -161,7 +176,7 @@ no_call_failed() {
     local pod status=0
 
     calls_work || return
-    for pod in signer encrypter; do
+    for pod in "${!lines_judged[@]}"; do
         not grep -E -B 4 ' [1-9][0-9]* (failed|wrong)' <(tail -n "+$((lines_judged[$pod] + 1))" "$pod.log") || status=1
         lines_judged[$pod]=$(wc -l <"$pod.log")
         prints '^0$' kubectl get pod --namespace shop "$pod" --output 'jsonpath={.status.containerStatuses[0].restartCount}' || status=1

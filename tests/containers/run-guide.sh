@@ -36,9 +36,11 @@ has_first_authority() { # POD
     in_pod "$1" node show-admin --ca | cmp - owner/admin/ca.crt
 }
 
-guide_open doc/guides/helm.md Prepare 'Install on Kubernetes' 'Connect an application' 'Back up' 'Replace a lost volume' Restore
+guide_open doc/guides/helm.md Prepare 'Install on Kubernetes' 'Fit the platform' 'Connect an application' 'Back up' 'Replace a lost volume' Restore
 kubernetes_start a b c
+guide_text commonLabels >values.yaml
 release_install 3
+check "the nodes have another user id" prints '^3$' pgrep --count --uid 1000680000 --exact quadhsmd
 check "the witness sees no unlock key" fails_with 1 'No such file' in_pod hsm-2 backup verify /run/secrets/quadhsm/unlock
 applications_start
 

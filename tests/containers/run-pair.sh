@@ -32,13 +32,9 @@ prometheus_says() { # VALUE QUERY
         "http://$(kubectl get pod --namespace shop prometheus --output 'jsonpath={.status.podIP}'):9090/api/v1/query"
 }
 
-all_are_new() { # FILE SELECTOR
-    pod_ids "$2" >ids.now && not grep -Fxf "$1" ids.now
-}
-
 gateway_addresses() { kubectl get pods --selector "$gateways" --output 'jsonpath={.items[*].status.podIP}'; }
 
-# Without kube-proxy, the caller learns of a gateway only from DNS.
+# With a headless Service, the caller learns of a gateway only from DNS.
 both_gateways_serve() {
     local address
 

@@ -1,141 +1,98 @@
-{{/* The number of hsm nodes, which is also the ordinal of the witness. */}}
-{{- define "quadhsm.count" }}{{ eq .Values.layout "quad" | ternary 4 2 }}{{ end }}
-
-{{/* The domain of the nodes' names. */}}
-{{- define "quadhsm.domain" }}{{ .Release.Name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}{{ end }}
+{{/* With --reuse-values, Helm keeps the defaults of the installed chart. So each value that an older chart lacks may be missing. */}}
 
 {{/* The address on which pods listen. */}}
 {{- define "quadhsm.any" }}{{ .Values.ipv6 | ternary "[::]" "0.0.0.0" }}{{ end }}
 
-{{/* A YAML list of all nodes, with the witness last. */}}
-{{- define "quadhsm.nodes" }}
-{{- $count := include "quadhsm.count" . | int }}
-{{- range $ordinal := until (add1 $count | int) }}
-- name: {{ $.Release.Name }}-{{ $ordinal }}
-  host: {{ $.Release.Name }}-{{ $ordinal }}.{{ include "quadhsm.domain" $ }}
-  role: {{ lt $ordinal $count | ternary "hsm" "witness" }}
-  {{- if $.Values.zones }}
-  zone: {{ index $.Values.zones (div (mul $ordinal 2) $count) | toJson }}
-  {{- else }}
-  zone: {name: main}
-  {{- end }}
+{{/* Joins a list of maps into one, as JSON. A later key replaces an earlier one, and null removes it. */}}
+{{- define "quadhsm.overlay" }}
+{{- $all := dict }}
+{{- range . }}
+{{- range $key, $value := . }}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $all $key }}{{ else }}{{ $_ := set $all $key $value }}{{ end }}
 {{- end }}
+{{- end }}
+{{- toJson $all }}
 {{- end }}
 
-{{/* The addresses of the hsm nodes for clients. */}}
-{{- define "quadhsm.endpoints" }}
-{{- range include "quadhsm.nodes" . | fromYamlArray | initial }}
-- {{ .host }}:7600
-{{- end }}
-{{- end }}
-
-{{/* Takes a list of the root and a component. */}}
+{{/* The labels that select a component. Takes a list of the root and the component. */}}
 {{- define "quadhsm.labels" -}}
 {app.kubernetes.io/name: quadhsm, app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}, app.kubernetes.io/component: {{ last . }}}
 {{- end }}
 
-{{/* What all pods share. With quadhsm.container, it fulfils the Pod Security level "restricted". */}}
-{{- define "quadhsm.pod" -}}
-automountServiceAccountToken: false
+{{/* An object's labels and annotations. Takes a list of the root, the component, and any maps with more of both. */}}
+{{- define "quadhsm.metadata" }}
+{{- $labels := list (first .).Values.commonLabels }}
+{{- $annotations := list (first .).Values.commonAnnotations }}
+{{- range slice . 2 | compact }}
+{{- $labels = append $labels .labels }}
+{{- $annotations = append $annotations .annotations }}
+{{- end -}}
+labels: {{ include "quadhsm.overlay" (append $labels (include "quadhsm.labels" (slice . 0 2) | fromYaml)) }}
+{{- with include "quadhsm.overlay" $annotations | fromJson }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The same for a pod. The third item of the list is the pod's own values, such as `gateway`. */}}
+{{- define "quadhsm.podMetadata" }}
+{{- $arguments := list (first .) (index . 1) }}
+{{- range list (first .).Values (index . 2) | compact }}
+{{- $arguments = append $arguments (dict "labels" .podLabels "annotations" .podAnnotations) }}
+{{- end }}
+{{- include "quadhsm.metadata" (concat $arguments (slice . 3)) }}
+{{- end }}
+
+{{/* With quadhsm.container, the default fulfils the Pod Security level "restricted". */}}
+{{- define "quadhsm.podSecurity" }}
+{{- $base := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- $ids := empty .Values.openshift | ternary (dict "runAsUser" 7600 "runAsGroup" 7600 "fsGroup" 7600) dict }}
+{{- include "quadhsm.overlay" (list $base $ids .Values.podSecurityContext) }}
+{{- end }}
+
+{{/* What all pods share. Takes a list of the root and the pod's own values. */}}
+{{- define "quadhsm.pod" }}
+{{- $all := (first .).Values }}
+{{- $own := last . | default dict }}
+{{- $machines := dict "kubernetes.io/os" "linux" }}
+{{- if ne (toString $all.architecture) "any" }}
+{{- $_ := set $machines "kubernetes.io/arch" ($all.architecture | default "amd64") }}
+{{- end -}}
+automountServiceAccountToken: {{ $own.needsToken | default false }}
 enableServiceLinks: false
-imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
-nodeSelector: {{ toJson .Values.nodeSelector }}
-tolerations: {{ toJson .Values.tolerations }}
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 7600
-  runAsGroup: 7600
-  fsGroup: 7600
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+imagePullSecrets: {{ toJson $all.imagePullSecrets }}
+nodeSelector: {{ include "quadhsm.overlay" (list $machines $all.nodeSelector $own.nodeSelector) }}
+securityContext: {{ include "quadhsm.podSecurity" (first .) }}
+{{- range $key := list "priorityClassName" "serviceAccountName" "tolerations" }}
+{{- with index (hasKey $own $key | ternary $own $all) $key }}
+{{ $key }}: {{ toJson . }}
 {{- end }}
-
-{{- define "quadhsm.container" -}}
-image: {{ quote .Values.image }}
-imagePullPolicy: {{ .Values.imagePullPolicy }}
-securityContext:
-  readOnlyRootFilesystem: true
-  allowPrivilegeEscalation: false
-  capabilities: {drop: [ALL]}
-{{- end }}
-
-{{/* The variables of node.yaml, except for POD. */}}
-{{- define "quadhsm.nodeVariables" }}
-{{- range include "quadhsm.nodes" . | fromYamlArray }}
-- {name: ROLE_{{ .name }}, value: {{ .role }}}
-- {name: REGION_{{ .name }}, value: {{ quote .zone.name }}}
 {{- end }}
 {{- end }}
 
-{{- define "quadhsm.nodeMounts" -}}
-- {name: config, mountPath: /etc/quadhsm}
-- {name: prepared, mountPath: /run/secrets/quadhsm, subPathExpr: $(POD)}
-- {name: run, mountPath: /run/quadhsm}
-- {name: data, mountPath: /var/lib/quadhsm}
-- {name: state, mountPath: /var/lib/quadhsm-state}
+{{/* What all containers share. Takes a list of the root and the pod's own values. */}}
+{{- define "quadhsm.container" }}
+{{- $all := (first .).Values }}
+{{- $own := last . | default dict }}
+{{- $security := dict "readOnlyRootFilesystem" true "allowPrivilegeEscalation" false "capabilities" (dict "drop" (list "ALL")) -}}
+image: {{ $own.image | default $all.image | quote }}
+imagePullPolicy: {{ $all.imagePullPolicy }}
+securityContext: {{ include "quadhsm.overlay" (list $security $all.securityContext) }}
+resources: {{ hasKey $own "resources" | ternary $own.resources $all.resources | toJson }}
 {{- end }}
 
-{{/* A StatefulSet gives all pods the same Secret, so each node gets a folder of its own in it. */}}
-{{- define "quadhsm.nodeVolumes" -}}
-- name: config
-  configMap: {name: {{ .Release.Name }}}
-- name: run
-  emptyDir: {medium: Memory}
-- name: prepared
-  secret:
-    secretName: {{ .Release.Name }}-nodes
-    defaultMode: 0440
-    items:
-      {{- range include "quadhsm.nodes" . | fromYamlArray }}
-      - {key: founding.yaml, path: {{ .name }}/founding.yaml}
-      - {key: {{ .name }}.join, path: {{ .name }}/join}
-      {{- if eq .role "hsm" }}
-      - {key: {{ .name }}.unlock, path: {{ .name }}/unlock}
-      {{- end }}
-      {{- end }}
+{{/* The fields of a value `service` that belong into the Service's spec. */}}
+{{- define "quadhsm.serviceSpec" }}
+{{- range $key, $value := omit (. | default dict) "labels" "annotations" }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
 {{- end }}
 
-{{/* A client whose certificate and key are in a Secret. It has no cache, because the nodes' names never change. */}}
+{{/* A client whose certificate and key are in a Secret. It needs no cache, because the chart knows all nodes. */}}
 {{- define "quadhsm.clientConfig" -}}
-endpoints: {{- include "quadhsm.endpoints" . }}
+endpoints: {{- include "quadhsm.addresses" (list . "client" "hsm" "replica") }}
 ca: /run/secrets/quadhsm/ca.crt
 certificate: /run/secrets/quadhsm/client.crt
 key: /run/secrets/quadhsm/client.key
-{{- end }}
-
-{{- define "quadhsm.nodeConfig" -}}
-node: ${POD}
-role: ${ROLE_${POD}}
-region: ${REGION_${POD}}
-data: /var/lib/quadhsm/data
-state: /var/lib/quadhsm-state
-control: /run/quadhsm/control.sock
-client:
-  listen: "{{ include "quadhsm.any" . }}:7600"
-  advertise: ${POD}.{{ include "quadhsm.domain" . }}:7600
-peer:
-  listen: "{{ include "quadhsm.any" . }}:7601"
-  advertise: ${POD}.{{ include "quadhsm.domain" . }}:7601
-metrics:
-  listen: "{{ include "quadhsm.any" . }}:7602"
-  witness: "{{ include "quadhsm.any" . }}:7602"
-probe:
-  listen: "{{ include "quadhsm.any" . }}:7603"
-unlock:
-  method: file
-  file: /run/secrets/quadhsm/unlock
-join:
-  founding: /run/secrets/quadhsm/founding.yaml
-  secret: /run/secrets/quadhsm/join
-  endpoints: {{- include "quadhsm.endpoints" . | replace "\n" "\n    " }}
-  probes:
-    {{- range include "quadhsm.nodes" . | fromYamlArray }}
-    - {{ .host }}:7603
-    {{- end }}
-found: {{ .Values.found }}
-{{- with .Values.settings }}
-{{ toYaml . }}
-{{- end }}
 {{- end }}
 
 {{- define "quadhsm.gatewayConfig" }}

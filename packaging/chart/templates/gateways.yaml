@@ -1,10 +1,11 @@
 {{- if .Values.gateway.replicas }}
 {{- $labels := include "quadhsm.labels" (list . "gateway") }}
+{{- $annotations := dict "checksum/config" (include "quadhsm.gatewayConfig" . | sha256sum) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}-gateway
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "gateway") | nindent 2 }}
 data:
   client.yaml: |
     {{- include "quadhsm.clientConfig" . | nindent 4 }}
@@ -15,8 +16,9 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-gateway
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "gateway" .Values.gateway.service) | nindent 2 }}
 spec:
+  {{- include "quadhsm.serviceSpec" .Values.gateway.service | replace "\n" "\n  " }}
   {{- if .Values.gateway.headless }}
   clusterIP: None
   {{- end }}
@@ -31,7 +33,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-gateway-metrics
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "gateway") | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -43,7 +45,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ .Release.Name }}-gateway
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "gateway") | nindent 2 }}
 spec:
   replicas: {{ .Values.gateway.replicas }}
   # Callers of a headless Service learn of a new pod only when their cached addresses expire.
@@ -54,11 +56,9 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
-      labels: {{ $labels }}
-      annotations:
-        checksum/config: {{ include "quadhsm.gatewayConfig" . | sha256sum }}
+      {{- include "quadhsm.podMetadata" (list . "gateway" .Values.gateway (dict "annotations" $annotations)) | nindent 6 }}
     spec:
-      {{- include "quadhsm.pod" . | nindent 6 }}
+      {{- include "quadhsm.pod" (list . .Values.gateway) | nindent 6 }}
       # A gateway serves on for drain_ms, at most 60 s, and then gives its last requests 10 s. The pod ends when it exits.
       terminationGracePeriodSeconds: 75
       topologySpreadConstraints:
@@ -71,7 +71,7 @@ spec:
         {{- end }}
       containers:
         - name: gateway
-          {{- include "quadhsm.container" . | nindent 10 }}
+          {{- include "quadhsm.container" (list . .Values.gateway) | nindent 10 }}
           command: [quadhsm-gateway, --config, /etc/quadhsm/gateway.yaml]
           ports:
             {{- range $protocol, $port := .Values.gateway.ports }}
@@ -88,7 +88,6 @@ spec:
             httpGet: {path: /ready, port: metrics}
             periodSeconds: 2
             timeoutSeconds: 5
-          resources: {{ toJson .Values.gateway.resources }}
           volumeMounts:
             - {name: config, mountPath: /etc/quadhsm}
             - {name: client, mountPath: /run/secrets/quadhsm}
@@ -102,7 +101,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}-gateway
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "gateway") | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

@@ -1,46 +1,56 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- $nodes := include "quadhsm.labels" (list . "node") }}
-{{- $gateways := include "quadhsm.labels" (list . "gateway") }}
+{{- range include "quadhsm.sets" . | fromYamlArray }}
+{{- $ports := .node.ports }}
+---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ $nodes }}
+  name: {{ .name }}
+  {{- include "quadhsm.metadata" (list $ "node") | nindent 2 }}
 spec:
   podSelector:
-    matchLabels: {{ $nodes }}
+    matchLabels: {{ toJson .selector }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 7600}, {port: 7601}, {port: 7603}]
+    - ports: [{port: {{ $ports.client }}}, {port: {{ $ports.peer }}}, {port: {{ $ports.probe }}}]
       from:
         - podSelector:
-            matchLabels: {{ $nodes }}
-    - ports: [{port: 7600}]
+            matchLabels: {{ include "quadhsm.labels" (list $ "node") }}
+    {{- if or .node.own.advertise $.Values.networkPolicy.peers }}
+    - ports: [{port: {{ $ports.client }}}, {port: {{ $ports.peer }}}, {port: {{ $ports.probe }}}]
+      {{- with $.Values.networkPolicy.peers }}
+      from: {{ toJson . }}
+      {{- end }}
+    {{- end }}
+    - ports: [{port: {{ $ports.probe }}}]
       from:
         - podSelector:
-            matchLabels: {{ $gateways }}
+            matchLabels: {{ include "quadhsm.labels" (list $ "roll") }}
+    - ports: [{port: {{ $ports.client }}}]
+      from:
+        {{- range list "gateway" "backup" "refresh" "admin" }}
         - podSelector:
-            matchLabels: {{ include "quadhsm.labels" (list . "backup") }}
-        - podSelector:
-            matchLabels: {{ include "quadhsm.labels" (list . "refresh") }}
-    - ports: [{port: 7600}]
-      {{- with .Values.networkPolicy.clients }}
+            matchLabels: {{ include "quadhsm.labels" (list $ .) }}
+        {{- end }}
+    - ports: [{port: {{ $ports.client }}}]
+      {{- with $.Values.networkPolicy.clients }}
       from: {{ toJson . }}
       {{- end }}
-    - ports: [{port: 7602}]
-      {{- with .Values.networkPolicy.monitors }}
+    - ports: [{port: {{ $ports.metrics }}}]
+      {{- with $.Values.networkPolicy.monitors }}
       from: {{ toJson . }}
       {{- end }}
+{{- end }}
 {{- if .Values.gateway.replicas }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ .Release.Name }}-gateway
-  labels: {{ $gateways }}
+  {{- include "quadhsm.metadata" (list . "gateway") | nindent 2 }}
 spec:
   podSelector:
-    matchLabels: {{ $gateways }}
+    matchLabels: {{ include "quadhsm.labels" (list . "gateway") }}
   policyTypes: [Ingress]
   ingress:
     - ports:

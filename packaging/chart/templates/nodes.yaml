@@ -1,56 +1,44 @@
-{{- /* NAME-backup is a CronJob, whose name has at most 52 characters. */}}
-{{- if gt (len .Release.Name) 45 }}
-{{- fail "the name of the release is too long for Kubernetes: use at most 45 characters" }}
-{{- end }}
 {{- $labels := include "quadhsm.labels" (list . "node") }}
-{{- $nodes := include "quadhsm.nodes" . | fromYamlArray }}
+{{- range $set := include "quadhsm.sets" . | fromYamlArray }}
+{{- $own := .node.own }}
+{{- $annotations := dict "checksum/config" (include "quadhsm.nodeChecksum" (list $ .))
+      "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "run" }}
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ $labels }}
+  name: {{ .name }}
+  {{- include "quadhsm.metadata" (list $ "node") | nindent 2 }}
 data:
   node.yaml: |
-    {{- include "quadhsm.nodeConfig" . | nindent 4 }}
+    {{- include "quadhsm.nodeConfig" (list $ .) | nindent 4 }}
 ---
-# A node is ready only after it has reached its peers, so their names must exist before that. Without a majority no node is
-# ready, and clients must still find them all.
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{ $labels }}
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector: {{ $labels }}
-  ports:
-    - {name: client, port: 7600}
-    - {name: peer, port: 7601}
-    - {name: metrics, port: 7602}
----
-# The witness is in the same set, because two sets would be upgraded at the same time and lose the majority.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{ $labels }}
+  name: {{ .name }}
+  {{- include "quadhsm.metadata" (list $ "node") | nindent 2 }}
 spec:
-  serviceName: {{ .Release.Name }}
-  replicas: {{ empty .Values.offline.command | ternary (len $nodes) 0 }}
+  serviceName: {{ $.Release.Name }}
+  replicas: {{ empty $.Values.offline.command | ternary (len .members) 0 }}
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .Values.minReadySeconds }}
+  minReadySeconds: {{ $.Values.minReadySeconds }}
+  {{- if $.Values.nodes }}
+  # Kubernetes would update all sets at the same time, and lose the majority. The job NAME-roll does it in turn.
+  updateStrategy: {type: OnDelete}
+  {{- end }}
   selector:
-    matchLabels: {{ $labels }}
+    matchLabels: {{ toJson .selector }}
   template:
     metadata:
-      labels: {{ $labels }}
-      annotations:
-        checksum/config: {{ include "quadhsm.nodeConfig" . | sha256sum }}
-        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run
+      {{- include "quadhsm.podMetadata" (list $ "node" $own (dict "labels" .selector "annotations" $annotations)) | nindent 6 }}
     spec:
-      {{- include "quadhsm.pod" . | nindent 6 }}
-      {{- if not .Values.shareMachines }}
+      {{- include "quadhsm.pod" (list $ $own) | nindent 6 }}
+      {{- if $own.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
+      {{- if not $.Values.shareMachines }}
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -66,19 +54,18 @@ spec:
             matchLabels: {{ $labels }}
       containers:
         - name: node
-          {{- include "quadhsm.container" . | nindent 10 }}
+          {{- include "quadhsm.container" (list $ $own) | nindent 10 }}
           command: [quadhsmd, --config, /etc/quadhsm/node.yaml]
           env:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            {{- include "quadhsm.nodeVariables" . | trim | nindent 12 }}
+            {{- include "quadhsm.nodeVariables" $ | trim | nindent 12 }}
           ports:
-            - {name: client, containerPort: 7600}
-            - {name: peer, containerPort: 7601}
-            - {name: metrics, containerPort: 7602}
-            - {name: probe, containerPort: 7603}
-          {{- if semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version }}
+            {{- range $name := list "client" "peer" "metrics" "probe" }}
+            - {name: {{ $name }}, containerPort: {{ get $set.node.ports $name }}}
+            {{- end }}
+          {{- if semverCompare ">=1.30-0" $.Capabilities.KubeVersion.Version }}
           # An eviction may come as soon as the previous pod is ready. DNS then still has that pod's old address, and clients
           # learn the new one from this node's answer to a ping. An idle client pings every 4 to 6 s.
           lifecycle:
@@ -103,47 +90,46 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 2
-          resources: {{ toJson .Values.resources }}
           volumeMounts:
-            {{- include "quadhsm.nodeMounts" . | nindent 12 }}
+            {{- include "quadhsm.nodeMounts" $ | nindent 12 }}
       volumes:
-        {{- include "quadhsm.nodeVolumes" . | nindent 8 }}
+        {{- include "quadhsm.nodeVolumes" (list $ .) | nindent 8 }}
   volumeClaimTemplates:
-    {{- range $name, $size := dict "data" .Values.storage.size "state" "1Gi" }}
+    {{- range $name, $size := dict "data" $.Values.storage.size "state" "1Gi" }}
     - metadata:
         name: {{ $name }}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with $.Values.storage.class }}
+        {{- with $own.storageClass | default $.Values.storage.class }}
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests: {storage: {{ $size }}}
     {{- end }}
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "node") | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
     matchLabels: {{ $labels }}
-{{- range $nodes }}
+{{- range include "quadhsm.nodes" . | fromYamlArray }}
 {{- $claim := printf "state-%s" .name }}
-{{- if and .zone.storageClass (not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim)) }}
+{{- if and $.Values.zones (not (include "quadhsm.lookup" (list $ "v1" "PersistentVolumeClaim" $claim) | fromJson)) }}
 ---
 # The pods of a set cannot have different affinities. But the set uses a claim that exists, and a pod follows its volume.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ $claim }}
-  labels: {{ $labels }}
-  annotations: {helm.sh/resource-policy: keep}
+  {{- include "quadhsm.metadata" (list $ "node" (dict "annotations" (dict "helm.sh/resource-policy" "keep"))) | nindent 2 }}
 spec:
   accessModes: [ReadWriteOnce]
-  storageClassName: {{ quote .zone.storageClass }}
+  storageClassName: {{ quote .own.storageClass }}
   resources:
     requests: {storage: 1Gi}
 {{- end }}

@@ -1,16 +1,26 @@
 {{- if .Values.offline.command }}
-{{- if ge (int .Values.offline.node) (include "quadhsm.count" . | int) }}
-{{- fail (printf "offline.node must be an hsm node: write a number below %s" (include "quadhsm.count" .)) }}
+{{- $name := toString .Values.offline.node }}
+{{- if not (or .Values.nodes (hasPrefix .Release.Name $name)) }}{{ $name = printf "%s-%s" .Release.Name $name }}{{ end }}
+{{- $pods := dict }}
+{{- range include "quadhsm.nodes" . | fromYamlArray }}
+{{- if and .pod (ne .role "witness") }}{{ $_ := set $pods .name .pod }}{{ end }}
 {{- end }}
-{{- $node := printf "%s-%d" .Release.Name (int .Values.offline.node) }}
+{{- $pod := get $pods $name }}
+{{- if not $pod }}
+{{- fail (printf "offline.node must be a data node of this release: write one of %s" (keys $pods | sortAlpha | join ", ")) }}
+{{- end }}
+{{- $set := dict }}
+{{- range include "quadhsm.sets" . | fromYamlArray }}{{ if has $name .members }}{{ $set = . }}{{ end }}{{ end }}
+{{- /* The pod runs where its node does, but with the identity that reaches the backups. */}}
+{{- $own := mergeOverwrite $set.node.own (pick .Values.backup "serviceAccountName" "podLabels" "podAnnotations") }}
 # The recovery secret arrives on standard input, so Kubernetes never stores it.
 apiVersion: v1
 kind: Pod
 metadata:
   name: {{ .Release.Name }}-offline
-  labels: {{ include "quadhsm.labels" (list . "offline") }}
+  {{- include "quadhsm.podMetadata" (list . "offline" $own) | nindent 2 }}
 spec:
-  {{- include "quadhsm.pod" . | nindent 2 }}
+  {{- include "quadhsm.pod" (list . $own) | nindent 2 }}
   restartPolicy: Never
   # This pod waits until its node's pod has ended. The pods of lost machines never end.
   affinity:
@@ -18,30 +28,29 @@ spec:
       requiredDuringSchedulingIgnoredDuringExecution:
         - topologyKey: kubernetes.io/os
           labelSelector:
-            matchLabels: {statefulset.kubernetes.io/pod-name: {{ $node }}}
+            matchLabels: {statefulset.kubernetes.io/pod-name: {{ $pod }}}
+  {{- include "quadhsm.destinationInit" . | nindent 2 }}
   containers:
     - name: command
-      {{- include "quadhsm.container" . | nindent 6 }}
+      {{- include "quadhsm.container" (list . $own) | nindent 6 }}
       args: {{ toJson .Values.offline.command }}
       stdin: true
       stdinOnce: true
       env:
-        - {name: POD, value: {{ $node }}}
+        - {name: POD, value: {{ $pod }}}
         {{- include "quadhsm.nodeVariables" . | trim | nindent 8 }}
-      resources: {{ toJson .Values.resources }}
+        {{- include "quadhsm.destinationVariables" . | nindent 8 }}
       volumeMounts:
         {{- include "quadhsm.nodeMounts" . | nindent 8 }}
+        {{- include "quadhsm.destinationMounts" . | nindent 8 }}
         {{- if .Values.backup.claim }}
         - {name: backups, mountPath: /backups, readOnly: true}
         {{- end }}
   volumes:
-    {{- include "quadhsm.nodeVolumes" . | nindent 4 }}
+    {{- include "quadhsm.nodeVolumes" (list . $set) | nindent 4 }}
     - name: data
-      persistentVolumeClaim: {claimName: data-{{ $node }}}
+      persistentVolumeClaim: {claimName: data-{{ $pod }}}
     - name: state
-      persistentVolumeClaim: {claimName: state-{{ $node }}}
-    {{- with .Values.backup.claim }}
-    - name: backups
-      persistentVolumeClaim: {claimName: {{ quote . }}}
-    {{- end }}
+      persistentVolumeClaim: {claimName: state-{{ $pod }}}
+    {{- include "quadhsm.destinationVolumes" . | nindent 4 }}
 {{- end }}

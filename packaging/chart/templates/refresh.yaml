@@ -1,11 +1,9 @@
-{{- /* With --reuse-values, the values of an older release have no "refresh". */}}
 {{- if or (.Values.refresh).issuer (.Values.refresh).authorities }}
-{{- $labels := include "quadhsm.labels" (list . "refresh") }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}-refresh
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "refresh") | nindent 2 }}
 data:
   client.yaml: |
     {{- include "quadhsm.clientConfig" . | nindent 4 }}
@@ -14,7 +12,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ .Release.Name }}-refresh
-  labels: {{ $labels }}
+  {{- include "quadhsm.metadata" (list . "refresh") | nindent 2 }}
 spec:
   schedule: {{ .Values.refresh.schedule | default "* * * * *" | quote }}
   suspend: {{ not (empty .Values.offline.command) }}
@@ -22,18 +20,20 @@ spec:
   startingDeadlineSeconds: 300
   successfulJobsHistoryLimit: 1
   jobTemplate:
+    metadata:
+      {{- include "quadhsm.metadata" (list . "refresh") | nindent 6 }}
     spec:
       activeDeadlineSeconds: 300
       backoffLimit: 0
       template:
         metadata:
-          labels: {{ $labels }}
+          {{- include "quadhsm.podMetadata" (list . "refresh" .Values.refresh) | nindent 10 }}
         spec:
-          {{- include "quadhsm.pod" . | nindent 10 }}
+          {{- include "quadhsm.pod" (list . .Values.refresh) | nindent 10 }}
           restartPolicy: Never
           containers:
             - name: refresh
-              {{- include "quadhsm.container" . | nindent 14 }}
+              {{- include "quadhsm.container" (list . .Values.refresh) | nindent 14 }}
               args:
                 - issuer
                 - refresh
@@ -51,7 +51,6 @@ spec:
                 - --from=https://kubernetes.default.svc/openid/v1/jwks
                 - --token-file=/run/secrets/issuer/token
                 {{- end }}
-              resources: {{ toJson .Values.refresh.resources }}
               volumeMounts:
                 - {name: config, mountPath: /etc/quadhsm}
                 - {name: client, mountPath: /run/secrets/quadhsm}

@@ -1,0 +1,109 @@
+{{/*
+`helm upgrade` forgets each value that it is not given again. These templates refuse values that contradict the installed cluster,
+before Helm changes anything. `helm template` sees no cluster, so it refuses nothing.
+*/}}
+
+{{/* A YAML map from each node's name to the facts that must not change by accident. The ConfigMap NAME-installed keeps it. */}}
+{{- define "quadhsm.facts" }}
+{{- $user := coalesce (.Values.securityContext).runAsUser (include "quadhsm.podSecurity" . | fromJson).runAsUser "assigned" }}
+{{- range include "quadhsm.nodes" . | fromYamlArray }}
+{{ quote .name }}:
+  role: {{ .role }}
+  region: {{ quote .region }}
+  address: "{{ .host }}:{{ .ports.peer }}"
+  pod: {{ .pod | default "elsewhere" }}
+  {{- if .pod }}
+  user: {{ toJson $user }}
+  {{- end }}
+  {{- if ne .role "witness" }}
+  client port: {{ .ports.client }}
+  {{- if .pod }}
+  unlock method: {{ include "quadhsm.unlock" $ }}
+  {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The same for what is installed. A chart without that ConfigMap has left the facts in its nodes' variables and configuration. */}}
+{{- define "quadhsm.installedFacts" }}
+{{- $record := include "quadhsm.lookup" (list . "v1" "ConfigMap" (printf "%s-installed" .Release.Name)) | fromJson }}
+{{- $config := include "quadhsm.lookup" (list . "v1" "ConfigMap" .Release.Name) | fromJson }}
+{{- $set := include "quadhsm.lookup" (list . "apps/v1" "StatefulSet" .Release.Name) | fromJson }}
+{{- if $record }}
+{{- $record.data.nodes }}
+{{- else if and $set $config }}
+{{- $variables := dict }}
+{{- range $set.spec.template.spec.containers }}{{ range .env }}{{ $_ := set $variables .name .value }}{{ end }}{{ end }}
+{{- range $variable, $role := $variables }}
+{{- if hasPrefix "ROLE_" $variable }}
+{{- $name := trimPrefix "ROLE_" $variable }}
+{{ $name }}:
+  role: {{ $role }}
+  region: {{ get $variables (print "REGION_" $name) | quote }}
+  address: {{ (get $config.data "node.yaml" | fromYaml).peer.advertise | replace "${POD}" $name }}
+  pod: {{ $name }}
+  user: 7600
+  unlock method: file
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "quadhsm.checkInstalled" }}
+{{- $installed := include "quadhsm.installedFacts" . | fromYaml }}
+{{- $wanted := include "quadhsm.facts" . | fromYaml }}
+{{- $first := printf "%s-0" .Release.Name }}
+{{- $hasLayout := eq (dig $first "pod" "" $installed) $first }}
+{{- $changes := list }}
+{{- if not $installed }}
+  {{- include "quadhsm.checkClaims" . }}
+{{- else if ne $hasLayout (empty .Values.nodes) }}
+  {{- fail (printf "this release was installed with `%s`, which cannot change: pass its values with -f; `helm get values %s` prints them"
+        ($hasLayout | ternary "layout" "nodes") .Release.Name) }}
+{{- end }}
+{{- range $name, $facts := $installed }}
+  {{- if has $name ($.Values.confirm | default list) }}
+  {{- else if not (hasKey $wanted $name) }}
+    {{- $changes = append $changes (printf "%s would be removed" $name) }}
+  {{- else }}
+    {{- range $fact, $old := $facts }}
+      {{- $new := dig $name $fact $old $wanted | toJson }}
+      {{- if ne (toJson $old) $new }}
+        {{- $changes = append $changes (printf "the %s of %s would change from %s to %s" $fact $name (toJson $old) $new) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- with $changes }}
+  {{- fail (printf "the values contradict the installed cluster:\n  %s\nPass all values with -f; `helm get values %s` prints them. %s"
+        (join "\n  " .) $.Release.Name "If you have prepared a node for its change, add --set 'confirm={NODE}'.") }}
+{{- end }}
+{{- include "quadhsm.checkParts" . }}
+{{- end }}
+
+{{/* The claims outlast `helm uninstall`, and show which layout they belong to. */}}
+{{- define "quadhsm.checkClaims" }}
+{{- $layout := "" }}
+{{- range $ordinal, $name := dict "2" "pair" "3" "quad" "4" "quad" }}
+  {{- if include "quadhsm.lookup" (list $ "v1" "PersistentVolumeClaim" (printf "data-%s-%s" $.Release.Name $ordinal)) | fromJson }}
+    {{- $layout = $name }}
+  {{- end }}
+{{- end }}
+{{- if and $layout (not .Values.nodes) (ne $layout (.Values.layout | default "pair")) (not .Values.confirm) }}
+  {{- fail (printf "the claims data-%s-* are those of a %s: set `layout: %s`, or add --set 'confirm={%s-2}' if they are not"
+        .Release.Name $layout $layout .Release.Name) }}
+{{- end }}
+{{- end }}
+
+{{/* The keys that switch these parts on have no default, so a forgotten part differs from one that is switched off. */}}
+{{- define "quadhsm.checkParts" }}
+{{- range $part, $keys := dict "gateway" (list "replicas") "backup" (list "claim" "to") "refresh" (list "issuer" "authorities") }}
+  {{- $name := printf "%s-%s" $.Release.Name $part }}
+  {{- $given := pick (index $.Values $part | default dict) (first $keys) (last $keys) }}
+  {{- $config := include "quadhsm.lookup" (list $ "v1" "ConfigMap" $name) | fromJson }}
+  {{- if and (not $given) (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" $config) $.Release.Name) }}
+    {{- fail (printf "%s is installed, but the values do not mention it: pass all values with -f, or remove it with --set %s.%s=%s"
+          $name $part (first $keys) (eq $part "gateway" | ternary "0" "")) }}
+  {{- end }}
+{{- end }}
+{{- end }}
