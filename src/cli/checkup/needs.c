@@ -161,7 +161,7 @@ static void judge_officers(const struct needs_facts *facts, struct need_result *
 
 /* ---- places ---- */
 
-#define JOIN_POD "; then let its pod join"
+#define JOIN_POD " (see the guide helm-regions, also for a release with `layout`); then let it join"
 
 /* The voters of a cluster, and those of the region whose loss is the worst. */
 struct layout {
