@@ -223,9 +223,9 @@ piece_parts=(
     [14]='lagging migrate detours lists'
     [15]='search'
     [16]='killed'
-    [19]='limited'
     [17]='source'
     [18]='server'
+    [19]='limited'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
