@@ -68,6 +68,9 @@ for words in 'generic hsm-'{admin,refresh,backup,rclone}; do
     run guide owner "$words"
 done
 run guide as_po 'issuer change'
+# The issuer gets a further key, that of RFC 8037, so the job has something to change.
+sed 's/\[/&{"kty": "OKP", "crv": "Ed25519", "kid": "old", "x": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"},/' jwks.json >old.json
+run as_po issuer change k8s --partition shop --keys old.json
 { guide_text admin: && guide_text refresh: && guide_text backup: registry.example/rclone:1=localhost/rclone:latest; } >>west.yaml
 run upgrade
 check "these upgrades have restarted no node" pods_are_the_same
@@ -77,10 +80,10 @@ check "the destination has a backup and the audit trail" ls vault/quadhsm/prod-*
 check "the cluster knows the copy" prints vault:quadhsm owner backup show
 check "the administrator's pod exports the trail" guide owner 'audit export'
 run guide owner gunzip
-check "the export is whole" owner audit verify trail.qhaudit
+check "the export is whole" owner audit verify trail.qhaudit --public-key "$(officer audit key)"
 check "doctor runs there" fails_with 1 'officer' in_pod deploy/hsm-admin doctor
 check "the scheduled refresh succeeds" wait_for 90 prints '^hsm-refresh-.* Complete ' kubectl get jobs
-check "it has reached the cluster" prints issuer_refresh officer audit list --client refresh
+check "it has dropped that key" prints 'issuer_refresh .* keys=1,' officer audit list --client refresh
 guide_close
 
 # ---- upgrades

@@ -58,8 +58,8 @@ before Helm changes anything. `helm template` sees no cluster, so it refuses not
 {{- if not $installed }}
   {{- include "quadhsm.checkClaims" . }}
 {{- else if ne $hasLayout (empty .Values.nodes) }}
-  {{- fail (printf "this release was installed with `%s`, which cannot change: pass its values with -f; `helm get values %s` prints them"
-        ($hasLayout | ternary "layout" "nodes") .Release.Name) }}
+  {{- fail (printf "this release was installed with `%s`: pass its values with -f; `helm get values %s` prints them. %s"
+        ($hasLayout | ternary "layout" "nodes") .Release.Name "To change between `layout` and `nodes`, restore a backup in a new release.") }}
 {{- end }}
 {{- range $name, $facts := $installed }}
   {{- if has $name ($.Values.confirm | default list) }}
