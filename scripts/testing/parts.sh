@@ -119,6 +119,8 @@ row kmip all wait in_gcc cluster,kmip \
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
     tests/gateway/run-{issuer-upgrade,purposes,restrictions,upgrade,upgrade-12}.sh
+row explain long wait in_gcc cluster,clouds,kmip,grpc \
+    'quadhsm rights explain beside each request of the table of restrictions' tests/gateway/run-restrictions.sh
 row detours all,long wait in_gcc cluster,clouds,kmip,grpc \
     "ways around a key's restrictions through copies and derivations" tests/gateway/run-detours.sh
 row rights all wait in_gcc cluster,released,clouds,kmip,grpc \
@@ -220,7 +222,7 @@ piece_parts=(
     [11]='outages'
     [12]='containers'
     [13]='guides'
-    [14]='lagging migrate detours lists'
+    [14]='lagging migrate detours explain lists'
     [15]='search'
     [16]='killed'
     [17]='source'
@@ -240,6 +242,7 @@ OUTAGE_ROUNDS - 170
 YEAR_SEEDS - 25
 MIGRATE_SEEDS - 60
 DETOUR_DEPTH - 2
+EXPLAIN_EVERY - 1
 SEARCH_STATES 130 0
 SEARCH_WALKS 3 15
 FUZZ_RUNS 5000 999999999

@@ -195,7 +195,7 @@ class Table:
 
     def ask(self, keys: dict[str, Key], restriction: Restriction, chosen: Callable[[Path], bool],
             explains: bool = False) -> tuple[int, list[str]]:
-        explainer = Explainer(command) if explains else None
+        explainer = Explainer(command, restriction) if explains else None
         cells = [(path, judge(path, self.clients, key, restriction, explainer)) for path in filter(chosen, PATHS)
                  if (key := keys.get(path.uses[0].kind)) and path.uses[0].part in key.objects]
         return len(cells), [f"{describe(path)}: {fault}" for path, fault in cells if fault]

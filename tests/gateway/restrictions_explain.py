@@ -1,11 +1,17 @@
-"""Compares `quadhsm rights explain` with the real request of a path."""
+"""Compares `quadhsm rights explain` with the real request of a path.
+
+Each question starts a process, so only about one in EXPLAIN_EVERY is asked, and always the same ones.
+"""
 import json
+import os
+import zlib
 from typing import Optional
 
 from native import AS_PO, Command
-from restrictions_model import STEPS, Use
+from restrictions_model import STEPS, Restriction, Use
 from restrictions_paths import Key, Path
 
+EVERY = int(os.environ.get("EXPLAIN_EVERY", 12))
 WORDS = {"be wrapped": "export", "hand out": "hand-out", "rotate": "create"}
 
 
@@ -28,8 +34,8 @@ def question(use: Use, key: Key) -> tuple[str, ...]:
 class Explainer:
     """Many paths have the same question, so it keeps the answers. Make a new one after each change."""
 
-    def __init__(self, command: Command) -> None:
-        self.command = command
+    def __init__(self, command: Command, restriction: Restriction) -> None:
+        self.command, self.restriction = command, restriction
         self.answers: dict[tuple[str, ...], Optional[str]] = {}
 
     def refused_by(self, words: tuple[str, ...]) -> Optional[str]:
@@ -42,6 +48,8 @@ class Explainer:
     def fault(self, path: Path, key: Key, reason: Optional[str]) -> Optional[str]:
         """REASON is that of the real refusal. The command judges one key, so it cannot know a reason in a second one."""
         if not all(map(can_ask, path.uses)) or reason == "bystander":
+            return None
+        if zlib.crc32(f"{self.restriction} {path.uses[0][:3]}".encode()) % EVERY != 0:
             return None
         step = next(filter(None, [self.refused_by(question(use, key)) for use in path.uses]), "allowed")
         if step in (STEPS[reason].split() if reason else ["allowed"]):

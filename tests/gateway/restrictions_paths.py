@@ -285,7 +285,8 @@ def transit_paths() -> Iterator[Path]:
         if version and kind != "rsa":
             yield Path("Transit", f"{verb} with the newest", f"Transit POST transit/{verb}/K", [use._replace(newest=True)],
                        partial(transit_use, verb, "", made, 0, False))
-    yield Path("Transit", "datakey", "Transit POST transit/datakey/O/K", [Use("encrypt", "aes", "key", mechanism=GCM.name, by_name=True)],
+    yield Path("Transit", "datakey", "Transit POST transit/datakey/O/K",
+               [Use("encrypt", "aes", "key", mechanism=GCM.name, by_name=True)],
                lambda c, k: c.transit.ask(f"datakey/plaintext/{k.name}", key_version=1))
     yield Path("Transit", "rotate", "Transit POST transit/keys/K/rotate", [Use("rotate", "turning", "key")],
                lambda c, k: c.transit.ask(f"keys/{k.name}/rotate"))

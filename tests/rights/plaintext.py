@@ -128,7 +128,8 @@ def command_ways() -> Ways:
 def transit_ways() -> Ways:
     item = {"ciphertext": f"vault:v1:{b64(SEALED)}"}
     return {"decrypt": lambda: base64.b64decode(transit.ask("decrypt/old-named", **item)["plaintext"]),
-            "a batch": lambda: base64.b64decode(transit.ask("decrypt/old-named", batch_input=[item] * 2)["batch_results"][1]["plaintext"]),
+            "a batch": lambda: base64.b64decode(
+                transit.ask("decrypt/old-named", batch_input=[item] * 2)["batch_results"][1]["plaintext"]),
             "RSA": lambda: base64.b64decode(transit.ask("decrypt/old-rsa", ciphertext=f"vault:v1:{b64(FOR_RSA)}")["plaintext"])}
 
 
