@@ -71,7 +71,7 @@ row debian13 long wait in_debian13 cluster,system,debian13 '' \
 row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
 
 row package long wait with_packages cluster,host,system,debian,deploy \
-    'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
+    'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh|run-deploy-mixed.sh)'
 row package long wait with_packages cluster,containers,system,debian '' tests/containers/run-podman.sh
 row guides long wait with_packages cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,monitoring,tpm,debian \
     'the text of the guides, on the installed packages; needs root' 'tests/guides/*'
@@ -203,7 +203,8 @@ row portable long alone in_gcc cluster,portable,arm64,emulator \
 row server long alone in_gcc cluster,portable,arm64,emulator,machine \
     'the portable node: the drill on glibc 2.34, an emulated ARM64 machine, and its packages; needs root' \
     tests/ports/run-server{,-arm64}.sh
-row server long alone with_packages cluster,portable,host,system,debian '' tests/ports/run-server-packages.sh
+row server long alone with_packages cluster,portable,host,system,debian '' tests/ports/run-server-packages.sh \
+    tests/package/run-deploy-mixed.sh
 row windows long alone in_gcc cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
 

@@ -37,6 +37,9 @@ check "a number that is left out stays" prints '^note: the backups keep .monthly
 check "also in the job" grep -r -e '--daily 7 --monthly 84' hosts/beta/etc/systemd/system/quadhsm-backup.service.d
 
 run rm hosts/beta/etc/quadhsm-backup/rclone-file-0
+run install /bin/true hosts/beta/usr/sbin/rclone
+check_refused "an rclone that lacks an option is refused" 1 'older than 1.56' deploy apply
+run rm hosts/beta/usr/sbin/rclone
 check "a lost key is delivered again" prints '^done: beta: copy backups' deploy apply
 run mv .ssh/vault key
 check "an operator without the key leaves the hosts alone" prints '^note: the hosts keep their destination' deploy apply

@@ -5,6 +5,7 @@ PACKAGE_SCENARIOS = \
 	tests/package/run-deploy-disasters.sh \
 	tests/package/run-deploy.sh \
 	tests/package/run-deploy-interrupted.sh \
+	tests/package/run-deploy-mixed.sh \
 	tests/package/run-deploy-pair.sh
 dist_check_SCRIPTS += $(PACKAGE_SCENARIOS)
 TESTS += $(PACKAGE_SCENARIOS)

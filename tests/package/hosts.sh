@@ -198,6 +198,14 @@ remote() { # NAME COMMAND
     ssh -F "$work/ssh_config" -o BatchMode=yes "root@${address[$1]}" "$2"
 }
 
+# The host store is the SFTP server. The key of its user opens no other host.
+store_prepare() {
+    ssh-keygen -q -t ed25519 -N '' -f store.key && remote store 'cat >/home/helper/.ssh/authorized_keys' <store.key.pub || return
+    export RCLONE_CONFIG=$work/rclone.conf
+    printf '%s\n' '[store]' 'type = sftp' "host = ${address[store]}" 'user = helper' \
+        "key_pem = $(awk '{ printf "%s\\n", $0 }' store.key)" >"$RCLONE_CONFIG"
+}
+
 chaos_is_from() { # PACKAGE
     local name
 

@@ -13,14 +13,6 @@ address=([alpha]=10.77.0.1 [beta]=10.77.0.2 [gamma]=10.77.0.3 [delta]=10.77.0.4 
 
 node_status() { remote "$1" 'quadhsm node status --json'; } # NAME
 
-# The host store is the SFTP server. The key of its user opens no other host.
-store_prepare() {
-    ssh-keygen -q -t ed25519 -N '' -f store.key && remote store 'cat >/home/helper/.ssh/authorized_keys' <store.key.pub || return
-    export RCLONE_CONFIG=$work/rclone.conf
-    printf '%s\n' '[store]' 'type = sftp' "host = ${address[store]}" 'user = helper' \
-        "key_pem = $(awk '{ printf "%s\\n", $0 }' store.key)" >"$RCLONE_CONFIG"
-}
-
 # Kills the command when it has finished a step that matches.
 killed_after() { # PATTERN ACTION [ARGUMENT...]
     process_start "$2" "$quadhsm" deploy "$2" "$file" "${@:3}" "${login[@]}"

@@ -53,7 +53,7 @@ layer_make() { # PACKAGES FOLDER
 system_layer() { # FOLDER
     local packages
 
-    packages="rclone sudo $(packages_needed "$1")"
+    packages="rclone rpm sudo $(packages_needed "$1")"
     cache_system "$top_srcdir" "$suite-layer" "$packages $(cache_system_identity "$system_base"; declare -f layer_install)" \
         layer_make "$packages"
 }
