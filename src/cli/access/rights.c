@@ -362,8 +362,7 @@ const struct command rights_commands[] = {
      "is allowed if any mechanism is. The partition's officer or an auditor runs this command.\n\n"
      "USE is sign, verify, encrypt, decrypt, wrap, unwrap, derive, encapsulate, decapsulate, "
      "export,\n"
-     "hand-out, create, import or manage. The last three are judged only by the role and the "
-     "rights.\n"
+     "hand-out, create, import or manage. For an existing name, create means a rotation.\n"
      "KEY is as for `quadhsm rights who`. A name means its newest version, and NAME:v2 another "
      "one.",
      "quadhsm rights explain shop decrypt orders --partition payments", explain_options,
