@@ -281,7 +281,8 @@ static const struct move rights[] = {
     ENCRYPT_BY_NAME("data", "0"), HMAC_BY_NAME("data"),
     ENCRYPT("readable"), ENCRYPT("early"), ENCRYPT("extractable"), ENCRYPT_LONG("readable"), ENCRYPT_ITEM("readable"),
     DECRYPT("plain", "plain"), DECRYPT("early", "readable"), DECRYPT("claimed", "claimed"),
-    UNWRAP("plain", "plain"), UNWRAP("extractable", "extractable"), WRAP("own", "readable"), SALT("readable"),
+    UNWRAP("plain", "plain"), UNWRAP("extractable", "extractable"), WRAP("own", "readable"),
+    {"makes a secret of her own as \"held\"", "apps", "create " GENERIC " CKA_VALUE:$value/own " HELD, NULL}, SALT("readable"),
 
     /* Ways to a key's bytes */
     {"wraps \"extractable\" with \"own\"", "apps", "wrap key=$extractable wrapping=$own " KW, FIXED},
@@ -317,7 +318,7 @@ static const struct move rights[] = {
     /* States and the trash */
     DISABLE("extractable"), DISABLE("data:versions"),
     DESTROY("readable"), DESTROY("separate"), DESTROY("data:v1"), ZEROIZE("readable"), ZEROIZE("destroyed"),
-    UNDELETE("destroyed"), UNDELETE("readable"), UNDELETE("data:v1"), PURGE("destroyed"),
+    UNDELETE("destroyed"), PURGE("destroyed"),
 
     /* Users, rights and the rule */
     GRANT("gives shop a further use", START_RIGHT("encrypt,decrypt", "data")),

@@ -32,8 +32,8 @@ check "if a node does not see that it is alone, an old answer lacks its mark" \
     finds_without alone names 'destroy id' 'wrong-mark of use, alone'
 check "if clients wait for no change, a disabled key still works" \
     finds_without restricts names DISABLED 'not-waited-for of use, follower'
-check "if a change does not compare its user, a revoked right destroys a key" \
-    finds_without rights rights pattern=nothing 'stale-commit of destroy, follower'
+check "if a change does not compare its user, a revoked right makes a key" \
+    finds_without rights rights pattern=nothing 'stale-commit of generate, follower'
 
 check "each operation is covered, and a lagging node answers as it may" "$twin" --complete
 
