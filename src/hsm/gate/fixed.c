@@ -108,6 +108,12 @@ QH_RESULT fixed_may(const struct object *key, enum purpose purpose, const struct
 
 /* ---- new keys ---- */
 
+static bool has_use_for(const struct object *key, enum purpose purpose)
+{
+    return purpose == PURPOSE_SIGN ? object_flag(key, CKA_SIGN) || object_flag(key, CKA_VERIFY)
+                                   : object_flag(key, CKA_ENCRYPT) || object_flag(key, CKA_DECRYPT);
+}
+
 QH_RESULT fixed_make(struct amendment *amendment, enum purpose purpose, const char **ret_why)
 {
     const struct object *key = amendment->object;
@@ -126,6 +132,10 @@ QH_RESULT fixed_make(struct amendment *amendment, enum purpose purpose, const ch
         if (object_purpose_excludes(purpose, key->attributes[i].type)) {
             amendment_put_flag(amendment, key->attributes[i].type, false);
         }
+    }
+    if (object_has_secret(key) && amendment->count > 0 && !has_use_for(key, purpose)) {
+        return refuse(ret_why, QH_ETEMPLATE,
+                      "the key would have no use left with this purpose: choose general");
     }
     if (object_has_secret(key)) {
         amendment_put_ulong(amendment, CKA_QUADHSM_PURPOSE, purpose);

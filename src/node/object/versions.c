@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 #include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
@@ -288,6 +289,11 @@ static QH_RESULT put_hmac(struct addition *addition)
     return err == QH_OK ? put_part(addition, hmac, KEY_NAME_HMAC) : err;
 }
 
+static enum purpose purpose_of(const struct addition *addition)
+{
+    return addition->key != NULL ? object_purpose(addition->key) : PURPOSE_NONE;
+}
+
 /* The name object is written in any case, so that two additions cannot take one place. */
 static QH_RESULT put_head(struct addition *addition)
 {
@@ -304,6 +310,10 @@ static QH_RESULT put_head(struct addition *addition)
     }
     if (addition->key != NULL) {
         amendment_put_flag(&amendment, NAMED_RETURN_MOVES, false);
+    }
+    if (purpose_of(addition) != PURPOSE_NONE &&
+        addition->version >= named_version(addition->head)) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_PURPOSE, purpose_of(addition));
     }
     err = amendment_apply(&amendment, addition->head, &head);
     if (err == QH_OK) {
@@ -429,6 +439,10 @@ static QH_RESULT describe(const struct addition *addition)
     (void)snprintf(details, sizeof details, "name=\"%.*s\", version=%" PRIu64 "%s",
                    NAME_OF(addition->name), addition->version,
                    versions_is_scheduled(request) ? ", scheduled=yes" : "");
+    if (purpose_of(addition) != PURPOSE_NONE) {
+        (void)text_append(details, sizeof details, ", purpose=%s",
+                          purpose_name(purpose_of(addition)));
+    }
     return audit_details_replace(request, details);
 }
 
