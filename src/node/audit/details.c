@@ -440,7 +440,7 @@ static struct bytes traits_of(const Quadhsm__Object *key, char room[AUDIT_TRAITS
     };
     /* clang-format on */
     struct text text = text_begin(room, AUDIT_TRAITS_ROOM, "...");
-    struct bytes type = answered(key, CKA_KEY_TYPE);
+    struct bytes type = answered(key, CKA_KEY_TYPE), folder = answered(key, CKA_QUADHSM_FOLDER);
 
     if (type.size == 0) {
         return type;
@@ -457,6 +457,9 @@ static struct bytes traits_of(const Quadhsm__Object *key, char room[AUDIT_TRAITS
     if (answered(key, CKA_QUADHSM_PURPOSE).size > 0) {
         text_add(&text, " purpose=%s",
                  purpose_name(object_number_of(answered(key, CKA_QUADHSM_PURPOSE))));
+    }
+    if (folder.size > 0) {
+        text_add(&text, " folder=%.*s", (int)folder.size, (const char *)folder.base);
     }
     return text_bytes(room);
 }

@@ -1,9 +1,11 @@
 /* Finishes requests that make objects. */
 #include "node/object/new_objects.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "crypto/key/pq_set.h"
 #include "crypto/mech/check.h"
@@ -13,6 +15,7 @@
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
+#include "node/audit/details.h"
 #include "node/change/room.h"
 #include "node/jobs/soundness.h"
 #include "node/object/tag_names.h"
@@ -345,6 +348,21 @@ static QH_RESULT put_unnamed(const struct versions *work, const struct new_objec
     return err == QH_OK ? put_made(new_objects, work->context, work->changes, work->answer) : err;
 }
 
+/* A trusted public key decides who can read exports, so its event says which key it is. */
+static QH_RESULT note_trust(struct request *request, const struct object *key)
+{
+    struct bytes info = object_bytes(key, CKA_PUBLIC_KEY_INFO);
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    char hex[2 * sizeof hash + 1];
+
+    if (key->object_class != CKO_PUBLIC_KEY || !object_flag(key, CKA_TRUSTED)) {
+        return QH_OK;
+    }
+    (void)crypto_hash_sha256(hash, info.base, info.size);
+    (void)sodium_bin2hex(hex, sizeof hex, hash, sizeof hash);
+    return audit_details_replace(request, explain_text("trusted=yes, sha256=%s", hex));
+}
+
 static enum qh_err build_made(struct request *request, const struct store *store,
                               struct change_list *changes, const char **ret_detail)
 {
@@ -373,6 +391,9 @@ static enum qh_err build_made(struct request *request, const struct store *store
     }
     if (err == QH_OK) {
         err = is_named ? put_named(&versions, new_objects) : put_unnamed(&versions, new_objects);
+    }
+    if (err == QH_OK) {
+        err = note_trust(request, new_objects->objects[0]);
     }
     if (err == QH_OK) {
         err = add_ciphertext(new_objects, request->response);

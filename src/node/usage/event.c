@@ -12,6 +12,7 @@
 #include "node/request/descriptor.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
+#include "wire/detail.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -153,8 +154,14 @@ static bool is_login(const Quadhsm__Request *message)
             (message->ticket.len == 0 || message->login->pin.len > 0));
 }
 
+static bool lacks_right(const struct request *request)
+{
+    return request->response->error == QH_EPOLICY &&
+           request->response->reason == DETAIL_REASON_RIGHT_MISSING;
+}
+
 /* A change that waits for an approval, and a wrong PIN or signature, have their events in the
- * cluster's trail. */
+ * cluster's trail. A missing right counts like a refused use, also if a search has met it. */
 static bool describe_refusal(const struct request *request, struct use *ret_use)
 {
     const Quadhsm__Request *message = request->message;
@@ -166,12 +173,12 @@ static bool describe_refusal(const struct request *request, struct use *ret_use)
 
     *ret_use = (struct use){
         .operation = operation->name,
-        .only_if_all = true,
+        .only_if_all = !lacks_right(request),
         .refused_change = changes,
         .of_stranger = message->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN ||
                        (changes && !request->has_partition) ||
                        (of_client && is_login(message) && err != QH_EPIN && err != QH_ESIGNATURE)};
-    return err != QH_OK && (changes || ret_use->of_stranger);
+    return err != QH_OK && (changes || ret_use->of_stranger || lacks_right(request));
 }
 
 bool usage_event_describe(const struct request *request, struct use *ret_use)
@@ -335,6 +342,11 @@ static void fill_details(const struct request *request, const struct use *use, b
         (message->op_case == QUADHSM__REQUEST__OP_USER_PASSWD && request->user_name[0] == '\0')) {
         /* The uses of one kind differ in all of this. An unknown name may be a mistyped password.
          */
+    } else if (use->key == NULL && lacks_right(request)) {
+        const char *detail = request->response->detail, *advice = strrchr(detail, ':');
+
+        (void)text_append(details, room, "%.*s", (int)(advice != NULL ? advice - detail : -1),
+                          detail);
     } else if (use->refused_change) {
         audit_request_details(message, details);
     } else if (use->of_stranger) {
