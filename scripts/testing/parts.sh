@@ -171,8 +171,8 @@ row sim default,all,long compute in_gcc build \
     "the simulators of the replicated log and of the client's failover" 'tests/sim/*' 'tests/failover/*'
 row twin all compute in_gcc build \
     'the answers of a node that has missed a change, beside those of a current one' tests/search/run-twin.sh
-row limited all compute in_gcc build \
-    'the search for what a limited user can do, and the copies of destroyed keys' \
+row rights all compute in_gcc build \
+    '' \
     tests/search/run-limited.sh tests/search/qh-lineage
 row search long compute in_gcc build \
     'the search for what one person can do without approvals' 'tests/search/*'

@@ -172,6 +172,10 @@ void named_return_restrict(struct amendment *amendment, const struct object *rec
     lifecycle_restrict(amendment, record, false);
     take_date(amendment, record, CKA_START_DATE, 1);
     take_date(amendment, record, CKA_END_DATE, -1);
+    /* An object gets its folder once, so the record that has one is the later. */
+    if (object_bytes(amendment->object, CKA_QUADHSM_FOLDER).size == 0) {
+        amendment_put_folder(amendment, object_bytes(record, CKA_QUADHSM_FOLDER));
+    }
     while ((attribute = object_next(record, &walk)) != NULL) {
         const struct attribute_rule *rule =
             object_rule(record->object_class, record->key_type, attribute->type);

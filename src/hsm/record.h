@@ -37,8 +37,8 @@
  *   k/<until>/<partition id>/<object id>   destroyed objects, likewise: the value of o/...
  *   u/<partition id>                   a partition that was restored: how many of its objects the
  *                                      nodes have loaded again (node/jobs/sweep.h)
- *   y/<partition id>                   empty; the partition was deleted while it had the rule
- *                                      so-reset (node/change/duties.h)
+ *   y/<partition id>/<object id>       a tombstone (gate/tombstone.h)
+ *   y/<partition id>                   empty; it was deleted under so-reset (node/change/duties.h)
  *   q/<approval id>                    approvals (proto/approvals.proto)
  *   b/<approval id>                    votes that came after uses began (node/approval/record.h)
  *   r/<id>                             answers (store/txn.h, node/change/change.h)

@@ -3,6 +3,7 @@ RIGHTS_SCENARIOS = \
 	tests/rights/run-commands.sh \
 	tests/rights/run-cut-off.sh \
 	tests/rights/run-fixed.sh \
+	tests/rights/run-folders.sh \
 	tests/rights/run-guide.sh \
 	tests/rights/run-interfaces.sh \
 	tests/rights/run-objects.sh \

@@ -201,7 +201,8 @@ static void report_revoke(const struct cli *cli, const struct edit *edit, json_t
     json_t *wider = still_allowed(edit);
 
     if (edit->lost == 0) {
-        output_say(&cli->output, "nothing was revoked, because the user had no such right");
+        output_say(&cli->output, "nothing was revoked, because the user had no such right; a "
+                                 "pattern reaches into a folder only as FOLDER/...");
     }
     if ((edit->lost & ~(unsigned)edit->right.uses) != 0) {
         output_say(&cli->output,

@@ -70,6 +70,17 @@ static void take(struct search *search, struct quadhsm_object **list, size_t cou
     }
 }
 
+static bool has_own_key(const struct keyfind *found)
+{
+    for (size_t i = 0; i < found->pool_count; i++) {
+        if (attrlist_class_is(found->pool[i], CKO_SECRET_KEY) ||
+            attrlist_class_is(found->pool[i], CKO_PRIVATE_KEY)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Read up to @limit objects with these attributes, or all of them if @limit is 0. */
 static void read_with(struct search *search, const struct attrlist *query, size_t limit)
 {
@@ -78,6 +89,11 @@ static void read_with(struct search *search, const struct attrlist *query, size_
 
     if (search->err == QUADHSM_OK) {
         search->err = quadhsm_find(search->token, query->list, query->count, limit, &list, &count);
+        /* The label of a limited user's key may also be the name of a key in another folder. */
+        if (search->err != QUADHSM_OK && has_own_key(search->found) &&
+            error_reason_for(search->err) == DETAIL_REASON_RIGHT_MISSING) {
+            search->err = QUADHSM_OK;
+        }
     }
     take(search, list, count);
 }
@@ -100,7 +116,8 @@ void keyfind_describe(const struct quadhsm_object *object, struct keyref_object 
 
     *ret_object = (struct keyref_object){.object_class = CK_UNAVAILABLE_INFORMATION,
                                          .label = attribute_bytes(object, CKA_LABEL),
-                                         .key_id = attribute_bytes(object, CKA_ID)};
+                                         .key_id = attribute_bytes(object, CKA_ID),
+                                         .folder = attribute_bytes(object, CKA_QUADHSM_FOLDER)};
     memcpy(ret_object->id, object->id, sizeof ret_object->id);
     (void)quadhsm_object_number(object, CKA_CLASS, &ret_object->object_class);
     ret_object->needs_officers = quadhsm_object_flag(object, CKA_QUADHSM_APPROVAL);
@@ -243,6 +260,12 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
         return EXIT_DONE;
     }
     read_with(&search, ATTRLIST(quadhsm_text(CKA_LABEL, name)), KEYFIND_MAX + 1);
+    if (ref->folder.size > 0) {
+        read_with(&search,
+                  ATTRLIST(quadhsm_bytes(CKA_LABEL, ref->label.base, ref->label.size),
+                           quadhsm_bytes(CKA_QUADHSM_FOLDER, ref->folder.base, ref->folder.size)),
+                  KEYFIND_MAX + 1);
+    }
     ret_found->more = ret_found->pool_count > KEYFIND_MAX;
     if (ref->name.size > 0) {
         read_version(&search, ref->name, ref->version);

@@ -58,9 +58,14 @@ static uint32_t version_after(struct bytes rest, const char *prefix)
 
 void keyref_read(const char *text, struct keyref *ret_ref)
 {
+    const struct bytes folder = {(const uint8_t *)text, strcspn(text, "/")};
     struct bytes name, rest;
 
     *ret_ref = (struct keyref){.text = text_bytes(text)};
+    if (folder.size + 1 < ret_ref->text.size && key_name_is_folder(folder)) {
+        ret_ref->folder = folder;
+        ret_ref->label = text_bytes(text + folder.size + 1);
+    }
     ret_ref->id_size = paste_id(text, ret_ref->id, sizeof ret_ref->id);
     if (split(ret_ref->text, &name, &rest) && (rest.size == 0 || version_after(rest, ":v") > 0)) {
         ret_ref->name = name;
@@ -165,11 +170,12 @@ unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *objec
     bool by_object = is_same(id, (struct bytes){object->id, sizeof object->id}) ||
                      (has_other_id(object) &&
                       is_same(id, (struct bytes){object->other_id, sizeof object->other_id}));
+    bool in_folder = is_same(ref->folder, object->folder) && is_same(ref->label, object->label);
     bool by_series =
         object->name.size > 0 && is_same(id, (struct bytes){object->series, sizeof object->series});
 
     return (by_name ? KEYREF_BY_NAME : 0) | (by_series ? KEYREF_BY_SERIES : 0) |
-           (is_same(ref->text, object->label) ? KEYREF_BY_LABEL : 0) |
+           (is_same(ref->text, object->label) || in_folder ? KEYREF_BY_LABEL : 0) |
            (is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
            (by_object ? KEYREF_BY_OBJECT : 0);
 }
@@ -193,13 +199,15 @@ QH_RESULT keyref_add(struct keyref_set *set, const struct keyref_object *object)
     if (!ARRAY_GROW(set->list, set->count)) {
         return QH_ENOMEM;
     }
-    added.copy = at = malloc(object->label.size + object->key_id.size + object->name.size + 1);
+    added.copy = at = malloc(object->label.size + object->key_id.size + object->name.size +
+                             object->folder.size + 1);
     if (at == NULL) {
         return QH_ENOMEM;
     }
     added.label = copy_to(&at, object->label);
     added.key_id = copy_to(&at, object->key_id);
     added.name = copy_to(&at, object->name);
+    added.folder = copy_to(&at, object->folder);
     set->list[set->count++] = added;
     return QH_OK;
 }
@@ -646,7 +654,7 @@ static struct bytes id_among(const struct keyref_set *set, const struct keyref_o
 static void show(const struct keyref_set *set, const struct keyref_object *shown,
                  char detail[KEYREF_DETAIL_ROOM])
 {
-    char hex[2 * SHOWN_ID_SIZE_MAX + 1], until[OUTPUT_TIME_ROOM] = "", what[64];
+    char hex[2 * SHOWN_ID_SIZE_MAX + 1], until[OUTPUT_TIME_ROOM] = "", what[128];
     struct bytes id = id_among(set, shown);
     size_t versions = 0;
 
@@ -666,6 +674,10 @@ static void show(const struct keyref_set *set, const struct keyref_object *shown
                        : is_version(shown)   ? "a version of a name"
                        : is_key(shown)       ? "a key without a name"
                                              : "an object that is no key");
+    }
+    if (shown->folder.size > 0) {
+        (void)text_append(what, sizeof what, " in the folder %.*s", (int)shown->folder.size,
+                          (const char *)shown->folder.base);
     }
     if (shown->until_unix_s > 0) {
         (void)output_time(shown->until_unix_s, TIME_SECOND, until);

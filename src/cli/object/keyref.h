@@ -1,4 +1,4 @@
-/* Decides which objects a user means by NAME, NAME:vN, a label, a CKA_ID, an object id or a UUID.
+/* Decides which objects a user means by NAME, NAME:vN, [FOLDER/]LABEL, a CKA_ID, an id or a UUID.
  * The caller describes the objects of a partition, of its trash, of a backup or of the audit trail,
  * so a text means the same in all commands. The module reads nothing itself. Pure. Thread: any.
  *
@@ -16,8 +16,9 @@
 /* The readings of a text. It borrows the text. */
 struct keyref {
     struct bytes text;
-    struct bytes name; /* empty unless the text has the form NAME or NAME:vN */
-    uint32_t version;  /* 0: the text has none */
+    struct bytes name;          /* empty unless the text has the form NAME or NAME:vN */
+    uint32_t version;           /* 0: the text has none */
+    struct bytes folder, label; /* empty unless the text has the form FOLDER/LABEL */
     uint8_t id[KEYREF_ID_SIZE_MAX];
     size_t id_size; /* 0: the text is not an id */
 };
@@ -34,7 +35,7 @@ enum keyref_mark {
 struct keyref_object {
     uint8_t id[OBJECT_ID_SIZE];
     uint64_t object_class;
-    struct bytes label, key_id;
+    struct bytes label, key_id, folder;
     uint64_t until_unix_s; /* 0: the object is not in the trash */
     /* The following fields describe a name object (CKO_DATA) or a part of a version. */
     struct bytes name; /* empty: it is neither */
@@ -51,7 +52,7 @@ struct keyref_object {
     void *source; /* for the caller */
     enum keyref_mark mark;
     unsigned hits; /* keyref_hits(), and KEYREF_BY_SERIES if the text means its whole name */
-    uint8_t *copy; /* of the three texts */
+    uint8_t *copy; /* of the four texts */
 };
 
 /* Set the name, version and part from a label that nodes give: NAME:vN, NAME:hmac:vN or

@@ -37,7 +37,18 @@ static json_t *key_json(const Quadhsm__KeptInfo *info)
         (void)json_object_set_new(json, "name_id",
                                   cli_json_hex(info->series.data, info->series.len));
     }
+    if (info->name[0] != '\0') {
+        (void)json_object_set_new(json, "folder", cli_json_text(info->name));
+    }
     return returned_describe(info, json);
+}
+
+static void cell_label(struct table *table, const json_t *row)
+{
+    const char *folder = json_string_value(json_object_get(row, "folder"));
+
+    table_cell(table, STYLE_BOLD, "%s%s%s", folder != NULL ? folder : "", folder != NULL ? "/" : "",
+               json_string_value(json_object_get(row, "label")));
 }
 
 /* A name object has no CKA_ID, so its row shows the id of the name. */
@@ -64,7 +75,7 @@ static void cell_version(struct table *table, const json_t *row)
 int trash_run_keys(struct cli *cli)
 {
     static const struct column columns[] = {
-        {"label", "label", STYLE_BOLD, NULL},
+        {"label", NULL, STYLE_BOLD, cell_label},
         {"type", "type", STYLE_PLAIN, NULL},
         {"until", "until_unix_s", STYLE_PLAIN, trash_cell_until},
         {"id", NULL, STYLE_PLAIN, cell_id},
@@ -90,6 +101,7 @@ static QH_RESULT add_described(struct keyref_set *set, Quadhsm__KeptInfo *info)
     struct keyref_object object = {.object_class = info->object_class,
                                    .label = text_bytes(info->label),
                                    .key_id = wire_span(info->id),
+                                   .folder = text_bytes(info->name),
                                    .until_unix_s = info->until_unix_s,
                                    .version = info->version,
                                    .part = (enum key_name_part)info->part,

@@ -48,7 +48,8 @@ static bool is_meant(const struct find_filter *filter, const struct object *obje
     struct attributes template = filter->template;
     struct bytes folder = object_bytes(object, CKA_QUADHSM_FOLDER);
     bool is_foreign = folder.size > 0 && filter->rights->folder[0] != '\0' &&
-                      !text_equals(folder, filter->rights->folder) && named_name(object).size == 0;
+                      !text_equals(folder, filter->rights->folder) &&
+                      named_name(object).size == 0 && !has(template, CKA_QUADHSM_FOLDER);
 
     return has(template, CKA_UNIQUE_ID) || has(template, CKA_QUADHSM_NAME) ||
            has_tag_name(template) ||

@@ -84,6 +84,17 @@ static QH_RESULT add_other_id(const struct object_context *context, const uint8_
     return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
+static QH_RESULT add_folder(const struct object *object, Quadhsm__KeptInfo *info)
+{
+    struct bytes folder = object_bytes(object, CKA_QUADHSM_FOLDER);
+    char *text = folder.size > 0 ? wire_zalloc(folder.size + 1) : NULL;
+
+    if (text != NULL) {
+        info->name = memcpy(text, folder.base, folder.size);
+    }
+    return text != NULL || folder.size == 0 ? QH_OK : QH_ENOMEM;
+}
+
 static void add_object(struct listing *listing, const struct record_trash *trash,
                        const struct store_record *record)
 {
@@ -107,6 +118,9 @@ static void add_object(struct listing *listing, const struct record_trash *trash
     }
     info->destroyed_revision = record->mod_revision;
     listing->err = admin_item_describe(info, object);
+    if (listing->err == QH_OK) {
+        listing->err = add_folder(object, info);
+    }
     if (listing->err == QH_OK && named_part(object) != KEY_NAME_PARTS) {
         listing->err = add_other_id(&context, trash->object, record->value, info);
     }
