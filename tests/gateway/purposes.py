@@ -13,7 +13,7 @@ from typing import Any, Callable
 from doors import Azure, Gateway, Kmip, Kubernetes, Transit, Xks
 from kmip_steps import AES, block, creation
 from kmip_wire import attribute, field
-from native import RETURN_VALUES, Attribute, Command, Library, Mech, Module, Object, Refused, read, template
+from native import Attribute, Command, Library, Mech, Module, Object, Refused, read, template
 from wire import b64
 
 BUILD = sys.argv[1]
@@ -21,7 +21,6 @@ COMMAND = Command(BUILD)
 DATA = bytes(range(32))
 PURPOSES = {"aes256-gcm96": "encrypt", "rsa-2048": "general", "ecdsa-p256": "sign", "ed25519": "sign", "hmac": "sign"}
 CLOUDHSM_AES_GCM, AES_GCM, GENERATE_RANDOM = 0x80001087, 0x1087, 3
-RETURN_VALUES[0xE2] = "TOKEN_WRITE_PROTECTED"
 
 
 def expect(sentence: str, got: object, wanted: object) -> None:
