@@ -191,6 +191,7 @@ another role|s/role: witness/role: hsm/; s/ports: {/&client: 30000, /|role of w
 another region|s/west/south/|region of b
 another address|s/b.example/c.example/|address of b
 a missing node|/name: b/d|b would be removed
+a forgotten load balancer|/^service/d|service of a
 a node that leaves this release|s/\[a, /[/|pod of a
 a second copy of a node|s/\[a,/[a, b,/|pod of b
 another user|$a securityContext: {runAsUser: 1}|user of a

@@ -14,6 +14,9 @@ before Helm changes anything. `helm template` sees no cluster, so it refuses not
   pod: {{ .pod | default "elsewhere" }}
   {{- if .pod }}
   user: {{ toJson $user }}
+  {{- if .own.advertise }}
+  service: {{ pick (include "quadhsm.overlay" (list $.Values.service .own.service) | fromJson) "type" "loadBalancerIP" "externalIPs" | toJson }}
+  {{- end }}
   {{- end }}
   {{- if ne .role "witness" }}
   client port: {{ .ports.client }}
