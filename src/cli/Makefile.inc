@@ -211,6 +211,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/object/find.c src/cli/object/find.h \
 	src/cli/object/keyref.c src/cli/object/keyref.h \
 	src/cli/object/keyref_copies.c \
+	src/cli/object/keyref_text.c \
 	src/cli/object/listing.c src/cli/object/listing.h \
 	src/cli/object/returned.c src/cli/object/returned.h \
 	src/cli/object/template.c src/cli/object/template.h \

@@ -23,11 +23,9 @@ run key destroy orders:v3 --yes
 check "a limited user cannot take it back" fails_with 1 "limited user" key rotate orders --purpose general --user outside
 run key rotate orders --purpose general
 check "the owner can" has_purpose orders general
-run aes --name wrapping --usage wrap
-check "no purpose takes all uses from a key" fails_with 1 "no use left" key rotate wrapping --purpose encrypt
 
 check "a search is refused" fails_with 1 "has no right on 'orders'" encrypts db1 orders
-check "and is in the trail" soon prints "the user db1 has no right on 'orders'" officer audit list --refused --json
+check "and is in the trail" soon prints "the user db1 has no right on 'orders'" officer audit list --key orders --refused --json
 
 run officer backup secret --out "$work/recovery"
 run aes --label older
@@ -54,4 +52,30 @@ check "the trash shows folders" prints db1/master po key deleted
 run po key undelete db1/master
 check "and the named key comes back" encrypts db1 master
 check "alone" prints db2/master po key deleted
+check "the trail knows it by that name" prints generate officer audit list --key db1/master
+
+run aes --name ledger --user db1
+run encrypts db1 ledger
+run "$quadhsm" backup create "$work/first"
+run key rotate ledger --purpose encrypt
+run "$quadhsm" backup create "$work/second"
+run key destroy ledger --yes
+run po key undelete db1/ledger
+check "FOLDER/NAME means all versions" key decrypt db1/ledger:v1 --in "$work/db1-ledger.cms"
+run key destroy ledger --yes
+run po key purge ledger --yes
+for backup in first second; do
+    run officer backup restore-key "$work/$backup" ledger --partition apps --recovery "$work/recovery"
+done
+run key destroy ledger:v2 --yes
+run key rotate ledger
+check "a restored version passes its purpose on" has_purpose ledger encrypt
+
+run openssl req -x509 -newkey ed25519 -nodes -subj /CN=db1 -keyout "$work/db1.key" -out "$work/db1.crt"
+run key import "$work/db1.crt" --label tls --id 07 --user db1
+run key generate --type ec:P-256 --label tls --id 07 --user db2
+run key destroy db1/tls --yes
+run key destroy db2/tls --yes
+run po key undelete db1/tls
+check "an equal CKA_ID brings back no key of another folder" prints 'db2/tls +private' po key deleted
 finish

@@ -65,12 +65,16 @@ static bool has_name(const struct audit_keys *keys, struct bytes name)
     return false;
 }
 
-/* An event has as much of a label and of a CKA_ID as an origin has. */
+/* An event has as much of a label and of a CKA_ID as an origin has, and no folder. */
 static unsigned cut_hits(struct keyref ref, const struct keyref_object *object)
 {
+    struct keyref_object placed = *object;
+
+    placed.folder = ref.folder;
+    ref.label.size = number_min(ref.label.size, ORIGIN_LABEL_SIZE_MAX);
     ref.text.size = number_min(ref.text.size, ORIGIN_LABEL_SIZE_MAX);
     ref.id_size = number_min(ref.id_size, ORIGIN_ID_SIZE_MAX);
-    return keyref_hits(&ref, object);
+    return keyref_hits(&ref, &placed);
 }
 
 /* The trail has no series. */
@@ -204,6 +208,16 @@ bool audit_keys_found_name(const struct audit_keys *keys)
     return keys->relabelled || keys->name_count > (has_name(keys, keys->ref.text) ? 1u : 0u);
 }
 
+/* The event of a missing right may have no object. It ends with the key's pattern in quotes. */
+static bool lacks_right_on(const Quadhsm__AuditEvent *event, struct bytes key)
+{
+    size_t length = strlen(event->details);
+    const char *before = length >= key.size + 2 ? event->details + length - key.size - 2 : NULL;
+
+    return event->error == QH_EPOLICY && before != NULL && (*before == '\'' || *before == '/') &&
+           memcmp(before + 1, key.base, key.size) == 0 && event->details[length - 1] == '\'';
+}
+
 /* A refused use or rotation has only the name that was asked for. */
 static bool asks_for_name(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
@@ -211,7 +225,7 @@ static bool asks_for_name(const struct audit_keys *keys, const Quadhsm__AuditEve
     struct bytes name = text_bytes(event->details);
 
     if (event->n_objects > 0 || strncmp(event->details, NAME_FIELD, strlen(NAME_FIELD)) != 0) {
-        return false;
+        return lacks_right_on(event, keys->ref.text);
     }
     name.base += strlen(NAME_FIELD);
     name.size = strcspn((const char *)name.base, "\"");

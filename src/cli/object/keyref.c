@@ -8,7 +8,6 @@
 
 #include "base/array.h"
 #include "base/cryptoki.h"
-#include "base/paste.h"
 #include "base/text.h"
 #include "cli/term/output.h"
 
@@ -16,85 +15,12 @@
 #define SHOWN_ID_SIZE_MAX 64u /* as in the lists of keys */
 #define BY_ID (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT | KEYREF_BY_SERIES)
 
-/* ---- texts ---- */
+/* ---- objects ---- */
 
 static bool is_same(struct bytes one, struct bytes other)
 {
     return one.size > 0 && bytes_compare(one, other) == 0;
 }
-
-/* Split @text at its first colon. Returns false if no valid name comes first. */
-static bool split(struct bytes text, struct bytes *ret_name, struct bytes *ret_rest)
-{
-    size_t size = 0;
-
-    while (size < text.size && text.base[size] != ':') {
-        size++;
-    }
-    if (size == 0 || !key_name_valid((struct bytes){text.base, size})) {
-        return false;
-    }
-    *ret_name = (struct bytes){text.base, size};
-    *ret_rest = (struct bytes){text.base + size, text.size - size};
-    return true;
-}
-
-/* Return N if @rest is @prefix and then N, and otherwise 0. */
-static uint32_t version_after(struct bytes rest, const char *prefix)
-{
-    uint32_t version = 0;
-
-    if (rest.size < strlen(prefix) || memcmp(rest.base, prefix, strlen(prefix)) != 0) {
-        return 0;
-    }
-    for (size_t i = strlen(prefix); i < rest.size; i++) {
-        if (rest.base[i] < '0' || rest.base[i] > '9' || version > KEY_VERSIONS_MAX) {
-            return 0;
-        }
-        version = 10 * version + (uint32_t)(rest.base[i] - '0');
-    }
-    return version;
-}
-
-void keyref_read(const char *text, struct keyref *ret_ref)
-{
-    const struct bytes folder = {(const uint8_t *)text, strcspn(text, "/")};
-    struct bytes name, rest;
-
-    *ret_ref = (struct keyref){.text = text_bytes(text)};
-    if (folder.size + 1 < ret_ref->text.size && key_name_is_folder(folder)) {
-        ret_ref->folder = folder;
-        ret_ref->label = text_bytes(text + folder.size + 1);
-    }
-    ret_ref->id_size = paste_id(text, ret_ref->id, sizeof ret_ref->id);
-    if (split(ret_ref->text, &name, &rest) && (rest.size == 0 || version_after(rest, ":v") > 0)) {
-        ret_ref->name = name;
-        ret_ref->version = version_after(rest, ":v");
-    }
-}
-
-void keyref_guess(struct keyref_object *object)
-{
-    const struct bytes suffix = text_bytes(KEY_NAME_SUFFIX);
-    struct bytes name, rest;
-
-    object->part = object->object_class == CKO_PUBLIC_KEY ? KEY_NAME_PUBLIC : KEY_NAME_KEY;
-    if (!split(object->label, &name, &rest)) {
-        return;
-    }
-    if (object->object_class == CKO_DATA) {
-        object->name = is_same(rest, suffix) ? name : object->name;
-    } else if (version_after(rest, ":v") > 0) {
-        object->name = name;
-        object->version = version_after(rest, ":v");
-    } else if (version_after(rest, ":hmac:v") > 0) {
-        object->name = name;
-        object->version = version_after(rest, ":hmac:v");
-        object->part = KEY_NAME_HMAC;
-    }
-}
-
-/* ---- objects ---- */
 
 bool keyref_is_head(const struct keyref_object *object)
 {
@@ -166,6 +92,7 @@ unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *objec
 {
     const struct bytes id = {ref->id, ref->id_size};
     bool by_name = is_same(ref->name, object->name) &&
+                   (ref->folder.size == 0 || is_same(ref->folder, object->folder)) &&
                    (ref->version == 0 || (is_version(object) && ref->version == object->version));
     bool by_object = is_same(id, (struct bytes){object->id, sizeof object->id}) ||
                      (has_other_id(object) &&
@@ -468,7 +395,10 @@ static bool is_companion(const struct keyref_set *set, struct keyref_object *con
     bool related = false;
 
     for (size_t i = 0; i < count; i++) {
-        if (is_of_pair(chosen[i]) && is_same(chosen[i]->key_id, object->key_id) &&
+        bool is_apart = chosen[i]->folder.size > 0 && object->folder.size > 0 &&
+                        !is_same(chosen[i]->folder, object->folder);
+
+        if (!is_apart && is_of_pair(chosen[i]) && is_same(chosen[i]->key_id, object->key_id) &&
             !(is_version(chosen[i]) && is_version(object) && !same_name(chosen[i], object))) {
             if (chosen[i]->object_class == object->object_class && !is_certificate(object)) {
                 return false;

@@ -143,6 +143,13 @@ static QH_RESULT note_removed(struct edits *edits, const struct object *part)
     if (amendment.object != NULL) {
         named_return_note(&amendment, part, room);
     }
+    /* A version that came from a backup has not told the name its purpose (imposed.h). */
+    if (amendment.object != NULL && named_part(part) == KEY_NAME_KEY &&
+        object_purpose(part) != PURPOSE_NONE &&
+        purpose_groups(object_purpose(amendment.object)) == PURPOSE_GROUPS_ALL &&
+        named_version(part) >= named_version(amendment.object)) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_PURPOSE, object_purpose(part));
+    }
     return edits_amend(edits, &amendment, NULL);
 }
 

@@ -37,6 +37,14 @@ static void create_with(CK_ULONG purpose, enum qh_err err)
 
 START_TEST(a_purpose_must_be_known_and_fit_the_key_and_all_nodes)
 {
+    struct template wrapping;
+
+    begin_token_key(&wrapping, "wrapping", false);
+    with_flag(&wrapping, CKA_WRAP, true);
+    with_flag(&wrapping, CKA_ENCRYPT, false);
+    with_flag(&wrapping, CKA_DECRYPT, false);
+    with_ulong(&wrapping, CKA_QUADHSM_PURPOSE, PURPOSE_ENCRYPT);
+    run_create(HSM_ROLE_CO, &wrapping, QH_ETEMPLATE);
     create_with(PURPOSE_NONE, QH_EATTRVALUE);
     create_with(PURPOSE_COUNT, QH_EATTRVALUE);
     create_with(PURPOSE_SIGN, QH_ETEMPLATE);
