@@ -3,7 +3,7 @@
 #
 #   release_install PODS [WORD=VALUE...]   founds the cluster; the words change `quadhsm cluster prepare`
 #   applications_start                     the pod "signer" uses the module, and "encrypter" uses Transit
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034
 # shellcheck source=tests/containers/kubernetes.sh
 . "$(dirname "${BASH_SOURCE[0]}")/kubernetes.sh"
 # shellcheck source=tests/lib/guide.sh
