@@ -38,7 +38,7 @@ machine_make() (
 if [ -z "${QH_MACHINE-}" ]; then
     need qemu-system-aarch64 cpio depmod mkfs.ext4
     unshare --net ip tuntap add arm mode tap 2>/dev/null || skip "a network of its own needs root and /dev/net/tun"
-    make_packages server aarch64 '-O2 -Werror'
+    make_packages server aarch64 '-O0 -Werror'
     check_server_files
     check "the RPM is for ARM64" prints '^aarch64$' rpm_query --qf '%{ARCH}'
     check "so is the .deb" prints '^arm64$' dpkg-deb -f "${rpm%/*}"/*.deb Architecture
@@ -71,7 +71,7 @@ quadhsmd --config /node.yaml &
 control='--control /data/arm/control.sock'
 while sleep 3 && kill -0 \$!; do
     case \$(quadhsm node status \$control --json | grep -o '"state": *"[a-z]*"') in
-    *uninitialized*) quadhsm node join \$control --token-file /token ;;
+    *uninitialized*) quadhsm node join \$control --token-file /token 2>&1 | cat ;; # A terminal would get a costly spinner.
     *ready*) echo "the node is ready with \$(grep Seccomp: /proc/\$!/status)" && wait ;;
     esac
 done
@@ -112,7 +112,8 @@ signs() { # LABEL
 }
 
 run network_make
-start_nodes
+start_pair
+run wait_for 60 key_is_made first rsa:2048
 run machine_prepare
 check "the ARM64 node joins" machine_boot
 [ "$failed" -eq 0 ] || finish
@@ -129,6 +130,6 @@ node_kill arm
 check "the node returns after a power cut" machine_boot
 run wait_for 60 key_is_made later ec:P-256
 node_kill beta
-check "alone, it signs with an RSA key from x86-64" wait_for 60 signs signers
+check "alone, it signs with an RSA key from x86-64" wait_for 60 signs first
 check "and with the new key" wait_for 60 signs mixed
 finish

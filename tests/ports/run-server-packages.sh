@@ -50,9 +50,10 @@ package_install() { # KIND VERSION
 
 make_cluster() {
     inside 'cp /usr/share/doc/quadhsm-node/examples/single.yaml /etc/quadhsm/node.yaml; systemctl start quadhsmd
-        quadhsm node init --cluster test --admin ops --out ops; echo "timeout_ms: 60000" >>ops/client.yaml' &&
+        quadhsm node init --cluster test --admin ops --out ops --password-file secret; echo "timeout_ms: 60000" >>ops/client.yaml' &&
         soon inside 'quadhsm partition create web' &&
-        inside 'quadhsm role init --role po --new-pin-file secret; quadhsm role init --role co --new-pin-file secret
+        inside 'quadhsm role init --role po --password-file secret --new-pin-file secret
+            quadhsm role init --role co --pin-file secret --new-pin-file secret
             quadhsm key generate --type ec:P-256 --label site; quadhsm backup secret --out recovery
             quadhsm client enroll keys1 --monitor --out /var/lib/quadhsm-issuer
             quadhsm client enroll gateway --gateway --partition web --out gateway
@@ -94,7 +95,7 @@ check_life() { # KIND: version 1 is installed
     node=$(pid_of quadhsmd) gateway=$(pid_of quadhsm-gateway)
     check "$1: the node is in its sandbox" inside "grep -E '^CapBnd:\s+0+$' /proc/$node/status; grep ' / ro,' /proc/$node/mountinfo"
     check "$1: needrestart leaves it alone" inside 'grep quadhsmd /etc/needrestart/conf.d/quadhsm-server.conf'
-    check "$1: a backup needs no /var/backups" inside 'rm -rf /var/backups; systemctl start quadhsm-backup; ls /var/backups/quadhsm/*'
+    check "$1: a backup is made" inside 'systemctl start quadhsm-backup || journalctl -u quadhsm-backup; rm /var/backups/quadhsm/*'
     check "$1: the refresh of issuers runs" refresh_runs
     run chmod 751 "$guest/etc/quadhsm"
     check "$1: an upgrade asks for a restart" prints 'still runs the former build' package_install "$1" 2
@@ -121,6 +122,7 @@ run system_make
 system_start systemd "$guest" --private-network
 run process_soon systemd inside 'systemctl is-active basic.target'
 
+run rm -r "$guest/var/backups" # as on Red Hat
 check "the RPM is installed on a fresh system" package_install rpm 1
 check "its services wait for a configuration" units_are is-active 'inactive inactive inactive inactive'
 check "it has made the users and their folders" prints '^root:755 quadhsm:700 quadhsm:700 quadhsm-gateway:700$' \

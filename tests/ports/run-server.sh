@@ -10,7 +10,7 @@
 unset LD_PRELOAD
 guest=$work/root
 
-# The program "inside" runs a command in the root, without capabilities. The mounts exist only for that command.
+# The program "inside" runs a command in the root, with no other capability than chroot. The mounts exist only for that command.
 make_root() {
     mkdir -p "$guest"/{dev,proc,tmp,usr/lib64,"$work"} && ln -s usr/lib64 "$guest/lib64" &&
         cp -a "$sysroot"/lib64/*.so* "$guest/usr/lib64" && cp -a "$client" "$guest/usr/local" &&
@@ -68,10 +68,12 @@ check_authorities() {
     done
 }
 
-# The drill finds the product as in a build folder. Its own programs would read the openssl.cnf.
+# The drill finds the product as in a build folder, and runs env. Its own programs would read the openssl.cnf.
 add_drill() (
     cross_make "$flags" tests/drill/qh-{drill,delay,flood,load} QH_PROGRAM_LDFLAGS='-pie -Wl,-rpath,/usr/local/lib/quadhsm'
-    install -D -t "$guest/build/tests/drill" "$built"/tests/drill/qh-{drill,delay,flood,load} &&
+    debian_libraries tools x86_64 coreutils
+    install -D -t "$guest/usr/bin" "$libraries/usr/bin/env" &&
+        install -D -t "$guest/build/tests/drill" "$built"/tests/drill/qh-{drill,delay,flood,load} &&
         ln -s /usr/local/{sbin/quadhsmd,bin/quadhsm{,-history}} "$guest/build" && ln -s /usr/local/lib/pkcs11 "$guest/build/.libs" &&
         rm "$guest/usr/lib/ssl/openssl.cnf"
 )
@@ -89,5 +91,7 @@ check_services
 check_authorities
 node_stop alpha
 run add_drill
-check "the drill passes" ./inside /build/tests/drill/qh-drill --quick --dir /tmp/drill
+./inside /build/tests/drill/qh-drill --quick --dir /tmp/drill # A check would show only the end of its report.
+check "the drill passes" test $? -eq 0
+[ "$failed" -eq 0 ] || cp "$guest/tmp/drill/flood/log" "$work/flood.log"
 finish
