@@ -35,7 +35,7 @@ tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=audit_event_put,--wrap=usage_event_describe,--wrap=trash_until_unix_s \
 	-Wl,--wrap=object_inherit,--wrap=view_origin_marks,--wrap=witnesses_check_token \
 	-Wl,--wrap=change_put,--wrap=parts_have_own_ids,--wrap=parts_remove,--wrap=parts_share \
-	-Wl,--wrap=trash_index_next,--wrap=view_named_key_of,--wrap=view_named_may \
+	-Wl,--wrap=trash_index_next,--wrap=view_named_key_of,--wrap=view_origin_may \
 	-Wl,--wrap=clock_monotonic_ms,--wrap=clock_monotonic_ns,--wrap=clock_unix_ms,--wrap=grace_watch \
 	-Wl,--wrap=password_check,--wrap=password_make,--wrap=signer_mechanism,--wrap=signer_verify \
 	-Wl,--wrap=lineage_add,--wrap=lineage_read,--wrap=pki_cert_life,--wrap=pki_fingerprint \

@@ -173,18 +173,18 @@ const struct view_object *__wrap_view_named_key_of(const struct view *view,
 }
 
 /* The linker cannot redirect this function's call of view_named_key_of(), which is in its file. */
-WRAPS(view_named_may);
-QH_RESULT __wrap_view_named_may(const struct view *view,
-                                const struct directory_partition *partition,
-                                const struct object *key, enum object_use use, bool was_newest,
-                                uint64_t now_unix_s, const char **ret_why)
+WRAPS(view_origin_may);
+QH_RESULT __wrap_view_origin_may(const struct view *view,
+                                 const struct directory_partition *partition,
+                                 const struct object *key, enum object_use use, bool was_newest,
+                                 uint64_t now_unix_s, const char **ret_why)
 {
     const struct view_object *head =
         out == GUARD_PARTS ? view_named_head_of(view, partition, key) : NULL;
     enum qh_err err;
 
     if (head == NULL) {
-        return __real_view_named_may(view, partition, key, use, was_newest, now_unix_s, ret_why);
+        return __real_view_origin_may(view, partition, key, use, was_newest, now_unix_s, ret_why);
     }
     err = named_may(head->object, key, use, was_newest, ret_why);
     return err == QH_OK ? lifecycle_may(key, use, now_unix_s, ret_why) : err;

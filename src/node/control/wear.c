@@ -8,6 +8,7 @@
 #include "hsm/object_origin.h"
 #include "node/control/trash.h"
 #include "node/view/view_named.h"
+#include "node/view/view_origin.h"
 #include "wire/frame.h"
 
 #define COUNT "j"
@@ -229,8 +230,8 @@ const struct view_object *wear_find_encrypting(const struct node *node,
 
     if (key == NULL ||
         (!object_flag(key->object, CKA_ENCRYPT) && !object_flag(key->object, CKA_WRAP)) ||
-        view_named_may(node->view, partition, key->object, OBJECT_ENCRYPT, false,
-                       node_unix_ms(node) / 1000u, &why) != QH_OK) {
+        view_origin_may(node->view, partition, key->object, OBJECT_ENCRYPT, false,
+                        node_unix_ms(node) / 1000u, &why) != QH_OK) {
         return NULL;
     }
     return key;

@@ -184,9 +184,9 @@ static QH_RESULT check_state(const struct question *question)
                       message->use->version == 0;
     bool signs = question->purpose != PURPOSE_NONE && decrypts_raw(question->wish);
 
-    return view_named_may(request->node->view, question->partition, question->key,
-                          signs ? OBJECT_SIGN : question->wish->use, was_newest,
-                          node_unix_ms(request->node) / 1000u, question->why);
+    return view_origin_may(request->node->view, question->partition, question->key,
+                           signs ? OBJECT_SIGN : question->wish->use, was_newest,
+                           node_unix_ms(request->node) / 1000u, question->why);
 }
 
 /* An officer trusts a secret key to wrap others because it cannot open what it has wrapped. A key

@@ -6,7 +6,6 @@
 #include "base/assert.h"
 #include "base/explain.h"
 #include "hsm/lifecycle.h"
-#include "node/view/view_origin.h"
 
 const struct view_object *view_named_head(const struct view *view,
                                           const struct directory_partition *partition,
@@ -98,9 +97,9 @@ static QH_RESULT judge_state(const struct object *key, bool has_name, enum objec
     return lifecycle_may(key, use, now_unix_s, ret_why);
 }
 
-static QH_RESULT judge_one(const struct view *view, const struct directory_partition *partition,
-                           const struct object *key, enum object_use use, bool was_newest,
-                           uint64_t now_unix_s, const char **ret_why)
+QH_RESULT view_named_may(const struct view *view, const struct directory_partition *partition,
+                         const struct object *key, enum object_use use, bool was_newest,
+                         uint64_t now_unix_s, const char **ret_why)
 {
     const struct view_object *head = view_named_head_of(view, partition, key);
     const struct view_object *owner = view_named_key_of(view, partition->id, key);
@@ -110,27 +109,4 @@ static QH_RESULT judge_one(const struct view *view, const struct directory_parti
         err = judge_state(owner->object, head != NULL, use, now_unix_s, ret_why);
     }
     return err == QH_OK ? judge_state(key, head != NULL, use, now_unix_s, ret_why) : err;
-}
-
-QH_RESULT view_named_may(const struct view *view, const struct directory_partition *partition,
-                         const struct object *key, enum object_use use, bool was_newest,
-                         uint64_t now_unix_s, const char **ret_why)
-{
-    enum qh_err err = judge_one(view, partition, key, use, was_newest, now_unix_s, ret_why);
-    struct origins origins;
-
-    object_origins(key, &origins);
-    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
-        const struct view_object *found = view_object(view, partition->id, origins.list[i].id);
-
-        if (found != NULL) {
-            err = judge_one(view, partition, found->object, use, false, now_unix_s, ret_why);
-        } else {
-            struct tombstone remains =
-                view_origin_remains(view, partition->id, key, origins.list[i].id);
-
-            err = tombstone_may(&remains, use, now_unix_s, ret_why);
-        }
-    }
-    return err;
 }

@@ -1,5 +1,5 @@
 /* Finds names and their versions (hsm/named.h) in the view, and judges a key by its state, its
- * version, its name and its origins as they are now. Thread: any, inside view_enter(). */
+ * version and its name as they are now. Thread: any, inside view_enter(). */
 #ifndef QH_NODE_VIEW_VIEW_NAMED_H
 #define QH_NODE_VIEW_VIEW_NAMED_H
 
@@ -27,9 +27,9 @@ const struct view_object *view_named_head_of(const struct view *view,
                                              const struct directory_partition *partition,
                                              const struct object *key);
 
-/* lifecycle_may() and named_may() for @key and each of its origins or their tombstones, so that no
- * copy outlives a restriction. A part is also judged by the key of its version, because an older
- * node changes only that one. Errors: QH_EKEYUSE, with *ret_why. */
+/* lifecycle_may() and named_may() for @key alone; view_origin_may() adds its origins. A part is
+ * also judged by the key of its version, because an older node changes only that one.
+ * Errors: QH_EKEYUSE, with *ret_why. */
 QH_RESULT view_named_may(const struct view *view, const struct directory_partition *partition,
                          const struct object *key, enum object_use use, bool was_newest,
                          uint64_t now_unix_s, const char **ret_why);

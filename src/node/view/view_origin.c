@@ -91,6 +91,29 @@ struct tombstone view_origin_remains(const struct view *view,
     return remains;
 }
 
+QH_RESULT view_origin_may(const struct view *view, const struct directory_partition *partition,
+                          const struct object *key, enum object_use use, bool was_newest,
+                          uint64_t now_unix_s, const char **ret_why)
+{
+    enum qh_err err = view_named_may(view, partition, key, use, was_newest, now_unix_s, ret_why);
+    struct origins origins;
+
+    object_origins(key, &origins);
+    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
+        const struct view_object *found = view_object(view, partition->id, origins.list[i].id);
+
+        if (found != NULL) {
+            err = view_named_may(view, partition, found->object, use, false, now_unix_s, ret_why);
+        } else {
+            struct tombstone remains =
+                view_origin_remains(view, partition->id, key, origins.list[i].id);
+
+            err = tombstone_may(&remains, use, now_unix_s, ret_why);
+        }
+    }
+    return err;
+}
+
 static unsigned marks_of_destroyed(const struct view *view, const uint8_t *partition,
                                    const uint8_t *id)
 {

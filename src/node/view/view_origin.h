@@ -30,6 +30,12 @@ struct tombstone view_origin_remains(const struct view *view,
                                      const uint8_t partition[PARTITION_ID_SIZE],
                                      const struct object *copy, const uint8_t id[OBJECT_ID_SIZE]);
 
+/* view_named_may() for @key and each of its origins or their tombstones, so that no copy outlives a
+ * restriction. Errors: QH_EKEYUSE, with *ret_why. */
+QH_RESULT view_origin_may(const struct view *view, const struct directory_partition *partition,
+                          const struct object *key, enum object_use use, bool was_newest,
+                          uint64_t now_unix_s, const char **ret_why);
+
 /* The marks of @object, of its version and of all its origins: bits of enum object_mark. */
 unsigned view_origin_marks(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
                            const struct object *object);

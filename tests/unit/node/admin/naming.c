@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "node/control/trash_index.h"
 #include "node/view/view_named.h"
+#include "node/view/view_origin.h"
 
 #define OP(name, partition, descriptor) \
     begin_message(QUADHSM__REQUEST__OP_##name, &quadhsm__##descriptor##__descriptor, partition)
@@ -470,8 +471,8 @@ bool naming_may(struct naming_id id, enum object_use use)
 
     ck_assert_ptr_nonnull(key);
     view_enter();
-    err = view_named_may(fixture.node.view, fixture_partition(3), key, use, false,
-                         node_unix_ms(&fixture.node) / 1000u, &why);
+    err = view_origin_may(fixture.node.view, fixture_partition(3), key, use, false,
+                          node_unix_ms(&fixture.node) / 1000u, &why);
     view_leave();
     return err == QH_OK;
 }
