@@ -90,7 +90,8 @@ static CKR_RESULT encrypt_with_new_iv(struct session *session, struct operation 
 {
     struct mechanism *mechanism = &operation->mechanism;
     struct objects_value *key = operation->key;
-    bool node_can = mechanism->params.iv_size == MECH_OWN_IV_SIZE && MECH_OWN_IV_SIZE + size <= USE_DATA_SIZE_MAX;
+    bool node_can = mechanism->params.iv_size == MECH_OWN_IV_SIZE &&
+                    MECH_OWN_IV_SIZE + size <= USE_DATA_SIZE_MAX;
     bool prefers_node = quadhsm_object_attribute(key->object, CKA_QUADHSM_PURPOSE) != NULL ||
                         atomic_load(&key->needs_node_iv);
     size_t made = 0;

@@ -33,7 +33,7 @@ def call(name: str, *arguments: object) -> None:
 
 def find(kind: int, label: bytes) -> int:
     key, count = c_ulong(), c_ulong()
-    template = (Triple * 2)((CKA_CLASS, bytes(c_ulong(kind)), ctypes.sizeof(c_ulong)), (CKA_LABEL, label, len(label)))
+    template = (Triple * 2)(Triple(CKA_CLASS, bytes(c_ulong(kind)), ctypes.sizeof(c_ulong)), Triple(CKA_LABEL, label, len(label)))
     call("C_FindObjectsInit", session, template, 2)
     call("C_FindObjects", session, byref(key), 1, byref(count))
     call("C_FindObjectsFinal", session)
@@ -72,7 +72,7 @@ def compare(what: str, measure: Callable[[], float]) -> None:
         call("C_LoginUser", session, CKU_USER, password, len(password), user, len(user))
         figures[user].append(measure())
         call("C_Logout", session)
-    unlimited, limited = map(statistics.median, figures.values())
+    unlimited, limited = (statistics.median(each) for each in figures.values())
     print(f"{what}: {unlimited:.0f} unlimited, {limited:.0f} with 32 rights, ratio {limited / unlimited:.3f}")
 
 

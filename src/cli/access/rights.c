@@ -9,7 +9,7 @@
 #include "cli/access/rights_show.h"
 
 #define ATTEMPTS_MAX 32u /* Each attempt fails only because another change has succeeded. */
-#define FILE_SIZE_MAX 65536u
+#define RIGHTS_FILE_SIZE_MAX 65536u
 
 static const char doing[] = "changing the rights";
 
@@ -227,20 +227,20 @@ static int run_revoke(struct cli *cli)
 
 static QH_RESULT load_file(const char *path, struct edit *edit, const char **ret_why)
 {
-    MEMORY_SCOPED char *text = malloc(FILE_SIZE_MAX + 1);
+    MEMORY_SCOPED char *text = malloc(RIGHTS_FILE_SIZE_MAX + 1);
     json_error_t error;
     size_t size = 0;
     enum qh_err err =
-        text != NULL ? file_read_into(path, text, FILE_SIZE_MAX + 1, &size) : QH_ENOMEM;
+        text != NULL ? file_read_into(path, text, RIGHTS_FILE_SIZE_MAX + 1, &size) : QH_ENOMEM;
 
     if (err != QH_OK) {
         *ret_why = strerror(errno);
         return err;
     }
-    if (size > FILE_SIZE_MAX) {
+    if (size > RIGHTS_FILE_SIZE_MAX) {
         return explain_limit(ret_why,
                              "a file of rights has at most %u bytes: give those of one user",
-                             FILE_SIZE_MAX);
+                             RIGHTS_FILE_SIZE_MAX);
     }
     edit->file = json_loadb(text, size, JSON_REJECT_DUPLICATES, &error);
     if (edit->file == NULL) {

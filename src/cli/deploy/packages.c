@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/explain.h"
 #include "base/os/fd.h"
 #include "base/text.h"
 #include "cli/deploy/scripts.h"
@@ -142,8 +143,11 @@ static QH_RESULT add_file(DIR *directory, const char *folder, struct deploy_pack
                     "has packages of several builds; keep only the packages of one build in it");
     }
     if (packages->count == DEPLOY_PACKAGES_MAX) {
-        return fail(ret_error, QH_ELIMIT, folder,
-                    "has too many packages; keep only those for the processors of your hosts");
+        return fail(
+            ret_error, QH_ELIMIT, folder,
+            explain_text(
+                "has more than %u packages; keep only those for the processors of your hosts",
+                DEPLOY_PACKAGES_MAX));
     }
     package->fd = openat(dirfd(directory), package->file, O_RDONLY | O_CLOEXEC | O_NOCTTY);
     if (package->fd < 0 || fstat(package->fd, &about) != 0 || !S_ISREG(about.st_mode)) {
