@@ -232,6 +232,8 @@ START_TEST(each_flag_and_restriction_has_a_rule_for_twins)
         CKA_ALLOWED_MECHANISMS,
         /* The node passes this flag on to each key that is made from an exposed one. */
         CKA_QUADHSM_EXPOSED,
+        /* A key with a purpose has no twins, and only unlimited users make them of other keys. */
+        CKA_QUADHSM_PURPOSE, CKA_QUADHSM_FOLDER,
         /* These describe one object or its name, and restrict no use of its bytes. */
         CKA_TOKEN, CKA_DESTROYABLE, CKA_QUADHSM_WITH_HMAC, CKA_LOCAL, CKA_ALWAYS_SENSITIVE,
         CKA_NEVER_EXTRACTABLE};
