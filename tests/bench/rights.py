@@ -14,7 +14,7 @@ from collections.abc import Callable
 from ctypes import byref, c_ulong
 from pathlib import Path
 
-ROUNDS, CALLS = 5, 1000
+ROUNDS, CALLS = 5, 300
 CKA_CLASS, CKA_LABEL, CKO_PRIVATE_KEY, CKO_SECRET_KEY, CKM_ECDSA, CKU_USER, CKF_SERIAL_SESSION = 0, 3, 3, 4, 0x1041, 1, 4
 module, password = ctypes.CDLL(sys.argv[1]), sys.argv[2].encode()
 session = c_ulong()

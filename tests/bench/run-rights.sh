@@ -21,14 +21,16 @@ for number in {10..40}; do
     rights+=(--allow "use:man$number*")
 done
 run cluster_single
+echo "timeout_ms: 60000" >>"$QUADHSM_CONFIG" # The first calls under callgrind take seconds.
 run partition_make apps
 run user_add unlimited
 run user_add limited "${rights[@]}" --allow 'sign:many-*'
 run key generate --type ec:P-256 --label many-signatures
 
+# Only the work on requests counts, because polling and timers depend on how long the run takes.
 node_stop alpha
 process_start alpha valgrind --tool=callgrind --instr-atstart=no --vgdb-poll=100 --callgrind-out-file="$work/callgrind" \
-    "$bin/quadhsmd" --config "$work/alpha.yaml"
+    --toggle-collect=request_submit "$bin/quadhsmd" --config "$work/alpha.yaml"
 run wait_for 300 node_is_ready alpha
 measure sign "${node_pid[alpha]}" "$work" || exit 1
 
