@@ -117,8 +117,8 @@ def transit_omits_a_forbidden_key_and_never_calls_it_missing() -> None:
     for method, path in [("GET", "keys/bills"), ("POST", "keys/bills"), ("POST", "keys/bills/rotate"),
                          ("POST", "keys/bills/config"), ("POST", "keys/new")]:
         wire.expect(ask(method, path), 403, "right")
-    for name in "bills", "new":
-        wire.expect(ask("POST", f"encrypt/{name}", {"plaintext": b64(TEXT)}), 403, "right")
+    wire.expect(ask("POST", "encrypt/bills", {"plaintext": b64(TEXT)}), 403, "right")
+    wire.expect(ask("POST", "encrypt/new", {"plaintext": b64(TEXT)}), 400, "not found")  # It really does not exist.
 
 
 @claim

@@ -18,7 +18,7 @@ move() { # NODE BUILD
 
 # An old node ignores the fields that it does not know, and so could make an unlimited user or an ordinary key.
 all_waits() { # WHEN
-    local why='[uU]pgrade|older|format'
+    local why='[uU]pgrade|older|format|all nodes must run the new version'
 
     check_refused "$1, a grant is refused" 1 "$why" po rights grant clerk encrypt orders --yes
     check_refused "and a limited user" 1 "$why" user_add early --allow encrypt:orders
