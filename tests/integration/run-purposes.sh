@@ -139,7 +139,7 @@ for words in 'show k-data' 'show k-data:v2' 'show 01' 'versions k-data' 'public 
     check_refused "key $words does not deny the key" 1 'db1 has no right' as db1 $words
 done
 check "a foreign key does not keep its label from a folder" prints 'k-mac .* db1' as db1 generate --type aes:256 --label k-mac
-check "the user's own folder wins, with a warning" prints 'in the folder db1, and not in db2' \
+check_refused "a user makes no key for another folder" 1 'folder of its user' \
     as db1 generate --type aes:256 --label mine --folder db2
 run key generate --type ec:P-256 --name given --folder db1
 check "a key is made for a folder" as db1 sign given --in secret --out given.sig

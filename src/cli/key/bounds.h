@@ -21,8 +21,7 @@ int keybounds_require(struct cli *cli);
 enum purpose keybounds_purpose(const struct cli *cli);
 /* Add the options to the template of a new object, which already has its uses. */
 void keybounds_add(const struct cli *cli, uint64_t object_class, struct attrlist *template);
-/* Warn if @object differs from the options. It may have existed before, and a user's own folder
- * and the folder of a name take precedence. */
+/* Warn if an imported @object differs from the options, because it has existed before. */
 void keybounds_warn(const struct cli *cli, const struct quadhsm_object *object);
 
 #endif

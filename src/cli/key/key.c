@@ -187,7 +187,6 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     if (keyinfo_object_stops_libp11(objects[0])) {
         keyinfo_warn_libp11(&cli->output);
     }
-    keybounds_warn(cli, objects[count - 1]);
     quadhsm_object_free(objects[0]);
     quadhsm_object_free(objects[1]);
     return EXIT_DONE;
