@@ -37,8 +37,8 @@ static json_t *key_json(const Quadhsm__KeptInfo *info)
         (void)json_object_set_new(json, "name_id",
                                   cli_json_hex(info->series.data, info->series.len));
     }
-    if (info->name[0] != '\0') {
-        (void)json_object_set_new(json, "folder", cli_json_text(info->name));
+    if (info->folder[0] != '\0') {
+        (void)json_object_set_new(json, "folder", cli_json_text(info->folder));
     }
     return returned_describe(info, json);
 }
@@ -101,7 +101,7 @@ static QH_RESULT add_described(struct keyref_set *set, Quadhsm__KeptInfo *info)
     struct keyref_object object = {.object_class = info->object_class,
                                    .label = text_bytes(info->label),
                                    .key_id = wire_span(info->id),
-                                   .folder = text_bytes(info->name),
+                                   .folder = text_bytes(info->folder),
                                    .until_unix_s = info->until_unix_s,
                                    .version = info->version,
                                    .part = (enum key_name_part)info->part,

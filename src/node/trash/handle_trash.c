@@ -90,7 +90,7 @@ static QH_RESULT add_folder(const struct object *object, Quadhsm__KeptInfo *info
     char *text = folder.size > 0 ? wire_zalloc(folder.size + 1) : NULL;
 
     if (text != NULL) {
-        info->name = memcpy(text, folder.base, folder.size);
+        info->folder = memcpy(text, folder.base, folder.size);
     }
     return text != NULL || folder.size == 0 ? QH_OK : QH_ENOMEM;
 }
