@@ -6,7 +6,8 @@
  * belongs to a token and is valid on every node. The library keeps a ticket for it, not the PIN.
  *
  * Most programs need only quadhsm_open(), quadhsm_token_open_name(), quadhsm_login(),
- * quadhsm_find_key() and quadhsm_sign(). doc/examples/sign.c is such a program.
+ * quadhsm_find_key() and quadhsm_sign(). doc/examples/sign.c is such a program. A program with an
+ * event loop finds calls that do not block in quadhsm_queue.h.
  *
  * Every function that can fail returns an enum quadhsm_error, which is 0 on success. It changes its
  * out-parameters (ret_...) only on success, except *ret_size with EROOM. quadhsm_error_detail()
@@ -55,7 +56,8 @@ enum quadhsm_error {
     QUADHSM_EUNKNOWN = 13, /* sent, but no answer came: the change may have happened */
     QUADHSM_ETIMEOUT = 14,
     QUADHSM_EBUSY = 15,
-    QUADHSM_ECONN = 17, /* no node can be reached */
+    QUADHSM_ECANCELED = 16, /* by quadhsm_cancel() */
+    QUADHSM_ECONN = 17,     /* no node can be reached */
     QUADHSM_ETLS = 18,
     QUADHSM_EPERM = 22,
     QUADHSM_EREFUSED = 23,

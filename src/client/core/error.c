@@ -20,6 +20,7 @@ SAME(EEXIST);
 SAME(EUNKNOWN);
 SAME(ETIMEOUT);
 SAME(EBUSY);
+SAME(ECANCELED);
 SAME(ECONN);
 SAME(ETLS);
 SAME(EPERM);
@@ -71,9 +72,10 @@ static _Thread_local unsigned retry_after_ms;
 static _Thread_local uint64_t reasons;
 _Static_assert(DETAIL_REASON_COUNT <= 64, "each reason has a bit");
 
+/* A stopping node also cancels requests, but error_public() reports that as a lost connection. */
 const char *quadhsm_error_message(int error)
 {
-    return err_message((enum qh_err)error);
+    return error == QUADHSM_ECANCELED ? "the call was canceled" : err_message((enum qh_err)error);
 }
 
 const char *quadhsm_error_detail(void)
