@@ -117,8 +117,8 @@ static void ticket_ended(struct quadhsm_token *token, const struct client_ticket
     }
 }
 
-static void lend_ticket(struct quadhsm_token *token, Quadhsm__Request *request,
-                        struct client_ticket *ret_ticket)
+void token_lend_ticket(struct quadhsm_token *token, Quadhsm__Request *request,
+                       struct client_ticket *ret_ticket)
 {
     handle_lock(token->handle);
     *ret_ticket = token->login.ticket;
@@ -131,9 +131,8 @@ static void lend_ticket(struct quadhsm_token *token, Quadhsm__Request *request,
     request->ticket_left_ms = tickets_left_ms(ret_ticket);
 }
 
-/* @err is the result of the call. */
-static void take_ticket_back(struct quadhsm_token *token, Quadhsm__Request *request,
-                             struct client_ticket *ticket, enum qh_err err)
+void token_take_ticket_back(struct quadhsm_token *token, Quadhsm__Request *request,
+                            struct client_ticket *ticket, enum qh_err err)
 {
     request->partition = request->ticket = (ProtobufCBinaryData){0};
     if (err == QH_ETICKET && ticket->ticket_size > 0) {
@@ -149,23 +148,23 @@ QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
     Quadhsm__Response *response;
     enum qh_err err;
 
-    lend_ticket(token, request, &ticket);
+    token_lend_ticket(token, request, &ticket);
     err = client_call(token->handle, request, &response);
     if (err == QH_OK && ret_response != NULL) {
         *ret_response = response;
     } else if (err == QH_OK) {
         wire_message_free(&response->base);
     }
-    take_ticket_back(token, request, &ticket, err);
+    token_take_ticket_back(token, request, &ticket, err);
     return err;
 }
 
 void token_call_ahead(struct quadhsm_token *token, struct token_ahead *ahead)
 {
-    lend_ticket(token, &ahead->request, &ahead->ticket);
+    token_lend_ticket(token, &ahead->request, &ahead->ticket);
     ahead->call = client_call_ahead(token->handle, &ahead->request);
     if (ahead->call == NULL) {
-        take_ticket_back(token, &ahead->request, &ahead->ticket, QH_OK);
+        token_take_ticket_back(token, &ahead->request, &ahead->ticket, QH_OK);
     }
 }
 
@@ -175,7 +174,7 @@ QH_RESULT token_call_collect(struct quadhsm_token *token, struct token_ahead *ah
     enum qh_err err = client_call_collect(ahead->call, ret_response);
 
     ahead->call = NULL;
-    take_ticket_back(token, &ahead->request, &ahead->ticket, err);
+    token_take_ticket_back(token, &ahead->request, &ahead->ticket, err);
     return err;
 }
 
@@ -184,7 +183,7 @@ void token_call_cancel(struct quadhsm_token *token, struct token_ahead *ahead)
     if (ahead->call != NULL) {
         client_call_cancel(ahead->call);
         ahead->call = NULL;
-        take_ticket_back(token, &ahead->request, &ahead->ticket, QH_OK);
+        token_take_ticket_back(token, &ahead->request, &ahead->ticket, QH_OK);
     }
 }
 

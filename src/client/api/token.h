@@ -21,6 +21,13 @@
 QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
                      Quadhsm__Response **ret_response);
 
+/* The steps that token_call() adds before and after a call whose result is @err. In between,
+ * @request borrows from the ticket. */
+void token_lend_ticket(struct quadhsm_token *token, Quadhsm__Request *request,
+                       struct client_ticket *ret_ticket);
+void token_take_ticket_back(struct quadhsm_token *token, Quadhsm__Request *request,
+                            struct client_ticket *ticket, enum qh_err err);
+
 /* token_call() in two halves, as client_call_ahead() describes. The caller fills in @request. */
 struct token_ahead {
     Quadhsm__Request request;

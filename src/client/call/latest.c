@@ -140,9 +140,7 @@ static enum qh_err ask_majority(void *data)
     return question->result.err;
 }
 
-/* Returns until when a request that has had the answer @first may wait for a majority, or 0 if that
- * would be in vain. */
-static uint64_t repeat_end_ms(struct quadhsm *handle, const struct call_result *first)
+uint64_t latest_repeat_end_ms(struct quadhsm *handle, uint64_t expiry_ms)
 {
     uint64_t now_ms = clock_monotonic_ms(), farthest_ms = 0;
     bool has_leader;
@@ -157,8 +155,8 @@ static uint64_t repeat_end_ms(struct quadhsm *handle, const struct call_result *
     if (!has_leader || now_ms < mine.pause_ms) {
         return 0;
     }
-    return number_min(first->expiry_ms, now_ms + number_max(insisted_ms, LATEST_WAIT_MS) +
-                                            FAR_ROUND_TRIPS * farthest_ms);
+    return number_min(expiry_ms, now_ms + number_max(insisted_ms, LATEST_WAIT_MS) +
+                                     FAR_ROUND_TRIPS * farthest_ms);
 }
 
 /* Returns true if question->result is a majority's answer. Otherwise this thread's error stays that
@@ -169,7 +167,7 @@ static bool repeat(struct question *question, const struct call_result *first)
     char detail[ERROR_DETAIL_ROOM], node[NODE_NAME_LENGTH_MAX + 1];
     uint64_t begun_ms = clock_monotonic_ms(), now_ms;
 
-    question->end_ms = repeat_end_ms(question->handle, first);
+    question->end_ms = latest_repeat_end_ms(question->handle, first->expiry_ms);
     if (question->end_ms <= begun_ms) {
         return false;
     }
@@ -189,15 +187,19 @@ static bool repeat(struct question *question, const struct call_result *first)
 
 /* ---- reading the mark ---- */
 
+void latest_warn(const char *operation, const char *node, enum qh_err err)
+{
+    notice_warning("request %s: node %s says \"%s\", but no majority of the voters has "
+                   "confirmed that; run `quadhsm cluster status`",
+                   operation, node, err_message(err));
+}
+
 /* Returns true if an unconfirmed "no" with the error @err goes to the caller as it is. */
 static bool lets_pass(const Quadhsm__Request *request, enum qh_err err)
 {
     mine.doubt = true;
     if (insisted_ms == 0) {
-        notice_warning("request %s: node %s says \"%s\", but no majority of the voters has "
-                       "confirmed that; run `quadhsm cluster status`",
-                       kind_name(request), quadhsm_last_node(),
-                       err_message(err == QH_OK ? QH_ENOTFOUND : err));
+        latest_warn(kind_name(request), quadhsm_last_node(), err == QH_OK ? QH_ENOTFOUND : err);
         return true;
     }
     return keeps_key_refusals && (err == QH_EKEYUSE || err == QH_EKEYTYPE || err == QH_EMECHANISM);
@@ -222,13 +224,18 @@ static void withhold(struct call_result *result)
     result->err = QH_ENOQUORUM;
 }
 
+bool latest_doubts_use(Quadhsm__Use *use, enum qh_err err, Quadhsm__Basis basis)
+{
+    return err != QH_OK && basis != QUADHSM__BASIS__BASIS_CONFIRMED &&
+           basis_is_no(&(Quadhsm__Request){.op_case = QUADHSM__REQUEST__OP_USE, .use = use}, err,
+                       NULL);
+}
+
 /* A node hands an item back with QH_EAPPROVAL, so that the client sends it by itself. */
 static bool is_unconfirmed_no(const Quadhsm__UseItem *item, const Quadhsm__UseResult *result)
 {
-    return result->error != QH_OK && result->error != QH_EAPPROVAL &&
-           result->basis != QUADHSM__BASIS__BASIS_CONFIRMED &&
-           basis_is_no(&(Quadhsm__Request){.op_case = QUADHSM__REQUEST__OP_USE, .use = item->use},
-                       (enum qh_err)result->error, NULL);
+    return result->error != QH_EAPPROVAL &&
+           latest_doubts_use(item->use, (enum qh_err)result->error, result->basis);
 }
 
 /* Put the @newer results in the @places of result->response. A received message cannot give up or

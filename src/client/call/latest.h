@@ -58,4 +58,14 @@ QH_RESULT latest_ask(enum qh_err (*ask)(void *data), void *data);
  * process insists, and otherwise @err. */
 QH_RESULT latest_doubt(enum qh_err err);
 
+/* ---- The steps of the rule, for a caller that cannot wait in a function. ---- */
+
+/* Returns true if @err is a "no" to @use that no majority has confirmed. */
+bool latest_doubts_use(Quadhsm__Use *use, enum qh_err err, Quadhsm__Basis basis);
+/* Returns until when a call that expires at @expiry_ms may wait for a majority, or 0 if that would
+ * be in vain. */
+uint64_t latest_repeat_end_ms(struct quadhsm *handle, uint64_t expiry_ms);
+/* Log that the unconfirmed "no" of @node goes to the application. */
+void latest_warn(const char *operation, const char *node, enum qh_err err);
+
 #endif

@@ -12,7 +12,6 @@
 #include "client/core/notice.h"
 #include "wire/frame.h"
 
-_Static_assert(FAILOVER_ATTEMPTS_MAX <= SHARED_CHANNEL_WAITS_MAX, "one wait covers all attempts");
 _Static_assert(ATTEMPT_PING_MIN_MS > CHANNEL_WAIT_MS + 1, "the first wait can use channel_wait()");
 
 /* Take the lock for a report about @endpoint. Returns the time of its next probe. */

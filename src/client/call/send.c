@@ -42,6 +42,7 @@ static bool take_channel(struct call *call, size_t slot)
         .alone = terms->traits.bulky,
         .young = call->policy.attempts[slot].cause == ATTEMPT_REDIAL,
         .crowd = terms->has_deadline || link->endpoint->health.round_trip_ms >= HEDGE_FAR_MS,
+        .spread = terms->traits.kind == HEDGE_USE_MANY,
     };
     enum attempt_connection connection = ATTEMPT_NEW;
     uint64_t now_ms = clock_monotonic_ms();

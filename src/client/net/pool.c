@@ -54,8 +54,8 @@ struct shared_channel *pool_take(struct pool *pool, const struct pool_wish *wish
         struct shared_channel *shared = pool->list[i];
 
         if (is_fit(shared, wish, now_ms) &&
-            (best == NULL ||
-             is_better(shared_channel_note(shared), shared_channel_note(best), empty))) {
+            (best == NULL || is_better(shared_channel_note(shared), shared_channel_note(best),
+                                       empty || wish->spread))) {
             best = shared;
         }
     }

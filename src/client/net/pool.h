@@ -31,6 +31,9 @@ struct pool_wish {
     bool alone;
     bool young; /* only a channel that is not aged */
     bool crowd; /* there is no time for a new channel, so up to POOL_CROWD_MAX calls share one */
+    /* The request is a batch already. It takes the emptiest channel, because each channel occupies
+     * only one thread of the node. */
+    bool spread;
 };
 
 /* A channel for one more call, or NULL if a new one must be opened. *ret_fresh is true if the

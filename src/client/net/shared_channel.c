@@ -15,6 +15,7 @@
 #define LOOK_NS 50000u     /* how long a thread looks for its answer before it sleeps */
 #define HOLD_NS 1000000u   /* how long after answers new frames are left to the woken threads */
 #define WAKEUPS_LACK_MS 5u /* how long a thread polls that nothing can wake */
+#define SOCKETS_MAX 255u   /* in one poll, as on Windows; further channels wait for their turn */
 
 struct shared_channel {
     struct channel *channel; /* which owns this */
@@ -433,78 +434,97 @@ static void wait_for_one(struct exchange *exchange, uint64_t until_ms)
     unlock(shared);
 }
 
-/* From now on whatever happens to the exchange ends a poll() of @fd or of @wakeup. */
-static void attend(struct exchange *exchange, int wakeup, struct socket_poll *ret_fd)
+/* From now on, whatever happens to the exchange ends a poll() of @wakeup. Returns true if the
+ * exchange is the reader. Its thread must then also poll *ret_fd. */
+static bool attend(struct exchange *exchange, int wakeup, struct socket_poll *ret_fd)
 {
     struct shared_channel *shared = exchange->shared;
+    bool reads;
 
-    *ret_fd = (struct socket_poll){.fd = -1};
     lock(shared);
     if (shared->reader == NULL && is_waiting(exchange)) {
         shared->reader = exchange;
     }
-    if (shared->reader == exchange) {
-        ret_fd->fd = channel_fd(shared->channel);
-        ret_fd->events = events(shared);
+    reads = shared->reader == exchange;
+    if (reads) {
+        *ret_fd = (struct socket_poll){.fd = channel_fd(shared->channel), .events = events(shared)};
     }
     exchange->wakeup = wakeup;
     exchange->sleep = EXCHANGE_POLLS;
     unlock(shared);
+    return reads;
 }
 
-static void leave(struct exchange *exchange)
+static void leave(struct exchange *exchange, bool ready)
 {
     struct shared_channel *shared = exchange->shared;
 
     lock(shared);
     exchange->sleep = EXCHANGE_AWAKE;
+    if (ready) {
+        receive_all(shared);
+    }
     if (shared->reader == exchange) {
         pass_on(shared);
     }
     unlock(shared);
 }
 
+void shared_channel_poll(struct exchange *const exchanges[], size_t count, int wakeup,
+                         uint64_t until_ms)
+{
+    struct socket_poll fds[SOCKETS_MAX + 1];
+    struct exchange *readers[SOCKETS_MAX];
+    int timeout_ms = poll_ms(clock_monotonic_ms(), until_ms);
+    size_t attended = 0, sockets = 0;
+
+    for (; attended < count && sockets < SOCKETS_MAX; attended++) {
+        if (attend(exchanges[attended], wakeup, &fds[sockets])) {
+            readers[sockets++] = exchanges[attended];
+        }
+        timeout_ms = is_waiting(exchanges[attended]) ? timeout_ms : 0;
+    }
+    fds[sockets] = (struct socket_poll){.fd = wakeup, .events = SOCKET_IN};
+    if (wakeup == WAKEUP_NONE && timeout_ms > (int)WAKEUPS_LACK_MS) {
+        timeout_ms = WAKEUPS_LACK_MS;
+    }
+    (void)socket_poll(fds, sockets + 1, timeout_ms);
+    if (fds[sockets].ready != 0) {
+        wakeup_clear(wakeup);
+    }
+    /* In this order a reader leaves after the other exchanges of its channel, so it does not wake
+     * its own thread for their answers. */
+    while (attended-- > 0) {
+        bool reads = sockets > 0 && readers[sockets - 1] == exchanges[attended];
+
+        sockets -= reads;
+        leave(exchanges[attended], reads && fds[sockets].ready != 0);
+    }
+}
+
+static bool are_all_waiting(struct exchange *const exchanges[], size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!is_waiting(exchanges[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void wait_for_several(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
 {
-    struct socket_poll fds[SHARED_CHANNEL_WAITS_MAX + 1];
-    uint64_t now_ms = clock_monotonic_ms();
     int wakeup = wakeup_pool_take();
-    bool settled = false;
 
-    while (!settled && now_ms < until_ms) {
-        int timeout_ms = poll_ms(now_ms, until_ms);
-
-        for (size_t i = 0; i < count; i++) {
-            attend(exchanges[i], wakeup, &fds[i]);
-            settled = settled || !is_waiting(exchanges[i]);
-        }
-        fds[count] = (struct socket_poll){.fd = wakeup, .events = SOCKET_IN};
-        if (wakeup == WAKEUP_NONE && timeout_ms > (int)WAKEUPS_LACK_MS) {
-            timeout_ms = WAKEUPS_LACK_MS;
-        }
-        (void)socket_poll(fds, count + 1, settled ? 0 : timeout_ms);
-        for (size_t i = 0; i < count; i++) {
-            if (fds[i].ready != 0) {
-                lock(exchanges[i]->shared);
-                receive_all(exchanges[i]->shared);
-                unlock(exchanges[i]->shared);
-            }
-            settled = settled || !is_waiting(exchanges[i]);
-        }
-        if (fds[count].ready != 0) {
-            wakeup_clear(wakeup);
-        }
-        now_ms = clock_monotonic_ms();
-    }
-    for (size_t i = 0; i < count; i++) {
-        leave(exchanges[i]);
+    while (are_all_waiting(exchanges, count) && clock_monotonic_ms() < until_ms) {
+        shared_channel_poll(exchanges, count, wakeup, until_ms);
     }
     wakeup_pool_put(wakeup);
 }
 
 void shared_channel_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
 {
-    QH_ASSERT(count > 0 && count <= SHARED_CHANNEL_WAITS_MAX);
+    QH_ASSERT(count > 0);
     if (count == 1) {
         wait_for_one(exchanges[0], until_ms);
     } else {

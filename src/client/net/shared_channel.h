@@ -29,8 +29,6 @@
 #include "client/policy/attempt.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define SHARED_CHANNEL_WAITS_MAX 8u /* exchanges that one thread waits for at once */
-
 struct shared_channel;
 
 /* The pool's bookkeeping for one channel. The handle's lock protects it. */
@@ -77,9 +75,13 @@ void shared_channel_close(struct shared_channel *shared);
  * Errors: QH_ENOMEM; the exchange has not begun then. */
 QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *exchange,
                                const uint8_t *frame, size_t size, uint64_t id);
-/* Wait until one of 1 to SHARED_CHANNEL_WAITS_MAX exchanges is no longer WAITING, or until
- * @until_ms (clock_monotonic_ms()). It may return early. */
+/* Wait until one of the exchanges is no longer WAITING, or until @until_ms
+ * (clock_monotonic_ms()). It may return early. @count is not 0. */
 void shared_channel_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms);
+/* Wait once for any number of exchanges, also none. The wait ends when something arrives on one of
+ * their channels, at @until_ms, or when @wakeup is signalled. It clears that signal. */
+void shared_channel_poll(struct exchange *const exchanges[], size_t count, int wakeup,
+                         uint64_t until_ms);
 /* Take the response. Only once, in ANSWERED.
  * Owns: release it with wire_message_free(). */
 Quadhsm__Response *shared_channel_take(struct exchange *exchange);
