@@ -3,6 +3,7 @@
 /usr/bin/quadhsm
 /usr/include/quadhsm.h
 /usr/include/quadhsm_constants.h
+/usr/include/quadhsm_queue.h
 /usr/lib64/libquadhsm.so*
 /usr/lib64/pkcs11/libquadhsm-pkcs11.so
 /usr/lib64/pkgconfig/quadhsm.pc

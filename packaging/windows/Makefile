@@ -95,7 +95,7 @@ quadhsm-pkcs11.dll: quadhsm-pkcs11.def $(MODULE) libqh-client.a
 	$(CC) -shared $(LDFLAGS) -o $@ $< $(MODULE) $(CLIENT_LIBS)
 
 PACKAGE = .:quadhsm-pkcs11.dll .:quadhsm.dll lib:libquadhsm.dll.a lib:quadhsm.def include:$(top)/src/client/quadhsm.h \
-	include:$(top)/src/client/quadhsm_constants.h
+	include:$(top)/src/client/quadhsm_constants.h include:$(top)/src/client/quadhsm_queue.h
 list:
 	@echo $(PACKAGE)
 

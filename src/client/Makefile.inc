@@ -1,13 +1,13 @@
 # The library's parts: linked into libquadhsm.so, into the PKCS#11 module and into the command.
 noinst_LTLIBRARIES += libqh-client.la
 libqh_client_la_SOURCES = \
-	src/client/quadhsm.h src/client/quadhsm_constants.h \
+	src/client/quadhsm.h src/client/quadhsm_constants.h src/client/quadhsm_queue.h \
 	src/client/api/attribute.c src/client/api/attribute.h \
 	src/client/api/client.c src/client/api/client.h \
 	src/client/api/conditional.c src/client/api/conditional.h \
 	src/client/api/credential.c src/client/api/credential.h \
 	src/client/api/encapsulate.c \
-	src/client/api/entry.c src/client/api/functions.h \
+	src/client/api/entry.c src/client/api/entry.h src/client/api/functions.h \
 	src/client/api/lifecycle.c \
 	src/client/api/login_user.c src/client/api/login_user.h \
 	src/client/api/mechanism.c \
@@ -29,6 +29,7 @@ libqh_client_la_SOURCES = \
 	src/client/call/latest.c src/client/call/latest.h \
 	src/client/call/receive.c \
 	src/client/call/send.c \
+	src/client/call/stepwise.c src/client/call/stepwise.h \
 	src/client/cluster/avoid.c src/client/cluster/avoid.h \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
 	src/client/cluster/endpoints_file.c \
@@ -84,9 +85,16 @@ libqh_client_la_SOURCES = \
 	src/client/policy/rank.c src/client/policy/rank.h \
 	src/client/policy/refusal.c src/client/policy/refusal.h \
 	src/client/policy/report.c src/client/policy/report.h \
-	src/client/policy/watermark.c src/client/policy/watermark.h
+	src/client/policy/watermark.c src/client/policy/watermark.h \
+	src/client/policy/window.c src/client/policy/window.h \
+	src/client/queue/batch.c src/client/queue/batch.h \
+	src/client/queue/mailbox.c src/client/queue/mailbox.h \
+	src/client/queue/pending.c src/client/queue/pending.h \
+	src/client/queue/queue.c \
+	src/client/queue/result.c src/client/queue/result.h \
+	src/client/queue/sender.c src/client/queue/sender.h
 libqh_client_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)
-include_HEADERS += src/client/quadhsm.h src/client/quadhsm_constants.h
+include_HEADERS += src/client/quadhsm.h src/client/quadhsm_constants.h src/client/quadhsm_queue.h
 
 # For applications. -version-info CURRENT:REVISION:AGE is libtool's, not the product's version. A release
 # with new functions raises CURRENT and AGE, so the soname stays libquadhsm.so.0.
@@ -124,6 +132,7 @@ libraryman_DATA = \
 	doc/man/man3/quadhsm_mechanism_of.3 \
 	doc/man/man3/quadhsm_object_attribute.3 \
 	doc/man/man3/quadhsm_open.3 \
+	doc/man/man3/quadhsm_queue_open.3 \
 	doc/man/man3/quadhsm_random.3 \
 	doc/man/man3/quadhsm_rotate.3 \
 	doc/man/man3/quadhsm_hand_out.3 \
@@ -132,6 +141,7 @@ libraryman_DATA = \
 	doc/man/man3/quadhsm_set_reference.3 \
 	doc/man/man3/quadhsm_set_state.3 \
 	doc/man/man3/quadhsm_sign.3 \
+	doc/man/man3/quadhsm_submit.3 \
 	doc/man/man3/quadhsm_token_open.3 \
 	doc/man/man3/quadhsm_want_receipt.3 \
 	doc/man/man3/quadhsm_wrap.3

@@ -67,6 +67,16 @@ bench-bulk: all tests/bench/qh-bench-bulk
 		$(srcdir)/tests/bench/run-bulk.sh $(BENCH_BULK_FLAGS)
 .PHONY: bench-bulk
 
+# One thread that does not block, at a distance, beside many threads at none.
+EXTRA_PROGRAMS += tests/bench/qh-bench-queue
+tests_bench_qh_bench_queue_SOURCES = tests/bench/queue_bench.c
+tests_bench_qh_bench_queue_LDADD = $(CLIENT_LIBS)
+dist_check_SCRIPTS += tests/bench/run-queue.sh
+bench-queue: all tests/bench/qh-bench-queue tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-queue.sh $(BENCH_QUEUE_FLAGS)
+.PHONY: bench-queue
+
 # The PKCS#11 module beside SoftHSM2: qh-bench-pkcs11 on tokens of its own, made by run-pkcs11.sh.
 EXTRA_PROGRAMS += tests/bench/qh-bench-pkcs11
 tests_bench_qh_bench_pkcs11_SOURCES = \

@@ -11,6 +11,7 @@ need groff man mandoc
 root=$work/a\ root
 pages=$root/usr/share/man
 header=$top_srcdir/src/client/quadhsm.h
+headers=("$header" "${header%.h}_queue.h") # those with functions
 sources=("$top_srcdir"/doc/man/man3/*.3)
 
 # The options of a make that runs this check must not reach the inner make.
@@ -108,7 +109,7 @@ squeeze() {
 }
 
 header_prototypes() {
-    sed '/^#/d' "$header" | squeeze | tr ';' '\n' | sed -n 's/.*QUADHSM_API//p' | sort
+    sed '/^#/d' "${headers[@]}" | squeeze | tr ';' '\n' | sed -n 's/.*QUADHSM_API//p' | sort
 }
 
 # quadhsm_number() is a macro.
@@ -139,7 +140,7 @@ extract_blocks() {
 wrong_structs() {
     local file
 
-    squeeze <"$header" >"$work/header"
+    cat "${headers[@]}" | squeeze >"$work/header"
     for file in "$work"/*.struct; do
         grep -qF -- "$(squeeze <"$file")" "$work/header" || echo "${file##*/} differs from quadhsm.h"
     done
@@ -153,7 +154,7 @@ examples_compile() {
 not_found_by_man() {
     local name
 
-    grep -oE '\<quadhsm_[a-z_]+\(' "$header" | tr -d '(' | sort -u | while read -r name; do
+    grep -ohE '\<quadhsm_[a-z_]+\(' "${headers[@]}" | tr -d '(' | sort -u | while read -r name; do
         grep -qsx ".Fo $name" "$pages/man3/$name.3" || echo "no page explains $name"
     done
     prints '/quadhsm_sign\.3$' env MANPATH="$pages" man -w 3 quadhsm_verify
@@ -161,7 +162,7 @@ not_found_by_man() {
 
 unknown_names() {
     grep -ohE '^\.(Xr|Fn|Dv|Er|It [A-Z][a-z]) .*' "${sources[@]}" | grep -oE '\<(quadhsm|QUADHSM)_[A-Za-z0-9_]+' | sort -u |
-        comm -23 - <({ grep -ohE '\w+' "$header" "${header%.h}_constants.h" && printf '%s\n' QUADHSM_AVOID QUADHSM_LOG; } | sort -u)
+        comm -23 - <({ grep -ohE '\w+' "${headers[@]}" "${header%.h}_constants.h" && printf '%s\n' QUADHSM_AVOID QUADHSM_LOG; } | sort -u)
 }
 
 unexplained_errors() {

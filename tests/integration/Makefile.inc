@@ -115,6 +115,11 @@ check_PROGRAMS += tests/integration/qh-bulk
 tests_integration_qh_bulk_SOURCES = tests/integration/bulk.c
 tests_integration_qh_bulk_LDADD = $(CLIENT_LIBS)
 
+# Calls that do not block: tests/operate/run-queue.sh
+check_PROGRAMS += tests/integration/qh-queue
+tests_integration_qh_queue_SOURCES = tests/integration/queue.c
+tests_integration_qh_queue_LDADD = $(CLIENT_LIBS)
+
 # Encrypts many times with one key: tests/monitoring/run-wear.sh
 check_PROGRAMS += tests/integration/qh-encrypt
 tests_integration_qh_encrypt_SOURCES = tests/integration/encrypt.c

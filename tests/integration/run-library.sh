@@ -16,7 +16,7 @@ compile() { # COMPILER FILE ARGUMENT...
 }
 # A header before and behind ours.
 beside() { # PACKAGE HEADER
-    printf '#include <%s>\n#include <quadhsm.h>\nint main(void) { return CKA_LABEL != QUADHSM_CKA_LABEL; }\n' "$2" >"$work/before.c"
+    printf '#include <%s>\n#include <quadhsm_queue.h>\nint main(void) { return CKA_LABEL != QUADHSM_CKA_LABEL; }\n' "$2" >"$work/before.c"
     printf '#include <quadhsm.h>\n#include <%s>\nint main(void) { return CKA_LABEL != QUADHSM_CKA_LABEL; }\n' "$2" >"$work/behind.c"
     # shellcheck disable=SC2046 # words are wanted
     set -- $(pkg-config --cflags-only-I "$1" | sed 's/-I/-isystem /g')
@@ -65,7 +65,8 @@ check "it makes and uses keys" "$work/c" c "$(cat "$pins/co")"
 # For g++, C is C++.
 if command -v g++ >/dev/null; then
     for standard in c++98 c++20; do
-        check "it is valid $standard" compile g++ "$top_srcdir/tests/integration/library.c" -std="$standard" -fsyntax-only
+        check "it is valid $standard" compile g++ "$top_srcdir/tests/integration/library.c" -std="$standard" -fsyntax-only \
+            -include quadhsm_queue.h
     done
     check "it is built as c++11" build g++ c++11 -std=c++11
     check "it makes and uses keys" "$work/c++11" cplusplus "$(cat "$pins/co")"

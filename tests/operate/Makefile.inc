@@ -39,6 +39,7 @@ OPERATE = \
 	tests/operate/run-restart.sh \
 	tests/operate/run-rights.sh \
 	tests/operate/run-bulk.sh \
+	tests/operate/run-queue.sh \
 	tests/operate/run-hand-out.sh \
 	tests/operate/run-notices.sh \
 	tests/operate/run-rotation.sh \

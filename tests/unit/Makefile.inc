@@ -224,6 +224,7 @@ tests_unit_client_api_unit_SOURCES = \
 	tests/unit/client/api/test_use_many.c \
 	tests/unit/client/api/test_use_stream.c \
 	tests/unit/client/api/test_wrap_derive.c \
+	tests/unit/fixture/item_peers.c tests/unit/fixture/item_peers.h \
 	$(CLIENT_FIXTURE)
 tests_unit_client_api_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 tests_unit_client_api_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
@@ -293,9 +294,18 @@ tests_unit_client_policy_unit_SOURCES = \
 	tests/unit/client/policy/test_rank.c \
 	tests/unit/client/policy/test_refusal.c \
 	tests/unit/client/policy/test_report.c \
+	tests/unit/client/policy/test_window.c \
 	tests/unit/fixture/backup_fixture.h \
 	tests/unit/fixture/balancer_fixture.h
 tests_unit_client_policy_unit_LDADD = $(CLIENT_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/client/queue/unit
+tests_unit_client_queue_unit_SOURCES = \
+	tests/unit/client/queue/test_queue.c \
+	tests/unit/fixture/item_peers.c tests/unit/fixture/item_peers.h \
+	$(CLIENT_FIXTURE)
+tests_unit_client_queue_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_client_queue_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
 
 UNIT_TESTS += tests/unit/config/unit
 tests_unit_config_unit_SOURCES = \

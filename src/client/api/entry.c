@@ -1,5 +1,7 @@
 /* Defines the exported functions that use a handle. Each runs its implementation as a guest
  * (client/core/guest.h). */
+#include "client/api/entry.h"
+
 #include "base/forward.h"
 #include "base/shield.h"
 #include "client/api/functions.h"
@@ -17,21 +19,23 @@ static bool handle_works(const struct quadhsm *handle)
     return true;
 }
 
-static bool token_works(const struct quadhsm_token *token)
+bool entry_token_works(const struct quadhsm_token *token)
 {
     return token == NULL || handle_works(token_handle(token));
 }
 
-#define WORKS(owner) \
-    _Generic((owner), struct quadhsm * : handle_works, struct quadhsm_token * : token_works)(owner)
+#define WORKS(owner)                                \
+    _Generic((owner), struct quadhsm *              \
+             : handle_works, struct quadhsm_token * \
+             : entry_token_works)(owner)
 
-static int end(int result)
+int entry_end(int result)
 {
     guest_end();
     return result;
 }
 
-static void end_failed(const char *function)
+void entry_end_failed(const char *function)
 {
     guest_end_failed();
     if (!shield_is_closed()) {
@@ -39,51 +43,22 @@ static void end_failed(const char *function)
     }
 }
 
-/* Define a function that returns @call. It returns @failure if the call cannot begin or end. */
-#define DEFINE_AS(type, name, parameters, call, failure) \
-    type name parameters                                 \
-    {                                                    \
-        if (!guest_begin()) {                            \
-            return failure;                              \
-        }                                                \
-        if (setjmp(*shield_point()) != 0) {              \
-            end_failed(#name);                           \
-            return failure;                              \
-        }                                                \
-        return (type)end((int)(call));                   \
-    }
-
-#define DEFINE(name, count, ...)                            \
-    DEFINE_AS(int, name, (PARAMETERS_##count(__VA_ARGS__)), \
-              WORKS(a) ? impl_##name(ARGUMENTS_##count) : QUADHSM_ESYSTEM, QUADHSM_ESYSTEM)
-
-/* Define a function without a result, which does nothing unless @condition holds. */
-#define DEFINE_VOID(name, type, condition)  \
-    void name(type a)                       \
-    {                                       \
-        if (!guest_begin()) {               \
-            return;                         \
-        }                                   \
-        if (setjmp(*shield_point()) == 0) { \
-            if (condition) {                \
-                impl_##name(a);             \
-            }                               \
-        }                                   \
-        guest_end();                        \
-    }
+#define DEFINE(name, count, ...)                               \
+    ENTRY_DEFINE(int, name, (PARAMETERS_##count(__VA_ARGS__)), \
+                 WORKS(a) ? impl_##name(ARGUMENTS_##count) : QUADHSM_ESYSTEM, QUADHSM_ESYSTEM)
 
 /* clang-format off */
 CLIENT_FUNCTIONS_TABLE(DEFINE)
-DEFINE_AS(int, quadhsm_open, (const char *a, struct quadhsm **b), impl_quadhsm_open(a, b),
+ENTRY_DEFINE(int, quadhsm_open, (const char *a, struct quadhsm **b), impl_quadhsm_open(a, b),
           QUADHSM_ESYSTEM)
-DEFINE_AS(enum quadhsm_role, quadhsm_token_role, (struct quadhsm_token *a),
+ENTRY_DEFINE(enum quadhsm_role, quadhsm_token_role, (struct quadhsm_token *a),
           WORKS(a) ? impl_quadhsm_token_role(a) : QUADHSM_ROLE_NONE, QUADHSM_ROLE_NONE)
-static DEFINE_AS(int, use_many, (struct quadhsm_token *a, struct quadhsm_item *b, size_t c),
+static ENTRY_DEFINE(int, use_many, (struct quadhsm_token *a, struct quadhsm_item *b, size_t c),
                  WORKS(a) ? impl_quadhsm_use_many(a, b, c) : QUADHSM_ESYSTEM, QUADHSM_ESYSTEM)
-DEFINE_VOID(quadhsm_logout, struct quadhsm_token *, WORKS(a))
-DEFINE_VOID(quadhsm_forbid_threads, struct quadhsm *, WORKS(a))
-DEFINE_VOID(quadhsm_close, struct quadhsm *, a != NULL)
-DEFINE_VOID(quadhsm_token_close, struct quadhsm_token *, a != NULL)
+ENTRY_DEFINE_VOID(quadhsm_logout, struct quadhsm_token *, WORKS(a))
+ENTRY_DEFINE_VOID(quadhsm_forbid_threads, struct quadhsm *, WORKS(a))
+ENTRY_DEFINE_VOID(quadhsm_close, struct quadhsm *, a != NULL)
+ENTRY_DEFINE_VOID(quadhsm_token_close, struct quadhsm_token *, a != NULL)
     /* clang-format on */
 
     /* No item may look successful if the call cannot begin, or jumps to its shield. */

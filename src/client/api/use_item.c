@@ -112,22 +112,40 @@ uint64_t use_item_revision(const struct quadhsm_token *token, const struct quadh
                              : atomic_load(&token_handle(token)->objects_revision);
 }
 
+void use_item_id(const uint8_t base[ONCE_ID_SIZE], uint64_t number, uint8_t ret_id[ONCE_ID_SIZE])
+{
+    memcpy(ret_id, base, ONCE_ID_SIZE);
+    for (size_t i = 0; i < sizeof number; i++) {
+        ret_id[i] ^= (uint8_t)(number >> (8 * i));
+    }
+}
+
+QH_RESULT use_item_take_version(const Quadhsm__Output *output, struct quadhsm_used *used)
+{
+    const Quadhsm__VersionUsed *version = output != NULL ? output->version : NULL;
+
+    if (version == NULL || version->id.len != sizeof used->id) {
+        return QH_EMALFORMED;
+    }
+    used->version = version->version;
+    used->created_unix_s = version->created_unix_s;
+    memcpy(used->id, version->id.data, sizeof used->id);
+    return QH_OK;
+}
+
 QH_RESULT use_item_take(const Quadhsm__Output *output, struct quadhsm_item *item)
 {
     const struct output buffer = {item->out, item->room, &item->used.size};
-    const Quadhsm__VersionUsed *version = output != NULL ? output->version : NULL;
     enum qh_err err = item->use.kind != QUADHSM_VERIFY ? output_copy(output, &buffer) : QH_OK;
 
-    if (err != QH_OK || item->key != NULL) {
-        return err;
-    }
-    if (version == NULL || version->id.len != sizeof item->used.id) {
-        return QH_EMALFORMED;
-    }
-    item->used.version = version->version;
-    item->used.created_unix_s = version->created_unix_s;
-    memcpy(item->used.id, version->id.data, sizeof item->used.id);
-    return QH_OK;
+    return err != QH_OK || item->key != NULL ? err : use_item_take_version(output, &item->used);
+}
+
+void use_item_explain(struct quadhsm *handle, const Quadhsm__UseResult *result)
+{
+    error_set_detail("%s", result->detail);
+    error_set_reason(detail_reason_of(result->error, result->reason, result->detail));
+    handle_name_client(handle, (enum qh_err)result->error);
 }
 
 static struct use_item_key key_of(const Quadhsm__Output *output)

@@ -245,9 +245,7 @@ static QH_RESULT send_all(struct many *many, struct load *load, Quadhsm__Request
             continue;
         }
         if (err != QH_OK) {
-            error_set_detail("%s", result->detail);
-            error_set_reason(detail_reason_of(result->error, result->reason, result->detail));
-            handle_name_client(token_handle(many->token), err);
+            use_item_explain(token_handle(many->token), result);
         }
         take(many, slot_of(load->message.items[i]), err, result->output);
     }
@@ -317,15 +315,6 @@ static bool is_long(const struct quadhsm_item *item)
     return item->key != NULL && item->use.data_size > USE_DATA_SIZE_MAX;
 }
 
-/* The ids of a call differ by the index of their item. */
-static void make_id(const struct many *many, uint64_t index, uint8_t ret_id[ONCE_ID_SIZE])
-{
-    memcpy(ret_id, many->id, ONCE_ID_SIZE);
-    for (size_t i = 0; i < sizeof index; i++) {
-        ret_id[i] ^= (uint8_t)(index >> (8 * i));
-    }
-}
-
 static QH_RESULT add_slot(struct many *many, struct load *load, struct quadhsm_item *item)
 {
     struct slot *slot = &load->slots[load->open.count];
@@ -339,7 +328,7 @@ static QH_RESULT add_slot(struct many *many, struct load *load, struct quadhsm_i
         slot->message.use.context_ticket =
             message_bytes(many->context.ticket, many->context.ticket_size);
     }
-    make_id(many, (uint64_t)(item - many->items), slot->request_id);
+    use_item_id(many->id, (uint64_t)(item - many->items), slot->request_id);
     slot->item = item;
     slot->wire = (Quadhsm__UseItem)QUADHSM__USE_ITEM__INIT;
     slot->wire.use = &slot->message.use;

@@ -31,8 +31,7 @@ static void ping(struct call *call, size_t slot)
     handle_lock(call->handle);
 }
 
-/* Carry out the actions that need no waiting. Returns the first other one. */
-static struct failover_action advance(struct call *call)
+struct failover_action call_advance(struct call *call)
 {
     for (;;) {
         struct failover_action action;
@@ -77,7 +76,7 @@ static void run(struct call *call)
 {
     struct failover_action action;
 
-    while ((action = advance(call)).verb == FAILOVER_WAIT) {
+    while ((action = call_advance(call)).verb == FAILOVER_WAIT) {
         call_wait(call, action.until_ms);
         if (call->policy.terms.traits.work_ms > 0 && call->policy.state < FAILOVER_CLOSING) {
             probe_during_work(call);
@@ -87,13 +86,24 @@ static void run(struct call *call)
 
 /* ---- the beginning and the end ---- */
 
-static struct failover_options options_of(struct quadhsm *handle, const char *only, uint64_t now_ns)
+static struct call_limits usual_limits(struct quadhsm *handle)
 {
-    return (struct failover_options){
+    return (struct call_limits){
         .timeout_ms = atomic_load(&handle->timeout_ms),
         .timeout_given = atomic_load(&handle->timeout_given),
         .deadline_ms = atomic_load(&handle->deadline_ms),
         .thread = call_options_of_thread(),
+    };
+}
+
+static struct failover_options options_of(struct quadhsm *handle, const char *only,
+                                          struct call_limits limits, uint64_t now_ns)
+{
+    return (struct failover_options){
+        .timeout_ms = limits.timeout_ms,
+        .timeout_given = limits.timeout_given,
+        .deadline_ms = limits.deadline_ms,
+        .thread = limits.thread,
         .only = only,
         .random = (uint32_t)(now_ns / 128u),
         .first = !handle->served,
@@ -127,9 +137,8 @@ static void wait_for_probes(struct call *call)
     }
 }
 
-/* This takes the lock. */
-static void call_open(struct call *call, struct quadhsm *handle, const char *only,
-                      Quadhsm__Request *request)
+void call_open(struct call *call, struct quadhsm *handle, const char *only,
+               Quadhsm__Request *request, struct call_limits limits)
 {
     struct failover_options options;
     uint64_t now_ns;
@@ -152,7 +161,7 @@ static void call_open(struct call *call, struct quadhsm *handle, const char *onl
         request_ids_take(&handle->request_ids, call->id);
         request->request_id = (ProtobufCBinaryData){.data = call->id, .len = sizeof call->id};
     }
-    options = options_of(handle, only, now_ns);
+    options = options_of(handle, only, limits, now_ns);
     failover_begin(&call->policy, &handle->balancer, request, &options, now_ns / 1000000u);
     wait_for_probes(call);
     handle->calls++;
@@ -175,7 +184,13 @@ static void call_close(struct call *call)
     call->request->reference = (ProtobufCBinaryData){0};
 }
 
-static struct call_result call_finish(struct call *call)
+void call_cancel(struct call *call)
+{
+    failover_cancel(&call->policy, QH_ECANCELED);
+    call_close(call);
+}
+
+struct call_result call_complete(struct call *call)
 {
     struct call_result result = {.level = call->level};
 
@@ -205,8 +220,8 @@ struct call_result call_once(struct quadhsm *handle, const char *node, Quadhsm__
         guest_explain();
         return (struct call_result){.err = QH_ESYSTEM};
     }
-    call_open(&call, handle, node, request);
-    result = call_finish(&call);
+    call_open(&call, handle, node, request, usual_limits(handle));
+    result = call_complete(&call);
     if (result.err == QH_OK && call.policy.terms.traits.changes) {
         confirm_change(handle, request, result.response->revision, result.expiry_ms);
     }
@@ -256,8 +271,8 @@ struct call *client_call_ahead(struct quadhsm *handle, Quadhsm__Request *request
     if (call == NULL) {
         return NULL;
     }
-    call_open(call, handle, NULL, request);
-    (void)advance(call);
+    call_open(call, handle, NULL, request, usual_limits(handle));
+    (void)call_advance(call);
     call->away_since_ms = call->policy.time.seen_ms;
     handle_unlock(handle);
     if (call->links[0].endpoint == NULL) {
@@ -278,7 +293,7 @@ QH_RESULT client_call_collect(struct call *call, Quadhsm__Response **ret_respons
 
     error_clear();
     resume(call);
-    result = call_finish(call);
+    result = call_complete(call);
     latest_judge(call->handle, NULL, call->request, &result);
     free(call);
     return hand_over(&result, ret_response);
@@ -287,7 +302,6 @@ QH_RESULT client_call_collect(struct call *call, Quadhsm__Response **ret_respons
 void client_call_cancel(struct call *call)
 {
     resume(call);
-    failover_cancel(&call->policy, QH_ECANCELED);
-    call_close(call);
+    call_cancel(call);
     free(call);
 }

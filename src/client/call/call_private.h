@@ -31,6 +31,7 @@ struct call {
     struct failover policy;
     struct call_link links[FAILOVER_ATTEMPTS_MAX]; /* by the slots of the attempts */
     Quadhsm__Response *response;                   /* the final answer, or NULL */
+    double round_trip_ms;                          /* to its node, without any queue */
 
     /* The fields of the request that the call replaces, as the caller has set them. */
     ProtobufCBinaryData given_id;
@@ -57,6 +58,26 @@ struct call_result {
     uint64_t expiry_ms;
 };
 
+/* These fields of struct failover_options usually come from the handle and the thread. */
+struct call_limits {
+    unsigned timeout_ms;
+    bool timeout_given;
+    unsigned deadline_ms;
+    struct call_options thread;
+};
+
+/* ---- call.c ---- */
+
+/* Begin a call. @only is as in struct failover_options.
+ * Thread: without the lock. It returns with it. */
+void call_open(struct call *call, struct quadhsm *handle, const char *only,
+               Quadhsm__Request *request, struct call_limits limits);
+/* Carry out the actions that need no waiting. Returns the first other one. */
+struct failover_action call_advance(struct call *call);
+/* Run the call to its end, or end it now. Both return without the lock. */
+struct call_result call_complete(struct call *call);
+void call_cancel(struct call *call);
+
 /* ---- call.c and latest.c. Thread: without the lock. ---- */
 
 /* Get one node's final answer. @node is as for client_call_node(). */
@@ -77,6 +98,10 @@ void call_send(struct call *call, size_t slot);
 
 /* Carry out FAILOVER_WAIT, and report the state of each attempt. */
 void call_wait(struct call *call, uint64_t until_ms);
+/* List the exchanges of the open attempts, and return their number. This needs no lock. */
+size_t call_exchanges(struct call *call, struct exchange **ret_exchanges);
+/* Report the state of each attempt. Thread: without the lock. It returns with it. */
+void call_report(struct call *call);
 /* Carry out FAILOVER_ABANDON. */
 void call_abandon(struct call *call, size_t slot);
 /* Report that the attempt's channel has failed, or that there is none.

@@ -186,6 +186,7 @@ static void take_answer(struct call *call, size_t slot)
     end_report(call, endpoint, next_probe_ms);
     if (call->policy.answered) {
         call->response = response;
+        call->round_trip_ms = health_base_ms(&endpoint->health);
     } else {
         wire_message_free(&response->base);
     }
@@ -213,27 +214,47 @@ static void report(struct call *call, size_t slot)
     }
 }
 
-void call_wait(struct call *call, uint64_t until_ms)
+size_t call_exchanges(struct call *call, struct exchange **ret_exchanges)
 {
-    struct exchange *exchanges[FAILOVER_ATTEMPTS_MAX];
-    size_t slots[FAILOVER_ATTEMPTS_MAX], count = 0;
+    size_t count = 0;
 
     for (size_t slot = 0; slot < FAILOVER_ATTEMPTS_MAX; slot++) {
         if (call->links[slot].endpoint != NULL) {
-            slots[count] = slot;
-            exchanges[count++] = &call->links[slot].exchange;
+            ret_exchanges[count++] = &call->links[slot].exchange;
         }
     }
+    return count;
+}
+
+void call_report(struct call *call)
+{
+    bool locked = false;
+
+    for (size_t slot = 0; slot < FAILOVER_ATTEMPTS_MAX; slot++) {
+        if (call->links[slot].endpoint == NULL || call->policy.state >= FAILOVER_CLOSING) {
+            continue;
+        }
+        if (locked) {
+            handle_unlock(call->handle);
+        }
+        report(call, slot);
+        locked = true;
+    }
+    if (!locked) {
+        handle_lock(call->handle);
+    }
+}
+
+void call_wait(struct call *call, uint64_t until_ms)
+{
+    struct exchange *exchanges[FAILOVER_ATTEMPTS_MAX];
+    size_t count = call_exchanges(call, exchanges);
+
     handle_unlock(call->handle);
     if (count == 0) {
         thread_sleep_us((until_ms - call->policy.time.seen_ms) * 1000u);
-        handle_lock(call->handle);
-        return;
+    } else {
+        shared_channel_wait(exchanges, count, until_ms);
     }
-    shared_channel_wait(exchanges, count, until_ms);
-    report(call, slots[0]);
-    for (size_t i = 1; i < count && call->policy.state < FAILOVER_CLOSING; i++) {
-        handle_unlock(call->handle);
-        report(call, slots[i]);
-    }
+    call_report(call);
 }

@@ -171,6 +171,8 @@ void failover_begin(struct failover *call, struct balancer *balancer,
 struct failover_action failover_step(struct failover *call, uint64_t now_ms);
 /* End the call with @result, for a reason of the driver's. Further steps close the attempts. */
 void failover_cancel(struct failover *call, enum qh_err result);
+/* The result of a call that has ended with @err and without a final answer. */
+enum qh_err failover_give_up_result(const struct failover *call, enum qh_err err);
 
 /* Start the attempt on a @connection, and fill the fields of @request that differ between attempts.
  * The driver calls this again if it has to take another connection. */
@@ -178,6 +180,8 @@ void failover_prepare(struct failover *call, size_t slot, enum attempt_connectio
                       Quadhsm__Request *request, uint64_t now_ms);
 /* The driver has been busy with something else on purpose. The call gets @refund_ms back. */
 void failover_resume(struct failover *call, uint64_t refund_ms, uint64_t now_ms);
+/* Returns for how long a driver has been paused that ran at @seen_ms and was due at @wake_ms. */
+uint64_t failover_pause_ms(uint64_t seen_ms, uint64_t wake_ms, uint64_t now_ms);
 void failover_observe(struct failover *call, size_t slot, const struct attempt_signs *signs,
                       uint64_t now_ms);
 

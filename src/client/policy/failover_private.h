@@ -69,7 +69,5 @@ enum qh_err failover_give_up_waiting(const struct failover *call, uint64_t now_m
 enum qh_err failover_give_up_at_round(const struct failover *call, uint64_t now_ms);
 /* Returns true if the call is not to wait for a majority. */
 bool failover_give_up_on_quorum(const struct failover *call);
-/* The result of a call that has ended with @err and without a final answer. */
-enum qh_err failover_give_up_result(const struct failover *call, enum qh_err err);
 
 #endif

@@ -82,11 +82,16 @@ void failover_resume(struct failover *call, uint64_t refund_ms, uint64_t now_ms)
 
 /* Nobody knows when in the wait a pause has begun. Half of the wait counts, so that a call still
  * ends on a machine that oversleeps every time. */
+uint64_t failover_pause_ms(uint64_t seen_ms, uint64_t wake_ms, uint64_t now_ms)
+{
+    bool paused = now_ms > wake_ms && now_ms - wake_ms > FAILOVER_PAUSE_MS;
+
+    return paused ? now_ms - (seen_ms + wake_ms + 1u) / 2u : 0;
+}
+
 void failover_time_enter(struct failover *call, uint64_t now_ms)
 {
-    uint64_t paused_ms = (call->time.seen_ms + call->time.wake_ms + 1u) / 2u;
-
-    failover_resume(call, now_ms > call->time.wake_ms + FAILOVER_PAUSE_MS ? now_ms - paused_ms : 0,
+    failover_resume(call, failover_pause_ms(call->time.seen_ms, call->time.wake_ms, now_ms),
                     now_ms);
 }
 

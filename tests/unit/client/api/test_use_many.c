@@ -4,6 +4,7 @@
 
 #include "client/policy/portion.h"
 #include "tests/unit/fixture/client_fixture.h"
+#include "tests/unit/fixture/item_peers.h"
 #include "wire/frame.h"
 #include "client/api/use_many.h"
 
@@ -18,12 +19,6 @@ static struct quadhsm_token *token;
 static struct quadhsm_item items[ITEMS];
 static uint32_t numbers[ITEMS];
 
-/* The scripted nodes "sign" with this. */
-struct echo {
-    uint32_t number;
-    uint8_t request_id[ONCE_ID_SIZE];
-    char reference[8];
-};
 static struct echo echoes[ITEMS];
 
 static void set_up_items(void)
@@ -50,79 +45,8 @@ static void tear_down_items(void)
 
 /* ---- nodes ---- */
 
-/* Returns the error of the item with this number, which is at @place in its request. */
-typedef enum qh_err (*judge)(const Quadhsm__Request *request, uint32_t number, size_t place);
+static item_peer gets_stuck, needs_second;
 
-static uint32_t answer_one(const Quadhsm__Request *request, const Quadhsm__UseItem *item,
-                           size_t place, judge decide, Quadhsm__Output **ret_output)
-{
-    ProtobufCBinaryData reference = item->reference.len > 0 ? item->reference : request->reference;
-    struct echo echo = {.number = 0};
-    enum qh_err err;
-
-    memcpy(&echo.number, item->use->data.data, sizeof echo.number);
-    memcpy(echo.request_id, item->request_id.data, sizeof echo.request_id);
-    if (reference.len > 0) {
-        memcpy(echo.reference, reference.data, reference.len);
-    }
-    err = decide(request, echo.number, place);
-    if (err == QH_OK) {
-        *ret_output = wire_message_new(&quadhsm__output__descriptor);
-        (*ret_output)->data = wire_bytes((struct bytes){(const uint8_t *)&echo, sizeof echo});
-        (*ret_output)->version = wire_message_new(&quadhsm__version_used__descriptor);
-        (*ret_output)->version->id = wire_bytes((struct bytes){key.id, sizeof key.id});
-    }
-    return (uint32_t)err;
-}
-
-static uint32_t answer(const Quadhsm__Request *request, Quadhsm__Response *response, judge decide)
-{
-    const Quadhsm__UseMany *many = request->use_many;
-    Quadhsm__UseResults *list;
-
-    if (request->op_case == QUADHSM__REQUEST__OP_USE) {
-        const Quadhsm__UseItem item = {.use = request->use, .request_id = request->request_id};
-        uint32_t error = answer_one(request, &item, 0, decide, &response->output);
-
-        response->result_case = error == QH_OK ? QUADHSM__RESPONSE__RESULT_OUTPUT : 0;
-        return error;
-    }
-    list = wire_message_new(&quadhsm__use_results__descriptor);
-    list->results = wire_zalloc(many->n_items * sizeof(Quadhsm__UseResult *));
-    for (size_t i = 0; i < many->n_items; i++) {
-        Quadhsm__UseResult *result = wire_message_new(&quadhsm__use_result__descriptor);
-
-        result->error = answer_one(request, many->items[i], i, decide, &result->output);
-        list->results[list->n_results++] = result;
-    }
-    response->result_case = QUADHSM__RESPONSE__RESULT_USE_RESULTS;
-    response->use_results = list;
-    return QH_OK;
-}
-
-#define NODE(name, condition, error)                                                  \
-    static enum qh_err name##_judge(const Quadhsm__Request *request, uint32_t number, \
-                                    size_t place)                                     \
-    {                                                                                 \
-        (void)request, (void)number, (void)place;                                     \
-        return (condition) ? (error) : QH_OK;                                         \
-    }                                                                                 \
-    static uint32_t name(unsigned asked, const Quadhsm__Request *request,             \
-                         Quadhsm__Response *response)                                 \
-    {                                                                                 \
-        (void)asked;                                                                  \
-        return answer(request, response, name##_judge);                               \
-    }
-
-#define WITH_MAJORITY (request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE)
-NODE(does_all, false, QH_OK)
-NODE(does_100, place >= 100, QH_EBUSY)
-NODE(cannot_do_odd, number % 2 == 1, QH_EVERSION)
-NODE(is_behind, number % 2 == 1 && !WITH_MAJORITY, QH_ENOTFOUND)
-NODE(is_alone, number % 2 == 1, WITH_MAJORITY ? QH_ENOQUORUM : QH_ENOTFOUND)
-NODE(hands_back_odd, number % 2 == 1 && request->op_case != QUADHSM__REQUEST__OP_USE, QH_EAPPROVAL)
-NODE(has_no_majority, number % 2 == 1,
-     request->op_case == QUADHSM__REQUEST__OP_USE ? QH_ENOQUORUM : QH_EAPPROVAL)
 NODE(gets_stuck, number >= USE_ITEMS_MAX, QH_EBUSY)
 
 /* Refuses the items of the first request until it has seen one of the second. */
@@ -134,32 +58,6 @@ static bool is_early(uint32_t number)
     return !seen;
 }
 NODE(needs_second, is_early(number), QH_EBUSY)
-
-static uint32_t hangs_at_second(unsigned asked, const Quadhsm__Request *request,
-                                Quadhsm__Response *response)
-{
-    return asked == 1 ? PEER_STOPS : does_all(asked, request, response);
-}
-
-static uint32_t dies_at_second(unsigned asked, const Quadhsm__Request *request,
-                               Quadhsm__Response *response)
-{
-    return asked == 1 ? PEER_DIES : does_all(asked, request, response);
-}
-
-static uint32_t is_older(unsigned asked, const Quadhsm__Request *request,
-                         Quadhsm__Response *response)
-{
-    return request->op_case == QUADHSM__REQUEST__OP_USE ? does_all(asked, request, response)
-                                                        : QH_EUNSUPPORTED;
-}
-
-static void set_nodes(peer_answer near, peer_answer others)
-{
-    for (unsigned i = 0; i < PEERS; i++) {
-        peer_set_answer(peers[i], i == 0 ? near : others);
-    }
-}
 
 /* ---- tests ---- */
 
