@@ -15,7 +15,7 @@
 #define LOOK_NS 50000u     /* how long a thread looks for its answer before it sleeps */
 #define HOLD_NS 1000000u   /* how long after answers new frames are left to the woken threads */
 #define WAKEUPS_LACK_MS 5u /* how long a thread polls that nothing can wake */
-#define SOCKETS_MAX 255u   /* in one poll, as on Windows; further channels wait for their turn */
+#define SOCKETS_MAX 254u   /* in one poll, as on Windows; further channels wait for their turn */
 
 struct shared_channel {
     struct channel *channel; /* which owns this */
@@ -124,6 +124,13 @@ static void link_out(struct shared_channel *shared, struct exchange *exchange)
     }
 }
 
+static bool is_on_thread_of(const struct exchange *exchange, const struct exchange *reader)
+{
+    return reader != NULL && reader->sleep == EXCHANGE_POLLS && exchange->sleep == EXCHANGE_POLLS &&
+           exchange->wakeup == reader->wakeup;
+}
+
+/* Only the reader settles exchanges. */
 static void settle(struct shared_channel *shared, struct exchange *exchange,
                    enum exchange_state state)
 {
@@ -132,7 +139,9 @@ static void settle(struct shared_channel *shared, struct exchange *exchange,
         atomic_fetch_add(&shared->returning, 1);
         shared->woken_ns = clock_monotonic_ns();
     }
-    wake(exchange);
+    if (!is_on_thread_of(exchange, shared->reader)) {
+        wake(exchange);
+    }
     atomic_store(&exchange->state, state);
 }
 
@@ -455,51 +464,16 @@ static bool attend(struct exchange *exchange, int wakeup, struct socket_poll *re
     return reads;
 }
 
-static void leave(struct exchange *exchange, bool ready)
+static void leave(struct exchange *exchange)
 {
     struct shared_channel *shared = exchange->shared;
 
     lock(shared);
     exchange->sleep = EXCHANGE_AWAKE;
-    if (ready) {
-        receive_all(shared);
-    }
     if (shared->reader == exchange) {
         pass_on(shared);
     }
     unlock(shared);
-}
-
-void shared_channel_poll(struct exchange *const exchanges[], size_t count, int wakeup,
-                         uint64_t until_ms)
-{
-    struct socket_poll fds[SOCKETS_MAX + 1];
-    struct exchange *readers[SOCKETS_MAX];
-    int timeout_ms = poll_ms(clock_monotonic_ms(), until_ms);
-    size_t attended = 0, sockets = 0;
-
-    for (; attended < count && sockets < SOCKETS_MAX; attended++) {
-        if (attend(exchanges[attended], wakeup, &fds[sockets])) {
-            readers[sockets++] = exchanges[attended];
-        }
-        timeout_ms = is_waiting(exchanges[attended]) ? timeout_ms : 0;
-    }
-    fds[sockets] = (struct socket_poll){.fd = wakeup, .events = SOCKET_IN};
-    if (wakeup == WAKEUP_NONE && timeout_ms > (int)WAKEUPS_LACK_MS) {
-        timeout_ms = WAKEUPS_LACK_MS;
-    }
-    (void)socket_poll(fds, sockets + 1, timeout_ms);
-    if (fds[sockets].ready != 0) {
-        wakeup_clear(wakeup);
-    }
-    /* In this order a reader leaves after the other exchanges of its channel, so it does not wake
-     * its own thread for their answers. */
-    while (attended-- > 0) {
-        bool reads = sockets > 0 && readers[sockets - 1] == exchanges[attended];
-
-        sockets -= reads;
-        leave(exchanges[attended], reads && fds[sockets].ready != 0);
-    }
 }
 
 static bool are_all_waiting(struct exchange *const exchanges[], size_t count)
@@ -512,12 +486,54 @@ static bool are_all_waiting(struct exchange *const exchanges[], size_t count)
     return true;
 }
 
-static void wait_for_several(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
+/* Returns true if @interrupt was signalled. */
+static bool poll_once(struct exchange *const exchanges[], size_t count, int wakeup, int interrupt,
+                      int timeout_ms)
 {
-    int wakeup = wakeup_pool_take();
+    struct socket_poll fds[2 + SOCKETS_MAX], *sockets = fds + 2;
+    struct shared_channel *channels[SOCKETS_MAX];
+    size_t reading = 0;
 
-    while (are_all_waiting(exchanges, count) && clock_monotonic_ms() < until_ms) {
-        shared_channel_poll(exchanges, count, wakeup, until_ms);
+    fds[0] = (struct socket_poll){.fd = interrupt, .events = SOCKET_IN};
+    fds[1] = (struct socket_poll){.fd = wakeup, .events = SOCKET_IN};
+    for (size_t i = 0; i < count && reading < SOCKETS_MAX; i++) {
+        if (attend(exchanges[i], wakeup, &sockets[reading])) {
+            channels[reading++] = exchanges[i]->shared;
+        }
+    }
+    if (count > 0 && wakeup == WAKEUP_NONE && timeout_ms > (int)WAKEUPS_LACK_MS) {
+        timeout_ms = WAKEUPS_LACK_MS;
+    }
+    (void)socket_poll(fds, 2 + reading, are_all_waiting(exchanges, count) ? timeout_ms : 0);
+    for (size_t i = 0; i < reading; i++) {
+        if (sockets[i].ready != 0) {
+            lock(channels[i]);
+            receive_all(channels[i]);
+            unlock(channels[i]);
+        }
+    }
+    if (fds[1].ready != 0) {
+        wakeup_clear(wakeup);
+    }
+    return fds[0].ready != 0;
+}
+
+/* A reader stays one until the wait ends. If it left after each poll, two waiting threads would
+ * wake each other for ever by passing that role on. */
+void shared_channel_poll(struct exchange *const exchanges[], size_t count, int interrupt,
+                         uint64_t until_ms)
+{
+    int wakeup = count > 0 ? wakeup_pool_take() : WAKEUP_NONE;
+    uint64_t now_ms = clock_monotonic_ms();
+    bool interrupted;
+
+    do {
+        interrupted = poll_once(exchanges, count, wakeup, interrupt, poll_ms(now_ms, until_ms));
+        now_ms = clock_monotonic_ms();
+    } while (!interrupted && now_ms < until_ms && are_all_waiting(exchanges, count));
+    /* In this order a reader leaves last, and does not pass its role to its own thread. */
+    for (size_t i = count; i-- > 0;) {
+        leave(exchanges[i]);
     }
     wakeup_pool_put(wakeup);
 }
@@ -528,7 +544,7 @@ void shared_channel_wait(struct exchange *const exchanges[], size_t count, uint6
     if (count == 1) {
         wait_for_one(exchanges[0], until_ms);
     } else {
-        wait_for_several(exchanges, count, until_ms);
+        shared_channel_poll(exchanges, count, WAKEUP_NONE, until_ms);
     }
 }
 

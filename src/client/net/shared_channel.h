@@ -78,9 +78,9 @@ QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *e
 /* Wait until one of the exchanges is no longer WAITING, or until @until_ms
  * (clock_monotonic_ms()). It may return early. @count is not 0. */
 void shared_channel_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms);
-/* Wait once for any number of exchanges, also none. The wait ends when something arrives on one of
- * their channels, at @until_ms, or when @wakeup is signalled. It clears that signal. */
-void shared_channel_poll(struct exchange *const exchanges[], size_t count, int wakeup,
+/* The same for any number of exchanges, also none. It also returns as soon as the descriptor
+ * @interrupt is readable, and does not read it. */
+void shared_channel_poll(struct exchange *const exchanges[], size_t count, int interrupt,
                          uint64_t until_ms);
 /* Take the response. Only once, in ANSWERED.
  * Owns: release it with wire_message_free(). */

@@ -52,12 +52,20 @@ static int if_ours(int wakeup)
                                                                                   : WAKEUP_NONE;
 }
 
-/* The caller holds the lock. */
+/* The callers of these two hold the lock. */
 static void signal_once(int wakeup, bool *signalled)
 {
     if (!*signalled) {
         *signalled = true;
         wakeup_signal(if_ours(wakeup));
+    }
+}
+
+static void clear(int wakeup, bool *signalled)
+{
+    if (*signalled) {
+        *signalled = false;
+        wakeup_clear(if_ours(wakeup));
     }
 }
 
@@ -187,7 +195,7 @@ struct pending_list mailbox_take(struct mailbox *mailbox, bool *ret_canceled)
     *ret_canceled = mailbox->canceled;
     mailbox->calls = (struct pending_list){0};
     mailbox->canceled = false;
-    mailbox->calls_signalled = false;
+    clear(mailbox->calls_fd, &mailbox->calls_signalled);
     unlock(mailbox);
     return calls;
 }
@@ -270,8 +278,7 @@ size_t mailbox_collect(struct mailbox *mailbox, struct quadhsm_result **results,
     atomic_fetch_sub(&mailbox->reserved, count);
     if (mailbox->results == NULL) {
         mailbox->results_end = &mailbox->results;
-        wakeup_clear(mailbox->results_signalled ? if_ours(mailbox->results_fd) : WAKEUP_NONE);
-        mailbox->results_signalled = false;
+        clear(mailbox->results_fd, &mailbox->results_signalled);
     }
     unlock(mailbox);
     return count;

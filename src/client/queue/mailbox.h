@@ -37,7 +37,7 @@ size_t mailbox_collect(struct mailbox *mailbox, struct quadhsm_result **results,
 /* ---- for the queue's thread ---- */
 
 /* A wakeup that is signalled when there is something to take, or WAKEUP_NONE if the application has
- * closed it. The caller clears it before mailbox_take(). */
+ * closed it. */
 int mailbox_calls_fd(const struct mailbox *mailbox);
 /* Take the new calls. *ret_canceled says whether any call was canceled since the last time. */
 struct pending_list mailbox_take(struct mailbox *mailbox, bool *ret_canceled);

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/number.h"
+#include "base/os/wakeup.h"
 #include "client/core/error.h"
 #include "client/policy/classify.h"
 #include "client/policy/portion.h"
@@ -242,6 +243,7 @@ static void step_batches(struct sender *sender, struct lane *lane)
 static uint64_t wait_for_work(struct sender *sender)
 {
     struct exchange *exchanges[PENDING_KINDS * LANE_BATCHES_MAX * FAILOVER_ATTEMPTS_MAX];
+    const int calls_fd = mailbox_calls_fd(sender->mailbox);
     const uint64_t seen_ms = sender->now_ms;
     uint64_t until_ms = sender->leaving.count > 0 ? 0 : sender->sweep_ms;
     size_t count = 0;
@@ -253,8 +255,11 @@ static uint64_t wait_for_work(struct sender *sender)
             count += stepwise_exchanges(each->call, exchanges + count);
         }
     }
+    if (calls_fd == WAKEUP_NONE) {
+        until_ms = number_min(until_ms, seen_ms + WAIT_MS);
+    }
     until_ms = number_max(until_ms, seen_ms);
-    shared_channel_poll(exchanges, count, mailbox_calls_fd(sender->mailbox), until_ms);
+    shared_channel_poll(exchanges, count, calls_fd, until_ms);
     sender->now_ms = clock_monotonic_ms();
     return failover_pause_ms(seen_ms, until_ms, sender->now_ms);
 }
