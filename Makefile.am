@@ -72,6 +72,7 @@ include tests/torture/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/drill/Makefile.inc
 include tests/interop/Makefile.inc
+include tests/languages/Makefile.inc
 include tests/kubernetes/Makefile.inc
 include tests/containers/Makefile.inc
 include tests/integration/Makefile.inc

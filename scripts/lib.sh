@@ -76,6 +76,7 @@ containers_packages=(catatonit containerd containernetworking-plugins runc prome
     podman golang-github-containernetworking-plugin-dnsname iptables openssh-client openssh-server rclone)
 browser_packages=(chromium curl iproute2)
 go_packages=(golang-go golang-github-thalesignite-crypto11-dev)
+languages_packages=(python3-pykcs11 python3-cryptography golang-go golang-github-miekg-pkcs11-dev nodejs node-typescript)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl
     osslsigncode sbsigntool cryptsetup-bin
@@ -85,13 +86,14 @@ interop_packages=(
     libcharon-extra-plugins openvpn wpasupplicant hostapd mariadb-server
 )
 case $system in
-'debian 12') clang_packages+=(libclang-rt-14-dev) interop_packages+=(openjdk-17-jdk-headless) ;;
+'debian 12') clang_packages+=(libclang-rt-14-dev) jdk_package=openjdk-17-jdk-headless ;;
 'debian 13')
-    clang_packages+=(libclang-rt-19-dev)
-    interop_packages+=(openjdk-21-jdk-headless pkcs11-provider systemd-cryptsetup)
+    clang_packages+=(libclang-rt-19-dev) jdk_package=openjdk-21-jdk-headless
+    interop_packages+=(pkcs11-provider systemd-cryptsetup)
     ;;
-*) clang_packages+=(libclang-rt-dev) interop_packages+=(default-jdk-headless) ;;
+*) clang_packages+=(libclang-rt-dev) jdk_package=default-jdk-headless ;;
 esac
+interop_packages+=("$jdk_package") languages_packages+=("$jdk_package")
 
 say() {
     printf '%s\n' "$*"

@@ -32,7 +32,8 @@ EXAMPLES = ["conf", "conf/deploy", "doc/examples"]
 
 GUIDES = "doc/guides/README.md"
 IMAGES = (".png", ".svg")
-LANGUAGES = {".c": "c", ".h": "c", ".json": "json", ".yaml": "yaml", ".yml": "yaml"}
+LANGUAGES = {".c": "c", ".go": "go", ".h": "c", ".java": "java", ".js": "javascript", ".json": "json", ".py": "python",
+             ".yaml": "yaml", ".yml": "yaml"}
 # Code and headings stay as they are. Then come links, images in HTML, and references to man pages.
 MARKUP = re.compile(r"""^[ ]*```.*?^[ ]*```$ | ^\#[^\n]* | (?P<ticks>`+).+?(?P=ticks)
                         | (?P<text>\[(?:`[^`]*`|[^][`])*\])\((?P<link>[^)\s]+)\) | <img[ ]src="(?P<image>[^"]+)"

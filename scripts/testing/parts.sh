@@ -164,6 +164,8 @@ row dialects all wait in_gcc cluster,clouds \
     'programs for Luna and CloudHSM' tests/interop/run-dialects.sh
 row interop long wait in_gcc cluster,host,interop,clouds,go \
     "other people's programs on real nodes" 'tests/interop/*'
+row languages long wait in_gcc cluster,languages \
+    'the examples for Python, Go, Java and Node.js, while their node is killed' 'tests/languages/*'
 row ceph long wait in_gcc cluster,kmip,ceph \
     "Ceph's object gateway on KMIP" tests/gateway/run-ceph.sh
 
@@ -220,7 +222,7 @@ piece_parts=(
     [8]='package monitoring missing scarce year'
     [9]='outages runner browser'
     [10]='drill outages'
-    [11]='outages'
+    [11]='outages languages'
     [12]='containers'
     [13]='guides'
     [14]='lagging migrate detours explain lists'

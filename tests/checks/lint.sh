@@ -108,7 +108,7 @@ untyped='tests/monitoring/alerts.py tests/monitoring/dashboard.py tests/operate/
 
 # One folder at a time, because files in different folders may have the same name. The settings in the home folder must not count.
 pythons() {
-    find scripts tests tools -name '*.py' | grep -vxF "$(echo "$untyped" | tr ' ' '\n')" | LC_ALL=C sort >"$work/typed"
+    find scripts tests tools doc/examples -name '*.py' | grep -vxF "$(echo "$untyped" | tr ' ' '\n')" | LC_ALL=C sort >"$work/typed"
     xargs -r dirname <"$work/typed" | sort -u | while read -r folder; do
         imported=
         [ "$folder" != tests/rights ] || imported=tests/gateway:tests/interop

@@ -8,7 +8,7 @@ top_builddir=$(cd "${top_builddir:-.}" && pwd)
 cd "${top_srcdir:-.}" || exit 1
 . scripts/testing/parts.sh
 # These need large downloads, another system, or more time than CI has.
-long_only='^tests/(ports|containers|kubernetes|gateway|guides|interop|package|monitoring|search|torture|year|drill|site)/'
+long_only='^tests/(ports|containers|kubernetes|gateway|guides|interop|languages|package|monitoring|search|torture|year|drill|site)/'
 long_only+='|/run-(debian|killed-.*|layout-.*|long-lists|outages|rounds)\.sh$|^tests/checks/(caches|runner|selftest)\.sh$'
 
 # The options of a make that runs this check must not reach the inner make.
