@@ -161,7 +161,8 @@ static void judge_officers(const struct needs_facts *facts, struct need_result *
 
 /* ---- places ---- */
 
-#define JOIN_POD " (see the guide helm-regions, also for a release with `layout`); then let it join"
+#define JOIN_POD " (see the guide helm-regions); then let it join"
+#define REGION_WITHOUT_ZONES "main" /* as in the chart's _nodes.tpl */
 
 /* The voters of a cluster, and those of the region whose loss is the worst. */
 struct layout {
@@ -228,6 +229,33 @@ static struct layout find_layout(const struct facts *facts)
     return layout;
 }
 
+/* The chart's value `layout` gives the node RELEASE-N the host RELEASE-N.RELEASE.NAMESPACE.svc. */
+static bool is_of_chart_layout(const struct facts_node *node)
+{
+    const char *dash = strrchr(node->name, '-');
+    char start[2 * sizeof node->name + 1];
+
+    if (dash == NULL || strstr(node->address, ".svc.") == NULL) {
+        return false;
+    }
+    (void)snprintf(start, sizeof start, "%s.%.*s.", node->name, (int)(dash - node->name),
+                   node->name);
+    return strncmp(node->address, start, strlen(start)) == 0;
+}
+
+/* Such a release has fixed pods. With zones, it lacks a place only while a pod is no member. */
+static void cure_chart_layout(const struct layout *layout, struct need_cure *pods)
+{
+    if (layout->key_region != NULL && strcmp(layout->key_region, REGION_WITHOUT_ZONES) == 0) {
+        *pods = (struct need_cure){
+            .advice = "a release with `layout` cannot add a place: restore a backup in a new "
+                      "release that has `zones` or `nodes` (see the guides helm and helm-regions)"};
+    } else {
+        pods->advice = "let each empty pod of the release join; only the last pod is the witness, "
+                       "whose token needs --witness";
+    }
+}
+
 /* This judges the layout, not the health of today. A third region is not enough if another region
  * has half of the voters. */
 static void judge_places(const struct needs_facts *facts, struct need_result *result)
@@ -277,6 +305,9 @@ static void judge_places(const struct needs_facts *facts, struct need_result *re
     result->cure.commands[1] = "quadhsm node join --token-file token";
     result->pods.commands[0] = result->cure.commands[0];
     result->pods.commands[1] = "kubectl exec -i POD -- quadhsm node join --token-file - <token";
+    if (facts_select(&facts->cluster, is_of_chart_layout) != 0) {
+        cure_chart_layout(&layout, &result->pods);
+    }
 }
 
 /* ---- the unlock keys ---- */
@@ -478,7 +509,7 @@ static bool is_on_kubernetes(const struct needs_facts *facts)
             return true;
         }
     }
-    return facts->in_pod;
+    return facts->in_pod || facts_select(&facts->cluster, is_of_chart_layout) != 0;
 }
 
 void needs_judge(const struct need *need, const struct needs_facts *facts,

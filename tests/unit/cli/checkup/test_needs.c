@@ -248,12 +248,13 @@ START_TEST(pods_get_cures_without_systemd_and_deploy_files)
     ck_assert_ptr_nonnull(result.deploy[0]);
     facts.in_pod = _i == 0;
     (void)snprintf(facts.cluster.nodes[1].address, sizeof facts.cluster.nodes[1].address, "%s",
-                   facts.in_pod ? "10.0.0.1:7600" : "hsm-1.hsm.default.svc.cluster.local:7600");
+                   facts.in_pod ? "10.0.0.1:7600" : "hsm-a.default.svc.cluster.local:7600");
     for (const struct need *need = needs; need->name != NULL; need++) {
         (void)judge(need->name);
         ck_assert_ptr_null(result.deploy[0]);
     }
     ck_assert_int_eq(judge("third_place"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.cure.advice, "to `nodes`"));
     ck_assert_ptr_nonnull(strstr(result.cure.commands[1], "kubectl exec"));
     ck_assert_int_eq(judge("deleted_keys"), NEED_LACKING);
     ck_assert_str_eq(result.cure.commands[0], "quadhsm backup keep 7d");
@@ -263,6 +264,28 @@ START_TEST(pods_get_cures_without_systemd_and_deploy_files)
     ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
     ck_assert_ptr_null(strstr(result.cure.advice, "systemctl"));
     ck_assert_ptr_nonnull(strstr(result.cure.commands[0], "cronjob/"));
+}
+END_TEST
+
+START_TEST(a_release_with_a_layout_is_not_told_to_add_to_nodes)
+{
+    struct facts_node *nodes = facts.cluster.nodes;
+
+    lay_out("ab");
+    (void)snprintf(nodes[1].name, sizeof nodes[1].name, "my-hsm-1");
+    (void)snprintf(nodes[1].address, sizeof nodes[1].address,
+                   "my-hsm-1.my-hsm.ops.svc.example:7600");
+    ck_assert_int_eq(judge("third_place"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.cure.advice, "empty pod"));
+    ck_assert_ptr_nonnull(strstr(result.cure.commands[0], "--witness"));
+    ck_assert_ptr_nonnull(strstr(result.cure.commands[1], "kubectl exec"));
+
+    for (unsigned i = 0; i < facts.cluster.node_count; i++) {
+        (void)snprintf(nodes[i].region, sizeof nodes[i].region, "main");
+    }
+    ck_assert_int_eq(judge("third_place"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.cure.advice, "restore a backup in a new release"));
+    ck_assert_ptr_null(result.cure.commands[0]);
 }
 END_TEST
 
@@ -278,6 +301,7 @@ TEST_MAIN()
     tcase_add_test(tests, a_backup_is_recent_as_long_as_the_status_accepts_it);
     tcase_add_test(tests, an_unknown_fact_gives_its_reason_and_no_command);
     tcase_add_test(tests, one_exposed_unlock_key_is_a_lack_and_a_witness_has_none);
+    tcase_add_test(tests, a_release_with_a_layout_is_not_told_to_add_to_nodes);
     tcase_add_test(tests, approvals_need_a_spare_officer);
     tcase_add_test(tests, a_key_that_would_not_unlock_after_a_reboot_is_a_lack);
     tcase_add_test(tests, a_key_on_an_unknown_disk_has_a_cure_without_a_file);
