@@ -94,7 +94,7 @@ gateway:
   ports: {transit: 8200}
   # With true, the name NAME-gateway has the addresses of the ready pods, and no address of its own.
   headless: false
-  # The Service NAME-gateway, with the keys of `service`.
+  # The Service NAME-gateway, with the keys of `service`. Only an explicit `type: ClusterIP` removes an installed load balancer.
   service: {}
   resources:
     requests: {cpu: 100m, memory: 64Mi}

@@ -197,6 +197,7 @@ a second copy of a node|s/\[a,/[a, b,/|pod of b
 another user|$a securityContext: {runAsUser: 1}|user of a
 another unlock method|$a unlock: {method: member}|unlock method of a
 a release that forgets its gateways|/^gateway/d|hsm-gateway is installed
+one that forgets their load balancer|/^gateway/s/, service.*/}/|do not mention gateway.service.type
 one that forgets its backups|/^backup/d|hsm-backup is installed
 one that forgets its refresh|/^refresh/d|hsm-refresh is installed
 END
@@ -204,6 +205,10 @@ check "a confirmed change passes" render_edited '/name: b/d' --set 'confirm={b}'
 check "so does a new node" render_edited '/name: b/{p; s/ b/ c/g}'
 check "parts can be switched off" prints_no 'CronJob|hsm-gateway' \
     render_edited '/^gateway/,/^refresh/d' --set gateway.replicas=0,backup.claim=,refresh.issuer=
+check "so can the gateways' load balancer" render_list --set gateway.service.type=ClusterIP
+run install_as render --set 'gateway.replicas=1,gateway.service.type=ClusterIP,gateway.service.externalIPs={192.0.2.9}'
+check_refused "their routed address is not forgotten" 1 'mention gateway.service.externalIPs' render --set gateway.replicas=1
+check "but it can be removed" render --set gateway.replicas=1 --set-json 'gateway.service.externalIPs=[]'
 run install_as echo '{kind: Secret, metadata: {name: hsm-w}, data: {w.join: "", a.unlock: ""}}'
 check_refused "a Secret with another node's key is refused" 1 'has a.unlock' render_list
 run install_as echo '{kind: PersistentVolumeClaim, metadata: {name: data-hsm-4}}'

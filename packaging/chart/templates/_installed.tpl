@@ -82,6 +82,7 @@ before Helm changes anything. `helm template` sees no cluster, so it refuses not
         (join "\n  " .) $.Release.Name "If you have prepared a node for its change, add --set 'confirm={NODE}'.") }}
 {{- end }}
 {{- include "quadhsm.checkParts" . }}
+{{- include "quadhsm.checkGateway" . }}
 {{- end }}
 
 {{/* The claims outlast `helm uninstall`, and show which layout they belong to. */}}
@@ -107,6 +108,26 @@ before Helm changes anything. `helm template` sees no cluster, so it refuses not
   {{- if and (not $given) (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" $config) $.Release.Name) }}
     {{- fail (printf "%s is installed, but the values do not mention it: pass all values with -f, or remove it with --set %s.%s=%s"
           $name $part (first $keys) (eq $part "gateway" | ternary "0" "")) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The fields of gateway.service by which callers outside of Kubernetes reach the gateways, as JSON. */}}
+{{- define "quadhsm.gatewayFacts" }}
+{{- $facts := dict }}
+{{- range $key, $value := pick (.Values.gateway.service | default dict) "type" "externalIPs" }}
+  {{- if and $.Values.gateway.replicas $value (ne (toString $value) "ClusterIP") }}{{ $_ := set $facts $key $value }}{{ end }}
+{{- end }}
+{{- toJson $facts }}
+{{- end }}
+
+{{/* A cloud gives away the address of a deleted load balancer, so a rollback would not bring those callers back. */}}
+{{- define "quadhsm.checkGateway" }}
+{{- $record := include "quadhsm.lookup" (list . "v1" "ConfigMap" (printf "%s-installed" .Release.Name)) | fromJson }}
+{{- range $key, $value := dig "data" "gateway" "{}" $record | fromJson }}
+  {{- if and $.Values.gateway.replicas (not (hasKey ($.Values.gateway.service | default dict) $key)) }}
+    {{- fail (printf "the values do not mention gateway.service.%s, which is installed as %s: pass all values with -f, or set it to %s"
+          $key (toJson $value) (eq $key "type" | ternary "ClusterIP" "[]")) }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -9,3 +9,4 @@ metadata:
 data:
   nodes: |
     {{- include "quadhsm.facts" . | trim | nindent 4 }}
+  gateway: {{ include "quadhsm.gatewayFacts" . | quote }}
