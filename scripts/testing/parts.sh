@@ -138,7 +138,7 @@ row missing long wait in_gcc cluster \
 row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row image all wait in_gcc cluster,deploy \
-    'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart,chart-reseal}.sh
+    'the container image and the Helm chart, without an engine; needs root' tests/containers/run-{image,chart,chart-reseal,roll}.sh
 row foreign all wait in_gcc cluster \
     'the scripts on systems that cannot build; needs root' tests/containers/run-foreign.sh
 row reseal all wait in_gcc cluster,released,host \

@@ -1,0 +1,57 @@
+#!/bin/bash
+# `quadhsm cluster roll` deletes outdated pods in turn, and none that the cluster needs. pods.py stands in for Kubernetes and the
+# nodes; run-regions.sh has real ones. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/containers/lib.sh
+. "$(dirname "$0")/lib.sh"
+need openssl python3
+account=/run/secrets/kubernetes.io/serviceaccount
+server=kubernetes.default.svc
+
+# The node w runs elsewhere.
+pods_are() { # A B WORD-OF-W, with A and B as in pods.py
+    process_stop api
+    : >api.log
+    process_start api "$(command -v python3)" "$top_srcdir/tests/containers/pods.py" "a=$1" "b=$2" "w=new,$3"
+    run process_soon api listens 127.0.0.1 443
+}
+
+roll() { quadhsm cluster roll a b --namespace hsm --peer 127.0.0.1:7003 --timeout "$1"; } # SECONDS
+deleted() { prints "^$*\$" xargs --arg-file api.log; }                                    # SET...
+
+run mount -t tmpfs tmpfs /run
+run file_cover /etc/hosts "127.0.0.1 localhost $server"
+check_refused "outside of a pod, the command says what to run" 2 'helm upgrade' roll 1
+run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=api -addext "subjectAltName=DNS:$server" \
+    -keyout api.key -out api.crt
+run install -D -m 644 api.crt "$account/ca.crt"
+
+pods_are old,ready old,ready ready
+printf wrong >"$account/token"
+check_refused "a refusal of the API server is shown" 1 '401: Unauthorized' roll 1
+printf right >"$account/token"
+check "outdated pods are replaced" prints 'all pods are up to date' roll 60
+check "each after the other is available" deleted a b
+
+pods_are old,ready old,ready hung
+check_refused "a silent node elsewhere stops the update" 1 '127.0.0.1:7003 does not answer' roll 1
+check "no pod is deleted" deleted
+
+pods_are new,crashed old,ready ready
+check_refused "so does a new pod that fails" 1 'a does not answer' roll 1
+check "no pod is deleted" deleted
+
+pods_are old,hung old,locked ready
+check_refused "and so do two unready nodes that run" 1 'b says locked' roll 1
+check "no pod is deleted" deleted
+
+for word in crashed uninitialized; do
+    pods_are old,ready "old,$word" hung
+    run fails_with 1 'replacing the pod of b' roll 1
+    check "a node that is $word is replaced although another is silent" deleted b
+done
+
+pods_are new,locked new,locked hung
+check "an upgrade that changes no node needs no majority" roll 60
+check "no pod is deleted" deleted
+finish
