@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/number.h"
 #include "base/os/scoped_linux.h"
+#include "node/change/change.h"
 #include "node/login/challenge.h"
 #include "node/login/login_private.h"
 #include "node/login/pincache.h"
@@ -180,6 +181,14 @@ static QH_RESULT try_pin(struct request *request, uint32_t tries, const char **r
     return err == QH_OK && !login->right ? check_pin(request, ret_detail) : err;
 }
 
+static enum qh_err build_conflict(struct request *request, const struct store *store,
+                                  struct change_list *list, const char **ret_detail)
+{
+    (void)request, (void)store, (void)list;
+    *ret_detail = login_pin_changed;
+    return QH_ECONFLICT;
+}
+
 bool login_verify(struct request *request)
 {
     struct login *login = request->state;
@@ -205,7 +214,10 @@ bool login_verify(struct request *request)
         err = QH_ECONFLICT;
     }
     request->wrong_pin = err == QH_OK && !login->right;
-    if (err != QH_OK) {
+    if (err == QH_ECONFLICT && login->waiting_pin.size == 0) {
+        /* A copy of this request may have changed the PIN, and its stored answer comes first. */
+        change_run(request, build_conflict);
+    } else if (err != QH_OK) {
         request_answer(request, err, detail);
     }
     return err == QH_OK;

@@ -609,6 +609,29 @@ static Quadhsm__Request *passwd(enum hsm_role role, const char *old, const char 
     return message;
 }
 
+/* A client that gets no answer in time sends a copy, which may wait for Argon2id even longer. */
+START_TEST(a_waiting_copy_of_a_pin_change_gets_the_answer_of_the_first)
+{
+    Quadhsm__Request *first = passwd(HSM_ROLE_CO, "co-pin", "new-pin");
+    Quadhsm__Request *second = passwd(HSM_ROLE_CO, "co-pin", "new-pin");
+    const bool is_copy = _i == 0;
+
+    if (is_copy) {
+        memcpy(second->request_id.data, first->request_id.data, ONCE_ID_SIZE);
+    }
+    fixture.slow_waits = true;
+    fixture.answered = 0;
+    fixture_begin(first, USER, HSM_ROLE_NONE, dispatch_handle);
+    fixture_begin(second, USER, HSM_ROLE_NONE, dispatch_handle);
+    for (unsigned i = 1; i <= 2; i++) {
+        fixture_run_slow();
+        fixture_apply();
+        ck_assert_uint_eq(fixture.answered, i);
+        ck_assert_int_eq(fixture.answer->error, i == 1 || is_copy ? QH_OK : QH_ECONFLICT);
+    }
+}
+END_TEST
+
 START_TEST(a_changed_pin_ends_all_tickets)
 {
     Quadhsm__Response *before;
@@ -774,6 +797,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_whose_clock_is_late_renews_nothing);
     tcase_add_test(tcase, a_ticket_of_an_old_pin_is_not_renewed);
     tcase_add_test(tcase, slots_show_what_the_client_may_use_and_its_tries);
+    tcase_add_loop_test(tcase, a_waiting_copy_of_a_pin_change_gets_the_answer_of_the_first, 0, 2);
     tcase_add_test(tcase, a_changed_pin_ends_all_tickets);
     tcase_add_test(tcase, a_wrong_old_pin_is_counted_as_at_login);
     tcase_add_test(tcase, a_retried_change_of_the_pin_is_answered_as_the_first);
