@@ -55,7 +55,6 @@ run upgrade
 run guide owner 'create job'
 check "the job makes a backup" guide owner 'wait job'
 check "its log names the file" prints 'prod-.*\.qhbackup' guide owner 'logs job'
-backup=$(grep -o -m 1 'prod-[^ ]*\.qhbackup' printed)
 run helm upgrade hsm "$top_srcdir/packaging/chart" --values values.yaml --set 'backup.schedule=* * * * *'
 check "the schedule makes one too" wait_for 90 prints '^hsm-backup-.* Complete ' kubectl get jobs
 run upgrade
@@ -85,7 +84,9 @@ check "no call has failed" no_call_failed
 more_claims=(state-hsm-{0,1,2})
 run claims_delete hsm-{0,1,2}
 check "without any volume, all pods wait" keep_waiting hsm-{0,1,2}
-guide_text offline: FILE="$backup" >restore.yaml
+# Only a day's last copy stays, so the scheduled job has removed the first one.
+backups=(volumes/shared-any-1/prod-*.qhbackup)
+guide_text offline: FILE="${backups[-1]##*/}" >restore.yaml
 run guide owner '-f restore.yaml'
 run guide owner 'wait pod/hsm-offline'
 check "the backup is restored" guide owner 'kubectl attach'
