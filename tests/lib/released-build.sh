@@ -7,6 +7,8 @@
 #   released-build.sh 4bab16c     quadhsmd and quadhsm
 #   released-build.sh f284199a    quadhsmd, quadhsm, quadhsm-gateway and .libs/libquadhsm-pkcs11.so
 #   released-build.sh ccef57a9    the same
+#   released-build.sh ccef57a9-optimised
+#                                 only quadhsmd, with -O2 and this build's hardening, as a reference for benchmarks
 #
 # Exit status 77 if this tree cannot make them, for example because it has no history; 1 if the
 # build failed. Either way the last line says why.
@@ -16,13 +18,14 @@
 set -u
 # Under libfaketime, a tool fails now and then if a killed process with its id has left a semaphore behind.
 unset LD_PRELOAD
-commit=${1:-f3f6a33}
+name=${1:-f3f6a33}
+commit=${name%-optimised}
 source=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 build=$(cd "${top_builddir:-.}" && pwd)
-released=$build/released/$commit
+released=$build/released/$name
 recipe=$(sha256sum <"$0")
 packages='libuv libsodium openssl libprotobuf-c libcyaml yaml-0.1 liburcu-memb liburcu-cds jansson raft nss'
-case $commit in
+case $name in
 f3f6a33) paths=(src raft-glue proto tests/integration/client.c tests/integration/keys.c) ;;
 4bab16c)
     paths=(src/{base,cli,client,config,crypto,hsm,node,store,wire} raft-glue proto)
@@ -32,7 +35,11 @@ f284199a | ccef57a9)
     paths=(src/{base,cli,client,config,crypto,gateway,health,hsm,node,pkcs11,store,wire} raft-glue proto)
     packages+=' libgfshare libmicrohttpd libnghttp2'
     ;;
-*) echo "$commit is no release" && exit 1 ;;
+ccef57a9-optimised)
+    paths=(src/{base,config,crypto,health,hsm,node,store,wire} raft-glue proto)
+    packages+=' libgfshare libmicrohttpd'
+    ;;
+*) echo "$name is no release" && exit 1 ;;
 esac
 
 skip() {
@@ -40,28 +47,62 @@ skip() {
     exit 77
 }
 
-compile_all() {
-    local -a flags
-
+prepare_sources() {
     mkdir -p proto raft-glue .libs tests/integration
     (cd proto && protoc-c --c_out=. ./*.proto) || return
     # The check of libraft's build is this machine's, the version is that of the release.
     grep RAFT_BUILD_ID "$build/config.h" >config.h || return
     printf '#define %s\n' 'PACKAGE_VERSION "0.1.0"' 'PRIVATE_OPENSSL 0' 'LEGACY_PROVIDER 1' >>config.h
     echo "#define VERSION_TEXT \"0.1.0+$commit\"" >src/base/version_text.h
-    # A build without optimisation has no code for AVX2 and AVX-512.
-    rm -rf src/crypto/rsa8_[234]*.c src/crypto/p256x8_sign.c src/crypto/avx2/*.c src/crypto/avx512/{rsa8_*,p256x8_sign}.c
     # These are only for Windows.
     rm -rf src/base/os/windows src/cli/login/kept_none.c src/cli/table/groups_client.c
     # make writes the completion scripts into a source file, and no test asks a release for them.
     [ ! -e src/cli/table/shells.h ] || printf 'const char shells_%s[] = "";\n' bash zsh fish >src/cli/table/shell_scripts.c
     [ ! -e src/node/descriptors.awk ] || awk -f src/node/descriptors.awk proto/quadhsm.pb-c.h >src/node/descriptors.c || return
     [ ! -e src/cli/deploy/scripts.awk ] ||
-        awk -v folder=src/cli/deploy/scripts -f src/cli/deploy/scripts.awk src/cli/deploy/scripts.h >src/cli/deploy/scripts.c || return
+        awk -v folder=src/cli/deploy/scripts -f src/cli/deploy/scripts.awk src/cli/deploy/scripts.h >src/cli/deploy/scripts.c
+}
+
+# Compiles the files whose names are on standard input.
+compile() { # FLAG...
+    local -a flags
+
     # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
-    flags=(-std=gnu11 -D_GNU_SOURCE -O0 -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
-    find src raft-glue proto tests -name '*.c' -print0 |
-        xargs -0 -P "$(nproc)" -I{} "${CC:-gcc}" "${flags[@]}" -c {} -o {}.o
+    flags=(-std=gnu11 -D_GNU_SOURCE -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
+    xargs -P "$(nproc)" -I{} "${CC:-gcc}" "${flags[@]}" "$@" -c {} -o {}.o
+}
+
+# Compiles all except the kernels for AVX2 and AVX-512, which need optimisation and flags of their own.
+compile_portable() { # FLAG...
+    rm -rf src/crypto/rsa8_[234]*.c src/crypto/p256x8_sign.c src/crypto/avx2/*.c src/crypto/avx512/{rsa8_*,p256x8_sign}.c
+    find src raft-glue proto tests -name '*.c' | compile "$@"
+}
+
+configured() { # VARIABLE
+    sed -n "s/^$1 = //p" "$build/Makefile"
+}
+
+compile_all() {
+    local -a flags avx512
+
+    [ "$name" != "$commit" ] || { compile_portable -O0; return; }
+    read -ra flags <<<"-O2 $(configured QH_CPPFLAGS) $(configured QH_CFLAGS)"
+    read -ra avx512 <<<"$(configured RSA8_CFLAGS)"
+    if [[ ${avx512[*]} == *-mavx512ifma* ]]; then
+        printf '%s\n' src/crypto/avx2/*.c | compile "${flags[@]}" -mavx2 || return
+        printf '%s\n' src/crypto/avx512/{rsa8_*,p256x8_sign}.c | compile "${flags[@]}" "${avx512[@]}" || return
+        flags+=(-DQH_RSA8=1)
+    fi
+    compile_portable "${flags[@]}"
+}
+
+link_ccef57a9-optimised() {
+    local -a libraries
+
+    # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
+    libraries=(common.a $(configured QH_LDFLAGS) $(configured QH_PROGRAM_LDFLAGS) $(pkg-config --libs $packages) -pthread -lm)
+    find src/{base,config,crypto,health,hsm,store,wire} proto -name '*.o' -exec ar qcs common.a {} + &&
+        "${CC:-gcc}" -o quadhsmd src/node/*.o src/node/*/*.o raft-glue/*.o raft-glue/*/*.o "${libraries[@]}" && rm common.a
 }
 
 link_ccef57a9() {
@@ -113,8 +154,8 @@ make_programs() {
     rm -rf "$released.new" "$released"
     mkdir -p "$released.new"
     cd "$released.new" || return
-    git -C "$source" archive "$commit" "${paths[@]}" | tar x &&
-        compile_all && "link_$commit" && find . -name '*.o' -delete && echo "$recipe" >recipe && mv "$released.new" "$released"
+    git -C "$source" archive "$commit" "${paths[@]}" | tar x && prepare_sources &&
+        compile_all && "link_$name" && find . -name '*.o' -delete && echo "$recipe" >recipe && mv "$released.new" "$released"
 }
 
 is_made() {
