@@ -99,6 +99,12 @@ bench-objects: all tests/bench/qh-bench-objects tests/integration/qh-keys
 		$(srcdir)/tests/bench/run-objects.sh $(BENCH_OBJECTS_FLAGS)
 .PHONY: bench-objects
 
+# New keys and a restart, beside the last release.
+dist_check_SCRIPTS += tests/bench/run-release.sh
+bench-release: all tests/integration/qh-keys
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' $(srcdir)/tests/bench/run-release.sh
+.PHONY: bench-release
+
 # A limited user beside an unlimited one.
 dist_check_SCRIPTS += tests/bench/run-rights.sh
 EXTRA_DIST += tests/bench/rights.py

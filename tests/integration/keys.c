@@ -3,6 +3,7 @@
  *   qh-keys --partition NAME --pin-file FILE [--config FILE] --count N [--threads N]
  *   qh-keys ... --find N      find by label and by id among those that are there
  *   qh-keys ... --count N --data SIZE    data objects of SIZE bytes instead of keys
+ *   qh-keys ... --count N --pairs        P-256 pairs instead of AES keys
  *   qh-keys ... --count N --first M      leave out the first M, which are there
  *   qh-keys ... --watch       make a key every 10 ms until SIGTERM, to see how long changes pause
  *
@@ -30,7 +31,7 @@
 struct options {
     const char *config, *partition, *pin_file;
     unsigned count, threads, find, data_size, first;
-    bool watch;
+    bool watch, pairs;
 };
 
 static struct quadhsm_token *token;
@@ -98,12 +99,39 @@ static int make_key(unsigned number)
     return error;
 }
 
+static int make_pair(unsigned number)
+{
+    static const uint8_t p256[] = {0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
+    static const uint8_t yes = 1;
+    const struct quadhsm_mechanism mechanism = {.type = CKM_EC_KEY_PAIR_GEN};
+    struct quadhsm_object *public_key = NULL, *private_key = NULL;
+    char label[32];
+    int length = snprintf(label, sizeof label, "pair-%u", number);
+    const struct quadhsm_attribute attributes[] = {{CKA_TOKEN, &yes, 1},
+                                                   {CKA_LABEL, label, (size_t)length},
+                                                   {CKA_EC_PARAMS, p256, sizeof p256}};
+    int error = quadhsm_generate_pair(token, &mechanism, attributes, 3, attributes, 2, &public_key,
+                                      &private_key);
+
+    quadhsm_object_free(public_key);
+    quadhsm_object_free(private_key);
+    return error;
+}
+
+static int make_object(unsigned number)
+{
+    if (options.pairs) {
+        return make_pair(number);
+    }
+    return options.data_size > 0 ? make_data(number) : make_key(number);
+}
+
 static void make_one(unsigned number)
 {
     uint64_t from_ns = clock_monotonic_ns();
     uint64_t took_ns, before_ns;
 
-    if ((options.data_size > 0 ? make_data(number) : make_key(number)) != QUADHSM_OK) {
+    if (make_object(number) != QUADHSM_OK) {
         (void)fprintf(stderr, "qh-keys: object %u: %s\n", number, quadhsm_error_detail());
         atomic_fetch_add(&failures, 1);
     }
@@ -221,11 +249,17 @@ static int run_find(void)
 static void parse(int argc, char **argv)
 {
     static const struct option names[] = {
-        {"config", required_argument, NULL, 'c'},   {"partition", required_argument, NULL, 'p'},
-        {"pin-file", required_argument, NULL, 'f'}, {"count", required_argument, NULL, 'n'},
-        {"threads", required_argument, NULL, 't'},  {"find", required_argument, NULL, 'F'},
-        {"data", required_argument, NULL, 'd'},     {"first", required_argument, NULL, 'm'},
-        {"watch", no_argument, NULL, 'w'},          {NULL, 0, NULL, 0},
+        {"config", required_argument, NULL, 'c'},
+        {"partition", required_argument, NULL, 'p'},
+        {"pin-file", required_argument, NULL, 'f'},
+        {"count", required_argument, NULL, 'n'},
+        {"threads", required_argument, NULL, 't'},
+        {"find", required_argument, NULL, 'F'},
+        {"data", required_argument, NULL, 'd'},
+        {"first", required_argument, NULL, 'm'},
+        {"watch", no_argument, NULL, 'w'},
+        {"pairs", no_argument, NULL, 'P'},
+        {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -258,6 +292,9 @@ static void parse(int argc, char **argv)
         case 'w':
             options.watch = true;
             break;
+        case 'P':
+            options.pairs = true;
+            break;
         default:
             exit(2);
         }
@@ -266,9 +303,9 @@ static void parse(int argc, char **argv)
         options.threads > THREADS_MAX || options.data_size > ATTRIBUTE_SIZE_MAX ||
         options.first > options.count ||
         (options.count > 0) + (options.find > 0) + options.watch != 1) {
-        (void)fprintf(
-            stderr, "usage: qh-keys --partition NAME --pin-file FILE [--config FILE] "
-                    "--count N [--first M] [--data SIZE] [--threads 1..32] | --find N | --watch\n");
+        (void)fprintf(stderr, "usage: qh-keys --partition NAME --pin-file FILE [--config FILE] "
+                              "--count N [--first M] [--data SIZE | --pairs] [--threads 1..32] "
+                              "| --find N | --watch\n");
         exit(2);
     }
 }
