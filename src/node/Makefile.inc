@@ -220,6 +220,7 @@ libqh_node_a_SOURCES = \
 	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \
 	src/node/recovery/restore.c src/node/recovery/restore.h \
 	src/node/request/admission.c src/node/request/admission.h \
+	src/node/request/answered.c src/node/request/answered.h \
 	src/node/request/backlog.c src/node/request/backlog.h \
 	src/node/request/caller.h \
 	src/node/request/descriptor.c src/node/request/descriptor.h \

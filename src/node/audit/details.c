@@ -15,6 +15,7 @@
 #include "crypto/key/pq_set.h"
 #include "hsm/lifecycle.h"
 #include "hsm/rule.h"
+#include "node/request/answered.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -395,17 +396,35 @@ void audit_object_changes(const struct object *before, const struct object *afte
     }
 }
 
-static struct bytes answered(const Quadhsm__Object *key, CK_ATTRIBUTE_TYPE type)
+/* The attributes of a key in an answer. They may include the parts of its value. */
+#define ANSWERED_MAX (2 * ATTRIBUTES_MAX)
+struct answered_key {
+    size_t count;
+    struct attribute list[ANSWERED_MAX];
+};
+
+static enum qh_err list_answered(void *data, CK_ATTRIBUTE_TYPE type, struct bytes value)
 {
-    for (size_t i = 0; i < key->n_attributes; i++) {
-        if (key->attributes[i]->type == type) {
-            return (struct bytes){key->attributes[i]->value.data, key->attributes[i]->value.len};
+    struct answered_key *key = data;
+
+    if (key->count == ANSWERED_MAX) {
+        return QH_EROOM;
+    }
+    key->list[key->count++] = (struct attribute){type, value};
+    return QH_OK;
+}
+
+static struct bytes answered(const struct answered_key *key, CK_ATTRIBUTE_TYPE type)
+{
+    for (size_t i = 0; i < key->count; i++) {
+        if (key->list[i].type == type) {
+            return key->list[i].value;
         }
     }
     return (struct bytes){NULL, 0};
 }
 
-static void add_key_type(struct text *text, const Quadhsm__Object *key, CK_KEY_TYPE type)
+static void add_key_type(struct text *text, const struct answered_key *key, CK_KEY_TYPE type)
 {
     const struct pq_set *set =
         pq_set_find(type, object_number_of(answered(key, CKA_PARAMETER_SET)));
@@ -427,7 +446,7 @@ static void add_key_type(struct text *text, const Quadhsm__Object *key, CK_KEY_T
     }
 }
 
-static struct bytes traits_of(const Quadhsm__Object *key, char room[AUDIT_TRAITS_ROOM])
+static struct bytes traits_of(const struct answered_key *key, char room[AUDIT_TRAITS_ROOM])
 {
     /* clang-format off */
     static const struct { CK_ATTRIBUTE_TYPE type; const char *word; } flags[] = {
@@ -467,15 +486,12 @@ static struct bytes traits_of(const Quadhsm__Object *key, char room[AUDIT_TRAITS
 void audit_describe_key(const Quadhsm__Object *answer, char room[AUDIT_TRAITS_ROOM],
                         Quadhsm__AuditObject *object)
 {
-    MESSAGE_SCOPED ProtobufCMessage *copy = NULL;
+    struct answered_key key;
 
-    /* An answer has most attributes packed (object/object_answer.c), and a copy has them as fields.
-     */
-    if (wire_copy(&answer->base, &copy) == QH_OK) {
-        const Quadhsm__Object *key = (const Quadhsm__Object *)copy;
-
-        object->version = object_number_of(answered(key, CKA_QUADHSM_VERSION));
-        object->traits = wire_lend(traits_of(key, room));
+    key.count = 0;
+    if (answered_visit(answer, list_answered, &key) == QH_OK) {
+        object->version = object_number_of(answered(&key, CKA_QUADHSM_VERSION));
+        object->traits = wire_lend(traits_of(&key, room));
     }
 }
 

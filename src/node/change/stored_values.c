@@ -4,6 +4,7 @@
 #include "hsm/keyring.h"
 #include "hsm/record.h"
 #include "node/control/control.h"
+#include "node/request/answered.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -23,7 +24,24 @@ static Quadhsm__Object *object_at(const Quadhsm__Response *response, size_t inde
                : NULL;
 }
 
-/* Most attributes of an answer are packed already, so only an unpacked copy shows them. */
+static enum qh_err stop_at_value(void *data, CK_ATTRIBUTE_TYPE type, struct bytes value)
+{
+    (void)data;
+    (void)value;
+    return is_value(type) ? QH_EEXIST : QH_OK;
+}
+
+static bool has_values(const Quadhsm__Response *response)
+{
+    for (size_t i = 0; object_at(response, i) != NULL; i++) {
+        if (answered_visit(object_at(response, i), stop_at_value, NULL) != QH_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Most attributes of an answer are packed already, so only an unpacked copy can be changed. */
 QH_RESULT stored_values_empty(const struct request *request, struct buffer *frame)
 {
     MESSAGE_SCOPED ProtobufCMessage *copy = NULL;
@@ -31,8 +49,7 @@ QH_RESULT stored_values_empty(const struct request *request, struct buffer *fram
     enum qh_err err;
 
     /* An older node would repeat the answer with the empty values. */
-    if (object_at(request->response, 0) == NULL ||
-        !view_allows(request->node->view, FEATURE_VERSION_IDS)) {
+    if (!has_values(request->response) || !view_allows(request->node->view, FEATURE_VERSION_IDS)) {
         return QH_OK;
     }
     err = wire_unpack_whole(&quadhsm__response__descriptor, wire_frame_body(*frame), &copy);

@@ -61,9 +61,13 @@ struct replica_status control_status(const struct control *control)
     return status;
 }
 
+/* Most jobs ask this at each tick, and control_status() would copy the room for all peers. */
 bool control_is_leader(const struct control *control)
 {
-    return control_status(control).ready;
+    struct replica_status status;
+
+    replica_status(control->replica, &status);
+    return status.ready;
 }
 
 bool control_is_sole_voter(const struct control *control)

@@ -10,6 +10,7 @@
 #include "node/audit/event.h"
 #include "node/control/recovered.h"
 #include "node/change/change.h"
+#include "node/object/object_pack.h"
 #include "tests/unit/fixture/admin_fixture.h"
 #include "tests/unit/fixture/change_fixture.h"
 
@@ -557,6 +558,33 @@ START_TEST(times_are_read_as_people_write_them)
 }
 END_TEST
 
+/* The list has a type of 0, an empty value, and types and sizes of several bytes. */
+START_TEST(a_key_is_described_alike_from_packed_and_unpacked_attributes)
+{
+    static const uint8_t zero[8], seven[8] = {7}, yes[] = {1}, modulus[256] = {0x80};
+    const struct attribute list[] = {
+        {CKA_CLASS, {zero, 0}},           {CKA_KEY_TYPE, {zero, 8}},
+        {CKA_SUBJECT, {zero, 0}},         {CKA_MODULUS, {modulus, sizeof modulus}},
+        {CKA_DECRYPT, {zero, 1}},         {CKA_SIGN, {yes, 1}},
+        {CKA_QUADHSM_VERSION, {seven, 8}}};
+    MESSAGE_SCOPED ProtobufCMessage *packed = wire_message_new(&quadhsm__object__descriptor);
+    MESSAGE_SCOPED ProtobufCMessage *unpacked = NULL;
+    Quadhsm__AuditObject described;
+    struct object_pack pack = {0};
+    char traits[AUDIT_TRAITS_ROOM] = "";
+
+    for (size_t i = 0; i < sizeof list / sizeof list[0]; i++) {
+        ck_assert_int_eq(object_pack_attribute(&pack, list[i].type, list[i].value), QH_OK);
+    }
+    ck_assert_int_eq(object_pack_move(&pack, packed), QH_OK);
+    ck_assert_int_eq(wire_copy(packed, &unpacked), QH_OK);
+    quadhsm__audit_object__init(&described);
+    audit_describe_key((const Quadhsm__Object *)(_i == 0 ? packed : unpacked), traits, &described);
+    ck_assert_str_eq(traits, "rsa:2048 sign");
+    ck_assert_uint_eq(described.version, 7);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("audit");
@@ -584,6 +612,7 @@ TEST_MAIN()
     tcase_add_test(tcase,
                    a_released_command_gets_the_events_after_the_jump_which_are_not_called_whole);
     tcase_add_test(tcase, times_are_read_as_people_write_them);
+    tcase_add_loop_test(tcase, a_key_is_described_alike_from_packed_and_unpacked_attributes, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
