@@ -42,6 +42,26 @@ static void counted(uv_work_t *work, int status)
     free(job);
 }
 
+static void do_nothing(uv_work_t *work)
+{
+    (void)work;
+}
+
+static void begin_count(uv_work_t *work, int status)
+{
+    if (status != 0 || uv_queue_work(work->loop, work, count, counted) != 0) {
+        counted(work, UV_ECANCELED);
+    }
+}
+
+/* The caller next loads its view of the same store with two threads, and clients wait only for that
+ * load. Without a third processor, the count therefore begins when the loop runs again. */
+static int queue_count(uv_loop_t *loop, uv_work_t *work)
+{
+    return uv_available_parallelism() > 2 ? uv_queue_work(loop, work, count, counted)
+                                          : uv_queue_work(loop, work, do_nothing, begin_count);
+}
+
 static QH_RESULT count_later(struct replica *replica, struct store_view *view)
 {
     struct count_job *job = calloc(1, sizeof *job);
@@ -54,7 +74,7 @@ static QH_RESULT count_later(struct replica *replica, struct store_view *view)
                               .view = view,
                               .number = replica->store_digest.number};
     job->work.data = job;
-    if (uv_queue_work(replica->loop, &job->work, count, counted) != 0) {
+    if (queue_count(replica->loop, &job->work) != 0) {
         free(job);
         return QH_ESYSTEM;
     }

@@ -9,14 +9,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/log.h"
 #include "base/os/fd.h"
+#include "base/os/file.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/snapmeta.h"
 #include "store/store.h"
+#include "store/store_snapshot.h"
 
 #define MEND_UNIT                                                                  \
     4096u /* bytes; any block size of a file system divides it or is divided by it \
@@ -88,6 +91,29 @@ static QH_RESULT check_snapshot_meta(struct check *check, const struct logdir_sn
     return QH_OK;
 }
 
+static enum qh_err read_part(void *data, uint8_t *room, size_t size)
+{
+    const int *fd = data;
+    size_t read_size = 0;
+    enum qh_err err = file_read_full(*fd, room, size, &read_size);
+
+    return err == QH_OK && read_size < size ? QH_EIO : err;
+}
+
+/* This reads the file in parts, because fresh memory for all of it costs as much as the checksum.
+ */
+static bool is_intact(const struct logdir *logdir, const struct logdir_snapshot *snapshot)
+{
+    FD_SCOPED int fd =
+        openat(logdir->fd, snapshot->name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+    struct stat info;
+
+    return fd >= 0 && fstat(fd, &info) == 0 && S_ISREG(info.st_mode) &&
+           (uint64_t)info.st_size <= LOGDIR_FILE_SIZE_MAX &&
+           store_snapshot_verify_stream((uint64_t)info.st_size, read_part, &fd) == QH_OK;
+}
+
+/* Read the snapshot as a whole, and say what is wrong with it. */
 static QH_RESULT check_snapshot_data(struct check *check, const struct logdir_snapshot *snapshot)
 {
     SCOPED(buffer_free) struct buffer content = {0};
@@ -121,7 +147,10 @@ static QH_RESULT check_snapshot(struct check *check)
     }
     check->max_term = logdir->snapshot->term;
     err = check_snapshot_meta(check, logdir->snapshot);
-    return err == QH_OK ? check_snapshot_data(check, logdir->snapshot) : err;
+    if (err == QH_OK && !is_intact(logdir, logdir->snapshot)) {
+        err = check_snapshot_data(check, logdir->snapshot);
+    }
+    return err;
 }
 
 static uint64_t snapshot_index(const struct check *check)

@@ -47,20 +47,40 @@ void object_write_attribute(struct bytes_writer *writer, enum object_form form,
     bytes_write_span(writer, value.base, value.size);
 }
 
+/* Almost all stored attributes have a short head, and a starting node reads millions of them.
+ * Returns false if no whole attribute of this kind follows. */
+static bool read_short(struct bytes_reader *reader, struct attribute *attribute)
+{
+    const uint8_t *head = reader->next;
+
+    if (reader->left < SHORT_SIZE || reader->left - SHORT_SIZE < head[2]) {
+        return false;
+    }
+    *attribute =
+        (struct attribute){head[0] | (CK_ATTRIBUTE_TYPE)head[1] << 8, {head + SHORT_SIZE, head[2]}};
+    if (attribute->type == ESCAPE) {
+        return false;
+    }
+    reader->next += SHORT_SIZE + attribute->value.size;
+    reader->left -= SHORT_SIZE + attribute->value.size;
+    return true;
+}
+
 static bool read_attribute(struct bytes_reader *reader, enum object_form form,
                            struct attribute *attribute)
 {
     size_t size;
 
-    attribute->type = form == OBJECT_COMPACT ? bytes_read_u16(reader) : ESCAPE;
-    if (attribute->type != ESCAPE) {
-        size = bytes_read_u8(reader);
-    } else {
-        attribute->type = bytes_read_u64(reader);
-        size = bytes_read_u32(reader);
-        if (form == OBJECT_COMPACT && is_short(attribute->type, size)) {
-            return false; /* an object has only one encoding in each form */
-        }
+    if (form == OBJECT_COMPACT && read_short(reader, attribute)) {
+        return true;
+    }
+    if (form == OBJECT_COMPACT && bytes_read_u16(reader) != ESCAPE) {
+        return false;
+    }
+    attribute->type = bytes_read_u64(reader);
+    size = bytes_read_u32(reader);
+    if (form == OBJECT_COMPACT && is_short(attribute->type, size)) {
+        return false; /* an object has only one encoding in each form */
     }
     attribute->value = bytes_read_span(reader, size);
     return !reader->failed && size <= ATTRIBUTE_SIZE_MAX;

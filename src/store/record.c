@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/scoped.h"
 
 struct record *record_new(struct bytes key, struct bytes value)
 {
@@ -54,4 +55,39 @@ void record_unref(struct record *record)
         explicit_bzero(record->data + record->key_size, record->value_size);
         free(record);
     }
+}
+
+static void sort_by_byte(const struct record_at *from, size_t count, unsigned shift,
+                         struct record_at *to)
+{
+    size_t places[UINT8_MAX + 2] = {0};
+
+    for (size_t i = 0; i < count; i++) {
+        places[(from[i].revision >> shift & UINT8_MAX) + 1]++;
+    }
+    for (unsigned byte = 1; byte <= UINT8_MAX; byte++) {
+        places[byte] += places[byte - 1];
+    }
+    for (size_t i = 0; i < count; i++) {
+        to[places[from[i].revision >> shift & UINT8_MAX]++] = from[i];
+    }
+}
+
+/* This is a radix sort, because revisions differ only in a few low bytes. */
+QH_RESULT record_sort(struct record_at *list, size_t count)
+{
+    MEMORY_SCOPED struct record_at *other = calloc(count + 1, sizeof *other);
+    uint64_t differing = 0;
+
+    if (other == NULL) {
+        return QH_ENOMEM;
+    }
+    for (size_t i = 1; i < count; i++) {
+        differing |= list[i].revision ^ list[0].revision;
+    }
+    for (unsigned shift = 0; shift < 64 && differing >> shift != 0; shift += 16) {
+        sort_by_byte(list, count, shift, other);
+        sort_by_byte(other, count, shift + 8, list);
+    }
+    return QH_OK;
 }

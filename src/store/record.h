@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 struct record {
     uint64_t create_revision;
@@ -25,6 +26,14 @@ struct record {
 struct record *record_new(struct bytes key, struct bytes value);
 struct record *record_ref(struct record *record);
 void record_unref(struct record *record);
+
+/* A record with a copy of one of its revisions, so that sorting reads no record. */
+struct record_at {
+    uint64_t revision;
+    const struct record *record;
+};
+/* Sort by revision. Records with the same revision keep their order. Errors: QH_ENOMEM. */
+QH_RESULT record_sort(struct record_at *list, size_t count);
 
 /* Inline, because the tree spends most of its time in these functions. */
 static inline struct bytes record_key(const struct record *record)

@@ -10,13 +10,18 @@
  *
  * A state has exactly one encoding. Encoding only reads the view and changes no reference count, so
  * it can run in parallel to the store's thread. */
+#include "store/store_snapshot.h"
+
 #include <sodium.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/number.h"
+#include "base/scoped.h"
 #include "store/store_private.h"
 #include "store/store.h"
 
@@ -183,7 +188,7 @@ void store_snapshot_close(struct store_snapshot *snapshot)
     memset(snapshot, 0, sizeof *snapshot);
 }
 
-/* Check size, magic and version. */
+/* Check size, magic and version. This reads only the header. */
 static QH_RESULT check_head(struct bytes encoded)
 {
     struct bytes_reader reader;
@@ -210,6 +215,37 @@ QH_RESULT store_snapshot_verify(struct bytes encoded)
     return memcmp(checksum, encoded.base + size, sizeof checksum) == 0 ? QH_OK : QH_ECORRUPT;
 }
 
+QH_RESULT store_snapshot_verify_stream(uint64_t size, store_snapshot_read read, void *data)
+{
+    MEMORY_SCOPED uint8_t *room = malloc(STORE_SNAPSHOT_READ_MAX);
+    uint8_t checksum[SNAPSHOT_CHECKSUM_SIZE];
+    crypto_generichash_state hash;
+    enum qh_err err;
+    size_t part_size;
+
+    if (room == NULL) {
+        return QH_ENOMEM;
+    }
+    if (size < SNAPSHOT_HEADER_SIZE + sizeof checksum) {
+        return QH_ECORRUPT;
+    }
+    QH_ASSERT(crypto_generichash_init(&hash, NULL, 0, sizeof checksum) == 0);
+    for (uint64_t at = 0; at < size - sizeof checksum; at += part_size) {
+        part_size = number_min(size - sizeof checksum - at, STORE_SNAPSHOT_READ_MAX);
+        err = read(data, room, part_size);
+        if (err == QH_OK && at == 0) {
+            err = check_head((struct bytes){room, STORE_SNAPSHOT_READ_MAX});
+        }
+        if (err != QH_OK) {
+            return err;
+        }
+        QH_ASSERT(crypto_generichash_update(&hash, room, part_size) == 0);
+    }
+    QH_ASSERT(crypto_generichash_final(&hash, checksum, sizeof checksum) == 0);
+    err = read(data, room, sizeof checksum);
+    return err == QH_OK && memcmp(checksum, room, sizeof checksum) != 0 ? QH_ECORRUPT : err;
+}
+
 /* Can a store at @revision have a record with these revisions? */
 static bool revisions_fit(const struct store_record *record, uint64_t revision)
 {
@@ -222,8 +258,9 @@ static bool revisions_fit(const struct store_record *record, uint64_t revision)
             record->expires_at - record->mod_revision <= STORE_EXPIRES_AFTER_MAX);
 }
 
-/* Insert a record after all checks except the one of its order. */
-static QH_RESULT load_record(struct store *store, const struct store_record *from)
+/* Make a record for @store, after all checks except the one of its order. */
+static QH_RESULT make_record(const struct store *store, const struct store_record *from,
+                             struct record **ret_record)
 {
     struct record *record;
 
@@ -238,10 +275,58 @@ static QH_RESULT load_record(struct store *store, const struct store_record *fro
     record->create_revision = from->create_revision;
     record->mod_revision = from->mod_revision;
     record->expires_at = from->expires_at;
-    return store_insert(store, record);
+    *ret_record = record;
+    return QH_OK;
 }
 
-static QH_RESULT decode_records(struct bytes_reader *reader, uint64_t count, struct store *store)
+/* The records of a snapshot that expire. They come in the order of their keys, and sorting them
+ * once is faster than searching the tree of expiries for each. */
+struct expiries {
+    struct record_at *list; /* the tree of records holds them */
+    size_t count;
+};
+
+static QH_RESULT append_expiries(struct store *store, const struct expiries *expiries)
+{
+    enum qh_err err = record_sort(expiries->list, expiries->count);
+
+    for (size_t i = 0; err == QH_OK && i < expiries->count; i++) {
+        struct record *record = (struct record *)(uintptr_t)expiries->list[i].record;
+
+        err = tree_append(&store->expiring, record);
+        if (err == QH_OK) {
+            (void)record_ref(record);
+        }
+    }
+    return err;
+}
+
+static QH_RESULT append_record(struct store *store, const struct store_record *from,
+                               struct expiries *expiries)
+{
+    struct record *record;
+    enum qh_err err = make_record(store, from, &record);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    err = tree_append(&store->now.records, record);
+    if (err != QH_OK) {
+        record_unref(record);
+        return err;
+    }
+    store->now.data_size += record_size(record);
+    if (record->expires_at != 0) {
+        if (!ARRAY_GROW(expiries->list, expiries->count)) {
+            return QH_ENOMEM;
+        }
+        expiries->list[expiries->count++] = (struct record_at){record->expires_at, record};
+    }
+    return QH_OK;
+}
+
+static QH_RESULT decode_records(struct bytes_reader *reader, uint64_t count, struct store *store,
+                                struct expiries *expiries)
 {
     struct store_record record = {.origin = NULL};
     enum qh_err err = QH_OK;
@@ -259,7 +344,7 @@ static QH_RESULT decode_records(struct bytes_reader *reader, uint64_t count, str
         if (reader->failed || bytes_compare(last_key, record.key) >= 0) {
             return QH_ECORRUPT;
         }
-        err = load_record(store, &record);
+        err = append_record(store, &record, expiries);
     }
     return err == QH_OK && reader->left > 0 ? QH_ECORRUPT : err;
 }
@@ -277,15 +362,19 @@ QH_RESULT store_load_begin(uint64_t revision, struct store **ret_store)
 QH_RESULT store_load_record(struct store *store, const struct store_record *from)
 {
     struct tree_place here = {TREE_BEFORE_KEY, from->key};
+    struct record *record;
+    enum qh_err err;
 
     if (tree_rank(&store->now.records, here) != tree_count(&store->now.records)) {
         return QH_ECORRUPT;
     }
-    return load_record(store, from);
+    err = make_record(store, from, &record);
+    return err == QH_OK ? store_insert(store, record) : err;
 }
 
 QH_RESULT store_snapshot_decode_unverified(struct bytes encoded, struct store **ret_store)
 {
+    struct expiries expiries = {NULL, 0};
     struct store *store = NULL;
     struct bytes_reader reader;
     uint64_t revision, count;
@@ -305,7 +394,11 @@ QH_RESULT store_snapshot_decode_unverified(struct bytes encoded, struct store **
     if (err != QH_OK) {
         return err;
     }
-    err = decode_records(&reader, count, store);
+    err = decode_records(&reader, count, store, &expiries);
+    if (err == QH_OK) {
+        err = append_expiries(store, &expiries);
+    }
+    free(expiries.list);
     if (err != QH_OK) {
         store_free(store);
         return err;

@@ -228,7 +228,8 @@ static QH_RESULT grow_root(struct tree *tree)
     return QH_OK;
 }
 
-QH_RESULT tree_put(struct tree *tree, struct record *record, struct record **ret_old)
+/* Give the tree a root that is unshared and has room. */
+static QH_RESULT prepare_root(struct tree *tree)
 {
     enum qh_err err = QH_OK;
 
@@ -241,10 +242,45 @@ QH_RESULT tree_put(struct tree *tree, struct record *record, struct record **ret
     if (err == QH_OK && tree->root->count == TREE_RECORDS_MAX) {
         err = grow_root(tree);
     }
+    return err;
+}
+
+QH_RESULT tree_put(struct tree *tree, struct record *record, struct record **ret_old)
+{
+    enum qh_err err = prepare_root(tree);
+
+    return err == QH_OK ? put_below(tree->order, tree->root, record, ret_old) : err;
+}
+
+/* @node is unshared and has room. */
+static QH_RESULT append_below(enum tree_order order, struct tree_node *node, struct record *record)
+{
+    enum qh_err err;
+
+    if (!node->inner) {
+        QH_ASSERT(node->count == 0 ||
+                  compare_records(order, node->records[node->count - 1], record) < 0);
+        node->records[node->count++] = record;
+        return QH_OK;
+    }
+    err = own_node(&node->children[node->count].node);
+    if (err == QH_OK && node->children[node->count].node->count == TREE_RECORDS_MAX) {
+        err = split_child(node, node->count);
+    }
     if (err == QH_OK) {
-        err = put_below(tree->order, tree->root, record, ret_old);
+        err = append_below(order, node->children[node->count].node, record);
+    }
+    if (err == QH_OK) {
+        node->children[node->count].total++;
     }
     return err;
+}
+
+QH_RESULT tree_append(struct tree *tree, struct record *record)
+{
+    enum qh_err err = prepare_root(tree);
+
+    return err == QH_OK ? append_below(tree->order, tree->root, record) : err;
 }
 
 /* Merge child @index, the record after it and the next child. Both children are unshared and have

@@ -52,6 +52,8 @@ uint64_t tree_count(const struct tree *tree);
  * Owns:   on success the tree takes over the caller's reference to @record, and the caller gets the
  *         tree's reference to the replaced record, *ret_old (NULL: none was replaced). */
 QH_RESULT tree_put(struct tree *tree, struct record *record, struct record **ret_old);
+/* The same without a search, for a record that comes after all records of the tree. */
+QH_RESULT tree_append(struct tree *tree, struct record *record);
 
 /* Remove the record that is equal to @record in the tree's order.
  *

@@ -8,17 +8,14 @@
 #include "store/record.h"
 
 #define STEP 256u /* entries that are passed on at once */
-
-/* A slot first holds an object's record. It then holds the entry, or NULL if the object is left
- * out. */
-union slot {
-    const struct record *record;
-    struct view_entry *entry;
-};
+#define AHEAD 4u  /* slots whose memory is on its way to the cache */
+#define CACHE_LINE_SIZE 64u
+#define PREFETCH_SIZE 448u /* bytes; about the record or the entry of a small key */
 
 struct bulk {
     struct view_index *index;
-    union slot *slots; /* in the order of the index's lines */
+    struct record_at *slots;     /* by create_revision, and then by key */
+    struct view_entry **entries; /* of each opened slot; NULL: the object is left out */
     size_t count, room;
     pthread_mutex_t mutex; /* protects the following */
     pthread_cond_t passed;
@@ -32,20 +29,18 @@ static bool list_record(void *data, const struct store_record *record)
 {
     struct bulk *bulk = data;
 
-    bulk->slots[bulk->count++].record = record->origin;
+    bulk->slots[bulk->count++] = (struct record_at){record->create_revision, record->origin};
     return bulk->count < bulk->room;
 }
 
-/* Sort in the order of lines, so that each object is appended at the end of its lines. */
-static int compare_slots(const void *left, const void *right)
+/* The order of the slots is not that of the records in memory, so the processor cannot foresee it.
+ * A prefetch never faults. gcc drops calls of a function that only prefetches, unless it is inline.
+ */
+static inline __attribute__((always_inline)) void prefetch(const void *base, size_t size)
 {
-    const struct record *first = ((const union slot *)left)->record;
-    const struct record *second = ((const union slot *)right)->record;
-
-    if (first->create_revision != second->create_revision) {
-        return first->create_revision < second->create_revision ? -1 : 1;
+    for (size_t at = 0; at < size; at += CACHE_LINE_SIZE) {
+        __builtin_prefetch((const void *)((uintptr_t)base + at));
     }
-    return bytes_compare(record_key(first), record_key(second));
 }
 
 /* ---- the indexing thread ---- */
@@ -68,8 +63,12 @@ static void index_all(struct bulk *bulk)
 
     while ((opened = wait_opened(bulk, bulk->indexed)) > bulk->indexed) {
         while (bulk->indexed < opened) {
-            struct view_entry *entry = bulk->slots[bulk->indexed].entry;
+            struct view_entry *entry = bulk->entries[bulk->indexed];
 
+            if (bulk->indexed + AHEAD < opened) {
+                prefetch(bulk->entries[bulk->indexed + AHEAD], PREFETCH_SIZE);
+                prefetch(bulk->slots[bulk->indexed + AHEAD].record, 2 * CACHE_LINE_SIZE);
+            }
             bulk->err = entry != NULL ? view_index_add(bulk->index, entry) : QH_OK;
             if (bulk->err != QH_OK) {
                 return;
@@ -107,9 +106,12 @@ static QH_RESULT open_all(struct bulk *bulk, view_bulk_open open, void *data)
         struct store_record record = store_record_from(bulk->slots[opened].record);
         struct view_entry *entry = NULL;
 
+        if (opened + AHEAD < bulk->count) {
+            prefetch(bulk->slots[opened + AHEAD].record, PREFETCH_SIZE);
+        }
         err = open(data, &record, &entry);
         if (err == QH_OK) {
-            bulk->slots[opened++].entry = entry;
+            bulk->entries[opened++] = entry;
         }
         if (opened % STEP == 0) {
             pass_on(bulk, opened, false);
@@ -131,8 +133,8 @@ static QH_RESULT load_slots(struct bulk *bulk, view_bulk_open open, void *data)
         index_all(bulk);
     }
     for (size_t i = bulk->indexed; i < bulk->opened; i++) {
-        if (bulk->slots[i].entry != NULL) {
-            view_entry_free(bulk->index, bulk->slots[i].entry);
+        if (bulk->entries[i] != NULL) {
+            view_entry_free(bulk->index, bulk->entries[i]);
         }
     }
     return err != QH_OK ? err : bulk->err;
@@ -147,18 +149,22 @@ QH_RESULT view_bulk_load(struct view_index *index, const struct store_view *reco
                         .mutex = PTHREAD_MUTEX_INITIALIZER,
                         .passed = PTHREAD_COND_INITIALIZER,
                         .err = QH_OK};
-    enum qh_err err;
+    enum qh_err err = QH_ENOMEM;
 
     if (bulk.room == 0) {
         return QH_OK;
     }
     bulk.slots = calloc(bulk.room, sizeof bulk.slots[0]);
-    if (bulk.slots == NULL) {
-        return QH_ENOMEM;
+    bulk.entries = calloc(bulk.room, sizeof bulk.entries[0]);
+    if (bulk.slots != NULL && bulk.entries != NULL) {
+        store_view_scan(records, prefix, list_record, &bulk);
+        /* This is the order of lines, so each object is appended at the end of its lines. */
+        err = record_sort(bulk.slots, bulk.count);
     }
-    store_view_scan(records, prefix, list_record, &bulk);
-    qsort(bulk.slots, bulk.count, sizeof bulk.slots[0], compare_slots);
-    err = load_slots(&bulk, open, data);
+    if (err == QH_OK) {
+        err = load_slots(&bulk, open, data);
+    }
+    free(bulk.entries);
     free(bulk.slots);
     return err;
 }

@@ -4,9 +4,11 @@
 #include <signal.h>
 #include <sodium.h>
 #include <stdbool.h>
+#include <stdio.h>
 
 #include "base/assert.h"
 #include "store/store_private.h"
+#include "store/store_snapshot.h"
 #include "tests/unit/fixture/failing_heap.h"
 #include "tests/unit/fixture/store_fixture.h"
 
@@ -622,6 +624,91 @@ START_TEST(a_view_is_encoded_while_its_store_goes_on)
 }
 END_TEST
 
+static enum qh_err read_flat(void *data, uint8_t *room, size_t size)
+{
+    struct bytes part = bytes_read_span(data, size);
+
+    if (part.base == NULL) {
+        return QH_EIO;
+    }
+    memcpy(room, part.base, size);
+    return QH_OK;
+}
+
+static enum qh_err verify_stream(const uint8_t *flat, size_t readable_size, size_t size)
+{
+    struct bytes_reader reader = {.next = flat, .left = readable_size};
+
+    return store_snapshot_verify_stream(size, read_flat, &reader);
+}
+
+START_TEST(a_stream_is_verified_wherever_its_last_part_ends)
+{
+    size_t small_size, size = 2 * STORE_SNAPSHOT_READ_MAX + CHECKSUM_SIZE - 1 + (size_t)_i;
+    const size_t flips[] = {0, AT_VERSION, STORE_SNAPSHOT_READ_MAX, size - CHECKSUM_SIZE - 1,
+                            size - 1};
+    uint8_t *small = small_snapshot(&small_size), *flat = (uint8_t *)repeat('x', size);
+
+    for (size_t cut = 0; cut <= small_size; cut++) {
+        ck_assert_int_eq(verify_stream(small, cut, cut), cut < small_size ? QH_ECORRUPT : QH_OK);
+    }
+    memcpy(flat, small, small_size);
+    seal(flat, size);
+    ck_assert_int_eq(verify_stream(flat, size, size), QH_OK);
+    ck_assert_int_eq(verify_stream(flat, size - 1, size), QH_EIO);
+    ck_assert_int_eq(verify_stream(flat, size / 2, size), QH_EIO);
+    for (size_t i = 0; i < sizeof flips / sizeof flips[0]; i++) {
+        flat[flips[i]] ^= 1;
+        ck_assert_int_eq(verify_stream(flat, size, size),
+                         flips[i] == AT_VERSION ? QH_EVERSION : QH_ECORRUPT);
+        flat[flips[i]] ^= 1;
+    }
+    free(flat);
+    free(small);
+}
+END_TEST
+
+START_TEST(a_large_rebuilt_store_counts_and_expires_like_the_original)
+{
+    const struct bytes prefix = {(const uint8_t *)"1", 1};
+    struct store *store = fixture_store(), *rebuilt;
+    uint8_t *flat;
+    char key[16];
+    size_t size;
+
+    for (unsigned i = 0; i < 2000; i++) {
+        (void)snprintf(key, sizeof key, "%u", i * 7919 % 2000);
+        (void)fixture_put(store, key, key, i % 5 == 0 ? 0 : 2001 - i + i * 31 % 200);
+    }
+    flat = fixture_encode(store, &size);
+    ck_assert_int_eq(store_snapshot_decode((struct bytes){flat, size}, &rebuilt), QH_OK);
+    for (unsigned i = 0; i < 210; i++) {
+        (void)fixture_delete(store, "nobody");
+        (void)fixture_delete(rebuilt, "nobody");
+        ck_assert_uint_eq(store_data_size(rebuilt), store_data_size(store));
+        ck_assert_uint_eq(store_count_prefix(rebuilt, prefix), store_count_prefix(store, prefix));
+    }
+    ck_assert_uint_eq(store_record_count(rebuilt), 400);
+    free(flat);
+    store_free(rebuilt);
+    store_free(store);
+}
+END_TEST
+
+START_TEST(records_are_sorted_by_each_byte_of_their_revisions)
+{
+    struct record_at list[64];
+
+    for (unsigned i = 0; i < 64; i++) {
+        list[i] = (struct record_at){UINT64_C(1) << (i * 37 % 64), NULL};
+    }
+    ck_assert_int_eq(record_sort(list, 64), QH_OK);
+    for (unsigned i = 0; i < 64; i++) {
+        ck_assert_uint_eq(list[i].revision, UINT64_C(1) << i);
+    }
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("store_snapshot");
@@ -647,6 +734,9 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test_raise_signal(tcase, without_memory_applying_aborts, SIGABRT);
     tcase_add_test(tcase, building_a_transaction_without_memory_is_an_error);
     tcase_add_test(tcase, a_view_is_encoded_while_its_store_goes_on);
+    tcase_add_loop_test(tcase, a_stream_is_verified_wherever_its_last_part_ends, 0, 3);
+    tcase_add_test(tcase, a_large_rebuilt_store_counts_and_expires_like_the_original);
+    tcase_add_test(tcase, records_are_sorted_by_each_byte_of_their_revisions);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
