@@ -13,7 +13,7 @@ PORT_SCENARIOS = \
 
 dist_check_SCRIPTS += $(PORT_SCENARIOS)
 TESTS += $(PORT_SCENARIOS)
-EXTRA_DIST += tests/ports/lib.sh tests/ports/portable.sh
+EXTRA_DIST += tests/ports/lib.sh tests/ports/patient.c tests/ports/portable.sh
 
 # Four threads that sign. The scenarios also compile it for their systems.
 check_PROGRAMS += tests/ports/qh-signers

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The portable node for ARM64 on an emulated machine with Debian's kernel and glibc 2.34, in a cluster with two nodes of this build.
 # qemu-user would not do, because it lacks the kernel's AIO and seccomp. Needs root, for a network without a way out.
+# The nodes run with patient.c, which lengthens the time for their handshakes.
 #
 # Reads top_builddir. Ends with "N passed, N failed".
 scenario=$(realpath "$0")
@@ -35,6 +36,10 @@ machine_make() (
         cp -a "$sysroot/lib64" "$guest" && ln -s lib64 "$guest/lib" && cp -a "$client" "$guest/usr/local"
 )
 
+patient_compile() { # FOLDER COMPILER...
+    "${@:2}" -O1 -Wall -Wextra -Werror -shared -fPIC -D_GNU_SOURCE -I. -Isrc -o "$1/patient.so" tests/ports/patient.c
+}
+
 if [ -z "${QH_MACHINE-}" ]; then
     need qemu-system-aarch64 cpio depmod mkfs.ext4
     unshare --net ip tuntap add arm mode tap 2>/dev/null || skip "a network of its own needs root and /dev/net/tun"
@@ -44,6 +49,8 @@ if [ -z "${QH_MACHINE-}" ]; then
     check "so is the .deb" prints '^arm64$' dpkg-deb -f "${rpm%/*}"/*.deb Architecture
     check "the build refuses another layout of libraft's structures" refuses_another_layout
     run machine_make
+    # shellcheck disable=SC2086 # the compiler is words
+    run patient_compile "$machine/root" $portable_cc -isystem"$libraries"/usr/include{,/aarch64-linux-gnu}
     [ "$failed" -eq 0 ] || finish
     scenario_end
     QH_MACHINE=$machine QH_PASSED=$passed top_builddir=$bin exec unshare --net "$scenario"
@@ -67,7 +74,7 @@ mount -t proc proc /proc && mount -t devtmpfs dev /dev || exit
 for module in /modules/*; do insmod \$module; done
 mount -t ext4 /dev/vda /data && ip link set lo up && ip link set eth0 up && ip address add $net.3/24 dev eth0 || exit
 echo "\$(uname -m) runs \$(quadhsm-gateway --version)"
-quadhsmd --config /node.yaml &
+LD_PRELOAD=/patient.so quadhsmd --config /node.yaml &
 control='--control /data/arm/control.sock'
 while sleep 3 && kill -0 \$!; do
     case \$(quadhsm node status \$control --json | grep -o '"state": *"[a-z]*"') in
@@ -112,7 +119,8 @@ signs() { # LABEL
 }
 
 run network_make
-start_pair
+run patient_compile "$work" cc
+LD_PRELOAD=$work/patient.so start_pair
 run wait_for 60 key_is_made first rsa:2048
 run machine_prepare
 check "the ARM64 node joins" machine_boot
