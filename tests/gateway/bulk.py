@@ -13,6 +13,7 @@ from wire import WORK, Answer, ask, b64, connect, expect, freeze, main, metric, 
 
 TOKEN = token_of("shop")
 USER_THREADS = 40
+USES = "encrypt", "decrypt", "sign", "verify"
 GROUP_MAX, SIGNING_GROUP_MAX, GROUP_BODY_SIZE_MAX = 16, 8, 4096
 
 
@@ -33,10 +34,14 @@ def promise(reference: str, done: int, refused: int = 0) -> None:
         print(reference, done, refused, file=file)
 
 
-def bulk_requests() -> float:
+def node_operations(operation: str, label: str = "") -> float:
     with urllib.request.urlopen(os.environ["NODE_METRICS"]) as page:
         return sum(float(line.split()[-1]) for line in page.read().decode().splitlines()
-                   if line.startswith('quadhsm_operations_total{operation="use_many"'))
+                   if line.startswith(f'quadhsm_operations_total{{operation="{operation}"') and label in line)
+
+
+def bulk_requests() -> float:
+    return node_operations("use_many")
 
 
 @contextmanager
@@ -179,10 +184,15 @@ def limited() -> None:
 
 
 def trail() -> None:
+    """If the node is silent for a moment, the gateway repeats a request on a new connection, and the node may compute both.
+    So each item must have one request id, and each use that the node has computed must have one event."""
     with open(f"{WORK}/trail.json", encoding="utf-8") as file:
-        found = collections.Counter((event.get("reference"), event["result"] == "done")
-                                    for event in json.load(file) for _ in range(event.get("count", 1))
-                                    if event["operation"] != "use")  # the change that spends an approval
+        events = [event for event in json.load(file) if event["operation"] != "use"]  # the change that spends an approval
+    recorded = sum(event["count"] for event in events if event["result"] == "done" and event["operation"] in USES)
+    computed = sum(node_operations(use, 'outcome="ok"') for use in USES)
+    assert recorded == computed, (recorded, computed)
+    items = {(event.get("request", event["number"]), event.get("reference"), event["result"] == "done") for event in events}
+    found = collections.Counter(item[1:] for item in items)
     with open(f"{WORK}/promised", encoding="ascii") as file:
         for reference, done, refused in map(str.split, file):
             counts = found[reference, True], found[reference, False]
