@@ -195,7 +195,8 @@ bench-stability: all tests/drill/qh-load tests/wan/qh-router tests/wan/stall.la
 # The goals, each beside what is measured now.
 dist_check_SCRIPTS += tests/bench/run-goals.sh
 bench-goals: all $(BENCHES) tests/torture/qh-node tests/bench/qh-bench-service tests/bench/qh-bench-pkcs11 \
-		tests/bench/qh-bench-bulk tests/bench/qh-bench-objects tests/bench/qh-bench-clients tests/integration/qh-keys
+		tests/bench/qh-bench-bulk tests/bench/qh-bench-objects tests/bench/qh-bench-clients tests/integration/qh-keys \
+		tests/bench/qh-bench-queue tests/wan/qh-router tests/wan/stall.la
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-goals.sh
 .PHONY: bench-goals

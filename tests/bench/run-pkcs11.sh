@@ -1,6 +1,7 @@
 #!/bin/bash
 # qh-bench-pkcs11 on a node and tokens of its own, beside SoftHSM2 where it is installed. Options are
-# passed on. QH_BENCH_ALONE=1: without SoftHSM2, which --sweep never uses.
+# passed on. QH_BENCH_ALONE=1: without SoftHSM2, which --sweep never uses. QH_BENCH_DAEMON names another
+# quadhsmd, and QH_BENCH_MODULE another module.
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
@@ -23,6 +24,7 @@ if [ -z "${QH_BENCH_ALONE:-}" ] && [[ " $* " != *" --sweep "* ]]; then
     run softhsm_make
     other=(--other "$softhsm" --other-token bench)
 fi
+node_daemon[alpha]=${QH_BENCH_DAEMON:-$bin/quadhsmd}
 run cluster_single
 run partition_make apps
 "$bin/tests/bench/qh-bench-pkcs11" --module "${QH_BENCH_MODULE:-$bin/.libs/libquadhsm-pkcs11.so}" --token apps \

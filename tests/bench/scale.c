@@ -16,14 +16,15 @@ static const char usage[] = "usage: qh-bench-scale [--records N] [--size BYTES] 
 #define FILL_OUTSTANDING 64u
 #define LOAD_OUTSTANDING 8u
 #define FILL_TIMEOUT_MS 1800000u
+#define TURN_WINDOWS 4u
 
 struct options {
     unsigned records, size, windows, nodes;
 };
 
 /* The load is measured in one-second windows. With many records and full load, some node is almost
- * always writing a snapshot. The reference windows therefore come before the records are written,
- * while snapshots are small. */
+ * always writing a snapshot. The reference windows therefore come from a second cluster without
+ * the records, whose snapshots are small. The two clusters take turns. */
 enum window_kind { WINDOW_FEW_RECORDS, WINDOW_NO_SNAPSHOT, WINDOW_SNAPSHOT, WINDOW_KINDS };
 struct windows {
     struct series p50_ms, p99_ms, max_ms, rate;
@@ -144,7 +145,7 @@ static void run_window(struct cluster *cluster, const struct options *options, b
 
 static void print_windows(const struct windows windows[WINDOW_KINDS])
 {
-    static const char *const names[] = {"before the records", "without a snapshot",
+    static const char *const names[] = {"without the records", "without a snapshot",
                                         "with one under way"};
 
     (void)printf("  commits, %u outstanding, in windows of 1 s:\n"
@@ -159,17 +160,43 @@ static void print_windows(const struct windows windows[WINDOW_KINDS])
             series_quantile(&windows[i].max_ms, 0.5), series_quantile(&windows[i].max_ms, 0.9),
             series_quantile(&windows[i].max_ms, 1));
     }
-    (void)printf(
-        "    slowest commit of all with a snapshot under way, beyond the slowest before the "
-        "records: %.1f ms\n",
-        series_quantile(&windows[WINDOW_SNAPSHOT].max_ms, 1) -
-            series_quantile(&windows[WINDOW_FEW_RECORDS].max_ms, 1));
+    if (windows[WINDOW_SNAPSHOT].max_ms.count > 0) {
+        (void)printf("    slowest commit of all with a snapshot under way, to the slowest without "
+                     "the records: %.2f\n",
+                     series_quantile(&windows[WINDOW_SNAPSHOT].max_ms, 1) /
+                         series_quantile(&windows[WINDOW_FEW_RECORDS].max_ms, 1));
+    }
+}
+
+/* A turn has several windows, so that it also covers the end of a snapshot. The last snapshot of a
+ * turn must not slow the reference down. */
+static void take_turns(struct cluster *cluster, const struct options *options)
+{
+    static struct cluster reference;
+    static struct windows windows[WINDOW_KINDS];
+    char name[32];
+
+    (void)snprintf(name, sizeof name, "reference-%u", cluster->count);
+    cluster_start(&reference, CLUSTER_QUADHSM, cluster->count, "region", directory, name);
+    memset(windows, 0, sizeof windows);
+    for (unsigned first = 0; first < options->windows; first += TURN_WINDOWS) {
+        while (sum_status(cluster, "snapshotting") > 0) {
+            bench_sleep_ms(20);
+        }
+        for (unsigned i = first; i < first + TURN_WINDOWS && i < options->windows; i++) {
+            run_window(&reference, options, false, windows);
+        }
+        for (unsigned i = first; i < first + TURN_WINDOWS && i < options->windows; i++) {
+            run_window(cluster, options, true, windows);
+        }
+    }
+    cluster_stop(&reference);
+    print_windows(windows);
 }
 
 static void run_cluster(unsigned count, const struct options *options)
 {
     static struct cluster cluster;
-    static struct windows windows[WINDOW_KINDS];
     char name[16];
     double empty_kib;
 
@@ -179,19 +206,12 @@ static void run_cluster(unsigned count, const struct options *options)
     cluster_start(&cluster, CLUSTER_QUADHSM, count, "region", directory, name);
     (void)cluster_wait_settled(&cluster);
     empty_kib = bench_resident_kib(cluster.nodes[0].process.pid);
-    memset(windows, 0, sizeof windows);
-    for (unsigned i = 0; i < (options->windows + 2) / 3; i++) {
-        run_window(&cluster, options, false, windows);
-    }
     fill(&cluster, options);
     print_memory(options, &cluster, empty_kib);
     restart(&cluster);
     print_memory(options, &cluster, empty_kib);
     (void)fflush(stdout);
-    for (unsigned i = 0; i < options->windows; i++) {
-        run_window(&cluster, options, true, windows);
-    }
-    print_windows(windows);
+    take_turns(&cluster, options);
     print_memory(options, &cluster, empty_kib);
     cluster_stop(&cluster);
     (void)fflush(stdout);
