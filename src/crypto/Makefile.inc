@@ -86,6 +86,7 @@ libqh_batch_a_SOURCES = \
 	src/crypto/batch/p256.c src/crypto/batch/p256.h \
 	src/crypto/batch/rsa.c src/crypto/batch/rsa.h \
 	src/crypto/batch/rsa_cache.c src/crypto/batch/rsa_cache.h \
+	src/crypto/batch/rsa_choice.c src/crypto/batch/rsa_choice.h \
 	src/crypto/batch/self_test.c src/crypto/batch/self_test.h \
 	src/crypto/lanes/kernel.c src/crypto/lanes/kernel.h \
 	src/crypto/lanes/rsa8.c src/crypto/lanes/rsa8.h \

@@ -169,6 +169,7 @@ libqh_node_a_SOURCES = \
 	src/node/member/member_query.c src/node/member/member_query.h \
 	src/node/member/node_state.h \
 	src/node/member/witness_signature.c src/node/member/witness_signature.h \
+	src/node/object/batch_plan.c src/node/object/batch_plan.h \
 	src/node/object/bury.c src/node/object/bury.h \
 	src/node/object/edits.c src/node/object/edits.h \
 	src/node/object/handle_find.c \

@@ -290,8 +290,11 @@ static void on_worker_exit(void)
     use_batch_close();
 }
 
-static const struct workers_hooks worker_hooks = {
-    .gather = use_batch_gather, .idle = on_worker_idle, .exit = on_worker_exit};
+static const struct workers_hooks worker_hooks = {.gather = use_batch_gather,
+                                                  .gather_step = use_batch_step,
+                                                  .background = use_batch_measure,
+                                                  .idle = on_worker_idle,
+                                                  .exit = on_worker_exit};
 
 static QH_RESULT check_kernel(void)
 {

@@ -19,6 +19,7 @@ TEST_WRAPS(kernel_usable);
 static const struct kernel emulated = {
     .name = "emulated",
     .rsa = {&rsa8_emulated_2048, &rsa8_emulated_3072, &rsa8_emulated_4096},
+    .rsa_lanes = 8,
     .rsa_pays_alone = true,
     .sign_p256 = p256x8_sign_emulated,
 };

@@ -349,6 +349,7 @@ tests_unit_crypto_batch_unit_SOURCES = \
 	tests/unit/crypto/batch/test_mech_p256.c \
 	tests/unit/crypto/batch/test_p256x8.c \
 	tests/unit/crypto/batch/test_rsa8.c \
+	tests/unit/crypto/batch/test_rsa_choice.c \
 	tests/unit/crypto/batch/test_self_test.c
 tests_unit_crypto_batch_unit_LDADD = $(KERNEL_COPIES) libqh-emulated.a $(CLIENT_TEST_LIBS)
 tests_unit_crypto_batch_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS) \
@@ -800,6 +801,7 @@ tests_unit_node_metrics_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/object/unit
 tests_unit_node_object_unit_SOURCES = \
+	tests/unit/node/object/test_batch_plan.c \
 	tests/unit/node/object/test_exposed.c \
 	tests/unit/node/object/test_fixed.c \
 	tests/unit/node/object/test_fixed_table.c \
@@ -821,7 +823,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) -Wl,--wrap=shared_time_estimate_unix_ms \
-	-Wl,--wrap=mech_check_pair -Wl,--wrap=self_test_run
+	-Wl,--wrap=mech_check_pair -Wl,--wrap=rsa_choice_lanes -Wl,--wrap=rsa_choice_measure -Wl,--wrap=self_test_run
 
 UNIT_TESTS += tests/unit/node/port/unit
 tests_unit_node_port_unit_SOURCES = \

@@ -188,9 +188,14 @@ bool mech_batch_add(struct mech_batch *batch, struct key *key, const struct mech
     return true;
 }
 
-bool mech_batch_pays(const struct key *key, unsigned count)
+unsigned mech_batch_count_alike(const struct mech_batch *batch, const struct key *key)
 {
-    return rsa8_pays(key->bits, count);
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < batch->count; i++) {
+        count += batch->entries[i].size == key->size;
+    }
+    return count;
 }
 
 /* ---- the operations ---- */

@@ -37,8 +37,8 @@ void mech_batch_free(struct mech_batch *batch); /* it must be empty; NULL is all
  * runs. */
 bool mech_batch_add(struct mech_batch *batch, struct key *key, const struct mech_params *params,
                     const struct mech_batch_job *job);
-/* Is a batch of @count operations with keys like @key faster than mech_sign() for each? */
-bool mech_batch_pays(const struct key *key, unsigned count);
+/* Count the operations whose keys have the size of @key. Only these are computed together. */
+unsigned mech_batch_count_alike(const struct mech_batch *batch, const struct key *key);
 /* Run all operations and call each @done. A result that fails its check is computed again with
  * OpenSSL, and checked again. Returns how many failed although their key is sound: 0 unless the
  * processor is faulty. mech_check_wrong_results() also counts these. */

@@ -325,12 +325,13 @@ static bool gives(const struct answer *answer, const struct mech_info *info)
 /* ---- batches ---- */
 
 /* Each lane has another blinding. OpenSSL checks the result with the public exponent. */
-static bool raises(const struct key *key, unsigned count)
+static bool raises(unsigned bits, unsigned count)
 {
     uint8_t input[FIELD_SIZE_MAX] = {0}, outputs[RSA8_JOBS_MAX][FIELD_SIZE_MAX];
     struct rsa8_job jobs[RSA8_JOBS_MAX];
     struct rsa8_key *numbers = NULL;
-    bool right = rsa8_key_new(key->pkey, &numbers) == QH_OK;
+    struct key *key = self_test_open_rsa(bits);
+    bool right = key != NULL && rsa8_key_new(key->pkey, &numbers) == QH_OK;
 
     (void)decode(RSA_CIPHERTEXT, input);
     for (unsigned i = 0; i < count; i++) {
@@ -342,21 +343,37 @@ static bool raises(const struct key *key, unsigned count)
         right = sodium_memcmp(outputs[i], outputs[0], key->size) == 0;
     }
     rsa8_key_free(numbers);
+    key_free(key);
     return right;
 }
 
-/* Each size has code of its own. Its key has a prime of RFC 3526, and the next smaller prime. */
-static bool raises_larger(BIGNUM *p, BN_ULONG distance)
+/* The key has a prime of RFC 3526, and the next smaller prime. */
+static bool open_larger(BIGNUM *p, BN_ULONG distance, struct test_key *key)
+{
+    BIGNUM *q = BN_dup(p);
+    bool done = q != NULL && BN_sub_word(q, distance) == 1;
+
+    return import_rsa(p, q, key) == QH_OK && done &&
+           key_open(CKO_PRIVATE_KEY, CKK_RSA, view_of(key->material), &key->key) == QH_OK;
+}
+
+struct key *self_test_open_rsa(unsigned bits)
 {
     struct test_key key = {.key = NULL};
-    BIGNUM *q = BN_dup(p);
-    bool right = q != NULL && BN_sub_word(q, distance) == 1;
+    struct key *opened;
 
-    right = import_rsa(p, q, &key) == QH_OK && right &&
-            key_open(CKO_PRIVATE_KEY, CKK_RSA, view_of(key.material), &key.key) == QH_OK &&
-            raises(key.key, 1);
+    if (bits == 2048) {
+        (void)open_key(CKK_RSA, RSA_PRIMES, (struct bytes){NULL, 0}, &key);
+    } else if (bits == 3072) {
+        (void)open_larger(BN_get_rfc3526_prime_1536(NULL), 586, &key);
+    } else {
+        QH_ASSERT(bits == 4096);
+        (void)open_larger(BN_get_rfc3526_prime_2048(NULL), 732, &key);
+    }
+    opened = key.key;
+    key.key = NULL;
     close_key(&key);
-    return right;
+    return opened;
 }
 
 static bool signs_p256(void)
@@ -384,15 +401,10 @@ static bool signs_p256(void)
     return right;
 }
 
+/* Each size has code of its own. */
 static bool batches_work(void)
 {
-    struct test_key key = {.key = NULL};
-    bool right = open_key(CKK_RSA, RSA_PRIMES, (struct bytes){NULL, 0}, &key) &&
-                 raises(key.key, RSA8_JOBS_MAX);
-
-    close_key(&key);
-    return right && raises_larger(BN_get_rfc3526_prime_1536(NULL), 586) &&
-           raises_larger(BN_get_rfc3526_prime_2048(NULL), 732) &&
+    return raises(2048, RSA8_JOBS_MAX) && raises(3072, 1) && raises(4096, 1) &&
            (!p256x8_available() || signs_p256());
 }
 

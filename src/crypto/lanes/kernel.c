@@ -26,9 +26,11 @@ static const struct {
     {has_ifma,
      {.name = "AVX-512 IFMA",
       .rsa = {&rsa8_avx512_2048, &rsa8_avx512_3072, &rsa8_avx512_4096},
+      .rsa_lanes = 8,
       .rsa_pays_alone = true,
       .sign_p256 = p256x8_sign_avx512}},
-    {has_full_avx2, {.name = "AVX2", .rsa = {&rsa8_avx2_2048, &rsa8_avx2_3072, &rsa8_avx2_4096}}},
+    {has_full_avx2,
+     {.name = "AVX2", .rsa = {&rsa8_avx2_2048, &rsa8_avx2_3072, &rsa8_avx2_4096}, .rsa_lanes = 4}},
 };
 
 const struct kernel *kernel_usable(unsigned rank)

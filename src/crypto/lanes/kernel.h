@@ -19,6 +19,7 @@ typedef unsigned kernel_sign_p256(const struct p256x8_job *jobs, const uint8_t (
 struct kernel {
     const char *name;
     const struct rsa8_size *rsa[KERNEL_RSA_SIZES];
+    unsigned rsa_lanes;          /* the most operations in one pass */
     bool rsa_pays_alone;         /* a batch of one is faster than OpenSSL's scalar code */
     kernel_sign_p256 *sign_p256; /* NULL: OpenSSL makes these signatures */
 };

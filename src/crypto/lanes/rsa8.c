@@ -22,7 +22,9 @@ bool rsa8_available(void)
     return kernel_usable(0) != NULL;
 }
 
-/* A batch takes as long for one operation as for half of its lanes. If the processor has AVX-512
+/* This is an estimate, which batch/rsa_choice.h replaces by a measurement.
+ *
+ * A batch takes as long for one operation as for half of its lanes. If the processor has AVX-512
  * IFMA, OpenSSL also uses it: for 2048 bits since 3.0, and for larger keys since 3.1. */
 bool rsa8_pays(unsigned bits, unsigned count)
 {

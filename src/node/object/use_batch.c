@@ -2,18 +2,25 @@
  * thread. */
 #include "node/object/use_batch.h"
 
+#include <time.h>
+
+#include "base/clock.h"
 #include "base/log.h"
 #include "crypto/batch/p256.h"
 #include "crypto/batch/rsa.h"
 #include "crypto/batch/rsa_cache.h"
+#include "crypto/batch/rsa_choice.h"
 #include "node/jobs/soundness.h"
+#include "node/object/batch_plan.h"
 #include "node/request/workers.h"
 #include "node/view/keycache.h"
+
+_Static_assert(BACKLOG_BATCH_MAX <= MECH_BATCH_MAX, "a worker takes at most one batch");
 
 static _Thread_local struct {
     struct mech_batch *batch; /* NULL: none yet */
     bool failed;              /* creating the batch failed */
-    unsigned count;           /* requests that the thread has taken; 0: it is not gathering */
+    unsigned left;            /* gathered requests that have not come to add_rsa() */
 } mine;
 
 static _Thread_local struct {
@@ -79,10 +86,44 @@ void use_batch_gather(const struct node *node, unsigned count)
             log_failure("RSA operations", err);
         }
     }
-    mine.count = mine.batch != NULL ? count : 0;
+    mine.left = mine.batch != NULL ? count : 0;
     if (count == 0 && mine.batch != NULL) {
         run_batch(node);
     }
+}
+
+/* The keys of the later requests are not open yet, so they are assumed to have the same size. */
+static bool add_rsa(struct key *key, const struct mech_params *params,
+                    const struct mech_batch_job *job)
+{
+    unsigned added, expected;
+
+    if (mine.left == 0) {
+        return false;
+    }
+    added = mech_batch_count_alike(mine.batch, key);
+    expected = added + mine.left--;
+    return added < batch_plan_batched(key_bits(key), expected) &&
+           mech_batch_add(mine.batch, key, params, job);
+}
+
+unsigned use_batch_step(void)
+{
+    return rsa_choice_lanes() / 2;
+}
+
+/* This clock stands still while other threads have the processor. */
+static uint64_t thread_clock_ns(void)
+{
+    struct timespec now = {0};
+
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+}
+
+void use_batch_measure(void)
+{
+    batch_plan_measure(clock_monotonic_ms(), thread_clock_ns);
 }
 
 void use_batch_close(void)
@@ -162,5 +203,5 @@ bool use_batch_add(struct request *request, struct key *key, const struct mech_p
         return use->kind == QUADHSM__USE_KIND__USE_SIGN &&
                add_signature(request, key, params, &job);
     }
-    return mech_batch_pays(key, mine.count) && mech_batch_add(mine.batch, key, params, &job);
+    return add_rsa(key, params, &job);
 }

@@ -26,6 +26,8 @@ void use_batch_set_keys_max(unsigned cached);
 
 /* Hooks of a worker thread (request/workers.h). */
 void use_batch_gather(const struct node *node, unsigned count);
+unsigned use_batch_step(void);
+void use_batch_measure(void);
 void use_batch_close(void);
 
 /* Add a use to the batch. Returns true if the request will be answered with its batch, and false if

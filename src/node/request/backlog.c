@@ -42,7 +42,7 @@ struct refused_call {
 };
 
 struct backlog {
-    unsigned threads;
+    unsigned threads, step;
     unsigned waiting, running;
     size_t size;       /* of the waiting requests */
     uint64_t moved_ms; /* when a request last ended, or arrived while none was pending */
@@ -436,10 +436,24 @@ static struct flow *flow_for(const struct backlog *backlog, const struct backlog
     return first->flow->lanes.count > 0 ? first->flow : NULL;
 }
 
+/* Requests beyond a multiple of the step would be computed after the others anyway. They stay in
+ * the queue meanwhile, where later requests can join them. */
+static unsigned batch_limit(const struct backlog *backlog)
+{
+    unsigned waiting = backlog->waiting, step = backlog->step;
+
+    if (waiting >= BACKLOG_BATCH_MAX * backlog->threads) {
+        return BACKLOG_BATCH_MAX;
+    }
+    if (step > 0 && waiting > step && waiting < BACKLOG_BATCH_FEW) {
+        return waiting - waiting % step;
+    }
+    return BACKLOG_BATCH_FEW;
+}
+
 void backlog_take(struct backlog *backlog, uint64_t now_ms, struct backlog_batch *ret_batch)
 {
-    bool is_long = backlog->waiting >= BACKLOG_BATCH_MAX * backlog->threads;
-    unsigned most = is_long ? BACKLOG_BATCH_MAX : BACKLOG_BATCH_FEW;
+    unsigned most = batch_limit(backlog);
     struct request **tail = &ret_batch->run;
 
     *ret_batch = (struct backlog_batch){0};
@@ -503,12 +517,13 @@ void backlog_finish(struct backlog *backlog, const struct backlog_batch *batch, 
 
 /* ---- The whole queue. */
 
-struct backlog *backlog_new(unsigned threads)
+struct backlog *backlog_new(unsigned threads, unsigned step)
 {
     struct backlog *backlog = calloc(1, sizeof *backlog);
 
     if (backlog != NULL) {
         backlog->threads = threads;
+        backlog->step = step;
     }
     return backlog;
 }

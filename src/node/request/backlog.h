@@ -60,8 +60,9 @@ struct backlog_load {
     bool overloaded;
 };
 
-/* Returns NULL without memory. Owns: backlog_free(), when no request waits. */
-struct backlog *backlog_new(unsigned threads);
+/* Requests that gather are cheapest in multiples of @step, or in any number if it is 0.
+ * Returns NULL without memory. Owns: backlog_free(), when no request waits. */
+struct backlog *backlog_new(unsigned threads, unsigned step);
 void backlog_free(struct backlog *backlog);
 
 /* Returns false if the request is refused, and sets request->queued.retry_after_ms. */

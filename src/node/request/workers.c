@@ -286,6 +286,9 @@ static void *worker_main(void *data)
             if (hooks->idle != NULL) {
                 hooks->idle(worker->workers->node);
             }
+            if (hooks->background != NULL && worker->queue->kind == WORKERS_PRIMES) {
+                hooks->background();
+            }
         }
     }
     if (hooks->exit != NULL) {
@@ -352,7 +355,8 @@ QH_RESULT workers_start(struct node *node, unsigned threads, struct workers_hook
     for (unsigned i = 0; i < WORKERS_KINDS; i++) {
         queue_init(&workers->queues[i], (enum workers_kind)i);
     }
-    workers->queues[WORKERS_FAST].backlog = backlog_new(threads);
+    workers->queues[WORKERS_FAST].backlog =
+        backlog_new(threads, hooks.gather_step != NULL ? hooks.gather_step() : 0);
     err = workers->queues[WORKERS_FAST].backlog != NULL ? streams_new(&node->streams) : QH_ENOMEM;
     if (err == QH_OK) {
         err = start_threads(workers, threads);

@@ -29,6 +29,11 @@ enum workers_kind { WORKERS_FAST, WORKERS_SLOW, WORKERS_PRIMES };
  * that gather are run, with their count, and afterwards with 0. */
 struct workers_hooks {
     void (*gather)(const struct node *node, unsigned count);
+    /* Returns the step of backlog_new(). Only workers_start() calls it. */
+    unsigned (*gather_step)(void);
+    /* Only the thread for RSA keys calls this, about once a second, so it delays no use or login.
+     */
+    void (*background)(void);
     void (*idle)(const struct node *node);
     void (*exit)(void);
 };

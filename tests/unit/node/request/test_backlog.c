@@ -95,7 +95,7 @@ static void work(void)
 /* The costs of 1 and 10 ms are known afterwards. */
 static void begin(void)
 {
-    backlog = backlog_new(1);
+    backlog = backlog_new(1, 2);
     ck_assert_ptr_nonnull(backlog);
     for (unsigned i = 0; i < 2000; i++) {
         (void)offer(job_new(0, i % 2 == 0 ? 1 : 10));
@@ -172,6 +172,19 @@ START_TEST(a_cheap_request_waits_for_one_small_batch_of_a_costly_flood)
     ck_assert_uint_eq(work_on_batch(), 1);
     offer_for_batches(2, 1, 100);
     ck_assert_uint_eq(work_on_batch(), BACKLOG_BATCH_MAX);
+}
+END_TEST
+
+START_TEST(a_request_beyond_the_step_joins_the_next_batch_but_waits_for_nobody)
+{
+    offer_for_batches(1, 1, 3);
+    ck_assert_uint_eq(work_on_batch(), 2);
+    offer_for_batches(1, 1, 1);
+    ck_assert_uint_eq(work_on_batch(), 2);
+    offer_for_batches(1, 1, 7);
+    ck_assert_uint_eq(work_on_batch(), 4);
+    ck_assert_uint_eq(work_on_batch(), 2);
+    ck_assert_uint_eq(work_on_batch(), 1);
 }
 END_TEST
 
@@ -308,6 +321,7 @@ TEST_MAIN()
     tcase_add_test(group, a_flood_is_admitted_up_to_three_quarters_of_its_time);
     tcase_add_test(group, admitted_work_ends_in_time_although_other_connections_take_turns);
     tcase_add_test(group, a_cheap_request_waits_for_one_small_batch_of_a_costly_flood);
+    tcase_add_test(group, a_request_beyond_the_step_joins_the_next_batch_but_waits_for_nobody);
     tcase_add_test(group, two_floods_on_one_connection_get_equal_time);
     tcase_add_loop_test(group, a_flood_delays_no_other_partition_no_login_and_no_urgent_use, 0, 5);
     tcase_add_test(group, a_first_burst_fills_half_of_the_queue_and_is_cut_once_its_cost_is_known);
