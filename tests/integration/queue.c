@@ -1,13 +1,17 @@
 /* Uses calls that do not block at real nodes, for tests/operate/run-queue.sh.
+ * Usage: qh-queue PARTITION PIN TEST, with one of these tests:
  *
- *   qh-queue PARTITION PIN mixed             all kinds of uses and errors are under way at once
- *   qh-queue PARTITION PIN sign LABEL COUNT  prints each result, and writes receipt-N and data-N
- *   qh-queue PARTITION PIN fork              a child forks off while calls are under way
- *   qh-queue PARTITION PIN pause             the process stands still for longer than its calls'
- * limit qh-queue PARTITION PIN verify NAME       checks the output of doc/examples/event_loop.c */
+ *   mixed              all kinds of uses and errors are under way at once
+ *   sign LABEL COUNT   prints each result, and writes receipt-N and data-N
+ *   fork               a child forks off while calls are under way
+ *   pause              the process stands still for longer than its calls' limit
+ *   pin                sets the same PIN again while a thread makes calls
+ *   verify NAME        checks the output of doc/examples/event_loop.c */
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <sodium.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -218,6 +222,28 @@ static void run_pause(void)
     expect_all_signed();
 }
 
+static void *call_until(void *done)
+{
+    while (!atomic_load((atomic_bool *)done)) {
+        submit_signatures((struct quadhsm_call){.use.name = "ec"}, 1);
+        collect(1);
+    }
+    return NULL;
+}
+
+static void run_pin(const char *pin)
+{
+    atomic_bool done = false;
+    pthread_t thread;
+
+    EXPECT(pthread_create(&thread, NULL, call_until, &done) == 0);
+    EXPECT(quadhsm_set_pin(token, QUADHSM_CU, pin, strlen(pin), pin, strlen(pin)) == QUADHSM_OK);
+    atomic_store(&done, true);
+    EXPECT(pthread_join(thread, NULL) == 0);
+    submit_signatures((struct quadhsm_call){.use.name = "ec"}, CALLS);
+    expect_all_signed();
+}
+
 /* The lines are sorted, so each ticket must come exactly once, in its place. */
 static void run_verify(const char *name)
 {
@@ -257,6 +283,8 @@ int main(int argc, char **argv)
         run_mixed();
     } else if (strcmp(argv[3], "fork") == 0) {
         run_fork();
+    } else if (strcmp(argv[3], "pin") == 0) {
+        run_pin(argv[2]);
     } else if (strcmp(argv[3], "pause") == 0) {
         run_pause();
     } else if (strcmp(argv[3], "sign") == 0 && argc == 6) {

@@ -59,6 +59,7 @@ public=$(officer audit key) || give_up "the audit trail has no key"
 
 check "all kinds, sizes and errors are under way at once" queue mixed
 check "a child opens its own queue, and leaves its parent's results alone" queue fork
+check "a token that changes its PIN beside its calls stays logged in" queue pin
 check "calls ask for receipts" signs recorded 100 100
 check "each result has its own" receipts_are_genuine 0 1 50 99
 check "and each call has an event with its own reference" soon recorded recorded 100

@@ -630,6 +630,8 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
 {
     Quadhsm__RolePasswd passwd = QUADHSM__ROLE_PASSWD__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(ROLE_PASSWD, role_passwd, &passwd);
+    /* Once the PIN is changed, any other call of this token may end the login. */
+    bool was_logged_in = quadhsm_token_role(token) == role;
     enum qh_err err;
 
     error_clear();
@@ -644,7 +646,7 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
     passwd.new_pin = message_bytes(new_pin, new_size);
     passwd.overlap_s = overlap_s;
     err = token_call(token, &request, NULL);
-    if (err == QH_OK && quadhsm_token_role(token) == role && new_size > 0) {
+    if (err == QH_OK && was_logged_in && new_size > 0) {
         log_in_again(token, role, "", new_pin, new_size);
     }
     return error_public(err);
@@ -654,6 +656,7 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
                          size_t old_size, const void *new_pin, size_t new_size)
 {
     char user[USER_NAME_LENGTH_MAX + 1];
+    bool was_logged_in = quadhsm_token_role(token) == role;
     enum qh_err err;
 
     find_user(token, role, user);
@@ -666,7 +669,7 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
     }
     err = set_password(token, role, user, message_bytes(old_pin, old_size),
                        message_bytes(new_pin, new_size));
-    if (err == QH_OK && quadhsm_token_role(token) == role) {
+    if (err == QH_OK && was_logged_in) {
         log_in_again(token, role, user, new_pin, new_size);
     }
     return error_public(err);
