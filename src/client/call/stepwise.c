@@ -48,6 +48,18 @@ size_t stepwise_exchanges(struct call *call, struct exchange **ret_exchanges)
     return call_exchanges(call, ret_exchanges);
 }
 
+bool stepwise_is_sent(struct call *call)
+{
+    struct exchange *exchanges[FAILOVER_ATTEMPTS_MAX];
+
+    for (size_t i = call_exchanges(call, exchanges); i-- > 0;) {
+        if (shared_channel_sent(exchanges[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_news(struct call *call)
 {
     struct exchange *exchanges[FAILOVER_ATTEMPTS_MAX];

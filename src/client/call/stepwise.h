@@ -27,7 +27,8 @@ struct stepwise_limits {
 
 /* Prepare a call, which the first step sends. The request keeps its own reference. This waits only
  * if the handle has not measured any node yet (probe_prepare()).
- * Errors: QH_ENOMEM. Owns: *ret_call borrows @request until stepwise_end(). */
+ * Errors: QH_ENOMEM. Owns: *ret_call borrows @request until stepwise_end(). The caller may remove
+ * items of a UseMany while the call has no exchange. */
 QH_RESULT stepwise_begin(struct quadhsm *handle, Quadhsm__Request *request,
                          struct stepwise_limits limits, struct call **ret_call);
 /* Do what is due at @now_ms. Returns true if the call has its result. The caller must then end the
@@ -38,6 +39,9 @@ bool stepwise_step(struct call *call, uint64_t now_ms);
 uint64_t stepwise_due_ms(const struct call *call);
 /* Returns their number. @ret_exchanges needs room for FAILOVER_ATTEMPTS_MAX. */
 size_t stepwise_exchanges(struct call *call, struct exchange **ret_exchanges);
+
+/* Returns true if the node of an open attempt may have the request. */
+bool stepwise_is_sent(struct call *call);
 
 /* Returns the error that the call would have if its time were over now. Appends the errors of the
  * nodes to this thread's detail. */

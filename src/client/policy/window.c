@@ -23,7 +23,8 @@ void window_end(struct window *window, const struct window_sample *sample)
 
     QH_ASSERT(window->in_flight >= sample->count);
     window->in_flight -= sample->count;
-    if (sample->answered) {
+    window->failing = !sample->answered;
+    if (sample->answered || sample->latency_ms > window->latency_ms) {
         window->latency_ms = sample->latency_ms;
     }
     if (late || sample->refused || !sample->answered) {

@@ -2,6 +2,8 @@
  * window must cover the distance, so that the node is never idle. Any further call would only wait
  * at the node, where it cannot be canceled, delays other clients, and is repeated after a failover.
  *
+ * A call with much data counts as several, so that the window also fits a narrow line.
+ *
  * The window grows while answers come within two round trips and WINDOW_DELAY_MS. It shrinks when
  * they take longer, or when a node refuses calls. Pure functions. */
 #ifndef QH_CLIENT_POLICY_WINDOW_H
@@ -11,14 +13,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define WINDOW_MIN 128u /* calls; the node works on one request while the next one travels */
+#define WINDOW_MIN 128u       /* calls; the node works on one request while the next one travels */
+#define WINDOW_CALL_SIZE 512u /* bytes that count as one more call */
 #define WINDOW_DELAY_MS 100u
 
 /* Begin with zeros. */
 struct window {
     size_t extra;        /* calls beyond WINDOW_MIN */
     size_t in_flight;    /* calls */
-    uint64_t latency_ms; /* of the last answer */
+    uint64_t latency_ms; /* of the last answer, or of a later and longer request without one */
+    bool failing;        /* The last request got no answer. */
 };
 
 /* A request that has ended. */

@@ -11,29 +11,81 @@
 #include "client/policy/portion.h"
 #include "wire/frame.h"
 
-void batch_fail_call(struct mailbox *mailbox, struct pending *pending, enum qh_err err)
+static bool is_doubted(const struct batch *batch)
 {
-    if (!mailbox_awaits(mailbox, pending->id)) {
-        return;
-    }
-    if (pending->kind != PENDING_DOUBTED) {
-        mailbox_deliver(mailbox, pending->id, result_of_error(err));
-        return;
-    }
-    latest_warn("use", pending->refusal.shown.node, (enum qh_err)pending->refusal.shown.error);
-    mailbox_deliver(mailbox, pending->id, pending->refusal);
-    pending->refusal = (struct result){0};
+    return batch->calls.first != NULL && batch->calls.first->kind == PENDING_DOUBTED;
 }
 
-void batch_fail_calls(struct mailbox *mailbox, struct pending_list *calls, enum qh_err err)
+static bool is_many(const struct batch *batch)
 {
-    for (struct pending *each = calls->first; each != NULL; each = each->next) {
-        batch_fail_call(mailbox, each, err);
+    return batch->request.op_case == QUADHSM__REQUEST__OP_USE_MANY;
+}
+
+/* ---- no answer ---- */
+
+/* Returns true if a request that has ended with @err has waited for a majority in vain. */
+static bool lacks_majority(const struct batch *batch, enum qh_err err)
+{
+    return is_doubted(batch) && err != QH_EBUSY && err != QH_ENOMEM && err != QH_ETICKET &&
+           clock_monotonic_ms() >= batch->history->answered_ms + LATEST_WAIT_MS;
+}
+
+/* This thread's detail is that of @err. */
+static void fail(struct batch *batch, struct pending *pending, enum qh_err err)
+{
+    if (!lacks_majority(batch, err)) {
+        mailbox_deliver(batch->mailbox, pending->id, result_of_error(err));
+    } else if (mailbox_awaits(batch->mailbox, pending->id)) {
+        latest_warn("use", pending->refusal.shown.node, (enum qh_err)pending->refusal.shown.error);
+        mailbox_deliver(batch->mailbox, pending->id, pending->refusal);
+        pending->refusal = (struct result){0};
     }
-    pending_free_all(calls);
+}
+
+static void fail_all(struct batch *batch, enum qh_err err)
+{
+    for (struct pending *each = batch->calls.first; each != NULL; each = each->next) {
+        fail(batch, each, err);
+    }
+    pending_free_all(&batch->calls);
+}
+
+/* A request for a majority has less time than its calls. If only that time is over while a majority
+ * answers, the calls stay for another request. */
+static void take_failure(struct batch *batch, enum qh_err err)
+{
+    const uint64_t now_ms = clock_monotonic_ms();
+
+    if (lacks_majority(batch, err)) {
+        /* Calls with a short limit do not show that there is no majority. */
+        if (now_ms >= batch->sent_ms + LATEST_WAIT_MS) {
+            batch->history->pause_ms = now_ms + LATEST_WAIT_MS;
+        }
+    } else if (is_doubted(batch) && now_ms >= batch->sent_ms + LATEST_WAIT_MS) {
+        return;
+    }
+    fail_all(batch, err);
 }
 
 /* ---- the request ---- */
+
+/* Release the calls that have a result, and list the items of the others. */
+static void drop_ended(struct batch *batch)
+{
+    quadhsm__use_many__init(&batch->many);
+    batch->many.items = batch->items;
+    for (size_t left = batch->calls.count; left > 0; left--) {
+        struct pending *pending = pending_pop(&batch->calls);
+
+        /* The last call stays in any case, because a request must not be empty. */
+        if (batch->calls.count == 0 || mailbox_awaits(batch->mailbox, pending->id)) {
+            pending_push(&batch->calls, pending);
+            batch->items[batch->many.n_items++] = pending->item;
+        } else {
+            pending_free(pending);
+        }
+    }
+}
 
 /* One call travels as a Use, which every node knows. */
 static void fill_request(struct batch *batch)
@@ -42,10 +94,7 @@ static void fill_request(struct batch *batch)
     Quadhsm__Request *request = &batch->request;
 
     quadhsm__request__init(request);
-    quadhsm__use_many__init(&batch->many);
-    batch->many.items = batch->items;
     for (const struct pending *each = first; each != NULL; each = each->next) {
-        batch->items[batch->many.n_items++] = each->item;
         request->min_revision = number_max(request->min_revision, each->revision);
     }
     if (batch->calls.count == 1) {
@@ -58,14 +107,14 @@ static void fill_request(struct batch *batch)
         request->use_many = &batch->many;
     }
     token_lend_ticket(batch->token, request, &batch->ticket);
-    if (first->kind == PENDING_DOUBTED) {
+    if (is_doubted(batch)) {
         request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
         request->min_revision = 0;
     }
 }
 
 /* The request lasts as long as its most patient call, and fails over in time for the least patient
- * one. */
+ * one. Its end is 0 if it would ask for a majority in vain. */
 static struct stepwise_limits limits_of(const struct batch *batch)
 {
     struct stepwise_limits limits = {0};
@@ -77,31 +126,59 @@ static struct stepwise_limits limits_of(const struct batch *batch)
             limits.deadline_ms = each->limit_ms;
         }
     }
+    if (is_doubted(batch)) {
+        limits.end_ms = batch->sent_ms < batch->history->pause_ms
+                            ? 0
+                            : latest_repeat_end_ms(token_handle(batch->token), limits.end_ms);
+    }
     return limits;
+}
+
+static void enter_window(struct batch *batch)
+{
+    size_t count = 0;
+
+    for (const struct pending *each = batch->calls.first; each != NULL; each = each->next) {
+        count += 1 + each->size / WINDOW_CALL_SIZE;
+    }
+    batch->sample = (struct window_sample){.count = count,
+                                           .limited = window_send(&batch->history->window, count)};
 }
 
 static void end_request(struct batch *batch)
 {
     batch->call = NULL;
     batch->sample.latency_ms = clock_monotonic_ms() - batch->sent_ms;
-    window_end(batch->window, &batch->sample);
+    window_end(&batch->history->window, &batch->sample);
+}
+
+static void cancel_request(struct batch *batch)
+{
+    if (batch->call != NULL) {
+        stepwise_cancel(batch->call);
+    }
+    token_take_ticket_back(batch->token, &batch->request, &batch->ticket, QH_OK);
+    end_request(batch);
 }
 
 static void begin_request(struct batch *batch)
 {
-    enum qh_err err;
+    struct stepwise_limits limits;
 
-    fill_request(batch);
-    batch->sample = (struct window_sample){
-        .count = batch->calls.count, .limited = window_send(batch->window, batch->calls.count)};
+    error_clear();
+    drop_ended(batch);
     batch->sent_ms = clock_monotonic_ms();
-    err =
-        stepwise_begin(token_handle(batch->token), &batch->request, limits_of(batch), &batch->call);
-    if (err != QH_OK) {
-        token_take_ticket_back(batch->token, &batch->request, &batch->ticket, err);
-        error_clear();
-        batch_fail_calls(batch->mailbox, &batch->calls, err);
-        end_request(batch);
+    limits = limits_of(batch);
+    if (limits.end_ms == 0) {
+        fail_all(batch, QH_ENOQUORUM);
+        return;
+    }
+    fill_request(batch);
+    enter_window(batch);
+    if (stepwise_begin(token_handle(batch->token), &batch->request, limits, &batch->call) !=
+        QH_OK) {
+        cancel_request(batch);
+        fail_all(batch, QH_ENOMEM);
     }
 }
 
@@ -116,17 +193,6 @@ static void hand_back(struct pending *pending, struct pending_list *leaving)
     pending_push(leaving, pending);
 }
 
-/* This thread's detail is that of @err. If no majority can answer, the call's time is over at once,
- * and the "no" passes. */
-static void doubt(struct batch *batch, struct pending *pending, enum qh_err err,
-                  struct pending_list *leaving)
-{
-    pending->kind = PENDING_DOUBTED;
-    pending->refusal = result_of_error(err);
-    pending->end_ms = latest_repeat_end_ms(token_handle(batch->token), pending->end_ms);
-    pending_push(leaving, pending);
-}
-
 /* Take a node's final answer to one call. This thread's detail is that of its error. */
 static void take_final(struct batch *batch, struct pending *pending,
                        const Quadhsm__UseResult *answer, struct pending_list *leaving)
@@ -135,7 +201,9 @@ static void take_final(struct batch *batch, struct pending *pending,
     Quadhsm__Use *use = pending->item->use;
 
     if (pending->kind != PENDING_DOUBTED && latest_doubts_use(use, err, answer->basis)) {
-        doubt(batch, pending, err, leaving);
+        pending->kind = PENDING_DOUBTED;
+        pending->refusal = result_of_error(err);
+        pending_push(leaving, pending);
         return;
     }
     mailbox_deliver(batch->mailbox, pending->id,
@@ -171,7 +239,7 @@ static void take_items(struct batch *batch, const Quadhsm__UseResults *list,
 static void take_whole(struct batch *batch, const struct stepwise_result *result,
                        struct pending_list *leaving)
 {
-    const bool is_older = result->err == QH_EUNSUPPORTED && batch->calls.count > 1;
+    const bool is_older = result->err == QH_EUNSUPPORTED && is_many(batch);
     Quadhsm__UseResult answer = {.error = (uint32_t)result->err, .basis = result->basis};
 
     if (result->err == QH_OK && output_of(result->response) != NULL) {
@@ -194,9 +262,13 @@ static void take_result(struct batch *batch, struct pending_list *leaving)
     token_take_ticket_back(batch->token, &batch->request, &batch->ticket, result.err);
     batch->sample.answered = result.answered;
     batch->sample.round_trip_ms = result.round_trip_ms;
+    if (result.answered || result.err == QH_EBUSY) {
+        batch->history->answered_ms = clock_monotonic_ms();
+        batch->history->pause_ms = 0;
+    }
     if (!result.answered) {
-        batch_fail_calls(batch->mailbox, &batch->calls, result.err);
-    } else if (result.err == QH_OK && batch->calls.count > 1) {
+        take_failure(batch, result.err);
+    } else if (result.err == QH_OK && is_many(batch)) {
         take_items(batch, result.response->use_results, leaving);
     } else {
         take_whole(batch, &result, leaving);
@@ -207,8 +279,19 @@ static void take_result(struct batch *batch, struct pending_list *leaving)
 
 /* ---- steps ---- */
 
+static bool is_between_attempts(const struct batch *batch)
+{
+    struct exchange *exchanges[FAILOVER_ATTEMPTS_MAX];
+
+    return stepwise_exchanges(batch->call, exchanges) == 0;
+}
+
 bool batch_step(struct batch *batch, uint64_t now_ms, struct pending_list *leaving)
 {
+    if (batch->call != NULL && now_ms >= stepwise_due_ms(batch->call) &&
+        is_between_attempts(batch)) {
+        drop_ended(batch);
+    }
     while (batch->calls.count > 0) {
         if (batch->call == NULL) {
             begin_request(batch);
@@ -221,12 +304,36 @@ bool batch_step(struct batch *batch, uint64_t now_ms, struct pending_list *leavi
     return false;
 }
 
+uint64_t batch_sweep(struct batch *batch, uint64_t now_ms)
+{
+    uint64_t next_ms = UINT64_MAX;
+    size_t awaited = 0;
+
+    for (struct pending *each = batch->calls.first; each != NULL; each = each->next) {
+        if (!mailbox_awaits(batch->mailbox, each->id)) {
+            continue;
+        }
+        if (now_ms < each->end_ms) {
+            next_ms = number_min(next_ms, each->end_ms);
+            awaited++;
+        } else {
+            error_clear();
+            error_set_detail("no node has given a result within %u ms", each->limit_ms);
+            fail(batch, each, stepwise_explain_delay(batch->call));
+        }
+    }
+    /* A request that waits for its connection is packed already, so a new one replaces it. */
+    if (awaited < batch->calls.count && !is_between_attempts(batch) &&
+        !stepwise_is_sent(batch->call)) {
+        cancel_request(batch);
+    }
+    return awaited > 0 ? next_ms : 0;
+}
+
 void batch_close(struct batch *batch)
 {
     if (batch->call != NULL) {
-        stepwise_cancel(batch->call);
-        token_take_ticket_back(batch->token, &batch->request, &batch->ticket, QH_OK);
-        end_request(batch);
+        cancel_request(batch);
     }
     pending_free_all(&batch->calls);
 }

@@ -9,6 +9,9 @@
  * A batch takes no new calls when it is sent again. An answer without any result counts as a failed
  * attempt (policy/portion.h), so the remaining calls then go to another node.
  *
+ * A batch of doubted calls waits for a majority as long as a blocking call does (call/latest.h).
+ * Their "no" passes only if no majority answers, and never because a call has lacked room.
+ *
  * Thread: the queue's. */
 #ifndef QH_CLIENT_QUEUE_BATCH_H
 #define QH_CLIENT_QUEUE_BATCH_H
@@ -18,12 +21,19 @@
 #include "client/policy/window.h"
 #include "client/queue/mailbox.h"
 
+/* What the batches of one lane have learnt. Begin with zeros. */
+struct batch_history {
+    struct window window;
+    uint64_t answered_ms; /* when a request last got a result, or only lacked room */
+    uint64_t pause_ms;    /* After a wait in vain, no majority is asked before this time. */
+};
+
 /* The caller sets the first five fields, and zeroes the others. */
 struct batch {
     struct batch *next;
     struct quadhsm_token *token;
     struct mailbox *mailbox;
-    struct window *window;
+    struct batch_history *history;
     struct pending_list calls; /* up to USE_ITEMS_MAX; some may have their results already */
 
     struct call *call; /* NULL: no request is under way */
@@ -41,10 +51,8 @@ bool batch_step(struct batch *batch, uint64_t now_ms, struct pending_list *leavi
 /* Cancel the request, and release the calls without giving them results. */
 void batch_close(struct batch *batch);
 
-/* End a call that no node has answered, with @err and this thread's detail. A doubted call gets its
- * unconfirmed "no" instead. The caller still owns @pending. */
-void batch_fail_call(struct mailbox *mailbox, struct pending *pending, enum qh_err err);
-/* The same for all @calls, which this also releases. */
-void batch_fail_calls(struct mailbox *mailbox, struct pending_list *calls, enum qh_err err);
+/* End the calls whose time is over, and keep ended calls from being sent. Returns when the next
+ * call expires, or 0 if no call waits for the batch. Call batch_step() or batch_close() next. */
+uint64_t batch_sweep(struct batch *batch, uint64_t now_ms);
 
 #endif

@@ -33,7 +33,7 @@ struct lane {
     struct pending_list waiting;
     struct batch *batches;
     size_t batch_count;
-    struct window window;
+    struct batch_history history;
 };
 
 struct sender {
@@ -45,11 +45,6 @@ struct sender {
     uint64_t sweep_ms; /* No call expires before this time. */
     uint64_t swept_ms;
 };
-
-static bool is_awaited(const struct sender *sender, const struct pending *pending)
-{
-    return mailbox_awaits(sender->mailbox, pending->id);
-}
 
 static void watch(struct sender *sender, uint64_t end_ms)
 {
@@ -67,6 +62,17 @@ static void enqueue(struct sender *sender, struct pending_list *calls)
     }
 }
 
+static void take_mail(struct sender *sender)
+{
+    bool canceled;
+    struct pending_list calls = mailbox_take(sender->mailbox, &canceled);
+
+    enqueue(sender, &calls);
+    if (canceled) {
+        watch(sender, 0);
+    }
+}
+
 static void remove_batch(struct lane *lane, struct batch **link)
 {
     struct batch *batch = *link;
@@ -79,46 +85,31 @@ static void remove_batch(struct lane *lane, struct batch **link)
 
 /* ---- time ---- */
 
-/* Returns false if a waiting call has a result, or has just got one for its lack of time. */
-static bool is_worth_sending(struct sender *sender, const struct lane *lane,
-                             struct pending *pending)
+static uint64_t left_ms(const struct sender *sender, const struct pending *pending)
 {
-    const uint64_t left_ms = number_max(pending->end_ms, sender->now_ms) - sender->now_ms;
-
-    if (!is_awaited(sender, pending)) {
-        return false;
-    }
-    if (left_ms > 0 && !window_is_too_late(&lane->window, left_ms, pending->limit_ms)) {
-        return true;
-    }
-    error_clear();
-    error_set_detail("the call has waited for %u of its %u ms behind earlier calls of its queue, "
-                     "and was not sent; submit fewer calls at once, or give them more time",
-                     pending->limit_ms - (unsigned)left_ms, pending->limit_ms);
-    error_set_retry_after((unsigned)lane->window.latency_ms);
-    batch_fail_call(sender->mailbox, pending, left_ms > 0 ? QH_EBUSY : QH_ETIMEOUT);
-    return false;
+    return number_min(number_max(pending->end_ms, sender->now_ms) - sender->now_ms,
+                      pending->limit_ms);
 }
 
-/* Returns false if no call waits for the batch any more. */
-static bool sweep_batch(struct sender *sender, struct batch *batch)
+static bool is_over(const struct sender *sender, const struct pending *pending)
 {
-    bool awaited = false;
+    return left_ms(sender, pending) == 0 || !mailbox_awaits(sender->mailbox, pending->id);
+}
 
-    for (struct pending *each = batch->calls.first; each != NULL; each = each->next) {
-        if (!is_awaited(sender, each)) {
-            continue;
-        }
-        if (sender->now_ms < each->end_ms) {
-            watch(sender, each->end_ms);
-            awaited = true;
-        } else {
-            error_clear();
-            error_set_detail("no node has given a result within %u ms", each->limit_ms);
-            batch_fail_call(sender->mailbox, each, stepwise_explain_delay(batch->call));
-        }
-    }
-    return awaited;
+/* End and release a waiting call that is canceled or lacks the time. */
+static void drop(struct sender *sender, const struct window *window, struct pending *pending)
+{
+    const bool is_shed = !is_over(sender, pending) && !window->failing;
+
+    error_clear();
+    error_set_detail("the call has waited for %u of its %u ms behind earlier calls of its queue%s",
+                     pending->limit_ms - (unsigned)left_ms(sender, pending), pending->limit_ms,
+                     window->failing ? ", which get no answer; run `quadhsm cluster status`"
+                                     : "; submit fewer calls at once, or give them more time");
+    error_set_retry_after((unsigned)window->latency_ms);
+    mailbox_deliver(sender->mailbox, pending->id,
+                    result_of_error(is_shed ? QH_EBUSY : QH_ETIMEOUT));
+    pending_free(pending);
 }
 
 static void sweep_lane(struct sender *sender, struct lane *lane)
@@ -126,15 +117,18 @@ static void sweep_lane(struct sender *sender, struct lane *lane)
     for (size_t left = lane->waiting.count; left > 0; left--) {
         struct pending *pending = pending_pop(&lane->waiting);
 
-        if (is_worth_sending(sender, lane, pending)) {
+        if (is_over(sender, pending)) {
+            drop(sender, &lane->history.window, pending);
+        } else {
             pending_push(&lane->waiting, pending);
             watch(sender, pending->end_ms);
-        } else {
-            pending_free(pending);
         }
     }
     for (struct batch **link = &lane->batches; *link != NULL;) {
-        if (sweep_batch(sender, *link)) {
+        uint64_t next_ms = batch_sweep(*link, sender->now_ms);
+
+        if (next_ms != 0 && batch_step(*link, sender->now_ms, &sender->leaving)) {
+            watch(sender, next_ms);
             link = &(*link)->next;
         } else {
             remove_batch(lane, link);
@@ -158,9 +152,11 @@ static void refund_list(const struct sender *sender, struct pending_list *calls,
     }
 }
 
-/* As for a blocking call, the time in which the process stood still does not count. */
 static void refund(struct sender *sender, uint64_t pause_ms)
 {
+    take_mail(sender);
+    watch(sender, 0); /* This turn may be past the lanes of the new calls. */
+    refund_list(sender, &sender->leaving, pause_ms);
     for (size_t kind = 0; kind < PENDING_KINDS; kind++) {
         struct lane *lane = &sender->lanes[kind];
 
@@ -169,6 +165,19 @@ static void refund(struct sender *sender, uint64_t pause_ms)
             refund_list(sender, &batch->calls, pause_ms);
             batch->sent_ms = number_min(batch->sent_ms + pause_ms, sender->now_ms);
         }
+    }
+}
+
+/* As for a blocking call, the time in which the process stood still does not count. The thread
+ * reads the clock for each batch, so that it does not take its own work for a pause. */
+static void read_clock(struct sender *sender, uint64_t due_ms)
+{
+    const uint64_t now_ms = clock_monotonic_ms();
+    const uint64_t pause_ms = failover_pause_ms(sender->now_ms, due_ms, now_ms);
+
+    sender->now_ms = now_ms;
+    if (pause_ms > 0) {
+        refund(sender, pause_ms);
     }
 }
 
@@ -187,11 +196,14 @@ static struct pending_list take_calls(struct sender *sender, struct lane *lane, 
             (calls.first->single || pending->single || size + pending->size > KIND_BULKY_SIZE)) {
             break;
         }
-        if (is_worth_sending(sender, lane, pending_pop(&lane->waiting))) {
+        (void)pending_pop(&lane->waiting);
+        if (is_over(sender, pending) ||
+            window_is_too_late(&lane->history.window, left_ms(sender, pending),
+                               pending->limit_ms)) {
+            drop(sender, &lane->history.window, pending);
+        } else {
             pending_push(&calls, pending);
             size += pending->size;
-        } else {
-            pending_free(pending);
         }
     }
     return calls;
@@ -202,14 +214,16 @@ static void send_batch(struct sender *sender, struct lane *lane, struct pending_
     struct batch *batch = calloc(1, sizeof *batch);
 
     if (batch == NULL) {
-        error_clear();
-        batch_fail_calls(sender->mailbox, &calls, QH_ENOMEM);
+        for (const struct pending *each = calls.first; each != NULL; each = each->next) {
+            mailbox_deliver(sender->mailbox, each->id, result_of_code(QUADHSM_ENOMEM));
+        }
+        pending_free_all(&calls);
         return;
     }
     batch->next = lane->batches;
     batch->token = sender->token;
     batch->mailbox = sender->mailbox;
-    batch->window = &lane->window;
+    batch->history = &lane->history;
     batch->calls = calls;
     lane->batches = batch;
     lane->batch_count++;
@@ -221,7 +235,8 @@ static void send_batch(struct sender *sender, struct lane *lane, struct pending_
 static void send_waiting(struct sender *sender, struct lane *lane, const struct lane_limits *limits)
 {
     while (lane->waiting.count > 0 && lane->batch_count < limits->batches &&
-           window_is_open(&lane->window)) {
+           window_is_open(&lane->history.window)) {
+        read_clock(sender, sender->now_ms);
         send_batch(sender, lane, take_calls(sender, lane, limits->calls));
     }
 }
@@ -229,6 +244,7 @@ static void send_waiting(struct sender *sender, struct lane *lane, const struct 
 static void step_batches(struct sender *sender, struct lane *lane)
 {
     for (struct batch **link = &lane->batches; *link != NULL;) {
+        read_clock(sender, sender->now_ms);
         if (batch_step(*link, sender->now_ms, &sender->leaving)) {
             link = &(*link)->next;
         } else {
@@ -239,8 +255,7 @@ static void step_batches(struct sender *sender, struct lane *lane)
 
 /* ---- the loop ---- */
 
-/* Returns for how long the process has stood still since the last turn began. */
-static uint64_t wait_for_work(struct sender *sender)
+static void wait_for_work(struct sender *sender)
 {
     struct exchange *exchanges[PENDING_KINDS * LANE_BATCHES_MAX * FAILOVER_ATTEMPTS_MAX];
     const int calls_fd = mailbox_calls_fd(sender->mailbox);
@@ -260,28 +275,18 @@ static uint64_t wait_for_work(struct sender *sender)
     }
     until_ms = number_max(until_ms, seen_ms);
     shared_channel_poll(exchanges, count, calls_fd, until_ms);
-    sender->now_ms = clock_monotonic_ms();
-    return failover_pause_ms(seen_ms, until_ms, sender->now_ms);
+    read_clock(sender, until_ms);
 }
 
 /* Answers are read before the sweep, so that a call does not expire beside its answer. */
 static void take_turn(struct sender *sender)
 {
-    const uint64_t pause_ms = wait_for_work(sender);
-    bool canceled;
-    struct pending_list calls = mailbox_take(sender->mailbox, &canceled);
-
-    enqueue(sender, &calls);
-    if (canceled) {
-        watch(sender, 0);
-    }
-    if (pause_ms > 0) {
-        refund(sender, pause_ms);
-    }
+    wait_for_work(sender);
     for (size_t kind = 0; kind < PENDING_KINDS; kind++) {
         step_batches(sender, &sender->lanes[kind]);
     }
     enqueue(sender, &sender->leaving);
+    take_mail(sender);
     if (sender->now_ms >= sender->sweep_ms) {
         sweep(sender);
     }

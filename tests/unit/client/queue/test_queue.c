@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/call/latest.h"
 #include "client/policy/window.h"
 #include "tests/unit/fixture/item_peers.h"
 
@@ -185,6 +186,39 @@ START_TEST(calls_that_wait_for_a_majority_do_not_hold_up_the_others)
 }
 END_TEST
 
+/* The majority knows all keys, but has no room for longer than a request waits for it. */
+static enum qh_err judge_behind_and_busy(const Quadhsm__Request *request, uint32_t number,
+                                         size_t place)
+{
+    static uint64_t room_ms;
+
+    (void)number, (void)place;
+    if (request->level != QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
+        return QH_ENOTFOUND;
+    }
+    room_ms = room_ms != 0 ? room_ms : clock_monotonic_ms() + LATEST_WAIT_MS + 500;
+    return clock_monotonic_ms() < room_ms ? QH_EBUSY : QH_OK;
+}
+
+static uint32_t is_behind_and_busy(unsigned asked, const Quadhsm__Request *request,
+                                   Quadhsm__Response *response)
+{
+    (void)asked;
+    return item_peers_answer(request, response, judge_behind_and_busy);
+}
+
+START_TEST(an_unconfirmed_no_does_not_pass_for_a_lack_of_room)
+{
+    set_nodes(is_behind_and_busy, is_behind_and_busy);
+    pattern.timeout_ms = LONG_MS;
+    submit(0, CALLS);
+    collect(CALLS);
+    for (uint32_t i = 0; i < CALLS; i++) {
+        (void)expect_done(i);
+    }
+}
+END_TEST
+
 START_TEST(a_result_has_its_own_detail_and_node_and_outlives_the_queue)
 {
     set_nodes(NULL, NULL);
@@ -231,7 +265,7 @@ START_TEST(each_call_expires_by_itself_in_flight_or_waiting)
         submit(i, 1);
     }
     collect(CALLS / 2);
-    expect_failed(CALLS - 1, QUADHSM_ETIMEOUT, "was not sent");
+    expect_failed(CALLS - 1, QUADHSM_ETIMEOUT, "behind earlier calls");
     set_modes(PEER_ANSWERS);
     collect(CALLS / 2);
     for (uint32_t i = 0; i < CALLS; i += 2) {
@@ -320,6 +354,53 @@ START_TEST(a_canceled_call_ends_at_once_and_its_request_follows)
     set_modes(PEER_ANSWERS);
     collect(1);
     (void)expect_done(CALLS - 1);
+}
+END_TEST
+
+/* After one call with an odd number, the node refuses all calls. */
+static bool has_seen_odd(uint32_t number)
+{
+    static bool seen;
+
+    seen = seen || number % 2 == 1;
+    return seen;
+}
+static item_peer minds_odd;
+NODE(minds_odd, has_seen_odd(number), QH_EDATA)
+
+START_TEST(calls_that_end_during_an_outage_are_not_sent_with_the_others)
+{
+    for (unsigned i = 0; i < PEERS; i++) {
+        peer_kill(peers[i]);
+    }
+    for (uint32_t i = 0; i < CALLS; i++) {
+        pattern.timeout_ms = i % 2 == 1 ? 300 : LONG_MS;
+        submit(i, 1);
+    }
+    collect(CALLS / 2);
+    set_nodes(minds_odd, minds_odd);
+    peer_restart(peers[0]);
+    collect(CALLS / 2);
+    for (uint32_t i = 0; i < CALLS; i += 2) {
+        (void)expect_done(i);
+    }
+}
+END_TEST
+
+START_TEST(much_data_fills_the_window_with_few_calls)
+{
+    static uint8_t data[WINDOW_MIN * WINDOW_CALL_SIZE];
+    struct quadhsm_call large = pattern;
+
+    set_modes(PEER_FROZEN);
+    large.use.data = data;
+    large.use.data_size = sizeof data;
+    large.timeout_ms = LONG_MS;
+    ck_assert_int_eq(quadhsm_submit(queue, &large, NULL), QUADHSM_OK);
+    pattern.timeout_ms = 100;
+    submit(0, 1);
+    collect(1);
+    expect_failed(0, QUADHSM_ETIMEOUT, "behind earlier calls");
 }
 END_TEST
 
@@ -444,6 +525,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_loop_test(group, each_call_gets_the_result_of_a_blocking_call_once, 0,
                         sizeof troubles / sizeof troubles[0]);
     tcase_add_test(group, calls_that_wait_for_a_majority_do_not_hold_up_the_others);
+    tcase_add_test(group, an_unconfirmed_no_does_not_pass_for_a_lack_of_room);
     tcase_add_test(group, a_result_has_its_own_detail_and_node_and_outlives_the_queue);
     tcase_add_test(group, a_result_says_when_overloaded_nodes_have_room);
     tcase_add_test(group, each_call_expires_by_itself_in_flight_or_waiting);
@@ -451,6 +533,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(group, a_call_may_have_more_time_than_its_handle);
     tcase_add_test(group, an_expired_call_names_the_nodes_that_are_down);
     tcase_add_test(group, a_canceled_call_ends_at_once_and_its_request_follows);
+    tcase_add_test(group, calls_that_end_during_an_outage_are_not_sent_with_the_others);
+    tcase_add_test(group, much_data_fills_the_window_with_few_calls);
     tcase_add_test(group, closing_waits_for_no_node);
     tcase_add_test(group, a_full_queue_takes_a_call_once_a_result_is_collected);
     tcase_add_test(group, a_queue_needs_a_capacity_in_range_and_a_thread);
