@@ -25,6 +25,7 @@ struct quadhsm_token {
     struct quadhsm *handle;
     uint64_t number; /* never used again in this process */
     struct tickets login;
+    atomic_uint logouts; /* by the application, as opposed to tickets that have ended */
     char user[USER_NAME_LENGTH_MAX + 1]; /* the logged-in user; "" for the role's PIN */
 };
 
@@ -100,6 +101,7 @@ enum quadhsm_role impl_quadhsm_token_role(struct quadhsm_token *token)
 
 void impl_quadhsm_logout(struct quadhsm_token *token)
 {
+    atomic_fetch_add(&token->logouts, 1);
     tickets_end(token->handle, &token->login);
 }
 
@@ -113,7 +115,7 @@ static void ticket_ended(struct quadhsm_token *token, const struct client_ticket
            sodium_memcmp(used->ticket, token->login.ticket.ticket, used->ticket_size) == 0;
     handle_unlock(token->handle);
     if (same) {
-        quadhsm_logout(token);
+        tickets_end(token->handle, &token->login);
     }
 }
 
@@ -393,6 +395,16 @@ static QH_RESULT log_in(struct quadhsm_token *token, enum quadhsm_role role, con
     return ask_ticket(token, &request, ret_ticket, ret_revision);
 }
 
+static QH_RESULT log_in_user(struct quadhsm_token *token, const struct login_user *user,
+                             struct client_ticket *ret_ticket, uint64_t *ret_revision)
+{
+    Quadhsm__Request request;
+    Quadhsm__UserLogin login;
+
+    login_user_request(user, &login, &request);
+    return ask_ticket(token, &request, ret_ticket, ret_revision);
+}
+
 static bool role_valid(enum quadhsm_role role)
 {
     return role == QUADHSM_PO || role == QUADHSM_CO || role == QUADHSM_CU;
@@ -411,8 +423,6 @@ int token_login_user(struct quadhsm_token *token, const struct login_user *user)
 {
     enum quadhsm_role role = (enum quadhsm_role)user->role;
     struct client_ticket ticket;
-    Quadhsm__Request request;
-    Quadhsm__UserLogin login;
     uint64_t revision;
     enum qh_err err;
 
@@ -425,8 +435,7 @@ int token_login_user(struct quadhsm_token *token, const struct login_user *user)
     if (quadhsm_token_role(token) != QUADHSM_ROLE_NONE) {
         return QUADHSM_EEXIST;
     }
-    login_user_request(user, &login, &request);
-    err = ask_ticket(token, &request, &ticket, &revision);
+    err = log_in_user(token, user, &ticket, &revision);
     if (err == QH_OK) {
         token_set_login(token, role, user->name, &ticket, revision);
     }
@@ -580,19 +589,50 @@ int impl_quadhsm_init_pin(struct quadhsm_token *token, enum quadhsm_role role, c
     return token_init_pin(token, role, pin, pin_size, 0);
 }
 
-/* A new PIN ends all logins with the old one. Log in again, so that the caller stays logged in. */
-static void log_in_again(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
-                         const void *pin, size_t pin_size)
+/* The login before a change of its PIN. Afterwards, any other call of the token may end it. */
+struct earlier_login {
+    enum quadhsm_role role;
+    unsigned logouts;
+};
+
+static struct earlier_login earlier_login_of(struct quadhsm_token *token)
 {
+    unsigned logouts = atomic_load(&token->logouts);
+
+    return (struct earlier_login){.role = quadhsm_token_role(token), .logouts = logouts};
+}
+
+/* Returns false if another thread has logged out, or has logged in as another role. */
+static bool is_still_wanted(struct quadhsm_token *token, struct earlier_login earlier)
+{
+    enum quadhsm_role role = quadhsm_token_role(token);
+
+    return atomic_load(&token->logouts) == earlier.logouts &&
+           (role == earlier.role || role == QUADHSM_ROLE_NONE);
+}
+
+/* A new PIN ends all logins with the old one. Log in again, so that the caller stays logged in. */
+static void log_in_again(struct quadhsm_token *token, struct earlier_login earlier,
+                         const char *name, const void *pin, size_t pin_size)
+{
+    const struct login_user user = {.name = name,
+                                    .role = (Quadhsm__Role)earlier.role,
+                                    .password = pin,
+                                    .password_size = pin_size};
     struct client_ticket ticket;
     uint64_t revision;
+    enum qh_err err;
 
-    quadhsm_logout(token);
-    if (user[0] != '\0') {
-        (void)quadhsm_login_user(token, role, user, pin, pin_size);
-    } else if (log_in(token, role, pin, pin_size, &ticket, &revision) == QH_OK) {
-        tickets_set(token->handle, &token->login, role, &ticket, revision);
+    if (!is_still_wanted(token, earlier)) {
+        return;
     }
+    tickets_end(token->handle, &token->login);
+    err = name[0] != '\0' ? log_in_user(token, &user, &ticket, &revision)
+                          : log_in(token, earlier.role, pin, pin_size, &ticket, &revision);
+    if (err == QH_OK && is_still_wanted(token, earlier)) {
+        token_set_login(token, earlier.role, name, &ticket, revision);
+    }
+    sodium_memzero(&ticket, sizeof ticket);
 }
 
 /* Find the owner of the PIN: the logged-in user, or else the configured user, or else "" for the
@@ -630,8 +670,7 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
 {
     Quadhsm__RolePasswd passwd = QUADHSM__ROLE_PASSWD__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(ROLE_PASSWD, role_passwd, &passwd);
-    /* Once the PIN is changed, any other call of this token may end the login. */
-    bool was_logged_in = quadhsm_token_role(token) == role;
+    const struct earlier_login earlier = earlier_login_of(token);
     enum qh_err err;
 
     error_clear();
@@ -646,8 +685,8 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
     passwd.new_pin = message_bytes(new_pin, new_size);
     passwd.overlap_s = overlap_s;
     err = token_call(token, &request, NULL);
-    if (err == QH_OK && was_logged_in && new_size > 0) {
-        log_in_again(token, role, "", new_pin, new_size);
+    if (err == QH_OK && earlier.role == role && new_size > 0) {
+        log_in_again(token, earlier, "", new_pin, new_size);
     }
     return error_public(err);
 }
@@ -656,7 +695,7 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
                          size_t old_size, const void *new_pin, size_t new_size)
 {
     char user[USER_NAME_LENGTH_MAX + 1];
-    bool was_logged_in = quadhsm_token_role(token) == role;
+    const struct earlier_login earlier = earlier_login_of(token);
     enum qh_err err;
 
     find_user(token, role, user);
@@ -669,8 +708,8 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
     }
     err = set_password(token, role, user, message_bytes(old_pin, old_size),
                        message_bytes(new_pin, new_size));
-    if (err == QH_OK && was_logged_in) {
-        log_in_again(token, role, user, new_pin, new_size);
+    if (err == QH_OK && earlier.role == role) {
+        log_in_again(token, earlier, user, new_pin, new_size);
     }
     return error_public(err);
 }

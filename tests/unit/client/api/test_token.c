@@ -1,6 +1,7 @@
 /* Tests the library's part in partitions, logins, objects and the use of keys. */
 #include "client/api/token.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -282,6 +283,38 @@ START_TEST(role_stays_logged_in_after_changing_its_own_pin)
     /* Changing another role's PIN does not affect this login. */
     ck_assert_int_eq(quadhsm_set_pin(token, QUADHSM_CU, "1111", 4, "2222", 4), QUADHSM_OK);
     ck_assert_int_eq(quadhsm_token_role(token), QUADHSM_CO);
+}
+END_TEST
+
+static void *change_pin(void *unused)
+{
+    ck_assert_int_eq(quadhsm_set_pin(token, QUADHSM_CO, "1111", 4, "1234", 4), QUADHSM_OK);
+    return unused;
+}
+
+static bool has_calls(void)
+{
+    bool has;
+
+    handle_lock(handle);
+    has = handle->calls > 0;
+    handle_unlock(handle);
+    return has;
+}
+
+START_TEST(a_logout_during_a_change_of_the_pin_lasts)
+{
+    pthread_t thread;
+
+    peer_set_answer(peers[0], answer);
+    ck_assert_int_eq(quadhsm_login(token, QUADHSM_CO, "1234", 4), QUADHSM_OK);
+    peer_set_mode(peers[0], PEER_FROZEN);
+    ck_assert_int_eq(pthread_create(&thread, NULL, change_pin, NULL), 0);
+    WAIT_UNTIL(has_calls());
+    quadhsm_logout(token);
+    peer_set_mode(peers[0], PEER_ANSWERS);
+    ck_assert_int_eq(pthread_join(thread, NULL), 0);
+    ck_assert_int_eq(quadhsm_token_role(token), QUADHSM_ROLE_NONE);
 }
 END_TEST
 
@@ -705,6 +738,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_ticket_that_has_ended_is_a_logout);
     tcase_add_test(tcase, a_context_login_is_for_one_use);
     tcase_add_test(tcase, role_stays_logged_in_after_changing_its_own_pin);
+    tcase_add_test(tcase, a_logout_during_a_change_of_the_pin_lasts);
     tcase_add_test(tcase, a_login_is_renewed_though_nobody_calls);
     tcase_add_test(tcase, without_a_thread_calls_renew_the_login);
     tcase_add_test(tcase, a_failed_renewal_fails_no_call_and_is_not_repeated_at_once);
