@@ -3,34 +3,65 @@
 
 #include "base/assert.h"
 #include "base/number.h"
+#include "client/policy/hedge.h"
+
+static size_t weight_of(size_t count, size_t size)
+{
+    return count + size / WINDOW_CALL_SIZE;
+}
 
 bool window_is_open(const struct window *window)
 {
-    return window->in_flight < WINDOW_MIN + window->extra;
+    return window->weight < window->weight_max;
 }
 
-bool window_send(struct window *window, size_t count)
+bool window_fits(const struct window *window, size_t count, size_t size)
 {
-    window->in_flight += count;
-    return 2u * window->in_flight >= WINDOW_MIN + window->extra;
+    return 2u * weight_of(count, size) <= window->weight_max;
 }
 
-/* Each call moves the window by half a call, so a whole window of calls moves it by half. */
+void window_send(struct window *window, struct window_sample *sample)
+{
+    window->weight += weight_of(sample->count, sample->size);
+    sample->limited = 2u * window->weight >= window->weight_max;
+}
+
+/* TCP needs further round trips for much data, on a new connection or after a loss. More requests
+ * on more connections are then no harm. */
+static size_t goal_after(const struct window *window, const struct window_sample *sample)
+{
+    const size_t round_trips = sample->size / HEDGE_WINDOW_SIZE;
+    const double delay_ms =
+        (double)sample->latency_ms - 2.0 * sample->round_trip_ms - WINDOW_DELAY_MS;
+
+    if (delay_ms > 0.0 && sample->latency_ms >= sample->limit_ms / 2u) {
+        return WINDOW_MIN;
+    }
+    if (sample->refused || !sample->answered) {
+        return number_min(window->weight_max, WINDOW_USUAL);
+    }
+    if (delay_ms > (double)round_trips * sample->round_trip_ms) {
+        return WINDOW_USUAL;
+    }
+    return sample->limited ? SIZE_MAX : number_max(window->weight_max, WINDOW_USUAL);
+}
+
+/* A request moves the window by half its weight, so a whole window of them moves it by half. */
 void window_end(struct window *window, const struct window_sample *sample)
 {
-    bool late = (double)sample->latency_ms > 2.0 * sample->round_trip_ms + WINDOW_DELAY_MS;
-    size_t step = (sample->count + 1u) / 2u;
+    const size_t weight = weight_of(sample->count, sample->size), step = (weight + 1u) / 2u;
+    const size_t goal = goal_after(window, sample);
 
-    QH_ASSERT(window->in_flight >= sample->count);
-    window->in_flight -= sample->count;
+    QH_ASSERT(window->weight >= weight);
+    window->weight -= weight;
     window->failing = !sample->answered;
     if (sample->answered || sample->latency_ms > window->latency_ms) {
         window->latency_ms = sample->latency_ms;
     }
-    if (late || sample->refused || !sample->answered) {
-        window->extra -= number_min(window->extra, step);
-    } else if (sample->limited) {
-        window->extra += step;
+    if (goal > window->weight_max) {
+        window->weight_max += number_min(step, goal - window->weight_max);
+    } else {
+        window->weight_max -= number_min(step, window->weight_max - goal);
     }
 }
 

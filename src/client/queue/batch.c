@@ -136,13 +136,15 @@ static struct stepwise_limits limits_of(const struct batch *batch)
 
 static void enter_window(struct batch *batch)
 {
-    size_t count = 0;
+    struct window_sample *sample = &batch->sample;
 
+    *sample = (struct window_sample){.count = batch->calls.count,
+                                     .limit_ms = QUADHSM_CALL_TIMEOUT_MAX_MS};
     for (const struct pending *each = batch->calls.first; each != NULL; each = each->next) {
-        count += 1 + each->size / WINDOW_CALL_SIZE;
+        sample->size += each->size;
+        sample->limit_ms = (unsigned)number_min(sample->limit_ms, each->limit_ms);
     }
-    batch->sample = (struct window_sample){.count = count,
-                                           .limited = window_send(&batch->history->window, count)};
+    window_send(&batch->history->window, sample);
 }
 
 static void end_request(struct batch *batch)

@@ -21,7 +21,7 @@
 #include "client/policy/window.h"
 #include "client/queue/mailbox.h"
 
-/* What the batches of one lane have learnt. Begin with zeros. */
+/* What the batches of one lane have learnt. */
 struct batch_history {
     struct window window;
     uint64_t answered_ms; /* when a request last got a result, or only lacked room */

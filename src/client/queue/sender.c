@@ -183,7 +183,7 @@ static void read_clock(struct sender *sender, uint64_t due_ms)
 
 /* ---- sending ---- */
 
-/* A larger request would need a connection of its own. */
+/* A request above KIND_BULKY_SIZE would need a connection of its own. */
 static struct pending_list take_calls(struct sender *sender, struct lane *lane, size_t most)
 {
     struct pending_list calls = {0};
@@ -193,7 +193,8 @@ static struct pending_list take_calls(struct sender *sender, struct lane *lane, 
         struct pending *pending = lane->waiting.first;
 
         if (calls.count > 0 &&
-            (calls.first->single || pending->single || size + pending->size > KIND_BULKY_SIZE)) {
+            (calls.first->single || pending->single || size + pending->size > KIND_BULKY_SIZE ||
+             !window_fits(&lane->history.window, calls.count + 1, size + pending->size))) {
             break;
         }
         (void)pending_pop(&lane->waiting);
@@ -301,6 +302,9 @@ void sender_run(struct quadhsm_token *token, struct mailbox *mailbox)
     struct sender sender = {
         .token = token, .mailbox = mailbox, .now_ms = clock_monotonic_ms(), .sweep_ms = NEVER};
 
+    for (size_t kind = 0; kind < PENDING_KINDS; kind++) {
+        sender.lanes[kind].history.window = WINDOW_INIT;
+    }
     while (!mailbox_is_shut(mailbox)) {
         take_turn(&sender);
     }

@@ -16,7 +16,7 @@ START_TEST(the_node_is_busy_and_its_queue_stays_short)
     static struct window_sample samples[BATCHES];
     static double answer_ms[BATCHES];
     const struct path path = paths[_i];
-    struct window window = {0};
+    struct window window = WINDOW_INIT;
     double now_ms = 0.0, free_ms = 0.0;
 
     for (size_t sent = 0, ended = 0; ended < BATCHES; ended++) {
@@ -25,10 +25,11 @@ START_TEST(the_node_is_busy_and_its_queue_stays_short)
             answer_ms[sent] = free_ms + path.round_trip_ms;
             samples[sent] =
                 (struct window_sample){.count = BATCH,
-                                       .limited = window_send(&window, BATCH),
+                                       .limit_ms = 10000,
                                        .answered = true,
                                        .latency_ms = (uint64_t)(answer_ms[sent] - now_ms),
                                        .round_trip_ms = path.round_trip_ms};
+            window_send(&window, &samples[sent]);
         }
         now_ms = answer_ms[ended];
         window_end(&window, &samples[ended]);
@@ -39,28 +40,45 @@ START_TEST(the_node_is_busy_and_its_queue_stays_short)
 }
 END_TEST
 
-START_TEST(a_window_that_is_not_needed_does_not_grow)
-{
-    struct window window = {0};
+/* Each row is a request that is repeated with a window of 200, at a round trip of 100 ms. */
+static const struct {
+    struct window_sample sample;
+    size_t weight_max;
+} goals[] = {
+    {{.count = 1, .answered = true, .latency_ms = 100}, 200},
+    {{.count = 100, .answered = true, .latency_ms = 300}, 250},
+    {{.count = 100, .answered = true, .latency_ms = 301}, WINDOW_USUAL},
+    {{.count = 1, .size = 99 * WINDOW_CALL_SIZE, .answered = true, .latency_ms = 900}, 250},
+    {{.count = 100, .answered = true, .refused = true}, WINDOW_USUAL},
+    {{.count = 100}, WINDOW_USUAL},
+    {{.count = 100, .answered = true, .latency_ms = 1000}, WINDOW_MIN},
+    {{.count = 100, .latency_ms = 2000}, WINDOW_MIN},
+};
 
-    window_end(&window, &(struct window_sample){
-                            .count = 1, .limited = window_send(&window, 1), .answered = true});
-    ck_assert_uint_eq(window.extra, 0);
+START_TEST(requests_move_the_window_to_their_goal)
+{
+    struct window window = {.weight_max = 200};
+    struct window_sample sample = goals[_i].sample;
+
+    sample.limit_ms = 2000;
+    sample.round_trip_ms = 100.0;
+    for (unsigned i = 0; i < 10; i++) {
+        window_send(&window, &sample);
+        window_end(&window, &sample);
+    }
+    ck_assert_uint_eq(window.weight_max, goals[_i].weight_max);
 }
 END_TEST
 
-START_TEST(refusals_and_failures_shrink_it_to_its_minimum)
+START_TEST(a_window_holds_two_requests)
 {
-    struct window window = {.extra = BATCH};
+    struct window window = {.weight_max = WINDOW_MIN};
 
-    for (unsigned i = 0; i < 3; i++) {
-        (void)window_send(&window, BATCH);
-        window_end(&window, &(struct window_sample){
-                                .count = BATCH, .limited = true, .answered = _i, .refused = _i});
-    }
-    (void)window_send(&window, WINDOW_MIN - 1);
+    ck_assert(window_fits(&window, WINDOW_MIN / 2, WINDOW_CALL_SIZE - 1));
+    ck_assert(!window_fits(&window, WINDOW_MIN / 2, WINDOW_CALL_SIZE));
+    window_send(&window, &(struct window_sample){.count = WINDOW_MIN - 1});
     ck_assert(window_is_open(&window));
-    (void)window_send(&window, 1);
+    window_send(&window, &(struct window_sample){.count = 1});
     ck_assert(!window_is_open(&window));
 }
 END_TEST
@@ -83,8 +101,9 @@ TEST_MAIN()
 
     tcase_add_loop_test(group, the_node_is_busy_and_its_queue_stays_short, 0,
                         sizeof paths / sizeof paths[0]);
-    tcase_add_test(group, a_window_that_is_not_needed_does_not_grow);
-    tcase_add_loop_test(group, refusals_and_failures_shrink_it_to_its_minimum, 0, 2);
+    tcase_add_loop_test(group, requests_move_the_window_to_their_goal, 0,
+                        sizeof goals / sizeof goals[0]);
+    tcase_add_test(group, a_window_holds_two_requests);
     tcase_add_test(group, only_a_call_that_has_waited_is_too_late);
     suite_add_tcase(suite, group);
     return test_main(suite);

@@ -133,7 +133,7 @@ START_TEST(waiting_calls_travel_together_and_need_no_threads)
     collect(CALLS);
     ck_assert(!is_readable());
     ck_assert_uint_eq(thread_count(), threads);
-    ck_assert_uint_lt(peer_asked(peers[0]), WINDOW_MIN);
+    ck_assert_uint_lt(peer_asked(peers[0]), WINDOW_USUAL);
     for (uint32_t i = 1; i < CALLS; i++) {
         ck_assert_mem_ne(expect_done(i)->request_id, expect_done(i - 1)->request_id, ONCE_ID_SIZE);
     }
@@ -389,7 +389,7 @@ END_TEST
 
 START_TEST(much_data_fills_the_window_with_few_calls)
 {
-    static uint8_t data[WINDOW_MIN * WINDOW_CALL_SIZE];
+    static uint8_t data[WINDOW_USUAL * WINDOW_CALL_SIZE];
     struct quadhsm_call large = pattern;
 
     set_modes(PEER_FROZEN);
