@@ -778,6 +778,7 @@ tests_unit_node_login_unit_SOURCES = \
 	tests/unit/node/login/test_handle_login.c \
 	tests/unit/node/login/test_handle_rights.c \
 	tests/unit/node/login/test_handle_role.c \
+	tests/unit/node/login/test_handle_role_init.c \
 	tests/unit/node/login/test_handle_user.c \
 	tests/unit/node/login/test_login_pending.c \
 	tests/unit/node/login/test_login_verify.c \

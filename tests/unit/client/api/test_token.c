@@ -724,7 +724,7 @@ START_TEST(a_login_that_meets_a_change_of_the_pin_is_repeated)
 }
 END_TEST
 
-TEST_MAIN()
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("token");
     TCase *tcase = tcase_create("token");
