@@ -96,6 +96,8 @@ admin: {enabled: true}
 END
 check "a list has no fault" helm lint --strict "$chart" --set image=quadhsm --values list.yaml
 check "an upgrade asks the node elsewhere" prints 'peer=b.example:7603$' render_list
+check "its job learns which set is a replica" objects_fulfil '
+    found["Job/hsm-roll"]["spec"]["template"]["spec"]["containers"][0]["args"][3:6] == ["hsm-a", "--replica=hsm-r", "hsm-w"]'
 check "each node here has only its own Secret" objects_fulfil '
     {name: [one["secret"]["secretName"] for one in found[name]["spec"]["template"]["spec"]["volumes"] if "secret" in one]
      for name in found if "StatefulSet" in name} == {f"StatefulSet/hsm-{node}": [f"hsm-{node}"] for node in "arw"}'

@@ -54,4 +54,24 @@ done
 pods_are new,locked new,locked hung
 check "an upgrade that changes no node needs no majority" roll 60
 check "no pod is deleted" deleted
+
+# From here on, b is a replica.
+roll() { quadhsm cluster roll --replica b a --namespace hsm --peer 127.0.0.1:7003 --timeout "$1"; } # SECONDS
+
+pods_are old,ready new,uninitialized ready
+check "an empty replica holds back no voter" roll 60
+check "and stays" deleted a
+
+pods_are old,ready old,hung ready
+check "nor does a silent one" roll 60
+check "which is replaced last" deleted a b
+
+pods_are new,crashed old,ready ready
+check_refused "a new pod that fails also keeps a replica running" 1 'a does not answer' roll 1
+check "no pod is deleted" deleted
+
+pods_are old,ready old,ready ready
+check "a release may have only replicas" quadhsm cluster roll --replica a --replica b --namespace hsm --peer 127.0.0.1:7003
+check "they too are replaced in turn" deleted a b
+check_refused "the command needs a set" 2 'SET' quadhsm cluster roll --namespace hsm
 finish

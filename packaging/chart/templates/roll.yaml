@@ -57,7 +57,7 @@ spec:
             - roll
             - --namespace={{ .Release.Namespace }}
             {{- range $sets }}
-            - {{ .name }}
+            - {{ if eq .node.role "replica" }}--replica={{ end }}{{ .name }}
             {{- end }}
             {{- range include "quadhsm.nodes" . | fromYamlArray }}
             {{- if and (not .pod) (ne .role "replica") }}

@@ -182,6 +182,7 @@ static const struct option_spec prepare_options[] = {
 };
 static const struct option_spec roll_options[] = {
     OPT_REQUIRED("namespace", "NAME", "the namespace of the StatefulSets"),
+    OPT_MANY("replica", "SET", "the StatefulSet of a replica, for which no voter waits"),
     OPT_MANY("peer", "HOST:PORT", "the probe address of a voter that runs elsewhere"),
     OPT_NUMBER("timeout", "SECONDS", 1, 86400, "wait so long for each pod (default: 900)"),
     OPT_END,
@@ -283,11 +284,11 @@ const struct command cluster_commands[] = {
      "DIR/officer.password. `quadhsm node show-admin` later prints client.crt and ca.crt.",
      "quadhsm cluster prepare --cluster prod --admin alice --nodes a,b --witness w --out prod",
      prepare_options, NULL, cluster_run_prepare},
-    {"cluster", "roll", "SET...", 1, OPTIONS_ARGUMENTS_MAX,
+    {"cluster", "roll", "SET...", 0, OPTIONS_ARGUMENTS_MAX,
      "Replace the Helm chart's outdated pods, one at a time.",
      "The chart runs this in a pod after each upgrade of a list of nodes. Each SET is the\n"
-     "StatefulSet of one node. A pod is deleted only while all other nodes are ready, unless its\n"
-     "own node is empty or does not run. The command uses its pod's service account.",
+     "StatefulSet of one voter. A pod is deleted only while all other voters are ready, unless\n"
+     "its own node is empty or does not run. The command uses its pod's service account.",
      "quadhsm cluster roll hsm-a hsm-b --namespace hsm --peer 192.0.2.3:7603", roll_options, NULL,
      cluster_run_roll},
     {"cluster", "token", "", 0, 0, "Make a token with which one new node can join.",

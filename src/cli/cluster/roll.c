@@ -30,13 +30,14 @@ struct member {
     const char *name;      /* of its set, or the address of a peer */
     struct pods_state pod; /* A peer counts as a current and available pod. */
     char word[32];         /* from its probe port; "": no answer */
-    bool replaced;
+    bool is_replica, replaced;
 };
 
 struct roll {
     struct cli *cli;
     struct pods pods;
-    struct member members[OPTIONS_ARGUMENTS_MAX + OPTIONS_VALUES_MAX]; /* sets, and then peers */
+    /* The sets of voters come first, so they are replaced first. Replicas and peers follow. */
+    struct member members[OPTIONS_ARGUMENTS_MAX + OPTIONS_VALUES_MAX];
     unsigned set_count, count;
     char obstacles[OBSTACLES_ROOM]; /* as last printed */
 };
@@ -113,6 +114,15 @@ static bool is_empty(const struct member *member)
     return strcmp(member->word, "uninitialized") == 0;
 }
 
+/* No majority needs a replica. Replicas still take turns, so that a bad update stops only one. */
+static bool holds_back(const struct member *other, const struct member *member)
+{
+    if (other == member || is_ready(other)) {
+        return false;
+    }
+    return !other->is_replica || (member->is_replica && other->replaced && !is_empty(other));
+}
+
 /* An unready node is not expendable, because it may be the last one that uses the keys. */
 static bool may_stop(const struct roll *roll, const struct member *member)
 {
@@ -120,7 +130,7 @@ static bool may_stop(const struct roll *roll, const struct member *member)
         return true;
     }
     for (unsigned i = 0; i < roll->count; i++) {
-        if (&roll->members[i] != member && !is_ready(&roll->members[i])) {
+        if (holds_back(&roll->members[i], member)) {
             return false;
         }
     }
@@ -196,15 +206,23 @@ static bool advance(struct roll *roll)
 
 static int read_options(struct cli *cli, struct roll *roll)
 {
-    const char *peer;
+    const char *replica, *peer;
 
     roll->pods.namespace = options_text(&cli->options, "namespace");
     if (!text_is_name(roll->pods.namespace, NAME_LENGTH_MAX, "-")) {
         return output_misuse(&cli->output, "--namespace is no name: write letters, digits and -");
     }
-    roll->set_count = roll->count = cli->options.argument_count;
+    for (unsigned i = 0; i < cli->options.argument_count; i++) {
+        roll->members[roll->count++].name = options_argument(&cli->options, i);
+    }
+    for (unsigned i = 0; (replica = options_many(&cli->options, "replica", i)) != NULL; i++) {
+        roll->members[roll->count++] = (struct member){.name = replica, .is_replica = true};
+    }
+    roll->set_count = roll->count;
+    if (roll->set_count == 0) {
+        return output_misuse(&cli->output, "there is nothing to replace: give a SET or --replica");
+    }
     for (unsigned i = 0; i < roll->set_count; i++) {
-        roll->members[i].name = options_argument(&cli->options, i);
         if (!text_is_name(roll->members[i].name, NAME_LENGTH_MAX, "-")) {
             return output_misuse(&cli->output, "a SET is no name: write letters, digits and -");
         }
