@@ -216,4 +216,15 @@ check_refused "a Secret with another node's key is refused" 1 'has a.unlock' ren
 run install_as echo '{kind: PersistentVolumeClaim, metadata: {name: data-hsm-4}}'
 check_refused "a pair is not installed on a quad's claims" 1 'those of a quad' render
 check "a quad is" render --set layout=quad
+
+# The backup job of the chart 0.1.0, whose image has no `backup copy`.
+run install_as echo '{kind: CronJob, metadata: {name: hsm-backup},
+    spec: {jobTemplate: {spec: {template: {spec: {containers: [{image: quadhsm, args: [backup, create, /backups]}]}}}}}}'
+old_job='\[backup, create, /backups, --keep, "7"]'
+check "an older image keeps its command for backups" prints "$old_job" render --set backup.claim=c,backup.keep=7
+run cp printed copy/installed
+check "also in the next upgrade" prints "$old_job" render --set backup.claim=c,backup.keep=7
+check_refused "it reaches no remote" 1 'need a newer image' render --set backup.to=vault:hsm,backup.rcloneImage=rclone
+check_refused "and exports no trail" 1 'need a newer image' render --set backup.claim=c,backup.auditor=copier
+check "a new image checks its copies" prints '- copy$' render --set backup.claim=c,image=quadhsm:2
 finish

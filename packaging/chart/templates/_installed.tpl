@@ -131,3 +131,16 @@ before Helm changes anything. `helm template` sees no cluster, so it refuses not
   {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* The image of the chart 0.1.0 has no `backup copy`. So that chart's command stays for as long as its image does. */}}
+{{- define "quadhsm.backupIsOld" }}
+{{- $job := include "quadhsm.lookup" (list . "batch/v1" "CronJob" (printf "%s-backup" .Release.Name)) | fromJson }}
+{{- range dig "spec" "jobTemplate" "spec" "template" "spec" "containers" list $job }}
+  {{- if and (eq .image $.Values.image) (has "create" (.args | default list)) }}
+    {{- if or $.Values.backup.to $.Values.backup.auditor }}
+      {{- fail (printf "backup.to and backup.auditor need a newer image than the installed %s: set `image` to another tag" .image) }}
+    {{- end -}}
+    true
+  {{- end }}
+{{- end }}
+{{- end }}

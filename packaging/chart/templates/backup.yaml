@@ -32,6 +32,9 @@ spec:
           containers:
             - name: backup
               {{- include "quadhsm.container" (list . .Values.backup) | nindent 14 }}
+              {{- if include "quadhsm.backupIsOld" . }}
+              args: [backup, create, /backups, --keep, {{ int .Values.backup.keep | quote }}]
+              {{- else }}
               args:
                 - backup
                 - copy
@@ -42,6 +45,7 @@ spec:
                 - {{ printf "--user=%s" . | quote }}
                 - --password-file=/run/secrets/quadhsm/auditor.password
                 {{- end }}
+              {{- end }}
               env:
                 {{- include "quadhsm.destinationVariables" . | nindent 16 }}
               volumeMounts:
