@@ -98,6 +98,7 @@ check "a list has no fault" helm lint --strict "$chart" --set image=quadhsm --va
 check "an upgrade asks the node elsewhere" prints 'peer=b.example:7603$' render_list
 check "its job learns which set is a replica" objects_fulfil '
     found["Job/hsm-roll"]["spec"]["template"]["spec"]["containers"][0]["args"][3:6] == ["hsm-a", "--replica=hsm-r", "hsm-w"]'
+check "it has the turns of the voters here" test "$(grep -o 'turn=.*' printed | xargs)" = 'turn=0 turn=2'
 check "each node here has only its own Secret" objects_fulfil '
     {name: [one["secret"]["secretName"] for one in found[name]["spec"]["template"]["spec"]["volumes"] if "secret" in one]
      for name in found if "StatefulSet" in name} == {f"StatefulSet/hsm-{node}": [f"hsm-{node}"] for node in "arw"}'
@@ -111,6 +112,7 @@ for node in a r w; do
     check "the daemon accepts the configuration of $node" daemon_accepts node.yaml
 done
 check "another node's address restarts no pod" test "$(checksums render_list)" = "$(checksums render_edited s/b.example/c.example/)"
+check "with all voters here, an upgrade waits for no turn" prints_no turn= render_edited 's/\[a,/[a, b,/'
 check "a release may have only gateways" prints_no 'StatefulSet|hsm-roll' render_edited 's/^here.*/here: []/'
 check "in one cluster, a node advertises its Service" prints 'advertise: "hsm-a.default.svc.cluster.local:7600"' \
     render --set 'nodes[0].name=a,nodes[0].region=east,here={a}'

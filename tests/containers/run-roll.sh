@@ -55,6 +55,27 @@ pods_are new,locked new,locked hung
 check "an upgrade that changes no node needs no majority" roll 60
 check "no pod is deleted" deleted
 
+# The three voters have turns of 20 s each.
+roll_in_turn() { # SECONDS TURNS-FROM-NOW...
+    local now=$(($(date +%s) / 20)) turn options=()
+
+    for turn in "${@:2}"; do
+        options+=("--turn=$(((now + turn) % 3))")
+    done
+    quadhsm cluster roll a b --namespace hsm --peer 127.0.0.1:7003 --timeout "$1" "${options[@]}"
+}
+
+pods_are old,ready new,ready ready
+check_refused "a working node waits for its release's turn" 1 'the turn of' roll_in_turn 1 2
+check "no pod is deleted" deleted
+check "then it is replaced" roll_in_turn 120 0 1
+check "once" deleted a
+
+pods_are old,crashed new,ready ready
+run fails_with 1 'replacing the pod of a' roll_in_turn 1 2
+check "a node that does not run needs no turn" deleted a
+check_refused "a turn belongs to a voter" 2 'no voter.s place' quadhsm cluster roll a b --namespace hsm --peer 127.0.0.1:7003 --turn 3
+
 # From here on, b is a replica.
 roll() { quadhsm cluster roll --replica b a --namespace hsm --peer 127.0.0.1:7003 --timeout "$1"; } # SECONDS
 

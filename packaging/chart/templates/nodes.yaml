@@ -67,7 +67,8 @@ spec:
             {{- end }}
           {{- if semverCompare ">=1.30-0" $.Capabilities.KubeVersion.Version }}
           # An eviction may come as soon as the previous pod is ready. DNS then still has that pod's old address, and clients
-          # learn the new one from this node's answer to a ping. An idle client pings every 4 to 6 s.
+          # learn the new one from this node's answer to a ping. An idle client pings every 4 to 6 s. LINGER_MS in
+          # src/cli/cluster/roll.c must exceed this time.
           lifecycle:
             preStop:
               sleep: {seconds: 10}

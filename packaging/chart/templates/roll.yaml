@@ -59,9 +59,21 @@ spec:
             {{- range $sets }}
             - {{ if eq .node.role "replica" }}--replica={{ end }}{{ .name }}
             {{- end }}
+            {{- $voters := dict }}
+            {{- $hasPeers := false }}
             {{- range include "quadhsm.nodes" . | fromYamlArray }}
-            {{- if and (not .pod) (ne .role "replica") }}
+            {{- if ne .role "replica" }}
+            {{- $_ := set $voters .name .pod }}
+            {{- if not .pod }}
+            {{- $hasPeers = true }}
             - --peer={{ .host }}:{{ .ports.probe }}
+            {{- end }}
+            {{- end }}
+            {{- end }}
+            {{- /* All releases must give a voter the same turn, whatever the order of their lists. */}}
+            {{- range $turn, $voter := keys $voters | sortAlpha }}
+            {{- if and $hasPeers (get $voters $voter) }}
+            - --turn={{ $turn }}
             {{- end }}
             {{- end }}
 {{- end }}

@@ -184,6 +184,7 @@ static const struct option_spec roll_options[] = {
     OPT_REQUIRED("namespace", "NAME", "the namespace of the StatefulSets"),
     OPT_MANY("replica", "SET", "the StatefulSet of a replica, for which no voter waits"),
     OPT_MANY("peer", "HOST:PORT", "the probe address of a voter that runs elsewhere"),
+    OPT_MANY("turn", "N", "stop working voters only in the Nth voter's turn of 20 s, from 0"),
     OPT_NUMBER("timeout", "SECONDS", 1, 86400, "wait so long for each pod (default: 900)"),
     OPT_END,
 };

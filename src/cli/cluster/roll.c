@@ -6,11 +6,16 @@
  *
  * Each round asks Kubernetes and all probe ports anew, so the command may be killed anywhere. A new
  * pod that does not become ready stops the update, and is the first that a corrected one replaces.
+ *
+ * The jobs of two releases may wait for the same node, and share no lock. A deleted pod also says
+ * "ready" while it serves on. So the clock gives each voter a turn, and a job stops a working voter
+ * only if its release's turn lasts until the other jobs can see that.
  */
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/os/fd.h"
 #include "base/os/ip_socket.h"
 #include "base/os/thread.h"
@@ -21,8 +26,10 @@
 #include "cli/cluster/pods.h"
 
 #define AGAIN_US 1000000u
-#define PROBE_MS 3000u /* for each step of a question to a probe port */
-#define TIMEOUT_S 900u /* The chart allows a node ten minutes for its start. */
+#define PROBE_MS 3000u   /* for each step of a question to a probe port */
+#define TIMEOUT_S 900u   /* The chart allows a node ten minutes for its start. */
+#define TURN_MS 20000u   /* The jobs of all versions must agree on this. */
+#define LINGER_MS 15000u /* the chart's preStop hook, and a margin for the clocks */
 #define NAME_LENGTH_MAX 63u
 #define OBSTACLES_ROOM 1024u
 
@@ -39,6 +46,8 @@ struct roll {
     /* The sets of voters come first, so they are replaced first. Replicas and peers follow. */
     struct member members[OPTIONS_ARGUMENTS_MAX + OPTIONS_VALUES_MAX];
     unsigned set_count, count;
+    unsigned turn_count; /* 0: it is always this release's turn */
+    bool has_turn[OPTIONS_ARGUMENTS_MAX + OPTIONS_VALUES_MAX];
     char obstacles[OBSTACLES_ROOM]; /* as last printed */
 };
 
@@ -82,7 +91,8 @@ static void probe(struct member *member)
     }
 }
 
-static QH_RESULT survey(struct roll *roll)
+/* The wait for a silent replica could outlast a turn. */
+static QH_RESULT survey(struct roll *roll, bool with_replicas)
 {
     for (unsigned i = 0; i < roll->set_count; i++) {
         enum qh_err err = pods_read(&roll->pods, roll->members[i].name, &roll->members[i].pod);
@@ -92,7 +102,9 @@ static QH_RESULT survey(struct roll *roll)
         }
     }
     for (unsigned i = 0; i < roll->count; i++) {
-        probe(&roll->members[i]);
+        if (with_replicas || !roll->members[i].is_replica) {
+            probe(&roll->members[i]);
+        }
     }
     return QH_OK;
 }
@@ -124,9 +136,14 @@ static bool holds_back(const struct member *other, const struct member *member)
 }
 
 /* An unready node is not expendable, because it may be the last one that uses the keys. */
+static bool is_expendable(const struct member *member)
+{
+    return is_empty(member) || (!member->pod.running && !answers(member));
+}
+
 static bool may_stop(const struct roll *roll, const struct member *member)
 {
-    if (is_empty(member) || (!member->pod.running && !answers(member))) {
+    if (is_expendable(member)) {
         return true;
     }
     for (unsigned i = 0; i < roll->count; i++) {
@@ -145,6 +162,14 @@ static struct member *find_next(struct roll *roll)
         }
     }
     return NULL;
+}
+
+static bool is_turn(const struct roll *roll)
+{
+    uint64_t now_ms = clock_unix_ms();
+
+    return roll->has_turn[now_ms / TURN_MS % roll->turn_count] &&
+           roll->has_turn[(now_ms + LINGER_MS) / TURN_MS % roll->turn_count];
 }
 
 /* An upgrade that changes no node must also succeed without a majority. */
@@ -186,13 +211,32 @@ static void say_unready(struct roll *roll)
     say_obstacles(roll, text);
 }
 
+/* Returns true if @next may stop now. Only what the voters say within the turn counts. */
+static bool await_turn(struct roll *roll, const struct member *next, uint64_t until_ms)
+{
+    if (roll->turn_count == 0 || next->is_replica || is_expendable(next)) {
+        return true;
+    }
+    while (!is_turn(roll)) {
+        say_obstacles(roll, "it is the turn of the voters elsewhere");
+        if (clock_monotonic_ms() >= until_ms) {
+            return false;
+        }
+        thread_sleep_us(AGAIN_US / 4);
+    }
+    return survey(roll, false) == QH_OK && find_next(roll) == next && is_turn(roll);
+}
+
 /* Returns true if a pod was deleted. */
-static bool advance(struct roll *roll)
+static bool advance(struct roll *roll, uint64_t until_ms)
 {
     struct member *next = find_next(roll);
 
     if (next == NULL) {
         say_unready(roll);
+        return false;
+    }
+    if (!await_turn(roll, next, until_ms)) {
         return false;
     }
     next->replaced = true; /* A request that fails may still have arrived. */
@@ -202,6 +246,21 @@ static bool advance(struct roll *roll)
     }
     cli_notice(roll->cli, "replacing the pod of %s", next->name);
     return true;
+}
+
+static int read_turns(struct cli *cli, struct roll *roll)
+{
+    unsigned voters = cli->options.argument_count + roll->count - roll->set_count, turn;
+    const char *text;
+
+    for (unsigned i = 0; (text = options_many(&cli->options, "turn", i)) != NULL; i++) {
+        if (!number_parse(text, 0, voters, &turn) || turn == voters) {
+            return output_misuse(&cli->output, "--turn is no voter's place: count them from 0");
+        }
+        roll->has_turn[turn] = true;
+        roll->turn_count = voters;
+    }
+    return EXIT_DONE;
 }
 
 static int read_options(struct cli *cli, struct roll *roll)
@@ -236,7 +295,7 @@ static int read_options(struct cli *cli, struct roll *roll)
             return output_misuse(&cli->output, "--peer is no address: write HOST:PORT");
         }
     }
-    return EXIT_DONE;
+    return read_turns(cli, roll);
 }
 
 int cluster_run_roll(struct cli *cli)
@@ -254,12 +313,12 @@ int cluster_run_roll(struct cli *cli)
                                            "`quadhsm deploy restart` for hosts");
     }
     while (clock_monotonic_ms() - since_ms < timeout_ms) {
-        if (survey(&roll) != QH_OK) {
+        if (survey(&roll, true) != QH_OK) {
             say_obstacles(&roll, roll.pods.problem);
         } else if (is_done(&roll)) {
             return output_result(&cli->output, json_pack("{s:i}", "pods", (int)roll.set_count),
                                  "all pods are up to date");
-        } else if (advance(&roll)) {
+        } else if (advance(&roll, since_ms + timeout_ms)) {
             since_ms = clock_monotonic_ms();
         }
         thread_sleep_us(AGAIN_US);
