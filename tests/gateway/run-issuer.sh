@@ -51,7 +51,7 @@ for user in shop other; do
 done
 run issuer_publish week1
 run issuer_start
-guide_open doc/guides/issuers.md
+guide_open doc/guides/issuers.md 'Set up an issuer' Times
 guide_value=([payments]=apps [https://issuer.example]=$issuer_url)
 
 # ---- the set-up

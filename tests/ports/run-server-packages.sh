@@ -7,6 +7,8 @@
 . "$(dirname "$0")/portable.sh"
 # shellcheck source=tests/package/system.sh
 . "$top_srcdir/tests/package/system.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$top_srcdir/tests/lib/guide.sh"
 unset LD_PRELOAD
 native=${QH_PACKAGES:-$top_srcdir/build/package}
 guest=$work/system/root
@@ -41,6 +43,8 @@ inside() { # SCRIPT
         env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin HOME=/root DEBIAN_FRONTEND=noninteractive \
         QUADHSM_CONFIG=/root/ops/client.yaml QUADHSM_PARTITION=web QUADHSM_{PIN,PASSWORD}_FILE=/root/secret bash -ec "$1"
 }
+
+command_inside() { inside "quadhsm ${*@Q}"; } # ARGUMENT...
 
 package_install() { # KIND VERSION
     inside "cd /$2; ${installer[$1]}"
@@ -84,6 +88,14 @@ units_are() { # is-active|is-enabled STATES: of the node, the gateway, the backu
 refresh_runs() {
     inside 'journalctl --rotate --vacuum-time=1us; ! systemctl start quadhsm-issuer-refresh' &&
         soon prints 'refreshes no such issuer' inside journalctl
+}
+
+# The job's refusal of an unknown setting shows which folder it has read.
+refresher_is_used() { # NAME
+    inside "mkdir -m 700 keys1; echo '$1: 1' | install -m 600 /dev/stdin keys1/client.yaml" &&
+        guide_in inside 'systemctl stop' && guide_in inside 'rm -rf' && guide_in inside 'mv keys1' &&
+        guide_in inside 'systemctl enable' && inside '! systemctl start quadhsm-issuer-refresh' &&
+        soon prints "$1" inside 'journalctl -u quadhsm-issuer-refresh'
 }
 
 check_life() { # KIND: version 1 is installed
@@ -149,4 +161,9 @@ check_life deb
 run package_install deb 1
 check "the native packages replace the .deb" package_install deb native
 check "their services start at boot" prints '^enabled enabled$' inside 'systemctl is-enabled quadhsmd quadhsm-gateway | xargs'
+
+guide_open doc/guides/issuers.md 'Refresh the keys each minute'
+check "the guide replaces the refresher" refresher_is_used second_refresher
+check "and that one too" refresher_is_used third_refresher
+guide_close command_inside
 finish
