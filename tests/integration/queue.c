@@ -85,7 +85,7 @@ static struct quadhsm_use mixed_use(size_t i)
     return use;
 }
 
-/* Every third call is spoiled, and every seventh names a key that does not exist. */
+/* Every third call is spoiled, and every seventh wants a receipt for a key that does not exist. */
 static int submit_reverse(size_t i)
 {
     const struct quadhsm_result *result = results[i];
@@ -103,7 +103,7 @@ static int submit_reverse(size_t i)
     use.kind = decrypts ? QUADHSM_DECRYPT : QUADHSM_VERIFY;
     use.data_size -= spoiled;
     use.name = i % 7 == 6 ? "absent" : use.name;
-    submit(i, (struct quadhsm_call){.use = use});
+    submit(i, (struct quadhsm_call){.use = use, .want_receipt = i % 7 == 6});
     if (i % 7 == 6) {
         return QUADHSM_ENOTFOUND;
     }

@@ -69,13 +69,19 @@ static const struct rules *rules_for(const struct request *request,
 /* How the use in an answer is recorded. */
 enum fate { FATE_NONE, FATE_COUNT, FATE_WRITE };
 
+/* A refused use gets none. It may not even have a key, if its name was not resolved. */
+static bool gets_receipt(const struct request *request)
+{
+    return request->response->error == QH_OK &&
+           request->message->op_case == QUADHSM__REQUEST__OP_USE && request->message->use->receipt;
+}
+
 static enum fate choose(struct usage *usage, const struct request *request, const struct use *use,
                         const struct rules *rules)
 {
     bool done = request->response->error == QH_OK;
 
-    if (done && request->message->op_case == QUADHSM__REQUEST__OP_USE &&
-        request->message->use->receipt) {
+    if (gets_receipt(request)) {
         return FATE_WRITE;
     }
     if (use->only_if_all && rules->uses != QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
@@ -139,7 +145,7 @@ static bool write_down(struct usage *usage, struct request *request, const struc
     entry->count = 1;
     entry->size = size;
     memcpy(entry->event, event, size);
-    if (request->message->op_case == QUADHSM__REQUEST__OP_USE && request->message->use->receipt) {
+    if (gets_receipt(request)) {
         entry->receipt = true;
         entry->has_public_key = usage_event_public_key(request, use, entry->public_key);
     }
