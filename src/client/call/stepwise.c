@@ -86,6 +86,11 @@ bool stepwise_step(struct call *call, uint64_t now_ms)
     return done;
 }
 
+enum qh_err stepwise_obstacle(const struct call *call)
+{
+    return failover_give_up_result(&call->policy, QH_ETIMEOUT);
+}
+
 enum qh_err stepwise_explain_delay(const struct call *call)
 {
     const struct failover *policy = &call->policy;
@@ -94,7 +99,7 @@ enum qh_err stepwise_explain_delay(const struct call *call)
         error_add_detail("%s", policy->report.text);
     }
     error_set_retry_after(policy->retry_after_ms);
-    return policy->open > 0 ? QH_ETIMEOUT : failover_give_up_result(policy, QH_ETIMEOUT);
+    return policy->open > 0 ? QH_ETIMEOUT : stepwise_obstacle(call);
 }
 
 struct stepwise_result stepwise_end(struct call *call)

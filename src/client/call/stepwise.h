@@ -43,6 +43,9 @@ size_t stepwise_exchanges(struct call *call, struct exchange **ret_exchanges);
 /* Returns true if the node of an open attempt may have the request. */
 bool stepwise_is_sent(struct call *call);
 
+/* Returns the error that sums up the call's failed attempts, or QH_ETIMEOUT if none has failed. */
+enum qh_err stepwise_obstacle(const struct call *call);
+
 /* Returns the error that the call would have if its time were over now. Appends the errors of the
  * nodes to this thread's detail. */
 enum qh_err stepwise_explain_delay(const struct call *call);

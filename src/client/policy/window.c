@@ -54,7 +54,7 @@ void window_end(struct window *window, const struct window_sample *sample)
 
     QH_ASSERT(window->weight >= weight);
     window->weight -= weight;
-    window->failing = !sample->answered;
+    window->failing = !sample->answered && !sample->refused;
     if (sample->answered || sample->latency_ms > window->latency_ms) {
         window->latency_ms = sample->latency_ms;
     }

@@ -28,7 +28,7 @@
 struct window {
     size_t weight_max, weight; /* of the calls in flight */
     uint64_t latency_ms; /* of the last answer, or of a later and longer request without one */
-    bool failing;        /* The last request got no answer. */
+    bool failing;        /* The last request got no answer, not even a refusal. */
 };
 #define WINDOW_INIT ((struct window){.weight_max = WINDOW_USUAL})
 

@@ -11,6 +11,8 @@
 #include "client/policy/portion.h"
 #include "wire/frame.h"
 
+#define FAR_NODE_MS 500u /* more than the round trip to any node */
+
 static bool is_doubted(const struct batch *batch)
 {
     return batch->calls.first != NULL && batch->calls.first->kind == PENDING_DOUBTED;
@@ -23,17 +25,31 @@ static bool is_many(const struct batch *batch)
 
 /* ---- no answer ---- */
 
+static bool lacks_confirmation(const struct batch *batch, enum qh_err err)
+{
+    return is_doubted(batch) && err != QH_EBUSY && err != QH_ENOMEM && err != QH_ETICKET;
+}
+
 /* Returns true if a request that has ended with @err has waited for a majority in vain. */
 static bool lacks_majority(const struct batch *batch, enum qh_err err)
 {
-    return is_doubted(batch) && err != QH_EBUSY && err != QH_ENOMEM && err != QH_ETICKET &&
+    return lacks_confirmation(batch, err) &&
            clock_monotonic_ms() >= batch->history->answered_ms + LATEST_WAIT_MS;
+}
+
+/* The majority may be too far away for a call's limit. A call that has hardly waited in the queue
+ * has had the time of a blocking call, and so it ends like one. */
+static bool gets_its_refusal(const struct batch *batch, const struct pending *pending,
+                             enum qh_err err)
+{
+    return lacks_majority(batch, err) ||
+           (lacks_confirmation(batch, err) && pending->waited_ms <= pending->limit_ms / 8u);
 }
 
 /* This thread's detail is that of @err. */
 static void fail(struct batch *batch, struct pending *pending, enum qh_err err)
 {
-    if (!lacks_majority(batch, err)) {
+    if (!gets_its_refusal(batch, pending, err)) {
         mailbox_deliver(batch->mailbox, pending->id, result_of_error(err));
     } else if (mailbox_awaits(batch->mailbox, pending->id)) {
         latest_warn("use", pending->refusal.shown.node, (enum qh_err)pending->refusal.shown.error);
@@ -157,6 +173,7 @@ static void end_request(struct batch *batch)
 static void cancel_request(struct batch *batch)
 {
     if (batch->call != NULL) {
+        batch->sample.refused = stepwise_obstacle(batch->call) == QH_EBUSY;
         stepwise_cancel(batch->call);
     }
     token_take_ticket_back(batch->token, &batch->request, &batch->ticket, QH_OK);
@@ -263,6 +280,7 @@ static void take_result(struct batch *batch, struct pending_list *leaving)
     /* A login that has ended must be gone before the application learns of it. */
     token_take_ticket_back(batch->token, &batch->request, &batch->ticket, result.err);
     batch->sample.answered = result.answered;
+    batch->sample.refused = result.err == QH_EBUSY;
     batch->sample.round_trip_ms = result.round_trip_ms;
     if (result.answered || result.err == QH_EBUSY) {
         batch->history->answered_ms = clock_monotonic_ms();
@@ -304,6 +322,23 @@ bool batch_step(struct batch *batch, uint64_t now_ms, struct pending_list *leavi
         }
     }
     return false;
+}
+
+bool batch_make_room(struct batch *batch, uint64_t now_ms, struct pending_list *leaving)
+{
+    const enum qh_err err = stepwise_obstacle(batch->call);
+
+    if ((err != QH_ENOQUORUM && err != QH_ESTALE && err != QH_EUNKNOWN) ||
+        (!is_between_attempts(batch) && now_ms < batch->sent_ms + FAR_NODE_MS)) {
+        return false;
+    }
+    cancel_request(batch);
+    batch->history->window.failing = false; /* Nodes have answered. */
+    while (batch->calls.first != NULL) {
+        batch->calls.first->kind = PENDING_DECLINED;
+        pending_push(leaving, pending_pop(&batch->calls));
+    }
+    return true;
 }
 
 uint64_t batch_sweep(struct batch *batch, uint64_t now_ms)

@@ -10,7 +10,7 @@
  * attempt (policy/portion.h), so the remaining calls then go to another node.
  *
  * A batch of doubted calls waits for a majority as long as a blocking call does (call/latest.h).
- * Their "no" passes only if no majority answers, and never because a call has lacked room.
+ * Their "no" passes only if no majority answers in time, and never because a call has lacked room.
  *
  * Thread: the queue's. */
 #ifndef QH_CLIENT_QUEUE_BATCH_H
@@ -50,6 +50,11 @@ struct batch {
 bool batch_step(struct batch *batch, uint64_t now_ms, struct pending_list *leaving);
 /* Cancel the request, and release the calls without giving them results. */
 void batch_close(struct batch *batch);
+
+/* If a node has declined the request for lack of a majority or of new records, and no other one is
+ * about to serve it, cancel the request. Its calls leave as PENDING_DECLINED. Returns true if the
+ * batch is now empty. */
+bool batch_make_room(struct batch *batch, uint64_t now_ms, struct pending_list *leaving);
 
 /* End the calls whose time is over, and keep ended calls from being sent. Returns when the next
  * call expires, or 0 if no call waits for the batch. Call batch_step() or batch_close() next. */

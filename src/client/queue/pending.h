@@ -16,10 +16,11 @@
 enum pending_kind {
     PENDING_SYMMETRIC,
     PENDING_PUBLIC_KEY,
-    PENDING_URGENT,  /* public-key, with less than PENDING_URGENT_MS */
-    PENDING_BULKY,   /* much data, or SLH-DSA */
-    PENDING_SINGLE,  /* A node has handed it back for a request of its own. */
-    PENDING_DOUBTED, /* A majority must confirm a node's "no". */
+    PENDING_URGENT,   /* public-key, with less than PENDING_URGENT_MS */
+    PENDING_BULKY,    /* much data, or SLH-DSA */
+    PENDING_SINGLE,   /* A node has handed it back for a request of its own. */
+    PENDING_DOUBTED,  /* A majority must confirm a node's "no". */
+    PENDING_DECLINED, /* It waits for a majority or a fresher node, and has made room. */
     PENDING_KINDS
 };
 
@@ -32,6 +33,7 @@ struct pending {
     unsigned limit_ms;
     bool has_deadline; /* The limit is shorter than the handle's timeout. */
     uint64_t end_ms;
+    uint64_t queued_ms, waited_ms; /* when it entered its lane, and its time in all lanes */
     enum pending_kind kind;
     bool single;           /* It has been in PENDING_SINGLE. */
     struct result refusal; /* in PENDING_DOUBTED: the result if no majority answers */

@@ -18,15 +18,17 @@
 #define NEVER UINT64_MAX
 
 static const struct lane_limits {
-    size_t calls;   /* in one batch */
-    size_t batches; /* under way */
+    size_t calls;    /* in one batch */
+    size_t batches;  /* under way */
+    bool makes_room; /* Declined calls leave if others wait. */
 } lane_limits[PENDING_KINDS] = {
-    [PENDING_SYMMETRIC] = {USE_ITEMS_MAX, 64},
-    [PENDING_PUBLIC_KEY] = {PORTION_HEAVY_MAX, 64},
-    [PENDING_URGENT] = {PORTION_URGENT_HEAVY_MAX, LANE_BATCHES_MAX},
-    [PENDING_BULKY] = {1, 16}, /* each has a connection of its own */
-    [PENDING_SINGLE] = {1, 16},
-    [PENDING_DOUBTED] = {PORTION_HEAVY_MAX, 8},
+    [PENDING_SYMMETRIC] = {USE_ITEMS_MAX, 64, true},
+    [PENDING_PUBLIC_KEY] = {PORTION_HEAVY_MAX, 64, true},
+    [PENDING_URGENT] = {PORTION_URGENT_HEAVY_MAX, LANE_BATCHES_MAX, true},
+    [PENDING_BULKY] = {1, 16, false}, /* each has a connection of its own */
+    [PENDING_SINGLE] = {1, 16, false},
+    [PENDING_DOUBTED] = {PORTION_HEAVY_MAX, 8, false},
+    [PENDING_DECLINED] = {PORTION_URGENT_HEAVY_MAX, 64, false},
 };
 
 struct lane {
@@ -57,6 +59,7 @@ static void enqueue(struct sender *sender, struct pending_list *calls)
     struct pending *pending;
 
     while ((pending = pending_pop(calls)) != NULL) {
+        pending->queued_ms = sender->now_ms;
         pending_push(&sender->lanes[pending->kind].waiting, pending);
         watch(sender, pending->end_ms);
     }
@@ -203,6 +206,7 @@ static struct pending_list take_calls(struct sender *sender, struct lane *lane, 
                                pending->limit_ms)) {
             drop(sender, &lane->history.window, pending);
         } else {
+            pending->waited_ms += sender->now_ms - pending->queued_ms;
             pending_push(&calls, pending);
             size += pending->size;
         }
@@ -233,12 +237,28 @@ static void send_batch(struct sender *sender, struct lane *lane, struct pending_
     }
 }
 
+/* A call that no node can serve keeps its place for its whole limit. The next turn uses the room.
+ */
+static void make_room(struct sender *sender, struct lane *lane)
+{
+    for (struct batch **link = &lane->batches; *link != NULL;) {
+        if (batch_make_room(*link, sender->now_ms, &sender->leaving)) {
+            remove_batch(lane, link);
+        } else {
+            link = &(*link)->next;
+        }
+    }
+}
+
 static void send_waiting(struct sender *sender, struct lane *lane, const struct lane_limits *limits)
 {
     while (lane->waiting.count > 0 && lane->batch_count < limits->batches &&
            window_is_open(&lane->history.window)) {
         read_clock(sender, sender->now_ms);
         send_batch(sender, lane, take_calls(sender, lane, limits->calls));
+    }
+    if (lane->waiting.count > 0 && limits->makes_room) {
+        make_room(sender, lane);
     }
 }
 

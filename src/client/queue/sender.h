@@ -3,7 +3,7 @@
  *
  *   mailbox --> lane of its kind --> batch --> mailbox
  *                     ^                |
- *                     +----------------+  handed back, or doubted (batch.h)
+ *                     +----------------+  handed back, doubted or declined (batch.h)
  *
  * A lane never delays a call to fill a batch. Calls gather while the thread is busy, or while the
  * lane's window (policy/window.h) is full. The thread sleeps only in one poll for all batches. */

@@ -70,6 +70,17 @@ START_TEST(requests_move_the_window_to_their_goal)
 }
 END_TEST
 
+START_TEST(a_refusal_is_no_silence)
+{
+    struct window window = WINDOW_INIT;
+    struct window_sample sample = {.count = 1, .limit_ms = 2000, .refused = _i == 1};
+
+    window_send(&window, &sample);
+    window_end(&window, &sample);
+    ck_assert(window.failing == !sample.refused);
+}
+END_TEST
+
 START_TEST(a_window_holds_two_requests)
 {
     struct window window = {.weight_max = WINDOW_MIN};
@@ -103,6 +114,7 @@ TEST_MAIN()
                         sizeof paths / sizeof paths[0]);
     tcase_add_loop_test(group, requests_move_the_window_to_their_goal, 0,
                         sizeof goals / sizeof goals[0]);
+    tcase_add_loop_test(group, a_refusal_is_no_silence, 0, 2);
     tcase_add_test(group, a_window_holds_two_requests);
     tcase_add_test(group, only_a_call_that_has_waited_is_too_late);
     suite_add_tcase(suite, group);

@@ -186,6 +186,48 @@ START_TEST(calls_that_wait_for_a_majority_do_not_hold_up_the_others)
 }
 END_TEST
 
+static uint32_t lacks_odd(unsigned asked, const Quadhsm__Request *request,
+                          Quadhsm__Response *response);
+NODE(lacks_odd, number % 2 == 1, QH_ESTALE)
+
+/* One after the other, so that each call travels alone and is never handed back. */
+START_TEST(declined_calls_make_room_for_the_others)
+{
+    const peer_answer node = _i == 0 ? has_no_majority : lacks_odd;
+
+    set_nodes(node, node);
+    pattern.timeout_ms = LONG_MS;
+    for (uint32_t i = 0; i < 2 * WINDOW_USUAL + 2; i += 2) {
+        const unsigned asked = peer_asked(peers[0]);
+
+        submit(i + 1, 1);
+        WAIT_UNTIL(peer_asked(peers[0]) > asked);
+        submit(i, 1);
+        collect(1);
+        (void)expect_done(i);
+    }
+}
+END_TEST
+
+/* The majority confirms the "no" to the first call, and is too late for the second one. */
+static uint32_t confirms_only_first(unsigned asked, const Quadhsm__Request *request,
+                                    Quadhsm__Response *response);
+NODE(confirms_only_first, true,
+     request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE && number > 0 ? QH_ENOQUORUM
+                                                                        : QH_ENOTFOUND)
+
+START_TEST(a_no_passes_if_the_majority_is_too_far_for_the_limit)
+{
+    set_nodes(confirms_only_first, confirms_only_first);
+    submit(0, 1);
+    collect(1);
+    pattern.timeout_ms = LATEST_WAIT_MS * 3 / 4;
+    submit(1, 1);
+    collect(1);
+    expect_failed(1, QUADHSM_ENOTFOUND, "");
+}
+END_TEST
+
 /* The majority knows all keys, but has no room for longer than a request waits for it. */
 static enum qh_err judge_behind_and_busy(const Quadhsm__Request *request, uint32_t number,
                                          size_t place)
@@ -525,6 +567,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_loop_test(group, each_call_gets_the_result_of_a_blocking_call_once, 0,
                         sizeof troubles / sizeof troubles[0]);
     tcase_add_test(group, calls_that_wait_for_a_majority_do_not_hold_up_the_others);
+    tcase_add_loop_test(group, declined_calls_make_room_for_the_others, 0, 2);
+    tcase_add_test(group, a_no_passes_if_the_majority_is_too_far_for_the_limit);
     tcase_add_test(group, an_unconfirmed_no_does_not_pass_for_a_lack_of_room);
     tcase_add_test(group, a_result_has_its_own_detail_and_node_and_outlives_the_queue);
     tcase_add_test(group, a_result_says_when_overloaded_nodes_have_room);
