@@ -75,6 +75,32 @@ def only_an_unlimited_user_gives_a_folder_and_only_once() -> None:
         library.change(key, FOLDER="db2")
 
 
+@claim
+def a_user_with_a_folder_lists_other_public_keys_only_by_right_or_trust() -> None:
+    outside, own = make_public(LABEL="d-site"), make_public(by=db1, LABEL="d-site")
+    assert [key.id for key in db1.find(LABEL="d-site")] == [own.id]
+    command.limit("clerk", "encrypt:d-other")
+    assert [key.id for key in clerk.find(LABEL="d-site")] == [outside.id]
+    trusted = trust(make_public(LABEL="d-escrow"))
+    assert [key.id for key in db1.find(LABEL="d-escrow")] == [trusted.id]
+
+
+@claim
+def a_private_data_object_needs_export() -> None:
+    password = library.create(CLASS="CKO_DATA", LABEL="d-password", VALUE=TEXT, **flags("TOKEN PRIVATE"))
+    command.limit("clerk", "use,create,manage:d-pass*")
+    assert password.id not in [found.id for found in clerk.find(CLASS="CKO_DATA")]
+    with refused("EPOLICY", lacks("export", "d-password")):
+        clerk.find(LABEL="d-password")
+    with refused("EPOLICY", lacks("export", "d-password")):
+        clerk.change(password, LABEL="d-password")
+    for token in False, True:
+        with refused("EPOLICY", lacks("export", "d-password")):
+            clerk.copy(password, token)
+    command.limit("clerk", "export:d-password")
+    assert [clerk.attribute(found, "VALUE") for found in clerk.find(LABEL="d-password")] == [TEXT]
+
+
 # ---- versions
 
 @claim

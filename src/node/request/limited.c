@@ -46,13 +46,27 @@ static const char *explain_missing(const char *user, struct key_rights_target ta
                                     : "let po run quadhsm rights grant");
 }
 
+/* Each answer that has a data object also has its value, which may be a password or a key. */
+static unsigned uses_to_see(const struct object *object)
+{
+    return object->object_class == CKO_DATA && object->is_private && !named_is_head(object)
+               ? KEY_RIGHT_EXPORT
+               : LIMITED_ANY_USE;
+}
+
+static bool is_enough(unsigned allowed, unsigned uses)
+{
+    return allowed != 0 && (uses & ~allowed) == 0;
+}
+
 QH_RESULT limited_require(const struct request *request, const struct object *object, unsigned uses,
                           const char **ret_why)
 {
     struct key_rights_target target = limited_target(object);
     unsigned allowed = key_rights_allow(limited_rights(request), target);
 
-    if (allowed != 0 && (uses & ~allowed) == 0) {
+    uses |= uses_to_see(object);
+    if (is_enough(allowed, uses)) {
         return QH_OK;
     }
     *ret_why = detail_mark(DETAIL_REASON_RIGHT_MISSING,
@@ -63,9 +77,10 @@ QH_RESULT limited_require(const struct request *request, const struct object *ob
 bool limited_sees(const struct key_rights *rights, const struct object *object)
 {
     struct key_rights_target target = limited_target(object);
+    bool is_shared = !limited_guards(object) && target.folder.size == 0 &&
+                     (rights->folder[0] == '\0' || object_flag(object, CKA_TRUSTED));
 
-    return (!limited_guards(object) && target.folder.size == 0) ||
-           key_rights_allow(rights, target) != 0;
+    return is_shared || is_enough(key_rights_allow(rights, target), uses_to_see(object));
 }
 
 QH_RESULT limited_refuse(const char *what, const char **ret_why)

@@ -29,13 +29,15 @@ static inline bool limited_key_wraps(const struct object *key)
 
 #define LIMITED_ANY_USE 0u
 
-/* Check that the user has all of @uses on @object. Errors: QH_EPOLICY; *ret_why names the missing
- * right. Released clients would report QH_EPERM as a missing login. */
+/* Check that the user has all of @uses on @object, and also `export` on a private data object.
+ * Errors: QH_EPOLICY; *ret_why names the missing right. Released clients would report QH_EPERM as a
+ * missing login. */
 QH_RESULT limited_require(const struct request *request, const struct object *object, unsigned uses,
                           const char **ret_why);
 
-/* Does a list show @object to a user with @rights? It also leaves out the public objects of foreign
- * folders, because their labels may be those of the user's own keys. */
+/* Does a list show @object to a limited user with @rights? A public object in another place than
+ * the user's own also needs a right, because its label may be that of one of the user's keys. Only
+ * trusted objects outside all folders are shown to everybody, because each export needs one. */
 bool limited_sees(const struct key_rights *rights, const struct object *object);
 
 /* Refuse what no right can allow. @what completes "a limited user cannot". Returns QH_EPOLICY. */
