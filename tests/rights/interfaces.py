@@ -122,6 +122,15 @@ def transit_omits_a_forbidden_key_and_never_calls_it_missing() -> None:
 
 
 @claim
+def transit_says_that_a_label_takes_a_name_only_in_its_folder() -> None:
+    make_aes(LABEL="receipts")
+    command.unlimit("shop")
+    wire.expect(wire.ask(wire.request("POST", "transit/keys/receipts", wire.token_of("shop"), None)), 400, "another key has this label")
+    make_aes(LABEL="invoices", FOLDER="db2")
+    Transit().ask("keys/invoices")
+
+
+@claim
 def under_the_rule_no_other_mode_opens_a_ciphertext_of_transit() -> None:
     command.unlimit("shop")
     with under_rule():

@@ -472,6 +472,12 @@ void keys_create(struct call *call)
         made = err == QUADHSM_OK;
         if (made || err == QUADHSM_EEXIST) {
             err = quadhsm_find_name(call->login->token, call->route->key, &name);
+            if (!made && err == QUADHSM_ENOTFOUND) {
+                (void)call_fail(call, 400,
+                                "another key has this label: choose another name, or give that key "
+                                "the name with quadhsm key name LABEL");
+                return;
+            }
         }
     }
     (void)call_check(call, err);

@@ -152,9 +152,9 @@ static QH_RESULT choose_label(const struct object_context *context, struct model
     if (has_label && !named_is_retired(model->key)) {
         label = object_bytes(model->key, CKA_LABEL);
     }
-    err = labels_visit(context, label, CKO_SECRET_KEY, refuse_rival, model->key);
+    err = labels_visit(context, model->key, label, CKO_SECRET_KEY, refuse_rival, model->key);
     if (err == QH_OK) {
-        err = labels_visit(context, label, CKO_PRIVATE_KEY, refuse_rival, model->key);
+        err = labels_visit(context, model->key, label, CKO_PRIVATE_KEY, refuse_rival, model->key);
     }
     public_label = named_return_public_label(head, label);
     if (err == QH_EEXIST) {

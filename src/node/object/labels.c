@@ -15,8 +15,14 @@ static struct bytes label_of(const struct object *key)
     return object_bytes(key, CKA_LABEL);
 }
 
-QH_RESULT labels_visit(const struct object_context *context, struct bytes label,
-                       CK_OBJECT_CLASS object_class,
+static bool share_folder(const struct object *one, const struct object *other)
+{
+    return bytes_compare(object_bytes(one, CKA_QUADHSM_FOLDER),
+                         object_bytes(other, CKA_QUADHSM_FOLDER)) == 0;
+}
+
+QH_RESULT labels_visit(const struct object_context *context, const struct object *key,
+                       struct bytes label, CK_OBJECT_CLASS object_class,
                        enum qh_err (*visit)(void *data, const struct view_object *found),
                        void *data)
 {
@@ -38,7 +44,7 @@ QH_RESULT labels_visit(const struct object_context *context, struct bytes label,
         err = view_find(context->request->node->view, &query, &page);
         for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
             query.after = memcpy(after, page.list[i]->id, sizeof after);
-            err = visit(data, page.list[i]);
+            err = share_folder(key, page.list[i]->object) ? visit(data, page.list[i]) : QH_OK;
         }
         free(page.list);
     }
@@ -178,7 +184,7 @@ static enum qh_err visit_namesake(void *data, const struct view_object *found)
 QH_RESULT labels_retire_namesakes(struct edits *edits, struct named_place place)
 {
     struct namesakes namesakes = {edits, edits_part(edits, place)};
-    enum qh_err err = labels_visit(&edits->context, label_of(namesakes.newest),
+    enum qh_err err = labels_visit(&edits->context, namesakes.newest, label_of(namesakes.newest),
                                    namesakes.newest->object_class, visit_namesake, &namesakes);
 
     for (unsigned i = 0; err == QH_OK && i < edits->count; i++) {

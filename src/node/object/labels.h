@@ -33,10 +33,11 @@ QH_RESULT labels_take(struct edits *edits, const struct object *head, struct lab
  * them may have come back with the label that it had as the newest one. */
 QH_RESULT labels_retire_namesakes(struct edits *edits, struct named_place place);
 
-/* Call @visit with the id of each object of this class that has @label in the view, until it
- * returns an error. Errors: those of @visit and view_find(). Thread: any, inside view_enter(). */
-QH_RESULT labels_visit(const struct object_context *context, struct bytes label,
-                       CK_OBJECT_CLASS object_class,
+/* Call @visit with each object of this class that has @label in the view, and the same folder as
+ * @key, until it returns an error. Errors: those of @visit and view_find(). Thread: any, inside
+ * view_enter(). */
+QH_RESULT labels_visit(const struct object_context *context, const struct object *key,
+                       struct bytes label, CK_OBJECT_CLASS object_class,
                        enum qh_err (*visit)(void *data, const struct view_object *found),
                        void *data);
 

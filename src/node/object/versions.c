@@ -98,8 +98,9 @@ static QH_RESULT check_label(struct addition *addition)
 {
     struct bytes given = object_bytes(addition->key, CKA_LABEL);
 
-    return labels_visit(addition->versions->context, given.size > 0 ? given : addition->name,
-                        addition->key->object_class, refuse_any, addition);
+    return labels_visit(addition->versions->context, addition->key,
+                        given.size > 0 ? given : addition->name, addition->key->object_class,
+                        refuse_any, addition);
 }
 
 /* A new version takes over the work of the last one, so it must not get around officers. */

@@ -106,10 +106,11 @@ static QH_RESULT find_shared_label(const struct bring_back *back, const uint8_t 
         return QH_OK;
     }
     if (rivals.key->object_class == CKO_PUBLIC_KEY) {
-        return labels_visit(context, *ret_label, CKO_PUBLIC_KEY, refuse_rival, &rivals);
+        return labels_visit(context, rivals.key, *ret_label, CKO_PUBLIC_KEY, refuse_rival, &rivals);
     }
-    err = labels_visit(context, *ret_label, CKO_SECRET_KEY, refuse_rival, &rivals);
-    return err == QH_OK ? labels_visit(context, *ret_label, CKO_PRIVATE_KEY, refuse_rival, &rivals)
+    err = labels_visit(context, rivals.key, *ret_label, CKO_SECRET_KEY, refuse_rival, &rivals);
+    return err == QH_OK ? labels_visit(context, rivals.key, *ret_label, CKO_PRIVATE_KEY,
+                                       refuse_rival, &rivals)
                         : err;
 }
 
