@@ -42,6 +42,29 @@ run key name own tde --user db2
 check "a name in another folder does not hide a user's label" encrypts db1 tde
 check "a user makes no key for another folder" fails_with 1 "folder of its user" aes --label stray --folder db2 --user db1
 
+run aes --label vault
+run aes --label vault --user db1
+run key rotate vault --user db1
+check "a name in a folder diverts no use of a key outside" fails_with 1 "in the folder db1" \
+    key encrypt vault --in "$pins/cu" --out "$work/diverted"
+check "and no question about it" prints "no other user has a right on 'vault'" po rights who vault
+check "its full name still finds it" key encrypt db1/vault --in "$pins/cu" --out "$work/meant"
+check "and so does its user" encrypts db1 vault
+
+run aes --label invoices --user db2
+check "a label in another folder blocks no name" aes --name invoices --user db1
+
+run key wrapping-key --bits 2048 --out "$work/db1.pem" --user db1
+check "the owner gets no wrapping key of a folder" prints 'is made' key wrapping-key --bits 2048 --out "$work/co.pem"
+check "and each keeps its own" prints 'was there already' key wrapping-key --out "$work/db1-again.pem" --user db1
+check "which is the same" cmp "$work/db1.pem" "$work/db1-again.pem"
+run openssl req -x509 -newkey ed25519 -nodes -subj /CN=web -keyout "$work/web.key" -out "$work/web.crt"
+run key import "$work/web.key" --label web --user db1
+check "a certificate outside the folder of its key gets a warning" prints 'again with --folder db1' \
+    key import "$work/web.crt" --label web
+check "an import takes no key of a folder for its own" prints 'private.* imported' key import "$work/web.key" --label web
+check "but is done only once" prints 'private.* was there already' key import "$work/web.key" --label web
+
 run aes --label master --user db1
 run aes --label master --user db2
 check "equal labels are listed with their folders" fails_with 1 "in the folder db2" key destroy master --yes

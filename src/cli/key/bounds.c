@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/object/describe.h"
+#include "cli/object/find.h"
 #include "hsm/formats.h"
 
 static const char *folder_of(const struct cli *cli)
@@ -91,6 +92,32 @@ void keybounds_add(const struct cli *cli, uint64_t object_class, struct attrlist
     if (object_class == CKO_PUBLIC_KEY && (purpose == PURPOSE_SIGN || purpose == PURPOSE_ENCRYPT)) {
         attrlist_replace(template, purpose == PURPOSE_SIGN ? CKA_ENCRYPT : CKA_VERIFY, "\0", 1);
     }
+}
+
+/* Only the node knows the user's folder, and an older node matches nothing with an empty one. So
+ * the node is asked for that folder only after it has shown that it knows folders. */
+int keybounds_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
+                    const char *name, struct objects *ret_found)
+{
+    const char *folder = folder_of(cli);
+    struct attrlist within = {.count = 0};
+
+    if (folder == NULL) {
+        int status = keyfind_query(cli, token, query, name, ret_found);
+        bool has_folders = false;
+
+        for (size_t i = 0; i < ret_found->count; i++) {
+            has_folders |= attribute_bytes(ret_found->list[i], CKA_QUADHSM_FOLDER).size > 0;
+        }
+        if (status != EXIT_DONE || !has_folders) {
+            return status;
+        }
+        attrlist_objects_cleanup(ret_found);
+        *ret_found = (struct objects){0};
+    }
+    attrlist_add_all(&within, query);
+    attrlist_add_text(&within, CKA_QUADHSM_FOLDER, folder != NULL ? folder : "");
+    return keyfind_query(cli, token, &within, name, ret_found);
 }
 
 void keybounds_warn(const struct cli *cli, const struct quadhsm_object *object)

@@ -21,6 +21,10 @@ int keybounds_require(struct cli *cli);
 enum purpose keybounds_purpose(const struct cli *cli);
 /* Add the options to the template of a new object, which already has its uses. */
 void keybounds_add(const struct cli *cli, uint64_t object_class, struct attrlist *template);
+/* Ask whether an object is there already. This is keyfind_query() in the folder that a new object
+ * would get, because another folder's object is known to other users. */
+int keybounds_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
+                    const char *name, struct objects *ret_found);
 /* Warn if an imported @object differs from the options, because it has existed before. */
 void keybounds_warn(const struct cli *cli, const struct quadhsm_object *object);
 

@@ -8,6 +8,7 @@
 #include "cli/key/importer.h"
 #include "cli/key/names.h"
 #include "cli/key/wrap_form.h"
+#include "cli/object/describe.h"
 #include "cli/object/transfer.h"
 #include "cli/term/password.h"
 #include "crypto/key/material.h"
@@ -319,6 +320,31 @@ static int look_around(struct import *import, const struct keyfile_certificate *
     return status;
 }
 
+/* A user with a folder does not find a certificate outside it. */
+static void warn_of_folder(const struct importer *importer,
+                           const struct quadhsm_object *certificate)
+{
+    const struct bytes id = attribute_bytes(certificate, CKA_ID);
+    const struct quadhsm_attribute wanted[] = {quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY),
+                                               quadhsm_bytes(CKA_ID, id.base, id.size)};
+    OBJECTS_SCOPED struct objects keys = {0};
+    struct keyinfo key, own;
+
+    keyinfo_of(certificate, &own);
+    if (own.folder[0] != '\0' ||
+        quadhsm_find(importer->token, wanted, 2, 2, &keys.list, &keys.count) != QUADHSM_OK ||
+        keys.count != 1) {
+        return;
+    }
+    keyinfo_of(keys.list[0], &key);
+    if (key.folder[0] != '\0') {
+        cli_notice(importer->cli,
+                   "warning: the key of this certificate is in the folder %s, whose user does not "
+                   "find the certificate: import it again with --folder %s",
+                   key.folder, key.folder);
+    }
+}
+
 /* A key's own certificate, or a file's only content, gets the label and the id. The certificates of
  * issuers are labelled with their own names. */
 static int import_certificate(struct import *import, const struct keyfile_certificate *certificate)
@@ -336,17 +362,17 @@ static int import_certificate(struct import *import, const struct keyfile_certif
 
     attrlist_add_number(&template, CKA_CLASS, CKO_CERTIFICATE);
     attrlist_add_bytes(&template, CKA_VALUE, certificate->value);
-    keybounds_add(importer->cli, CKO_CERTIFICATE, &template);
     if (has_id) {
         attrlist_add(&template, CKA_ID, id.bytes, id.size);
     }
     if (status == EXIT_DONE) {
-        status = keyfind_query(importer->cli, importer->token, &template, "certificates", &found);
+        status = keybounds_query(importer->cli, importer->token, &template, "certificates", &found);
     }
     if (found.count > 0) {
         importer_add(importer, found.list[--found.count], false);
         return EXIT_DONE;
     }
+    keybounds_add(importer->cli, CKO_CERTIFICATE, &template);
     attrlist_add_number(&template, CKA_CERTIFICATE_TYPE, CKC_X_509);
     attrlist_add_text(&template, CKA_LABEL, label);
     if (!has_id) {
@@ -356,8 +382,13 @@ static int import_certificate(struct import *import, const struct keyfile_certif
     attrlist_add_bytes(&template, CKA_SUBJECT, certificate->subject);
     attrlist_add_bytes(&template, CKA_ISSUER, certificate->issuer);
     attrlist_add_bytes(&template, CKA_SERIAL_NUMBER, certificate->serial);
-    return status == EXIT_DONE ? importer_create(importer, &template, "importing the certificate")
-                               : status;
+    if (status == EXIT_DONE) {
+        status = importer_create(importer, &template, "importing the certificate");
+    }
+    if (status == EXIT_DONE) {
+        warn_of_folder(importer, importer->objects[importer->count - 1]);
+    }
+    return status;
 }
 
 /* Import a key, its public half and its certificates. */

@@ -105,7 +105,10 @@ int importer_look(const struct importer *importer, enum importer_place place,
                             options_number(&cli->options, "version", 1));
         attrlist_add_all(&query, identity);
     }
-    status = keyfind_query(cli, importer->token, &query, what, &found);
+    /* A name is unique in the partition, and gives its folder to its versions. */
+    status = place == IMPORTER_BY_VERSION
+                 ? keyfind_query(cli, importer->token, &query, what, &found)
+                 : keybounds_query(cli, importer->token, &query, what, &found);
     for (size_t i = 0; place == IMPORTER_BY_ID && i < found.count; i++) {
         if (!is_same(found.list[i], identity)) {
             return output_fail(&cli->output, QH_EEXIST,

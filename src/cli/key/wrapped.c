@@ -85,7 +85,7 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
 {
     OBJECT_SCOPED struct quadhsm_object *public = NULL;
     OBJECTS_SCOPED struct objects found = {0};
-    int status = keyfind_query(
+    int status = keybounds_query(
         cli, token,
         ATTRLIST(quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY), quadhsm_text(CKA_LABEL, label)),
         "the wrapping key", &found);
@@ -189,7 +189,7 @@ static int check_free(const struct importer *importer, uint64_t object_class)
                  quadhsm_bytes(CKA_ID, importer->id.bytes, importer->id.size));
     OBJECTS_SCOPED struct objects found = {0};
     int status =
-        keyfind_query(importer->cli, importer->token, query, "keys with the same id", &found);
+        keybounds_query(importer->cli, importer->token, query, "keys with the same id", &found);
 
     if (found.count > 0) {
         return output_fail(&importer->cli->output, QH_EEXIST,

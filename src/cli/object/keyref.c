@@ -150,12 +150,9 @@ void keyref_close(struct keyref_set *set)
 
 /* ---- what the text fits ---- */
 
-/* Note the hits. A label such as "db 01" is taken for a pasted id only if no object has it.
- * Returns true if the text is a name, which wins over other keys with this label. It loses if none
- * of its own versions has the label, because applications then get the other key. */
-static bool note_hits(struct keyref_set *set, const struct keyref *ref)
+/* Note the hits. A label such as "db 01" is taken for a pasted id only if no object has it. */
+static void note_hits(struct keyref_set *set, const struct keyref *ref)
 {
-    bool own_label = false, other_label = false;
     unsigned seen = 0;
 
     for (size_t i = 0; i < set->count; i++) {
@@ -164,16 +161,40 @@ static bool note_hits(struct keyref_set *set, const struct keyref *ref)
         object->mark = KEYREF_UNRELATED;
         object->hits = keyref_hits(ref, object);
         seen |= object->hits;
-        if ((object->hits & KEYREF_BY_LABEL) != 0 && is_key(object)) {
-            *((object->hits & KEYREF_BY_NAME) != 0 ? &own_label : &other_label) = true;
-        }
     }
     if ((seen & ~BY_ID) != 0 && ref->text.size != 2 * ref->id_size) {
         for (size_t i = 0; i < set->count; i++) {
             set->list[i].hits &= ~BY_ID;
         }
     }
-    return (seen & KEYREF_BY_NAME) != 0 && (own_label || !other_label);
+}
+
+/* Returns true if the text is a name, which wins over other keys with this label. It loses if none
+ * of its own versions has the label, because applications then get the other key. A name in a
+ * folder also loses against a key elsewhere, or the folder's user could divert that key's uses. */
+static bool does_name_win(const struct keyref_set *set)
+{
+    const struct keyref_object *member = NULL;
+    bool own_label = false, other_label = false;
+
+    for (size_t i = 0; member == NULL && i < set->count; i++) {
+        member = (set->list[i].hits & KEYREF_BY_NAME) != 0 ? &set->list[i] : NULL;
+    }
+    for (size_t i = 0; member != NULL && i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if ((object->hits & KEYREF_BY_LABEL) == 0 || !is_key(object)) {
+            continue;
+        }
+        if ((object->hits & KEYREF_BY_NAME) != 0) {
+            own_label = true;
+        } else if (member->folder.size > 0 && !is_same(member->folder, object->folder)) {
+            return false;
+        } else {
+            other_label = true;
+        }
+    }
+    return member != NULL && (own_label || !other_label);
 }
 
 /* NAME.restored has the series of NAME, and an object id of its own. */
@@ -492,7 +513,8 @@ void keyref_resolve(struct keyref_set *set, const char *text)
     bool name_wins;
 
     keyref_read(text, &ref);
-    name_wins = note_hits(set, &ref);
+    note_hits(set, &ref);
+    name_wins = does_name_win(set);
     drop_spare_names(set);
     for (size_t i = 0; i < set->count; i++) {
         set->list[i].mark = first_mark(&ref, &set->list[i], name_wins);

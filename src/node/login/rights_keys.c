@@ -166,14 +166,20 @@ static QH_RESULT offer_readings(struct search *search, const char *text)
 {
     struct rights_keys *keys = search->keys;
     struct key_rights_target target = rights_keys_split(text);
+    unsigned nearer = 0;
     enum qh_err err;
 
     search->folder = target.folder;
     err = offer_name(search, text + strlen(text) - target.text.size);
-    keys->by_name = keys->count > 0;
-    if (err == QH_OK && keys->count == 0) {
+    /* A name wins over a label, unless the label's folder is nearer. No object has this rank. */
+    if (keys->count > 0) {
+        search->rank = nearer = (search->rank / CLASS_RANKS + 1) * CLASS_RANKS;
+    }
+    if (err == QH_OK) {
         err = offer_all(search, CKA_LABEL, target.text);
     }
+    keys->by_name = keys->count > 0 && search->rank == nearer;
+    keys->version = keys->by_name ? keys->version : 0;
     search->folder = (struct bytes){NULL, 0};
     if (err == QH_OK && keys->count == 0 && target.folder.base != NULL) {
         err = offer_all(search, CKA_LABEL, text_bytes(text)); /* A label may have a '/'. */

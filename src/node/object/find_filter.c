@@ -22,9 +22,8 @@ static bool guesses_value(struct attributes template)
 }
 
 /* An auditor lists private keys and their names, but no other private data object. */
-static bool admit_for_auditor(void *data, const struct object *object)
+static bool admit_for_auditor(const struct object *object)
 {
-    (void)data;
     return !object->is_private || object->object_class != CKO_DATA || named_is_head(object);
 }
 
@@ -56,9 +55,8 @@ static bool is_meant(const struct find_filter *filter, const struct object *obje
            (!is_foreign && (has(template, CKA_LABEL) || has(template, CKA_ID)));
 }
 
-static bool admit_by_rights(void *data, const struct object *object)
+static bool admit_by_rights(struct find_filter *filter, const struct object *object)
 {
-    struct find_filter *filter = data;
     const char *why = NULL;
 
     if (limited_sees(filter->rights, object)) {
@@ -76,20 +74,47 @@ static bool admit_by_rights(void *data, const struct object *object)
     return false;
 }
 
-void find_filter_attach(struct find_filter *filter, const struct request *request,
-                        struct view_query *query)
+static bool admit(void *data, const struct object *object)
 {
+    struct find_filter *filter = data;
+
+    if (filter->own_folder && !text_equals(object_bytes(object, CKA_QUADHSM_FOLDER),
+                                           filter->rights != NULL ? filter->rights->folder : "")) {
+        return false;
+    }
+    if (filter->request->ticket.role == HSM_ROLE_AUDITOR) {
+        return admit_for_auditor(object);
+    }
+    return filter->rights == NULL || admit_by_rights(filter, object);
+}
+
+/* Returns true if the template had an empty folder. No object has one. */
+static bool take_empty_folder(struct attribute *room, struct attributes *template)
+{
+    const unsigned count = template->count;
+
+    template->count = 0;
+    for (unsigned i = 0; i < count; i++) {
+        if (room[i].type != CKA_QUADHSM_FOLDER || room[i].value.size > 0) {
+            room[template->count++] = room[i];
+        }
+    }
+    return template->count < count;
+}
+
+void find_filter_attach(struct find_filter *filter, const struct request *request,
+                        struct attribute *room, struct view_query *query)
+{
+    const bool is_auditor = request->ticket.role == HSM_ROLE_AUDITOR;
+
     filter->request = request;
     filter->rights = limited_rights(request);
+    filter->own_folder = take_empty_folder(room, &query->template);
     filter->template = query->template;
     query->data = filter;
-    if (request->ticket.role == HSM_ROLE_AUDITOR) {
-        query->with_private = !guesses_value(query->template);
-        query->admits = admit_for_auditor;
-    } else {
-        query->with_private = object_context_sees_private(request);
-        query->admits = filter->rights != NULL ? admit_by_rights : NULL;
-    }
+    query->admits = is_auditor || filter->rights != NULL || filter->own_folder ? admit : NULL;
+    query->with_private =
+        is_auditor ? !guesses_value(query->template) : object_context_sees_private(request);
 }
 
 QH_RESULT find_filter_check(const struct find_filter *filter, const char **ret_detail)

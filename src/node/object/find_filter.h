@@ -15,13 +15,15 @@ struct find_filter {
     const struct request *request;
     const struct key_rights *rights; /* these two are valid for one slice */
     struct attributes template;
-    bool has_shown; /* an object that needs a right */
+    bool own_folder; /* the template had an empty folder */
+    bool has_shown;  /* an object that needs a right */
     char refusal[EXPLAIN_ROOM];
 };
 
-/* Limit @query, which has its template. Call this for each slice, inside view_enter(). */
+/* Limit @query, whose template has its list in @room. An empty folder in it stands for the caller's
+ * own folder, which most callers lack. Call this for each slice, inside view_enter(). */
 void find_filter_attach(struct find_filter *filter, const struct request *request,
-                        struct view_query *query);
+                        struct attribute *room, struct view_query *query);
 /* Call this if the page is the whole result. Errors: QH_EPOLICY, with *ret_detail. */
 QH_RESULT find_filter_check(const struct find_filter *filter, const char **ret_detail);
 

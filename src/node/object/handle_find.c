@@ -167,7 +167,7 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
     }
     if (err == QH_OK) {
         query.partition = context.partition->id;
-        find_filter_attach(&find->filter, request, &query);
+        find_filter_attach(&find->filter, request, room, &query);
         err = view_find(request->node->view, &query, &page);
     }
     if (err != QH_OK) {
