@@ -125,6 +125,55 @@ static void chunks_free(struct chunk *chunk)
     }
 }
 
+/* ---- a request with one operation ---- */
+
+/* protobuf-c visits each field of a message to measure it, and again to pack it. A request has a
+ * field for each operation, so it is packed by a descriptor that lists only its own operation. The
+ * bytes are the same. */
+
+#define SHORT_FIELDS_MAX 24u
+
+struct short_request {
+    Quadhsm__Request request; /* borrows the fields of the original */
+    ProtobufCMessageDescriptor type;
+    ProtobufCFieldDescriptor fields[SHORT_FIELDS_MAX];
+};
+
+static bool is_operation(const ProtobufCFieldDescriptor *field)
+{
+    return field != NULL && (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
+}
+
+/* The other fields have their numbers below and above those of all operations. The result is in
+ * @room, and can only be measured and packed. */
+static const ProtobufCMessage *shorten(const Quadhsm__Request *request, struct short_request *room)
+{
+    const ProtobufCMessageDescriptor *whole = &quadhsm__request__descriptor;
+    const ProtobufCFieldDescriptor *operation =
+        protobuf_c_message_descriptor_get_field(whole, request->op_case);
+    unsigned count = 0, above = whole->n_fields;
+
+    while (!is_operation(&whole->fields[count])) {
+        count++;
+    }
+    while (!is_operation(&whole->fields[above - 1])) {
+        above--;
+    }
+    QH_ASSERT(count + 1 + (whole->n_fields - above) <= SHORT_FIELDS_MAX);
+    memcpy(room->fields, whole->fields, count * sizeof room->fields[0]);
+    if (is_operation(operation)) {
+        room->fields[count++] = *operation;
+    }
+    while (above < whole->n_fields) {
+        room->fields[count++] = whole->fields[above++];
+    }
+    room->type = (ProtobufCMessageDescriptor){
+        .magic = PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC, .n_fields = count, .fields = room->fields};
+    room->request = *request;
+    room->request.base.descriptor = &room->type;
+    return &room->request.base;
+}
+
 /* ---- frames ---- */
 
 ProtobufCAllocator wire_allocator = {.alloc = block_alloc, .free = block_free};
@@ -147,9 +196,14 @@ QH_RESULT wire_header_read(const uint8_t header[FRAME_HEADER_SIZE], size_t size_
 
 QH_RESULT wire_pack(const ProtobufCMessage *message, struct buffer *ret_frame)
 {
-    size_t size = protobuf_c_message_get_packed_size(message);
+    struct short_request room;
     struct bytes_writer writer;
+    size_t size;
 
+    if (message->descriptor == &quadhsm__request__descriptor) {
+        message = shorten((const Quadhsm__Request *)message, &room);
+    }
+    size = protobuf_c_message_get_packed_size(message);
     if (size == 0 || size > WIRE_FRAME_SIZE_MAX) {
         return explain_limit(NULL, "a request or an answer has at most %u bytes: send less at once",
                              WIRE_FRAME_SIZE_MAX);

@@ -45,6 +45,55 @@ START_TEST(a_message_comes_back_as_it_was_sent)
 }
 END_TEST
 
+/* The operation is a plain message without fields, which packs as any empty message does. */
+START_TEST(each_request_has_the_bytes_that_protobuf_c_gives_it)
+{
+    static const ProtobufCMessageDescriptor empty = {.magic = PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC};
+    const ProtobufCMessageDescriptor *type = &quadhsm__request__descriptor;
+    ProtobufCMessage operation = PROTOBUF_C_MESSAGE_INIT(&empty);
+    uint8_t value[] = {7}, expected[64];
+    ProtobufCMessageUnknownField unknown = {9999, PROTOBUF_C_WIRE_TYPE_VARINT, 1, value};
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+
+    request.id = 77;
+    request.confirm = QUADHSM__CONFIRM__CONFIRM_NOTHING;
+    request.caller = request.ticket = (ProtobufCBinaryData){sizeof value, value};
+    request.base.n_unknown_fields = 1;
+    request.base.unknown_fields = &unknown;
+    request.login = (Quadhsm__Login *)(void *)&operation;
+    for (unsigned number = 0; number <= type->fields[type->n_fields - 1].id + 1; number++) {
+        struct buffer frame = {0};
+        size_t size;
+
+        request.op_case = (Quadhsm__Request__OpCase)number;
+        size = protobuf_c_message_pack(&request.base, expected);
+        ck_assert_int_eq(wire_pack(&request.base, &frame), QH_OK);
+        ck_assert_uint_eq(wire_frame_body(frame).size, size);
+        ck_assert_mem_eq(wire_frame_body(frame).base, expected, size);
+        wire_frame_free(&frame);
+    }
+}
+END_TEST
+
+/* wire_pack() would leave out a field between the operations, or a second oneof. */
+START_TEST(the_operations_of_a_request_have_one_range_of_numbers)
+{
+    const ProtobufCMessageDescriptor *type = &quadhsm__request__descriptor;
+    unsigned ranges = 0;
+    bool was_operation = false;
+
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const bool is_operation = (type->fields[i].flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
+
+        ck_assert(!is_operation ||
+                  type->fields[i].quantifier_offset == offsetof(Quadhsm__Request, op_case));
+        ranges += is_operation && !was_operation;
+        was_operation = is_operation;
+    }
+    ck_assert_uint_eq(ranges, 1);
+}
+END_TEST
+
 START_TEST(a_header_says_no_more_than_the_limit)
 {
     uint8_t header[FRAME_HEADER_SIZE] = {0x00, 0x01, 0x00, 0x00};
@@ -210,6 +259,8 @@ TEST_MAIN()
     TCase *tcase = tcase_create("frame");
 
     tcase_add_loop_test(tcase, a_message_comes_back_as_it_was_sent, 0, 2);
+    tcase_add_test(tcase, each_request_has_the_bytes_that_protobuf_c_gives_it);
+    tcase_add_test(tcase, the_operations_of_a_request_have_one_range_of_numbers);
     tcase_add_test(tcase, a_header_says_no_more_than_the_limit);
     tcase_add_test(tcase, a_message_above_the_largest_frame_is_not_packed);
     tcase_add_test(tcase, an_empty_message_is_not_packed);
