@@ -208,7 +208,8 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
     if (err == QH_OK && !has_node(ret_packages)) {
         err = fail(ret_error, QH_ECONFIG, folder,
                    "lacks the package quadhsm or quadhsm-node, and has no " SERVER "; make the "
-                   "first two with `scripts/package`, or the last with `scripts/package --server`");
+                   "first two with `scripts/package`, or the last with `scripts/package --server`, "
+                   "which writes into build/package/server");
     }
     if (err == QH_OK && chaos && !deploy_packages_has(ret_packages, CHAOS)) {
         err = fail(ret_error, QH_ECONFIG, folder,
