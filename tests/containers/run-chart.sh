@@ -106,6 +106,9 @@ check "a Service has the common and its own annotations" objects_fulfil '
     found["Service/hsm-a"]["metadata"]["annotations"] == {"internal": "true", "own": "a"}'
 check "the Services have their types" objects_fulfil '
     [found[f"Service/hsm-{name}"]["spec"]["type"] for name in ("a", "gateway", "w")] == 2 * ["LoadBalancer"] + ["NodePort"]'
+check "the administrator's pod can keep a login" objects_fulfil '
+    (admin := found["Deployment/hsm-admin"]["spec"]["template"]["spec"]["containers"][0])
+    and {"name": "scratch", "mountPath": {one["name"]: one["value"] for one in admin["env"]}["TMPDIR"]} in admin["volumeMounts"]'
 check "only the upgrade's job has a token" objects_fulfil 'sum(pod["spec"]["automountServiceAccountToken"] for pod in pods) == 1'
 for node in a r w; do
     sed -n "/^    node: $node\$/,/^---/s/^    //p" printed >node.yaml

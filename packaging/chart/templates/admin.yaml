@@ -28,6 +28,8 @@ spec:
           {{- include "quadhsm.container" (list . .Values.admin) | nindent 10 }}
           args: [cluster, status, --watch=3600]
           workingDir: /var/tmp
+          env:
+            - {name: TMPDIR, value: /var/tmp} # for `quadhsm login`
           volumeMounts:
             - {name: config, mountPath: /etc/quadhsm}
             - {name: client, mountPath: /run/secrets/quadhsm}
