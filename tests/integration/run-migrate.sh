@@ -51,6 +51,15 @@ run partition_make apps
 check "a module with faults is built" build_faulty
 check "a token is filled" fill old 0 "$things"
 
+# A user with a folder has the same objects, in a partition of their own.
+in_shared() { "$quadhsm" migrate softhsm --partition shared --token few --source-pin-file "$work/soft.pin" --pin-file "$pins/co" --json "$@"; }
+run partition_make shared
+run "$quadhsm" user add db1 --role co --folder db1 --partition shared --pin-file "$pins/po" --new-password-file "$pins/co"
+run fill few 0 4
+run in_shared --user db1
+check "the copies in a folder do not count for the owner" prints '"present": 0,' in_shared
+check "but for its user" prints '"copied": 0,' in_shared --user db1
+
 check "a dry run says that all would come" reports 0 old --dry-run
 check "and counts them" counted copied "$total"
 # The search for ways also wraps a few keys.

@@ -45,17 +45,33 @@ check "a user makes no key for another folder" fails_with 1 "folder of its user"
 run aes --label vault
 run aes --label vault --user db1
 run key rotate vault --user db1
-check "a name in a folder diverts no use of a key outside" fails_with 1 "in the folder db1" \
-    key encrypt vault --in "$pins/cu" --out "$work/diverted"
-check "and no question about it" prints "no other user has a right on 'vault'" po rights who vault
-check "its full name still finds it" key encrypt db1/vault --in "$pins/cu" --out "$work/meant"
+run key encrypt vault --in "$pins/cu" --out "$work/own"
+check "a name in a folder diverts no use of a key outside" fails_with 1 . key decrypt db1/vault:v2 --in "$work/own"
+check "which the owner decrypts" key decrypt vault --in "$work/own"
+check "no setting goes there" fails_with 1 "another folder" key set vault --min-decrypt-version 2
+head -c 32 /dev/urandom >"$work/value"
+import_version() { key import "$work/value" --secret aes --format raw --name vault --version 3 "$@"; } # [OPTION...]
+check "no version goes there" fails_with 1 "is in the folder db1" import_version
+check "unless the folder is named" import_version --folder db1
+check "a question is about the key outside" prints "no other user has a right on 'vault'" po rights who vault
+check "the full name finds the other one" key encrypt db1/vault --in "$pins/cu" --out "$work/meant"
 check "and so does its user" encrypts db1 vault
+
+run user_add db3 --folder db3 --allow 'verify,encrypt:*'
+run aes --label stock --user db3
+run aes --name stock
+run encrypts db3 stock
+check "a name outside diverts no use of a folder's key" key decrypt db3/stock --in "$work/db3-stock.cms"
 
 run aes --label invoices --user db2
 check "a label in another folder blocks no name" aes --name invoices --user db1
 
 run key wrapping-key --bits 2048 --out "$work/db1.pem" --user db1
 check "the owner gets no wrapping key of a folder" prints 'is made' key wrapping-key --bits 2048 --out "$work/co.pem"
+for user in db2 db3; do
+    check "$user gets one of its own, whatever its rights outside" prints 'is made' \
+        key wrapping-key --bits 2048 --out "$work/$user.pem" --user "$user"
+done
 check "and each keeps its own" prints 'was there already' key wrapping-key --out "$work/db1-again.pem" --user db1
 check "which is the same" cmp "$work/db1.pem" "$work/db1-again.pem"
 run openssl req -x509 -newkey ed25519 -nodes -subj /CN=web -keyout "$work/web.key" -out "$work/web.crt"
@@ -64,6 +80,10 @@ check "a certificate outside the folder of its key gets a warning" prints 'again
     key import "$work/web.crt" --label web
 check "an import takes no key of a folder for its own" prints 'private.* imported' key import "$work/web.key" --label web
 check "but is done only once" prints 'private.* was there already' key import "$work/web.key" --label web
+check "a folder takes a certificate with a label from outside" key import "$work/web.crt" --label web --user db2
+run openssl req -x509 -key "$work/web.key" -subj /CN=renewed -out "$work/renewed.crt"
+check "a renewal names only the old certificate of its own folder" \
+    test "$(key import "$work/renewed.crt" --label web 2>&1 | grep -c 'another certificate')" = 1
 
 run aes --label master --user db1
 run aes --label master --user db2

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/object/describe.h"
-#include "cli/object/find.h"
 #include "hsm/formats.h"
 
 static const char *folder_of(const struct cli *cli)
@@ -49,31 +48,59 @@ int keybounds_check(struct cli *cli)
     return EXIT_DONE;
 }
 
+static int ask_format(struct cli *cli, unsigned *ret_format)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__ClusterStatus question = {0};
+    int status = cli_ask(cli, CLI_OP(cluster_status, &question), CLI_RESULT(CLUSTER),
+                         "asking for the cluster's format version", &answer);
+
+    if (status == EXIT_DONE) {
+        *ret_format = answer->cluster->format;
+    }
+    return status;
+}
+
 /* An older node would ignore the purpose of a rotation. Once the cluster writes a format, it has no
  * node that is too old for it. */
 int keybounds_require(struct cli *cli)
 {
     bool has_folder = folder_of(cli) != NULL;
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    Quadhsm__ClusterStatus question = {0};
+    unsigned format = 0;
     int status;
 
     if (!has_folder && keybounds_purpose(cli) == PURPOSE_NONE) {
         return EXIT_DONE;
     }
-    status = cli_ask(cli, CLI_OP(cluster_status, &question), CLI_RESULT(CLUSTER),
-                     "asking for the cluster's format version", &answer);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (answer->cluster->format <
-        formats_version(has_folder ? FEATURE_RIGHTS : FEATURE_FIXED_KEYS)) {
+    status = ask_format(cli, &format);
+    if (status == EXIT_DONE &&
+        format < formats_version(has_folder ? FEATURE_RIGHTS : FEATURE_FIXED_KEYS)) {
         return output_fail(
             &cli->output, QH_EUNSUPPORTED,
             "a node runs an older version, so nothing was changed: upgrade all nodes",
             "giving a key a %s", has_folder ? "folder" : "purpose");
     }
-    return EXIT_DONE;
+    return status;
+}
+
+/* Only the node knows the user's folder. An older node would match nothing with an empty one. */
+int keybounds_find_scope(struct cli *cli, const char **ret_folder)
+{
+    const char *folder = folder_of(cli);
+    unsigned format = 0;
+    int status = folder == NULL ? ask_format(cli, &format) : EXIT_DONE;
+
+    if (status == EXIT_DONE) {
+        *ret_folder = format >= formats_version(FEATURE_RIGHTS) ? "" : folder;
+    }
+    return status;
+}
+
+void keybounds_add_scope(const char *folder, struct attrlist *query)
+{
+    if (folder != NULL) {
+        attrlist_add_text(query, CKA_QUADHSM_FOLDER, folder);
+    }
 }
 
 void keybounds_add(const struct cli *cli, uint64_t object_class, struct attrlist *template)
@@ -92,32 +119,6 @@ void keybounds_add(const struct cli *cli, uint64_t object_class, struct attrlist
     if (object_class == CKO_PUBLIC_KEY && (purpose == PURPOSE_SIGN || purpose == PURPOSE_ENCRYPT)) {
         attrlist_replace(template, purpose == PURPOSE_SIGN ? CKA_ENCRYPT : CKA_VERIFY, "\0", 1);
     }
-}
-
-/* Only the node knows the user's folder, and an older node matches nothing with an empty one. So
- * the node is asked for that folder only after it has shown that it knows folders. */
-int keybounds_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
-                    const char *name, struct objects *ret_found)
-{
-    const char *folder = folder_of(cli);
-    struct attrlist within = {.count = 0};
-
-    if (folder == NULL) {
-        int status = keyfind_query(cli, token, query, name, ret_found);
-        bool has_folders = false;
-
-        for (size_t i = 0; i < ret_found->count; i++) {
-            has_folders |= attribute_bytes(ret_found->list[i], CKA_QUADHSM_FOLDER).size > 0;
-        }
-        if (status != EXIT_DONE || !has_folders) {
-            return status;
-        }
-        attrlist_objects_cleanup(ret_found);
-        *ret_found = (struct objects){0};
-    }
-    attrlist_add_all(&within, query);
-    attrlist_add_text(&within, CKA_QUADHSM_FOLDER, folder != NULL ? folder : "");
-    return keyfind_query(cli, token, &within, name, ret_found);
 }
 
 void keybounds_warn(const struct cli *cli, const struct quadhsm_object *object)

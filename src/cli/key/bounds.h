@@ -21,10 +21,12 @@ int keybounds_require(struct cli *cli);
 enum purpose keybounds_purpose(const struct cli *cli);
 /* Add the options to the template of a new object, which already has its uses. */
 void keybounds_add(const struct cli *cli, uint64_t object_class, struct attrlist *template);
-/* Ask whether an object is there already. This is keyfind_query() in the folder that a new object
- * would get, because another folder's object is known to other users. */
-int keybounds_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
-                    const char *name, struct objects *ret_found);
+/* An object counts as being there already only in the folder that a new one would get, because
+ * other users have the keys of other folders. *ret_folder is that of --folder, or empty for the
+ * user's own one, or NULL if the cluster has no folders yet. */
+int keybounds_find_scope(struct cli *cli, const char **ret_folder);
+/* Limit a search to such a folder. */
+void keybounds_add_scope(const char *folder, struct attrlist *query);
 /* Warn if an imported @object differs from the options, because it has existed before. */
 void keybounds_warn(const struct cli *cli, const struct quadhsm_object *object);
 

@@ -279,7 +279,7 @@ static int look_around(struct import *import, const struct keyfile_certificate *
             ? ATTRLIST(quadhsm_bytes(CKA_ID, importer->id.bytes, importer->id.size))
             : ATTRLIST(quadhsm_text(CKA_LABEL, import->label));
     OBJECTS_SCOPED struct objects found = {0};
-    int status = keyfind_query(importer->cli, importer->token, query, import->label, &found);
+    int status = importer_query(importer, query, import->label, &found);
     bool fits = false, foreign = false;
     uint8_t hash[KEY_ID_SIZE];
     char other[2 * QUADHSM_OBJECT_ID_SIZE + 1];
@@ -288,9 +288,8 @@ static int look_around(struct import *import, const struct keyfile_certificate *
         struct bytes its = attribute_bytes(found.list[i], CKA_ID);
         OBJECTS_SCOPED struct objects keys = {0};
 
-        status = keyfind_query(importer->cli, importer->token,
-                               ATTRLIST(quadhsm_bytes(CKA_ID, its.base, its.size)), import->label,
-                               &keys);
+        status = importer_query(importer, ATTRLIST(quadhsm_bytes(CKA_ID, its.base, its.size)),
+                                import->label, &keys);
         for (size_t k = 0; k < keys.count && !fits; k++) {
             fits = key_id(attribute_bytes(keys.list[k], CKA_PUBLIC_KEY_INFO), hash) == QH_OK &&
                    memcmp(hash, certificate->id, sizeof(hash)) == 0;
@@ -324,9 +323,9 @@ static int look_around(struct import *import, const struct keyfile_certificate *
 static void warn_of_folder(const struct importer *importer,
                            const struct quadhsm_object *certificate)
 {
-    const struct bytes id = attribute_bytes(certificate, CKA_ID);
+    const struct bytes label = attribute_bytes(certificate, CKA_LABEL);
     const struct quadhsm_attribute wanted[] = {quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY),
-                                               quadhsm_bytes(CKA_ID, id.base, id.size)};
+                                               quadhsm_bytes(CKA_LABEL, label.base, label.size)};
     OBJECTS_SCOPED struct objects keys = {0};
     struct keyinfo key, own;
 
@@ -339,7 +338,7 @@ static void warn_of_folder(const struct importer *importer,
     keyinfo_of(keys.list[0], &key);
     if (key.folder[0] != '\0') {
         cli_notice(importer->cli,
-                   "warning: the key of this certificate is in the folder %s, whose user does not "
+                   "warning: the key with this label is in the folder %s, whose user does not "
                    "find the certificate: import it again with --folder %s",
                    key.folder, key.folder);
     }
@@ -366,7 +365,7 @@ static int import_certificate(struct import *import, const struct keyfile_certif
         attrlist_add(&template, CKA_ID, id.bytes, id.size);
     }
     if (status == EXIT_DONE) {
-        status = keybounds_query(importer->cli, importer->token, &template, "certificates", &found);
+        status = importer_query(importer, &template, "certificates", &found);
     }
     if (found.count > 0) {
         importer_add(importer, found.list[--found.count], false);

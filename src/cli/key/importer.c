@@ -6,11 +6,56 @@
 #include "cli/key/names.h"
 #include "cli/object/describe.h"
 
+int importer_query(const struct importer *importer, const struct attrlist *query, const char *name,
+                   struct objects *ret_found)
+{
+    struct attrlist scoped = {.count = 0};
+
+    attrlist_add_all(&scoped, query);
+    keybounds_add_scope(importer->folder, &scoped);
+    return keyfind_query(importer->cli, importer->token, &scoped, name, ret_found);
+}
+
+/* A version gets the folder of its name, whose user then has the key. */
+static int check_folder_of_name(const struct importer *importer, const char *name)
+{
+    const struct attrlist *query =
+        ATTRLIST(quadhsm_number(CKA_CLASS, CKO_DATA), quadhsm_text(CKA_QUADHSM_NAME, name));
+    OBJECTS_SCOPED struct objects heads = {0};
+    OBJECTS_SCOPED struct objects own = {0};
+    struct keyinfo head = {.folder = ""};
+    int status = keyfind_query(importer->cli, importer->token, query, name, &heads);
+
+    if (heads.count > 0) {
+        keyinfo_of(heads.list[0], &head);
+    }
+    if (status != EXIT_DONE || head.folder[0] == '\0') {
+        return status;
+    }
+    status = importer_query(importer, query, name, &own);
+    return status != EXIT_DONE || own.count > 0
+               ? status
+               : output_fail(&importer->cli->output, QH_EREFUSED,
+                             "the folder's user would get this key; if you mean that, give the "
+                             "folder with --folder, or else choose another name",
+                             "the name %s is in the folder %s", name, head.folder);
+}
+
 int importer_open(struct importer *importer)
 {
-    int status = cli_open_logged_in(importer->cli, QUADHSM_CO, &importer->token);
+    struct cli *cli = importer->cli;
+    const char *name = options_maybe_text(&cli->options, "name");
+    int status = cli_open_logged_in(cli, QUADHSM_CO, &importer->token);
 
-    return status == EXIT_DONE ? keybounds_require(importer->cli) : status;
+    if (status == EXIT_DONE) {
+        status = keybounds_require(cli);
+    }
+    if (status == EXIT_DONE) {
+        status = keybounds_find_scope(cli, &importer->folder);
+    }
+    return status == EXIT_DONE && name != NULL && importer->folder != NULL
+               ? check_folder_of_name(importer, name)
+               : status;
 }
 
 void importer_close(struct importer *importer)
@@ -108,7 +153,7 @@ int importer_look(const struct importer *importer, enum importer_place place,
     /* A name is unique in the partition, and gives its folder to its versions. */
     status = place == IMPORTER_BY_VERSION
                  ? keyfind_query(cli, importer->token, &query, what, &found)
-                 : keybounds_query(cli, importer->token, &query, what, &found);
+                 : importer_query(importer, &query, what, &found);
     for (size_t i = 0; place == IMPORTER_BY_ID && i < found.count; i++) {
         if (!is_same(found.list[i], identity)) {
             return output_fail(&cli->output, QH_EEXIST,

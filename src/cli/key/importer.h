@@ -14,6 +14,7 @@
 struct importer { /* all zero at first, except @cli */
     struct cli *cli;
     struct quadhsm_token *token;
+    const char *folder; /* of keybounds_find_scope() */
     /* The label and the id of the present key. */
     const char *label;
     struct keyplan_id id;
@@ -26,6 +27,9 @@ struct importer { /* all zero at first, except @cli */
 /* Log in as co, and let the node catch up. Owns: importer_close(), whatever was returned. */
 int importer_open(struct importer *importer);
 void importer_close(struct importer *importer);
+/* keyfind_query() in the folder of the new objects. */
+int importer_query(const struct importer *importer, const struct attrlist *query, const char *name,
+                   struct objects *ret_found);
 
 /* Add the attributes of the present key to @template, except its uses and its value. */
 void importer_describe(const struct importer *importer, uint64_t object_class, uint64_t key_type,

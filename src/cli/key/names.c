@@ -220,7 +220,15 @@ static int find_head(struct cli *cli, struct quadhsm_token *token, const char *t
     int err = quadhsm_find_name(token, text, ret_head);
     int status = EXIT_DONE;
 
-    if (err == QUADHSM_ENOTFOUND || err == QUADHSM_EINVAL) {
+    if (err == QUADHSM_OK && attribute_bytes(*ret_head, CKA_QUADHSM_FOLDER).size > 0) {
+        status = keyfind_open_parts(cli, token, text, &found);
+        if (status == EXIT_DONE && found.head == NULL) {
+            return cli_refuse(cli, QH_EINVAL,
+                              "your key with this label has no versions, and the name is in "
+                              "another folder: write FOLDER/NAME if you mean that one",
+                              "key %s", text);
+        }
+    } else if (err == QUADHSM_ENOTFOUND || err == QUADHSM_EINVAL) {
         status = keyfind_open_parts(cli, token, text, &found);
         if (found.head != NULL && !found.set.several) {
             name_of(found.head, name);

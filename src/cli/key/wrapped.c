@@ -85,11 +85,16 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
 {
     OBJECT_SCOPED struct quadhsm_object *public = NULL;
     OBJECTS_SCOPED struct objects found = {0};
-    int status = keybounds_query(
-        cli, token,
-        ATTRLIST(quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY), quadhsm_text(CKA_LABEL, label)),
-        "the wrapping key", &found);
+    struct attrlist query = {.count = 0};
+    const char *folder = NULL;
+    int status = keybounds_find_scope(cli, &folder);
 
+    attrlist_add_number(&query, CKA_CLASS, CKO_PRIVATE_KEY);
+    attrlist_add_text(&query, CKA_LABEL, label);
+    keybounds_add_scope(folder, &query);
+    if (status == EXIT_DONE) {
+        status = keyfind_query(cli, token, &query, "the wrapping key", &found);
+    }
     if (found.count == 0) {
         status = status == EXIT_DONE ? make_pair(cli, token, label, &public) : status;
         return status == EXIT_DONE ? write_public(cli, public, label, true) : status;
@@ -188,8 +193,7 @@ static int check_free(const struct importer *importer, uint64_t object_class)
         ATTRLIST(quadhsm_number(CKA_CLASS, object_class),
                  quadhsm_bytes(CKA_ID, importer->id.bytes, importer->id.size));
     OBJECTS_SCOPED struct objects found = {0};
-    int status =
-        keybounds_query(importer->cli, importer->token, query, "keys with the same id", &found);
+    int status = importer_query(importer, query, "keys with the same id", &found);
 
     if (found.count > 0) {
         return output_fail(&importer->cli->output, QH_EEXIST,

@@ -9,6 +9,7 @@
 #include "base/explain.h"
 #include "base/scoped.h"
 #include "base/text.h"
+#include "cli/key/bounds.h"
 #include "cli/migrate/compare.h"
 #include "cli/migrate/trial.h"
 #include "cli/object/find.h"
@@ -453,6 +454,7 @@ static int look(struct copy *copy)
     struct objects *name = NULL, *labelled = NULL;
     int err = QUADHSM_OK;
 
+    keybounds_add_scope(copy->migration->folder, &query);
     attrlist_add_from(&query, &copy->template, CKA_CLASS);
     attrlist_add_from(&query, &copy->template, CKA_LABEL);
     if (migrate_is_hidden(copy->item) && copy->item->label[0] != '\0') {

@@ -36,6 +36,7 @@ struct migrate_item {
 struct migration {
     struct cli *cli;
     struct quadhsm_token *token;
+    const char *folder; /* of keybounds_find_scope() */
     struct source source;
     struct transfer transfer;
     struct ways ways;

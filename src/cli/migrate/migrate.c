@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cli/core/cli.h"
+#include "cli/key/bounds.h"
 #include "cli/migrate/copy.h"
 #include "cli/object/find.h"
 #include "cli/term/progress.h"
@@ -105,6 +106,9 @@ static int run_opened(struct migration *migration)
 
     if (status == EXIT_DONE) {
         status = cli_open_logged_in(migration->cli, QUADHSM_CO, &migration->token);
+    }
+    if (status == EXIT_DONE) {
+        status = keybounds_find_scope(migration->cli, &migration->folder);
     }
     if (status == EXIT_DONE) {
         status = transfer_begin(migration->cli, migration->token, &migration->transfer);

@@ -248,6 +248,82 @@ static void read_rest(struct search *search)
     }
 }
 
+/* ---- folders ---- */
+
+static struct bytes folder_of(const struct quadhsm_object *object)
+{
+    return attribute_bytes(object, CKA_QUADHSM_FOLDER);
+}
+
+static bool is_key_or_name(const struct quadhsm_object *object)
+{
+    return attrlist_class_is(object, CKO_SECRET_KEY) ||
+           attrlist_class_is(object, CKO_PRIVATE_KEY) ||
+           attrlist_class_is(object, CKO_PUBLIC_KEY) ||
+           attribute_bytes(object, CKA_QUADHSM_NAME).size > 0;
+}
+
+static bool spans_folders(const struct keyfind *found)
+{
+    const struct quadhsm_object *first = NULL;
+
+    for (size_t i = 0; i < found->pool_count; i++) {
+        if (is_key_or_name(found->pool[i])) {
+            first = first != NULL ? first : found->pool[i];
+            if (bytes_compare(folder_of(first), folder_of(found->pool[i])) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Returns true if the user's own folder has a key with @wanted. The pool then keeps only that
+ * folder. */
+static bool keep_own_with(struct search *search, struct quadhsm_attribute wanted)
+{
+    const struct quadhsm_attribute query[] = {wanted, quadhsm_text(CKA_QUADHSM_FOLDER, "")};
+    struct keyfind *found = search->found;
+    const struct quadhsm_object *key = NULL;
+    OBJECTS_SCOPED struct objects own = {0};
+    size_t kept = 0;
+
+    if (search->err == QUADHSM_OK) {
+        search->err = quadhsm_find(search->token, query, 2, KEYFIND_MAX, &own.list, &own.count);
+    }
+    for (size_t i = 0; i < own.count; i++) {
+        key = is_key_or_name(own.list[i]) ? own.list[i] : key;
+    }
+    if (key == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < found->pool_count; i++) {
+        if (bytes_compare(folder_of(key), folder_of(found->pool[i])) == 0) {
+            found->pool[kept++] = found->pool[i];
+        } else {
+            quadhsm_object_free(found->pool[i]);
+        }
+    }
+    found->pool_count = kept;
+    return true;
+}
+
+/* As in a pattern of rights, a text without a folder first means the user's own keys. Otherwise the
+ * user of one folder could divert or block the commands of the others. */
+static void prefer_own_folder(struct search *search)
+{
+    const struct keyref *ref = &search->ref;
+
+    if (ref->folder.size == 0 && spans_folders(search->found) &&
+        !keep_own_with(search, quadhsm_bytes(CKA_LABEL, ref->text.base, ref->text.size)) &&
+        ref->name.size > 0) {
+        (void)keep_own_with(search,
+                            quadhsm_bytes(CKA_QUADHSM_NAME, ref->name.base, ref->name.size));
+    }
+}
+
+/* ---- finding ---- */
+
 static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name, bool parts,
                       struct keyfind *ret_found)
 {
@@ -270,6 +346,7 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
     if (ref->name.size > 0) {
         read_version(&search, ref->name, ref->version);
     }
+    prefer_own_folder(&search);
     if (ref->id_size > 0) {
         read_with(&search, ATTRLIST(quadhsm_bytes(CKA_ID, ref->id, ref->id_size)), KEYFIND_MAX + 1);
     }

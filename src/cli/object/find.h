@@ -22,7 +22,8 @@ struct keyfind {
 };
 
 /* Find the objects of any class with this name. Finding none is not an error. A name is refused if
- * only another key has it as its label. Returns an exit status.
+ * only another key has it as its label. A key in the user's own folder, or for a user without one
+ * outside all folders, hides those of other folders. Returns an exit status.
  *
  * Some searches are in vain, so a command that only uses the key calls this in cli_guess().
  * Owns: keyfind_close(), whatever was returned. */
