@@ -134,10 +134,12 @@ done
 
 run user_add db1 --folder db1
 for words in 'show k-data' 'show k-data:v2' 'show 01' 'versions k-data' 'public k-rsa' 'sign k-rsa --in secret' 'rotate k-mac' \
-    'set k-data --hmac on' 'destroy k-rsa --yes' 'wrapping-key --label k-wrap --out none'; do
+    'set k-data --hmac on' 'destroy k-rsa --yes'; do
     # shellcheck disable=SC2086 # words are wanted
     check_refused "key $words does not deny the key" 1 'db1 has no right' as db1 $words
 done
+run user_add stranger --allow 'all:other-*'
+check_refused "key wrapping-key does not deny the key" 1 'stranger has no right' as stranger wrapping-key --label k-wrap --out none
 check "a foreign key does not keep its label from a folder" prints 'k-mac .* db1' as db1 generate --type aes:256 --label k-mac
 check_refused "a user makes no key for another folder" 1 'folder of its user' \
     as db1 generate --type aes:256 --label mine --folder db2
