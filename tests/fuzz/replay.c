@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -22,7 +23,7 @@
 #define REPLAY_RUNS_DEFAULT 8000u
 #define REPLAY_SEED_DEFAULT 1u
 #define REPLAY_MUTATED_SIZE_MAX 4096u /* bytes; short inputs allow more runs */
-#define REPLAY_SECONDS_MAX 120u       /* for one input; then SIGALRM ends the target */
+#define REPLAY_SECONDS_MAX 120u       /* of processor time for one input; then SIGPROF ends it */
 
 struct input {
     uint8_t *base;
@@ -81,6 +82,7 @@ static uint64_t number_from_env(const char *name, uint64_t otherwise)
  * end. */
 static void run_copy(const uint8_t *base, size_t size)
 {
+    const struct itimerval limit = {.it_value.tv_sec = REPLAY_SECONDS_MAX};
     uint8_t *copy = malloc(size > 0 ? size : 1);
 
     if (copy == NULL) {
@@ -89,7 +91,7 @@ static void run_copy(const uint8_t *base, size_t size)
     if (size > 0) {
         memcpy(copy, base, size);
     }
-    (void)alarm(REPLAY_SECONDS_MAX);
+    (void)setitimer(ITIMER_PROF, &limit, NULL);
     (void)LLVMFuzzerTestOneInput(copy, size);
     free(copy);
 }

@@ -16,8 +16,9 @@
 #include "tests/sim/scenario.h"
 #include "tests/sim/world.h"
 
+/* A seed never sleeps, so only its processor time shows a hang. At the lowest priority, it can wait
+ * minutes for a processor. */
 #define SEED_CPU_SECONDS 60u
-#define SEED_WALL_SECONDS 300u
 #define JOBS_MAX 64u
 #define FAILURES_SHOWN_MAX 12u /* per scenario */
 
@@ -207,7 +208,6 @@ static _Noreturn void run_seed(const struct job *job)
     }
     (void)setrlimit(RLIMIT_CPU, &cpu);
     (void)setrlimit(RLIMIT_CORE, &core);
-    (void)alarm(SEED_WALL_SECONDS);
     world.old_disks_start = options.old_disks_start;
     world.by_kind = options.by_kind;
     world.progress_unwatched = options.progress_unwatched;
@@ -287,8 +287,7 @@ static void finish_job(struct job *job, int status)
     } else if (WIFEXITED(status) && WEXITSTATUS(status) == WORLD_EXIT_STUCK) {
         tally->stuck++;
         show_failure(job, tally, job->result->why);
-    } else if (WIFSIGNALED(status) &&
-               (WTERMSIG(status) == SIGALRM || WTERMSIG(status) == SIGXCPU)) {
+    } else if (WIFSIGNALED(status) && WTERMSIG(status) == SIGXCPU) {
         tally->stuck++;
         show_failure(job, tally, "stuck: it hangs");
     } else {
