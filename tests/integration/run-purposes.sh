@@ -150,7 +150,7 @@ check_refused "a limited user moves nothing" 1 'limited user cannot' as manage s
 check "moving a pair points to its certificate" prints 'certificate "alias" has the same id' key set k-rsa --folder db1
 check "which the id moves too" prints 'is now in the folder' key set 01 --folder db1
 check "the folder's user has the key" prints '^ *folder +db1$' as db1 show k-rsa
-check_refused "a folder never changes" 1 'another folder' key set k-rsa --folder db2
+check_refused "a folder never changes" 1 'another folder' key set db1/k-rsa --folder db2
 check_refused "a name gets none afterwards" 1 'grant a right on its name' key set k-data --folder db1
 check_refused "a folder has no slash" 2 'name of a folder' key set old --folder a/b
 

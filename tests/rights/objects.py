@@ -283,6 +283,6 @@ def a_key_returns_into_its_folder_also_under_another_name() -> None:
     make_aes(by=db1, NAME="tables")
     Command(BUILD, user="db1").key("destroy", "tables", "--yes")
     make_aes(NAME="tables")
-    command.po("key", "undelete", "tables")
+    command.po("key", "undelete", "db1/tables")
     assert {library.attribute(part, "FOLDER") for part in library.find(NAME="tables.restored")} == {b"db1"}
     db1.use_name("encrypt", "tables.restored", 0, GCM, TEXT, b"")

@@ -6,6 +6,7 @@ set -u
 
 aes() { key generate --type aes:256 "$@"; }
 encrypts() { key encrypt "$2" --user "$1" --in "$pins/cu" --out "$work/$1-$2.cms"; }
+zeroize() { "$quadhsm" zeroize key "$@" --yes --partition apps --pin-file "$pins/co"; }
 has_purpose() { prints "\"purpose\": *\"$2\"" key show "$1" --json; }
 
 run cluster_single
@@ -31,7 +32,8 @@ run officer backup secret --out "$work/recovery"
 run aes --label older
 run "$quadhsm" backup create "$work/backup"
 run key set older --folder db2
-run key destroy older --yes
+check "a key is put into its folder only once" prints 'was already' key set older --folder db2
+run key destroy db2/older --yes
 run officer backup restore-partition "$work/backup" apps --recovery "$work/recovery" --yes
 check "a restored key keeps the folder that the trash knows" encrypts db2 older
 check "and no other pattern gains it" fails_with 1 "has no right on 'db2/older'" encrypts outside older
@@ -48,7 +50,7 @@ run key rotate vault --user db1
 run key encrypt vault --in "$pins/cu" --out "$work/own"
 check "a name in a folder diverts no use of a key outside" fails_with 1 . key decrypt db1/vault:v2 --in "$work/own"
 check "which the owner decrypts" key decrypt vault --in "$work/own"
-check "no setting goes there" fails_with 1 "another folder" key set vault --min-decrypt-version 2
+check "no setting goes there" fails_with 1 "write db1/vault" key set vault --min-decrypt-version 2
 head -c 32 /dev/urandom >"$work/value"
 import_version() { key import "$work/value" --secret aes --format raw --name vault --version 3 "$@"; } # [OPTION...]
 check "no version goes there" fails_with 1 "is in the folder db1" import_version
@@ -60,8 +62,8 @@ check "and so does its user" encrypts db1 vault
 run user_add db3 --folder db3 --allow 'verify,encrypt:*'
 run aes --label stock --user db3
 run aes --name stock
-run encrypts db3 stock
-check "a name outside diverts no use of a folder's key" key decrypt db3/stock --in "$work/db3-stock.cms"
+check "a name outside diverts no use of a folder's key" fails_with 1 'in the folder db3' encrypts db3 stock
+check "which has its full name" key encrypt db3/stock --user db3 --in "$pins/cu" --out "$work/stock.cms"
 
 run aes --label invoices --user db2
 check "a label in another folder blocks no name" aes --name invoices --user db1
@@ -87,11 +89,17 @@ check "a renewal names only the old certificate of its own folder" \
 
 run aes --label master --user db1
 run aes --label master --user db2
-check "equal labels are listed with their folders" fails_with 1 "in the folder db2" key destroy master --yes
+run aes --label master
+run key destroy master --yes
+check "a repeated command takes no key of a folder" fails_with 1 'write db[12]/master' key destroy master --yes
+run zeroize master
+check "nor does a repeated zeroize" fails_with 1 'write db[12]/master' zeroize master
+check "nor a use" fails_with 1 'write db[12]/master' key encrypt master --in "$pins/cu" --out "$work/diverted"
 check "a key of another folder is refused by its full name" fails_with 1 "has no right" key show db2/master --user db1
-run key destroy db1/master --yes
+check "the result names the folder" prints 'db1/master is destroyed' key destroy db1/master --yes
 run key destroy db2/master --yes
 check "the trash shows folders" prints db1/master po key deleted
+check "and needs them" fails_with 1 'write db[12]/master' po key purge master --yes
 run po key undelete db1/master
 check "and the named key comes back" encrypts db1 master
 check "alone" prints db2/master po key deleted
@@ -100,19 +108,29 @@ check "the trail knows it by that name" prints generate officer audit list --key
 run aes --name ledger --user db1
 run encrypts db1 ledger
 run "$quadhsm" backup create "$work/first"
-run key rotate ledger --purpose encrypt
+run key rotate db1/ledger --purpose encrypt
 run "$quadhsm" backup create "$work/second"
-run key destroy ledger --yes
+run key destroy db1/ledger --yes
 run po key undelete db1/ledger
 check "FOLDER/NAME means all versions" key decrypt db1/ledger:v1 --in "$work/db1-ledger.cms"
-run key destroy ledger --yes
-run po key purge ledger --yes
+run key destroy db1/ledger --yes
+run po key purge db1/ledger --yes
+restore() { officer backup restore-key "$work/$1" "$2" --partition apps --recovery "$work/recovery"; } # BACKUP KEY
+check "a restore needs the folder" fails_with 1 'write db1/ledger' restore first ledger
 for backup in first second; do
-    run officer backup restore-key "$work/$backup" ledger --partition apps --recovery "$work/recovery"
+    run restore "$backup" db1/ledger
 done
-run key destroy ledger:v2 --yes
-run key rotate ledger
-check "a restored version passes its purpose on" has_purpose ledger encrypt
+check "advice has the folder" prints 'key rotate db1/ledger' key destroy db1/ledger:v2 --yes
+run key rotate db1/ledger
+check "a restored version passes its purpose on" has_purpose db1/ledger encrypt
+check "the owner changes the settings of a folder's name" key set db1/ledger --min-decrypt-version 1
+check "and so does its user" key set ledger --min-decrypt-version 1 --user db1
+
+for ((copy = 0; copy <= 64; copy++)); do
+    run aes --label crowded --folder "tenant$copy"
+done
+run aes --label crowded
+check "any number of folders may have the label of a key outside" key encrypt crowded --in "$pins/cu" --out "$work/crowded"
 
 run openssl req -x509 -newkey ed25519 -nodes -subj /CN=db1 -keyout "$work/db1.key" -out "$work/db1.crt"
 run key import "$work/db1.crt" --label tls --id 07 --user db1

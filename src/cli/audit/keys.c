@@ -70,7 +70,7 @@ static unsigned cut_hits(struct keyref ref, const struct keyref_object *object)
 {
     struct keyref_object placed = *object;
 
-    placed.folder = ref.folder;
+    placed.folder = ref.own_folder = ref.folder;
     ref.label.size = number_min(ref.label.size, ORIGIN_LABEL_SIZE_MAX);
     ref.text.size = number_min(ref.text.size, ORIGIN_LABEL_SIZE_MAX);
     ref.id_size = number_min(ref.id_size, ORIGIN_ID_SIZE_MAX);

@@ -732,6 +732,8 @@ static int say_key(struct restoring *restoring)
                                  "taken, and nothing is overwritten: see `quadhsm key versions`"
                            : restoring->plan.object_count > 0
                                ? "the partition still has it, and nothing is overwritten"
+                           : restoring->plan.folder_advice[0] != '\0'
+                               ? restoring->plan.folder_advice
                                : "the backup has no such key outside its trash: see `quadhsm "
                                  "backup contents`, or use an older backup",
                            "restoring key %s", restoring->key);

@@ -241,6 +241,7 @@ QH_RESULT backup_plan_key(struct backup_plan *plan, const struct restored *backu
         keyref_resolve(&search.set, text);
         mark_heads(&search.set);
         plan->has_name = search.set.kind >= KEYREF_VERSION;
+        (void)keyref_explain_folder(&search.set, text, NULL, plan->folder_advice);
         err = note_companions(plan, &search.set, text);
     }
     err = err == QH_OK ? order_objects(&search) : err;

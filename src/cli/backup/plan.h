@@ -19,6 +19,7 @@ struct backup_plan { /* all zero at first; the records point into the backup's s
     uint8_t companions[BACKUP_PLAN_COMPANIONS_MAX][OBJECT_ID_SIZE];
     size_t companion_count;
     bool has_name;
+    char folder_advice[KEYREF_DETAIL_ROOM]; /* if the text would fit with FOLDER/; or empty */
     uint64_t damaged_count;   /* objects of the partition that do not open, and are not chosen */
     uint64_t destroyed_count; /* objects in the trash; not chosen */
 };

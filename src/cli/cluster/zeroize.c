@@ -77,9 +77,9 @@ struct zeroizing {
     struct cli *cli;
     struct quadhsm_token *token;
     const char *name;
-    char whole_name[KEY_NAME_SIZE_MAX + 1]; /* replaces its label */
-    struct keyref_set set;                  /* the live objects and the trash */
-    size_t count;                           /* of marked objects */
+    char whole_name[KEYREF_NAME_ROOM]; /* replaces its label */
+    struct keyref_set set;             /* the live objects and the trash */
+    size_t count;                      /* of marked objects */
     bool head_stays;
     struct text waiting;       /* the approvals that are missing */
     Quadhsm__Response *newest; /* the last answer */
@@ -98,7 +98,9 @@ static int describe_all(struct zeroizing *zeroizing, const struct keyfind *found
     status = err == QH_OK
                  ? trash_describe_keys(zeroizing->cli, zeroizing->token, zeroizing->name, set)
                  : output_fail(&zeroizing->cli->output, err, NULL, "looking for the key");
+    set->own_folder = found->set.own_folder;
     keyref_resolve(set, zeroizing->name);
+    set->own_folder = (struct bytes){0}; /* The set outlives @found. */
     return status;
 }
 
@@ -130,8 +132,7 @@ static int find_whole(struct zeroizing *zeroizing)
     if (holder == NULL || !options_flag(&zeroizing->cli->options, "whole")) {
         return EXIT_DONE;
     }
-    (void)snprintf(zeroizing->whole_name, sizeof zeroizing->whole_name, "%.*s",
-                   (int)holder->name.size, (const char *)holder->name.base);
+    (void)keyref_full_name(holder, zeroizing->whole_name);
     cli_notice(zeroizing->cli,
                "%s is the label of the name %s; give the name if you have to repeat the command",
                zeroizing->name, zeroizing->whole_name);
@@ -264,14 +265,16 @@ static int choose_keys(struct zeroizing *zeroizing)
     for (size_t i = 0; i < set->count; i++) {
         zeroizing->count += set->list[i].mark != KEYREF_UNRELATED;
     }
-    return zeroizing->count > 0
-               ? EXIT_DONE
-               : output_fail(
-                     output, zeroizing->head_stays ? QH_EREFUSED : QH_ENOTFOUND,
-                     zeroizing->head_stays
-                         ? head_advice
-                         : "\n`quadhsm key list` and `quadhsm key deleted` show which exist",
-                     "key %s", zeroizing->name);
+    if (zeroizing->count > 0) {
+        return EXIT_DONE;
+    }
+    if (zeroizing->head_stays) {
+        return output_fail(output, QH_EREFUSED, head_advice, "key %s", zeroizing->name);
+    }
+    obstacle = keyref_explain_folder(
+        set, zeroizing->name, "\n`quadhsm key list` and `quadhsm key deleted` show which exist",
+        detail);
+    return output_fail(output, QH_ENOTFOUND, obstacle, "key %s", zeroizing->name);
 }
 
 /* A key that came back from a backup or under a spare name is in the trash too, with the same id,

@@ -12,7 +12,7 @@ struct destroying {
     struct usekey key;
     bool has_key; /* something else than a certificate is meant */
     /* Of a version or a name: */
-    char name[KEY_NAME_SIZE_MAX + 1];
+    char name[KEYREF_NAME_ROOM];
     uint64_t newest;
     json_t *destroyed;
 };
@@ -31,14 +31,14 @@ static int choose(struct destroying *destroying)
     int status = keyfind_check_label(cli, destroying->key.token, destroying->key.name, found);
 
     if (status == EXIT_DONE && found->head != NULL) {
-        struct bytes name = attribute_bytes(found->head, CKA_QUADHSM_NAME);
+        struct keyref_object head;
 
-        (void)snprintf(destroying->name, sizeof destroying->name, "%.*s", (int)name.size,
-                       (const char *)name.base);
+        keyfind_describe(found->head, &head);
+        (void)keyref_full_name(&head, destroying->name);
         (void)quadhsm_object_number(found->head, CKA_QUADHSM_VERSION, &destroying->newest);
         if (found->set.kind == KEYREF_NAME) {
-            status =
-                keyfind_add_versions(cli, destroying->key.token, name, destroying->key.name, found);
+            status = keyfind_add_versions(cli, destroying->key.token, head.name,
+                                          destroying->key.name, found);
         }
     }
     if (status != EXIT_DONE) {
@@ -126,8 +126,9 @@ static int destroy_one(struct destroying *destroying, const struct keyref_object
         return cli_fail(cli, *ret_err, "destroying %s key %s", info.type, info.label);
     }
     if (!keyref_is_head(object)) {
-        output_say(&cli->output, "%s %s%s is destroyed", info.type,
-                   destroying->has_key ? "key " : "", info.label);
+        output_say(&cli->output, "%s %s%s%s%s is destroyed", info.type,
+                   destroying->has_key ? "key " : "", info.folder,
+                   info.folder[0] != '\0' ? "/" : "", info.label);
     }
     (void)json_array_append_new(destroying->destroyed, keyinfo_object_json(object->source));
     return EXIT_DONE;

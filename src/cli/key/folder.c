@@ -26,10 +26,23 @@ static const char *obstacle_of(const struct quadhsm_object *object, const char *
     return NULL;
 }
 
+/* A repeated command finds the key only in its folder. */
+static bool was_moved(const struct usekey *key, const char *folder)
+{
+    const struct keyref_set *set = &key->found.set;
+
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->list[i].needs_folder && text_equals(set->list[i].folder, folder)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* All objects are checked first, so that the halves of a pair do not end in different folders. */
 static int check_all(const struct usekey *key, const char *folder)
 {
-    if (key->found.more || key->found.count == 0) {
+    if (key->found.more || (key->found.count == 0 && !was_moved(key, folder))) {
         return keyfind_fail_none(key->cli, &key->found, key->name);
     }
     if (key->found.set.several) {
@@ -87,7 +100,9 @@ static int change_all(const struct usekey *key, const char *folder)
         }
         (void)json_array_append_new(list, keyinfo_object_json(changed));
     }
-    warn_of_rest(key);
+    if (key->found.count > 0) {
+        warn_of_rest(key);
+    }
     return output_result(&key->cli->output,
                          json_pack("{s:o, s:s, s:O}", "key", cli_json_text(key->name), "folder",
                                    folder, "changed", list),

@@ -170,11 +170,13 @@ static const struct column head_columns[] = {
 static void warn_if_overdue(const struct cli *cli, const struct quadhsm_object *head)
 {
     uint64_t every_s = number_of(head, CKA_QUADHSM_ROTATE_EVERY);
-    char name[NAME_ROOM];
+    struct keyref_object described;
+    char name[KEYREF_NAME_ROOM];
 
     if (every_s > 0 && !quadhsm_object_flag(head, CKA_QUADHSM_DISABLED) &&
         clock_unix_ms() / 1000u > number_of(head, CKA_QUADHSM_ROTATED_AT) + every_s + OVERDUE_S) {
-        name_of(head, name);
+        keyfind_describe(head, &described);
+        (void)keyref_full_name(&described, name);
         output_aside(&cli->output, "quadhsm: ",
                      "the rotation of %s is overdue: `quadhsm key rotate %s` makes it now, or says "
                      "why it fails",
@@ -216,23 +218,25 @@ static int find_head(struct cli *cli, struct quadhsm_token *token, const char *t
                      struct quadhsm_object **ret_head)
 {
     SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    char name[NAME_ROOM];
+    char name[NAME_ROOM], detail[KEYREF_DETAIL_ROOM];
     int err = quadhsm_find_name(token, text, ret_head);
+    const bool in_folder =
+        err == QUADHSM_OK && attribute_bytes(*ret_head, CKA_QUADHSM_FOLDER).size > 0;
     int status = EXIT_DONE;
 
-    if (err == QUADHSM_OK && attribute_bytes(*ret_head, CKA_QUADHSM_FOLDER).size > 0) {
-        status = keyfind_open_parts(cli, token, text, &found);
-        if (status == EXIT_DONE && found.head == NULL) {
-            return cli_refuse(cli, QH_EINVAL,
-                              "your key with this label has no versions, and the name is in "
-                              "another folder: write FOLDER/NAME if you mean that one",
-                              "key %s", text);
-        }
-    } else if (err == QUADHSM_ENOTFOUND || err == QUADHSM_EINVAL) {
+    if (in_folder || err == QUADHSM_ENOTFOUND || err == QUADHSM_EINVAL) {
+        quadhsm_object_free(*ret_head);
+        *ret_head = NULL;
         status = keyfind_open_parts(cli, token, text, &found);
         if (found.head != NULL && !found.set.several) {
             name_of(found.head, name);
             text = name;
+        } else if (status == EXIT_DONE && in_folder) {
+            return cli_refuse(cli, QH_ENOTFOUND,
+                              keyref_explain_folder(&found.set, text,
+                                                    "several keys match: write FOLDER/NAME",
+                                                    detail),
+                              "the name %s", text);
         }
         err = status == EXIT_DONE ? quadhsm_find_name(token, text, ret_head) : QUADHSM_OK;
     }

@@ -100,14 +100,15 @@ static void warn_if_still_disabled(const struct usekey *key)
         quadhsm_flag(CKA_QUADHSM_DISABLED, true)};
     OBJECTS_SCOPED struct objects found = {0};
     struct keyref_object part;
+    char full_name[KEYREF_NAME_ROOM];
 
     if (quadhsm_find(key->token, wanted, 2, 1, &found.list, &found.count) == QUADHSM_OK &&
         found.count > 0) {
         keyfind_describe(found.list[0], &part);
         cli_notice(key->cli,
-                   "a version is disabled by itself: run quadhsm key enable %.*s:v%" PRIu32
+                   "a version is disabled by itself: run quadhsm key enable %s:v%" PRIu32
                    ", and look for others with quadhsm key list --versions",
-                   (int)name.size, (const char *)name.base, part.version);
+                   keyref_full_name(&part, full_name), part.version);
     }
 }
 

@@ -9,6 +9,7 @@
 #include "base/cryptoki.h"
 #include "base/explain.h"
 #include "base/key_name.h"
+#include "base/text.h"
 #include "cli/object/describe.h"
 #include "client/core/error.h"
 
@@ -214,6 +215,7 @@ static void choose(const struct cli *cli, struct search *search)
         search->err = (int)freshness_check(&cli->freshness);
     }
     keyref_close(&found->set);
+    found->set.own_folder = text_bytes(found->own_folder);
     for (size_t i = 0; search->err == QUADHSM_OK && i < found->pool_count; i++) {
         search->err = (int)add_described(found, found->pool[i]);
     }
@@ -250,79 +252,66 @@ static void read_rest(struct search *search)
 
 /* ---- folders ---- */
 
-static struct bytes folder_of(const struct quadhsm_object *object)
+static bool has_folders(const struct keyfind *found)
 {
-    return attribute_bytes(object, CKA_QUADHSM_FOLDER);
-}
-
-static bool is_key_or_name(const struct quadhsm_object *object)
-{
-    return attrlist_class_is(object, CKO_SECRET_KEY) ||
-           attrlist_class_is(object, CKO_PRIVATE_KEY) ||
-           attrlist_class_is(object, CKO_PUBLIC_KEY) ||
-           attribute_bytes(object, CKA_QUADHSM_NAME).size > 0;
-}
-
-static bool spans_folders(const struct keyfind *found)
-{
-    const struct quadhsm_object *first = NULL;
-
     for (size_t i = 0; i < found->pool_count; i++) {
-        if (is_key_or_name(found->pool[i])) {
-            first = first != NULL ? first : found->pool[i];
-            if (bytes_compare(folder_of(first), folder_of(found->pool[i])) != 0) {
-                return true;
-            }
+        if (attribute_bytes(found->pool[i], CKA_QUADHSM_FOLDER).size > 0) {
+            return true;
         }
     }
     return false;
 }
 
-/* Returns true if the user's own folder has a key with @wanted. The pool then keeps only that
- * folder. */
-static bool keep_own_with(struct search *search, struct quadhsm_attribute wanted)
+/* Only the node knows the user's folder, for which an empty one stands in a search. Asking for it
+ * also finds the user's objects if too many other folders have their label. */
+static void read_own(struct search *search, struct quadhsm_attribute wanted)
 {
     const struct quadhsm_attribute query[] = {wanted, quadhsm_text(CKA_QUADHSM_FOLDER, "")};
-    struct keyfind *found = search->found;
-    const struct quadhsm_object *key = NULL;
-    OBJECTS_SCOPED struct objects own = {0};
-    size_t kept = 0;
+    MEMORY_SCOPED struct quadhsm_object **list = NULL;
+    char *own_folder = search->found->own_folder;
+    struct bytes folder = {0};
+    size_t count = 0;
 
     if (search->err == QUADHSM_OK) {
-        search->err = quadhsm_find(search->token, query, 2, KEYFIND_MAX, &own.list, &own.count);
+        search->err = quadhsm_find(search->token, query, 2, KEYFIND_MAX + 1, &list, &count);
     }
-    for (size_t i = 0; i < own.count; i++) {
-        key = is_key_or_name(own.list[i]) ? own.list[i] : key;
+    if (count > 0) {
+        folder = attribute_bytes(list[0], CKA_QUADHSM_FOLDER);
     }
-    if (key == NULL) {
-        return false;
+    if (folder.size > 0) {
+        (void)snprintf(own_folder, sizeof search->found->own_folder, "%.*s", (int)folder.size,
+                       (const char *)folder.base);
+        search->ref.own_folder = text_bytes(own_folder);
     }
-    for (size_t i = 0; i < found->pool_count; i++) {
-        if (bytes_compare(folder_of(key), folder_of(found->pool[i])) == 0) {
-            found->pool[kept++] = found->pool[i];
-        } else {
-            quadhsm_object_free(found->pool[i]);
-        }
-    }
-    found->pool_count = kept;
-    return true;
+    take(search, list, count);
 }
 
-/* As in a pattern of rights, a text without a folder first means the user's own keys. Otherwise the
- * user of one folder could divert or block the commands of the others. */
-static void prefer_own_folder(struct search *search)
+static void find_own_folder(struct search *search)
 {
     const struct keyref *ref = &search->ref;
 
-    if (ref->folder.size == 0 && spans_folders(search->found) &&
-        !keep_own_with(search, quadhsm_bytes(CKA_LABEL, ref->text.base, ref->text.size)) &&
-        ref->name.size > 0) {
-        (void)keep_own_with(search,
-                            quadhsm_bytes(CKA_QUADHSM_NAME, ref->name.base, ref->name.size));
+    if (!has_folders(search->found)) {
+        return;
+    }
+    read_own(search, quadhsm_bytes(CKA_LABEL, ref->text.base, ref->text.size));
+    if (ref->own_folder.size == 0 && ref->folder.size == 0 && ref->name.size > 0) {
+        read_own(search, quadhsm_bytes(CKA_QUADHSM_NAME, ref->name.base, ref->name.size));
     }
 }
 
 /* ---- finding ---- */
+
+static size_t count_by_label(const struct search *search)
+{
+    struct keyref_object object;
+    size_t count = 0;
+
+    for (size_t i = 0; i < search->found->pool_count; i++) {
+        keyfind_describe(search->found->pool[i], &object);
+        count += (keyref_hits(&search->ref, &object) & KEYREF_BY_LABEL) != 0;
+    }
+    return count;
+}
 
 static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name, bool parts,
                       struct keyfind *ret_found)
@@ -342,11 +331,11 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
                            quadhsm_bytes(CKA_QUADHSM_FOLDER, ref->folder.base, ref->folder.size)),
                   KEYFIND_MAX + 1);
     }
-    ret_found->more = ret_found->pool_count > KEYFIND_MAX;
     if (ref->name.size > 0) {
         read_version(&search, ref->name, ref->version);
     }
-    prefer_own_folder(&search);
+    find_own_folder(&search);
+    ret_found->more = count_by_label(&search) > KEYFIND_MAX;
     if (ref->id_size > 0) {
         read_with(&search, ATTRLIST(quadhsm_bytes(CKA_ID, ref->id, ref->id_size)), KEYFIND_MAX + 1);
     }
@@ -481,7 +470,9 @@ static bool is_of(const struct quadhsm_object *object, unsigned classes)
 
 int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *name)
 {
-    const char *detail = "\n`quadhsm key list` shows which exist; write a label or an id";
+    char room[KEYREF_DETAIL_ROOM];
+    const char *detail = keyref_explain_folder(
+        &found->set, name, "\n`quadhsm key list` shows which exist; write a label or an id", room);
     struct keyinfo info;
 
     if (found->more) {
@@ -576,11 +567,15 @@ static const struct keyref_object *marked_newest(const struct keyref_set *set)
     return NULL;
 }
 
-static void say_no_newest(struct cli *cli, struct quadhsm_token *token, const char *name)
+static void say_no_newest(struct cli *cli, struct quadhsm_token *token,
+                          const struct keyref_object *gone)
 {
-    const struct quadhsm_attribute wanted = quadhsm_text(CKA_QUADHSM_NAME, name);
+    const struct quadhsm_attribute wanted =
+        quadhsm_bytes(CKA_QUADHSM_NAME, gone->name.base, gone->name.size);
     OBJECTS_SCOPED struct objects found = {0};
+    char name[KEYREF_NAME_ROOM];
 
+    (void)keyref_full_name(gone, name);
     if (quadhsm_find(token, &wanted, 1, 2, &found.list, &found.count) == QUADHSM_OK &&
         found.count == 1) {
         output_say(&cli->output,
@@ -600,7 +595,7 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
 {
     const struct keyref_object *gone = marked_newest(set);
     OBJECT_SCOPED struct quadhsm_object *head = NULL;
-    char name[KEY_NAME_SIZE_MAX + 1];
+    char name[KEYREF_NAME_ROOM];
     uint64_t newest = 0;
 
     if (gone == NULL) {
@@ -611,11 +606,12 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
         (void)quadhsm_object_number(head, CKA_QUADHSM_VERSION, &newest);
     }
     if (newest == gone->version) {
-        say_no_newest(cli, token, name);
+        say_no_newest(cli, token, gone);
     }
     if (newest == 0 || newest >= gone->version) {
         return 0;
     }
+    (void)keyref_full_name(gone, name);
     output_say(&cli->output,
                "version %" PRIu64 " is the newest of %s again, and has its label unless it has "
                "its own; if it must not encrypt or sign, run `quadhsm key rotate %s`",

@@ -19,11 +19,11 @@ struct keyfind {
     const struct quadhsm_object *head; /* the name object of the version or name, or NULL */
     struct quadhsm_object **pool;
     size_t pool_count;
+    char own_folder[KEY_NAME_FOLDER_SIZE_MAX + 1]; /* empty also if nothing was found in it */
 };
 
 /* Find the objects of any class with this name. Finding none is not an error. A name is refused if
- * only another key has it as its label. A key in the user's own folder, or for a user without one
- * outside all folders, hides those of other folders. Returns an exit status.
+ * only another key has it as its label. Returns an exit status.
  *
  * Some searches are in vain, so a command that only uses the key calls this in cli_guess().
  * Owns: keyfind_close(), whatever was returned. */

@@ -91,19 +91,21 @@ bool keyref_is_copy(const struct keyref_object *object, const struct keyref_obje
 unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *object)
 {
     const struct bytes id = {ref->id, ref->id_size};
+    bool needs_no_folder = object->folder.size == 0 || is_same(ref->own_folder, object->folder);
+    bool in_given_folder = is_same(ref->folder, object->folder);
     bool by_name = is_same(ref->name, object->name) &&
-                   (ref->folder.size == 0 || is_same(ref->folder, object->folder)) &&
+                   (ref->folder.size > 0 ? in_given_folder : needs_no_folder) &&
                    (ref->version == 0 || (is_version(object) && ref->version == object->version));
+    bool by_label = (needs_no_folder && is_same(ref->text, object->label)) ||
+                    (in_given_folder && is_same(ref->label, object->label));
     bool by_object = is_same(id, (struct bytes){object->id, sizeof object->id}) ||
                      (has_other_id(object) &&
                       is_same(id, (struct bytes){object->other_id, sizeof object->other_id}));
-    bool in_folder = is_same(ref->folder, object->folder) && is_same(ref->label, object->label);
     bool by_series =
         object->name.size > 0 && is_same(id, (struct bytes){object->series, sizeof object->series});
 
     return (by_name ? KEYREF_BY_NAME : 0) | (by_series ? KEYREF_BY_SERIES : 0) |
-           (is_same(ref->text, object->label) || in_folder ? KEYREF_BY_LABEL : 0) |
-           (is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
+           (by_label ? KEYREF_BY_LABEL : 0) | (is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
            (by_object ? KEYREF_BY_OBJECT : 0);
 }
 
@@ -153,6 +155,7 @@ void keyref_close(struct keyref_set *set)
 /* Note the hits. A label such as "db 01" is taken for a pasted id only if no object has it. */
 static void note_hits(struct keyref_set *set, const struct keyref *ref)
 {
+    struct keyref inside = *ref;
     unsigned seen = 0;
 
     for (size_t i = 0; i < set->count; i++) {
@@ -161,6 +164,8 @@ static void note_hits(struct keyref_set *set, const struct keyref *ref)
         object->mark = KEYREF_UNRELATED;
         object->hits = keyref_hits(ref, object);
         seen |= object->hits;
+        inside.own_folder = object->folder;
+        object->needs_folder = object->hits == 0 && keyref_hits(&inside, object) != 0;
     }
     if ((seen & ~BY_ID) != 0 && ref->text.size != 2 * ref->id_size) {
         for (size_t i = 0; i < set->count; i++) {
@@ -170,8 +175,8 @@ static void note_hits(struct keyref_set *set, const struct keyref *ref)
 }
 
 /* Returns true if the text is a name, which wins over other keys with this label. It loses if none
- * of its own versions has the label, because applications then get the other key. A name in a
- * folder also loses against a key elsewhere, or the folder's user could divert that key's uses. */
+ * of its own versions has the label, because applications then get the other key. Between the
+ * user's folder and the keys outside, neither wins. */
 static bool does_name_win(const struct keyref_set *set)
 {
     const struct keyref_object *member = NULL;
@@ -188,7 +193,7 @@ static bool does_name_win(const struct keyref_set *set)
         }
         if ((object->hits & KEYREF_BY_NAME) != 0) {
             own_label = true;
-        } else if (member->folder.size > 0 && !is_same(member->folder, object->folder)) {
+        } else if (bytes_compare(member->folder, object->folder) != 0) {
             return false;
         } else {
             other_label = true;
@@ -513,6 +518,7 @@ void keyref_resolve(struct keyref_set *set, const char *text)
     bool name_wins;
 
     keyref_read(text, &ref);
+    ref.own_folder = set->own_folder;
     note_hits(set, &ref);
     name_wins = does_name_win(set);
     drop_spare_names(set);
@@ -734,13 +740,13 @@ const char *keyref_explain_label(const struct keyref_set *set, char ret_detail[K
         const struct keyref_object *other = &set->list[i];
 
         if (is_version(other) && same_name(holder, other) && other->version != holder->version) {
-            const char *name = (const char *)holder->name.base;
-            int size = (int)holder->name.size;
+            char name[KEYREF_NAME_ROOM];
 
+            (void)keyref_full_name(holder, name);
             (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
                            "nothing was changed, because this label moves between the versions of "
-                           "a name: give the name %.*s, or one version such as %.*s:v%" PRIu32,
-                           size, name, size, name, holder->version);
+                           "a name: give the name %s, or one version such as %s:v%" PRIu32,
+                           name, name, holder->version);
             return ret_detail;
         }
     }

@@ -2,6 +2,10 @@
  * The caller describes the objects of a partition, of its trash, of a backup or of the audit trail,
  * so a text means the same in all commands. The module reads nothing itself. Pure. Thread: any.
  *
+ * A name or label without FOLDER/ fits only objects outside all folders, and those in the user's
+ * own folder. So the user of one folder can neither divert nor block the commands of others, and a
+ * repeated command does not go on to another folder's key. An id fits in any folder.
+ *
  * Two names of one spelling have the same name object id. The id of one of them is its series. */
 #ifndef QH_CLI_OBJECT_KEYREF_H
 #define QH_CLI_OBJECT_KEYREF_H
@@ -12,6 +16,8 @@
 #define KEYREF_ID_SIZE_MAX 256u
 #define KEYREF_KEYS_MAX 64u /* named objects whose other parts are found */
 #define KEYREF_DETAIL_ROOM 2048u
+#define KEYREF_NAME_ROOM (KEY_NAME_FOLDER_SIZE_MAX + 1u + KEY_NAME_SIZE_MAX + 1u) /* FOLDER/NAME \
+                                                                                   */
 
 /* The readings of a text. It borrows the text. */
 struct keyref {
@@ -20,7 +26,8 @@ struct keyref {
     uint32_t version;           /* 0: the text has none */
     struct bytes folder, label; /* empty unless the text has the form FOLDER/LABEL */
     uint8_t id[KEYREF_ID_SIZE_MAX];
-    size_t id_size; /* 0: the text is not an id */
+    size_t id_size;          /* 0: the text is not an id */
+    struct bytes own_folder; /* of the user; keyref_read() leaves it empty */
 };
 void keyref_read(const char *text, struct keyref *ret_ref);
 
@@ -51,14 +58,17 @@ struct keyref_object {
 
     void *source; /* for the caller */
     enum keyref_mark mark;
-    unsigned hits; /* keyref_hits(), and KEYREF_BY_SERIES if the text means its whole name */
-    uint8_t *copy; /* of the four texts */
+    unsigned hits;     /* keyref_hits(), and KEYREF_BY_SERIES if the text means its whole name */
+    bool needs_folder; /* The text would fit with this object's FOLDER/ before it. */
+    uint8_t *copy;     /* of the four texts */
 };
 
 /* Set the name, version and part from a label that nodes give: NAME:vN, NAME:hmac:vN or
  * NAME:versions. Any key may have such a label, so use this only if nothing else is known. */
 void keyref_guess(struct keyref_object *object);
 bool keyref_is_head(const struct keyref_object *object);
+/* Write the name of @object as commands take it, with its FOLDER/. Returns @ret_name. */
+const char *keyref_full_name(const struct keyref_object *object, char ret_name[KEYREF_NAME_ROOM]);
 /* Do two objects have one id, although they are known to be different keys? */
 bool keyref_are_twins(const struct keyref_object *object, const struct keyref_object *other);
 bool keyref_same_id(const struct keyref_object *object, const struct keyref_object *other);
@@ -78,6 +88,7 @@ enum keyref_kind { KEYREF_NOTHING, KEYREF_KEY, KEYREF_VERSION, KEYREF_NAME };
 struct keyref_set { /* all zero at first */
     struct keyref_object *list;
     size_t count;
+    struct bytes own_folder; /* borrowed */
     /* The result of keyref_resolve(), beside the marks. */
     enum keyref_kind kind;
     bool contested; /* The text also fits a key or name that a use would not take. */
@@ -96,6 +107,10 @@ const struct keyref_object *keyref_member(const struct keyref_set *set);
 bool keyref_is_meant(const struct keyref_set *set, const struct keyref_object *object);
 /* If set->several is true: say so, with an id for each key or name. Returns @ret_detail. */
 const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM]);
+/* If @text would fit an object with its FOLDER/, say what to write and return @ret_detail.
+ * Otherwise return @otherwise. */
+const char *keyref_explain_folder(const struct keyref_set *set, const char *text,
+                                  const char *otherwise, char ret_detail[KEYREF_DETAIL_ROOM]);
 /* If the text is only the label that a name passes from version to version, return an object that
  * has it. Otherwise return NULL. */
 const struct keyref_object *keyref_label_holder(const struct keyref_set *set);

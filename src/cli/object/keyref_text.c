@@ -1,4 +1,6 @@
-/* Reads the texts that stand for keys, and the labels that nodes give. See keyref.h. */
+/* Reads and writes the texts that stand for keys, and reads the labels that nodes give. See
+ * keyref.h. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -75,4 +77,34 @@ void keyref_guess(struct keyref_object *object)
         object->version = version_after(rest, ":hmac:v");
         object->part = KEY_NAME_HMAC;
     }
+}
+
+const char *keyref_full_name(const struct keyref_object *object, char ret_name[KEYREF_NAME_ROOM])
+{
+    ret_name[0] = '\0';
+    if (object->folder.size > 0) {
+        (void)text_append(ret_name, KEYREF_NAME_ROOM, "%.*s/", (int)object->folder.size,
+                          (const char *)object->folder.base);
+    }
+    if (object->name.size > 0) {
+        (void)text_append(ret_name, KEYREF_NAME_ROOM, "%.*s", (int)object->name.size,
+                          (const char *)object->name.base);
+    }
+    return ret_name;
+}
+
+const char *keyref_explain_folder(const struct keyref_set *set, const char *text,
+                                  const char *otherwise, char ret_detail[KEYREF_DETAIL_ROOM])
+{
+    for (size_t i = 0; i < set->count; i++) {
+        const struct bytes folder = set->list[i].folder;
+
+        if (set->list[i].needs_folder) {
+            (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
+                           "there is such a key only in a folder: if you mean it, write %.*s/%s",
+                           (int)folder.size, (const char *)folder.base, text);
+            return ret_detail;
+        }
+    }
+    return otherwise;
 }

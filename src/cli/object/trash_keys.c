@@ -189,9 +189,11 @@ static int choose_named(struct cli *cli, const char *name, bool discard, struct 
 
     keyref_resolve(set, name);
     if (set->kind == KEYREF_NOTHING) {
-        return output_fail(&cli->output, QH_ENOTFOUND,
-                           "\n`quadhsm key deleted` names those that can be restored",
-                           "destroyed key %s", name);
+        return output_fail(
+            &cli->output, QH_ENOTFOUND,
+            keyref_explain_folder(
+                set, name, "\n`quadhsm key deleted` names those that can be restored", detail),
+            "destroyed key %s", name);
     }
     if (discard && keyref_explain_label(set, detail) != NULL) {
         return output_fail(&cli->output, QH_EREFUSED, detail, "destroyed key %s", name);

@@ -303,6 +303,54 @@ START_TEST(a_list_that_is_cut_says_so_and_has_the_live_and_the_latest_key)
 }
 END_TEST
 
+START_TEST(a_text_without_a_folder_fits_no_key_of_another_folder)
+{
+    char detail[KEYREF_DETAIL_ROOM];
+
+    like.until_unix_s = (uint64_t)_i;
+    like.folder = text("db1");
+    add(1, CKO_SECRET_KEY, "master", "A", 0, KEY);
+    like.folder = text("db2");
+    add(2, CKO_SECRET_KEY, "db1/master", "B", 0, KEY);
+    ck_assert_str_eq(marks("master"), ".. nothing");
+    ck_assert_ptr_nonnull(strstr(keyref_explain_folder(&set, "master", "", detail), " db1/master"));
+    ck_assert_str_eq(marks("db1/master"), "N. key");
+    ck_assert_str_eq(marks("db2/db1/master"), ".N key");
+    ck_assert_str_eq(marks("41"), "N. key");
+    ck_assert_str_eq(marks("other"), ".. nothing");
+    ck_assert_str_eq(keyref_explain_folder(&set, "other", "none", detail), "none");
+
+    like.folder = text("");
+    add(3, CKO_SECRET_KEY, "master", "C", 0, KEY);
+    ck_assert_str_eq(marks("master"), "..N key");
+    set.own_folder = text("db2");
+    ck_assert_str_eq(marks("master"), "..N key");
+    set.own_folder = text("db1");
+    ck_assert_str_eq(marks("master"), "N.N key!");
+}
+END_TEST
+
+START_TEST(a_name_in_another_folder_needs_that_folder)
+{
+    char name[KEYREF_NAME_ROOM];
+
+    like.folder = text("db1");
+    add_name("data");
+    ck_assert_str_eq(keyref_full_name(&set.list[0], name), "db1/data");
+    ck_assert_str_eq(marks("data"), "........ nothing");
+    ck_assert_str_eq(marks("data:v1"), "........ nothing");
+    ck_assert_str_eq(marks("db1/data"), "PPPPNNPC name");
+    set.own_folder = text("db1");
+    ck_assert_str_eq(marks("data"), "PPPPNNPC name");
+
+    like.folder = text("");
+    add(8, CKO_SECRET_KEY, "data", "E", 0, KEY);
+    ck_assert_ptr_nonnull(strchr(marks("data"), '!'));
+    set.own_folder = text("");
+    ck_assert_str_eq(marks("data"), "........N key");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("keyref");
@@ -326,6 +374,8 @@ TEST_MAIN()
                    the_name_that_was_destroyed_last_comes_back_first_although_it_expires_earlier);
     tcase_add_loop_test(tcase, a_list_that_is_cut_says_so_and_has_the_live_and_the_latest_key, 0,
                         3);
+    tcase_add_loop_test(tcase, a_text_without_a_folder_fits_no_key_of_another_folder, 0, 2);
+    tcase_add_test(tcase, a_name_in_another_folder_needs_that_folder);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
