@@ -144,15 +144,10 @@ static _Noreturn void fail(void)
     abort();
 }
 
+/* libc compares with vector instructions. The block is wiped, so the time reveals nothing. */
 static bool is_zero(const uint8_t *block)
 {
-    uint64_t any = 0, word;
-
-    for (size_t i = 0; i < BLOCK_SIZE; i += sizeof word) {
-        memcpy(&word, block + i, sizeof word);
-        any |= word;
-    }
-    return any == 0;
+    return block[0] == 0 && memcmp(block, block + 1, BLOCK_SIZE - 1) == 0;
 }
 
 /* Returns NULL if no released block is available. */

@@ -35,21 +35,16 @@ void object_drop_material(struct object *object)
 
 static const struct attribute *find_own(const struct object *object, CK_ATTRIBUTE_TYPE type)
 {
-    unsigned low = 0, high = object->attribute_count;
+    const struct attribute *first = object->attributes;
+    size_t count = object->attribute_count;
 
-    while (low < high) {
-        unsigned middle = low + (high - low) / 2;
+    while (count > 1) {
+        const size_t half = count / 2;
 
-        if (object->attributes[middle].type == type) {
-            return &object->attributes[middle];
-        }
-        if (object->attributes[middle].type < type) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
+        first += first[half].type <= type ? half : 0;
+        count -= half;
     }
-    return NULL;
+    return count > 0 && first->type == type ? first : NULL;
 }
 
 const struct attribute *object_attribute(const struct object *object, CK_ATTRIBUTE_TYPE type)
