@@ -14,6 +14,8 @@
 
 #define NAME_FIELD "name=\""
 #define LABEL_FIELD "CKA_LABEL from \""
+#define CUT_MARK "..." /* ends traits that were too long */
+#define FOLDER_FIELD " folder="
 #define VERSION_FIELD "\", version="
 
 /* An event that adds a version has its name and number in the details. Its objects begin with those
@@ -55,6 +57,24 @@ static void describe(const Quadhsm__AuditEvent *event, size_t index,
     add_details(event, index, ret_object);
 }
 
+/* Returns true if @id is known. *ret_index is its place in any case. */
+static bool find(const struct audit_ids *ids, const uint8_t *id, size_t *ret_index)
+{
+    size_t low = 0, high = ids->count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (memcmp(ids->list[middle], id, OBJECT_ID_SIZE) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    *ret_index = low;
+    return low < ids->count && memcmp(ids->list[low], id, OBJECT_ID_SIZE) == 0;
+}
+
 static bool has_name(const struct audit_keys *keys, struct bytes name)
 {
     for (size_t i = 0; i < keys->name_count; i++) {
@@ -83,42 +103,60 @@ static unsigned hits_of(const struct audit_keys *keys, const struct keyref_objec
     const struct bytes name = {(const uint8_t *)keys->version_name, strlen(keys->version_name)};
     bool is_part = keys->version > 0 && !keyref_is_head(object) &&
                    object->version == keys->version && bytes_compare(object->name, name) == 0;
+    size_t index;
 
+    if (find(&keys->others, object->id, &index)) {
+        return 0;
+    }
     return (cut_hits(keys->ref, object) & ~KEYREF_BY_SERIES) |
            (is_part || has_name(keys, object->name) ? KEYREF_BY_NAME : 0);
 }
 
-/* Returns true if @id is known. *ret_index is its place in any case. */
-static bool find(const struct audit_keys *keys, const uint8_t *id, size_t *ret_index)
-{
-    size_t low = 0, high = keys->count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (memcmp(keys->ids[middle], id, OBJECT_ID_SIZE) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    *ret_index = low;
-    return low < keys->count && memcmp(keys->ids[low], id, OBJECT_ID_SIZE) == 0;
-}
-
-static void note_id(struct audit_keys *keys, ProtobufCBinaryData id)
+static void note_id(struct audit_keys *keys, struct audit_ids *ids, ProtobufCBinaryData id)
 {
     size_t index;
 
-    if (id.len != OBJECT_ID_SIZE || find(keys, id.data, &index)) {
+    if (id.len != OBJECT_ID_SIZE || find(ids, id.data, &index)) {
         return;
     }
-    if (!ARRAY_GROW(keys->ids, keys->count)) {
+    if (!ARRAY_GROW(ids->list, ids->count)) {
         keys->err = QH_ENOMEM;
         return;
     }
-    memmove(keys->ids + index + 1, keys->ids + index, (keys->count++ - index) * OBJECT_ID_SIZE);
-    memcpy(keys->ids[index], id.data, OBJECT_ID_SIZE);
+    memmove(ids->list + index + 1, ids->list + index, (ids->count++ - index) * OBJECT_ID_SIZE);
+    memcpy(ids->list[index], id.data, OBJECT_ID_SIZE);
+}
+
+static bool are_whole(struct bytes traits)
+{
+    return traits.size >= strlen(CUT_MARK) &&
+           memcmp(traits.base + traits.size - strlen(CUT_MARK), CUT_MARK, strlen(CUT_MARK)) != 0;
+}
+
+/* Only an event that makes or changes a key has its folder, as the last of its traits. A key
+ * outside may get a folder later. */
+static void note_folder(struct audit_keys *keys, const Quadhsm__AuditObject *from,
+                        const struct keyref_object *object)
+{
+    char ending[sizeof FOLDER_FIELD + KEY_NAME_FOLDER_SIZE_MAX];
+    const struct bytes folder = keys->ref.folder, traits = wire_span(from->traits);
+    struct audit_ids *others = &keys->others;
+    size_t size, index;
+
+    if (folder.size == 0 || !are_whole(traits) ||
+        bytes_compare(object->label, keys->ref.text) == 0) {
+        return;
+    }
+    size = (size_t)snprintf(ending, sizeof ending, FOLDER_FIELD "%.*s", (int)folder.size,
+                            (const char *)folder.base);
+    if (traits.size < size || memcmp(traits.base + traits.size - size, ending, size) != 0) {
+        if (cut_hits(keys->ref, object) != 0) {
+            note_id(keys, others, from->object);
+        }
+    } else if (find(others, object->id, &index)) {
+        memmove(others->list + index, others->list + index + 1,
+                (--others->count - index) * OBJECT_ID_SIZE);
+    }
 }
 
 /* The nodes' own labels have a colon, and stand for one object of a name. */
@@ -172,6 +210,7 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 
     for (size_t i = 0; i < event->n_objects; i++) {
         describe(event, i, &object);
+        note_folder(keys, event->objects[i], &object);
         note_version(keys, &object);
     }
     for (size_t i = 0; i < event->n_objects; i++) {
@@ -180,13 +219,14 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
         bool is_new;
 
         describe(event, i, &object);
-        is_new = !find(keys, object.id, &index);
+        is_new = !find(&keys->ids, object.id, &index);
         hits = hits_of(keys, &object);
         if (hits != 0) {
-            note_id(keys, event->objects[i]->object);
+            note_id(keys, &keys->ids, event->objects[i]->object);
         }
         by_label = by_label || (hits & KEYREF_BY_LABEL) != 0;
-        if ((hits & KEYREF_BY_LABEL) != 0 || (keys->relabelled && find(keys, object.id, &index))) {
+        if ((hits & KEYREF_BY_LABEL) != 0 ||
+            (keys->relabelled && find(&keys->ids, object.id, &index))) {
             note_name(keys, &object);
         }
         if ((hits & KEYREF_BY_LABEL) != 0 && is_new && relabels_newest(event)) {
@@ -196,10 +236,10 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
     /* Re-key has moved the label from the old key, whose earlier events may be gone. */
     for (size_t i = 0; by_label && strcmp(event->operation, "replace") == 0 && i < event->n_objects;
          i++) {
-        note_id(keys, event->objects[i]->object);
+        note_id(keys, &keys->ids, event->objects[i]->object);
     }
     if (event->approval.len > 0 && audit_keys_have(keys, event)) {
-        note_id(keys, event->approval);
+        note_id(keys, &keys->ids, event->approval);
     }
 }
 
@@ -250,21 +290,22 @@ bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *e
             object.name = object.label;
             object.version = (uint32_t)event->objects[i]->version;
         }
-        if (hits_of(keys, &object) != 0 || find(keys, object.id, &index)) {
+        if (hits_of(keys, &object) != 0 || find(&keys->ids, object.id, &index)) {
             return true;
         }
     }
     if (strcmp(event->operation, "approval_sign") == 0 && event->approval.len == OBJECT_ID_SIZE) {
-        return find(keys, event->approval.data, &index);
+        return find(&keys->ids, event->approval.data, &index);
     }
     return asks_for_name(keys, event);
 }
 
 void audit_keys_close(struct audit_keys *keys)
 {
-    free(keys->ids);
+    free(keys->ids.list);
+    free(keys->others.list);
     free(keys->names);
-    keys->ids = NULL;
+    keys->ids = keys->others = (struct audit_ids){0};
     keys->names = NULL;
-    keys->count = keys->name_count = 0;
+    keys->name_count = 0;
 }

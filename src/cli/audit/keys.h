@@ -7,10 +7,15 @@
 #include "cli/object/keyref.h"
 #include "proto/audit.pb-c.h"
 
+struct audit_ids { /* sorted */
+    uint8_t (*list)[OBJECT_ID_SIZE];
+    size_t count;
+};
+
 struct audit_keys { /* all zero at first, except @ref */
     struct keyref ref;
-    uint8_t (*ids)[OBJECT_ID_SIZE]; /* of the objects and of their approvals; sorted */
-    size_t count;
+    struct audit_ids ids;    /* of the objects and of their approvals */
+    struct audit_ids others; /* of keys that fit, but are known not to be in the given folder */
     /* The names whose newest version has had the text as its label. */
     char (*names)[KEY_NAME_SIZE_MAX + 1];
     size_t name_count;

@@ -64,7 +64,7 @@ static bool visit(struct audit_keys *keys, const struct row *row, bool learn)
 static const char *found(const char *text)
 {
     static char result[ROWS + 1];
-    struct audit_keys keys = {.count = 0};
+    struct audit_keys keys = {.name_count = 0};
 
     keyref_read(text, &keys.ref);
     for (size_t i = 0; i < ROWS; i++) {
@@ -91,7 +91,7 @@ END_TEST
 
 START_TEST(a_label_finds_all_the_names_that_have_had_it)
 {
-    struct audit_keys keys = {.count = 0};
+    struct audit_keys keys = {.name_count = 0};
     char text[64];
 
     keyref_read("web", &keys.ref);
@@ -111,7 +111,7 @@ START_TEST(a_later_label_means_the_name_only_if_the_newest_version_gets_it)
     static const struct row relabels[] = {
         {"set_attributes", "CKA_LABEL from \"web\" to \"shop\"", {{2, "shop"}}, false},
         {"set_attributes", "CKA_LABEL from \"data:v1\" to \"shop\"", {{1, "shop"}}, false}};
-    struct audit_keys keys = {.count = 0};
+    struct audit_keys keys = {.name_count = 0};
 
     keyref_read("shop", &keys.ref);
     (void)visit(&keys, &relabels[_i], true);
@@ -128,7 +128,7 @@ START_TEST(a_long_label_is_found_by_the_part_that_events_have)
 {
     char label[AUDIT_LABEL_SIZE_MAX + 2] = "", cut[AUDIT_LABEL_SIZE_MAX + 1] = "";
     const struct row row = {"generate", "", {{1, cut}}, false};
-    struct audit_keys keys = {.count = 0};
+    struct audit_keys keys = {.name_count = 0};
 
     memset(label, 'k', sizeof label - 1);
     memset(cut, 'k', sizeof cut - 1);
