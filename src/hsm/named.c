@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/explain.h"
 #include "base/scoped.h"
+#include "base/text.h"
 #include "crypto/key/material.h"
 #include "hsm/lifecycle.h"
 #include "hsm/object_origin.h"
@@ -66,6 +67,21 @@ void named_version_id(const struct object *head, uint64_t version, enum key_name
 struct bytes named_name(const struct object *object)
 {
     return object_bytes(object, CKA_QUADHSM_NAME);
+}
+
+const char *named_full_name(const struct object *object, char ret_name[NAMED_FULL_NAME_ROOM])
+{
+    const struct bytes folder = object_bytes(object, CKA_QUADHSM_FOLDER), name = named_name(object);
+    struct text text = text_begin(ret_name, NAMED_FULL_NAME_ROOM, "");
+
+    if (folder.size > 0) {
+        text_put(&text, (const char *)folder.base, folder.size);
+        text_add(&text, "/");
+    }
+    if (name.size > 0) {
+        text_put(&text, (const char *)name.base, name.size);
+    }
+    return ret_name;
 }
 
 uint64_t named_version(const struct object *object)
@@ -160,25 +176,25 @@ QH_RESULT named_may(const struct object *head, const struct object *key, enum ob
     uint64_t version = named_version(key);
     uint64_t least = object_ulong(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0);
     uint64_t least_new = object_ulong(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
-    struct bytes name = named_name(head);
+    char name[NAMED_FULL_NAME_ROOM];
 
     if (object_flag(head, CKA_QUADHSM_DISABLED)) {
-        *ret_why = explain_text("the key is disabled: run quadhsm key enable %.*s", (int)name.size,
-                                (const char *)name.base);
+        *ret_why = explain_text("the key is disabled: run quadhsm key enable %s",
+                                named_full_name(head, name));
         return QH_EKEYUSE;
     }
     if (version < least) {
         *ret_why = explain_text("version %" PRIu64 " is too old, the minimum is %" PRIu64
-                                ": lower it with quadhsm key set %.*s --min-decrypt-version",
-                                version, least, (int)name.size, (const char *)name.base);
+                                ": lower it with quadhsm key set %s --min-decrypt-version",
+                                version, least, named_full_name(head, name));
         return QH_EKEYUSE;
     }
     if (!object_use_opens(use) && !was_newest &&
         version < (least_new > 0 ? least_new : named_version(head))) {
         *ret_why = explain_text("version %" PRIu64 " was rotated, and only decrypts and verifies: "
                                 "use the newest version, or allow this one with quadhsm key set "
-                                "%.*s --min-encrypt-version",
-                                version, (int)name.size, (const char *)name.base);
+                                "%s --min-encrypt-version",
+                                version, named_full_name(head, name));
         return QH_EKEYUSE;
     }
     return QH_OK;

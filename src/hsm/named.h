@@ -32,6 +32,9 @@ void named_version_id(const struct object *head, uint64_t version, enum key_name
 
 /* CKA_QUADHSM_NAME, or empty bytes. */
 struct bytes named_name(const struct object *object);
+/* Write the name as commands take it, with its FOLDER/. Returns @ret_name. */
+#define NAMED_FULL_NAME_ROOM (KEY_NAME_FOLDER_SIZE_MAX + 1u + KEY_NAME_SIZE_MAX + 1u)
+const char *named_full_name(const struct object *object, char ret_name[NAMED_FULL_NAME_ROOM]);
 /* CKA_QUADHSM_VERSION, or 0. */
 uint64_t named_version(const struct object *object);
 /* Is it a name object? The parameters @head of this module are such objects. */

@@ -155,6 +155,10 @@ void phrase_object(struct draft *draft, const struct object *object,
     SAY(draft, "the %s%s ", approval_guards(draft->request, object) ? "guarded " : "",
         cryptoki_class_noun(object->object_class));
     approval_text_quote(draft->text, object_bytes(object, CKA_LABEL));
+    if (object_bytes(object, CKA_QUADHSM_FOLDER).size > 0) {
+        SAY(draft, " in the folder ");
+        approval_text_quote(draft->text, object_bytes(object, CKA_QUADHSM_FOLDER));
+    }
     SAY(draft, " (object ");
     approval_text_hex(draft->text, (struct bytes){id, OBJECT_ID_SIZE});
     if (key_id.size > 0) {

@@ -192,7 +192,7 @@ static QH_RESULT find_any(const struct edits *edits, const struct object *head,
 static QH_RESULT check_empty(const struct edits *edits, const struct object *head,
                              const char **ret_detail)
 {
-    struct bytes name = named_name(head);
+    char name[NAMED_FULL_NAME_ROOM];
     enum qh_err err = QH_OK;
     bool found = false;
 
@@ -201,8 +201,8 @@ static QH_RESULT check_empty(const struct edits *edits, const struct object *hea
     }
     if (found) {
         *ret_detail = explain_text("this object stands for a name that still has keys: "
-                                   "destroy them all with quadhsm key destroy %.*s",
-                                   (int)name.size, (const char *)name.base);
+                                   "destroy them all with quadhsm key destroy %s",
+                                   named_full_name(head, name));
         return QH_EREADONLY;
     }
     return err;

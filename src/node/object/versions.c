@@ -215,6 +215,7 @@ static QH_RESULT choose_next(struct addition *addition)
 static QH_RESULT choose_version(struct addition *addition)
 {
     uint64_t given = addition->way == VERSIONS_GIVEN ? named_version(addition->key) : 0;
+    char name[NAMED_FULL_NAME_ROOM];
 
     if (addition->way == VERSIONS_ROTATED) {
         return choose_next(addition);
@@ -234,14 +235,15 @@ static QH_RESULT choose_version(struct addition *addition)
                       explain_text("%.*s has a version %" PRIu64
                                    " already, and old data names its version by number: "
                                    "choose another name, or if that version was never used run "
-                                   "quadhsm key destroy %.*s:v%" PRIu64,
-                                   NAME_OF(addition->name), given, NAME_OF(addition->name), given));
+                                   "quadhsm key destroy %s:v%" PRIu64,
+                                   NAME_OF(addition->name), given,
+                                   named_full_name(addition->head, name), given));
     }
     if (find_part(addition, KEY_NAME_HMAC) != NULL) {
         return refuse(addition, QH_EEXIST,
                       explain_text("the HMAC key of another key has this number: give another one, "
-                                   "or run quadhsm key destroy %.*s:hmac:v%" PRIu64,
-                                   NAME_OF(addition->name), given));
+                                   "or run quadhsm key destroy %s:hmac:v%" PRIu64,
+                                   named_full_name(addition->head, name), given));
     }
     return named_has_settings(addition->key)
                ? refuse(addition, QH_ETEMPLATE,

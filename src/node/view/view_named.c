@@ -89,9 +89,10 @@ static QH_RESULT judge_state(const struct object *key, bool has_name, enum objec
                              uint64_t now_unix_s, const char **ret_why)
 {
     if (has_name && object_flag(key, CKA_QUADHSM_DISABLED)) {
-        *ret_why = explain_text("this version is disabled: run quadhsm key enable %.*s:v%" PRIu64,
-                                (int)named_name(key).size, (const char *)named_name(key).base,
-                                named_version(key));
+        char name[NAMED_FULL_NAME_ROOM];
+
+        *ret_why = explain_text("this version is disabled: run quadhsm key enable %s:v%" PRIu64,
+                                named_full_name(key, name), named_version(key));
         return QH_EKEYUSE;
     }
     return lifecycle_may(key, use, now_unix_s, ret_why);
