@@ -252,7 +252,7 @@ OP(RIGHTS_SET)       = {"rights_set",       CLIENT,  MUST, PO,      CHANGES, COM
     LEADS_TO(TAKE, OFFICERS),
     .harmless = "The user gains nothing and keeps its folder, and officers can grant again. Or the "
                 "partition has no objects, not even destroyed ones."},
-OP(RIGHTS_LIST)      = {"rights_list",      CLIENT,  MUST, SO | PO | AUDITOR, READS,   QUICK,  DRAINED(ADMINS)},
+OP(RIGHTS_LIST)      = {"rights_list",      CLIENT,  MUST, SO | PO | CO | AUDITOR, READS, QUICK, DRAINED(ADMINS)},
 OP(RIGHTS_EXPLAIN)   = {"rights_explain",   CLIENT,  MUST, PO | AUDITOR, READS,   QUICK,  DRAINED(ADMINS)},
 
 OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,

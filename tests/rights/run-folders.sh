@@ -139,4 +139,58 @@ run key destroy db1/tls --yes
 run key destroy db2/tls --yes
 run po key undelete db1/tls
 check "an equal CKA_ID brings back no key of another folder" prints 'db2/tls +private' po key deleted
+
+# ---- one folder neither diverts nor blocks the others
+
+ec() { key generate --type ec:P-256 "$@"; }
+run user_add both --folder db1 --allow 'all:*'
+run aes --label twin
+run aes --label twin --user both
+run key destroy db1/twin --yes
+check "zeroize counts the own key in the trash" fails_with 1 'several keys' zeroize twin --user both
+check "and finds it by its bare label" zeroize twin --user db1
+check "while the key outside stays" encrypts outside twin
+
+run ec --label ca
+run key request ca --self-signed --ca --out "$work/ca.crt"
+run key import "$work/ca.crt" --label root --user db1
+run "$quadhsm" backup create "$work/third"
+run key destroy ca --yes
+check "no advice leads from a certificate to a key outside" prints_no 'its private key' key destroy db1/root --yes
+run po key undelete db1/root
+check "a folder's certificate undeletes no key outside" fails_with 1 . signs outside ca
+run zeroize ca
+run key destroy db1/root --yes
+run restore third db1/root
+check "and restores none" fails_with 1 . signs outside ca
+
+run aes --label cafe
+run aes --label planted --id cafe --user db2
+check "a folder's CKA_ID blocks no label" key destroy cafe --yes
+check "and takes no label's place" fails_with 1 'write db2/cafe' key destroy cafe --yes
+check "it counts with its folder" prints planted key show db2/cafe
+check "a label in a folder is no twin" prints_no 'has this label already' aes --label planted
+check "one in the same place is" prints 'has this label already' aes --label planted --user db2
+run aes --label orders --user db2
+check "nor is it a name's rival" prints_no 'another key' key rotate orders
+
+run openssl pkey -in "$work/db1.key" -pubout -out "$work/partner.pem"
+run key import "$work/partner.pem" --label partner --user db1
+run aes --name partner --user db2
+for text in partner db1/partner; do
+    check "another folder's name does not block the public key $text" key show "$text" --user db1
+done
+run key disable db2/partner
+check "a node's advice has the folder" fails_with 1 'key enable db2/partner' encrypts db2 partner
+
+check "the trail tells equal labels apart" prints_no db2 officer audit list --key db1/master
+check "and keeps the events from before a key had its folder" prints generate officer audit list --key db2/older
+
+for name in anna ben; do
+    run openssl genpkey -algorithm ed25519 -out "$work/$name.pem"
+    run officer user add "$name" --role so --key "$work/$name.pem"
+done
+run officer approval policy --need 1 --for delete
+check "a zeroize waits for officers" fails_with 1 approv zeroize db2/cafe
+check "who see the folder" prints '"planted" in the folder "db2"' "$quadhsm" approval list
 finish

@@ -55,7 +55,7 @@ run officer partition rules apps --audit counts
 run po rights grant free verify orders --yes
 run po user remove free --role co --yes
 run po user remove db1 --role co --yes
-run key destroy table --yes
+run key destroy db1/table --yes
 run po key purge --all --yes
 run key destroy orders --yes
 run officer partition rules apps --fixed-keys on

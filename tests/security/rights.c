@@ -84,7 +84,7 @@ static const struct right rights[] = {
 {OP(LIMITED_USER_ADD), "of co or cu", PO, 0, QH_EINVAL},
 {OP(LIMITED_PROGRAM_ADD), "of co or cu", PO, 0, QH_EINVAL},
 {OP(RIGHTS_SET), "of a user of co or cu", PO, 0, QH_ENOTFOUND},
-{OP(RIGHTS_LIST), "the rights of users", SO | PO | AUDITOR, 0, QH_OK},
+{OP(RIGHTS_LIST), "the rights of users; co gets only its own", SO | PO | CO | AUDITOR, 0, QH_OK},
 {OP(RIGHTS_LIST), "who has rights on a key", PO | AUDITOR, ABOUT_PRIVATE, QH_ENOTFOUND},
 {OP(RIGHTS_EXPLAIN), "whether a user may use a key", PO | AUDITOR, 0, QH_ENOTFOUND},
 {OP(CLUSTER_STATUS), "administrators and monitors see all partitions", OF_CLUSTER, 0, QH_OK},

@@ -81,9 +81,39 @@ struct zeroizing {
     struct keyref_set set;             /* the live objects and the trash */
     size_t count;                      /* of marked objects */
     bool head_stays;
-    struct text waiting;       /* the approvals that are missing */
-    Quadhsm__Response *newest; /* the last answer */
+    char own_folder[KEY_NAME_FOLDER_SIZE_MAX + 1]; /* empty: none, or not asked for */
+    struct text waiting;                           /* the approvals that are missing */
+    Quadhsm__Response *newest;                     /* the last answer */
 };
+
+static bool needs_own_folder(const struct zeroizing *zeroizing)
+{
+    for (size_t i = 0; zeroizing->own_folder[0] == '\0' && i < zeroizing->set.count; i++) {
+        if (zeroizing->set.list[i].needs_folder) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A search cannot tell it, because the user's key may be only in the trash. */
+static int ask_own_folder(struct zeroizing *zeroizing)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__RightsList list = {0};
+    struct cli_request request = CLI_OP(rights_list, &list);
+    int status;
+
+    request.token = zeroizing->token;
+    status = cli_ask(zeroizing->cli, request, CLI_RESULT(RIGHTS), "asking for the user's folder",
+                     &answer);
+    if (status == EXIT_DONE && answer->rights->n_users > 0 &&
+        answer->rights->users[0]->rights != NULL) {
+        (void)snprintf(zeroizing->own_folder, sizeof zeroizing->own_folder, "%s",
+                       answer->rights->users[0]->rights->folder);
+    }
+    return status;
+}
 
 static int describe_all(struct zeroizing *zeroizing, const struct keyfind *found)
 {
@@ -98,9 +128,13 @@ static int describe_all(struct zeroizing *zeroizing, const struct keyfind *found
     status = err == QH_OK
                  ? trash_describe_keys(zeroizing->cli, zeroizing->token, zeroizing->name, set)
                  : output_fail(&zeroizing->cli->output, err, NULL, "looking for the key");
-    set->own_folder = found->set.own_folder;
+    set->own_folder = text_bytes(zeroizing->own_folder);
     keyref_resolve(set, zeroizing->name);
-    set->own_folder = (struct bytes){0}; /* The set outlives @found. */
+    if (status == EXIT_DONE && needs_own_folder(zeroizing)) {
+        status = ask_own_folder(zeroizing);
+        set->own_folder = text_bytes(zeroizing->own_folder);
+        keyref_resolve(set, zeroizing->name);
+    }
     return status;
 }
 
@@ -110,11 +144,14 @@ static int find_keys(struct zeroizing *zeroizing)
     struct cli *cli = zeroizing->cli;
     const struct keyref_object *member;
     SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    int status = keyfind_open_parts(cli, zeroizing->token, zeroizing->name, &found);
+    int status = keyfind_open_unchecked(cli, zeroizing->token, zeroizing->name, &found);
 
     if (status == EXIT_DONE) {
         status = found.more ? keyfind_fail_none(cli, &found, zeroizing->name)
                             : describe_all(zeroizing, &found);
+    }
+    if (status == EXIT_DONE) {
+        status = keyfind_check_rights(cli, &found, &zeroizing->set, zeroizing->name);
     }
     member = status == EXIT_DONE ? keyref_member(&zeroizing->set) : NULL;
     if (member != NULL) {

@@ -67,21 +67,13 @@ static int choose(struct destroying *destroying)
 static void warn_of_key(const struct destroying *destroying,
                         const struct keyref_object *certificate)
 {
-    OBJECTS_SCOPED struct objects keys = {NULL, 0};
-    struct attrlist query = {.count = 0};
     struct keyinfo info;
 
-    attrlist_add_number(&query, CKA_CLASS, CKO_PRIVATE_KEY);
-    attrlist_add_bytes(&query, CKA_ID, certificate->key_id);
-    if (certificate->key_id.size > 0 &&
-        quadhsm_find(destroying->key.token, query.list, query.count, 1, &keys.list, &keys.count) ==
-            QUADHSM_OK &&
-        keys.count > 0) {
-        keyinfo_of(keys.list[0], &info);
+    if (keyfind_private_of(destroying->key.token, certificate->source, &info)) {
         cli_notice(destroying->key.cli,
                    "this is only a certificate, and its private key stays: `quadhsm key destroy "
-                   "%s` destroys that",
-                   info.id);
+                   "%s%s%s` destroys that",
+                   KEYINFO_WITH_FOLDER(info, id));
     }
 }
 
@@ -127,8 +119,7 @@ static int destroy_one(struct destroying *destroying, const struct keyref_object
     }
     if (!keyref_is_head(object)) {
         output_say(&cli->output, "%s %s%s%s%s is destroyed", info.type,
-                   destroying->has_key ? "key " : "", info.folder,
-                   info.folder[0] != '\0' ? "/" : "", info.label);
+                   destroying->has_key ? "key " : "", KEYINFO_WITH_FOLDER(info, label));
     }
     (void)json_array_append_new(destroying->destroyed, keyinfo_object_json(object->source));
     return EXIT_DONE;

@@ -199,18 +199,27 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
     const char *label = options_text(&cli->options, "label");
     uint64_t object_class = plan->pair ? CKO_PRIVATE_KEY : CKO_SECRET_KEY;
     OBJECTS_SCOPED struct objects found = {0};
+    OBJECTS_SCOPED struct objects anywhere = {0};
+    struct attrlist query = {.count = 0};
     struct keyinfo info;
-    int status = keyfind_query_visible(
-        cli, token,
-        ATTRLIST(quadhsm_number(CKA_CLASS, object_class), quadhsm_text(CKA_LABEL, label)), label,
-        &found);
+    const char *folder = NULL;
+    int status;
 
+    attrlist_add_number(&query, CKA_CLASS, object_class);
+    attrlist_add_text(&query, CKA_LABEL, label);
+    status = keyfind_query_visible(cli, token, &query, label, &anywhere);
+    if (status == EXIT_DONE && anywhere.count > 0) {
+        status = keybounds_find_scope(cli, &folder);
+        keybounds_add_scope(folder, &query);
+        status =
+            status == EXIT_DONE ? keyfind_query_visible(cli, token, &query, label, &found) : status;
+    }
     if (found.count > 0) {
         keyinfo_of(found.list[0], &info);
         cli_notice(cli,
                    "key %s has this label already, and this command makes another one; if an "
                    "interrupted run made the first, destroy one of them by its id",
-                   info.id[0] != '\0' ? info.id : info.handle);
+                   info.id[0] != '\0' && info.folder[0] == '\0' ? info.id : info.handle);
     }
     return status;
 }

@@ -364,7 +364,8 @@ static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t vers
 }
 
 /* While no version had the label of a name, another key may have taken it. */
-static void warn_of_namesake(const struct cli *cli, struct quadhsm_token *token, const char *name)
+static void warn_of_namesake(const struct cli *cli, struct quadhsm_token *token,
+                             const struct quadhsm_object *head, const char *name)
 {
     const struct quadhsm_attribute wanted = quadhsm_text(CKA_LABEL, name);
     OBJECTS_SCOPED struct objects found = {0};
@@ -377,8 +378,9 @@ static void warn_of_namesake(const struct cli *cli, struct quadhsm_token *token,
         char its_name[NAME_ROOM];
 
         name_of(found.list[i], its_name);
-        if (attrlist_class_is(found.list[i], CKO_SECRET_KEY) ||
-            attrlist_class_is(found.list[i], CKO_PRIVATE_KEY)) {
+        if (keyfind_same_folder(head, found.list[i]) &&
+            (attrlist_class_is(found.list[i], CKO_SECRET_KEY) ||
+             attrlist_class_is(found.list[i], CKO_PRIVATE_KEY))) {
             *(strcmp(its_name, name) == 0 ? &has_own : &has_other) = true;
         }
     }
@@ -421,7 +423,7 @@ static int rotate(struct cli *cli, struct quadhsm_token *token, const struct qua
                    "recovered, and lost versions may have them",
                    version - skipped, version - 1);
     }
-    warn_of_namesake(cli, token, name);
+    warn_of_namesake(cli, token, head, name);
     return EXIT_DONE;
 }
 

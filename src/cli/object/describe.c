@@ -349,7 +349,8 @@ void keyinfo_print(const struct quadhsm_object *object, bool fixes_all, const st
         table_pair(&table, "access", STYLE_PLAIN, "%s", info.is_private ? "private" : "public");
     }
     if (attrlist_class_is(object, CKO_CERTIFICATE) && info.id[0] != '\0') {
-        table_pair(&table, "key", STYLE_PLAIN, "see `quadhsm key show %s`", info.id);
+        table_pair(&table, "key", STYLE_PLAIN, "see `quadhsm key show %s%s%s`",
+                   KEYINFO_WITH_FOLDER(info, id));
     }
     if (info.origin != KEYINFO_NO_KEY) {
         table_pair(&table, "origin", STYLE_PLAIN, "%s", origins[info.origin].words);

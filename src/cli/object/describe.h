@@ -32,6 +32,9 @@ struct keyinfo {
     bool extractable, sensitive, is_private, exposed;
     enum keyinfo_origin origin;
 };
+/* The arguments for "%s%s%s" that write the label or the id of @info as commands take it. */
+#define KEYINFO_WITH_FOLDER(info, field) \
+    (info).folder, (info).folder[0] != '\0' ? "/" : "", (info).field
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info);
 /* The same in a partition that has the rule fixed-keys if @fixes_all is set. */
 void keyinfo_of_ruled(const struct quadhsm_object *object, bool fixes_all,

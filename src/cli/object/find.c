@@ -71,15 +71,18 @@ static void take(struct search *search, struct quadhsm_object **list, size_t cou
     }
 }
 
-static bool has_own_key(const struct keyfind *found)
+/* A text may also fit a key on which the user has no right, such as a name in another folder. That
+ * is an error only if nothing else fits. */
+static void defer_refusal(struct search *search)
 {
-    for (size_t i = 0; i < found->pool_count; i++) {
-        if (attrlist_class_is(found->pool[i], CKO_SECRET_KEY) ||
-            attrlist_class_is(found->pool[i], CKO_PRIVATE_KEY)) {
-            return true;
+    if (search->err != QUADHSM_OK && error_reason_for(search->err) == DETAIL_REASON_RIGHT_MISSING) {
+        char *refusal = search->found->refusal;
+
+        if (refusal[0] == '\0') {
+            (void)snprintf(refusal, sizeof search->found->refusal, "%s", quadhsm_error_detail());
         }
+        search->err = QUADHSM_OK;
     }
-    return false;
 }
 
 /* Read up to @limit objects with these attributes, or all of them if @limit is 0. */
@@ -90,13 +93,21 @@ static void read_with(struct search *search, const struct attrlist *query, size_
 
     if (search->err == QUADHSM_OK) {
         search->err = quadhsm_find(search->token, query->list, query->count, limit, &list, &count);
-        /* The label of a limited user's key may also be the name of a key in another folder. */
-        if (search->err != QUADHSM_OK && has_own_key(search->found) &&
-            error_reason_for(search->err) == DETAIL_REASON_RIGHT_MISSING) {
-            search->err = QUADHSM_OK;
-        }
+        defer_refusal(search);
     }
     take(search, list, count);
+}
+
+/* The same for @wanted in @folder, or in any folder if that is empty. */
+static void read_in(struct search *search, struct bytes folder, const struct attrlist *wanted)
+{
+    struct attrlist query = {.count = 0};
+
+    attrlist_add_all(&query, wanted);
+    if (folder.size > 0) {
+        attrlist_add_bytes(&query, CKA_QUADHSM_FOLDER, folder);
+    }
+    read_with(search, &query, KEYFIND_MAX + 1);
 }
 
 static void read_object(struct search *search)
@@ -147,7 +158,8 @@ static const struct quadhsm_object *head_of(const struct keyfind *found, struct 
 }
 
 /* Read the name object of @name and the parts of @version, which is 0 for the newest one. */
-static void read_version(struct search *search, struct bytes name, uint64_t version)
+static void read_version(struct search *search, struct bytes folder, struct bytes name,
+                         uint64_t version)
 {
     const struct quadhsm_attribute named = quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size);
     const struct quadhsm_object *head;
@@ -155,7 +167,7 @@ static void read_version(struct search *search, struct bytes name, uint64_t vers
 
     (void)snprintf(label, sizeof label, "%.*s" KEY_NAME_SUFFIX, (int)name.size,
                    (const char *)name.base);
-    read_with(search, ATTRLIST(named, quadhsm_text(CKA_LABEL, label)), KEYFIND_MAX);
+    read_in(search, folder, ATTRLIST(named, quadhsm_text(CKA_LABEL, label)));
     head = head_of(search->found, name);
     if (head != NULL &&
         (version > 0 || quadhsm_object_number(head, CKA_QUADHSM_VERSION, &version))) {
@@ -177,7 +189,7 @@ static void read_series(struct search *search)
         keyfind_describe(heads.list[i], &head);
         if ((keyref_hits(&search->ref, &head) & KEYREF_BY_SERIES) != 0 &&
             search->found->pool_count == 0) {
-            read_version(search, head.name, 0);
+            read_version(search, head.folder, head.name, 0);
         }
     }
 }
@@ -244,7 +256,7 @@ static void read_rest(struct search *search)
         keyfind_describe(search->found->pool[i], &object);
         hits = keyref_hits(&search->ref, &object);
         if (object.name.size > 0 && hits != 0 && (hits & KEYREF_BY_NAME) == 0) {
-            read_version(search, object.name, object.version);
+            read_version(search, object.folder, object.name, object.version);
             return;
         }
     }
@@ -263,7 +275,7 @@ static bool has_folders(const struct keyfind *found)
 }
 
 /* Only the node knows the user's folder, for which an empty one stands in a search. Asking for it
- * also finds the user's objects if too many other folders have their label. */
+ * also finds the user's objects if others with their label are too many, or are forbidden. */
 static void read_own(struct search *search, struct quadhsm_attribute wanted)
 {
     const struct quadhsm_attribute query[] = {wanted, quadhsm_text(CKA_QUADHSM_FOLDER, "")};
@@ -272,8 +284,10 @@ static void read_own(struct search *search, struct quadhsm_attribute wanted)
     struct bytes folder = {0};
     size_t count = 0;
 
-    if (search->err == QUADHSM_OK) {
+    if (search->err == QUADHSM_OK &&
+        (has_folders(search->found) || search->found->refusal[0] != '\0')) {
         search->err = quadhsm_find(search->token, query, 2, KEYFIND_MAX + 1, &list, &count);
+        defer_refusal(search);
     }
     if (count > 0) {
         folder = attribute_bytes(list[0], CKA_QUADHSM_FOLDER);
@@ -286,20 +300,34 @@ static void read_own(struct search *search, struct quadhsm_attribute wanted)
     take(search, list, count);
 }
 
-static void find_own_folder(struct search *search)
+/* ---- finding ---- */
+
+/* Read the objects that have the text as their label, name or CKA_ID. */
+static void read_chosen(struct search *search)
 {
     const struct keyref *ref = &search->ref;
+    const struct quadhsm_attribute label = quadhsm_bytes(CKA_LABEL, ref->text.base, ref->text.size);
+    const struct quadhsm_attribute id = quadhsm_bytes(CKA_ID, ref->id, ref->id_size);
 
-    if (!has_folders(search->found)) {
-        return;
+    read_with(search, ATTRLIST(label), KEYFIND_MAX + 1);
+    read_own(search, label);
+    if (ref->folder.size > 0) {
+        read_in(search, ref->folder,
+                ATTRLIST(quadhsm_bytes(CKA_LABEL, ref->label.base, ref->label.size)));
     }
-    read_own(search, quadhsm_bytes(CKA_LABEL, ref->text.base, ref->text.size));
-    if (ref->own_folder.size == 0 && ref->folder.size == 0 && ref->name.size > 0) {
+    if (ref->name.size > 0) {
+        read_version(search, ref->folder, ref->name, ref->version);
+    }
+    if (ref->name.size > 0 && ref->folder.size == 0 && ref->own_folder.size == 0) {
         read_own(search, quadhsm_bytes(CKA_QUADHSM_NAME, ref->name.base, ref->name.size));
     }
+    if (ref->id_size > 0) {
+        read_in(search, ref->folder, ATTRLIST(id));
+    }
+    if (ref->id_size > 0 && ref->folder.size == 0) {
+        read_own(search, id);
+    }
 }
-
-/* ---- finding ---- */
 
 static size_t count_by_label(const struct search *search)
 {
@@ -324,21 +352,8 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
     if (ref->text.size == 0) {
         return EXIT_DONE;
     }
-    read_with(&search, ATTRLIST(quadhsm_text(CKA_LABEL, name)), KEYFIND_MAX + 1);
-    if (ref->folder.size > 0) {
-        read_with(&search,
-                  ATTRLIST(quadhsm_bytes(CKA_LABEL, ref->label.base, ref->label.size),
-                           quadhsm_bytes(CKA_QUADHSM_FOLDER, ref->folder.base, ref->folder.size)),
-                  KEYFIND_MAX + 1);
-    }
-    if (ref->name.size > 0) {
-        read_version(&search, ref->name, ref->version);
-    }
-    find_own_folder(&search);
+    read_chosen(&search);
     ret_found->more = count_by_label(&search) > KEYFIND_MAX;
-    if (ref->id_size > 0) {
-        read_with(&search, ATTRLIST(quadhsm_bytes(CKA_ID, ref->id, ref->id_size)), KEYFIND_MAX + 1);
-    }
     if (ref->id_size == QUADHSM_OBJECT_ID_SIZE) {
         read_object(&search);
     }
@@ -393,34 +408,70 @@ static int open_named(struct cli *cli, struct quadhsm_token *token, const char *
     return status == EXIT_DONE ? refuse_lost_name(cli, &ret_found->set, name, parts) : status;
 }
 
+int keyfind_check_rights(struct cli *cli, const struct keyfind *found, const struct keyref_set *set,
+                         const char *name)
+{
+    if (set->kind != KEYREF_NOTHING || found->refusal[0] == '\0') {
+        return EXIT_DONE;
+    }
+    error_set_detail("%s", found->refusal);
+    error_set_reason(DETAIL_REASON_RIGHT_MISSING);
+    return cli_fail(cli, QUADHSM_EPOLICY, "looking for %s", name);
+}
+
 int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
                  struct keyfind *ret_found)
 {
-    return open_named(cli, token, name, false, ret_found);
+    int status = open_named(cli, token, name, false, ret_found);
+
+    return status == EXIT_DONE ? keyfind_check_rights(cli, ret_found, &ret_found->set, name)
+                               : status;
+}
+
+bool keyfind_same_folder(const struct quadhsm_object *object, const struct quadhsm_object *other)
+{
+    return bytes_compare(attribute_bytes(object, CKA_QUADHSM_FOLDER),
+                         attribute_bytes(other, CKA_QUADHSM_FOLDER)) == 0;
+}
+
+bool keyfind_private_of(struct quadhsm_token *token, const struct quadhsm_object *object,
+                        struct keyinfo *ret_info)
+{
+    const struct bytes id = attribute_bytes(object, CKA_ID);
+    const struct quadhsm_attribute wanted[] = {quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY),
+                                               quadhsm_bytes(CKA_ID, id.base, id.size)};
+    OBJECTS_SCOPED struct objects keys = {0};
+
+    if (id.size == 0 ||
+        quadhsm_find(token, wanted, 2, KEYFIND_MAX, &keys.list, &keys.count) != QUADHSM_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < keys.count; i++) {
+        if (keyfind_same_folder(object, keys.list[i])) {
+            keyinfo_of(keys.list[i], ret_info);
+            return true;
+        }
+    }
+    return false;
 }
 
 /* An application may label only the public half of a pair. */
 static void warn_of_private(const struct cli *cli, struct quadhsm_token *token,
                             const struct quadhsm_object *public)
 {
-    const struct bytes id = attribute_bytes(public, CKA_ID);
-    const struct quadhsm_attribute wanted[] = {quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY),
-                                               quadhsm_bytes(CKA_ID, id.base, id.size)};
-    OBJECTS_SCOPED struct objects keys = {0};
     struct keyinfo info;
 
-    if (id.size > 0 && quadhsm_find(token, wanted, 2, 1, &keys.list, &keys.count) == QUADHSM_OK &&
-        keys.count > 0) {
-        keyinfo_of(keys.list[0], &info);
-        cli_notice(cli,
-                   "this is only a public key, and its private key stays as it is: give the id %s "
-                   "for both",
-                   info.id);
+    if (keyfind_private_of(token, public, &info)) {
+        cli_notice(
+            cli,
+            "this is only a public key, and its private key stays as it is: give the id %s%s%s "
+            "for both",
+            KEYINFO_WITH_FOLDER(info, id));
     }
 }
 
-int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
-                       struct keyfind *ret_found)
+int keyfind_open_unchecked(struct cli *cli, struct quadhsm_token *token, const char *name,
+                           struct keyfind *ret_found)
 {
     int status = open_named(cli, token, name, true, ret_found);
     const struct quadhsm_object *public = NULL;
@@ -436,6 +487,15 @@ int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char 
         warn_of_private(cli, token, public);
     }
     return status;
+}
+
+int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
+                       struct keyfind *ret_found)
+{
+    int status = keyfind_open_unchecked(cli, token, name, ret_found);
+
+    return status == EXIT_DONE ? keyfind_check_rights(cli, ret_found, &ret_found->set, name)
+                               : status;
 }
 
 void keyfind_close(struct keyfind *found)

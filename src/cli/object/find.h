@@ -6,6 +6,7 @@
 #include "cli/core/cli.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/keyref.h"
+#include "client/core/error.h"
 
 #define KEYFIND_MAX 64u
 
@@ -20,6 +21,7 @@ struct keyfind {
     struct quadhsm_object **pool;
     size_t pool_count;
     char own_folder[KEY_NAME_FOLDER_SIZE_MAX + 1]; /* empty also if nothing was found in it */
+    char refusal[ERROR_DETAIL_ROOM]; /* of the first search that lacked a right; or empty */
 };
 
 /* Find the objects of any class with this name. Finding none is not an error. A name is refused if
@@ -33,6 +35,12 @@ int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
  * name object. */
 int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
                        struct keyfind *ret_found);
+/* The two steps of keyfind_open_parts(), for a command that adds the trash in between. The second
+ * one reports a missing right if @name means nothing in @set. */
+int keyfind_open_unchecked(struct cli *cli, struct quadhsm_token *token, const char *name,
+                           struct keyfind *ret_found);
+int keyfind_check_rights(struct cli *cli, const struct keyfind *found, const struct keyref_set *set,
+                         const char *name);
 /* Also read all objects of @key_name, and choose again for @name. */
 int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
                          const char *name, struct keyfind *found);
@@ -46,6 +54,13 @@ int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct att
 int keyfind_query_visible(struct cli *cli, struct quadhsm_token *token,
                           const struct attrlist *query, const char *name,
                           struct objects *ret_found);
+
+/* For advice about related keys, which never leads into another folder. The second one looks for a
+ * private key with the CKA_ID of @object, and returns false if it finds none. */
+struct keyinfo;
+bool keyfind_same_folder(const struct quadhsm_object *object, const struct quadhsm_object *other);
+bool keyfind_private_of(struct quadhsm_token *token, const struct quadhsm_object *object,
+                        struct keyinfo *ret_info);
 
 /* For commands that cannot be undone. These two return an exit status. The first one refuses the
  * label of a name with several versions, and may choose again as keyfind_add_versions() does. */

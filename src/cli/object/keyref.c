@@ -55,6 +55,11 @@ bool keyref_same_id(const struct keyref_object *object, const struct keyref_obje
     return memcmp(object->id, other->id, OBJECT_ID_SIZE) == 0;
 }
 
+static bool same_folder(const struct keyref_object *object, const struct keyref_object *other)
+{
+    return bytes_compare(object->folder, other->folder) == 0;
+}
+
 static bool same_name(const struct keyref_object *object, const struct keyref_object *other)
 {
     return is_same(object->name, other->name) &&
@@ -90,11 +95,11 @@ bool keyref_is_copy(const struct keyref_object *object, const struct keyref_obje
 
 unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *object)
 {
-    const struct bytes id = {ref->id, ref->id_size};
     bool needs_no_folder = object->folder.size == 0 || is_same(ref->own_folder, object->folder);
     bool in_given_folder = is_same(ref->folder, object->folder);
-    bool by_name = is_same(ref->name, object->name) &&
-                   (ref->folder.size > 0 ? in_given_folder : needs_no_folder) &&
+    bool in_reach = ref->folder.size > 0 ? in_given_folder : needs_no_folder;
+    const struct bytes id = {ref->id, ref->folder.size == 0 || in_given_folder ? ref->id_size : 0};
+    bool by_name = in_reach && is_same(ref->name, object->name) &&
                    (ref->version == 0 || (is_version(object) && ref->version == object->version));
     bool by_label = (needs_no_folder && is_same(ref->text, object->label)) ||
                     (in_given_folder && is_same(ref->label, object->label));
@@ -105,7 +110,8 @@ unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *objec
         object->name.size > 0 && is_same(id, (struct bytes){object->series, sizeof object->series});
 
     return (by_name ? KEYREF_BY_NAME : 0) | (by_series ? KEYREF_BY_SERIES : 0) |
-           (by_label ? KEYREF_BY_LABEL : 0) | (is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
+           (by_label ? KEYREF_BY_LABEL : 0) |
+           (in_reach && is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
            (by_object ? KEYREF_BY_OBJECT : 0);
 }
 
@@ -167,7 +173,8 @@ static void note_hits(struct keyref_set *set, const struct keyref *ref)
         inside.own_folder = object->folder;
         object->needs_folder = object->hits == 0 && keyref_hits(&inside, object) != 0;
     }
-    if ((seen & ~BY_ID) != 0 && ref->text.size != 2 * ref->id_size) {
+    if ((seen & ~BY_ID) != 0 &&
+        (ref->folder.size > 0 ? ref->label : ref->text).size != 2 * ref->id_size) {
         for (size_t i = 0; i < set->count; i++) {
             set->list[i].hits &= ~BY_ID;
         }
@@ -193,7 +200,7 @@ static bool does_name_win(const struct keyref_set *set)
         }
         if ((object->hits & KEYREF_BY_NAME) != 0) {
             own_label = true;
-        } else if (bytes_compare(member->folder, object->folder) != 0) {
+        } else if (!same_folder(member, object)) {
             return false;
         } else {
             other_label = true;
@@ -315,7 +322,7 @@ static bool is_one_key(const struct keyref_object *object, const struct keyref_o
         return same_name(object, other) && object->version == other->version &&
                object->part != other->part;
     }
-    if (bytes_compare(object->key_id, other->key_id) != 0) {
+    if (!same_folder(object, other) || bytes_compare(object->key_id, other->key_id) != 0) {
         return false;
     }
     if (object->object_class == other->object_class) {
@@ -421,10 +428,8 @@ static bool is_companion(const struct keyref_set *set, struct keyref_object *con
     bool related = false;
 
     for (size_t i = 0; i < count; i++) {
-        bool is_apart = chosen[i]->folder.size > 0 && object->folder.size > 0 &&
-                        !is_same(chosen[i]->folder, object->folder);
-
-        if (!is_apart && is_of_pair(chosen[i]) && is_same(chosen[i]->key_id, object->key_id) &&
+        if (same_folder(chosen[i], object) && is_of_pair(chosen[i]) &&
+            is_same(chosen[i]->key_id, object->key_id) &&
             !(is_version(chosen[i]) && is_version(object) && !same_name(chosen[i], object))) {
             if (chosen[i]->object_class == object->object_class && !is_certificate(object)) {
                 return false;
@@ -614,6 +619,7 @@ static void show(const struct keyref_set *set, const struct keyref_object *shown
 {
     char hex[2 * SHOWN_ID_SIZE_MAX + 1], until[OUTPUT_TIME_ROOM] = "", what[128];
     struct bytes id = id_among(set, shown);
+    const struct bytes folder = id.base == shown->key_id.base ? shown->folder : (struct bytes){0};
     size_t versions = 0;
 
     for (size_t i = 0; i < set->count; i++) {
@@ -640,7 +646,8 @@ static void show(const struct keyref_set *set, const struct keyref_object *shown
     if (shown->until_unix_s > 0) {
         (void)output_time(shown->until_unix_s, TIME_SECOND, until);
     }
-    (void)text_append(detail, KEYREF_DETAIL_ROOM, "\n%s  %s%s%s%s",
+    (void)text_append(detail, KEYREF_DETAIL_ROOM, "\n%.*s%s%s  %s%s%s%s", (int)folder.size,
+                      folder.size > 0 ? (const char *)folder.base : "", folder.size > 0 ? "/" : "",
                       sodium_bin2hex(hex, sizeof hex, id.base, id.size), what,
                       until[0] != '\0' ? ", destroyed and kept until " : "", until,
                       until[0] != '\0' ? " UTC" : "");

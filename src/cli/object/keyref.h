@@ -1,10 +1,11 @@
-/* Decides which objects a user means by NAME, NAME:vN, [FOLDER/]LABEL, a CKA_ID, an id or a UUID.
+/* Decides which objects a user means by NAME, NAME:vN, a label, a CKA_ID, an id or a UUID.
  * The caller describes the objects of a partition, of its trash, of a backup or of the audit trail,
  * so a text means the same in all commands. The module reads nothing itself. Pure. Thread: any.
  *
- * A name or label without FOLDER/ fits only objects outside all folders, and those in the user's
- * own folder. So the user of one folder can neither divert nor block the commands of others, and a
- * repeated command does not go on to another folder's key. An id fits in any folder.
+ * Users choose names, labels and CKA_IDs. Without FOLDER/, these fit only objects outside all
+ * folders, and those in the user's own folder. So the user of one folder can neither divert nor
+ * block the commands of others, and a repeated command does not go on to another folder's key. The
+ * ids that nodes give fit in any folder.
  *
  * Two names of one spelling have the same name object id. The id of one of them is its series. */
 #ifndef QH_CLI_OBJECT_KEYREF_H
@@ -16,8 +17,9 @@
 #define KEYREF_ID_SIZE_MAX 256u
 #define KEYREF_KEYS_MAX 64u /* named objects whose other parts are found */
 #define KEYREF_DETAIL_ROOM 2048u
-#define KEYREF_NAME_ROOM (KEY_NAME_FOLDER_SIZE_MAX + 1u + KEY_NAME_SIZE_MAX + 1u) /* FOLDER/NAME \
-                                                                                   */
+#define KEYREF_NAME_ROOM                                                    \
+    (KEY_NAME_FOLDER_SIZE_MAX + 1u + KEY_NAME_SIZE_MAX + 1u) /* FOLDER/NAME \
+                                                              */
 
 /* The readings of a text. It borrows the text. */
 struct keyref {
@@ -26,7 +28,7 @@ struct keyref {
     uint32_t version;           /* 0: the text has none */
     struct bytes folder, label; /* empty unless the text has the form FOLDER/LABEL */
     uint8_t id[KEYREF_ID_SIZE_MAX];
-    size_t id_size;          /* 0: the text is not an id */
+    size_t id_size;          /* 0: the text, after its FOLDER/, is not an id */
     struct bytes own_folder; /* of the user; keyref_read() leaves it empty */
 };
 void keyref_read(const char *text, struct keyref *ret_ref);

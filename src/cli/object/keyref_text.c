@@ -51,7 +51,8 @@ void keyref_read(const char *text, struct keyref *ret_ref)
         ret_ref->folder = folder;
         ret_ref->label = text_bytes(text + folder.size + 1);
     }
-    ret_ref->id_size = paste_id(text, ret_ref->id, sizeof ret_ref->id);
+    ret_ref->id_size = paste_id(ret_ref->folder.size > 0 ? text + folder.size + 1 : text,
+                                ret_ref->id, sizeof ret_ref->id);
     if (split(ret_ref->folder.size > 0 ? ret_ref->label : ret_ref->text, &name, &rest) &&
         (rest.size == 0 || version_after(rest, ":v") > 0)) {
         ret_ref->name = name;

@@ -25,6 +25,11 @@ static const char *label_of(const Quadhsm__KeptInfo *info)
     return info->label[0] != '\0' ? info->label : "without a label";
 }
 
+static const char *slash_of(const Quadhsm__KeptInfo *info)
+{
+    return info->folder[0] != '\0' ? "/" : "";
+}
+
 static json_t *key_json(const Quadhsm__KeptInfo *info)
 {
     json_t *json =
@@ -307,7 +312,8 @@ static void say_changed(struct trash_asking *asking, json_t *present, bool disca
                    whole == 1 ? "key or other object is" : "keys and other objects are", what);
     } else {
         for (size_t i = 0; i < asking->count; i++) {
-            output_say(output, "%s %s is %s", class_name(asking->found[i]->object_class),
+            output_say(output, "%s %s%s%s is %s", class_name(asking->found[i]->object_class),
+                       asking->found[i]->folder, slash_of(asking->found[i]),
                        label_of(asking->found[i]), what);
         }
     }
@@ -346,7 +352,8 @@ static int confirm_purge(const struct trash_asking *asking, const char *name)
     }
     for (size_t i = 0; !options_flag(&cli->options, "yes") && i < asking->count && i < ASKED_MAX;
          i++) {
-        cli_notice(cli, "this removes the %s %s", class_name(asking->found[i]->object_class),
+        cli_notice(cli, "this removes the %s %s%s%s", class_name(asking->found[i]->object_class),
+                   asking->found[i]->folder, slash_of(asking->found[i]),
                    label_of(asking->found[i]));
     }
     return asking->count > 2

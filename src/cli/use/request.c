@@ -367,11 +367,12 @@ static int write_result(struct draft *draft, struct data_out *out, bool self_sig
     if (status == EXIT_DONE && out->path != NULL) {
         output_say(&key->cli->output, "%s has the %s (%s)", out->path,
                    self_signed ? "self-signed certificate" : "certificate request", key->algorithm);
-        output_say(
-            &key->cli->output,
-            "to store the certificate beside the key: quadhsm key import FILE --label %c%s%c%s%s",
-            terminal_quote, key->info.label, terminal_quote,
-            key->info.id[0] != '\0' ? " --id " : "", key->info.id);
+        output_say(&key->cli->output,
+                   "to store the certificate beside the key: quadhsm key import FILE --label "
+                   "%c%s%c%s%s%s%s",
+                   terminal_quote, key->info.label, terminal_quote,
+                   key->info.id[0] != '\0' ? " --id " : "", key->info.id,
+                   key->info.folder[0] != '\0' ? " --folder " : "", key->info.folder);
     }
     return status;
 }

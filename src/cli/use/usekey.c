@@ -107,7 +107,7 @@ static const char *name_among(const struct keyfind *found, const struct quadhsm_
     for (size_t i = 0; i < found->count; i++) {
         const struct quadhsm_object *other = found->objects[i];
 
-        if (other == object || !is_key(other) ||
+        if (other == object || !is_key(other) || !keyfind_same_folder(object, other) ||
             bytes_compare(attribute_bytes(other, CKA_ID), id) != 0) {
             continue;
         }
@@ -134,7 +134,8 @@ static int fail_several(const struct usekey *key)
         if (name != NULL && shown++ == SEVERAL_SHOWN_MAX) {
             (void)text_append(detail, sizeof(detail), "\nand more, which `quadhsm key list` shows");
         } else if (name != NULL) {
-            (void)text_append(detail, sizeof(detail), "\n%s  %s %s", name, info.type, info.size);
+            (void)text_append(detail, sizeof(detail), "\n%s%s%s  %s %s", info.folder,
+                              info.folder[0] != '\0' ? "/" : "", name, info.type, info.size);
         }
     }
     return usekey_fail(key, QH_EINVAL, detail);
@@ -165,7 +166,8 @@ int usekey_pick(struct usekey *key)
         }
     }
     if (several ||
-        (key->hidden != NULL && key->public != NULL && !is_pair(key->hidden, key->public))) {
+        (key->hidden != NULL && key->public != NULL &&
+         !(keyfind_same_folder(key->hidden, key->public) && is_pair(key->hidden, key->public)))) {
         return key->found.more ? keyfind_fail_none(key->cli, &key->found, key->name)
                                : fail_several(key);
     }

@@ -126,7 +126,21 @@ static bool is_asked_for(const struct request *request, const struct directory_u
            (name[0] == '\0' || strcmp(name, user->name) == 0);
 }
 
-static QH_RESULT fill(struct request *request)
+/* co gets only its own rights, and none with the shared PIN. */
+static QH_RESULT fill_own(struct request *request)
+{
+    const struct directory_user *user =
+        directory_user(view_directory(request->node->view), request->ticket.user);
+
+    if (user != NULL) {
+        return rights_list_answer(request, user, user->rights);
+    }
+    return request_result_list(request->response, QUADHSM__RESPONSE__RESULT_RIGHTS, 1) != NULL
+               ? QH_OK
+               : QH_ENOMEM;
+}
+
+static QH_RESULT fill_all(struct request *request)
 {
     const Quadhsm__RightsList *ask = request->message->rights_list;
     const struct directory *directory = view_directory(request->node->view);
@@ -157,9 +171,20 @@ static QH_RESULT fill(struct request *request)
     return err;
 }
 
+static QH_RESULT fill(struct request *request)
+{
+    return request->ticket.role == HSM_ROLE_CO ? fill_own(request) : fill_all(request);
+}
+
 static enum qh_err admit(struct request *request, const char **ret_detail)
 {
-    if (request->message->rights_list->key[0] != '\0' && request->ticket.role == HSM_ROLE_SO) {
+    const bool has_key = request->message->rights_list->key[0] != '\0';
+
+    if (has_key && request->ticket.role == HSM_ROLE_CO) {
+        *ret_detail = "co does not see the rights of others: log in as po or as an auditor";
+        return QH_EPERM;
+    }
+    if (has_key && request->ticket.role == HSM_ROLE_SO) {
         *ret_detail = "the security officer does not see the keys of a partition: log in as po or "
                       "as an auditor";
         return QH_EPERM;

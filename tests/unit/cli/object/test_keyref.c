@@ -316,7 +316,10 @@ START_TEST(a_text_without_a_folder_fits_no_key_of_another_folder)
     ck_assert_ptr_nonnull(strstr(keyref_explain_folder(&set, "master", "", detail), " db1/master"));
     ck_assert_str_eq(marks("db1/master"), "N. key");
     ck_assert_str_eq(marks("db2/db1/master"), ".N key");
-    ck_assert_str_eq(marks("41"), "N. key");
+    ck_assert_str_eq(marks("41"), ".. nothing");
+    ck_assert_str_eq(marks("db1/41"), "N. key");
+    ck_assert_str_eq(marks(OBJECT("01")), "N. key");
+    ck_assert_str_eq(marks("db2/" OBJECT("01")), ".. nothing");
     ck_assert_str_eq(marks("other"), ".. nothing");
     ck_assert_str_eq(keyref_explain_folder(&set, "other", "none", detail), "none");
 
@@ -327,6 +330,7 @@ START_TEST(a_text_without_a_folder_fits_no_key_of_another_folder)
     ck_assert_str_eq(marks("master"), "..N key");
     set.own_folder = text("db1");
     ck_assert_str_eq(marks("master"), "N.N key!");
+    ck_assert(offers("db1/41") && offers("43"));
 }
 END_TEST
 
