@@ -144,10 +144,17 @@ static _Noreturn void fail(void)
     abort();
 }
 
-/* libc compares with vector instructions. The block is wiped, so the time reveals nothing. */
+/* Two words at a time halve the steps. */
 static bool is_zero(const uint8_t *block)
 {
-    return block[0] == 0 && memcmp(block, block + 1, BLOCK_SIZE - 1) == 0;
+    uint64_t any[2] = {0}, words[2];
+
+    for (size_t i = 0; i < BLOCK_SIZE; i += sizeof words) {
+        memcpy(words, block + i, sizeof words);
+        any[0] |= words[0];
+        any[1] |= words[1];
+    }
+    return (any[0] | any[1]) == 0;
 }
 
 /* Returns NULL if no released block is available. */
