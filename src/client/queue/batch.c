@@ -11,7 +11,8 @@
 #include "client/policy/portion.h"
 #include "wire/frame.h"
 
-#define FAR_NODE_MS 500u /* more than the round trip to any node */
+#define FAR_NODE_MS 500u      /* more than the round trip to any node */
+#define HARDLY_WAITED_PART 8u /* a call has spent at most an eighth of its limit in the queue */
 
 static bool is_doubted(const struct batch *batch)
 {
@@ -43,7 +44,8 @@ static bool gets_its_refusal(const struct batch *batch, const struct pending *pe
                              enum qh_err err)
 {
     return lacks_majority(batch, err) ||
-           (lacks_confirmation(batch, err) && pending->waited_ms <= pending->limit_ms / 8u);
+           (lacks_confirmation(batch, err) &&
+            pending->waited_ms <= pending->limit_ms / HARDLY_WAITED_PART);
 }
 
 /* This thread's detail is that of @err. */
