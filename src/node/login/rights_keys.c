@@ -13,13 +13,14 @@
 #include "node/view/view_named.h"
 #include "wire/frame.h"
 
-enum { CLASS_OTHER = 1, CLASS_OTHER_HALF, CLASS_WANTED, CLASS_RANKS };
+enum { CLASS_OTHER = 1, CLASS_OTHER_HALF, CLASS_WANTED, RANK_OF_NAME };
 
 struct search {
     struct rights_keys *keys;
-    struct bytes folder;        /* base NULL: any */
-    unsigned rank;              /* of the keys so far */
-    const struct object *rival; /* has that rank, and another target */
+    struct bytes folder;               /* base NULL: the user's own one, or none */
+    unsigned rank;                     /* of the keys so far */
+    const struct object *rival;        /* has that rank, and another target */
+    const struct object *other_folder; /* has any rank, and another folder */
 };
 
 struct key_rights_target rights_keys_split(const char *text)
@@ -52,13 +53,11 @@ static unsigned rank_of_class(const struct rights_keys *keys, const struct objec
 static unsigned rank_of(const struct search *search, const struct object *object)
 {
     struct bytes folder = limited_target(object).folder;
-    unsigned nearness = bytes_compare(folder, search->keys->home) == 0 ? 2u : folder.size == 0;
+    bool in_reach = search->folder.base != NULL
+                        ? bytes_compare(folder, search->folder) == 0
+                        : folder.size == 0 || bytes_compare(folder, search->keys->home) == 0;
 
-    if (object->object_class == CKO_DATA ||
-        (search->folder.base != NULL && bytes_compare(folder, search->folder) != 0)) {
-        return 0;
-    }
-    return nearness * CLASS_RANKS + rank_of_class(search->keys, object);
+    return object->object_class != CKO_DATA && in_reach ? rank_of_class(search->keys, object) : 0;
 }
 
 static bool is_same_target(const struct object *one, const struct object *other)
@@ -74,6 +73,12 @@ static void offer(struct search *search, const struct view_object *found)
     struct rights_keys *keys = search->keys;
     unsigned rank = found != NULL ? rank_of(search, found->object) : 0;
 
+    if (rank > 0 && keys->count > 0 &&
+        bytes_compare(limited_target(keys->list[0]->object).folder,
+                      limited_target(found->object).folder) != 0) {
+        search->other_folder = found->object;
+        return;
+    }
     if (rank == 0 || rank < search->rank) {
         return;
     }
@@ -155,10 +160,14 @@ static QH_RESULT offer_id(struct search *search, const char *text)
 {
     uint8_t id[RIGHTS_KEYS_TEXT_LENGTH_MAX / 2];
     size_t size = paste_id(text, id, sizeof id);
+    const struct view_object *found =
+        size == OBJECT_ID_SIZE ? view_object(search->keys->view, search->keys->partition->id, id)
+                               : NULL;
 
-    if (size == OBJECT_ID_SIZE) {
-        offer(search, view_object(search->keys->view, search->keys->partition->id, id));
+    if (found != NULL && search->folder.base == NULL) {
+        search->folder = object_bytes(found->object, CKA_QUADHSM_FOLDER);
     }
+    offer(search, found);
     return search->keys->count > 0 ? QH_OK : offer_all(search, CKA_ID, (struct bytes){id, size});
 }
 
@@ -166,26 +175,23 @@ static QH_RESULT offer_readings(struct search *search, const char *text)
 {
     struct rights_keys *keys = search->keys;
     struct key_rights_target target = rights_keys_split(text);
-    unsigned nearer = 0;
+    const char *rest = text + strlen(text) - target.text.size;
     enum qh_err err;
 
     search->folder = target.folder;
-    err = offer_name(search, text + strlen(text) - target.text.size);
-    /* A name wins over a label, unless the label's folder is nearer. No object has this rank. */
-    if (keys->count > 0) {
-        search->rank = nearer = (search->rank / CLASS_RANKS + 1) * CLASS_RANKS;
-    }
+    err = offer_name(search, rest);
+    keys->by_name = keys->count > 0;
+    keys->version = keys->by_name ? keys->version : 0;
+    search->rank = keys->by_name ? RANK_OF_NAME : 0;
     if (err == QH_OK) {
         err = offer_all(search, CKA_LABEL, target.text);
     }
-    keys->by_name = keys->count > 0 && search->rank == nearer;
-    keys->version = keys->by_name ? keys->version : 0;
+    if (err == QH_OK && keys->count == 0) {
+        err = offer_id(search, rest);
+    }
     search->folder = (struct bytes){NULL, 0};
     if (err == QH_OK && keys->count == 0 && target.folder.base != NULL) {
         err = offer_all(search, CKA_LABEL, text_bytes(text)); /* A label may have a '/'. */
-    }
-    if (err == QH_OK && keys->count == 0) {
-        err = offer_id(search, text);
     }
     return err;
 }
@@ -200,10 +206,11 @@ QH_RESULT rights_keys_find(struct rights_keys *keys, const char *text, const cha
         return err;
     }
     if (keys->count == 0) {
-        *ret_detail =
-            "no key has this name, label or id: let co or an auditor run quadhsm key list";
+        *ret_detail = "no key has this name, label or id: let co or an auditor run quadhsm key "
+                      "list, and write FOLDER/ before a key in a folder";
         return QH_ENOTFOUND;
     }
+    search.rival = search.rival != NULL ? search.rival : search.other_folder;
     if (search.rival != NULL) {
         *ret_detail =
             explain_text("several keys match: give one of them, such as '%s' or '%s'",
