@@ -183,6 +183,28 @@ done
 run key disable db2/partner
 check "a node's advice has the folder" fails_with 1 'key enable db2/partner' encrypts db2 partner
 
+run aes --label root
+check "a certificate in the own folder counts against a key outside" fails_with 1 'several keys' zeroize root --user both
+run aes --label data --id 01 --user db1
+run key name data mine --user db1
+run aes --name data --id 01
+check "a forbidden name does not block settings" key set data --rotate-every 9d --user db1
+check "with rights on both, they are refused" fails_with 1 'several keys' key set data --rotate-every 8d --user both
+check "and so is the question about a use" fails_with 1 'several keys' po rights explain both encrypt data
+check "equal CKA_IDs are told apart by object ids" fails_with 1 '^ *[0-9a-f]{32}  AES' encrypts both 01
+check "a question takes the folder before a CKA_ID" prints db1/mine po rights who db1/01
+check "and finds no key of another folder without it" fails_with 1 'write FOLDER/' po rights explain db2 encrypt mine
+check "the id of a name object does not call the name destroyed" fails_with 1 'no key that the command can use' \
+    encrypts db1 "$(key show db1/mine:versions | awk '$1 == "object" { print $2 }')"
+run key rotate mine --user db1
+check "the trail leaves out the rotations of another folder" prints_no key_rotate officer audit list --key db2/mine
+run key destroy mine --yes --user db1
+run aes --name mine --user db2
+check "a name can be zeroized after another folder has taken it" zeroize mine --whole --user db1
+check "and that folder's key stays" encrypts db2 mine
+check "an import warns of no label in another folder" prints_no 'another key has' \
+    key import "$work/db1.key" --label web --folder db3
+
 check "the trail tells equal labels apart" prints_no db2 officer audit list --key db1/master
 check "and keeps the events from before a key had its folder" prints generate officer audit list --key db2/older
 

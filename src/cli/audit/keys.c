@@ -277,6 +277,21 @@ static bool asks_for_name(const struct audit_keys *keys, const Quadhsm__AuditEve
     return false;
 }
 
+/* A name object has no traits, so its folder is that of the key beside it. */
+static bool is_of_other_name(const struct audit_keys *keys, const Quadhsm__AuditEvent *event,
+                             const struct keyref_object *object)
+{
+    size_t index;
+
+    for (size_t i = 0; keyref_is_head(object) && i < event->n_objects; i++) {
+        if (event->objects[i]->object.len == OBJECT_ID_SIZE &&
+            find(&keys->others, event->objects[i]->object.data, &index)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;
@@ -290,7 +305,8 @@ bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *e
             object.name = object.label;
             object.version = (uint32_t)event->objects[i]->version;
         }
-        if (hits_of(keys, &object) != 0 || find(&keys->ids, object.id, &index)) {
+        if ((hits_of(keys, &object) != 0 || find(&keys->ids, object.id, &index)) &&
+            !is_of_other_name(keys, event, &object)) {
             return true;
         }
     }

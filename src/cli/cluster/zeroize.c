@@ -316,10 +316,10 @@ static int choose_keys(struct zeroizing *zeroizing)
 
 /* A key that came back from a backup or under a spare name is in the trash too, with the same id,
  * or with the other id of its record. */
-static int check_not_back(const struct zeroizing *zeroizing)
+static int check_not_back(struct zeroizing *zeroizing)
 {
     for (size_t i = 0; i < zeroizing->set.count; i++) {
-        const struct keyref_object *object = &zeroizing->set.list[i];
+        struct keyref_object *object = &zeroizing->set.list[i];
         struct quadhsm_object *live = NULL;
         bool is_record = object->mark != KEYREF_UNRELATED && object->until_unix_s > 0;
         int err = is_record ? quadhsm_read(zeroizing->token, object->id, &live) : QUADHSM_ENOTFOUND;
@@ -334,7 +334,13 @@ static int check_not_back(const struct zeroizing *zeroizing)
             return output_fail(&zeroizing->cli->output, QH_EREFUSED, detail, "zeroizing key %s",
                                zeroizing->name);
         }
-        if (err != QUADHSM_ENOTFOUND) {
+        /* A name of this spelling in another folder has the same object id. */
+        if (keyref_is_head(object) && zeroizing->count > 1 &&
+            error_reason_for(err) == DETAIL_REASON_RIGHT_MISSING) {
+            object->mark = KEYREF_UNRELATED;
+            zeroizing->count--;
+            zeroizing->head_stays = true;
+        } else if (err != QUADHSM_ENOTFOUND) {
             return cli_fail(zeroizing->cli, err, "looking for %s", zeroizing->name);
         }
     }

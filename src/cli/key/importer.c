@@ -180,6 +180,7 @@ int importer_warn_label(const struct importer *importer, const struct attrlist *
 
     attrlist_add_from(&query, template, CKA_CLASS);
     attrlist_add_from(&query, template, CKA_LABEL);
+    keybounds_add_scope(importer->folder, &query);
     status = keyfind_query_visible(importer->cli, importer->token, &query,
                                    "keys with the same label", &found);
     for (size_t i = 0; i < found.count; i++) {

@@ -218,29 +218,19 @@ static int find_head(struct cli *cli, struct quadhsm_token *token, const char *t
                      struct quadhsm_object **ret_head)
 {
     SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    char name[NAME_ROOM], detail[KEYREF_DETAIL_ROOM];
-    int err = quadhsm_find_name(token, text, ret_head);
-    const bool in_folder =
-        err == QUADHSM_OK && attribute_bytes(*ret_head, CKA_QUADHSM_FOLDER).size > 0;
-    int status = EXIT_DONE;
+    char name[NAME_ROOM];
+    int status = keyfind_open_name(cli, token, text, &found), err;
 
-    if (in_folder || err == QUADHSM_ENOTFOUND || err == QUADHSM_EINVAL) {
-        quadhsm_object_free(*ret_head);
-        *ret_head = NULL;
-        status = keyfind_open_parts(cli, token, text, &found);
-        if (found.head != NULL && !found.set.several) {
-            name_of(found.head, name);
-            text = name;
-        } else if (status == EXIT_DONE && in_folder) {
-            return cli_refuse(cli, QH_ENOTFOUND,
-                              keyref_explain_folder(&found.set, text,
-                                                    "several keys match: write FOLDER/NAME",
-                                                    detail),
-                              "the name %s", text);
-        }
-        err = status == EXIT_DONE ? quadhsm_find_name(token, text, ret_head) : QUADHSM_OK;
+    if (status != EXIT_DONE) {
+        return status;
     }
-    return err == QUADHSM_OK ? status : cli_fail(cli, err, "looking for the name %s", text);
+    if (found.head != NULL) {
+        name_of(found.head, name);
+        text = name;
+    }
+    /* Without a name, this tells why there is none. */
+    err = quadhsm_find_name(token, text, ret_head);
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for the name %s", text);
 }
 
 static int list_versions(struct cli *cli, struct quadhsm_token *token, const char *text)

@@ -498,6 +498,31 @@ int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char 
                                : status;
 }
 
+int keyfind_open_name(struct cli *cli, struct quadhsm_token *token, const char *name,
+                      struct keyfind *ret_found)
+{
+    const struct keyref_set *set = &ret_found->set;
+    char detail[KEYREF_DETAIL_ROOM];
+    int status = find_named(cli, token, name, true, ret_found);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (set->straddles) {
+        return cli_refuse(cli, QH_EINVAL, keyref_explain(set, detail), "key %s", name);
+    }
+    ret_found->head = set->several ? NULL : ret_found->head;
+    for (size_t i = 0; i < set->count; i++) {
+        if (keyref_is_head(&set->list[i]) && (set->list[i].hits & KEYREF_BY_NAME) != 0) {
+            ret_found->head = set->list[i].source;
+        }
+    }
+    if (ret_found->head == NULL && keyref_explain_folder(set, name, NULL, detail) != NULL) {
+        return cli_refuse(cli, QH_ENOTFOUND, detail, "the name %s", name);
+    }
+    return ret_found->head != NULL ? EXIT_DONE : refuse_lost_name(cli, &ret_found->set, name, true);
+}
+
 void keyfind_close(struct keyfind *found)
 {
     quadhsm_objects_free(found->pool, found->pool_count);
@@ -534,7 +559,9 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
     const char *detail = keyref_explain_folder(
         &found->set, name, "\n`quadhsm key list` shows which exist; write a label or an id", room);
     struct keyinfo info;
+    struct keyref ref;
 
+    keyref_read(name, &ref);
     if (found->more) {
         return cli_refuse(cli, QH_EINVAL,
                           explain_text("too many keys have this name; the limit is %u objects: "
@@ -543,7 +570,8 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
                           "key %s", name);
     }
     if (found->count > 0 && attrlist_class_is(found->objects[0], CKO_DATA) &&
-        attribute_bytes(found->objects[0], CKA_QUADHSM_NAME).size > 0) {
+        attribute_bytes(found->objects[0], CKA_QUADHSM_NAME).size > 0 &&
+        memcmp(ref.id, found->objects[0]->id, QUADHSM_OBJECT_ID_SIZE) != 0) {
         detail =
             "the newest version of this name is destroyed: make the next one with `quadhsm key "
             "rotate`, restore it with `quadhsm key undelete`, or name an older one as NAME:vN";

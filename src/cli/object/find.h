@@ -35,6 +35,10 @@ int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
  * name object. */
 int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
                        struct keyfind *ret_found);
+/* The same for a command about a name, which also wins over other keys with this label.
+ * ret_found->head is NULL if @name means neither a name nor one version. */
+int keyfind_open_name(struct cli *cli, struct quadhsm_token *token, const char *name,
+                      struct keyfind *ret_found);
 /* The two steps of keyfind_open_parts(), for a command that adds the trash in between. The second
  * one reports a missing right if @name means nothing in @set. */
 int keyfind_open_unchecked(struct cli *cli, struct quadhsm_token *token, const char *name,

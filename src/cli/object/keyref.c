@@ -322,7 +322,7 @@ static bool is_one_key(const struct keyref_object *object, const struct keyref_o
         return same_name(object, other) && object->version == other->version &&
                object->part != other->part;
     }
-    if (!same_folder(object, other) || bytes_compare(object->key_id, other->key_id) != 0) {
+    if (bytes_compare(object->key_id, other->key_id) != 0) {
         return false;
     }
     if (object->object_class == other->object_class) {
@@ -516,6 +516,23 @@ static const struct keyref_object *choose_whole(const struct keyref_set *set,
     return chosen;
 }
 
+static bool straddles(const struct keyref_set *set)
+{
+    const struct keyref_object *first = NULL;
+
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if ((object->hits & (KEYREF_BY_NAME | KEYREF_BY_LABEL | KEYREF_BY_KEY_ID)) != 0) {
+            first = first != NULL ? first : object;
+            if (!same_folder(first, object) && !keyref_is_copy(first, object)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void keyref_resolve(struct keyref_set *set, const char *text)
 {
     const struct keyref_object *whole;
@@ -547,7 +564,8 @@ void keyref_resolve(struct keyref_set *set, const char *text)
             object->hits |= KEYREF_BY_SERIES;
         }
     }
-    set->several = set->several || set->contested;
+    set->straddles = straddles(set);
+    set->several = set->several || set->contested || set->straddles;
 }
 
 const struct keyref_object *keyref_member(const struct keyref_set *set)

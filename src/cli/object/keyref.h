@@ -94,7 +94,8 @@ struct keyref_set { /* all zero at first */
     /* The result of keyref_resolve(), beside the marks. */
     enum keyref_kind kind;
     bool contested; /* The text also fits a key or name that a use would not take. */
-    bool several;   /* It is contested, or the named objects are not one key. */
+    bool straddles; /* It fits objects in a folder, and others outside. */
+    bool several;   /* It is contested or straddles, or the named objects are not one key. */
 };
 
 /* Add a copy of @object. Errors: QH_ENOMEM. Owns: keyref_close(). */

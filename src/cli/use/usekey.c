@@ -107,11 +107,12 @@ static const char *name_among(const struct keyfind *found, const struct quadhsm_
     for (size_t i = 0; i < found->count; i++) {
         const struct quadhsm_object *other = found->objects[i];
 
-        if (other == object || !is_key(other) || !keyfind_same_folder(object, other) ||
+        if (other == object || !is_key(other) ||
             bytes_compare(attribute_bytes(other, CKA_ID), id) != 0) {
             continue;
         }
-        if (has_half || is_hidden(object) == is_hidden(other) ||
+        if (has_half || !keyfind_same_folder(object, other) ||
+            is_hidden(object) == is_hidden(other) ||
             !(is_pair(object, other) || is_pair(other, object))) {
             return info->handle;
         }
