@@ -24,7 +24,7 @@ CASES = [case for case in cases(ROUND)
          if re.search(os.environ.get("LAGGING_ONLY", ""), f"{case.line}, {case.history.title}")]
 SHARED = ["apps", *["store", "store-old"] * (ROUND == "plain")]  # the partitions in which several cases have keys and users
 SO = "--password-file so.password"
-ATTRIBUTES = "CLASS STATE DISABLED TAGS NAME VERSION MIN_DECRYPT_VERSION UNIQUE_ID TRUSTED FOLDER".split()
+ATTRIBUTES = "CLASS STATE DISABLED TAGS NAME VERSION MIN_DECRYPT_VERSION UNIQUE_ID TRUSTED FOLDER EXTRACTABLE".split()
 PASSING = re.compile("unix|revision|serial|(?<!ref)used|failed|seen|expires|^(address|condition|connected|state|entries_behind)$|_ms$")
 DRAWN = re.compile(r'[0-9a-f]{10,}|[0-9-]+ [0-9:]+ UTC|(?<=shares": ")[\w-]+|(?<=check_value": ")\w+|(?<="epoch": )\d+')
 WIDTH = 16  # Commands mostly wait, for the disk or for the stopped node.

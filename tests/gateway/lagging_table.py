@@ -37,6 +37,10 @@ def renamed(partition: str) -> str:
 
 # ---- keys
 
+def extractable(lines: str) -> str:
+    return re.sub("make [A-Z]+", r"\g<0> EXTRACTABLE", lines)
+
+
 DESTROY = "key destroy {x} --yes {co}"
 OF_KEYS = [
     History("the key is new", "", "make LABEL"),
@@ -51,9 +55,10 @@ OF_KEYS = [
     History("the key was disabled and tagged", "make NAME", "key disable {x} {co}; key tag {x} --set other=1 {co}"),
     History("the key was enabled", "make NAME; key disable {x} {co}", "key enable {x} {co}"),
     History("the name has gone to another partition", "make NAME", "make NAME", "store")]
+OF_EXTRACTABLE = [History(title, extractable(before), extractable(meanwhile), partition)
+                  for title, before, meanwhile, partition in OF_KEYS]
 KEY_LINES = [
     DESTROY, "key disable {x} {co}", "key enable {x} {co}", "key state {x} compromised --yes {co}", "key rotate {x} {co}",
-    "key restrict {x} --yes {co}",
     "key tag {x} --set owner=me {co}", "key name {x} {co}", "key set {x} --min-decrypt-version 2 {co}", "key undelete {x} {po}",
     "key purge {x} --yes {po}", "zeroize key {x} --whole --yes {co}", "key generate --type aes:256 --name {x} {co}",
     "backup restore-key before.qhbackup {x} --partition {p} --recovery recovery.txt {so}"]
@@ -111,6 +116,7 @@ def setting(mark: str, line: str, other: str) -> tuple[list[str], list[History],
 # Each line runs after each history of its row. A row with a mark has a single case.
 PLAIN: list[tuple[list[str], list[History], str]] = [
     (KEY_LINES, OF_KEYS, ""),
+    (["key restrict {x} --yes {co}"], OF_EXTRACTABLE, ""),
     (TRANSIT_LINES, OF_TRANSIT, ""),
     ([IMPORT], [History("the key was destroyed", IMPORT, DESTROY), History("the key is new", "", IMPORT)], ""),
     ([WRAPPING], [History("the key was destroyed", WRAPPING, DESTROY), History("the key is new", "", WRAPPING)], ""),
