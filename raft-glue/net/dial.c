@@ -413,13 +413,21 @@ static void restart_paused(struct peer *peer)
     }
 }
 
+/* A narrow path explains the silence of such a connection as well as a firewall does. */
+static bool has_blocked_data(const struct conn *conn)
+{
+    return conn->flight.state == FLIGHT_BLOCKED;
+}
+
 /* A fault that has ended one connection to a peer has probably also hit the other one. */
 static void restart_silent(struct dial *dial)
 {
     if (dial_is_up(dial) && conn_is_silent(dial->conn) &&
         (dial->spare == NULL || dial->spare->ssl == NULL)) {
+        const bool was_blocked = has_blocked_data(dial->conn);
+
         dial_restart(dial);
-        dial->fell_silent = true;
+        dial->fell_silent = !was_blocked;
     }
 }
 
@@ -427,7 +435,7 @@ static void restart_silent(struct dial *dial)
  * may a connection that has ended with blocked data. */
 static void step_down_if_hung(struct dial *dial, const struct conn *conn)
 {
-    bool hung = conn->was_up ? conn->flight.state == FLIGHT_BLOCKED : conn->ssl != NULL;
+    bool hung = conn->was_up ? has_blocked_data(conn) : conn->ssl != NULL;
 
     if (hung && conn->path.segment_size == dial->segment_size &&
         (conn->status == QH_ETIMEOUT || conn->status == QH_ECONN) &&
@@ -479,7 +487,7 @@ void dial_closed(struct conn *conn)
             if (conn->told && conn->status == QH_EGENERATION) {
                 transport->doubt_until_ms = uv_now(transport->loop) + DOUBT_MS;
             }
-            dial->fell_silent = conn->was_up && conn->timed_out;
+            dial->fell_silent = conn->was_up && conn->timed_out && !has_blocked_data(conn);
             step_down_if_hung(dial, conn);
             dial_again(dial);
             if (conn->was_up && dial->channel == TRANSPORT_RPC) {

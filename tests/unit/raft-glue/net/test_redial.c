@@ -148,6 +148,25 @@ START_TEST(a_paused_machine_blames_no_firewall)
 }
 END_TEST
 
+/* A congested line gets no spares, so the kernel gives the connection up. */
+START_TEST(blocked_large_data_blames_no_firewall)
+{
+    alpha->transport->peers->backoff_ms = UINT32_MAX;
+    drop_acknowledgements(TRANSPORT_RAFT);
+    drop_acknowledgements(TRANSPORT_RPC);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 1, 2000);
+    FIXTURE_WAIT(&fixture, dial_of(TRANSPORT_RAFT)->conn->flight.state == FLIGHT_BLOCKED &&
+                               conn_is_silent(dial_of(TRANSPORT_RPC)->conn));
+    ck_assert_int_eq(setsockopt(fd_of(TRANSPORT_RAFT), IPPROTO_TCP, TCP_USER_TIMEOUT,
+                                &(unsigned){1}, sizeof(unsigned)),
+                     0);
+    for (unsigned i = 0; i < TRANSPORT_CHANNELS; i++) {
+        FIXTURE_WAIT(&fixture, alpha->up[i][2] >= 2);
+    }
+    ck_assert_uint_eq(transport_forgotten_ms(alpha->transport, 2), 0);
+}
+END_TEST
+
 START_TEST(the_transport_closes_with_a_spare_or_a_retired_connection)
 {
     dial_begin_spare(dial_of(TRANSPORT_RPC), SPARE_TRIAL);
@@ -171,6 +190,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_stall_that_ends_by_itself_holds_back_spares);
     tcase_add_test(tcase, a_long_queue_is_no_stall);
     tcase_add_test(tcase, a_paused_machine_blames_no_firewall);
+    tcase_add_test(tcase, blocked_large_data_blames_no_firewall);
     tcase_add_loop_test(tcase, the_transport_closes_with_a_spare_or_a_retired_connection, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
