@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/segment.h"
+#include "crypto/core/pkcs8.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
 #include "crypto/pki/tls_error.h"
@@ -114,12 +115,9 @@ static int restrict_context(SSL_CTX *context, uintptr_t format)
 
 static bool use_key(SSL_CTX *context, const struct secret *secret)
 {
-    const unsigned char *next = secret_view(secret);
-    PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &next, (long)secret_size(secret));
-    EVP_PKEY *key = info != NULL ? EVP_PKCS82PKEY(info) : NULL;
+    EVP_PKEY *key = pkcs8_open_secret(secret);
     bool used = key != NULL && SSL_CTX_use_PrivateKey(context, key) == 1;
 
-    PKCS8_PRIV_KEY_INFO_free(info); /* wipes its copy of the key */
     EVP_PKEY_free(key);
     return used;
 }

@@ -8,6 +8,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/core/keyless.c src/crypto/core/keyless.h \
 	src/crypto/core/library.c src/crypto/core/library.h \
 	src/crypto/core/password.c src/crypto/core/password.h \
+	src/crypto/core/pkcs8.c src/crypto/core/pkcs8.h \
 	src/crypto/core/scoped.h \
 	src/crypto/core/seal.c src/crypto/core/seal.h \
 	src/crypto/core/signer.c src/crypto/core/signer.h \

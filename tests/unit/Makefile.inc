@@ -383,6 +383,7 @@ tests_unit_crypto_core_unit_SOURCES = \
 	tests/unit/crypto/core/test_der.c \
 	tests/unit/crypto/core/test_library.c \
 	tests/unit/crypto/core/test_password.c \
+	tests/unit/crypto/core/test_pkcs8.c \
 	tests/unit/crypto/core/test_seal.c \
 	tests/unit/crypto/core/test_signer.c
 tests_unit_crypto_core_unit_LDADD = $(CLIENT_TEST_LIBS)

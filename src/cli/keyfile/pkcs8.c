@@ -7,6 +7,7 @@
 #include "cli/keyfile/keyfile_private.h"
 #include "config.h"
 #include "crypto/core/der.h"
+#include "crypto/core/pkcs8.h"
 #include "crypto/core/scoped.h"
 
 #define CIPHER_HEADER "DEK-Info: "
@@ -53,7 +54,7 @@ PKCS8_PRIV_KEY_INFO *keyfile_decode_pkcs8(struct bytes der)
 QH_RESULT keyfile_take_pkcs8(struct keyfile_reading *reading, const PKCS8_PRIV_KEY_INFO *info,
                              const char *name)
 {
-    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = EVP_PKCS82PKEY(info);
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = pkcs8_open(info);
     uint8_t *der = NULL;
     enum qh_err err;
     int size;

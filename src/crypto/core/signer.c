@@ -7,6 +7,7 @@
 
 #include "crypto/core/der.h"
 #include "crypto/core/keyless.h"
+#include "crypto/core/pkcs8.h"
 #include "crypto/core/scoped.h"
 
 #define RSA_BITS_MIN 2048
@@ -141,9 +142,7 @@ bool signer_verify_jws(struct bytes public_key, struct bytes text, struct bytes 
 QH_RESULT signer_sign(const struct secret *private_key, struct bytes text,
                       uint8_t ret_signature[SIGNER_SIGNATURE_SIZE_MAX], size_t *ret_size)
 {
-    const unsigned char *at = secret_view(private_key);
-    SCOPED_BY(EVP_PKEY_free)
-    EVP_PKEY *key = d2i_AutoPrivateKey(NULL, &at, (long)secret_size(private_key));
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *key = pkcs8_open_secret(private_key);
     SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *context = EVP_MD_CTX_new();
     uint8_t made[SIGNER_SIGNATURE_SIZE_MAX];
     size_t size = sizeof made;

@@ -3,6 +3,7 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
+#include "crypto/core/pkcs8.h"
 #include "crypto/core/scoped.h"
 #include "crypto/pki/pki_private.h"
 
@@ -70,7 +71,7 @@ QH_RESULT pki_authority_renew(struct bytes ca_cert, const struct secret *ca_key,
                               uint64_t now_unix_s, struct buffer *ret_cert)
 {
     PKI_CERT_SCOPED X509 *cert = pki_cert_from_der(ca_cert);
-    PKI_KEY_SCOPED EVP_PKEY *key = pki_key_from_secret(ca_key);
+    PKI_KEY_SCOPED EVP_PKEY *key = pkcs8_open_secret(ca_key);
     PKI_CERT_SCOPED X509 *life =
         key != NULL ? pki_cert_begin(key, now_unix_s, PKI_AUTHORITY_DAYS) : NULL;
 
@@ -143,7 +144,7 @@ QH_RESULT pki_authority_adopt(struct bytes ca_cert, const struct secret *ca_key,
                               uint64_t now_unix_s, struct buffer *ret_cert, const char **ret_detail)
 {
     PKI_CERT_SCOPED X509 *cert = pki_cert_from_der(ca_cert);
-    PKI_KEY_SCOPED EVP_PKEY *key = pki_key_from_secret(ca_key);
+    PKI_KEY_SCOPED EVP_PKEY *key = pkcs8_open_secret(ca_key);
     PKI_CERT_SCOPED X509 *root = NULL;
     const char *lack = cert == NULL  ? "the authority's certificate is no X.509 certificate"
                        : key == NULL ? "the authority's private key cannot be read"

@@ -5,6 +5,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "crypto/core/pkcs8.h"
 #include "crypto/core/seal.h"
 #include "crypto/pki/pki_private.h"
 
@@ -35,7 +36,7 @@ QH_RESULT lineage_add(struct bytes cert, const struct secret *ca_key, const stru
     size_t size = SEAL_MAC_SIZE + (size_t)lineage->count * FINGERPRINT_SIZE;
     char text[sizeof "URI:" PREFIX + 2 * sizeof(struct block)] = "URI:" PREFIX;
     PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
-    PKI_KEY_SCOPED EVP_PKEY *key = pki_key_from_secret(ca_key);
+    PKI_KEY_SCOPED EVP_PKEY *key = pkcs8_open_secret(ca_key);
     struct block block = {.head = {0}};
 
     memcpy(block.fingerprints, lineage->fingerprints, sizeof block.fingerprints);

@@ -2,6 +2,7 @@
 #include <openssl/ec.h>
 #include <openssl/x509v3.h>
 
+#include "crypto/core/pkcs8.h"
 #include "crypto/pki/pki_private.h"
 
 /* Python's strict verification wants the identifier of the authority's key. */
@@ -25,7 +26,7 @@ static QH_RESULT issue(const struct secret *ca_key, const char *name, const char
                        uint64_t now_unix_s, struct pki_lone *lone)
 {
     PKI_CERT_SCOPED X509 *issuer = pki_cert_from_der(buffer_bytes(lone->ca_cert));
-    PKI_KEY_SCOPED EVP_PKEY *issuer_key = pki_key_from_secret(ca_key);
+    PKI_KEY_SCOPED EVP_PKEY *issuer_key = pkcs8_open_secret(ca_key);
     PKI_KEY_SCOPED EVP_PKEY *key = EVP_EC_gen(SN_X9_62_prime256v1);
     PKI_CERT_SCOPED X509 *cert = NULL;
     enum qh_err err;

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "crypto/core/keyless.h"
+#include "crypto/core/pkcs8.h"
 #include "crypto/core/scoped.h"
 #include "crypto/core/signer.h"
 #include "crypto/pki/parse.h"
@@ -45,15 +46,6 @@ QH_RESULT pki_key_to_secret(EVP_PKEY *key, struct secret **ret_key)
         QH_ASSERT(i2d_PKCS8_PRIV_KEY_INFO(info, &next) == size);
     }
     return err;
-}
-
-EVP_PKEY *pki_key_from_secret(const struct secret *secret)
-{
-    const unsigned char *next = secret_view(secret);
-    SCOPED_BY(PKCS8_PRIV_KEY_INFO_free)
-    PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &next, (long)secret_size(secret));
-
-    return info != NULL ? EVP_PKCS82PKEY(info) : NULL;
 }
 
 static bool has_accepted_kind(EVP_PKEY *key)
@@ -201,7 +193,7 @@ static bool common_name_valid(const char *name)
 
 QH_RESULT pki_request_for(const char *common_name, const struct secret *key, struct buffer *ret_csr)
 {
-    PKI_KEY_SCOPED EVP_PKEY *pair = pki_key_from_secret(key);
+    PKI_KEY_SCOPED EVP_PKEY *pair = pkcs8_open_secret(key);
     SCOPED_BY(X509_REQ_free) X509_REQ *request = NULL;
 
     if (pair == NULL) {
@@ -288,7 +280,7 @@ static QH_RESULT leaf_issue(struct bytes ca_cert, const struct secret *ca_key, s
 {
     SCOPED_BY(X509_REQ_free) X509_REQ *request = NULL;
     PKI_CERT_SCOPED X509 *issuer = pki_cert_from_der(ca_cert);
-    PKI_KEY_SCOPED EVP_PKEY *issuer_key = pki_key_from_secret(ca_key);
+    PKI_KEY_SCOPED EVP_PKEY *issuer_key = pkcs8_open_secret(ca_key);
     PKI_CERT_SCOPED X509 *cert = NULL;
     enum qh_err err = request_parse(csr, &request);
 

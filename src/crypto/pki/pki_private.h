@@ -31,7 +31,6 @@ static inline void pki_key_release(EVP_PKEY **key)
 
 /* PKCS#8 DER in secret memory. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
 QH_RESULT pki_key_to_secret(EVP_PKEY *key, struct secret **ret_key);
-EVP_PKEY *pki_key_from_secret(const struct secret *secret);
 /* May a node, a client or an authority have this key? */
 bool pki_key_accepted(EVP_PKEY *key);
 /* The hash for signatures with @key; NULL if the algorithm has its own. */

@@ -5,6 +5,7 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
+#include "crypto/core/pkcs8.h"
 #include "crypto/pki/pki_private.h"
 
 #define PEM_END "-----END CERTIFICATE-----"
@@ -145,7 +146,7 @@ QH_RESULT rollover_make(const struct rollover_order *order, struct rollover *ret
                         const char **ret_detail)
 {
     PKI_CERT_SCOPED X509 *old = pki_cert_from_der(order->cert);
-    PKI_KEY_SCOPED EVP_PKEY *old_key = pki_key_from_secret(order->key);
+    PKI_KEY_SCOPED EVP_PKEY *old_key = pkcs8_open_secret(order->key);
     SCOPED(buffer_free) struct buffer cross = {0};
     struct rollover made = {.key = NULL};
     enum qh_err err;

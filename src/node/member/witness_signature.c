@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/core/pkcs8.h"
 #include "crypto/core/scoped.h"
 #include "crypto/pki/parse.h"
 #include "hsm/formats.h"
@@ -84,9 +85,7 @@ QH_RESULT witness_signature_hash(const Quadhsm__NodeRenew *renew, const uint8_t 
 QH_RESULT witness_signature_sign(const struct secret *key, const uint8_t hash[FINGERPRINT_SIZE],
                                  ProtobufCBinaryData *ret_signature)
 {
-    const unsigned char *next = secret_view(key);
-    SCOPED_BY(EVP_PKEY_free)
-    EVP_PKEY *pair = d2i_AutoPrivateKey(NULL, &next, (long)secret_size(key));
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pair = pkcs8_open_secret(key);
     SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *context = EVP_MD_CTX_new();
     size_t size = pair != NULL ? (size_t)EVP_PKEY_get_size(pair) : 0;
     uint8_t *signature = size > 0 ? malloc(size) : NULL;
