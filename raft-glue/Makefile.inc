@@ -23,6 +23,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/base/heap.c raft-glue/base/heap.h \
 	raft-glue/base/report.c raft-glue/base/report.h \
 	raft-glue/base/rivals.c raft-glue/base/rivals.h \
+	raft-glue/base/tick.h \
 	raft-glue/disk/applied_index.c raft-glue/disk/applied_index.h \
 	raft-glue/disk/closed_index.c raft-glue/disk/closed_index.h \
 	raft-glue/disk/copy.c raft-glue/disk/copy.h \

@@ -10,6 +10,7 @@
 #include "base/secret.h"
 #include "base/version.h"
 #include "raft-glue/base/heap.h"
+#include "raft-glue/base/tick.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/logdir.h"
 #include "raft-glue/replica_private.h"
@@ -77,6 +78,7 @@ static void on_tick(uv_timer_t *timer)
     struct replica *replica = timer->data;
     uint64_t now_ms = uv_now(replica->loop);
 
+    tick_schedule(timer, on_tick, REPLICA_TICK_MS);
     replica_disk_tick(replica, now_ms);
     replica_net_sync_peers(replica);
     replica_net_tick(replica, now_ms);
@@ -330,7 +332,7 @@ static void start_timers(struct replica *replica)
     replica->tick.data = replica;
     replica->campaign.data = replica;
     replica->deliver.data = replica;
-    (void)uv_timer_start(&replica->tick, on_tick, REPLICA_TICK_MS, REPLICA_TICK_MS);
+    tick_schedule(&replica->tick, on_tick, REPLICA_TICK_MS);
 }
 
 QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
@@ -494,7 +496,7 @@ static void fill_peer(const struct replica *replica, const struct raft_server *s
 }
 
 /* An initializer would also clear the unused peers, which are most of the structure. */
-void replica_status(const struct replica *replica, struct replica_status *ret_status)
+void replica_own_status(const struct replica *replica, struct replica_status *ret_status)
 {
     const struct raft *raft = &replica->raft;
 
@@ -529,6 +531,14 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     ret_status->snapshotting = replica->fsm.view != NULL;
     ret_status->disk_wait_ms = replica->disk_watch.stall_ms;
     ret_status->withdrawn = replica->guard.withdrawn;
+    ret_status->peer_count = 0;
+}
+
+void replica_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    const struct raft *raft = &replica->raft;
+
+    replica_own_status(replica, ret_status);
     ret_status->peer_count = raft->configuration.n < NODES_MAX ? raft->configuration.n : NODES_MAX;
     for (unsigned i = 0; i < ret_status->peer_count; i++) {
         fill_peer(replica, &raft->configuration.servers[i], &ret_status->peers[i]);

@@ -173,6 +173,8 @@ struct replica_status {
     struct replica_peer_status peers[NODES_MAX]; /* Only @peer_count are written. */
 };
 void replica_status(const struct replica *replica, struct replica_status *ret_status);
+/* The same without the peers, which take most of the time. @peer_count is 0. */
+void replica_own_status(const struct replica *replica, struct replica_status *ret_status);
 /* Returns NULL if the server @id is not in the membership. */
 const struct replica_peer_status *replica_status_peer(const struct replica_status *status,
                                                       uint64_t id);

@@ -12,6 +12,7 @@
 #include "base/host.h"
 #include "base/log.h"
 #include "base/segment.h"
+#include "raft-glue/base/tick.h"
 #include "raft-glue/net/transport_private.h"
 
 #define BIT(state) (1u << (state))
@@ -311,10 +312,9 @@ static void notice_pause(struct dial *dial)
     dial->ticked_ms = now_ms;
 }
 
-/* All dials tick at the same moments, so that the loop wakes only once for them. */
 static void on_tick(uv_timer_t *timer)
 {
-    (void)uv_timer_start(timer, on_tick, TICK_MS - uv_now(timer->loop) % TICK_MS, 0);
+    tick_schedule(timer, on_tick, TICK_MS);
     notice_pause(timer->data);
     if (dial_is_up(timer->data)) {
         redial_tick(timer->data);

@@ -44,7 +44,7 @@ tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=replica_stores,--wrap=replica_may_take_over \
 	-Wl,--wrap=replica_hears,--wrap=replica_hears_unlocked,--wrap=replica_propose \
 	-Wl,--wrap=replica_hears_serving \
-	-Wl,--wrap=replica_status,--wrap=replica_store \
+	-Wl,--wrap=replica_status,--wrap=replica_own_status,--wrap=replica_store \
 	-Wl,--wrap=basis_is_no,--wrap=control_is_alone,--wrap=control_is_sole_voter \
 	-Wl,--wrap=kind_restricts,--wrap=rights_check,--wrap=rights_compare,--wrap=sources_compare \
 	-Wl,--wrap=fixed_may,--wrap=limited_refuse,--wrap=limited_require,--wrap=limited_sees \

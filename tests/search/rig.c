@@ -236,6 +236,13 @@ void __wrap_replica_status(const struct replica *replica, struct replica_status 
     }
 }
 
+WRAPS(replica_own_status);
+void __wrap_replica_own_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    __wrap_replica_status(replica, ret_status);
+    ret_status->peer_count = 0;
+}
+
 WRAPS(zeroize_wait);
 void __wrap_zeroize_wait(struct request *request)
 {

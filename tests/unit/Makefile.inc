@@ -20,7 +20,7 @@ ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_abandon \
 	-Wl,--wrap=replica_set_address \
 	-Wl,--wrap=replica_has_member \
-	-Wl,--wrap=replica_status \
+	-Wl,--wrap=replica_status,--wrap=replica_own_status \
 	-Wl,--wrap=replica_stores,--wrap=replica_may_take_over \
 	-Wl,--wrap=replica_hears_unlocked,--wrap=replica_hears_serving \
 	-Wl,--wrap=replica_hears \
@@ -718,7 +718,7 @@ tests_unit_node_change_unit_SOURCES = \
 tests_unit_node_change_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_change_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=replica_store \
-	-Wl,--wrap=replica_status \
+	-Wl,--wrap=replica_status,--wrap=replica_own_status \
 	-Wl,--wrap=replica_propose \
 	-Wl,--wrap=replica_abandon \
 	-Wl,--wrap=control_is_alone \
@@ -770,7 +770,7 @@ tests_unit_node_life_unit_SOURCES = \
 	tests/unit/node/life/test_control_thread.c \
 	tests/unit/node/life/test_readiness.c
 tests_unit_node_life_unit_LDADD = $(NODE_TEST_LIBS)
-tests_unit_node_life_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_status -Wl,--wrap=replica_lag \
+tests_unit_node_life_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_status,--wrap=replica_own_status -Wl,--wrap=replica_lag \
 	-Wl,--wrap=control_wait_begin_barrier -Wl,--wrap=replica_makes_progress
 
 UNIT_TESTS += tests/unit/node/login/unit

@@ -560,8 +560,9 @@ static QH_RESULT fill_cluster(struct request *request)
         request_result(request->response, QUADHSM__RESPONSE__RESULT_CLUSTER);
     const struct control *control = request->node->control;
     const struct directory *directory = view_directory(request->node->view);
-    struct replica_status status = control_status(control);
+    struct replica_status status;
 
+    control_status(control, &status);
     if (state == NULL) {
         return QH_ENOMEM;
     }

@@ -20,9 +20,10 @@ static QH_RESULT remove_node(struct request *request, const struct store *store,
 {
     const struct control *control = request->node->control;
     const struct keyring *keyring = control_keyring(control);
-    struct replica_status status = control_status(control);
+    struct replica_status status;
     enum qh_err err;
 
+    control_status(control, &status);
     if (node == NULL) {
         *ret_detail = no_such_node;
         return QH_ENOTFOUND;
@@ -172,8 +173,9 @@ static void run_transfer(struct request *request)
     uint64_t leader, heir;
     bool is_replica, is_drained, may_ask, has_moved;
     enum qh_err err;
-    struct replica_status status = control_status(control);
+    struct replica_status status;
 
+    control_status(control, &status);
     view_enter();
     directory = view_directory(request->node->view);
     node = directory_node_by_name(directory, name);

@@ -53,27 +53,29 @@ bool control_is_stopping(const struct control *control)
     return control->state == CONTROL_STOPPING;
 }
 
-struct replica_status control_status(const struct control *control)
+void control_status(const struct control *control, struct replica_status *ret_status)
 {
-    struct replica_status status;
-
-    replica_status(control->replica, &status);
-    return status;
+    replica_status(control->replica, ret_status);
 }
 
-/* Most jobs ask this at each tick, and control_status() would copy the room for all peers. */
+void control_own_status(const struct control *control, struct replica_status *ret_status)
+{
+    replica_own_status(control->replica, ret_status);
+}
+
 bool control_is_leader(const struct control *control)
 {
     struct replica_status status;
 
-    replica_status(control->replica, &status);
+    control_own_status(control, &status);
     return status.ready;
 }
 
 bool control_is_sole_voter(const struct control *control)
 {
-    struct replica_status status = control_status(control);
+    struct replica_status status;
 
+    control_status(control, &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         if (status.peers[i].voter && status.peers[i].id != status.id) {
             return false;
@@ -84,7 +86,10 @@ bool control_is_sole_voter(const struct control *control)
 
 uint64_t control_raft_id(const struct control *control)
 {
-    return control_status(control).id;
+    struct replica_status status;
+
+    control_own_status(control, &status);
+    return status.id;
 }
 
 QH_RESULT control_load_record(const struct control *control, const struct record_key *key,

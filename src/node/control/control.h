@@ -17,7 +17,9 @@
 struct replica *control_replica(const struct control *control);
 /* Call this only after init or join. */
 const struct store *control_store(const struct control *control);
-struct replica_status control_status(const struct control *control);
+/* As replica_status() and replica_own_status(). A status is too large to be returned by value. */
+void control_status(const struct control *control, struct replica_status *ret_status);
+void control_own_status(const struct control *control, struct replica_status *ret_status);
 const uint8_t *control_cluster(const struct control *control); /* 16 bytes */
 /* NULL on a witness and while the node is locked. */
 const struct keyring *control_keyring(const struct control *control);

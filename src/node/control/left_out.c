@@ -86,9 +86,11 @@ QH_RESULT left_out_clear(const char *dir)
 
 static bool is_voter(const struct control *control, uint64_t raft_id)
 {
-    struct replica_status status = control_status(control);
-    const struct replica_peer_status *peer = replica_status_peer(&status, raft_id);
+    struct replica_status status;
+    const struct replica_peer_status *peer;
 
+    control_status(control, &status);
+    peer = replica_status_peer(&status, raft_id);
     return raft_id == status.id || (peer != NULL && peer->voter);
 }
 
@@ -127,11 +129,19 @@ static bool has_notice(const struct control *control, uint64_t generation)
            notice->generation == generation;
 }
 
+static bool is_superseded(const struct control *control)
+{
+    struct replica_status status;
+
+    control_own_status(control, &status);
+    return status.superseded;
+}
+
 /* A witness can never check more than a data node's TLS key. */
 static bool is_told(const struct control *control)
 {
     if (control_keyring(control) == NULL) {
-        return control_status(control).superseded;
+        return is_superseded(control);
     }
     return !control->joining && has_notice(control, atomic_load(&control->node->generation));
 }
@@ -161,7 +171,7 @@ static void run(struct job *job)
         return;
     }
     if (control_is_locked(control)) {
-        if (!abstention->active && control_status(control).superseded) {
+        if (!abstention->active && is_superseded(control)) {
             leave_peers(control, ABSTAIN_FILE);
             abstain(control);
         }

@@ -43,7 +43,7 @@ static void run(struct job *job)
     if (needs_no_contact(control)) {
         return;
     }
-    replica_status(control->replica, &status);
+    control_own_status(control, &status);
     if (quorum_contact_interrupted(&state->contact, now_ms, status.leader) && status.leader != 0) {
         state->barrier = control_wait_begin_barrier(control);
     }

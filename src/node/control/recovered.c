@@ -40,8 +40,9 @@ static QH_RESULT read_note(const char *dir, struct recovered_note *note)
 
 static bool is_only_voter(const struct control *control)
 {
-    struct replica_status status = control_status(control);
+    struct replica_status status;
 
+    control_status(control, &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         if (status.peers[i].voter && status.peers[i].id != status.id) {
             return false;

@@ -11,8 +11,9 @@ bool shared_time_now(const struct node *node, uint64_t *ret_unix_ms)
     int64_t error_ms = atomic_load(&node->clock_error_ms);
     uint64_t unix_ms = node_unix_ms(node);
     unsigned voters = 0, agreeing = 0;
-    struct replica_status status = control_status(node->control);
+    struct replica_status status;
 
+    control_status(node->control, &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         const struct replica_peer_status *peer = &status.peers[i];
 
@@ -30,10 +31,11 @@ bool shared_time_now(const struct node *node, uint64_t *ret_unix_ms)
 QH_RESULT shared_time_check(const struct node *node, uint64_t period_s, const char **ret_detail)
 {
     int64_t error_ms = atomic_load(&node->clock_error_ms);
-    struct replica_status status = control_status(node->control);
+    struct replica_status status;
     uint64_t unix_ms;
     bool near = true;
 
+    control_status(node->control, &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         int64_t off_ms = status.peers[i].clock_ms - error_ms;
 
@@ -52,8 +54,9 @@ uint64_t shared_time_estimate_unix_ms(const struct node *node)
     int64_t error_ms = atomic_load(&node->clock_error_ms), off_ms;
     int64_t ahead[NODES_MAX];
     unsigned count = 0;
-    struct replica_status status = control_status(node->control);
+    struct replica_status status;
 
+    control_status(node->control, &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         if (status.peers[i].clock_known || status.peers[i].clock_ms != 0) {
             ahead[count++] = status.peers[i].clock_ms;

@@ -133,8 +133,9 @@ static QH_RESULT check_demotion(const struct control *control, const struct dire
 QH_RESULT votes_check_change(const struct control *control, const struct directory *directory,
                              const struct directory_node *node, bool votes, const char **ret_detail)
 {
-    struct replica_status status = control_status(control);
+    struct replica_status status;
 
+    control_status(control, &status);
     if (node_kind_votes(node->kind) == votes) {
         return QH_OK;
     }
@@ -144,9 +145,11 @@ QH_RESULT votes_check_change(const struct control *control, const struct directo
 
 void votes_set(Qhrec__Node *record, const struct control *control, uint64_t raft_id, bool votes)
 {
-    struct replica_status status = control_status(control);
-    const struct replica_peer_status *peer = replica_status_peer(&status, raft_id);
+    struct replica_status status;
+    const struct replica_peer_status *peer;
 
+    control_status(control, &status);
+    peer = replica_status_peer(&status, raft_id);
     /* Without its vote, the survivor of a recovery would look like a node that was left out. */
     if (peer != NULL && peer->voter) {
         record->generation = status.generation;

@@ -84,8 +84,9 @@ static void run(struct job *job)
     unsigned count = 0, agreeing = 0; /* both with this node */
     struct clocks *clocks = job->state;
     int64_t booted_ms = (int64_t)(clock_unix_ms() - clock_monotonic_ms());
-    struct replica_status status = control_status(job->control);
+    struct replica_status status;
 
+    control_status(job->control, &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
         tell_peer(clocks, &status.peers[i], i);
         if (status.peers[i].clock_known) {

@@ -227,9 +227,11 @@ static void tell_generation(const struct replica_status *status)
 static void run(struct job *job)
 {
     struct events *events = job->state;
-    struct replica_status status = control_status(job->control);
-    const struct replica_peer_status *self = replica_status_peer(&status, status.id);
+    struct replica_status status;
+    const struct replica_peer_status *self;
 
+    control_status(job->control, &status);
+    self = replica_status_peer(&status, status.id);
     if (self == NULL || !has_joined(self)) { /* a joining node is still learning the membership */
         events->known = false;
         events->count = 0;

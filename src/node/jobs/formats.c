@@ -155,9 +155,11 @@ static QH_RESULT build_next(const struct job *job, const struct directory *direc
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     const struct directory *directory = view_directory(job->node->view);
-    struct replica_status status = control_status(job->control);
-    enum qh_err err = build_abilities(job, directory, status.id, list);
+    struct replica_status status;
+    enum qh_err err;
 
+    control_status(job->control, &status);
+    err = build_abilities(job, directory, status.id, list);
     return err == QH_ENOTFOUND && status.ready ? build_next(job, directory, &status, list) : err;
 }
 

@@ -409,10 +409,14 @@ static bool has_urgent_change(const struct job *job, const struct directory *dir
 static void run(struct job *job)
 {
     const struct membership *membership = job->state;
-    struct replica_status status = control_status(job->control);
+    struct replica_status status;
     VIEW_SCOPED;
     const struct directory *directory = view_directory(job->node->view);
 
+    if (!membership->changing && !control_is_leader(job->control)) {
+        return;
+    }
+    control_status(job->control, &status);
     if (membership->changing && has_urgent_change(job, directory, &status)) {
         replica_interrupt_add(control_replica(job->control));
     }

@@ -10,8 +10,9 @@ static void steer(const struct job *job, const struct directory *directory)
     unsigned regions[PREFERRED_REGIONS_MAX];
     const struct directory_node *heir;
     struct placement_cluster cluster;
-    struct replica_status status = control_status(job->control);
+    struct replica_status status;
 
+    control_status(job->control, &status);
     votes_describe(job->control, directory, &status, &cluster);
     /* A transfer would be refused now, and that would lengthen the hold time. */
     for (unsigned i = 0; i < cluster.count && membership_is_changing(job->control); i++) {

@@ -22,7 +22,7 @@ static bool is_reading_log(struct control *control)
     if (control->log_read) {
         return false;
     }
-    replica_status(control->replica, &status);
+    control_own_status(control, &status);
     if (status.revision > 0 && status.reapplied) {
         control->log_read = true;
         return false;
@@ -104,9 +104,11 @@ static const char *fitness_word(struct control *control, const struct replica_st
  * for it. A later loss of the majority fails only the strict test, because keys still work. */
 static const char *membership_word(struct control *control, uint64_t now_ms)
 {
-    struct replica_status status = control_status(control);
-    const struct replica_peer_status *self = replica_status_peer(&status, status.id);
+    struct replica_status status;
+    const struct replica_peer_status *self;
 
+    control_status(control, &status);
+    self = replica_status_peer(&status, status.id);
     if (control->first_commit == 0) {
         control->first_commit = replica_lag(control->replica).leader_commit;
     }
@@ -217,7 +219,7 @@ void readiness_tick(struct control *control, uint64_t now_ms)
     if (control->replica == NULL) {
         return;
     }
-    replica_status(control->replica, &status);
+    control_own_status(control, &status);
     atomic_store(&control->node->round_trip_ms, status.round_trip_ms);
     atomic_store(&control->node->has_leader, status.leader_works);
     atomic_store(&control->node->generation, status.generation);
@@ -234,8 +236,9 @@ void readiness_tick(struct control *control, uint64_t now_ms)
 
 void readiness_started(struct control *control, uint64_t now_ms)
 {
-    struct replica_status status = control_status(control);
+    struct replica_status status;
 
+    control_own_status(control, &status);
     control->log_end = status.last_index;
     atomic_store(&control->node->generation, status.generation); /* for revision proofs */
     /* The time without a leader counts from now, because the first election is still to come. */

@@ -47,6 +47,7 @@
 #include "node/life/zeroize.h"
 #include "node/recovery/backup.h"
 #include "node/usage/anchor.h"
+#include "raft-glue/base/tick.h"
 
 /* The jobs, in the order in which they run within a tick. */
 static const struct job_type *const jobs[] = {
@@ -146,6 +147,7 @@ static void on_tick(uv_timer_t *timer)
     struct control *control = timer->data;
     uint64_t now_ms = clock_monotonic_ms();
 
+    tick_schedule(timer, on_tick, CONTROL_TICK_MS);
     readiness_tick(control, now_ms);
     readiness_publish(control);
     readiness_tell_probes(control, now_ms); /* A job may ask this node's own probe port. */
@@ -435,7 +437,7 @@ QH_RESULT control_thread_start(struct node *node, uv_loop_t *loop)
     err = load(control);
     if (err == QH_OK) {
         zeroize_tell_mark(control);
-        (void)uv_timer_start(&control->tick, on_tick, CONTROL_TICK_MS, CONTROL_TICK_MS);
+        tick_schedule(&control->tick, on_tick, CONTROL_TICK_MS);
     }
     return err;
 }

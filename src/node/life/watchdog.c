@@ -61,7 +61,7 @@ static void exchange(struct job *job)
 
     replica_note_disk_wait(replica, atomic_load(&watchdog->thread_wait_ms));
     pulse_beat(&watchdog->control);
-    replica_status(replica, &status);
+    replica_own_status(replica, &status);
     atomic_store(&watchdog->replica_wait_ms, status.disk_wait_ms);
     atomic_store(&watchdog->others_serve, others_serve(job, status.id));
 }

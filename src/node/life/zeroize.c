@@ -214,11 +214,13 @@ struct bytes zeroize_order_key(void)
 static struct bytes order_text(const struct control *control, uint8_t room[ORDER_TEXT_ROOM])
 {
     struct bytes_writer writer;
+    struct replica_status status;
 
+    control_own_status(control, &status);
     bytes_writer_init(&writer, room, ORDER_TEXT_ROOM);
     bytes_write_span(&writer, ORDER_PURPOSE, strlen(ORDER_PURPOSE));
     bytes_write_span(&writer, control->cluster, sizeof control->cluster);
-    bytes_write_u64(&writer, control_status(control).generation);
+    bytes_write_u64(&writer, status.generation);
     return (struct bytes){room, writer.size};
 }
 

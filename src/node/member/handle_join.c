@@ -416,7 +416,10 @@ static QH_RESULT use_address(struct request *request, const struct directory_nod
  * follows no leader, or is marked. */
 static bool is_in_step(const struct node *node)
 {
-    return !control_status(node->control).differs && atomic_load(&node->has_leader);
+    struct replica_status status;
+
+    control_own_status(node->control, &status);
+    return !status.differs && atomic_load(&node->has_leader);
 }
 
 /* *ret_known is true if no record needs to change.

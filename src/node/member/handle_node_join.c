@@ -353,9 +353,11 @@ static bool look(struct request *request, uint64_t now_ms)
 {
     const struct node *node = request->node;
     struct replica_lag lag = replica_lag(control_replica(node->control));
-    struct replica_status status = control_status(node->control);
-    const struct replica_peer_status *self = replica_status_peer(&status, status.id);
+    struct replica_status status;
+    const struct replica_peer_status *self;
 
+    control_status(node->control, &status);
+    self = replica_status_peer(&status, status.id);
     if (self != NULL && (self->voter || self->standby) && !lag.behind &&
         has_records(node, status.id)) {
         if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
@@ -438,7 +440,7 @@ static QH_RESULT check_again(const struct node *node, const struct join_token *t
         *ret_detail = "the cluster was recovered without this node: " LEFT_OUT_ADVICE;
         return QH_EEXIST;
     }
-    if (control_status(node->control).revision > 0 && !atomic_load(&node->has_leader) &&
+    if (store_revision(control_store(node->control)) > 0 && !atomic_load(&node->has_leader) &&
         !replica_lag(control_replica(node->control)).joining) {
         *ret_detail =
             "this node is in the cluster already, and reaches no leader: see quadhsm node status; "

@@ -146,8 +146,9 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     const struct directory_node *self, *leader;
     const struct replica_peer_status *own;
     uint64_t age_ms = quorum_contact_age_ms(node);
-    struct replica_status status = control_status(node->control);
+    struct replica_status status;
 
+    control_status(node->control, &status);
     state->raft_id = status.id;
     wire_kind_set(&state->base, observe_own_kind(node, status.id));
     state->leading = status.leading;
@@ -236,9 +237,12 @@ static Quadhsm__Survivor *describe_survivor(const struct node *node)
         survivor = wire_message_new(&quadhsm__survivor__descriptor);
     }
     if (survivor != NULL) {
+        struct replica_status status;
+
+        control_own_status(control, &status);
         unlock_shares_name(control, shares);
         survivor->shares = wire_string(shares);
-        survivor->last_term = control_status(control).last_term;
+        survivor->last_term = status.last_term;
         survivor->key_lost = !boot_file_opens(node->config, control_cluster(control));
     }
     return survivor;
@@ -395,7 +399,7 @@ static enum qh_err build_own_address(struct request *request, const struct store
     Quadhsm__Announce announce;
 
     (void)ret_detail;
-    describe_self(request->node, control_status(control).id, &announce);
+    describe_self(request->node, control_raft_id(control), &announce);
     return admin_put_address(control_keyring(control), store, &announce, list);
 }
 

@@ -62,8 +62,9 @@ void member_query_init(struct member_query *query, const struct node *node, bool
     struct directory_node saved[NODES_MAX];
     const struct directory *directory;
     unsigned saved_count;
-    struct replica_status status = control_status(node->control);
+    struct replica_status status;
 
+    control_status(node->control, &status);
     *query = (struct member_query){
         .node = node, .raft_id = status.id, .suspects = suspects && status.newer_generation};
     VIEW_SCOPED;

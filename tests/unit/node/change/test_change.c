@@ -51,6 +51,13 @@ void __wrap_replica_status(const struct replica *replica, struct replica_status 
     *ret_status = (struct replica_status){.leader = 2};
 }
 
+TEST_WRAPS(replica_own_status);
+void __wrap_replica_own_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    __wrap_replica_status(replica, ret_status);
+    ret_status->peer_count = 0;
+}
+
 /* Only copies of one request are proposed at the same time in these tests. */
 enum qh_err __wrap_replica_propose(struct replica *replica, struct bytes transaction,
                                    unsigned timeout_ms, propose_cb cb, void *data)

@@ -25,6 +25,13 @@ void __wrap_replica_status(const struct replica *replica, struct replica_status 
     *ret_status = status;
 }
 
+TEST_WRAPS(replica_own_status);
+void __wrap_replica_own_status(const struct replica *replica, struct replica_status *ret_status)
+{
+    __wrap_replica_status(replica, ret_status);
+    ret_status->peer_count = 0;
+}
+
 TEST_WRAPS(replica_lag);
 struct replica_lag __wrap_replica_lag(const struct replica *replica)
 {
