@@ -29,22 +29,24 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_txn \
 	tests/fuzz/fuzz_wrap
 
-EXTRA_DIST += tests/fuzz/corpus
+EXTRA_DIST += tests/fuzz/corpus tests/fuzz/libfuzzer.sh
 
 # Automake's defaults do the rest: the source of a program without a _SOURCES
 # line is its name with .c, and LDADD is for programs without a line of their own. All
 # others have one.
 if FUZZ
 EXTRA_PROGRAMS += $(FUZZ_TESTS)
-FUZZ_DRIVER = $(QH_FUZZ_LIBS)
+FUZZ_DRIVER = libqh-fuzz-limits.la $(QH_FUZZ_LIBS)
 else
 check_PROGRAMS += $(FUZZ_TESTS)
 TESTS += $(FUZZ_TESTS)
-FUZZ_DRIVER = libqh-replay.la
+FUZZ_DRIVER = libqh-replay.la libqh-fuzz-limits.la $(QH_FUZZ_LIBS)
 endif
 # Compiled in both cases, so that both compilers see it.
 check_LTLIBRARIES += libqh-replay.la
 libqh_replay_la_SOURCES = tests/fuzz/replay.c tests/fuzz/fuzz.h
+check_LTLIBRARIES += libqh-fuzz-limits.la
+libqh_fuzz_limits_la_SOURCES = tests/fuzz/limits.c
 LDADD = $(FUZZ_DRIVER) libqh-client.la $(NODE_LIBS)
 
 # Calls of the module, on the cluster that its unit tests have.

@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -23,7 +22,6 @@
 #define REPLAY_RUNS_DEFAULT 8000u
 #define REPLAY_SEED_DEFAULT 1u
 #define REPLAY_MUTATED_SIZE_MAX 4096u /* bytes; short inputs allow more runs */
-#define REPLAY_SECONDS_MAX 120u       /* of processor time for one input; then SIGPROF ends it */
 
 struct input {
     uint8_t *base;
@@ -82,7 +80,6 @@ static uint64_t number_from_env(const char *name, uint64_t otherwise)
  * end. */
 static void run_copy(const uint8_t *base, size_t size)
 {
-    const struct itimerval limit = {.it_value.tv_sec = REPLAY_SECONDS_MAX};
     uint8_t *copy = malloc(size > 0 ? size : 1);
 
     if (copy == NULL) {
@@ -91,7 +88,6 @@ static void run_copy(const uint8_t *base, size_t size)
     if (size > 0) {
         memcpy(copy, base, size);
     }
-    (void)setitimer(ITIMER_PROF, &limit, NULL);
     (void)LLVMFuzzerTestOneInput(copy, size);
     free(copy);
 }
