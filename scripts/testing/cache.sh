@@ -5,6 +5,9 @@
 #   verdicts/    files in which a linter found nothing, by their includes, its settings and its version (tests/checks/verdicts.py)
 #   mypy/ go/    the caches of these programs
 #   systems/     Debian systems, by their recipe
+#   released/    the programs of the releases, by their recipe, compiler and libraries (tests/lib/released-build.sh)
+#   history/     the records of all jobs, in a journal for each day (history.py)
+#   failures/    the log and the files of each job that has failed
 #   .quadhsm     marks a folder that holds nothing else; only such a folder is trimmed
 #
 # tests/checks/caches.sh shows that a changed header, flag or option is never served from a cache. doc/testing.md has the gaps.
@@ -16,6 +19,9 @@ cache_objects_max=5G
 cache_verdicts_max=50000
 cache_program_mib_max=1024 # for each of mypy and Go
 cache_systems_max=8
+cache_releases_max=20
+cache_history_days_max=90
+cache_failures_max=50
 cache_system_days_max=7 # so that the tests meet Debian's updates
 cache_compilers=(cc gcc clang {x86_64,aarch64}-linux-gnu-gcc x86_64-w64-mingw32-gcc-win32)
 
@@ -62,6 +68,11 @@ cache_trim() {
     local folder systems=$QH_CACHE/systems
 
     cache_oldest "$QH_CACHE/verdicts" "$cache_verdicts_max" | xargs -r -d '\n' rm -f
+    {
+        cache_oldest "$QH_CACHE/released" "$cache_releases_max"
+        cache_oldest "$QH_CACHE/history" "$cache_history_days_max"
+        cache_oldest "$QH_CACHE/failures" "$cache_failures_max"
+    } | xargs -r -d '\n' rm -rf --one-file-system
     for folder in "$QH_CACHE"/{go,mypy}; do
         [ ! -d "$folder" ] || [ "$(du -sm "$folder" | cut -f 1)" -le "$cache_program_mib_max" ] || rm -rf "$folder"
     done

@@ -108,13 +108,27 @@ mkdir "$tree/proto" && touch "$tree/proto/users.pb-c.c"
 check "generated code follows the files that its source imports" prints ' users.proto$' make -n -C "$tree" \
     -f "$top_srcdir/proto/Makefile.inc" srcdir="$top_srcdir" -W "$top_srcdir/proto/role.proto" proto/users.pb-c.c
 
-# The real tests/lib/released-build.sh. This tree has no history, so it can only serve what is there.
-released() { env top_srcdir="$tree" top_builddir="$tree" GIT_DIR=none bash "$work/released-build.sh"; }
-cat "$top_srcdir/tests/lib/released-build.sh" >"$work/released-build.sh"
-mkdir -p "$tree/released/f3f6a33" && sha256sum <"$work/released-build.sh" >"$tree/released/f3f6a33/recipe"
-check "a released build is kept" released
+# The real tests/lib/released-build.sh, with stand-ins for git and for the compilation. Without them it can only serve what is there.
+released() { # BUILD
+    mkdir -p "$work/$1" && : >"$work/$1/config.h" && top_srcdir=$tree top_builddir=$work/$1 GIT_DIR=none bash "$work/released-build.sh"
+}
+released_made() ( # BUILD
+    git() { :; }
+    tar() { cat; }
+    export -f git tar
+    released "$1"
+)
+sed 's/^make_programs() {$/prepare_sources() { :; }; compile_all() { :; }; link_f3f6a33() { echo made >quadhsmd; }\n&/' \
+    "$top_srcdir/tests/lib/released-build.sh" >"$work/released-build.sh"
+run released_made one
+QH_CACHE='' check "a released build is kept" released one
+check "another checkout gets it from the cache" released two
+check "with its programs" grep -x made "$work/two/released/f3f6a33/quadhsmd"
+CC=clang check_refused "but not for another compiler" 77 'cannot be made here' released two
+mkdir "$work/pc" && printf 'Name: a\nDescription: a\nVersion: 99\n' >"$work/pc/libuv.pc"
+PKG_CONFIG_PATH=$work/pc check_refused "nor for another library" 77 'cannot be made here' released two
 echo '# changed' >>"$work/released-build.sh"
-check_refused "but not after a change of its script" 77 'cannot be made here' released
+check_refused "nor after a change of its script" 77 'cannot be made here' released one
 
 # The real scripts/testing/debian13 with a stand-in for its systems.
 if [ "$EUID" -eq 0 ]; then
@@ -178,7 +192,8 @@ PATH=$work/other:$PATH check_refused "another version reads the file, and its cr
 opens() (cache_open "$tree")
 entries() { find "$QH_CACHE/$1" -mindepth 1 -maxdepth 1 | wc -l; }
 system() { cache_system "$tree" one "$1" mkdir; }
-cache_verdicts_max=2 cache_systems_max=2 cache_program_mib_max=1
+cache_verdicts_max=2 cache_systems_max=2 cache_program_mib_max=1 cache_releases_max=2 cache_history_days_max=2 cache_failures_max=2
+mkdir -p "$QH_CACHE"/{released,history,failures}/{a,b,c}/d
 mkdir "$QH_CACHE/go" && head -c 2M /dev/urandom >"$QH_CACHE/go/large" && touch "$QH_CACHE"/verdicts/{a,b,c}
 check "a system is made once for its recipe" test "$(system a)" = "$(cache_system "$tree" one a false)" -a -d "$(system a)"
 check "a recipe that fails leaves no system" not cache_system "$tree" one b false
@@ -191,6 +206,7 @@ check "nothing is trimmed under another run" test "$(entries systems)" -eq 4
 exec 8<&-
 run opens
 check "the caches are trimmed to their limits" test "$(entries systems) $(entries verdicts)" = '2 2' -a ! -e "$QH_CACHE/go"
+check "so are the releases, the history and the failures" test "$(entries released) $(entries history) $(entries failures)" = '2 2 2'
 touch -d '8 days ago' "$QH_CACHE"/systems/*
 run opens
 check "an old system is made anew" test "$(entries systems)" -eq 0

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A released build, for tests of upgrades: makes the programs of a release from git and prints their
-# folder, which is laid out as a build directory is. They are made once for each build directory, and
-# again after a change of this script.
+# folder, which is laid out as a build directory is. They are made once, and again after a change of this script,
+# the compiler or a library. With QH_CACHE, other checkouts get a copy from there.
 #
 #   released-build.sh [f3f6a33]   quadhsmd, quadhsm, .libs/*.so, tests/integration/qh-client and qh-keys
 #   released-build.sh 4bab16c     quadhsmd and quadhsm
@@ -18,12 +18,13 @@
 set -u
 # Under libfaketime, a tool fails now and then if a killed process with its id has left a semaphore behind.
 unset LD_PRELOAD
+# The whole result is cached, so ccache would only preprocess each file twice.
+export CCACHE_DISABLE=1
 name=${1:-f3f6a33}
 commit=${name%-optimised}
 source=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 build=$(cd "${top_builddir:-.}" && pwd)
 released=$build/released/$name
-recipe=$(sha256sum <"$0")
 packages='libuv libsodium openssl libprotobuf-c libcyaml yaml-0.1 liburcu-memb liburcu-cds jansson raft nss'
 case $name in
 f3f6a33) paths=(src raft-glue proto tests/integration/client.c tests/integration/keys.c) ;;
@@ -158,21 +159,50 @@ make_programs() {
         compile_all && "link_$name" && find . -name '*.o' -delete && echo "$recipe" >recipe && mv "$released.new" "$released"
 }
 
+# All that decides the programs, except the commit.
+recipe_print() {
+    cat "$0"
+    "${CC:-gcc}" --version
+    uname -m
+    getconf GNU_LIBC_VERSION
+    # shellcheck disable=SC2086 # words are wanted
+    pkg-config --modversion $packages
+    grep RAFT_BUILD_ID "$build/config.h"
+    [ "$name" = "$commit" ] || configured '\(QH\|RSA8\)_[A-Z_]*FLAGS'
+}
+
 is_made() {
     grep -qsxF "$recipe" "$released/recipe"
 }
 
-is_made && printf '%s\n' "$released" && exit
-command -v git >/dev/null || skip "git is not installed"
-why=$(git -C "$source" rev-parse --git-dir 2>&1 >/dev/null) || skip "${why%%$'\n'*}"
-git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null ||
-    skip "the git history does not reach back to it (git fetch --unshallow brings it)"
-mkdir -p "$build/released" || exit 1
-# Of two tests that ask at once the second waits for the first.
-exec 9>"$released.lock" && flock 9 || exit 1
-if ! is_made && ! (make_programs) >"$released.log" 2>&1 9>&-; then
+# The folder appears whole or not at all. If another checkout makes it at the same time, the first one stays.
+copy_whole() { # FROM TO
+    mkdir -p "${2%/*}" && cp -R "$1" "$2.$$.new" && mv -T "$2.$$.new" "$2" 2>/dev/null
+    rm -rf "$2.$$.new"
+}
+
+build_from_git() {
+    local why
+
+    command -v git >/dev/null || skip "git is not installed"
+    why=$(git -C "$source" rev-parse --git-dir 2>&1 >/dev/null) || skip "${why%%$'\n'*}"
+    git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null ||
+        skip "the git history does not reach back to it (git fetch --unshallow brings it)"
+    (make_programs) >"$released.log" 2>&1 9>&- && return
     tail -n 20 "$released.log"
     printf 'the released build %s failed; the whole log is %s\n' "$commit" "$released.log"
     exit 1
+}
+
+recipe=$(recipe_print 2>&1 | sha256sum)
+cached=${QH_CACHE:+$QH_CACHE/released/$name-${recipe:0:12}}
+if ! is_made; then
+    # Of two tests that ask at once the second waits for the first.
+    mkdir -p "$build/released" && exec 9>"$released.lock" && flock 9 || exit 1
+    if ! is_made && [ -d "$cached" ]; then
+        rm -rf "$released" && touch "$cached" && copy_whole "$cached" "$released" # the cache drops the oldest entries
+    fi
+    is_made || build_from_git
+    [[ -z $cached || -d $cached ]] || copy_whole "$released" "$cached"
 fi
 printf '%s\n' "$released"
