@@ -9,15 +9,15 @@ remove_dir() { # DIR
     rm -rf "$1"
 }
 
-# The words of variables of a build directory's Makefile.
-make_words() { # BUILD VARIABLE...
+# The words of variables of a build directory's Makefile. The options of a make that runs the caller must not reach this one.
+make_words() { # DIR VARIABLE...
     {
         printf 'include Makefile\nqh-words:\n'
         printf '\t@echo'
         # shellcheck disable=SC2016 # make expands it
         printf ' $(%s)' "${@:2}"
     } |
-        make -s -C "$build/$1" -f - qh-words | tr -s ' ' '\n' | grep -v '^$'
+        env -u MAKEFLAGS -u MAKELEVEL make -s -C "$1" -f - qh-words | tr -s ' ' '\n' | grep -v '^$'
 }
 
 # The programs of build/tsan.

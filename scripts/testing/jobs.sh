@@ -3,28 +3,37 @@
 # The functions that the rows name get one test, and print its job. $row is the row, and $log the folder of this run.
 # shellcheck shell=bash disable=SC2154
 
-python=/usr/bin/python3 # the wrapper of a version manager would change the PATH of all tests
-seconds_max=900         # a job that takes longer is ended, and fails
-build_seconds_max=3600  # for builds, for jobs that only get idle processors, and for all jobs of --long
+python=/usr/bin/python3 # Debian's, which has the packages of lib.sh
+seconds_max=900         # a job that takes longer is ended, and fails; runner.py does not count its wait in the background
+build_seconds_max=3600  # for builds, and for all jobs of --long
 runner=                 # the process id of the stage under way
 settings=()             # the variables that a person needs to repeat a job
 declare -A jobs_of=()   # the lines for runner.py, by stage
 
 # ---- jobs
 
-job() { # step|test LANE PART NAME REPEAT-ARGUMENTS COMMAND...
-    local seconds=$seconds_max repeat=("${settings[@]}" scripts/test) IFS=' '
+# The weights hold only for the sizes that the campaigns have in CI.
+runs_as_in_ci() {
+    [[ $size != long && ${#given_settings[@]} -eq 0 ]]
+}
 
-    [[ $size != long && $2 != first && $2 != compile && $2 != compute ]] || seconds=$build_seconds_max
+job() { # step|test LANE FUNCTION PART NAME REPEAT-ARGUMENTS COMMAND...
+    local seconds=$seconds_max repeat=("${settings[@]}" scripts/test) weighs=yes IFS=' '
+
+    [[ $size != long && $2 != first && $2 != compile ]] || seconds=$build_seconds_max
     [ "$size" != long ] || repeat+=(--long)
-    printf '%s\t' "$2" "$seconds" "$3" "$1" "$4" "$log/$3/${4#tests/}.log" "${repeat[*]} $5"
-    [ "$2" != compute ] || printf '%s\t' nice -n 19
+    runs_as_in_ci || weighs=no
+    printf '%s\t' "$2" "$seconds" "$weighs" "$3" "$4" "$1" "$5" "$log/$4/${5#tests/}.log" "${repeat[*]} $6"
     IFS=$'\t'
-    printf '%s\n' "${*:6}"
+    printf '%s\n' "${*:7}"
+}
+
+row_job() { # step|test NAME TEST COMMAND...
+    job "$1" "${part_lanes[row]}" "${part_functions[row]}" "${part_names[row]}" "$2" "${part_names[row]} $3" "${@:4}"
 }
 
 test_job() { # TEST COMMAND...
-    job test "${part_lanes[row]}" "${part_names[row]}" "$1" "${part_names[row]} $1" "${@:2}"
+    row_job test "$1" "$@"
 }
 
 launch_job() { # BUILD TEST [VARIABLE=VALUE]...
@@ -43,6 +52,10 @@ as_limited_user() { # TEST
     launch_job gcc "$1" QH_PACKAGES="$build/package" QH_LIMITED=yes
 }
 
+one_year() { # TEST
+    launch_job gcc "$1" YEAR_ONLY=2194
+}
+
 in_clang() { # TEST
     launch_job clang "$1"
 }
@@ -55,16 +68,8 @@ in_debian13() { # TEST
     test_job "$1" scripts/testing/debian13 test "$1"
 }
 
-# Each run begins with the corpus of the tree, so that the seed decides what libFuzzer tries. Its own status
-# for a finding is 77, which would be a skip.
 with_libfuzzer() { # TEST
-    local name=${1##*/fuzz_} given=() found=$log/fuzz/found/${1##*/fuzz_}
-
-    rm -rf "$found" && mkdir -p "$found"
-    [ ! -d "tests/fuzz/corpus/$name" ] || given=("tests/fuzz/corpus/$name")
-    job step "${part_lanes[row]}" fuzz "libfuzzer/$name" "fuzz $1" "${no_aslr[@]}" "$build/clang/$1" \
-        -seed="${QH_SEED:-1}" -runs="$FUZZ_RUNS" -max_total_time="$FUZZ_SECONDS" -reload=0 -timeout=120 \
-        -error_exitcode=66 -rss_limit_mb=2048 -artifact_prefix="$log/fuzz/failed-$name-" "$found" "${given[@]}"
+    row_job step "libfuzzer/${1##*/fuzz_}" "$1" "${no_aslr[@]}" tests/fuzz/libfuzzer.sh "$build/clang/$1" "$log/fuzz"
 }
 
 # The runtimes of gcc 12 and clang 14 cannot place their shadow memory under the
@@ -95,21 +100,22 @@ plan_needs() { # ROW...
             [[ ,${part_needs[row]}, == *,"$need",* ]] || continue
             lane=compile
             [ "$need" != build ] || lane=first
-            plan_add "$lane" job step "$lane" prepare "$need" "${part_names[row]}" scripts/testing/prepare "$need"
+            plan_add "$lane" job step "$lane" prepare prepare "$need" "${part_names[row]}" scripts/testing/prepare "$need"
             break
         done
     done
 }
 
 # A test that several rows would run in the same way runs in the first. Rows of the lane "alone" come before all others.
-plan_tests() { # ROW...
-    local row test part tsan_programs
+plan_tests() { # BUILD-DIRECTORY ROW...
+    local directory=$1 row test part tsan_programs
     local -a tests alone=() others=()
     local -A planned=()
 
+    shift
     tsan_programs=$(thread_programs | xargs)
-    mapfile -t tests < <(make_words gcc TESTS)
-    [ "${#tests[@]}" -gt 0 ] || die "build/gcc/Makefile names no tests: run scripts/test --clean"
+    mapfile -t tests < <(make_words "$directory" TESTS)
+    [ "${#tests[@]}" -gt 0 ] || die "$directory/Makefile names no tests: run scripts/test --clean"
     for test in "${chosen_tests[@]}"; do
         [[ " ${tests[*]} " == *" $test "* ]] || refuse "There is no test $test"
     done
@@ -134,6 +140,16 @@ plan_tests() { # ROW...
     done
 }
 
+# The tests with deadlines become one last stage. Those in the background have none, and are shaken only if they are named.
+plan_shake() {
+    jobs_of[shake]=${jobs_of[tests]-}${jobs_of[alone]-}
+    [ -n "$chosen" ] || jobs_of[shake]=$(grep -v '^compute' <<<"${jobs_of[shake]}")
+    [ -n "${jobs_of[shake]}" ] || refuse "Builds and checks of the tree cannot be shaken: name unit tests or scenarios"
+    [ -n "$chosen" ] || jobs_of[compile]=$(grep $'\tprepare\tprepare\t' <<<"${jobs_of[compile]-}")
+    unset 'jobs_of[tests]' 'jobs_of[alone]'
+    stages+=(shake)
+}
+
 # ---- running
 
 # The runner passes the signal on to all jobs.
@@ -147,10 +163,12 @@ interrupted() {
 # It is waited for in the background, so that a signal is handled at once.
 stage_run() { # STAGE
     local status
+    local -a program=(scripts/testing/runner.py "$log/journal")
 
     [ -n "${jobs_of[$1]-}" ] || return 0
     say "== $1, after $((SECONDS / 60)) min $((SECONDS % 60)) s"
-    "$python" -B scripts/testing/runner.py "$log/journal" "${lane_widths[@]}" <<<"${jobs_of[$1]%$'\n'}" &
+    [ "$1" != shake ] || program=(scripts/testing/shake.py "$log/journal" "$shake_minutes" "$([ -n "$chosen" ] && say named || say any)")
+    "$python" -B "${program[@]}" "${lane_rules[@]}" <<<"${jobs_of[$1]%$'\n'}" &
     runner=$!
     wait "$runner"
     status=$?
@@ -177,7 +195,8 @@ rows_run() { # ROW...
     mkdir -p "$log" && : >"$log/journal" || exit 1
     plan_needs "$@"
     stage_run "${stages[0]}" || { say "No test has run, because the build failed." && return 1; }
-    plan_tests "$@"
+    plan_tests "$build/gcc" "$@"
+    [ -z "$shake_minutes" ] || plan_shake
     for stage in "${stages[@]:1}"; do
         stage_run "$stage" && continue
         status=1

@@ -59,6 +59,10 @@ class Record:
     name: str
     log: str
     repeat: str  # the command that runs this job again
+    function: str  # of jobs.sh, which has made the job
+    weighs: bool  # it runs as in CI, so its times can be compared with its weight
+    shaken: bool = False
+    kept: str = ""  # the folder with the log and the files of a failed job
     seconds: float = 0.0
     processor_seconds: float = 0.0
     passed: int = 0
@@ -66,6 +70,11 @@ class Record:
     complete: bool = True  # it has skipped only what skips.txt lists
     skips: list[str] = field(default_factory=list)
     failures: list[str] = field(default_factory=list)
+
+    @property
+    def key(self) -> str:
+        """The same for each part and size that runs the test in this way."""
+        return f"{self.function} {self.name}"
 
     def append_to(self, journal: Path) -> None:
         with journal.open("a") as file:

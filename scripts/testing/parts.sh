@@ -1,27 +1,29 @@
 # What scripts/test runs, and when. Sourced by bash, not run.
 #
 # A row has a name, the sizes that contain the part, its lane, the function of jobs.sh that runs each of its tests, and its
-# needs. Then follow a description and the patterns of its tests. Rows with one name are one part. A lane starts its tests
-# in the order of the rows, so long tests come first.
+# needs. Then follow a description and the patterns of its tests. Rows with one name are one part.
 # shellcheck shell=bash disable=SC2034
 
-stages=() lane_widths=()
+stages=() lane_rules=()
 declare -A lane_stages=()
 
-lane() { # NAME STAGE JOBS-AT-A-TIME
-    lane_stages[$1]=$2 lane_widths+=("$1=$3")
+# The policy says when a job of the lane starts, as long as the lane has fewer than WIDTH running (schedule.py):
+#   count        at once
+#   load         when the processors carry it beside the other jobs of this policy, by the weights in tests/weights.txt
+#   background   at once, but it only gets idle processors. So it may have no limit by the clock, and nothing for the disk.
+lane() { # NAME STAGE WIDTH POLICY
+    lane_stages[$1]=$2 lane_rules+=("$1=$3,$4")
     [[ " ${stages[*]} " == *" $2 "* ]] || stages+=("$2")
 }
 
 # One stage follows the other, and the lanes of a stage run side by side. Compilers and linters keep the disk and the
 # processors busy, and a node rightly takes a stall for a fault. So they have ended before a test with a deadline begins.
-lane first build 1
-lane compile compile 2
-lane unit unit $((3 * $(nproc)))     # unit tests wait most of their time
-lane wait scenarios 5                # scenarios mostly wait, and each has addresses of its own
-lane idle scenarios 3                # long scenarios that hardly compute
-lane compute scenarios "$(nproc)"    # at the lowest priority; no deadlines, and nothing for the disk
-lane alone alone 1                   # tests that judge times, or that compile for themselves
+lane first build 1 count
+lane compile compile 2 count
+lane wait tests 24 load                    # unit tests and scenarios; each has addresses of its own
+lane large tests 3 load                    # campaigns of --long that need much memory or disk
+lane compute tests "$(nproc)" background   # simulators, searches and fuzzers
+lane alone alone 1 count                   # tests that judge times, or that compile for themselves
 
 # A need stands for the list NEED_packages of lib.sh, if there is one. scripts/testing/prepare also makes these, in this order:
 needs_prepared=(build debian13 clang debian tsan distcheck released go)
@@ -44,26 +46,26 @@ row lint all compile in_gcc lint,windows \
 row ports all compile in_gcc cluster,windows \
     'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
 row checks default,all compile in_gcc check,lint \
-    'style, layers, names, documents, built files, and this table' \
-    tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,reasons,records,manual,completion,built,parts}.sh
+    'style, layers, names, documents, built files, this table, and the budget of time' \
+    tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,reasons,records,manual,completion,built,parts,budget}.sh
 row manual default,all compile in_gcc manual \
     'the manual as a web site: links, navigation, and nothing from other hosts' tests/checks/site.sh
 row runner long compile in_gcc check,lint,manual \
-    "this runner, its caches, and the scenarios' library" tests/checks/{caches,runner,selftest}.sh
+    "this runner, its caches, and the scenarios' library" tests/checks/{caches,runner,schedule,selftest}.sh
 row tarball all compile in_gcc cluster \
     'make dist leaves out no file' tests/checks/tarball.sh
 
-row tsan all unit in_tsan unit,tsan \
+row tsan all wait in_tsan unit,tsan \
     'the unit tests with threads under ThreadSanitizer' 'tests/unit/*'
-row unit quick,default,all unit in_gcc unit \
+row unit quick,default,all wait in_gcc unit \
     'the unit tests' 'tests/unit/*' tests/security/test_rights
-row asan all unit in_clang unit,clang \
+row asan all wait in_clang unit,clang \
     'the unit tests under AddressSanitizer and UBSan' 'tests/unit/*' tests/security/test_rights
-row hostile long unit in_clang unit,clang \
+row hostile long wait in_clang unit,clang \
     'hosts that fork, cancel and exit around the module, under AddressSanitizer' tests/unit/host/unit
-row hostile-tsan long unit in_tsan unit,tsan \
+row hostile-tsan long wait in_tsan unit,tsan \
     'the same under ThreadSanitizer' tests/unit/host/unit
-row debian13 long unit in_debian13 cluster,system,debian13 \
+row debian13 long wait in_debian13 cluster,system,debian13 \
     'on Debian 13: the builds, unit tests, conformance, post-quantum keys and the quickstart; needs root' \
     'tests/unit/*' tests/security/test_rights
 row debian13 long wait in_debian13 cluster,system,debian13 '' \
@@ -85,15 +87,15 @@ row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
 row damage long alone in_gcc cluster \
     'cuts, changes and removes each file of a large log' tests/torture/run-damage.sh
-row rounds long idle in_gcc cluster,host \
+row rounds long large in_gcc cluster,host \
     'random faults on each layout; the history and the status are checked' tests/chaos/run-rounds.sh 'tests/chaos/run-layout-*'
-row outages long idle in_gcc cluster,host \
+row outages long large in_gcc cluster,host \
     'failing lines, recoveries and restores under two gateways and their clients; needs root' tests/chaos/run-outages.sh
-row year long idle in_gcc cluster \
+row year long large in_gcc cluster \
     'generated years of commands, clock jumps and losses' 'tests/year/*'
-row monitoring long idle in_gcc cluster,host,monitoring,released \
+row monitoring long large in_gcc cluster,host,monitoring,released \
     'metrics, alerts, the status page, a failed self-test and worn keys' 'tests/monitoring/*'
-row wan all idle in_gcc cluster,released \
+row wan all wait in_gcc cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
 row chaos all wait in_gcc cluster,host \
     'quadhsm-chaos and quadhsm-history' tests/chaos/run-{chaos,faults,hosts,pair}.sh 'tests/history/*'
@@ -183,13 +185,17 @@ row replay default,all,long compute in_gcc build \
 row fuzz all,long compute with_libfuzzer clang \
     'libFuzzer on each parser' 'tests/fuzz/*'
 
+row core all wait one_year cluster \
+    'with fixed seeds: one generated year, one game day of random faults, and the drill; needs root' tests/year/run-year.sh
+row core all wait in_gcc cluster,host '' tests/chaos/run-rounds.sh
+row core all alone in_gcc cluster '' tests/drill/run-drill.sh
 row drill long alone in_gcc cluster \
     'an application signs while nodes and a region die' 'tests/drill/*'
 row many long alone in_gcc cluster,released \
     'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
 row browser long alone in_gcc manual,browser \
     "the manual's search in Chromium" 'tests/site/*'
-row containers long idle in_gcc cluster,containers \
+row containers long large in_gcc cluster,containers \
     'the image in podman and Compose, and the chart with real kubelets; needs root' \
     tests/containers/run-{podman,compose,guide,pair,quad,regions,released}.sh
 row source long alone in_gcc cluster,containers,system \
@@ -255,15 +261,7 @@ QH_HOST_ROUNDS - 1000
 QH_NODES - 64'
 
 part_matches() { # ROW TEST
-    local pattern
-    local -a patterns
-
-    read -ra patterns <<<"${part_patterns[$1]}"
-    for pattern in "${patterns[@]}"; do
-        # shellcheck disable=SC2053 # it is a pattern
-        [[ $2 != $pattern ]] || return 0
-    done
-    return 1
+    [[ $2 == @(${part_patterns[$1]// /|}) ]]
 }
 
 part_in_size() { # ROW SIZE

@@ -57,7 +57,7 @@ campaign_open() { # [PIECE...]
 
 # Adds a failure to the journal, so that the summary and the exit status tell of it.
 piece_reject() { # PIECE WHY
-    jobs_of=([verdict]=$(job step first long "piece-$1" "$1" sh -c 'printf "%s\n" "$0" && false' "piece $1 $2"))
+    jobs_of=([verdict]=$(job step first verdict long "piece-$1" "$1" sh -c 'printf "%s\n" "$0" && false' "piece $1 $2"))
     stage_run verdict
 }
 

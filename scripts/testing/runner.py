@@ -1,13 +1,15 @@
 """Runs the jobs of one stage of scripts/test, and adds a record of each to a journal.
 
-    runner.py JOURNAL LANE=WIDTH... <JOBS
+    runner.py JOURNAL LANE=WIDTH,POLICY... <JOBS
 
-The lanes run side by side. Each starts its jobs in their order, WIDTH at a time. A job is a line of fields with tabs
-between them, as job() of jobs.sh prints it. No job is tried twice. The exit status is 3 if all jobs ran and some failed.
+A job is a line of fields with tabs between them, as job() of jobs.sh prints it. schedule.py decides when it starts. No job
+is tried twice. The exit status is 3 if all jobs ran and some failed.
 """
 
+import contextlib
 import os
 import resource
+import shutil
 import signal
 import subprocess
 import sys
@@ -17,39 +19,35 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import FrameType
 
+from history import failure_folder, history_add
 from outcome import FAILED_CHECK, Record, judge, log_lines
+from processes import processes_of
+from schedule import Job, Lane, longest_first, next_job
+from weights import weights_read
 
 STATUS_FAILED = 3  # Python itself ends with 1 after an exception
 STATUS_UNFINISHED = 2
 LOG_LINES_SHOWN = 200
 FAILURE_LINES_SHOWN = 15
 KILL_AFTER_SECONDS = 10
+TICK_SECONDS = 0.5
+LOOK_SECONDS = 3.0  # between two looks at the processes of a job in the background
 
 
-@dataclass
-class Job:
-    lane: str
-    seconds_max: int
-    command: list[str]
-    record: Record
-    start: float = 0.0
-
-
-def job_parse(line: str) -> Job:
-    lane, seconds_max, part, kind, name, log, repeat, *command = line.rstrip("\n").split("\t")
-    return Job(lane, int(seconds_max), command, Record(part, kind, name, log, repeat))
-
-
-def job_start(job: Job) -> subprocess.Popen[bytes]:
-    """timeout gives the job a process group, and passes each signal on to the whole group."""
-    path = Path(job.record.log)
-    path.parent.mkdir(parents=True, exist_ok=True)
-    if path.exists():  # it may tell of a rare failure, which this job is to repeat
-        path.replace(f"{path}.before")
-    job.start = time.monotonic()
-    with path.open("wb") as log:
-        command = ["timeout", "-k", str(KILL_AFTER_SECONDS), str(job.seconds_max), *job.command]
-        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+def jobs_read(lane_words: list[str]) -> list[Job]:
+    lanes = {}
+    for word in lane_words:
+        name, width, policy = word.replace("=", ",").split(",")
+        lanes[name] = Lane(name, int(width), policy)
+    weights = weights_read()
+    jobs = []
+    for line in sys.stdin:
+        lane, seconds_max, weighs, function, part, kind, name, log, repeat, *command = line.rstrip("\n").split("\t")
+        record = Record(part, kind, name, log, repeat, function, weighs == "yes")
+        jobs.append(Job(lanes[lane], int(seconds_max), command, record, weights.get(record.key)))
+    if shared := [log for log, count in Counter(job.record.log for job in jobs).items() if count > 1]:
+        sys.exit(f"two jobs would write {shared[0]}: give their rows of parts.sh different names")
+    return jobs
 
 
 def log_show(record: Record) -> None:
@@ -63,11 +61,7 @@ def log_show(record: Record) -> None:
             print(f"   | {line}")
 
 
-def job_end(job: Job, status: int, usage: resource.struct_rusage) -> Record:
-    record = job.record
-    record.seconds = time.monotonic() - job.start
-    record.processor_seconds = usage.ru_utime + usage.ru_stime
-    judge(record, status, timed_out=status != 0 and record.seconds >= job.seconds_max)
+def record_show(record: Record) -> None:
     word = "FAILED" if record.failed else "skipped" if record.skips and not record.passed else "ok"
     print(f"{word:7} {record.part:12} {record.name:52} {record.seconds:4.0f} s")
     for skip in record.skips:
@@ -75,67 +69,150 @@ def job_end(job: Job, status: int, usage: resource.struct_rusage) -> Record:
     if record.failed:
         log_show(record)
     sys.stdout.flush()
-    return record
 
 
-class Stage:
-    def __init__(self, jobs: list[Job], widths: dict[str, int]) -> None:
-        self.waiting = jobs
-        self.widths = widths
-        self.running: dict[int, tuple[subprocess.Popen[bytes], Job]] = {}
+def lower_priority() -> None:
+    """Under SCHED_IDLE, any other process that wakes up gets the processor at once. Some sandboxes refuse it."""
+    os.nice(19)
+    with contextlib.suppress(OSError):
+        os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+
+
+@dataclass
+class Run:
+    """A job that has started."""
+
+    job: Job
+    process: subprocess.Popen[bytes]
+    folder: Path  # for its files, if it fails
+    looked: float
+    asleep_seconds: float = 0.0
+    overdue: bool = False
+
+    def has_used_its_time(self, now: float) -> bool:
+        """A job in the background may wait for a processor without end. Only its computing and its sleep count."""
+        if self.job.lane.policy != "background":
+            return now - self.job.start >= self.job.seconds_max
+        if now - self.looked < LOOK_SECONDS:
+            return False
+        processes = processes_of({self.process.pid})
+        if not any(process.is_awake() for process in processes):
+            self.asleep_seconds += now - self.looked
+        self.looked = now
+        return self.asleep_seconds + sum(process.processor_seconds for process in processes) >= self.job.seconds_max
+
+    def stop(self) -> None:
+        """Popen's own functions would wait for the process, and lose its processor time."""
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(self.process.pid, signal.SIGTERM)
+
+    def end(self, status: int, usage: resource.struct_rusage) -> Record:
+        record = self.job.record
+        self.process.returncode = os.waitstatus_to_exitcode(status)
+        record.seconds = time.monotonic() - self.job.start
+        record.processor_seconds = usage.ru_utime + usage.ru_stime
+        judge(record, self.process.returncode, timed_out=self.overdue)
+        if record.failed:
+            self.folder.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(record.log, self.folder / "log")
+            record.kept = str(self.folder)
+        else:  # a test may expect the failure of a scenario that it starts
+            shutil.rmtree(self.folder, ignore_errors=True)
+        return record
+
+
+def run_start(job: Job) -> Run:
+    """timeout has no limit here. It gives the job a process group, and passes each signal on to the whole group."""
+    path = Path(job.record.log)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    if path.exists():  # it may tell of a rare failure, which this job is to repeat
+        path.replace(f"{path}.before")
+    folder = failure_folder(job.record)
+    job.start = time.monotonic()
+    with path.open("wb") as log:
+        process = subprocess.Popen(
+            ["timeout", "-k", str(KILL_AFTER_SECONDS), "0", *job.command],
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+            env=os.environ | {"QH_FAILURE_FOLDER": str(folder)},
+            preexec_fn=lower_priority if job.lane.policy == "background" else None,
+        )
+    return Run(job, process, folder, job.start)
+
+
+class Runner:
+    def __init__(self, journal: Path) -> None:
+        self.journal = journal
+        self.waiting: list[Job] = []
+        self.running: list[Run] = []
         self.interrupted = False
+        self.good = True
+        signal.signal(signal.SIGINT, self.interrupt)
+        signal.signal(signal.SIGTERM, self.interrupt)
+        if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as under nohup
+            signal.signal(signal.SIGHUP, self.interrupt)
 
     def interrupt(self, _number: int = 0, _frame: FrameType | None = None) -> None:
         self.interrupted = True
-        for process_id in list(self.running):
-            try:
-                os.kill(process_id, signal.SIGTERM)
-            except ProcessLookupError:
-                pass
+        for run in self.running:
+            run.stop()
 
     def fill(self) -> None:
-        busy = Counter(job.lane for _, job in self.running.values())
-        for job in list(self.waiting):
-            if busy[job.lane] < self.widths[job.lane] and not self.interrupted:
-                busy[job.lane] += 1
-                self.waiting.remove(job)
-                process = job_start(job)
-                self.running[process.pid] = process, job
-        if self.interrupted:  # the signal may have come while a job started
-            self.interrupt()
+        processors = len(os.sched_getaffinity(0))
+        while not self.interrupted:
+            job = next_job(self.waiting, [run.job for run in self.running], processors, time.monotonic())
+            if job is None:
+                break
+            self.waiting.remove(job)
+            self.running.append(run_start(job))
+            if self.interrupted:  # the signal has come while the job started
+                self.running[-1].stop()
 
-    def run(self, journal: Path) -> bool:
-        good = True
-        self.fill()
-        while self.running:
-            process_id, status, usage = os.wait4(-1, 0)
-            process, job = self.running.pop(process_id)
-            process.returncode = os.waitstatus_to_exitcode(status)
-            if not self.interrupted:
-                record = job_end(job, process.returncode, usage)
-                record.append_to(journal)
-                good = good and not record.failed
+    def sleep(self) -> None:
+        """Returns when a child ends, or after a tick. The signal is blocked only here, because jobs would inherit that."""
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
+        if os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT) is None:
+            signal.sigtimedwait([signal.SIGCHLD], TICK_SECONDS)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGCHLD])
+
+    def tick(self) -> None:
+        for run in list(self.running):
+            process_id, status, usage = os.wait4(run.process.pid, os.WNOHANG)
+            if process_id != 0:
+                self.running.remove(run)
+                if not self.interrupted:
+                    self.note(run.end(status, usage))
+            elif not run.overdue and run.has_used_its_time(time.monotonic()):
+                run.overdue = True
+                run.stop()
+
+    def note(self, record: Record) -> None:
+        record_show(record)
+        record.append_to(self.journal)
+        history_add(record)
+        self.good = self.good and not record.failed
+
+    def run(self, jobs: list[Job]) -> None:
+        self.waiting = longest_first(jobs)
+        try:
+            self.fill()
+            while self.running:
+                self.sleep()
+                self.tick()
                 self.fill()
-        return good
+        except OSError as error:
+            self.interrupt()
+            print(f"the tests cannot go on: {error}", file=sys.stderr)
+
+    def status(self) -> int:
+        return STATUS_UNFINISHED if self.interrupted or self.waiting else 0 if self.good else STATUS_FAILED
 
 
 def main() -> int:
-    widths = {lane: int(width) for lane, width in (word.split("=") for word in sys.argv[2:])}
-    jobs = [job_parse(line) for line in sys.stdin]
-    if shared := [log for log, count in Counter(job.record.log for job in jobs).items() if count > 1]:
-        sys.exit(f"two jobs would write {shared[0]}: give their rows of parts.sh different names")
-    stage = Stage(jobs, widths)
-    signal.signal(signal.SIGINT, stage.interrupt)
-    signal.signal(signal.SIGTERM, stage.interrupt)
-    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as under nohup
-        signal.signal(signal.SIGHUP, stage.interrupt)
-    try:
-        good = stage.run(Path(sys.argv[1]))
-    except OSError as error:
-        stage.interrupt()
-        print(f"the tests cannot go on: {error}", file=sys.stderr)
-        return STATUS_UNFINISHED
-    return STATUS_UNFINISHED if stage.interrupted or stage.waiting else 0 if good else STATUS_FAILED
+    runner = Runner(Path(sys.argv[1]))
+    runner.run(jobs_read(sys.argv[2:]))
+    return runner.status()
 
 
 if __name__ == "__main__":

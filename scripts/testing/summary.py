@@ -10,6 +10,7 @@ from collections import defaultdict
 from pathlib import Path
 
 from outcome import Record, journal_read
+from weights import OVERWEIGHT, weights_read
 
 END_LINES_MAX = 60  # some services show no more of a run
 LINE_LENGTH_MAX = 200  # for one failed check
@@ -54,6 +55,26 @@ def slowest_lines(records: list[Record]) -> list[str]:
     return ["", "What took the most processor time", *(f"  {r.part:12} {r.name:48} {times([r])}" for r in slowest)]
 
 
+def overweight_lines(records: list[Record]) -> list[str]:
+    weights = weights_read()
+    lines = [
+        f"  {r.part:12} {r.name:48} {times([r])}, weight {weight.seconds:.0f} s {weight.processor_seconds:.1f} s CPU"
+        for r in records
+        if r.weighs and not r.failed and (weight := weights.get(r.key)) and weight.is_exceeded_by(r)
+    ]
+    return ["", f"What took {OVERWEIGHT} times its weight, or more (builds do with cold caches)", *lines] if lines else []
+
+
+def kept_lines(records: list[Record]) -> list[str]:
+    return ["", "Where the logs and files of failed jobs are kept", *(f"  {record.kept}" for record in records if record.kept)]
+
+
+def shaken_lines(records: list[Record]) -> list[str]:
+    shaken = [record for record in records if record.shaken]
+    failed = sum(bool(record.failed) for record in shaken)
+    return ["", f"Shaken: {len(shaken)} runs of {len({r.key for r in shaken})} jobs, of which {failed} failed"] if shaken else []
+
+
 def failure_lines(record: Record, lines_max: int) -> list[str]:
     """With fewer lines than it needs, a failure has several checks in one line."""
     checks = [check[:LINE_LENGTH_MAX] for check in record.failures]
@@ -82,9 +103,9 @@ def main() -> int:
     passed, failed = totals(records)
     head, end = ["", "What failed"], ["", f"{passed} passed, {failed} failed"]
     lines = ["", f"Summary ({seconds // 60} min {seconds % 60} s)"]
-    lines += part_lines(records) + skip_lines(records)
+    lines += part_lines(records) + skip_lines(records) + overweight_lines(records) + shaken_lines(records)
     if failed:
-        lines += head + failures_lines([r for r in records if r.failed], END_LINES_MAX - len(head) - len(end))
+        lines += kept_lines(records) + head + failures_lines([r for r in records if r.failed], END_LINES_MAX - len(head) - len(end))
     else:
         lines += slowest_lines(records)
     print("\n".join(lines + end))

@@ -18,11 +18,13 @@ TREE_CHECKS = \
 	tests/checks/built.sh \
 	tests/checks/runner.sh \
 	tests/checks/parts.sh \
+	tests/checks/budget.sh \
 	tests/checks/selftest.sh
 
 # These take longer, so they are not among the quick tests.
-SLOW_CHECKS = tests/checks/caches.sh tests/checks/lint.sh tests/checks/tarball.sh
+SLOW_CHECKS = tests/checks/caches.sh tests/checks/lint.sh tests/checks/schedule.sh tests/checks/tarball.sh
 
 dist_check_SCRIPTS += $(TREE_CHECKS) $(SLOW_CHECKS)
 TESTS += $(TREE_CHECKS) $(SLOW_CHECKS)
+EXTRA_DIST += tests/weights.txt tests/checks/schedule_cases.py
 EXTRA_DIST += tests/checks/code.awk tests/checks/conditions.awk tests/checks/exports.txt tests/checks/reasons.py tests/checks/texts.py tests/checks/verdicts.py

@@ -6,16 +6,12 @@
 set -u
 top_builddir=$(cd "${top_builddir:-.}" && pwd)
 cd "${top_srcdir:-.}" || exit 1
+top=$PWD
+. scripts/testing/builds.sh
 . scripts/testing/parts.sh
 # These need large downloads, another system, or more time than CI has.
 long_only='^tests/(ports|containers|kubernetes|gateway|guides|interop|languages|package|monitoring|search|torture|year|drill|site)/'
-long_only+='|/run-(debian|killed-.*|layout-.*|long-lists|outages|rounds)\.sh$|^tests/checks/(caches|runner|selftest)\.sh$'
-
-# The options of a make that runs this check must not reach the inner make.
-words() { # VARIABLE
-    printf 'include Makefile\nqh-words:\n\t@echo $(%s)\n' "$1" |
-        env -u MAKEFLAGS -u MAKELEVEL make -s -C "$top_builddir" -f - qh-words | tr -s ' ' '\n'
-}
+long_only+='|/run-(debian|killed-.*|layout-.*|long-lists|outages)\.sh$|^tests/checks/(caches|runner|schedule|selftest)\.sh$'
 
 in_no_part() {
     local test row
@@ -87,11 +83,11 @@ groups_not_added() {
     ' {} +
 }
 
-if ! words sbin_PROGRAMS | grep -q quadhsmd; then
+if ! make_words "$top_builddir" sbin_PROGRAMS | grep -q quadhsmd; then
     echo "skipped: a build with --disable-node has only some of the tests"
     exit 77
 fi
-mapfile -t tests < <(words TESTS)
+mapfile -t tests < <(make_words "$top_builddir" TESTS)
 breaches=$(in_no_part; in_no_piece; in_no_makefile; named_in_vain; unmarked_threads; groups_not_added)
 if [ -n "$breaches" ]; then
     printf '%s\n0 passed, 1 failed\n' "$breaches"

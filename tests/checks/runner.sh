@@ -1,64 +1,11 @@
 #!/bin/bash
-# Shows how scripts/test counts, skips, orders, resumes and reports. It runs on a small tree with the real scripts, whose
-# table of parts is replaced and whose tests are one line each.
+# Shows how scripts/test counts, skips, orders, resumes and reports.
 #
 # Prints one line a case, then "N passed, N failed".
 # shellcheck disable=SC2016 # the planted tests expand their own variables
 set -u
-# shellcheck source=tests/lib/scenario.sh
-. "$(dirname "$0")/../lib/scenario.sh"
-need ccache pkill python3
-tree=$work/tree
-unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS \
-    LAYOUT_ROUNDS OUTAGE_ROUNDS YEAR_SEEDS MIGRATE_SEEDS DETOUR_DEPTH
-export QH_CACHE=$work/cache
-
-tree_make() {
-    rm -rf "$tree" "$work/order"
-    mkdir -p "$tree"/tests/{lib,one,two} "$tree"/build/{gcc,clang}
-    cp -r "$top_srcdir/scripts" "$tree" && cp "$top_srcdir/tests/lib/launch.sh" "$tree/tests/lib" && chmod -R u+w "$tree"
-    echo "TESTS = \$(patsubst $tree/%,%,\$(wildcard $tree/tests/one/* $tree/tests/two/*))" |
-        tee "$tree/build/clang/Makefile" >"$tree/build/gcc/Makefile"
-    plant scripts/testing/prepare "echo \$1 >>'$work/order'"
-    {
-        sed '/^row /,/^$/d' "$top_srcdir/scripts/testing/parts.sh"
-        cat <<'END'
-row build quick,default,all,long first - build text
-row again all unit in_clang clang text 'tests/one/*'
-row one quick,default,all,long wait in_gcc none text 'tests/one/*'
-row two long wait in_gcc none text 'tests/two/*'
-piece_parts=([1]=one [2]=two)
-part_packages() { echo ccache; }
-END
-    } >"$tree/scripts/testing/parts.sh"
-}
-
-plant() { # FILE CODE
-    printf '#!/bin/bash\n%s\n' "$2" >"$tree/$1" && chmod +x "$tree/$1"
-}
-
-only() { # CODE: the one test of a new tree
-    tree_make && plant tests/one/a "$1"
-}
-
-# Runs scripts/test, whose exit status must agree with its last line. The build counts as one check.
-ends() { # PASSED FAILED [ARGUMENT...]
-    local status
-
-    "$tree/scripts/test" "${@:3}" >"$work/said" 2>&1
-    status=$?
-    tail -n 60 "$work/said" | tee "$work/end"
-    [ "$(tail -n 1 "$work/said")" = "$1 passed, $2 failed" ] && [ "$status" -eq $(($2 > 0)) ]
-}
-
-end_has() { # PATTERN...
-    local pattern
-
-    cat "$work/end"
-    for pattern in "$@"; do
-        grep -Eq -- "$pattern" "$work/end" || return 1
-    done
-}
+# shellcheck source=tests/lib/small-tree.sh
+. "$(dirname "$0")/../lib/small-tree.sh"
 
 counts() { # SENTENCE PASSED FAILED CODE [PATTERN-OF-THE-END]
     only "$4"

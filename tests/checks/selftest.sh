@@ -401,6 +401,7 @@ plant_tests() { # TESTS PATTERNS
     make_tree
     mkdir -p "$work/tree/scripts/testing" "$work/tree/tests/one" "$work/tree/tests/unit" "$work/built"
     : >"$work/tree/tests/one/run-a.sh"
+    cp "$top_srcdir/scripts/testing/builds.sh" "$work/tree/scripts/testing"
     printf 'sbin_PROGRAMS = quadhsmd\nTESTS = %s\n' "$1" >"$work/built/Makefile"
     {
         sed '/^row /,/^$/d' "$top_srcdir/scripts/testing/parts.sh"

@@ -3,7 +3,7 @@
 # still unlock, administer and restore, sign with every key, and open the data of every version. See doc/testing.md.
 #
 #   run-year.sh            the fixed seeds, or with YEAR_SEEDS=N the seeds 1 to N
-#   run-year.sh SEED...    these seeds
+#   run-year.sh SEED...    only these seeds, as with YEAR_ONLY='SEED...'
 #
 # With QH_SEED=S it takes as many seeds from 1000 * S + 1 on, unless seeds are named. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
@@ -19,6 +19,8 @@ year=$top_srcdir/tests/year
 # without a shared password. It also tries to drop the shares while all nodes depend on them. A repair and a command move its
 # votes, and a replica is the survivor of a recovery.
 seeds=(337 2194)
+# shellcheck disable=SC2086 # the seeds are words
+[ $# -gt 0 ] || set -- ${YEAR_ONLY:-}
 base=$((${QH_SEED:-0} * 1000))
 [ -z "${YEAR_SEEDS:-}${QH_SEED:-}" ] || mapfile -t seeds < <(seq $((base + 1)) $((base + ${YEAR_SEEDS:-${#seeds[@]}})))
 [ $# -eq 0 ] || seeds=("$@")
