@@ -117,8 +117,7 @@ for count in $((full / 10)) "$full"; do
     measure_one_node
     measure_backup
     measure_pair
-    node_kill alpha
-    node_kill beta
+    node_kill alpha beta
     rm -rf "$work"/{alpha,beta,gamma}* "$work"/{admin,backup,recovery,token}
 done
 

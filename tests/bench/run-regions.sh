@@ -88,7 +88,7 @@ for size in "${sizes[@]}"; do
         run place_region "$number"
     done
     made=$size
-    run soon wan_lead a1
+    given_leader a1
     run as_client app1 key generate --type ec:P-256 --label "key$size"
     check "all $((2 * size)) nodes serve" prints " $((2 * size))\$" writer observer spread 11
     awk '{ printf "| %d | %d ms | %d ms |\n", $3 + 1, $1, $2 }' "$work/printed" >>"$work/spread.rows"

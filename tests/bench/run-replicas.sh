@@ -78,7 +78,7 @@ echo "| a change through a replica | $(median abroad) ms |"
 
 run wan_link r3 r1 80
 run wan_link r3 r2 80
-run soon wan_lead grown3
+given_leader grown3
 measure elsewhere grown 15
 run officer cluster prefer r1
 run wait_for 30 node_leads grown1

@@ -36,7 +36,7 @@ cluster_start() { # CLUSTER
     run client_make "$1-app" apps
     run wan_client "$1-app" east
     run soon prints 'healthy: 5 of 5' "$quadhsm" cluster status
-    run soon wan_lead "$1-alpha"
+    given_leader "$1-alpha"
 }
 
 regions_link() { # LOSS_PERCENT

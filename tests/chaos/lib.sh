@@ -219,7 +219,7 @@ ssh_make() {
     printf '%s\n' "HostKey $work/host" "AuthorizedKeysFile $work/user.pub" 'PermitRootLogin prohibit-password' \
         'StrictModes no' 'UsePAM no' >"$work/sshd.conf"
     echo "* $(cut -d' ' -f1,2 "$work/host.pub")" >"$work/known_hosts"
-    printf '%s\n' "IdentityFile $work/user" 'IdentitiesOnly yes' 'IdentityAgent none' \
+    printf '%s\n' "IdentityFile $work/user" 'IdentitiesOnly yes' 'IdentityAgent none' 'KexAlgorithms curve25519-sha256' \
         "UserKnownHostsFile $work/known_hosts" >"$work/ssh.conf"
 }
 

@@ -41,6 +41,7 @@ Host node-*
   IdentityFile $work/user
   IdentitiesOnly yes
   IdentityAgent none
+  KexAlgorithms curve25519-sha256
   UserKnownHostsFile $work/known_hosts
 Host gone
   HostName $host

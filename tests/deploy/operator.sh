@@ -167,11 +167,6 @@ key_make() { # LABEL
     key generate --type ec:P-256 --label "$1"
 }
 
-# Moves the leadership, so that a scenario does not depend on who won an election.
-lead() { # NODE
-    is_leader "$1" || { soon officer cluster transfer "$1" && soon is_leader "$1"; }
-}
-
 # The survivor has noticed that it has no majority.
 is_cut_off() { # NODE
     prints '"alone": true' node_status "$1"

@@ -27,7 +27,7 @@ check "--abort has gone back from each step before the first wipe" test "$thaws"
 run survives_kills reseal "${recovery[@]}" --yes
 check_resealed
 
-run lead alpha
+given_leader alpha
 run host_steal alpha
 check_refused "a stolen leader must be cut off first" 1 'cut it off' deploy reseal "${recovery[@]}" --stolen alpha --grace 1d --yes
 host_off alpha

@@ -14,7 +14,7 @@ set -u
 run quad_deploy
 run applications_start
 
-run lead alpha
+given_leader alpha
 run host_steal alpha
 run reseal_watch
 run survives_kills reseal "${recovery[@]}" --stolen alpha --grace 1d --yes
@@ -22,7 +22,7 @@ check_resealed
 
 run reseal_watch
 run killed_until has_new_backup reseal "${recovery[@]}" --yes
-run lead beta
+given_leader beta
 host_off gamma
 check_refused "without a node, the command goes on to the joins" 1 approval deploy reseal "${recovery[@]}" --yes
 run is_restored

@@ -31,7 +31,7 @@ describe alpha:east beta:north gamma:west
 run sed -i '/^approvals:/d' "$file"
 run cluster_deploy
 run key generate --type aes:256 --label doomed
-run lead gamma
+given_leader gamma
 run nodes_catch_up alpha gamma
 revision=$(node_revision gamma)
 

@@ -24,7 +24,7 @@ stops=$(node_stops "${nodes[@]}")
 
 # ---- one host is off
 
-run lead gamma
+given_leader gamma
 host_off delta
 run sed -i 's/^clients: \[/&{name: www2, partitions: [apps]}, /' "$file"
 check_refused "apply names a host that is off" 3 'note: .*delta' with_officers deploy apply

@@ -33,7 +33,7 @@ check "each node has saved its last key uses, also without a majority" ls "$work
 
 # ---- after a theft
 
-run lead alpha
+given_leader alpha
 run host_steal alpha
 host_off alpha
 run soon is_cut_off beta

@@ -16,7 +16,7 @@ run sed -i 's/^clients: \[/&{name: gone, partitions: [apps]}, /' "$file"
 run with_officers deploy apply
 run with_officers "$quadhsm" client revoke gone --yes "${login[@]}"
 
-run lead alpha
+given_leader alpha
 run host_steal gamma
 run reseal_watch
 check_refused "the removal waits for the officers" 1 approval "${theft[@]}"

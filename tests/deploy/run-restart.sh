@@ -60,9 +60,9 @@ check_refused "a host that is off is passed over" 3 '^done: omega' deploy restar
 check "no signature has failed" signer_is_content
 signer_stop
 
-run lead alpha
+given_leader alpha
 host_off beta
-run soon is_missed beta
+run node_await_missed beta
 stops=$(node_stops alpha omega)
 check_refused "an upgrade also passes over hosts" 3 'passed over beta, gate1' deploy upgrade
 check_refused "the last unlocked node is not restarted" 1 'no other node is unlocked' deploy restart alpha --yes

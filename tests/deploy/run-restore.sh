@@ -18,7 +18,7 @@ run "$quadhsm" backup create "$work/backups"
 run shop_prepare
 
 run host_wipe beta gate1
-run soon is_missed beta
+run node_await_missed beta
 check "a node and a gateway are replaced together" with_officers_once deploy replace beta gate1 --yes "${consent[@]}"
 check "the gateway has its user back" programs_work
 check "the cluster is whole" soon is_whole

@@ -11,10 +11,10 @@ run cluster_deploy
 run deploy apply
 run "$quadhsm" backup create "$work/all.qhbackup"
 
-run lead alpha
+given_leader alpha
 # shellcheck disable=SC2016 # for the host's shell
 run remote gamma 'kill -STOP "$(systemctl show --property=MainPID --value quadhsmd)"'
-run soon is_missed gamma
+run node_await_missed gamma
 run sed -i 's/^clients: \[/&{name: www2, partitions: [apps]}, /' "$file"
 check_refused "apply passes over a node that hangs" 3 'gamma: its node hangs' deploy apply
 check "and takes the other steps" test -s "$work/www2/client.crt"

@@ -49,7 +49,7 @@ EXTRA_PROGRAMS += tests/gateway/qh-https-load
 tests_gateway_qh_https_load_SOURCES = tests/gateway/https_load.c
 tests_gateway_qh_https_load_LDADD = libqh-base.la $(OPENSSL_LIBS) $(HTTP_PARSER_LIBS)
 dist_check_SCRIPTS += tests/bench/run-gateway.sh
-bench-gateway: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-https-load
+bench-gateway: all tests/gateway/qh-https-load
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-gateway.sh $(BENCH_GATEWAY_FLAGS)
 .PHONY: bench-gateway
@@ -59,7 +59,7 @@ EXTRA_PROGRAMS += tests/gateway/qh-xks-load
 tests_gateway_qh_xks_load_SOURCES = tests/gateway/xks_load.c
 tests_gateway_qh_xks_load_LDADD = libqh-base.la $(OPENSSL_LIBS) $(HTTP_PARSER_LIBS)
 dist_check_SCRIPTS += tests/bench/run-xks.sh
-bench-xks: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-xks-load tests/wan/qh-router tests/wan/stall.la
+bench-xks: all tests/gateway/qh-xks-load tests/wan/qh-router tests/wan/stall.la
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-xks.sh $(BENCH_XKS_FLAGS)
 .PHONY: bench-xks
@@ -75,7 +75,7 @@ EXTRA_PROGRAMS += tests/gateway/qh-kmip-load
 tests_gateway_qh_kmip_load_SOURCES = tests/gateway/kmip_load.c
 tests_gateway_qh_kmip_load_LDADD = libqh-base.la $(OPENSSL_LIBS)
 dist_check_SCRIPTS += tests/bench/run-kmip.sh
-bench-kmip: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-kmip-load
+bench-kmip: all tests/gateway/qh-kmip-load
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-kmip.sh $(BENCH_KMIP_FLAGS)
 .PHONY: kmip-cases bench-kmip

@@ -101,7 +101,7 @@ client_outlives() { # COMMAND...
     steady_start "$@" && first=$(client_node) || return 1
     for name in "$first" "$([ "$first" = alpha ] && echo beta || echo alpha)"; do
         node_kill "$name"
-        client_goes_on && node_restart "$name" && nodes_catch_up alpha beta || status=1
+        client_goes_on && node_restart "$name" || status=1
     done
     steady_stop && gateway_metric 'requests_total.*code="200"' && ! grep 'requests_total.*code="5' "$work/printed" &&
         return "$status"

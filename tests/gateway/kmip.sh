@@ -95,7 +95,7 @@ kmip_outlives() {
     kmip_goes_on && first=$(kmip_node_in_use kmip_goes_on) || return 1
     for name in "$first" "$([ "$first" = alpha ] && echo beta || echo alpha)"; do
         node_kill "$name"
-        kmip_goes_on && node_restart "$name" && nodes_catch_up alpha beta || return 1
+        kmip_goes_on && node_restart "$name" || return 1
     done
     touch "$work/enough"
     process_wait steady

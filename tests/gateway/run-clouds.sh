@@ -30,7 +30,7 @@ clouds_go_on() {
 }
 
 secret_is_stored() { # ACCESS-KEY FILE...
-    grep -rqaF -- "$(cut -d: -f2 "$1.access")" "${@:2}"
+    files_have "\Q$(cut -d: -f2 "$1.access")" "${@:2}"
 }
 
 reads() {
@@ -151,7 +151,6 @@ check "both clouds are served" process_soon steady rounds_exceed 5
 node_kill alpha
 check "while alpha is dead" clouds_go_on
 run node_restart alpha
-run nodes_catch_up alpha beta
 node_kill beta
 check "and while beta is dead" clouds_go_on
 touch enough

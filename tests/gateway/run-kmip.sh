@@ -129,8 +129,7 @@ check "a gateway loads a new certificate" soon serves_certificate west
 check "and stops cleanly" process_stop west INT
 process_start steady "$(type -p python3)" "$top_srcdir/tests/gateway/kmip_clients.py" "$work/shop-east.conf"
 check "PyKMIP and libmongocrypt go on while the node in use is killed, and then the other" kmip_outlives
-node_kill beta
-node_kill omega
+node_kill beta omega
 check "a key is found and fetched without a majority" step fetch shop-east turning
 check_refused "but Locate does not say what is not there" 1 'generalfailure.*no majority' step absent nothing
 check "a request that has begun is answered after SIGTERM" step stop "${process_pid[east]}"

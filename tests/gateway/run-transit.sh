@@ -146,7 +146,6 @@ node_kill alpha
 check "while alpha is dead" hvac_goes_on
 check "a rotation is refused without a majority" gateway_answers '50[34]' errors shop POST transit/keys/ed25519/rotate
 run node_restart alpha
-run nodes_catch_up alpha beta
 node_kill beta
 check "and while beta is dead" hvac_goes_on
 touch "$work/enough"

@@ -60,8 +60,7 @@ check "each key has its id and its attributes" lists_the_same
 
 # ---- the backup of the release
 
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 check "the release's backup is resealed twice" reseal_twice released.qhbackup "$recovery_secret" twice.qhbackup
 check_refused "the release refuses the result" 1 "newer version" "$released/quadhsm" backup verify twice.qhbackup
 check "this build restores it" node_restore alpha twice.qhbackup

@@ -47,7 +47,6 @@ check "the command keeps the session token" grep -q '^qhs_' .vault-token
 check "which names the user" prints '^display_name +app$' client_does 'token lookup'
 
 check "the command logs in and works while the node in use is killed" client_outlives round
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 check "without a node the gateway is sealed" soon fails_with 2 '^Sealed +true' vault status
 client_finish

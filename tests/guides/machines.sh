@@ -58,7 +58,7 @@ machine_start() { # NAME
 node_start() { # NAME
     [ -d "$(machine_root "$1")" ] || { machine_make "$1" "$net.${node_number[$1]}" && machine_configure "$1"; } || return
     if process_runs "$1"; then on_machine "$1" systemctl start quadhsmd; else machine_start "$1"; fi &&
-        process_soon "$1" node_status "$1"
+        node_await_answer "$1"
 }
 
 # The machine breaks, and a new one will get its name and address.

@@ -63,8 +63,7 @@ begins_without_nodes() {
     # A worker that may read the client's files does so with its first handshake.
     chgrp -R www-data /etc/quadhsm && chmod -R g+rX /etc/quadhsm
     sed -i 's/^timeout_ms:.*/timeout_ms: 500/' /etc/quadhsm/client.yaml
-    node_kill alpha
-    node_kill beta
+    node_kill alpha beta
     fails_with 1 'alert internal error' shake_hands 8 "${targets[@]}" || return 1
     node_start alpha
     node_restart beta

@@ -43,6 +43,7 @@ INTEGRATION = \
 	tests/integration/run-reasons.sh \
 	tests/integration/run-reserve.sh \
 	tests/integration/run-room.sh \
+	tests/integration/run-scenario-library.sh \
 	tests/integration/run-single.sh \
 	tests/integration/run-restored-copy.sh \
 	tests/integration/run-stale.sh \

@@ -31,11 +31,10 @@ node_config r1 west replica
 node_config r2 west replica
 run cluster_make alpha r1 r2
 run nodes_catch_up alpha r1 r2
-node_kill r1
-node_kill r2
+node_kill r1 r2
 
 run node_join beta
-run wait_for 30 node_is_ready beta
+run node_await_ready beta
 run officer node remove r2 --yes
 run at beta officer node remove alpha --yes
 run ends_as_removed alpha

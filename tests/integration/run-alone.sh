@@ -39,8 +39,7 @@ is_alone() { # NAME
 }
 
 die() {
-    node_kill alpha
-    node_kill beta
+    node_kill alpha beta
 }
 
 run cluster_pair

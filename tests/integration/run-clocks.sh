@@ -74,8 +74,7 @@ run wait_for 30 has_snapshot beta
 run "$quadhsm" role passwd --partition apps --role cu --pin-file "$pins/cu" --new-pin-file "$pins/co"
 cp "$pins/co" "$pins/cu"
 check "an application logs in with a new PIN" app_start
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 rm "$work"/beta/certain[12] # as in a directory of the first release: beta starts with its snapshot
 run node_start beta
 check "a node that does not know the PIN says that it may be behind" soon app_was_told "beta: .* may not know the login yet"

@@ -33,7 +33,7 @@ begin() {
     run node_start alpha
     step node init --cluster test --admin admin --out "$work/admin" "${at_alpha[@]}" "${so[@]}"
     echo "timeout_ms: 60000" >>"$work/admin/client.yaml"
-    run soon node_is_ready alpha
+    run node_await_ready alpha
     step node status "${at_alpha[@]}"
     step node rekey "${at_alpha[@]}"
     step backup key --out "$here/recovery" "${so[@]}"
@@ -195,8 +195,7 @@ story() { # NAME PROGRAMS
     approvals
     disasters # restores a backup from before the approvals
     step zeroize cluster --confirm test "${so[@]}"
-    node_kill alpha
-    node_kill beta
+    node_kill alpha beta
     rm -rf "${work:?}"/{alpha,beta,admin} "$work"/{alpha,beta}.key*
 }
 

@@ -59,9 +59,7 @@ check "the cluster stays healthy" soon status_says 'healthy: 3 of 3'
 # ---- the peers start while both run
 run copy beta
 cp -a "$work/beta2" "$work/beta.old"
-for node in alpha omega rho; do
-    node_kill $node
-done
+node_kill alpha omega rho
 sed -i "s|^  listen: .*:\(760.\)|&\n  advertise: $net.${node_number[beta]}:\1|" "$work/beta2.yaml"
 run node_start beta2
 for node in alpha omega rho; do

@@ -59,7 +59,7 @@ check "such a version of an RSA key decrypts" overtaken letters encrypt decrypt
 # --- a replica misses changes, and is then alone
 node_config rho west replica
 run node_join rho
-run soon node_is_ready rho
+run node_await_ready rho
 run soon client_knows rho
 run nodes_catch_up alpha rho
 run node_stop rho

@@ -360,5 +360,5 @@ check_refused "once" 4 "wrong PIN" "$quadhsm" partition init mine --yes --pin-fi
 check "no passphrase and no key was printed" not grep -qF -e 'correct horse' -e "$pin" -e PRIVATE "$work/all.out"
 openssl pkey -in "$in/ed25519.pem" -outform DER | tail -c 32 >"$in/ed25519.bytes"
 check_refused "no imported key is in clear on the node's disk" 1 none \
-    "$bin/tests/integration/qh-grep-memory" "$in/ed25519.bytes" --dir "$work/alpha"
+    files_search "$work/alpha" -- "$bin/tests/integration/qh-grep-memory" "$in/ed25519.bytes" --dir
 finish

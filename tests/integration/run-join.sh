@@ -48,8 +48,7 @@ join_losing_keys() { # NAME
     node_freeze beta
     join_begin "$1"
     soon is_asked 12 && rm -r "$work/keys"
-    node_thaw alpha
-    node_thaw beta
+    node_thaw alpha beta
     process_wait joining
     set -- $?
     cat "$work/joining.log"
@@ -114,7 +113,7 @@ join_begin gamma
 run soon test -e "$work/gamma/identity"
 node_kill gamma
 process_wait joining
-for node in alpha beta; do node_thaw "$node"; done
+node_thaw alpha beta
 run soon officer partition create apps
 check "the daemon starts again" node_start_at gamma +10m
 check "the same token works, and the clock is named" prints "clock is (59|60). s ahead" join gamma

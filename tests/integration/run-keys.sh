@@ -41,9 +41,7 @@ check "$count keys are made" run_keys apps --count "$count"
 check "each of them is found by label and by id" run_keys apps --find "$count"
 check "finding among many costs what it did among few" compare_finds
 check "the module finds, lists and reads them, and sees what another client changes" list_many
-for node in alpha beta; do
-    node_kill "$node"
-done
+node_kill alpha beta
 from=$(date +%s%N)
 node_start alpha
 node_start beta

@@ -34,9 +34,7 @@ run node_start omega
 check "until its vote helps to make a majority" soon node_is_ready gamma
 
 # ---- a recovery
-for node in alpha gamma omega; do
-    node_kill $node
-done
+node_kill alpha gamma omega
 run "$quadhsm" cluster recover --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" --yes
 run node_restart alpha
 for node in gamma omega; do

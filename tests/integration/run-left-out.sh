@@ -62,11 +62,8 @@ for node in alpha beta omega; do
 done
 rm -r "$work/admin"
 run cluster_pair --witness
-run nodes_catch_up alpha beta
 run soon client_knows beta
-for node in alpha beta omega; do
-    node_kill "$node"
-done
+node_kill alpha beta omega
 run recover alpha
 run node_restart alpha
 run soon officer node remove beta --yes
@@ -85,7 +82,6 @@ for node in alpha beta omega; do
 done
 rm -r "$work/admin"
 run cluster_pair
-run nodes_catch_up alpha beta
 run soon client_knows beta
 run node_stop alpha
 run node_stop beta

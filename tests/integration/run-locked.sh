@@ -11,9 +11,7 @@ unlock() { node_control unlock "$1" --passphrase-file "$work/passphrase" && wait
 all_stop() {
     local node
 
-    for node in alpha beta omega; do
-        node_kill "$node"
-    done
+    node_kill alpha beta omega
 }
 all_start() {
     node_start omega && node_start beta && node_start alpha &&

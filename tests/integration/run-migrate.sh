@@ -144,7 +144,7 @@ fill_from() {
 run partition_make to
 node_config beta east hsm
 run node_init beta elsewhere
-run wait_for 20 node_is_ready beta
+run node_await_ready beta
 export QUADHSM_CONFIG=$work/elsewhere/client.yaml
 run partition_make from
 check "another cluster has a key of each type" fill_from

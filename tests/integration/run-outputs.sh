@@ -27,7 +27,7 @@ process_start relay python3 "$here/lose-answer.py" "$work/relay.sock" "$(socket 
 run process_soon relay grep -q listening "$work/relay.log"
 check_refused "the answer to node init is lost" 1 "run the same command again" \
     q "$init" --control "$work/relay.sock" --out "$work/admin"
-run soon node_is_ready alpha
+run node_await_ready alpha
 check "the same command then finishes the folder" q "$init" --control "$(socket alpha)" --out "$work/admin"
 check "which has the four files and no other" test "$(cd "$work/admin" && echo *)" = "ca.crt client.crt client.key client.yaml"
 check_refused "a third run is refused" 1 "belongs to a cluster" q "$init" --control "$(socket alpha)" --out "$work/admin"
@@ -191,7 +191,7 @@ END
 # ---- the secrets of another cluster
 
 run q "node init --cluster other --admin admin $so" --control "$(socket fresh)" --out "$work/other-admin"
-run soon node_is_ready fresh
+run node_await_ready fresh
 for line in "backup key" "cluster unlock-shares --need 2 --of 3"; do
     check_refused "${line%% --*} --again takes no secret of another cluster" 1 "made for another cluster" \
         q "$line $so --again" --config "$work/other-admin/client.yaml" --out "$work/${line%% *}.first.next"

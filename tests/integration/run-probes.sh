@@ -65,8 +65,7 @@ printf 'endpoints: [%s.%s:7600]\nca: ca.crt\ncertificate: client.crt\nkey: clien
 check "a client that knows only that node finds the others" officer node undrain beta --config "$work/admin/beta.yaml"
 check "until that is undone" soon is_ready beta
 
-node_kill beta
-node_kill omega
+node_kill beta omega
 run soon prints '"alone": true' node_status alpha
 check "no vote counts without a majority" soon answers alpha 'readyz?strict' noprogress 503
 check "but the node stays ready" soon is_ready alpha

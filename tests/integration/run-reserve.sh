@@ -67,7 +67,7 @@ check "the trail says that uses are missing" prints uses_gap officer audit list 
 
 node_config beta east hsm
 run node_join beta
-run wait_for 20 node_is_ready beta
+run node_await_ready beta
 run soon officer node drain beta
 leave $((reserve_kib - 64))
 check "alpha cannot record again" soon stops_alpha

@@ -122,7 +122,7 @@ check "and makes changes" soon key generate --type aes:256 --label unlogged
 check "and stops" node_stop alpha
 exec {unread}<&-
 run node_start alpha
-run soon node_is_ready alpha
+run node_await_ready alpha
 
 # --- status and stop
 check "cluster status is shown" "$quadhsm" cluster status

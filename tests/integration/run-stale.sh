@@ -149,8 +149,7 @@ node_kill omega
 # --- a restart within the limit
 run policy free --max-staleness 1h
 run nodes_catch_up alpha beta
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 run node_restart beta
 check "a node that restarts alone within the limit serves the partition" sign free
 check "but not the one with the short limit, when its time is over" wait_for 20 refuses apps

@@ -39,8 +39,7 @@ check "a key" key generate --type ec:P-256 --label ec
 
 # --- a power failure, and nobody there
 run nodes_catch_up alpha beta
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 node_start alpha
 node_start beta
 check "after a restart of both, one leads" wait_for 20 one_leads
@@ -55,9 +54,7 @@ check "a node with a key file joins" node_join gamma
 check "a witness joins" node_join omega
 for node in alpha beta gamma omega; do
     check "the TLS key of $node is sealed" tls_key_is_sealed "$node"
-    node_freeze "$node" # It may still store what the join has changed, and the search fails if a temporary file vanishes.
     check "and nowhere in its directory" not has_private_key "$work/$node"
-    node_thaw "$node"
 done
 check "the search finds a private key where there is one" has_private_key "$work/admin"
 for file in alpha.tls-key gamma.key omega.tls-key; do

@@ -200,7 +200,6 @@ check "they write the newer format" wait_for 30 prints "format $(format_current)
 for node in $nodes; do
     check "the TLS key of $node is sealed" wait_for 30 tls_key_is_sealed "$node"
     check "$node has got the pins of all nodes" soon node_has_pins "$node" alpha beta omega
-    node_stop "$node" # The search fails if a temporary file vanishes under it.
     check "no file of its directory has the key in clear" not has_private_key "$work/$node"
     check "$node opens it" move "$node" "$current"
 done

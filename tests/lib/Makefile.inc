@@ -18,6 +18,13 @@ check_PROGRAMS += tests/lib/make-certs
 tests_lib_make_certs_SOURCES = tests/lib/make-certs.c
 tests_lib_make_certs_LDADD = libqh-test.la $(OPENSSL_LIBS)
 
+# cluster.sh needs this wherever it needs the daemon, so `make` builds it too.
+if NODE
+noinst_PROGRAMS = tests/lib/qh-await
+tests_lib_qh_await_SOURCES = tests/lib/await.c
+tests_lib_qh_await_LDADD = $(COMMAND_LIBS)
+endif
+
 # A module for LD_PRELOAD, also in processes that have no sanitizer.
 check_LTLIBRARIES += tests/lib/quickhash.la
 tests_lib_quickhash_la_SOURCES = tests/lib/quickhash.c
@@ -38,4 +45,4 @@ tests_lib_loaded_dice_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 EXTRA_DIST += tests/lib/clock.sh tests/lib/doctor.sh tests/lib/sftp.sh tests/lib/guide.awk tests/lib/guide.sh
 EXTRA_DIST += tests/lib/guide-keys.sh tests/lib/guide_keys.py
 EXTRA_DIST += tests/lib/launch.sh tests/lib/own-hosts.sh tests/lib/production.sh tests/lib/scenario.sh
-EXTRA_DIST += tests/lib/standin.c tests/lib/standin.sh tests/lib/unit.sh
+EXTRA_DIST += tests/lib/small-tree.sh tests/lib/standin.c tests/lib/standin.sh tests/lib/unit.sh

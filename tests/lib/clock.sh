@@ -15,5 +15,5 @@ clock() { # +DAYSd | -HOURSh
 node_start_at() { # NAME OFFSET
     process_start "$1" env -u FAKETIME_TIMESTAMP_FILE FAKETIME="$2" FAKETIME_DONT_FAKE_MONOTONIC=1 \
         FAKETIME_FORCE_MONOTONIC_FIX=0 LD_PRELOAD="$clock_library" "$bin/quadhsmd" --config "$work/$1.yaml"
-    process_soon "$1" node_status "$1"
+    node_await_answer "$1"
 }

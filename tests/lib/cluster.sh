@@ -90,7 +90,7 @@ node_status() { # NAME
 }
 
 node_is() { # NAME uninitialized|locked|ready|stopping|stale|starting
-    node_status "$1" | grep -q "\"state\": *\"$2\""
+    [[ $(node_status "$1") == *"\"state\": \"$2\""* ]]
 }
 
 node_is_ready() { # NAME
@@ -98,7 +98,7 @@ node_is_ready() { # NAME
 }
 
 node_leads() { # NAME
-    node_status "$1" | grep -q '"leading": *true'
+    [[ $(node_status "$1") == *'"leading": true'* ]]
 }
 
 node_revision() { # NAME
@@ -109,48 +109,136 @@ node_has() { # NAME REVISION
     [ "$(node_revision "$1")" -ge "$2" ]
 }
 
-# Waits until each of these nodes has all changes that one of them has now. Each command is a new client and may read from
-# any node, and a node that was away is ready until it learns that it is far behind.
-nodes_catch_up() { # NAME...
-    local name revision newest=0
+# ---- waiting for nodes
+
+# await.c has the conditions. SECONDS is as for wait_for, and the end of the process NAME also ends the waiting.
+await() { # NAME SECONDS CONDITION ARGUMENT...
+    local pid=0
+
+    [ -z "$1" ] || pid=${process_pid[$1]:-0}
+    "$top_builddir/tests/lib/qh-await" $((busy_factor * $2)) "$pid" "${@:3}" </dev/null && return
+    [ ! -f "$work/$1.log" ] || { printf 'the log of %s:\n' "$1" && tail -n 20 "$work/$1.log"; }
+    return 1
+}
+
+sockets() { # NAME...
+    local name
 
     for name in "$@"; do
-        revision=$(node_revision "$name")
-        [ -n "$revision" ] || return 1
-        [ "$revision" -le "$newest" ] || newest=$revision
-    done
-    for name in "$@"; do
-        soon node_has "$name" "$newest" || return 1
+        socket "$name" && echo
     done
 }
+
+# The sockets of the other nodes that run and are not frozen. A program that is no node gets a path at which nobody listens.
+sockets_beside() { # NAME
+    local name
+
+    for name in "${!process_pid[@]}"; do
+        [ "$name" = "$1" ] || ! process_runs "$name" || pid_is_stopped "${process_pid[$name]}" || sockets "$name"
+    done
+}
+
+node_await_answer() { # NAME
+    await "$1" "$soon_seconds" answer "$(socket "$1")"
+}
+
+node_await_ready() { # NAME
+    await "$1" 30 ready "$(socket "$1")"
+}
+
+# A node calls itself ready before it has heard of the leader, and has the leader's entries before the leader knows. This waits
+# until the leader counts on the node, and until it and the other sound nodes have the leader's changes. Without a majority
+# of running nodes, it returns at once.
+node_settle() { # NAME
+    local -a paths
+
+    mapfile -t paths <<<"$(sockets "$1" && sockets_beside "$1")"
+    await "$1" 30 settled "${paths[@]}"
+}
+
+# Waits until no running node is connected to this one. It does not wait for an election, which callers must get through.
+node_await_missed() { # NAME
+    local paths
+
+    paths=$(sockets_beside "$1")
+    [ -n "$paths" ] || return 0
+    mapfile -t paths <<<"$paths"
+    await "" "$soon_seconds" missed "$1" "${paths[@]}"
+}
+
+# Waits until each of these nodes has all changes that one of them has now. Each command is a new client, and may read from
+# any node.
+nodes_catch_up() { # NAME...
+    local -a paths
+
+    mapfile -t paths <<<"$(sockets "$@")"
+    await "" "$soon_seconds" caught-up "${paths[@]}"
+}
+
+# ---- starting, stopping and disturbing nodes
 
 # Returns when the node answers at its control socket, which may be before it is ready.
 node_start() { # NAME
     process_start "$1" "${node_daemon[$1]:-$bin/quadhsmd}" --config "$work/$1.yaml"
-    process_soon "$1" node_status "$1"
+    node_await_answer "$1"
 }
 
-node_stop() { # NAME [SIGNAL]
-    process_stop "$@"
+# Starts a member that the others cannot reach, or will refuse, and waits only until it is ready.
+node_restart_apart() { # NAME
+    node_start "$1" && node_await_ready "$1"
 }
 
-node_kill() { # NAME
-    process_stop "$1" KILL
-    true
-}
-
-# Starts a node that is a member and waits until it is ready.
+# Starts a member, and waits until it is ready and has settled.
 node_restart() { # NAME
-    node_start "$1" && wait_for 30 node_is_ready "$1"
+    node_restart_apart "$1" && node_settle "$1"
 }
 
-# A frozen node is like a machine that hangs: its connections stay, and nobody answers.
+# Returns the exit status of the node, when the others miss it.
+node_stop() { # NAME [SIGNAL]
+    local status
+
+    [ -n "${process_pid[$1]:-}" ] || return 0
+    process_stop "$@"
+    status=$?
+    node_await_missed "$1" || fail_later "the other nodes do not miss $1"
+    return "$status"
+}
+
+# The nodes die at the same moment.
+node_kill() { # NAME...
+    local name
+    local -a killed=()
+
+    for name in "$@"; do
+        [ -z "${process_pid[$name]:-}" ] || killed+=("$name")
+        process_stop "$name" KILL
+    done
+    for name in "${killed[@]}"; do
+        node_await_missed "$name" || fail_later "the other nodes do not miss $name"
+    done
+}
+
+# A frozen node is like a machine that hangs: its connections stay, and nobody answers. This returns at once, because the
+# seconds in which nobody has noticed are what most scenarios test. node_await_missed waits for their end.
 node_freeze() { # NAME
     process_signal "$1" STOP
 }
 
-node_thaw() { # NAME
-    process_signal "$1" CONT
+node_thaw() { # NAME...
+    local name
+
+    for name in "$@"; do
+        process_signal "$name" CONT || return 1
+    done
+    for name in "$@"; do
+        node_settle "$name" || { fail_later "$name has not settled after its thaw" && return 1; }
+    done
+}
+
+# Chance decides who wins an election, and a pause of the machine can cause one at any time.
+given_leader() { # NAME
+    given node_leads "$1" -- officer cluster transfer "$1"
+    run node_settle "$1"
 }
 
 # Makes a cluster of one node, and the security officer's client in FOLDER.
@@ -186,19 +274,20 @@ node_has_pins() { # NODE PEER...
 
 # As PEM, or as DER: the bytes are those between the version of an ECPrivateKey and its secret number.
 has_private_key() { # FOLDER
-    grep -rlaP 'PRIVATE KEY|\x02\x01\x01\x04\x20' "$1"
+    files_have 'PRIVATE KEY|\x02\x01\x01\x04\x20' "$1"
 }
 
 # ---- clusters
 
-# Makes a cluster of nodes that have a configuration and waits until each is ready.
+# Makes a cluster of nodes that have a configuration and waits until it has settled.
 cluster_make() { # NAME...
     local name
 
-    node_init "$1" && wait_for 20 node_is_ready "$1" || return 1
+    node_init "$1" && node_await_ready "$1" || return 1
     for name in "${@:2}"; do
-        node_join "$name" && wait_for 20 node_is_ready "$name" || return 1
+        node_join "$name" && node_await_ready "$name" || return 1
     done
+    node_settle "${*: -1}"
 }
 
 cluster_single() {
@@ -231,9 +320,8 @@ pair_roll() { # [SECONDS]
 
 # Kills both nodes of a pair, so that for a while there is none, and starts them again.
 pair_restart() {
-    node_kill alpha
-    node_kill beta
-    node_start alpha && node_restart beta && wait_for 30 node_is_ready alpha
+    node_kill alpha beta
+    node_start alpha && node_restart beta && node_await_ready alpha
 }
 
 # ---- partitions, clients and keys

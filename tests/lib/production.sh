@@ -193,7 +193,7 @@ node_unlock_configure() { # NAME member|passphrase|file
 # is "starting" for the first ten seconds.
 node_unlock() { # NAME
     node_control unlock "$1" --share "$unlock_shares/share-1.txt" --share "$unlock_shares/share-3.txt" &&
-        wait_for 30 node_is_ready "$1"
+        node_await_ready "$1"
 }
 
 # Shares unlock the first of these nodes, and the others get the key from it.
@@ -202,17 +202,16 @@ cluster_unlock() { # NAME...
 
     node_unlock "$1" || return 1
     for name in "${@:2}"; do
-        wait_for 30 node_is_ready "$name" || return 1
+        node_await_ready "$name" || return 1
     done
+    node_settle "$1"
 }
 
 # All these nodes lose their power at once and start again.
 power_cut() { # NAME...
     local name
 
-    for name in "$@"; do
-        node_kill "$name"
-    done
+    node_kill "$@"
     for name in "$@"; do
         node_start "$name" || return 1
     done
@@ -269,7 +268,7 @@ production_shares() { # NAME...
     for name in "$@"; do
         node_control rekey "$name" --method member && node_stop "$name" && node_unlock_configure "$name" member &&
             node_start "$name" || return 1
-        if [ $# -eq 1 ]; then node_unlock "$name"; else wait_for 30 node_is_ready "$name"; fi || return 1
+        if [ $# -eq 1 ]; then node_unlock "$name"; else node_await_ready "$name"; fi || return 1
         rm "$(node_key_file "$name")"
     done
 }
@@ -290,7 +289,7 @@ node_init() { # NAME [FOLDER]
     fi
     acting_officer=''
     node_start "$1" && node_control init "$1" --cluster test --admin admin --out "$work/${2:-admin}" \
-        --password-file "$so_password" "${options[@]}" && wait_for 20 node_is_ready "$1" || return 1
+        --password-file "$so_password" "${options[@]}" && node_await_ready "$1" || return 1
     ! production_has officers || production_officers || return 1
     ! production_has recovery || production_recovery || return 1
     ! production_has shares || production_shares "${members[@]}" || return 1

@@ -5,18 +5,21 @@
 #   check "a key is made" COMMAND...   counts, and the scenario goes on
 #   run COMMAND...                     a step that the rest needs: if it fails, the scenario ends
 #   soon COMMAND...                    waits until the command succeeds
+#   given CONDITION... -- STEP...      makes a state that the next checks need, and leaves nothing to chance
+#   files_have PATTERN PATH...         searches files that running programs may be changing
 #   process_start NAME COMMAND...      a program in the background
 #   at_end FUNCTION                    tidies up what the functions here do not know of
 #   finish                             ends the scenario with "N passed, N failed"
 #
-# With QH_KEEP=1 the directory stays. Reads top_builddir.
+# The directory stays if the scenario fails, and moves to $QH_FAILURE_FOLDER if there is one. With QH_KEEP=1 it always stays
+# where it is. Reads top_builddir.
 # shellcheck shell=bash disable=SC2034
 
 export LC_ALL=C
 unset CDPATH # with it, cd prints the folder
 # The client's log runs, but its lines stay out of this machine's syslog.
 export QUADHSM_LOG=${QUADHSM_LOG:-syslog=/dev/null}
-# Scenarios start Python in their waiting loops, and the wrapper of a version manager takes longer than Python itself.
+# Debian's Python has the packages that scenarios use. scripts/test also puts it first in the PATH.
 [ ! -x /usr/bin/python3 ] || hash -p /usr/bin/python3 python3
 top_srcdir=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 top_builddir=$(cd "${top_builddir:-.}" && pwd)
@@ -42,7 +45,17 @@ at_end() { # FUNCTION
     at_end_functions=("$1" "${at_end_functions[@]}")
 }
 
-scenario_end() {
+# The output of the scenario names the place.
+work_keep() {
+    local kept=$work
+
+    if [ -n "${QH_FAILURE_FOLDER:-}" ] && mkdir -p "$QH_FAILURE_FOLDER" 2>/dev/null && mv "$work" "$QH_FAILURE_FOLDER"; then
+        kept=$QH_FAILURE_FOLDER/${work##*/}
+    fi
+    printf 'the files of this scenario are kept: %s\n' "$kept"
+}
+
+scenario_end() { # EXIT-STATUS
     local name log
 
     # Bash also runs the trap in a command of a pipe that has an unset variable.
@@ -61,9 +74,10 @@ scenario_end() {
             tail -n 40 "$log" | sed '$a\' # with a line end
         done
     fi
-    [ -n "${QH_KEEP:-}" ] || rm -rf "$work"
+    [ -z "${QH_KEEP:-}" ] || return 0
+    if [[ $failed -eq 0 && ($1 -eq 0 || $1 -eq 77) ]]; then rm -rf "$work"; else work_keep; fi
 }
-trap scenario_end EXIT
+trap 'scenario_end $?' EXIT
 # timeout signals the scenario and then its group. The second signal must not cut the tidying short.
 trap 'trap "" HUP INT TERM; exit 1' HUP INT TERM
 
@@ -113,7 +127,7 @@ finish() {
         fail_later "an error of the shell has broken off: $command"
     done
     count_uncounted
-    scenario_end
+    scenario_end 0
     printf '%s passed, %s failed\n' "$passed" "$failed"
     [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
     exit
@@ -321,15 +335,18 @@ certificate_end() { # FILE
 
 # ---- waiting
 
+soon_seconds=20
+busy_factor=4 # busy machines are slower
+
 # Waits until the command succeeds, and prints its last output if it never does. SECONDS is what a
-# quiet machine needs at the most. The real bound is four times that, because busy machines are slower.
+# quiet machine needs at the most. The real bound is $busy_factor times that.
 wait_for() { # SECONDS COMMAND...
     wait_while_runs "" "$@"
 }
 
 # The same, but the end of a process also ends the waiting, unless its name is empty.
 wait_while_runs() { # NAME SECONDS COMMAND...
-    local name=$1 end=$((SECONDS + 4 * $2)) tries=0 pause=0.05
+    local name=$1 end=$((SECONDS + busy_factor * $2)) tries=0 pause=0.05
 
     shift 2
     until attempt "$@" >"$work/wait.out" 2>&1 </dev/null; do
@@ -349,7 +366,26 @@ wait_while_runs() { # NAME SECONDS COMMAND...
 }
 
 soon() { # COMMAND...
-    wait_for 20 "$@"
+    wait_for "$soon_seconds" "$@"
+}
+
+# A precondition that holds only by luck fails now and then, and blames the check that follows. This takes the step until the
+# condition holds. The step may fail, because only the condition counts. The scenario ends if it never holds.
+given() { # CONDITION... -- STEP...
+    local -a condition=()
+
+    while [[ $# -gt 0 && $1 != -- ]]; do
+        condition+=("$1")
+        shift
+    done
+    [[ ${#condition[@]} -gt 0 && $# -gt 1 ]] || give_up "write \"given CONDITION... -- STEP...\""
+    run soon holds_or_after "${#condition[@]}" "${condition[@]}" "${@:2}"
+}
+
+holds_or_after() { # WORD-COUNT CONDITION... STEP...
+    "${@:2:$1}" && return
+    "${@:$1+2}"
+    "${@:2:$1}"
 }
 
 # ---- processes
@@ -366,9 +402,19 @@ process_start() { # NAME PROGRAM [ARGUMENT...]
 # waits for a disk (D) stops before it runs again.
 process_signal() { # NAME SIGNAL
     kill -s "$2" "${process_pid[$1]}" || return 1
-    while [ "$2" = STOP ] && grep -Eqs '^State:\s+[RS]' "/proc/${process_pid[$1]}"/task/*/status; do
+    [ "$2" != STOP ] || pid_await_leaving "${process_pid[$1]}" RS
+}
+
+pid_await_leaving() { # PID STATES: for all its threads
+    while grep -Eqs "^State:\s+[$2]" "/proc/$1"/task/*/status; do
         sleep 0.01
     done
+}
+
+pid_is_stopped() { # PID
+    local line
+
+    read -r line 2>/dev/null <"/proc/$1/stat" && [[ ${line##*) } == T* ]]
 }
 
 process_runs() { # NAME
@@ -383,9 +429,15 @@ process_wait() { # NAME
     wait "$pid" 2>/dev/null
 }
 
+pid_is_child() { # PID PARENT
+    local line
+
+    read -r line 2>/dev/null <"/proc/$1/stat" && [[ ${line##*) } == ?" $2 "* ]]
+}
+
 # If a process ended long ago, another one may have its id. So a signal goes only to a child of PARENT.
 child_signal() { # SIGNAL PID [PARENT]
-    ! grep -qs "^PPid:\s*${3:-$scenario_pid}\$" "/proc/$2/status" || kill -s "$1" "$2" 2>/dev/null
+    ! pid_is_child "$2" "${3:-$scenario_pid}" || kill -s "$1" "$2" 2>/dev/null
 }
 
 # Ends a process, frozen ones too, and returns its exit status. Without such a process this does
@@ -411,12 +463,61 @@ process_result() { # NAME [SIGNAL]
 
 # Waits until the command succeeds, but no longer than the process runs.
 process_soon() { # NAME COMMAND...
-    wait_while_runs "$1" 20 "${@:2}" || {
+    wait_while_runs "$1" "$soon_seconds" "${@:2}" || {
         printf 'the log of %s:\n' "$1"
         tail -n 20 "$work/$1.log"
         return 1
     }
 }
+
+# ---- the files of running programs
+
+# Stops a process and its descendants, and adds to $held those that were running.
+pid_hold() { # PID
+    local child
+
+    if ! pid_is_stopped "$1" && kill -s STOP "$1" 2>/dev/null; then
+        held+=("$1")
+        pid_await_leaving "$1" RSD
+    fi
+    for child in $(cat "/proc/$1"/task/*/children 2>/dev/null); do
+        pid_hold "$child"
+    done
+}
+
+# A running node renames and removes files, so a search or a copy of its directory would fail by chance, or miss a file.
+# This copies while all programs of process_start are stopped.
+files_copy() { # PATH... FOLDER
+    local name status=0
+    local -a held=()
+
+    for name in "${!process_pid[@]}"; do
+        ! pid_is_child "${process_pid[$name]}" "${process_parent[$name]}" || pid_hold "${process_pid[$name]}"
+    done
+    cp -aH "$@" || status=2
+    [ "${#held[@]}" -eq 0 ] || kill -s CONT "${held[@]}" 2>/dev/null
+    return "$status"
+}
+
+# Runs the command once, with a folder that has such a copy as its last argument. The status is 2 if there is no copy.
+files_search() { # PATH... -- COMMAND...
+    local copy=$work/searched
+    local -a paths=()
+
+    while [[ $# -gt 0 && $1 != -- ]]; do
+        paths+=("$1")
+        shift
+    done
+    [ $# -gt 1 ] && rm -rf "$copy" && mkdir "$copy" && files_copy --backup=numbered "${paths[@]}" "$copy" || return 2
+    "${@:2}" "$copy"
+}
+
+# Prints the files that have the pattern, a Perl expression. With "\Q" at its start, it is plain text.
+files_have() { # PATTERN PATH...
+    files_search "${@:2}" -- grep -rlaP -e "$1"
+}
+
+# ---- ports
 
 listens() { # HOST PORT
     (exec 3<>"/dev/tcp/$1/$2") 2>/dev/null

@@ -81,7 +81,7 @@ machines_end() {
 at_end machines_end
 
 socket() { # NAME
-    printf '/proc/%s/root/run/quadhsm/control.sock' "${machine_leader[$1]}"
+    printf '/proc/%s/root/run/quadhsm/control.sock' "${machine_leader[$1]:-none}"
 }
 
 node_key_file() { # NAME
@@ -94,18 +94,22 @@ node_start() { # NAME
         on_machine "$1" systemctl start quadhsmd
     else
         machine_boot "$1"
-    fi && process_soon "$1" node_status "$1"
+    fi && node_await_answer "$1"
 }
 
 node_stop() { # NAME
-    on_machine "$1" systemctl stop quadhsmd
+    on_machine "$1" systemctl stop quadhsmd && node_await_missed "$1"
 }
 
 # The first process of a machine is gone when all others are.
-node_kill() { # NAME
-    process_runs "$1" || return 0
-    process_stop "$1" KILL
-    soon not test -e "/proc/${machine_leader[$1]}/root"
+node_kill() { # NAME...
+    local name
+
+    for name in "$@"; do
+        process_runs "$name" || continue
+        process_stop "$name" KILL
+        soon not test -e "/proc/${machine_leader[$name]}/root" && node_await_missed "$name" || return 1
+    done
 }
 
 run machine_install trial

@@ -183,12 +183,7 @@ node_port_section() { # NAME peer|client PORT
 node_start() { # NAME
     process_start "$1" env QH_STALL="$work/$1.stall" LD_PRELOAD="${LD_PRELOAD:-} $bin/tests/wan/.libs/stall.so" \
         "${node_daemon[$1]:-$bin/quadhsmd}" --config "$work/$1.yaml"
-    process_soon "$1" node_status "$1"
-}
-
-# Makes a node the leader, unless it is. A pause of the machine can move leadership at any time.
-wan_lead() { # NAME
-    node_leads "$1" || { officer cluster transfer "$1" && node_leads "$1"; }
+    node_await_answer "$1"
 }
 
 # Each synchronous write of the node takes this long. The default is a disk that hangs.

@@ -71,8 +71,7 @@ check "the leader rotates a name with a schedule" soon key show timed:v2
 check "which ends the finding" soon is_healthy_without_warning
 check "the trail has the rotation" prints 'name="timed", version=2, scheduled=yes' officer audit list
 
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 node_config gamma east hsm metrics: "  local: $net.1:7603"
 run "$quadhsm" backup restore "$work/backup" --config "$work/gamma.yaml" --daemon "$bin/quadhsmd" --recovery "$work/secret" --yes
 run node_restart gamma

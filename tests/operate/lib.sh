@@ -83,12 +83,6 @@ print(next((node["node"] for node in json.load(sys.stdin)["nodes"] if node["lead
 
 is_leader() { [ "$(leader)" = "$1" ]; } # NAME
 
-# The cluster does not replace a node before the others have noticed that it is gone.
-is_missed() { # NAME
-    "$quadhsm" cluster nodes --json | python3 -c 'import json, sys
-sys.exit(next(node["connected"] for node in json.load(sys.stdin) if node["node"] == sys.argv[1]))' "$1"
-}
-
 # The disk of a node is lost, and its machine starts with an empty one.
 disk_lose() { # NAME
     node_kill "$1"

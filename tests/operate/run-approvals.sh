@@ -72,8 +72,8 @@ use_up() {
         used=$((used + 1))
         case $used in
         3) node_kill alpha ;;
-        6) node_restart alpha && nodes_catch_up alpha beta && node_kill beta ;;
-        9) node_restart beta && nodes_catch_up alpha beta ;;
+        6) node_restart alpha && node_kill beta ;;
+        9) node_restart beta ;;
         esac
         [ "$used" -lt 30 ] || return 1
     done
@@ -117,11 +117,9 @@ check "an officer signs" prints '1 of 2 signatures' sign anna "$id"
 node_kill beta
 check "a second one does, with a token, while a node is down" prints '2 of 2 signatures' sign carl "$id"
 run node_restart beta
-run nodes_catch_up alpha beta
 node_kill alpha
 check "it is deleted at another node" officer_alone partition delete old --yes
 run node_restart alpha
-run nodes_catch_up alpha beta
 check_refused "and the approval is gone" 1 'there is no such|approval list' sign ben "$id"
 run officer_alone partition create old
 check "it was for one partition, once" waits officer_alone partition delete old --yes

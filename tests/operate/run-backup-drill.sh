@@ -32,10 +32,6 @@ has_ended() { # PID
     ! grep -qs '^State:.[^Z]' "/proc/$1/status"
 }
 
-has_stopped() { # PID: with all its threads
-    ! grep -qs '^State:.[^T]' "/proc/$1"/task/*/status
-}
-
 has_no_socket() { # PID
     prints_no 'socket:' ls -l "/proc/$1/fd"
 }
@@ -105,11 +101,8 @@ END
 chmod +x "$work/held"
 
 run drill_hold
-# A running node renames its temporary files, and grep fails on a file that has vanished.
-kill -STOP "$node"
-run soon has_stopped "$node"
 check "the node's unlock key is not on the disk" prints '^/proc/self/fd/' readlink "$scratch"/*/unlock.key
-check "nor is its TLS key in clear" not grep -rq "PRIVATE KEY" "$scratch"
+check "nor is its TLS key in clear" not files_have "PRIVATE KEY" "$scratch"
 if ls -l "/proc/$node/fd" >/dev/null 2>&1; then # Only root may look.
     check "it has no socket" has_no_socket "$node"
 fi

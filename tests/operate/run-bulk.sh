@@ -157,7 +157,6 @@ run process_soon load signs_at alpha
 node_freeze alpha
 check "items go on at another node if theirs hangs" process_soon load signs_at beta
 node_thaw alpha
-run nodes_catch_up alpha beta
 node_kill beta
 check "or dies" process_soon load signs_at alpha
 check "and each has its own valid signature" process_result load

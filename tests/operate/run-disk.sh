@@ -27,7 +27,7 @@ run cluster_make alpha beta omega
 run app_prepare
 app_start
 check "the cluster is healthy" soon status_says ' healthy: '
-is_leader alpha || run officer cluster transfer alpha
+given_leader alpha
 
 run fill alpha 150M
 check "the status names the disk in time" soon status_says 'degraded: .*alpha has an almost full disk'

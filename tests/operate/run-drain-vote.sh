@@ -6,15 +6,6 @@ set -u
 # shellcheck source=tests/operate/replicas.sh
 . "$(dirname "$0")/replicas.sh"
 
-# A node has the leader's changes a moment before the leader has its answer, and stops calling it late.
-# shellcheck disable=SC2317 # soon calls it
-may_vote() { # NODE
-    local said
-
-    said=$(as_officer ben node undrain "$1" 2>&1)
-    [[ $said != *"vote would be missing"* ]]
-}
-
 node_config alpha east hsm
 node_config beta east hsm
 run cluster_make alpha beta
@@ -25,8 +16,8 @@ app_start
 check "a plain drain names the option" prints "node drain beta --move-vote" as_officer ben node drain beta
 check "and moves no vote" voters 2
 run as_officer ben node undrain beta
-run soon node_is_ready beta
-run soon officer cluster transfer alpha
+run node_await_ready beta
+given_leader alpha
 
 check_refused "one officer takes no vote" 1 "must approve" as_officer ben node drain alpha --move-vote
 check "the leader is drained with a warning" prints "rest on one disk" officer node drain alpha --move-vote
@@ -34,14 +25,12 @@ check "the other node is the only voter" voters 1
 check "a repetition needs no approval" prints "has no vote.* beta leads" as_officer ben node drain alpha --move-vote
 check "a plain drain keeps the mark" prints '"vote_moved": true' as_officer ben node drain alpha --json
 run node_stop alpha
-run soon is_missed alpha
 check "a key is made while the node is stopped" key generate --type ec:P-256 --label meanwhile
 check "the status names the risk" prints "rest on one disk.*undrain alpha" "$quadhsm" cluster status
 check_refused "a stopped node gets no vote" 1 "does not answer" officer node undrain alpha
 run node_start alpha
 run soon node_is alpha drained
-run nodes_catch_up alpha beta
-run soon may_vote alpha
+run node_settle alpha
 check_refused "one officer gives no vote" 1 "must approve" as_officer ben node undrain alpha
 check "the end of the drain gives the vote back" prints "has its vote back" officer node undrain alpha
 check "both nodes vote" voters 2
@@ -58,7 +47,6 @@ check "a replica gains no vote by a drain" prints "as a replica" as_officer ben 
 run officer node promote beta --yes
 run officer node drain beta --move-vote
 node_kill beta
-run soon is_missed beta
 check "a node that dies in maintenance is replaced by a voter" prints "role: hsm" \
     officer node replace beta --yes --out "$work/successor.token"
 app_tell "votes have moved"

@@ -10,7 +10,7 @@ set -u
 run cluster_pair --witness
 run app_prepare
 run nodes_catch_up alpha beta
-run officer cluster transfer alpha
+given_leader alpha
 app_start
 
 check "the leader is drained" officer node drain alpha
@@ -77,7 +77,7 @@ check "and is ready" soon node_is_ready beta
 node_stop beta
 sed -i "s|advertise: .*:7600|advertise: $net.99:7600|" "$work/beta.yaml"
 run node_start beta
-run soon node_is_ready beta
+run node_await_ready beta
 run soon prints "$net.99:7600" "$quadhsm" node list
 run soon node_is alpha drained
 rm -f "$work/admin/endpoints.cache"

@@ -26,7 +26,7 @@ node_config alpha east hsm 'log_format: json'
 node_config beta east hsm 'log_format: json'
 node_config omega north witness 'log_format: json'
 run cluster_make alpha beta omega
-[ "$(leader)" = alpha ] || run officer cluster transfer alpha
+given_leader alpha
 check "alpha tells who joined" soon has 1 alpha node-joined peer omega
 check "and that it leads" soon has_more 0 alpha leader-changed leader alpha
 check "no member was lost until now" has 0 alpha member-lost
@@ -49,15 +49,14 @@ run soon has 1 alpha member-reachable peer omega
 check "a drained node counts against what can be lost" has 2 alpha member-reachable can_lose 0
 check "each was told once" has 2 alpha member-lost
 run officer node undrain beta
-run soon node_is_ready beta
+run node_await_ready beta
 
-[ "$(leader)" = alpha ] || run officer cluster transfer alpha
+given_leader alpha
 led=$(events beta leader-changed leader beta)
 node_kill alpha
 check "another leader is told" soon has_more "$led" beta leader-changed leader beta
 run node_restart alpha
 disk_lose beta
-run soon is_missed beta
 run officer node replace beta --yes --out "$work/beta.token"
 run node_start beta
 run node_control join beta --token-file "$work/beta.token"

@@ -70,7 +70,7 @@ run soon officer cluster unlock-policy --members deny --drop-shares
 run node_config delta west hsm unlock: "  method: file" "  file: $(node_key_file delta)"
 run node_join delta
 run soon voters 2
-run officer cluster transfer delta
+given_leader delta
 check "status speaks of availability" soon prints 'healthy: 2 of 2' "$quadhsm" cluster status
 check_refused "the check names the breach and its remedy" 2 'CRITICAL: nothing unlocks .*unlock-shares' \
     "$quadhsm" cluster check

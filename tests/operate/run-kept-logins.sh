@@ -196,7 +196,7 @@ check_refused "and not the next one with the same ticket" 1 "must approve" resto
 
 node_config beta east hsm
 run node_join beta
-run soon node_is_ready beta
+run node_await_ready beta
 run nodes_catch_up alpha beta
 sed "s/$net\.1:7600/$net.2:7600/" "$QUADHSM_CONFIG" >"$work/admin/beta.yaml"
 node_kill alpha

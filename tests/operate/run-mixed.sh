@@ -20,7 +20,7 @@ node_command[alpha]=$released/quadhsm
 run cluster_make alpha beta gamma
 run app_prepare
 app_start
-is_leader alpha || run officer cluster transfer alpha # another one may lead after a busy moment
+given_leader alpha
 check "the release leads" soon is_leader alpha
 
 run nodes_catch_up alpha beta gamma

@@ -63,7 +63,7 @@ if production_has names; then
     node_stop beta
     run node_start_ahead_of_dns beta 122
     check "a node is found while its name has the old address" soon voters 3
-    run soon node_is_ready beta
+    run node_await_ready beta
     check "the application learns where it is" soon app_knows "$net.122"
     run soon grep -qF "$net.122" "$work/alpha/addresses"
     node_kill alpha

@@ -375,9 +375,8 @@ check_refused "one officer does not get its certificate" 1 "acts for users" \
 # ---- the trail, backups, and a lost majority
 check "the trail names the user at the gateway" soon prints 'shop at gw' officer audit list
 check "and the credential that was removed" prints "credential_remove.*user=\"shop\", id=\"$(cat first.id)" officer audit list
-# grep fails if a running node renames a file meanwhile, and is then repeated.
 check "no token is in the trail, a log or a data directory" \
-    soon not grep -rqaF -f first.token -f third.token printed alpha* beta*
+    not files_search printed alpha* beta* -- grep -rlaF -f first.token -f third.token
 run "$quadhsm" backup create backup
 run hold removed gw token third.token
 run as_po user remove shop --role cu --yes

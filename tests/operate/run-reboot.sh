@@ -38,9 +38,7 @@ run cluster_pair --witness
 run app_prepare
 app_start
 app_tell "all is well"
-for node in alpha beta omega; do
-    node_kill "$node"
-done
+node_kill alpha beta omega
 run network delete
 for node in alpha beta omega; do
     run machine_boot "$node"

@@ -60,7 +60,7 @@ check "keys are made with both" soon key generate --type ec:P-256 --label last
 
 node_config rho west replica
 run node_join rho
-run soon node_is_ready rho
+run node_await_ready rho
 run officer cluster unlock-policy --members deny
 run nodes_catch_up alpha beta
 run node_stop rho

@@ -51,8 +51,7 @@ app_tell "the region is built again"
 check "keys are made" soon key generate --type ec:P-256 --label last
 
 run nodes_catch_up alpha beta gamma delta
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 check "the new region signs alone" soon app_signs_more
 app_tell "the old region is lost, too"
 app_finish

@@ -38,7 +38,7 @@ check_refused "one officer does not switch repair on" 1 "must approve" as_office
 check "two do" prints "repair is on" officer cluster repair --after 5s --yes
 
 # ---- the leader, the witness and a follower die
-run soon officer cluster transfer alpha
+given_leader alpha
 dies alpha
 dies omega
 dies gamma
@@ -72,9 +72,7 @@ for node in delta sigma tau; do
 done
 check "the others have no majority" soon prints "alone: no majority" node_control status gamma
 check "for longer than the time of a repair" soon prints '"heard_ms_ago": *[0-9]{5}' node_status gamma
-for node in delta sigma tau; do
-    node_thaw $node
-done
+node_thaw delta sigma tau
 check "changes continue when they are back" soon key generate --type ec:P-256 --label last
 check "no vote has moved" has_repairs 4
 check "an export with the repairs verifies" soon export_verify

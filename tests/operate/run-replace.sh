@@ -20,7 +20,6 @@ app_start
 check_refused "a running node is not replaced" 1 "stop it first" replace beta
 check_refused "and a program is told the reason" 1 '"node_running"' officer node replace beta --yes --json
 disk_lose beta
-run soon is_missed beta
 app_tell "the disk of beta is lost"
 check "beta is replaced" replace beta
 cat "$work/check.out"
@@ -37,7 +36,6 @@ check "the new beta is ready" soon node_is_ready beta
 app_tell "a new beta joins"
 
 node_kill omega
-run soon is_missed omega
 mv "$work/omega" "$work/omega.old"
 check "the witness is replaced" replace omega
 run node_move omega 103

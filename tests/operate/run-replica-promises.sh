@@ -14,7 +14,7 @@ as_web() { QUADHSM_CONFIG=$work/web/client.yaml "$@"; }
 in_short() { partition=short "$@"; }
 as_po() { approved "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
 zeroize_key() { approved "$quadhsm" zeroize key "$1" --partition apps --pin-file "$pins/co" --yes; }
-on_disk() { "$bin/tests/integration/qh-grep-memory" "$work/sealed" --dir "$work/$1"; } # NODE
+on_disk() { files_search "$work/$1" -- "$bin/tests/integration/qh-grep-memory" "$work/sealed" --dir; } # NODE
 unasked() { "$@" </dev/null; }
 guess() { as_web "$quadhsm" key list --partition apps --pin-file "$pins/po"; }
 
@@ -106,8 +106,7 @@ run node_restart beta
 # ---- the voters stay away for longer than a partition allows
 run soon officer partition rules short --max-staleness 10s
 run nodes_catch_up "${all[@]}"
-node_kill alpha
-node_kill beta
+node_kill alpha beta
 check "two replicas are no majority, so the maximum staleness ends" \
     soon is_too_stale rho
 run soon is_too_stale sigma

@@ -78,7 +78,7 @@ check "it is an hsm node" has_role sigma hsm
 check "the repair is still on" prints '"repair_after_s": 3600' "$quadhsm" cluster status --json
 check "and so is the preference for a region" prints east "$quadhsm" cluster prefer
 check "a replica joins" node_join rho
-run soon node_is_ready rho
+run node_await_ready rho
 
 # ---- a later format
 next=$(($(format_current) + 1))

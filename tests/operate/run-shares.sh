@@ -206,9 +206,7 @@ check "two shares replace the officer's lost password" approved "$quadhsm" role 
 
 # ---- all nodes are lost; the shares survive
 
-for node in alpha gamma omega; do
-    node_kill "$node"
-done
+node_kill alpha gamma omega
 run node_config delta east hsm "unlock:" "  method: member"
 check "the lost cluster is restored with two shares" "$quadhsm" cluster restore "$backup" --yes \
     --config "$work/delta.yaml" --daemon "$bin/quadhsmd" --recovery "$recovery/share-2.txt" \

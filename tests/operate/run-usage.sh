@@ -107,8 +107,7 @@ run node_restart alpha
 node_freeze beta
 node_freeze omega
 check "alpha is cut off, and keys are used there" soon signed_more 500
-node_thaw beta
-node_thaw omega
+node_thaw beta omega
 check "and with all again" soon signed_more 500
 touch "$work/enough"
 check "each signature had a receipt" wait "$signer"
@@ -137,7 +136,7 @@ check_refused "a changed receipt is refused" 1 'was changed' receipt "$work/rece
 node_stop alpha
 cp -r "$work/alpha/uses" "$work/before"
 newest=$(find "$work/alpha/uses" -type f | sort | tail -1)
-check "names are not in the clear on the disk" not grep -rq admin "$work/alpha/uses"
+check "names are not in the clear on the disk" not files_have admin "$work/alpha/uses"
 run truncate -s -2000 "$newest"
 check "an export names the node that is down" prints 'node alpha: all are missing' audit export "$work/down"
 check_refused "and is not whole" 1 'did not answer during the export' verify "$work/down"

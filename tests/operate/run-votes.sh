@@ -39,13 +39,12 @@ check "the role outlasts the node's configuration" soon has_role rho hsm
 run node_join omega
 run soon voters 3
 run node_stop sigma
-run soon is_missed sigma
 check_refused "a node that is down gets no vote" 1 "first start it" officer node promote sigma --yes
 run node_restart sigma
 app_tell "rho is promoted"
 
 # ---- a client that reaches only a replica
-run soon officer cluster transfer alpha
+given_leader alpha
 run nodes_catch_up alpha rho sigma
 check "it moves the leadership" prints "^rho leads" at sigma officer cluster transfer rho
 check "also without a name" prints "^alpha leads" at sigma officer cluster transfer
@@ -74,7 +73,6 @@ check "it knows that it is a spare" soon prints "omega, spare witness in" node_c
 check "it gets its vote back" soon officer node promote omega --yes
 run officer node promote alpha --yes
 node_kill alpha
-run soon is_missed alpha
 check_refused "no vote is taken that the majority needs" 1 "not a majority" officer node demote omega --yes
 check_refused "and a program is told the reason" 1 '"quorum_at_risk"' officer node demote omega --yes --json
 check "a dead voter is demoted" officer node demote alpha --yes

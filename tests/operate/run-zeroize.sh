@@ -55,7 +55,7 @@ on_disk() { # FILE NODE...
     local node status
 
     for node in "${@:2}"; do
-        "$search" "$1" --dir "$work/$node" >/dev/null
+        files_search "$work/$node" -- "$search" "$1" --dir >/dev/null
         status=$?
         [ "$status" -eq 1 ] || return "$status"
     done
@@ -191,7 +191,7 @@ run cluster_make alpha omega
 run node_start beta
 run officer cluster token --out "$work/beta.token"
 run node_control join beta --token-file "$work/beta.token" --passphrase-file "$work/passphrase"
-run wait_for 30 node_is_ready beta
+run node_await_ready beta
 node_kill beta
 run node_start beta
 check "a node is locked" soon node_is beta locked

@@ -52,7 +52,7 @@ if [ -z "${QH_MACHINE-}" ]; then
     # shellcheck disable=SC2086 # the compiler is words
     run patient_compile "$machine/root" $portable_cc -isystem"$libraries"/usr/include{,/aarch64-linux-gnu}
     [ "$failed" -eq 0 ] || finish
-    scenario_end
+    scenario_end 0
     QH_MACHINE=$machine QH_PASSED=$passed top_builddir=$bin exec unshare --net "$scenario"
 fi
 passed=${QH_PASSED:-0}

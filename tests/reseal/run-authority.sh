@@ -54,9 +54,9 @@ node_config omega north witness
 run node_start alpha
 run node_control init alpha --cluster test --admin admin --out "$work/admin" --password-file "$so_password" \
     --ca-cert "$work/first.crt" --ca-key "$work/first.key"
-run soon node_is_ready alpha
+run node_await_ready alpha
 run node_join beta
-run soon node_is_ready beta
+run node_await_ready beta
 run cp "$work/admin/ca.crt" "$work/old-ca.crt"
 for name in kept replaced late; do
     run client_make $name

@@ -44,7 +44,7 @@ run guide officer 'cluster token'
 run zeroize alpha
 run node_start alpha
 run guide "$quadhsm" 'node join' --config alpha.yaml
-run wait_for 30 node_is_ready alpha
+run node_await_ready alpha
 run guide officer 'freeze --off'
 check "the new cluster makes keys" key generate --type ec:P-256 --label safe
 

@@ -17,7 +17,7 @@ run key generate --type ec:P-256 --name bills
 run key generate --type ec:P-256 --name letters
 node_config rho west replica
 run node_join rho
-run soon node_is_ready rho
+run node_await_ready rho
 run soon client_knows rho
 run nodes_catch_up alpha rho
 run node_stop rho

@@ -49,7 +49,7 @@ run store 340
 run soon has_snapshot alpha
 run node_join beta
 # The leader is not in the configuration of the snapshot that it sends.
-run soon wan_lead beta
+given_leader beta
 size=$(store_size)
 
 run wan_link east west 40 0 20000
@@ -103,7 +103,7 @@ cat "$work/check.out"
 run wan_link east delta 0 0 100
 run node_start delta
 run officer cluster token --out "$work/delta.token"
-run soon wan_lead beta
+given_leader beta
 run wan_cut beta delta
 disk_stall delta
 process_start join "$quadhsm" node join --control "$(socket delta)" --token-file "$work/delta.token"

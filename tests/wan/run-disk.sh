@@ -49,7 +49,7 @@ run wan_cut near beta
 echo "timeout_ms: 2000" >>"$work/near/client.yaml"
 run nodes_catch_up alpha beta
 run app_start
-run soon wan_lead alpha
+given_leader alpha
 
 # The pattern also covers the node's log. A new leader still logs and applies entries, which would block its control
 # thread, as in the second part. So the buffered writes hang only when the node has noticed the stall.
@@ -84,7 +84,7 @@ disk_mend alpha
 check "and starts again" node_start alpha
 
 # All writes hang from the start, also the first line about the stall. The control thread may block or not.
-run soon wan_lead alpha
+given_leader alpha
 stalls=$(stalls_logged)
 disk_stall alpha
 disk_block alpha "$work/alpha"

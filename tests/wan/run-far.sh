@@ -39,9 +39,7 @@ run key generate --type ec:P-256 --label key
 run admin_move east
 if [ -z "$whole" ]; then
     # New connections know the distance at once. The old ones would learn it in about ten seconds.
-    for name in alpha gamma omega; do
-        node_kill $name
-    done
+    node_kill alpha gamma omega
     run wan_spread_losses
     run regions_link 400 2
     for name in alpha gamma omega; do

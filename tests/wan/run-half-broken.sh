@@ -19,7 +19,7 @@ run admin_move west
 echo 'region: west' >>"$work/admin/client.yaml"
 run regions_link "${1:-60}" "${2:-0}"
 run app_begin
-run soon wan_lead alpha
+given_leader alpha
 term=$(term_of alpha)
 
 run wan_bar gamma alpha
@@ -41,7 +41,7 @@ fi
 check "the node follows again" soon is_healthy
 check "the leader has stayed" alpha_has_stayed
 
-run soon wan_lead alpha
+given_leader alpha
 run wan_bar all alpha
 timed "a change succeeds although the leader can only send" key_make
 run wan_unbar

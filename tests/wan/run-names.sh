@@ -47,7 +47,7 @@ check "its log has the name" soon logs alpha 'peer.listen gives no address to li
 dns_publish 1st_own.east.test 127.0.1.1 10.1.1.1
 check "the same command works once the name exists" soon node_control init alpha --cluster test --admin admin \
     --out "$work/admin" --password-file "$so_password"
-run soon node_is_ready alpha
+run node_await_ready alpha
 check "a node with the longest name joins" node_join beta
 run partition_make apps
 run officer cluster token --witness --out "$work/omega.token"
@@ -81,15 +81,12 @@ check "each is logged once" logs_once alpha 'does not resolve.* node=omega'
 
 export RES_OPTIONS=$patient
 dns_break hang test
-for name in alpha beta omega; do
-    node_kill "$name"
-done
+node_kill alpha beta omega
 check "all nodes restart while DNS hangs, also one that listens on a name" start_all
 check "a new client makes a key" makes_key restarted
 node_kill alpha
 check "the other nodes have found each other" makes_key two
-node_kill beta
-node_kill omega
+node_kill beta omega
 dns_mend
 
 # A node of its own, on other ports.

@@ -36,7 +36,7 @@ disk_mend beta
 check "it is ready when the disk works" soon answers beta 'readyz?strict' ready 200
 
 # Each control thread sleeps when it records the next change. The disk of omega takes all other writes, as in a deadlock.
-run soon wan_lead alpha
+given_leader alpha
 disk_block beta "$work/beta/certain"
 disk_block omega "$work/omega/certain"
 process_start change "$quadhsm" partition create apps --password-file "$so_password"

@@ -38,8 +38,7 @@ node_freeze gamma
 node_freeze delta
 check "frozen replicas hold up no change" writer home change 3
 check "the application moves to a voter" soon app_uses 'alpha|beta'
-node_thaw gamma
-node_thaw delta
+node_thaw gamma delta
 check "and returns" soon app_uses 'gamma|delta'
 check "none of its calls has failed" app_stop
 finish

@@ -46,7 +46,7 @@ watched_config gamma north hsm
 watched_config r1 west replica
 watched_config r2 south replica
 run cluster_make alpha beta gamma r1 r2
-run wan_lead alpha
+given_leader alpha
 
 check "replicas without a link between them are healthy" is_healthy 2
 check "the check counts them" soon prints '^QUADHSM OK: .* replicas=2;;;0;2' "$quadhsm" cluster check
@@ -62,7 +62,7 @@ check "the check only warns" soon fails_with 1 '^WARNING: replica r2 does not an
 check "the page names it" page_says alpha 'not every replica is ready.*<b>replica r2 does not answer'
 run node_restart r2
 
-run wan_lead alpha
+given_leader alpha
 run wan_cut r1 alpha
 check "a replica's cut link to the leader is named" node_finds beta link_cut r1 alpha
 check "also by the command" status_says 'link between r1 and alpha cut, can lose 1 more'
@@ -88,9 +88,7 @@ check "the replicas of a region share a row" has "^west +$((replicas - 1)) of $(
 check "the command has asked each node" soon counts "$nodes" '"version": *"' "$quadhsm" node list --json
 check "so has the client's check" soon counts "$nodes" ': ready, ' "$quadhsm" client check
 check "a voter sums up its links" soon prints "^TLS with peers +$((nodes - 1)) nodes: " node_control status alpha
-for node in r3 r4 r5 gamma; do
-    node_kill "$node"
-done
+node_kill r3 r4 r5 gamma
 check "dead replicas share a finding, after that of the voter" \
     status_says '^test  degraded: 2 of 3 voters, gamma unreachable, 3 replicas do not answer, one more failure stops changes'
 check "the advice moves the voter's vote" has '^gamma does not answer: .*node demote gamma. and .quadhsm node promote r[0-9]+'

@@ -60,7 +60,7 @@ watched_config gamma north "unlock:" "  method: passphrase"
 run cluster_make alpha beta
 run gamma_join
 check "a cluster without a fault is healthy for all" is_healthy
-run soon wan_lead alpha
+given_leader alpha
 
 run officer client enroll far --out "$work/far" --monitor
 run wan_client far south
@@ -74,7 +74,7 @@ check "also by one end" soon node_finds alpha link_cut alpha gamma
 check "and by the other" soon node_finds gamma link_cut alpha gamma
 check "no further failure is promised" soon led_by_alpha status_says 'degraded: 2 of 3 voters, .* one more failure stops changes'
 check "node status names the peer" soon prints '^gamma hears nothing from alpha: ' node_control status gamma
-run soon wan_lead alpha
+given_leader alpha
 check_refused "a refused transfer names the link" 1 'its link to the leader is cut' officer cluster transfer gamma
 run wan_unlink alpha gamma
 
@@ -111,7 +111,7 @@ check "so do the nodes" all_name alpha "beta cannot resolve the host name of gam
 dns_mend
 check "the cluster is healthy once more" is_healthy
 
-run soon wan_lead alpha
+given_leader alpha
 disk_stall beta
 run soon node_finds alpha disk_stalled beta
 run soon officer node remove beta --yes
@@ -128,8 +128,7 @@ check_refused "a pair with a disk that hangs removes no node" 5 'nothing was cha
 disk_mend gamma
 check "also not later" soon prints '^test  healthy: 2 of 2 voters' "$quadhsm" cluster status
 
-node_kill alpha
-node_kill gamma
+node_kill alpha gamma
 disk_stall gamma
 lines=$(wc -l <"$work/gamma.log")
 process_start gamma env QH_STALL="$work/gamma.stall" LD_PRELOAD="${LD_PRELOAD:-} $bin/tests/wan/.libs/stall.so" \
