@@ -38,7 +38,8 @@ dist_check_SCRIPTS =
 TESTS =
 CLEANFILES =
 EXTRA_DIST = \
-	.clang-format .ci/run .dockerignore README.md HACKING.md SECURITY.md tests/.shellcheckrc \
+	.clang-format .ci/run .dockerignore .github/workflows/ci.yml tests/.shellcheckrc \
+	README.md CONTRIBUTING.md HACKING.md SECURITY.md \
 	conf doc packaging scripts
 
 LOG_COMPILER = $(top_srcdir)/tests/lib/launch.sh

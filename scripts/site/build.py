@@ -26,7 +26,8 @@ GETTING_STARTED = ["README.md", "doc/concepts.md", "doc/guides/tutorial.md", "do
 REFERENCE = ["doc/troubleshooting.md", "doc/upgrading.md", "doc/limits.md", "doc/mechanisms.md", "doc/dialects.md", "doc/roles.md",
              "doc/performance.md", "doc/threat-model.md", "SECURITY.md"]
 INTERNALS = ["doc/architecture.md", "doc/raft-guard.md", "doc/history.md"]
-DEVELOPMENT = ["HACKING.md", "doc/internals/source.md", "doc/internals/recipes.md", "doc/testing.md", "doc/conformance.md"]
+DEVELOPMENT = ["CONTRIBUTING.md", "HACKING.md", "doc/internals/source.md", "doc/internals/recipes.md", "doc/testing.md",
+               "doc/conformance.md"]
 # The guides name these files without linking to each.
 EXAMPLES = ["conf", "conf/deploy", "doc/examples"]
 
