@@ -89,20 +89,19 @@ approve_uses() { # LABEL COUNT
 # Runs a command. If it asks for an approval, the approvers sign and it runs once more, as its message says. Only the
 # output of the last run is printed.
 approved() { # COMMAND...
-    local said status
-    local -a ids again=()
+    local said=$work/approved.$BASHPID.${#FUNCNAME[@]} status
+    local -a ids=() again=()
 
-    said=$(mktemp "$work/approved.XXXXXX") || return 1
     "$@" >"$said" 2>"$said.err"
     status=$?
-    mapfile -t ids < <(sed -n 's/.*approval \([0-9a-f]\{8\}\) needs.*/\1/p' "$said" "$said.err" | uniq)
-    if [ "$status" -ne 0 ] && [ "${#ids[@]}" -gt 0 ]; then
+    [ "$status" -eq 0 ] || mapfile -t ids < <(sed -n 's/.*approval \([0-9a-f]\{8\}\) needs.*/\1/p' "$said" "$said.err" | uniq)
+    if [ "${#ids[@]}" -gt 0 ]; then
         ! grep -q 'with --again' "$said.err" || [[ " $* " == *" --again "* ]] || again=(--again)
         approval_give "${ids[@]}" >>"$said.err" 2>&1 && "$@" "${again[@]}" >"$said" 2>"$said.err"
         status=$?
     fi
-    cat "$said"
-    cat "$said.err" >&2
+    [ ! -s "$said" ] || cat "$said"
+    [ ! -s "$said.err" ] || cat "$said.err" >&2
     rm -f "$said" "$said.err"
     return "$status"
 }

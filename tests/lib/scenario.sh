@@ -198,12 +198,19 @@ attempt() { # COMMAND...
     return "$1"
 }
 
+# Spares most outputs the processes of shell_errors. read succeeds if it stops early, at a zero or at its limit.
+may_have_shell_errors() { # FILE
+    local text
+
+    [ -s "$1" ] && { read -r -d '' -n 65536 text <"$1" || [[ $text == *': line '[0-9]* ]]; }
+}
+
 # Prints the lines of FILE in which bash says that a script of tests/ is broken. What other shells and programs say, and a
 # failed redirection, may be just what a check expects. scripts/testing/outcome.py looks for the same in the log.
 shell_errors() { # FILE
     local line
 
-    [ -s "$1" ] || return 0
+    may_have_shell_errors "$1" || return 0
     command -p grep -aE '^[^:]*tests/[^:]*: line [0-9]+: ' "$1" 2>/dev/null | while IFS= read -r line; do
         [[ $line == "$top_srcdir"/tests/* || $line =~ ^(\.\.?/)*tests/ ]] || continue
         case ${line#*: line *: } in
@@ -224,7 +231,7 @@ shell_errors() { # FILE
 fail_if_broken() { # FILE
     local errors
 
-    [ ! -s "$1" ] || errors=$(shell_errors "$1")
+    ! may_have_shell_errors "$1" || errors=$(shell_errors "$1")
     [ -z "${errors-}" ] || fail_later "${errors%%$'\n'*}"
 }
 
@@ -346,7 +353,7 @@ wait_for() { # SECONDS COMMAND...
 
 # The same, but the end of a process also ends the waiting, unless its name is empty.
 wait_while_runs() { # NAME SECONDS COMMAND...
-    local name=$1 end=$((SECONDS + busy_factor * $2)) tries=0 pause=0.05
+    local name=$1 end=$((SECONDS + busy_factor * $2)) pause_ms=50 pause
 
     shift 2
     until attempt "$@" >"$work/wait.out" 2>&1 </dev/null; do
@@ -354,13 +361,10 @@ wait_while_runs() { # NAME SECONDS COMMAND...
             cat "$work/wait.out"
             return 1
         fi
-        # Some commands take longer than the pause. A scenario that waits for long leaves the processors to others.
-        tries=$((tries + 1))
-        case $tries in
-        20) pause=0.25 ;;
-        60) pause=0.5 ;;
-        esac
+        # Most attempts start a program. A scenario that waits for long leaves the processors to others.
+        printf -v pause '0.%03d' "$pause_ms"
         sleep "$pause"
+        pause_ms=$((pause_ms < 250 ? pause_ms * 5 / 4 : pause_ms < 500 ? pause_ms + 10 : pause_ms))
     done
     shell_errors "$work/wait.out" >&2
 }

@@ -5,11 +5,22 @@
 set -u
 shopt -s nullglob
 
-unit_text() { cat "/opt/units/$unit.service" "/etc/systemd/system/$unit.service.d"/*.conf; }
 
 # Prints the values of a setting, one a line. An empty value resets the list.
 setting() { # NAME
-    unit_text | sed -n "s|%d|$credentials|g; s/^$1=//p" | tac | sed '/^$/Q' | tac
+    local file line
+    local -a lines values=()
+
+    for file in "${unit_files[@]}"; do
+        mapfile -t lines <"$file" || continue
+        for line in "${lines[@]}"; do
+            case $line in
+            "$1=") values=() ;;
+            "$1="*) values+=("${line#*=}") ;;
+            esac
+        done
+    done
+    [ "${#values[@]}" -eq 0 ] || printf '%s\n' "${values[@]//%d/$credentials}"
 }
 
 main_pid() {
@@ -122,7 +133,7 @@ act() { # VERB
     is-active) answer active inactive is_active ;;
     is-enabled) answer enabled disabled test -e "$enabled" ;;
     show) if [[ $options == *MainPID* ]]; then main_pid || echo 0; else echo "$unit"; fi ;;
-    cat) unit_text ;;
+    cat) cat "${unit_files[@]}" ;;
     reset-failed) ;;
     *) echo "the stand-in for systemctl lacks $1" >&2 && false ;;
     esac
@@ -135,5 +146,6 @@ done
 for unit in "${words[@]:1}"; do
     state=/run/units/$unit log=/var/log/$unit.log credentials=/run/credentials/$unit.service
     enabled=/etc/systemd/system/$unit.enabled
+    unit_files=("/opt/units/$unit.service" "/etc/systemd/system/$unit.service.d"/*.conf)
     act "${words[0]}" || exit
 done
