@@ -3,10 +3,12 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -15,6 +17,8 @@
 #include "tests/lib/test.h"
 
 #define STALL_MS 800
+#define RIVALS 4
+#define RIVAL_WORK_MS 150
 
 START_TEST(waits_end_by_the_clock_and_never_before_the_real_time)
 {
@@ -64,6 +68,37 @@ START_TEST(a_child_that_cannot_run_holds_the_clock)
 }
 END_TEST
 
+static _Noreturn void compute_on(int processor)
+{
+    cpu_set_t one;
+
+    CPU_ZERO(&one);
+    CPU_SET((size_t)processor, &one);
+    (void)sched_setaffinity(0, sizeof one, &one);
+    while (clock() < RIVAL_WORK_MS * (CLOCKS_PER_SEC / 1000)) {
+    }
+    _exit(0);
+}
+
+START_TEST(children_that_share_a_processor_slow_the_clock)
+{
+    uint64_t begun_ms = clock_monotonic_ms();
+    int processor = sched_getcpu();
+    pid_t children[RIVALS];
+
+    for (unsigned i = 0; i < RIVALS; i++) {
+        children[i] = driver_fork();
+        if (children[i] == 0) {
+            compute_on(processor);
+        }
+    }
+    for (unsigned i = 0; i < RIVALS; i++) {
+        ck_assert_int_eq(waitpid(children[i], NULL, 0), children[i]);
+    }
+    ck_assert_uint_lt(clock_monotonic_ms() - begun_ms, RIVALS * RIVAL_WORK_MS * 3 / 4);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite;
@@ -79,6 +114,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, steady_clock_start, steady_clock_stop);
     tcase_add_test(tcase, waits_end_by_the_clock_and_never_before_the_real_time);
     tcase_add_test(tcase, a_child_that_cannot_run_holds_the_clock);
+    tcase_add_test(tcase, children_that_share_a_processor_slow_the_clock);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
