@@ -87,7 +87,7 @@ AS_IF([test "x$enable_sanitize" = xno],
   [QH_REQUIRE_SANITIZER([$enable_sanitize])
    QH_CFLAGS="$QH_CFLAGS -fsanitize=$enable_sanitize -fno-sanitize-recover=all -fno-omit-frame-pointer"
    QH_LDFLAGS="$QH_LDFLAGS -fsanitize=$enable_sanitize"])
-# The first flag is for tests/fuzz/limits.c. Automake allows it in a list of libraries only if it comes from here.
+# The first flag is for tests/fuzz/driver/limits.c. Automake allows it in a list of libraries only if it comes from here.
 QH_FUZZ_LIBS=-Wl,--wrap=LLVMFuzzerTestOneInput
 AS_IF([test "x$enable_fuzz" = xyes],
   [QH_REQUIRE_SANITIZER([fuzzer-no-link])

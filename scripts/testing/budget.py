@@ -18,7 +18,8 @@ REMEDY = "make tests cheaper without dropping a check, and weigh them again"
 def weight_breaches(jobs: list[Job]) -> Iterator[str]:
     for job in jobs:
         if job.weight is None:
-            yield f"{job.record.name} has no weight: run {job.record.repeat.replace('scripts/test', 'scripts/test --weigh')}"
+            weigh = "scripts/test --weigh --clean" if job.record.function == "prepare" else "scripts/test --weigh"
+            yield f"{job.record.name} has no weight: run {job.record.repeat.replace('scripts/test', weigh)}"
     for key in sorted(weights_read().keys() - {job.record.key for job in jobs}):
         yield f'"{key}" is no job of CI: remove its line from tests/weights.txt'
 

@@ -23,6 +23,7 @@ job() { # step|test LANE FUNCTION PART NAME REPEAT-ARGUMENTS COMMAND...
     [[ $size != long && $2 != first && $2 != compile ]] || seconds=$build_seconds_max
     [ "$size" != long ] || repeat+=(--long)
     runs_as_in_ci || weighs=no
+    [[ $3 != prepare || ! -e $build/gcc ]] || weighs=no # CI builds in a new clone
     printf '%s\t' "$2" "$seconds" "$weighs" "$3" "$4" "$1" "$5" "$log/$4/${5#tests/}.log" "${repeat[*]} $6"
     IFS=$'\t'
     printf '%s\n' "${*:7}"
@@ -53,7 +54,7 @@ as_limited_user() { # TEST
 }
 
 one_year() { # TEST
-    launch_job gcc "$1" YEAR_ONLY=2194
+    if [ -z "${YEAR_ONLY-}${YEAR_SEEDS-}${QH_SEED-}" ]; then launch_job gcc "$1" YEAR_ONLY=2194; else in_gcc "$1"; fi
 }
 
 in_clang() { # TEST

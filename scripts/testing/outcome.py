@@ -48,7 +48,7 @@ BROKEN_SCRIPT = re.compile(
     r"|\S*python3: can't open file '(.*/)?(tests|scripts)/"
 )
 SANITIZER_REPORT = re.compile(r"SUMMARY: \w+Sanitizer: ")  # also of a child whose status nobody reads
-DIAGNOSIS = re.compile(r"^SUMMARY: |\b(error|warning|note): |undefined reference")
+DIAGNOSIS = re.compile(r"^SUMMARY: |\b(error|warning|note): |undefined reference|\*\*\* No rule ")
 LAST_LINES = 4  # stand for the cause if a log has no known form
 
 
@@ -61,6 +61,7 @@ class Record:
     repeat: str  # the command that runs this job again
     function: str  # of jobs.sh, which has made the job
     weighs: bool  # it runs as in CI, so its times can be compared with its weight
+    background: bool = False  # its time on the clock says little
     shaken: bool = False
     kept: str = ""  # the folder with the log and the files of a failed job
     seconds: float = 0.0

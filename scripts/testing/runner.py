@@ -43,7 +43,7 @@ def jobs_read(lane_words: list[str]) -> list[Job]:
     jobs = []
     for line in sys.stdin:
         lane, seconds_max, weighs, function, part, kind, name, log, repeat, *command = line.rstrip("\n").split("\t")
-        record = Record(part, kind, name, log, repeat, function, weighs == "yes")
+        record = Record(part, kind, name, log, repeat, function, weighs == "yes", lanes[lane].policy == "background")
         jobs.append(Job(lanes[lane], int(seconds_max), command, record, weights.get(record.key)))
     if shared := [log for log, count in Counter(job.record.log for job in jobs).items() if count > 1]:
         sys.exit(f"two jobs would write {shared[0]}: give their rows of parts.sh different names")
@@ -181,7 +181,9 @@ class Runner:
             process_id, status, usage = os.wait4(run.process.pid, os.WNOHANG)
             if process_id != 0:
                 self.running.remove(run)
-                if not self.interrupted:
+                if self.interrupted:  # that is no failure of the job
+                    shutil.rmtree(run.folder, ignore_errors=True)
+                else:
                     self.note(run.end(status, usage))
             elif not run.overdue and run.has_used_its_time(time.monotonic()):
                 run.overdue = True

@@ -31,7 +31,7 @@ PAUSE_SECONDS_MAX = 0.3  # a node may take a longer silence for a fault
 
 
 def changed_files() -> set[str]:
-    """The files that differ from the upstream branch, or from the last commit if there is no such branch."""
+    """The files that differ from the branch main: that of origin if there is one, or else the local one."""
 
     def git(*words: str) -> list[str]:
         try:
@@ -39,7 +39,7 @@ def changed_files() -> set[str]:
         except FileNotFoundError:
             return []
 
-    base = git("merge-base", "HEAD", "@{upstream}") or ["HEAD"]
+    base = git("merge-base", "HEAD", "origin/main") or git("merge-base", "HEAD", "main") or ["HEAD"]
     return {*git("diff", "--name-only", base[0]), *git("ls-files", "--others", "--exclude-standard")}
 
 
@@ -52,7 +52,9 @@ def rounds_by_history(jobs: list[Job]) -> Iterator[list[Job]]:
     history, files = history_read(), changed_files()
     failed = {record.key for record in history if record.failed}
     shaken = Counter(record.key for record in history if record.shaken)
-    yield from [[job for job in jobs if has_changed(job, files)]] * CHANGED_ROUNDS
+    changed = [job for job in jobs if has_changed(job, files)]
+    print(f"Changed since main: {' '.join(sorted({job.record.name for job in changed})) or 'no test'}", flush=True)
+    yield from [changed] * CHANGED_ROUNDS
     yield [job for job in jobs if job.record.key in failed]
     while True:
         chosen = sorted(jobs, key=lambda job: shaken[job.record.key])[:ROUND_JOBS]

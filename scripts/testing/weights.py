@@ -1,6 +1,6 @@
 """Reads and writes tests/weights.txt, which has the usual times of each job of CI.
 
-    weights.py JOURNAL    writes the times of the jobs that have passed there, and keeps the other weights
+    weights.py JOURNAL    writes the times of the jobs that have passed there without an unusual skip, and keeps the other weights
 
 Weights decide when a job starts, and never whether it runs.
 """
@@ -30,7 +30,7 @@ class Weight:
 
     def is_exceeded_by(self, record: Record) -> bool:
         slow = record.seconds >= max(OVERWEIGHT * self.seconds, self.seconds + WAIT_SECONDS_IGNORED)
-        return slow or record.processor_seconds >= OVERWEIGHT * self.processor_seconds
+        return (slow and not record.background) or record.processor_seconds >= OVERWEIGHT * self.processor_seconds
 
 
 def file_lines() -> list[str]:
@@ -69,7 +69,7 @@ def weights_write(weights: dict[str, Weight]) -> None:
 
 
 def main() -> None:
-    records = [record for record in journal_read(Path(sys.argv[1])) if record.weighs and not record.failed]
+    records = [record for record in journal_read(Path(sys.argv[1])) if record.weighs and record.complete and not record.failed]
     measured = {r.key: Weight(max(r.seconds, SECONDS_MIN), max(r.processor_seconds, SECONDS_MIN)) for r in records}
     weights_write(weights_read() | measured)
     print(f"tests/weights.txt has new weights for {len(measured)} jobs.")

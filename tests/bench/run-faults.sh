@@ -26,7 +26,7 @@ fault dns 'DNS hangs' 'dns_break hang test' dns_mend 'unresolved '
 fault forget 'a firewall forgets all connections' wan_forget : 'forgotten '
 
 region_lose() { node_freeze alpha && node_freeze beta && dns_break hang east.test; }
-region_mend() { dns_mend && node_thaw alpha && node_thaw beta; }
+region_mend() { dns_mend && node_thaw alpha beta; }
 deafen() { for name in beta gamma delta omega; do wan_one_way "$name" alpha 0 100; done; }
 undeafen() { for name in beta gamma delta omega; do wan_unlink "$name" alpha; done; }
 

@@ -27,7 +27,7 @@ voters_make() { # CLUSTER
     done
     export QUADHSM_CONFIG=$work/$1-admin/client.yaml
     node_init "${1}1" "$1-admin" && soon node_is_ready "${1}1" && world_join "${1}2" "${1}3" &&
-        partition_make apps && world_client "$1" r1 && echo 'region: r1' >>"$work/$1/client.yaml" && soon wan_lead "${1}1"
+        partition_make apps && world_client "$1" r1 && echo 'region: r1' >>"$work/$1/client.yaml" && soon node_lead "${1}1"
 }
 
 voters_apart() { # ROUND_TRIP_MS

@@ -41,7 +41,7 @@ fault_kill() { # NODE...
     local name
 
     phase "kill $*"
-    for name; do node_kill "$name"; done
+    node_kill "$@"
     last restart
     for name; do run node_restart "$name" 3>&-; done
 }
@@ -52,7 +52,7 @@ fault_freeze() { # NODE...
     phase "freeze $*"
     for name; do node_freeze "$name"; done
     last thaw
-    for name; do node_thaw "$name"; done
+    node_thaw "$@"
 }
 
 fault_cut() { # REGION

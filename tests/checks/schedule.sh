@@ -30,6 +30,9 @@ plant tests/one/c 'false'
 check "--weigh runs the tests" ends 2 1 --weigh tests/one/{a,c}
 check "and writes the processor time of one that passes" grep -E '^in_gcc tests/one/a +[0-9.]+ +[1-9]\.[0-9]$' "$weights"
 check "the other weights and the comment stay" test "$(grep -cE '^# A comment|/b +30.0 +30.0$|/c +20.0 +20.0$' "$weights")" -eq 3
+check "a build that finds its objects is not weighed" not grep '^prepare' "$weights"
+plant tests/one/c 'echo "skipped: this needs root"; exit 77'
+check "nor is a test that is skipped" eval 'ends 1 0 --weigh tests/one/c && grep -E "/c +20.0 +20.0$" "$weights"'
 check_refused "a campaign of another size gets no weight" 2 'without SIM_SEEDS=7' env SIM_SEEDS=7 "$tree/scripts/test" --weigh
 check_refused "nor does --long" 2 'Only the jobs of CI' "$tree/scripts/test" --weigh --long
 printf 'in_gcc tests/one/a 600 0.6\nin_gcc tests/one/b 600 600\n' >"$weights"
@@ -109,6 +112,11 @@ check "so does one that breaks off" eval 'ends 1 1 && is_kept "$work/said"'
 scenario 'process_start nap sleep 600; process_wait nap'
 sed -i 's/^seconds_max=[0-9]*/seconds_max=2/' "$tree/scripts/testing/jobs.sh"
 check "and one that hangs" eval 'ends 1 1 && is_kept "$work/said"'
+scenario ": >'$work/begun'; process_start nap sleep 600; process_wait nap"
+process_start interrupted "$tree/scripts/test"
+run soon test -e "$work/begun"
+process_stop interrupted
+check "an interrupted run keeps nothing" prints_no . ls "$QH_CACHE/failures"
 scenario "echo \"\$work\" >'$work/place'; check one true; finish"
 check "one that passes leaves nothing" eval 'ends 2 0 && test ! -e "$(cat "$work/place")" -a ! -e "$QH_CACHE/failures"'
 
@@ -128,10 +136,12 @@ plant tests/one/paused "echo paused >>'$work/order'; '$work/quadhsmd' 600 & trap
     until grep -q '^State:.T' /proc/\$!/status; do sleep 0.02; done; while grep -q '^State:.T' /proc/\$!/status; do sleep 0.02; done; $passes"
 run ends 1 1 tests/one/failed
 : >"$work/mended"
-run git -C "$tree" init -q
-run git -C "$tree" add tests
-run git -C "$tree" -c user.name=test -c user.email=test@quadhsm.example commit -q -m tests
+commit() { git -C "$tree" add tests && git -C "$tree" -c user.name=test -c user.email=test@quadhsm.example commit -q -m tests; }
+run git -C "$tree" init -q -b main
+run commit
+run git -C "$tree" checkout -q -b work
 plant tests/one/new "echo new >>'$work/order'; [ \$(grep -c new '$work/order') -ne 7 ] && $passes"
+run commit
 sed -i '/^row again/d' "$tree/scripts/testing/parts.sh"
 : >"$work/order"
 check "a test that fails once in many runs fails the shaking" ends 3 1 --shake 1

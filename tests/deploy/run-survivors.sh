@@ -10,7 +10,7 @@ set -u
 
 # The other three nodes make a key while alpha is off. Then the west is lost with the leader, so alpha cannot catch up.
 lose_west_after() { # LABEL
-    lead gamma && host_off alpha && key_make "$1" && nodes_catch_up beta gamma delta && host_off gamma delta &&
+    soon node_lead gamma && node_settle gamma && host_off alpha && key_make "$1" && nodes_catch_up beta gamma delta && host_off gamma delta &&
         host_on alpha && soon is_cut_off beta
 }
 

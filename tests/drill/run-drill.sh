@@ -12,5 +12,7 @@ if "$top_builddir/tests/drill/qh-drill" --quick --dir "$work/run" &&
     echo "1 passed, 0 failed"
     exit 0
 fi
+[ -z "${QH_FAILURE_FOLDER:-}" ] || { mkdir -p "$QH_FAILURE_FOLDER" && mv "$work" "$QH_FAILURE_FOLDER" && work=$QH_FAILURE_FOLDER/${work##*/}; }
+echo "the files of this scenario are kept: $work"
 echo "0 passed, 1 failed"
 exit 1

@@ -44,9 +44,9 @@ FUZZ_DRIVER = libqh-replay.la libqh-fuzz-limits.la $(QH_FUZZ_LIBS)
 endif
 # Compiled in both cases, so that both compilers see it.
 check_LTLIBRARIES += libqh-replay.la
-libqh_replay_la_SOURCES = tests/fuzz/replay.c tests/fuzz/fuzz.h
+libqh_replay_la_SOURCES = tests/fuzz/driver/replay.c tests/fuzz/fuzz.h
 check_LTLIBRARIES += libqh-fuzz-limits.la
-libqh_fuzz_limits_la_SOURCES = tests/fuzz/limits.c
+libqh_fuzz_limits_la_SOURCES = tests/fuzz/driver/limits.c
 LDADD = $(FUZZ_DRIVER) libqh-client.la $(NODE_LIBS)
 
 # Calls of the module, on the cluster that its unit tests have.

@@ -13,5 +13,5 @@ mkdir -p "$found"
 folders=("$found")
 [ ! -d "$corpus" ] || folders+=("$corpus")
 # libFuzzer's own status for a finding is 77, which would be a skip.
-exec "$1" -seed="${QH_SEED:-1}" -runs="$FUZZ_RUNS" -reload=0 -timeout=0 -error_exitcode=66 -rss_limit_mb=2048 \
-    -artifact_prefix="$2/failed-$name-" "${folders[@]}"
+exec "$1" -seed="${QH_SEED:-1}" -runs="$FUZZ_RUNS" -reload=0 -timeout=0 -handle_term=0 -error_exitcode=66 \
+    -rss_limit_mb=2048 -artifact_prefix="$2/failed-$name-" "${folders[@]}"

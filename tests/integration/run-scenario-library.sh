@@ -8,6 +8,7 @@ set -u
 
 at_once() { soon_seconds=0 "$@"; }
 has_all() { test "$(node_revision "$1")" -ge "$revision"; } # NODE
+is_stopped() { grep '^State:.T' "/proc/${process_pid[$1]}/status"; } # NAME
 follows() { prints "\"leader\": \"$2\"" node_status "$1"; } # NODE LEADER
 
 # ---- nodes
@@ -30,6 +31,10 @@ revision=$(node_revision beta)
 node_thaw alpha
 check "so has one that has thawed" has_all alpha
 check "and the leader counts on it" prints 'healthy: 3 of 3' "$quadhsm" cluster status
+kill -s STOP "${process_pid[beta]}"
+process_start waker sh -c 'sleep 0.2 && kill -s CONT "$0"' "${process_pid[beta]}"
+check "a short pause of the leader from outside only delays the settling" node_settle alpha
+check "a node can be asked for one of several states" node_is alpha 'locked|ready'
 node_kill alpha beta omega
 check "a node without a majority waits for no leader" node_restart alpha
 echo 'no: node' >"$work/broken.yaml"
@@ -53,8 +58,8 @@ finds_always() {
     done
 }
 check "a search finds a file that is renamed all the time" finds_always
-check "the program goes on" not pid_is_stopped "${process_pid[churn]}"
-check "a frozen node stays frozen" pid_is_stopped "${process_pid[alpha]}"
+check "the program goes on" not is_stopped churn
+check "a frozen node stays frozen" is_stopped alpha
 process_stop churn
 check_refused "a path that is missing does not mean no" 2 'No such file' files_have needle "$work/gone"
 

@@ -129,7 +129,7 @@ run nodes_catch_up alpha beta
 node_kill beta
 cp "$work/beta.yaml" "$work/beta.before"
 run sed -i -E 's/^( *)listen: (.*):7601$/\1listen: \2:7699\n\1advertise: \2:7601/' "$work/beta.yaml"
-run node_restart beta
+run node_restart_apart beta
 run near_beta
 check "beta hears nothing from the others for longer than the limit" wait_for 20 deaf
 check "an application that prefers it signs without an error" sign_near_beta

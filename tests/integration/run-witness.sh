@@ -34,9 +34,9 @@ else
     check_refused "and not in the witness's memory" 1 "none" "$search" "$work/aes.bin" --pid "${node_pid[omega]}"
 fi
 for node in alpha beta omega; do
-    check_refused "nor on the disk of $node" 1 "none" "$search" "$work/aes.bin" --dir "$work/$node"
+    check_refused "nor on the disk of $node" 1 "none" files_search "$work/$node" -- "$search" "$work/aes.bin" --dir
 done
-check "the search finds it on a disk where it is" "$search" "$work/aes.bin" --dir "$work"
+check "the search finds it on a disk where it is" files_search "$work"/{aes.bin,alpha} -- "$search" "$work/aes.bin" --dir
 check_refused "a witness has nothing to unlock" 1 "witness" \
     node_control unlock omega --passphrase-file "$so_password"
 node_kill beta

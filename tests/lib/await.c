@@ -174,6 +174,12 @@ static const Quadhsm__ClusterState *leader_of(const struct look *look,
     return NULL;
 }
 
+/* A scenario may run a node twice. The leader's words are then about only one of them. */
+static bool is_copy(const Quadhsm__ClusterState *node, const Quadhsm__ClusterState *original)
+{
+    return node != original && self_of(node)->raft_id == self_of(original)->raft_id;
+}
+
 static bool is_late(const Quadhsm__ClusterState *leader, const Quadhsm__ClusterNode *member)
 {
     const Quadhsm__NodeCondition *own = self_of(leader)->condition;
@@ -290,7 +296,8 @@ static bool has_settled(struct wait *wait)
     for (int i = 0; i < look.count; i++) {
         const Quadhsm__ClusterState *node = fellow(&look, i, subject);
 
-        if (node != NULL && objection(leader, node) == NULL && !has_target(wait, leader, node)) {
+        if (node != NULL && !is_copy(node, subject) && !is_copy(node, leader) &&
+            objection(leader, node) == NULL && !has_target(wait, leader, node)) {
             return false;
         }
     }

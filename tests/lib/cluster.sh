@@ -89,8 +89,8 @@ node_status() { # NAME
     node_control status "$1" --json
 }
 
-node_is() { # NAME uninitialized|locked|ready|stopping|stale|starting
-    [[ $(node_status "$1") == *"\"state\": \"$2\""* ]]
+node_is() { # NAME STATES: one of uninitialized, locked, ready, drained, stopping, stale and starting, or several with |
+    [[ $(node_status "$1") =~ \"state\":\ \"($2)\" ]]
 }
 
 node_is_ready() { # NAME
@@ -134,7 +134,7 @@ sockets_beside() { # NAME
     local name
 
     for name in "${!process_pid[@]}"; do
-        [ "$name" = "$1" ] || ! process_runs "$name" || pid_is_stopped "${process_pid[$name]}" || sockets "$name"
+        [ "$name" = "$1" ] || ! process_runs "$name" || pid_is_frozen "${process_pid[$name]}" || sockets "$name"
     done
 }
 
@@ -142,8 +142,8 @@ node_await_answer() { # NAME
     await "$1" "$soon_seconds" answer "$(socket "$1")"
 }
 
-node_await_ready() { # NAME
-    await "$1" 30 ready "$(socket "$1")"
+node_await_ready() { # NAME [SECONDS]
+    await "$1" "${2:-$soon_seconds}" ready "$(socket "$1")"
 }
 
 # A node calls itself ready before it has heard of the leader, and has the leader's entries before the leader knows. This waits
@@ -183,9 +183,9 @@ node_start() { # NAME
     node_await_answer "$1"
 }
 
-# Starts a member that the others cannot reach, or will refuse, and waits only until it is ready.
+# Starts a member, and waits only until it is ready. This is for a node that cannot settle, or whose settling is the test.
 node_restart_apart() { # NAME
-    node_start "$1" && node_await_ready "$1"
+    node_start "$1" && node_await_ready "$1" 30
 }
 
 # Starts a member, and waits until it is ready and has settled.
@@ -235,9 +235,14 @@ node_thaw() { # NAME...
     done
 }
 
+# Makes a node the leader, unless it is.
+node_lead() { # NAME
+    node_leads "$1" || { officer cluster transfer "$1" && node_leads "$1"; }
+}
+
 # Chance decides who wins an election, and a pause of the machine can cause one at any time.
 given_leader() { # NAME
-    given node_leads "$1" -- officer cluster transfer "$1"
+    run soon node_lead "$1"
     run node_settle "$1"
 }
 
@@ -321,7 +326,7 @@ pair_roll() { # [SECONDS]
 # Kills both nodes of a pair, so that for a while there is none, and starts them again.
 pair_restart() {
     node_kill alpha beta
-    node_start alpha && node_restart beta && node_await_ready alpha
+    node_start alpha && node_restart beta && node_await_ready alpha 30
 }
 
 # ---- partitions, clients and keys

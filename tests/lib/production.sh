@@ -192,7 +192,7 @@ node_unlock_configure() { # NAME member|passphrase|file
 # is "starting" for the first ten seconds.
 node_unlock() { # NAME
     node_control unlock "$1" --share "$unlock_shares/share-1.txt" --share "$unlock_shares/share-3.txt" &&
-        node_await_ready "$1"
+        node_await_ready "$1" 30
 }
 
 # Shares unlock the first of these nodes, and the others get the key from it.
@@ -201,7 +201,7 @@ cluster_unlock() { # NAME...
 
     node_unlock "$1" || return 1
     for name in "${@:2}"; do
-        node_await_ready "$name" || return 1
+        node_await_ready "$name" 30 || return 1
     done
     node_settle "$1"
 }
@@ -267,7 +267,7 @@ production_shares() { # NAME...
     for name in "$@"; do
         node_control rekey "$name" --method member && node_stop "$name" && node_unlock_configure "$name" member &&
             node_start "$name" || return 1
-        if [ $# -eq 1 ]; then node_unlock "$name"; else node_await_ready "$name"; fi || return 1
+        if [ $# -eq 1 ]; then node_unlock "$name"; else node_await_ready "$name" 30; fi || return 1
         rm "$(node_key_file "$name")"
     done
 }

@@ -400,13 +400,17 @@ process_start() { # NAME PROGRAM [ARGUMENT...]
     setpriv --pdeathsig KILL "${@:2}" >>"$work/$1.log" 2>&1 </dev/null &
     process_pid[$1]=$!
     process_parent[$1]=$BASHPID
+    ! pid_is_frozen $! || : >"$work/.frozen-$!" # an earlier process had this id
 }
 
 # After STOP, the threads of a process go on until one of them has taken the signal. A thread that
 # waits for a disk (D) stops before it runs again.
 process_signal() { # NAME SIGNAL
     kill -s "$2" "${process_pid[$1]}" || return 1
-    [ "$2" != STOP ] || pid_await_leaving "${process_pid[$1]}" RS
+    case $2 in
+    STOP) echo frozen >"$work/.frozen-${process_pid[$1]}" && pid_await_leaving "${process_pid[$1]}" RS ;;
+    CONT) : >"$work/.frozen-${process_pid[$1]}" ;;
+    esac
 }
 
 pid_await_leaving() { # PID STATES: for all its threads
@@ -415,10 +419,9 @@ pid_await_leaving() { # PID STATES: for all its threads
     done
 }
 
-pid_is_stopped() { # PID
-    local line
-
-    read -r line 2>/dev/null <"/proc/$1/stat" && [[ ${line##*) } == T* ]]
+# Has this scenario stopped the process? Its state would not tell, because scripts/test --shake also pauses nodes.
+pid_is_frozen() { # PID
+    [ -s "$work/.frozen-$1" ]
 }
 
 process_runs() { # NAME
@@ -476,11 +479,11 @@ process_soon() { # NAME COMMAND...
 
 # ---- the files of running programs
 
-# Stops a process and its descendants, and adds to $held those that were running.
+# Stops a process and its descendants, and adds to $held those that are not frozen.
 pid_hold() { # PID
     local child
 
-    if ! pid_is_stopped "$1" && kill -s STOP "$1" 2>/dev/null; then
+    if ! pid_is_frozen "$1" && kill -s STOP "$1" 2>/dev/null; then
         held+=("$1")
         pid_await_leaving "$1" RSD
     fi

@@ -66,7 +66,7 @@ check_refused "it is not chosen for a transfer" 1 'its disk has stalled' officer
 disk_mend alpha
 check "it logs the end of the stall" soon logged alpha "info disk recovered: .* dir=$work/alpha$"
 check "it did not blame the other nodes" not logged alpha 'alone:'
-check "it returns by itself" soon wan_lead alpha
+check "it returns by itself" soon node_lead alpha
 
 # A blocked node has only the figures of the previous scrape, as it would have with Prometheus.
 check "its metrics no longer name the disk" soon prints_no "$disk_finding" metrics

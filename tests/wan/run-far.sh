@@ -88,11 +88,11 @@ if [ -n "$whole" ]; then
     node_stop delta
     node_number[delta]=9
     node_config delta west hsm
-    run node_restart delta
+    run node_restart_apart delta
     timed "a node that has moved announces itself" wait_for 30 is_healthy
     node_freeze alpha
     timed "a key is made while the leader is frozen" key_make
-    node_thaw alpha
+    process_signal alpha CONT
     timed "the cluster is healthy again" wait_for 30 is_healthy
     timed "a node is removed" officer node remove delta --yes
     timed "leadership returns" officer cluster transfer alpha
@@ -105,7 +105,7 @@ app_tell "at 400 ms with 2 % loss"
 check "no signature failed" test "$app_failed" = 0
 
 if [ -n "$whole" ]; then
-    run node_restart "$leader"
+    run node_restart_apart "$leader"
     timed "the node is back" wait_for 30 is_healthy
     app_kill
     timed "the cluster is zeroized" prints_no 'not reached|quadhsm:' officer zeroize cluster --confirm test

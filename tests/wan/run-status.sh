@@ -45,7 +45,7 @@ is_healthy() {
 
 # The link between alpha and gamma is cut, so leadership returns from gamma by way of beta.
 led_by_alpha() { # COMMAND...
-    { ! node_leads gamma || wan_lead beta; } && wan_lead alpha && "$@"
+    { ! node_leads gamma || node_lead beta; } && node_lead alpha && "$@"
 }
 
 gamma_join() {

@@ -3,7 +3,7 @@
 # still unlock, administer and restore, sign with every key, and open the data of every version. See doc/testing.md.
 #
 #   run-year.sh            the fixed seeds, or with YEAR_SEEDS=N the seeds 1 to N
-#   run-year.sh SEED...    only these seeds, as with YEAR_ONLY='SEED...'
+#   run-year.sh SEED...    only these seeds, as with YEAR_ONLY=SEED for one
 #
 # With QH_SEED=S it takes as many seeds from 1000 * S + 1 on, unless seeds are named. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions

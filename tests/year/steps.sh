@@ -246,7 +246,7 @@ machine_gone() { # NAME...
 }
 
 becomes_ready() { # NAME
-    process_soon "$1" node_is "$1" '\(ready\|drained\)'
+    process_soon "$1" node_is "$1" 'ready|drained'
 }
 
 # Each command is a new client and may ask any node, so all running nodes must agree before the next one.

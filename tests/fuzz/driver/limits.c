@@ -23,9 +23,9 @@ static struct itimerval input_limit;
 static long total_seconds; /* 0 means no limit */
 
 /* Both drivers keep the input at which a target aborts. */
-static void on_input_limit(int number)
+static void on_limit(int number)
 {
-    static const char text[] = "this input has used up its processor time\n";
+    static const char text[] = "the time for this input or for the whole run is used up\n";
 
     (void)number;
     (void)!write(STDERR_FILENO, text, sizeof text - 1);
@@ -43,8 +43,11 @@ static long seconds_from_env(const char *name, long otherwise)
 __attribute__((constructor)) static void limits_read(void)
 {
     input_limit.it_value.tv_sec = seconds_from_env("FUZZ_INPUT_SECONDS", INPUT_SECONDS_MAX);
-    total_seconds = LLVMFuzzerMutate != NULL ? seconds_from_env("FUZZ_SECONDS", 0) : 0;
-    (void)signal(SIGPROF, on_input_limit);
+    (void)signal(SIGPROF, on_limit);
+    if (LLVMFuzzerMutate != NULL) {
+        total_seconds = seconds_from_env("FUZZ_SECONDS", 0);
+        (void)signal(SIGTERM, on_limit); /* The runner ends a target that sleeps. */
+    }
 }
 
 int __wrap_LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
