@@ -50,7 +50,7 @@ row checks default,all compile in_gcc check,lint \
     tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,reasons,records,manual,completion,built,parts,budget}.sh
 row manual default,all compile in_gcc manual \
     'the manual as a web site: links, navigation, and nothing from other hosts' tests/checks/site.sh
-row runner long compile in_gcc check,lint,manual \
+row runner long compile in_gcc check,lint,manual,libfuzzer \
     "this runner, its caches, and the scenarios' library" tests/checks/{caches,runner,schedule,selftest}.sh
 row tarball all compile in_gcc cluster \
     'make dist leaves out no file' tests/checks/tarball.sh

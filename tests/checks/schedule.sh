@@ -6,7 +6,7 @@
 set -u
 # shellcheck source=tests/lib/small-tree.sh
 . "$(dirname "$0")/../lib/small-tree.sh"
-need git taskset
+need clang git taskset
 weights=$tree/tests/weights.txt
 passes='echo "1 passed, 0 failed"'
 spins='while [ "$(cut -d " " -f 14 /proc/$$/stat)" -lt 100 ]; do for ((i = 0; i < 20000; i++)); do :; done; done' # for a second
@@ -92,6 +92,26 @@ in_background 'while :; do :; done'
 check "but it may not compute without end" eval 'ends 1 1 && end_has "it was ended after"'
 in_background 'sleep 600'
 check "nor sleep" eval 'ends 1 1 && end_has "it was ended after"'
+
+cat >"$work/target.c" <<'END'
+#include <stdlib.h>
+#include <unistd.h>
+int LLVMFuzzerTestOneInput(const void *data, size_t size)
+{
+    while (getenv("SPIN") != NULL) {}
+    if (getenv("NAP") != NULL && size > 0 && write(2, "asleep\n", 7) > 0) sleep(atoi(getenv("NAP")));
+    return 0;
+}
+END
+run clang -w -fsanitize=fuzzer -I"$top_srcdir" -Wl,--wrap=LLVMFuzzerTestOneInput -o "$work/fuzz_toy" "$work/target.c" \
+    "$top_srcdir/tests/fuzz/driver/limits.c"
+fuzzer=(FUZZ_INPUT_SECONDS=1 "$top_srcdir/tests/fuzz/libfuzzer.sh" "$work/fuzz_toy" "$work/fuzz")
+check "libFuzzer may wait longer than the limit of an input" env NAP=2 FUZZ_RUNS=2 "${fuzzer[@]}"
+check_refused "but an input may not compute so long" 66 'written to .*/failed-toy-' env SPIN=1 FUZZ_RUNS=2 "${fuzzer[@]}"
+check "a campaign ends in order by its processor time" prints 'exiting as requested' env FUZZ_SECONDS=1 FUZZ_RUNS=999999999 "${fuzzer[@]}"
+process_start fuzzer env NAP=600 FUZZ_RUNS=2 "${fuzzer[@]}"
+run process_soon fuzzer grep asleep "$work/fuzzer.log"
+check_refused "an input that sleeps until the runner ends it is kept" 66 'written to .*/failed-toy-' process_result fuzzer
 
 # ---- what has failed
 
