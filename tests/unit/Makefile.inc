@@ -305,7 +305,7 @@ tests_unit_client_queue_unit_SOURCES = \
 	tests/unit/fixture/item_peers.c tests/unit/fixture/item_peers.h \
 	$(CLIENT_FIXTURE)
 tests_unit_client_queue_unit_LDADD = $(CLIENT_TEST_LIBS)
-tests_unit_client_queue_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
+tests_unit_client_queue_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS) -Wl,--wrap=shared_channel_poll
 
 UNIT_TESTS += tests/unit/config/unit
 tests_unit_config_unit_SOURCES = \

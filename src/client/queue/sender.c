@@ -46,6 +46,7 @@ struct sender {
     uint64_t now_ms;
     uint64_t sweep_ms; /* No call expires before this time. */
     uint64_t swept_ms;
+    uint64_t slept_ms, woke_ms; /* the last sleep; the first includes the wait for the thread */
 };
 
 static void watch(struct sender *sender, uint64_t end_ms)
@@ -65,11 +66,23 @@ static void enqueue(struct sender *sender, struct pending_list *calls)
     }
 }
 
+/* An idle thread has no time at which it is due, so it cannot tell that it has woken late. It was
+ * due when the call came. */
+static void refund_late_mail(const struct sender *sender, struct pending_list *calls)
+{
+    for (struct pending *each = calls->first; each != NULL; each = each->next) {
+        const uint64_t due_ms = number_max(each->end_ms - each->limit_ms, sender->slept_ms);
+
+        each->end_ms += failover_pause_ms(due_ms, due_ms, sender->woke_ms);
+    }
+}
+
 static void take_mail(struct sender *sender)
 {
     bool canceled;
     struct pending_list calls = mailbox_take(sender->mailbox, &canceled);
 
+    refund_late_mail(sender, &calls);
     enqueue(sender, &calls);
     if (canceled) {
         watch(sender, 0);
@@ -296,6 +309,8 @@ static void wait_for_work(struct sender *sender)
     }
     until_ms = number_max(until_ms, seen_ms);
     shared_channel_poll(exchanges, count, calls_fd, until_ms);
+    sender->slept_ms = sender->woke_ms == 0 ? 0 : seen_ms;
+    sender->woke_ms = clock_monotonic_ms();
     read_clock(sender, until_ms);
 }
 

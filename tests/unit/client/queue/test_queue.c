@@ -3,10 +3,12 @@
 
 #include <glob.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "client/call/latest.h"
+#include "client/net/shared_channel.h"
 #include "client/policy/window.h"
 #include "tests/unit/fixture/item_peers.h"
 
@@ -556,6 +558,30 @@ START_TEST(threads_share_a_queue_and_its_connections)
 }
 END_TEST
 
+static atomic_uint oversleep_ms; /* once, when the idle thread of the queue wakes */
+
+TEST_WRAPS(shared_channel_poll);
+__typeof__(shared_channel_poll) __real_shared_channel_poll;
+void __wrap_shared_channel_poll(struct exchange *const exchanges[], size_t count, int interrupt,
+                                uint64_t until_ms)
+{
+    __real_shared_channel_poll(exchanges, count, interrupt, until_ms);
+    if (until_ms == UINT64_MAX) {
+        nap(atomic_exchange(&oversleep_ms, 0));
+    }
+}
+
+START_TEST(a_pause_before_the_idle_thread_wakes_does_not_count)
+{
+    pattern.timeout_ms = 1000;
+    atomic_store(&oversleep_ms, pattern.timeout_ms + 100);
+    submit(0, 1);
+    collect(1);
+    ck_assert_uint_eq(atomic_load(&oversleep_ms), 0);
+    (void)expect_done(0);
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("queue");
@@ -584,6 +610,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(group, a_queue_needs_a_capacity_in_range_and_a_thread);
     tcase_add_test(group, a_wrong_call_is_refused_and_takes_no_room);
     tcase_add_test(group, threads_share_a_queue_and_its_connections);
+    tcase_add_test(group, a_pause_before_the_idle_thread_wakes_does_not_count);
     suite_add_tcase(suite, group);
     return test_main(suite);
 }
