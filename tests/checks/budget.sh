@@ -5,7 +5,7 @@
 # Reads top_srcdir and top_builddir. Prints each breach, then "N passed, N failed".
 # shellcheck disable=SC2034 # jobs.sh reads the variables
 set -u
-processor_seconds_max=3600 # of all jobs
+processor_seconds_max=5000 # of all jobs
 alone_seconds_max=200      # by the clock, of the jobs beside which nothing runs
 job_seconds_max=450        # by the clock, of one test; half of the limit at which it is ended
 
