@@ -354,6 +354,9 @@ END_TEST
 START_TEST(open_segments_are_used_in_order)
 {
     make_log(10);
+    /* libraft may end before it has prepared the next segment. */
+    file_copy("open-1", "open-2", 0);
+    file_zero("open-2", 0, SEGMENT_SIZE);
     file_copy("open-1", "open-4", 0);
     expect_refusal("open-2"); /* empty, before one that is not */
     ck_assert_int_eq(unlink(path_of("open-2")), 0);
