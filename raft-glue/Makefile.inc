@@ -16,6 +16,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_refusals.c \
 	raft-glue/replica_relay.c \
 	raft-glue/replica_reports.c \
+	raft-glue/replica_space.c \
 	raft-glue/version.c raft-glue/version.h \
 	raft-glue/base/aside.c raft-glue/base/aside.h \
 	raft-glue/base/condition.c raft-glue/base/condition.h \
@@ -41,6 +42,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/disk/segment.c raft-glue/disk/segment.h \
 	raft-glue/disk/snapfile.c raft-glue/disk/snapfile.h \
 	raft-glue/disk/snapmeta.c raft-glue/disk/snapmeta.h \
+	raft-glue/disk/space.c raft-glue/disk/space.h \
 	raft-glue/entry/entry.c raft-glue/entry/entry.h \
 	raft-glue/entry/mac.c raft-glue/entry/mac.h \
 	raft-glue/entry/store_digest.c raft-glue/entry/store_digest.h \

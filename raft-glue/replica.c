@@ -16,10 +16,6 @@
 #include "raft-glue/replica_private.h"
 #include "raft-glue/version.h"
 
-#define SEGMENT_SIZE                                                                          \
-    (8u << 20) /* bytes of a log segment; three or four are allocated ahead. Smaller ones are \
-                * closed more often, and each closing holds writes up for tens of ms */
-
 struct replica_timing replica_timing(enum replica_preset preset, enum node_kind kind)
 {
     struct replica_timing timing;
@@ -79,6 +75,7 @@ static void on_tick(uv_timer_t *timer)
     uint64_t now_ms = uv_now(replica->loop);
 
     tick_schedule(timer, on_tick, REPLICA_TICK_MS);
+    replica_space_tick(replica, now_ms);
     replica_disk_tick(replica, now_ms);
     replica_net_sync_peers(replica);
     replica_net_tick(replica, now_ms);
@@ -262,7 +259,7 @@ static QH_RESULT open_raft(struct replica *replica)
     if (asprintf(&raft_dir, "%s/raft", replica->dir) < 0) {
         return QH_ENOMEM;
     }
-    err = link_init(&replica->link, replica->loop, raft_dir, SEGMENT_SIZE);
+    err = link_init(&replica->link, replica->loop, raft_dir, SPACE_SEGMENT_SIZE);
     free(raft_dir);
     if (err != QH_OK) {
         return err;
@@ -530,6 +527,7 @@ void replica_own_status(const struct replica *replica, struct replica_status *re
     ret_status->snapshots = replica->fsm.snapshots_taken;
     ret_status->snapshotting = replica->fsm.view != NULL;
     ret_status->disk_wait_ms = replica->disk_watch.stall_ms;
+    ret_status->disk = replica->condition.disk;
     ret_status->withdrawn = replica->guard.withdrawn;
     ret_status->peer_count = 0;
 }
@@ -562,6 +560,8 @@ void replica_disk(const struct replica *replica, struct replica_disk *ret_disk)
         .written_size = replica->guard.written_size,
         .snapshot_ms = replica->fsm.snapshot_took_ms,
         .proposals = replica->propose != NULL ? propose_pending(replica->propose) : 0,
+        .free_size = replica->probe.free_size,
+        .limits = replica->space.limits,
     };
     histogram_add(&replica->guard.writes, &ret_disk->writes);
 }

@@ -17,6 +17,7 @@
 #include "raft-glue/base/condition.h"
 #include "base/histogram.h"
 #include "raft-glue/disk/pins.h"
+#include "raft-glue/disk/space.h"
 #include "raft-glue/log/propose.h"
 #include "raft-glue/net/transport.h"
 #include "store/store.h"
@@ -167,7 +168,10 @@ struct replica_status {
     uint64_t snapshots;               /* begun since the start */
     bool snapshotting;                /* a snapshot is being encoded or written */
     unsigned disk_wait_ms; /* the longest wait in the present stall of its disk; 0: no stall */
-    bool withdrawn; /* its disk has stalled, and it takes no part in the log (log/disk_watch.h) */
+    struct disk_state disk;
+    /* It takes no part in the log, because its disk has stalled or has a fault (log/disk_watch.h).
+     * With a fault this is also true of a sole voter, which stays the leader. */
+    bool withdrawn;
     unsigned round_trip_ms; /* to the farthest member; 0: unknown */
     unsigned peer_count;
     struct replica_peer_status peers[NODES_MAX]; /* Only @peer_count are written. */
@@ -199,8 +203,14 @@ struct replica_disk {
     uint64_t written_size;         /* bytes of log entries since the start */
     uint64_t snapshot_ms;          /* duration of the last snapshot; 0: none since the start */
     unsigned proposals;            /* of this node, not applied yet */
+    uint64_t free_size;            /* bytes, at most a second ago; UINT64_MAX: unknown */
+    struct space_limits limits;
 };
 void replica_disk(const struct replica *replica, struct replica_disk *ret_disk);
+
+/* The best level of space that a majority of the voters has. A voter that cannot write is at its
+ * reserve. If this node hears no majority, space is not the cause, and the result is "enough". */
+enum disk_space replica_cluster_space(const struct replica *replica);
 
 /* Tell the replica how long a write of the caller has waited for the disk; 0: none waits. From
  * REPLICA_DISK_LIMIT_MS on, the disk counts as stalled. */

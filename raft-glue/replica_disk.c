@@ -1,69 +1,11 @@
-/* Watches the disk of a running node: its free space, and whether it has stalled. */
-#include "base/log.h"
-#include "raft-glue/disk/datadir.h"
+/* Watches the disk of a running node: whether it has stalled. */
 #include "raft-glue/replica_private.h"
 
 #define PROBE_MS 1000u
-#define PROBE_STALLED_MS 250u /* several probes must fit into DISK_WATCH_CALM_MS */
+#define PROBE_STALLED_MS 250u         /* several probes must fit into DISK_WATCH_CALM_MS */
+#define PROBE_WRITTEN_SIZE (1u << 20) /* bytes of log */
 
 _Static_assert(REPLICA_DISK_LIMIT_MS == DISK_WATCH_LIMIT_MS, "replica.h repeats the limit");
-
-/* ---- space ---- */
-
-/* Log each change once. @low includes @few. */
-static void tell_space(const struct replica *replica, uint64_t free_size, bool few, bool low)
-{
-    const struct log_field *fields = LOG_FIELDS(LOG_NUMBER("free", free_size));
-
-    if (low && !replica->space_low) {
-        log_event(
-            LOG_LEVEL_ERROR, LOG_EVENT_DISK_FULL, fields,
-            "disk almost full: leadership is given away, and the node stops when a write fails "
-            "dir=%s free_min=%llu; free some space now",
-            replica->dir, (unsigned long long)DATADIR_FREE_MIN);
-    } else if (!low && replica->space_low) {
-        log_event(LOG_LEVEL_INFO, few ? LOG_EVENT_DISK_LOW : LOG_EVENT_DISK_FREE, fields,
-                  "disk has space again: dir=%s", replica->dir);
-    } else if (few && !replica->space_few) {
-        log_event(LOG_LEVEL_WARNING, LOG_EVENT_DISK_LOW, fields,
-                  "disk has little space left: dir=%s free=%llu; free some space", replica->dir,
-                  (unsigned long long)free_size);
-    } else if (!few && replica->space_few) {
-        log_event(LOG_LEVEL_INFO, LOG_EVENT_DISK_FREE, fields, "disk has enough space: dir=%s",
-                  replica->dir);
-    }
-}
-
-/* A peer with little space would soon hand the leadership back. */
-static bool is_no_relief(void *data, const struct raft_server *server)
-{
-    const struct peer_report *report = replica_reports_find(data, server->id);
-
-    return replica_net_must_not_lead(data, server) || (report != NULL && report->says.space_few);
-}
-
-static void check_space(struct replica *replica, uint64_t now_ms)
-{
-    uint64_t free_size = replica->probe.free_size;
-    bool low = free_size < DATADIR_FREE_MIN;
-
-    if (now_ms < replica->space_check_ms || free_size == PROBE_SPACE_UNKNOWN) {
-        return;
-    }
-    replica->space_check_ms = now_ms + REPLICA_SPACE_CHECK_MS;
-    tell_space(replica, free_size, free_size < DATADIR_FREE_FEW, low);
-    replica->space_few = free_size < DATADIR_FREE_FEW;
-    replica->space_low = low;
-    if (low && guard_leader_ready(&replica->guard)) {
-        raft_id heir = failover_heir(&replica->failover, is_no_relief, replica);
-
-        if (heir != 0) {
-            (void)failover_hand_over(&replica->failover, heir);
-        }
-    }
-}
-
-/* ---- stalls ---- */
 
 bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer)
 {
@@ -115,14 +57,24 @@ void replica_disk_start(struct replica *replica)
                                             .must_not_lead = replica_net_cannot_lead});
 }
 
+/* A node with little space must notice in time how fast changes take it. */
+static unsigned probe_interval_ms(struct replica *replica, bool stalled)
+{
+    if (replica->condition.disk.space != DISK_SPACE_ENOUGH && replica->probe.running == 0 &&
+        replica->guard.written_size >= replica->probed_written_size + PROBE_WRITTEN_SIZE) {
+        replica->probed_written_size = replica->guard.written_size;
+        return 0;
+    }
+    return stalled ? PROBE_STALLED_MS : PROBE_MS;
+}
+
 void replica_disk_tick(struct replica *replica, uint64_t now_ms)
 {
     bool stalled;
 
     check_stall(replica, now_ms);
-    check_space(replica, now_ms);
     stalled = replica->disk_watch.stall_ms != 0;
-    probe_tick(&replica->probe, stalled ? PROBE_STALLED_MS : PROBE_MS, now_ms);
+    probe_tick(&replica->probe, probe_interval_ms(replica, stalled), now_ms);
     if (stalled) {
         counters_rewrite(&replica->counters); /* the file may be on another disk */
     }

@@ -26,7 +26,6 @@
 #include "raft-glue/replica.h"
 
 #define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
-#define REPLICA_SPACE_CHECK_MS 1000u
 /* Removed nodes keep their addresses while they are members, beside those of all records. */
 #define REPLICA_ADDRESSES_MAX (2u * NODES_MAX)
 #define REPLICA_REPORT_VALID_MS 10000u
@@ -155,6 +154,14 @@ struct replica_difference {
     uint64_t most_ms; /* Most data voters are marked, which counts from this time; 0: no. */
 };
 
+/* replica_space.c */
+struct replica_space {
+    struct space_limits limits;
+    uint64_t probe_count;  /* of the last probe that was judged */
+    bool snapshot_seen;    /* A snapshot was being written since then. */
+    uint64_t hand_over_ms; /* the earliest next attempt */
+};
+
 struct replica {
     uv_loop_t *loop;
     char *dir;
@@ -187,11 +194,10 @@ struct replica {
     uv_timer_t campaign; /* at failover_due() */
     uv_idle_t deliver;   /* active while results wait */
     struct probe probe;
+    uint64_t probed_written_size; /* of the guard, at the last probe that it has caused */
     struct disk_watch disk_watch;
     unsigned other_wait_ms; /* from replica_note_disk_wait() */
-    uint64_t space_check_ms;
-    bool space_low;
-    bool space_few; /* almost, but not yet @space_low */
+    struct replica_space space;
     bool contradiction_told;
     struct store_digest store_digest;
     struct replica_difference difference;
@@ -294,6 +300,9 @@ bool replica_pins_is_keyless(const struct replica *replica, enum transport_chann
 void replica_disk_start(struct replica *replica);
 void replica_disk_tick(struct replica *replica, uint64_t now_ms);
 bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* by its report */
+
+/* replica_space.c */
+void replica_space_tick(struct replica *replica, uint64_t now_ms);
 
 /* replica_progress.c */
 void replica_progress_start(struct replica *replica);

@@ -310,7 +310,7 @@ void replica_reports_describe_self(const struct replica *replica, struct report 
 {
     *ret_report = (struct report){
         .locked = node_kind_has_master_key(replica->self.kind) && replica->guard.key == NULL,
-        .space_few = replica->space_few,
+        .space_few = replica->condition.disk.space != DISK_SPACE_ENOUGH,
         .ended = replica->ended,
         .history_damaged = replica->difference.marked || replica->guard.contradicted_by != 0,
         .still_votes = replica->difference.marked && replica->guard.contradicted_by == 0,

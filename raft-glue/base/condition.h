@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/disk_state.h"
 #include "base/limits.h"
 #include "base/peer_fault.h"
 
@@ -48,6 +49,9 @@ struct replica_condition {
     bool unrecorded;                      /* Writes to its usage log fail. */
     bool overloaded;                      /* It has lately refused requests for lack of time. */
     struct condition_faults faults;       /* that it finds with its peers */
+    /* With a fault, @disk_wait_ms is PEER_FAULT_LATE_MS, so that every build and every rule knows
+     * that the member stores nothing. */
+    struct disk_state disk;
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);

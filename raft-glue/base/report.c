@@ -12,8 +12,37 @@
 #define FLAG_NEWLY_MARKED 64u
 #define FLAG_STILL_VOTES 128u
 
+#define DISK_SIZE 11u /* bytes */
+
 #define ROW_CONNECTED 1u
 #define ROW_HEARD 2u
+
+static bool has_disk(const struct disk_state *disk)
+{
+    return disk->space != DISK_SPACE_ENOUGH || disk->fault != DISK_FAULT_NONE ||
+           disk->doubt != DISK_DOUBT_NONE;
+}
+
+static void encode_disk(const struct disk_state *disk, struct bytes_writer *writer)
+{
+    bytes_write_u8(writer, (uint8_t)disk->space);
+    bytes_write_u32(writer, disk->free_mib);
+    bytes_write_u32(writer, disk->needed_mib);
+    bytes_write_u8(writer, (uint8_t)disk->fault);
+    bytes_write_u8(writer, (uint8_t)disk->doubt);
+}
+
+static struct disk_state decode_disk(struct bytes_reader *reader)
+{
+    uint8_t space = bytes_read_u8(reader);
+    uint32_t free_mib = bytes_read_u32(reader);
+    uint32_t needed_mib = bytes_read_u32(reader);
+    uint8_t fault = bytes_read_u8(reader);
+    struct disk_state disk =
+        disk_state_of(space, free_mib, needed_mib, fault, bytes_read_u8(reader));
+
+    return has_disk(&disk) ? disk : (struct disk_state){0};
+}
 
 void report_encode(const struct report *report, struct bytes_writer *writer)
 {
@@ -36,8 +65,11 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         bytes_write_span(writer, report->condition.version, strlen(report->condition.version) + 1);
         bytes_write_u8(writer, report->condition.unrecorded ? 1 : 0);
         bytes_write_u8(writer, report->condition.overloaded ? 1 : 0);
-        if (report->condition.faults.count > 0) {
+        if (report->condition.faults.count > 0 || has_disk(&report->condition.disk)) {
             condition_encode_faults(&report->condition.faults, writer);
+        }
+        if (has_disk(&report->condition.disk)) {
+            encode_disk(&report->condition.disk, writer);
         }
     }
 }
@@ -79,6 +111,9 @@ bool report_decode(struct bytes body, struct report *ret_report)
     report.condition.overloaded = reader.left > 0 && bytes_read_u8(&reader) != 0;
     if (reader.left > 0 && !condition_decode_faults(&reader, &report.condition.faults)) {
         return false;
+    }
+    if (reader.left >= DISK_SIZE) {
+        report.condition.disk = decode_disk(&reader);
     }
     *ret_report = report;
     return true;

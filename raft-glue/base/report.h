@@ -3,12 +3,14 @@
  *
  *   a report: u8 flags, u64 compacted, the condition (condition.h), the list condition.forgotten,
  *             u64 confirmed, u32 failed_tests, u32 wrong_results, u8 timing, version, a zero byte,
- *             u8 unrecorded, u8 overloaded, condition.faults unless there are none
+ *             u8 unrecorded, u8 overloaded, condition.faults, the disk
+ *   the disk: u8 space, u32 free_mib, u32 needed_mib, u8 fault, u8 doubt
  *   flags:    1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient, 32 wants_digest,
  *             64 newly_marked, 128 still_votes
  *   a row:    u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64 clock_ms,
  *             u16 size of the report (0: none), the report
  *
+ * The disk is left out if it is all zero, and the faults too if there are none.
  * The report of an older build ends after any field, and a later build may add more at the end. */
 #ifndef QH_GLUE_BASE_REPORT_H
 #define QH_GLUE_BASE_REPORT_H
@@ -20,7 +22,7 @@
 #include "raft-glue/base/condition.h"
 
 #define REPORT_SIZE_MAX                                                           \
-    (29u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX + VERSION_LENGTH_MAX + \
+    (40u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX + VERSION_LENGTH_MAX + \
      CONDITION_FAULTS_SIZE_MAX)
 #define REPORT_ROW_SIZE_MAX (24u + REPORT_SIZE_MAX)
 

@@ -3,13 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <raft.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -104,33 +102,6 @@ QH_RESULT datadir_lock(const char *dir, int *ret_fd)
 
 /* The check */
 
-static QH_RESULT check_room(const struct logdir *logdir)
-{
-    struct statvfs info;
-    uint64_t room;
-
-    if (fstatvfs(logdir->fd, &info) != 0) {
-        return logdir_refuse(logdir, QH_EIO, ".", "its free space cannot be determined",
-                             "check the disk and the kernel's log");
-    }
-    room = (uint64_t)info.f_bavail * info.f_frsize;
-    if (room < DATADIR_FREE_MIN) {
-        log_error("data directory refused: too little free space file=%s/. error=QH_ENOSPACE "
-                  "free=%" PRIu64 " needed=%llu; make room on that file system",
-                  logdir->path, room, DATADIR_FREE_MIN);
-        return QH_ENOSPACE;
-    }
-    return QH_OK;
-}
-
-bool datadir_can_spare(int fd, uint64_t size)
-{
-    struct statvfs info;
-
-    return fstatvfs(fd, &info) != 0 ||
-           (uint64_t)info.f_bavail * info.f_frsize >= DATADIR_RESERVE + size;
-}
-
 static QH_RESULT check_writable(const struct logdir *logdir)
 {
     int fd = openat(logdir->fd, PROBE_NAME, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
@@ -198,10 +169,7 @@ QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_sum
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? missing(dir, member) : err;
     }
-    err = check_room(&logdir);
-    if (err == QH_OK) {
-        err = check_writable(&logdir);
-    }
+    err = check_writable(&logdir);
     if (err == QH_OK) {
         err = logdir_check(&logdir, true);
     }

@@ -53,19 +53,6 @@ QH_RESULT datadir_check(const char *dir, bool member);
 /* Like datadir_check(), and return a summary of the directory. */
 QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_summary *ret_summary);
 
-/* With fewer free bytes, a node does not start, and a running one gives up leadership. */
-#define DATADIR_FREE_MIN (64ull << 20)
-/* With fewer free bytes, `quadhsm cluster status` warns. */
-#define DATADIR_FREE_FEW (256ull << 20)
-
-/* Files that a node can do without leave this many bytes free: what a start needs, and one more
- * segment of the log. */
-#define DATADIR_RESERVE (DATADIR_FREE_MIN + (8ull << 20))
-
-/* Can the file system of @fd take @size more bytes and still keep DATADIR_RESERVE? If it does not
- * report its free space, the answer is yes. Thread: any. */
-bool datadir_can_spare(int fd, uint64_t size);
-
 /* The following functions read a directory. They refuse what datadir_check() refuses, but change
  * nothing.
  * Errors: QH_ENOTFOUND (no DIR/raft), and those of datadir_check(). */

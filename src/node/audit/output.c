@@ -19,7 +19,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/fd.h"
-#include "raft-glue/disk/datadir.h"
+#include "raft-glue/disk/space.h"
 #include "wire/frame.h"
 
 #define COLLECTED_MAX (256u << 10)
@@ -234,7 +234,7 @@ static bool has_room(const struct audit_output *output)
     struct stat status;
 
     if (output->spares && output->is_regular && fstat(output->fd, &status) == 0 &&
-        status.st_dev == output->data_device && !datadir_can_spare(output->fd, output->size)) {
+        status.st_dev == output->data_device && !space_can_spare(output->fd, output->size)) {
         errno = ENOSPC;
         return false;
     }

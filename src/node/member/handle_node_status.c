@@ -102,6 +102,11 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     to->unrecorded = from->unrecorded;
     to->overloaded = from->overloaded;
     to->timing = from->timing;
+    to->disk_space = from->disk.space;
+    to->disk_free_mib = from->disk.free_mib;
+    to->disk_needed_mib = from->disk.needed_mib;
+    to->disk_fault = from->disk.fault;
+    to->disk_doubt = from->disk.doubt;
     if (!name_members(status, &from->unheard, &to->unheard, &to->n_unheard) ||
         !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved) ||
         !name_members(status, &from->forgotten, &to->forgotten, &to->n_forgotten) ||

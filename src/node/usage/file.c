@@ -17,7 +17,7 @@
 #include "node/disk/path.h"
 
 #include "base/scoped.h"
-#include "raft-glue/disk/datadir.h"
+#include "raft-glue/disk/space.h"
 
 #define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
 #define FILE_SIZE_LIMIT (8u << 20)   /* upper limit of that size */
@@ -326,11 +326,11 @@ static bool has_room(struct usage_file *file, size_t size)
 {
     uint64_t growth = USAGE_FILE_HEAD_SIZE + size + AHEAD_SIZE;
 
-    if (file->size + size <= file->ahead || datadir_can_spare(file->dir_fd, growth)) {
+    if (file->size + size <= file->ahead || space_can_spare(file->dir_fd, growth)) {
         return true;
     }
     drop_oldest(file);
-    return datadir_can_spare(file->dir_fd, growth);
+    return space_can_spare(file->dir_fd, growth);
 }
 
 QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t last,

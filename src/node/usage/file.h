@@ -39,7 +39,7 @@ const struct usage_head *usage_file_head(const struct usage_file *file);
 
 /* Write a group, and wait until it is on the disk. Its first use is the one after head.last. @last
  * and @link are those of its last use. After an error the usage log is unchanged, and the next
- * write tries again. Errors: QH_EIO, QH_ENOSPACE (also if only DATADIR_RESERVE is left), QH_EPERM,
+ * write tries again. Errors: QH_EIO, QH_ENOSPACE (also if only the reserve is left), QH_EPERM,
  * QH_ESYSTEM. */
 QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t last,
                            const uint8_t link[AUDIT_LINK_SIZE]);
