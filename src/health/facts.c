@@ -17,6 +17,41 @@ void facts_add_faults(struct facts_condition *condition, uint64_t nodes, uint32_
     }
 }
 
+void facts_set_disk(struct facts_condition *condition, struct disk_state disk)
+{
+    condition->disk = disk;
+    if (disk.fault != DISK_FAULT_NONE) {
+        condition->disk_wait_ms = 0;
+    }
+}
+
+struct disk_state facts_disk(const struct facts_node *node)
+{
+    return node->self || node->connected || facts_answered(node) ? node->condition.disk
+                                                                 : (struct disk_state){0};
+}
+
+bool facts_cannot_write(const struct facts_node *node)
+{
+    return facts_disk(node).fault != DISK_FAULT_NONE;
+}
+
+bool facts_is_doubtful(const struct facts_node *node)
+{
+    return facts_disk(node).doubt != DISK_DOUBT_NONE;
+}
+
+const char *facts_disk_trouble(const struct facts_node *node)
+{
+    if (facts_cannot_write(node)) {
+        return facts_disk(node).fault == DISK_FAULT_FULL ? "disk full" : "cannot write";
+    }
+    if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
+        return "disk stalled";
+    }
+    return facts_is_doubtful(node) ? "doubtful" : NULL;
+}
+
 bool facts_answered(const struct facts_node *node)
 {
     return node->state != FACTS_UNASKED && node->state != FACTS_UNREACHABLE;

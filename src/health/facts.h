@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/disk_state.h"
 #include "base/limits.h"
 #include "base/node_kind.h"
 #include "base/peer_fault.h"
@@ -33,8 +34,9 @@ enum facts_timing { FACTS_TIMING_UNKNOWN, FACTS_TIMING_REGION, FACTS_TIMING_CROS
 
 /* The faults that a node reports about itself. */
 struct facts_condition {
-    bool known;            /* false for a silent node, and for a build that reports none */
-    uint32_t disk_wait_ms; /* Its disk has stalled, and the oldest unfinished write is this old. */
+    bool known;             /* false for a silent node, and for a build that reports none */
+    uint32_t disk_wait_ms;  /* Its disk has stalled, and the oldest unfinished write is this old. */
+    struct disk_state disk; /* Set it with facts_set_disk(), and read it with facts_disk(). */
     bool catching_up;
     unsigned catch_up_percent;
     uint32_t catch_up_left_s; /* 0: no estimate */
@@ -222,6 +224,25 @@ struct facts {
 /* Note a set of faults (base/peer_fault.h) for each of the @nodes. Those of later builds are
  * ignored. */
 void facts_add_faults(struct facts_condition *condition, uint64_t nodes, uint32_t faults);
+
+/* Note what a node reports about its disk, after @disk_wait_ms. A node with a fault also reports a
+ * stall, but only for older builds, so this takes the stall back. */
+void facts_set_disk(struct facts_condition *condition, struct disk_state disk);
+
+/* Returns what the node reports about its disk. The result is zero for a node that nobody reaches,
+ * because its last report is old. */
+struct disk_state facts_disk(const struct facts_node *node);
+
+/* Returns true if the node runs, and reports a fault of its disk. If it has started like that, it
+ * has no connection to any peer. */
+bool facts_cannot_write(const struct facts_node *node);
+
+/* Returns true if the node runs, and may have forgotten what it has acknowledged. */
+bool facts_is_doubtful(const struct facts_node *node);
+
+/* Returns "disk full", "disk stalled" or the like if its disk keeps the node from storing changes,
+ * and otherwise NULL. */
+const char *facts_disk_trouble(const struct facts_node *node);
 
 /* Returns true if the node has told the observer its state. */
 bool facts_answered(const struct facts_node *node);

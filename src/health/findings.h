@@ -45,6 +45,9 @@
     X(CATCHING_UP, "catching_up", true)            \
     X(BEHIND, "behind", true)                      \
     X(DISK_STALLED, "disk_stalled", true)          \
+    X(DISK_FAULT, "disk_fault", true)              \
+    X(DOUBTFUL, "doubtful", true)                  \
+    X(NO_SPACE, "no_space", true)                  \
     X(DISK_FULL, "disk_full", true)                \
     X(UNRECORDED, "unrecorded", true)              \
     X(STORE_FULL, "store_full", true)              \
@@ -86,9 +89,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also 22 for each node, one for each partition and gateway, and 50 for the cluster. */
+/* Also 24 for each node, one for each partition and gateway, and 51 for the cluster. */
 #define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 22u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 50u)
+    (FINDINGS_LINKS_MAX + 24u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 51u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)
@@ -103,7 +106,7 @@ struct finding {
     char advice[FINDING_TEXT_ROOM]; /* an imperative */
     bool changes_wait; /* findings_advise() then marks the commands that cannot work now. */
     char brief[FINDING_BRIEF_ROOM]; /* for the headline: "beta unreachable"; may be empty */
-    bool covered; /* A finding about its region says it, so only programs get this one. */
+    bool covered;                   /* Another finding says it, so only programs get this one. */
 };
 
 struct findings {

@@ -38,6 +38,22 @@ const struct facts_node *judge_placement_successor(const struct judge *judge, ui
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings);
 
+/* Judge whether the node @index can write, and whether it has forgotten something. */
+void judge_disks_condition(const struct facts *facts, int index, bool no_quorum,
+                           struct findings *findings);
+/* Judge the free space of one node, of each node, and of the majority. */
+void judge_disks_space_of(const struct facts *facts, int index, enum finding_level level,
+                          struct findings *findings);
+void judge_disks_space(const struct judge *judge);
+void judge_disks_majority(const struct judge *judge);
+/* If disks have helped to cost the majority, add the finding for that loss and return true. */
+bool judge_disks_no_quorum(const struct judge *judge, unsigned alive);
+/* If a full disk among @nodes may be why they lack links, give that advice and return true. */
+bool judge_disks_advise_unlinked(const struct facts *facts, uint64_t nodes,
+                                 struct finding *finding);
+/* Returns true if any node cannot write, or has less space than it needs. */
+bool judge_disks_any_full(const struct facts *facts);
+
 static inline enum finding_level judge_low(uint64_t value, struct verdict_pair limit)
 {
     return value < limit.critical  ? FINDING_CRITICAL

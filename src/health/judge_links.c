@@ -109,7 +109,7 @@ static void judge_feed(const struct judge *judge, int index, uint64_t voters)
     uint64_t cut = 0;
 
     if (links_are_expected(node) || node->leaving || node->left_out || node->history_damaged ||
-        (judge->links.heard & FACTS_BIT(index)) == 0) {
+        facts_cannot_write(node) || (judge->links.heard & FACTS_BIT(index)) == 0) {
         return;
     }
     if (facts_is_replica(node) && node->standby && !node->condition.catching_up) {

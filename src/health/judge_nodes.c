@@ -34,6 +34,12 @@ static bool has_stalled_disk(const struct facts_node *node)
     return node->disk_blocks || node->condition.disk_wait_ms > 0;
 }
 
+/* Such a node is behind, or not ready, for a reason that has its own finding. */
+static bool is_excused(const struct facts_node *node)
+{
+    return facts_cannot_write(node) || facts_is_doubtful(node) || node->condition.catching_up;
+}
+
 /* ---- contact ---- */
 
 /* Say how a replica can take the vote of a node that is not heard. The text continues other advice,
@@ -69,6 +75,38 @@ static void advise_succession(const struct judge *judge, const struct facts_node
     }
 }
 
+static void judge_cut_off(const struct judge *judge, int index, const char *succession)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    struct finding *finding;
+
+    if (facts_is_replica(node)) {
+        finding =
+            warn(judge, index, FINDING_CUT_OFF,
+                 "answers here, but the voters do not hear it, so it gets no records", "cut off",
+                 "check its network to the peer ports of the voters, whether its disk "
+                 "hangs, and whether their logs refuse its TLS key");
+    } else if (judge->side != 0) {
+        finding = warn(judge, index, FINDING_CUT_OFF,
+                       "answers here, but is on another side of the split", "cut off",
+                       "check the network between the nodes, their peer ports, and whether their "
+                       "logs refuse a TLS key");
+    } else if (node->silent) {
+        finding =
+            warn(judge, index, FINDING_CUT_OFF, "answers here, but is silent to the other nodes",
+                 "silent", "check the network between the nodes, and whether its disk hangs%s",
+                 succession);
+    } else {
+        finding = warn(judge, index, FINDING_CUT_OFF,
+                       "answers here, but the other nodes do not reach it", "cut off",
+                       "check the network between the nodes, their peer ports, and whether their "
+                       "logs refuse its TLS key%s",
+                       succession);
+    }
+    (void)judge_disks_advise_unlinked(
+        judge->facts, judge->side != 0 ? facts_voters(judge->facts) : FACTS_BIT(index), finding);
+}
+
 static void judge_unheard(const struct judge *judge, int index)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
@@ -76,26 +114,13 @@ static void judge_unheard(const struct judge *judge, int index)
     char succession[FINDING_TEXT_ROOM];
 
     advise_succession(judge, node, succession);
-    if (facts_answered(node) && facts_is_replica(node)) {
-        warn(judge, index, FINDING_CUT_OFF,
-             "answers here, but the voters do not hear it, so it gets no records", "cut off",
-             "check its network to the peer ports of the voters, whether its disk "
-             "hangs, and whether their logs refuse its TLS key");
-    } else if (facts_answered(node) && judge->side != 0) {
-        warn(judge, index, FINDING_CUT_OFF, "answers here, but is on another side of the split",
-             "cut off",
-             "check the network between the nodes, their peer ports, and whether their "
-             "logs refuse a TLS key");
-    } else if (facts_answered(node) && node->silent) {
-        warn(judge, index, FINDING_CUT_OFF, "answers here, but is silent to the other nodes",
-             "silent", "check the network between the nodes, and whether its disk hangs%s",
-             succession);
-    } else if (facts_answered(node)) {
-        warn(judge, index, FINDING_CUT_OFF, "answers here, but the other nodes do not reach it",
-             "cut off",
-             "check the network between the nodes, their peer ports, and whether their "
-             "logs refuse its TLS key%s",
-             succession);
+    if (facts_answered(node)) {
+        judge_cut_off(judge, index, succession);
+    } else if (node->state == FACTS_UNASKED && judge_disks_any_full(judge->facts)) {
+        /* Disks fill together. */
+        warn(judge, index, FINDING_DOWN, "does not answer", brief,
+             "run `quadhsm node status` there, because a node that has started on a full disk "
+             "connects to no peer; start quadhsmd if it does not run");
     } else if (node->silent) {
         warn(judge, index, FINDING_SILENT, "does not answer, although its connections are open",
              brief,
@@ -122,7 +147,7 @@ static void judge_contact(const struct judge *judge, int index)
     if (node->disk_blocks) {
         return; /* This explains its silence. */
     }
-    if (!heard && !hidden &&
+    if (!heard && !hidden && !facts_cannot_write(node) &&
         !judge_refusals_between(judge->facts, FACTS_BIT(index), judge->links.heard)) {
         judge_unheard(judge, index);
     }
@@ -166,9 +191,9 @@ static void judge_state(const struct judge *judge, int index)
     if (node->vote_moved) {
         judge_moved_vote(judge, index);
     }
-    /* A node with a stalled disk may not know that it is drained. */
+    /* A node that stores nothing may not know that it is drained. */
     if (node->drained && (node->state == FACTS_DRAINING || node->state == FACTS_UNASKED ||
-                          (node->state == FACTS_READY && has_stalled_disk(node)))) {
+                          (node->state == FACTS_READY && facts_disk_trouble(node) != NULL))) {
         if (!node->vote_moved) {
             warn(judge, index, FINDING_DRAINED, "is drained", "drained",
                  "run `quadhsm node undrain %s` after the maintenance", node->name);
@@ -179,7 +204,7 @@ static void judge_state(const struct judge *judge, int index)
     } else if (node->state == FACTS_LOCKED) {
         warn(judge, index, FINDING_LOCKED, "is locked", "locked",
              "run `quadhsm node unlock` there");
-    } else if (node->condition.catching_up || node->history_damaged) {
+    } else if (is_excused(node) || node->history_damaged) {
         return; /* This explains why it is not ready. */
     } else if (node->state == FACTS_STALE) {
         warn(judge, index, FINDING_STALE, "has old records", "stale",
@@ -202,9 +227,9 @@ static void judge_staleness(const struct judge *judge, int index)
     }
     (void)snprintf(what, sizeof(what), "refuses %s", names);
     warn(judge, index, FINDING_MAX_STALENESS, what, "too stale",
-         has_stalled_disk(node)        ? "check its disk"
-         : node->condition.catching_up ? "wait until it has caught up"
-                                       : "check its links to the voters");
+         has_stalled_disk(node) || facts_cannot_write(node) ? "check its disk"
+         : is_excused(node)                                 ? "wait until it has caught up"
+                                                            : "check its links to the voters");
 }
 
 /* The leader changes the membership after a node's record has got another kind. */
@@ -216,7 +241,7 @@ static void judge_role(const struct judge *judge, int index)
         warn(judge, index, FINDING_DEMOTING, "was demoted and still votes", "still a voter",
              "wait; if this takes longer than a minute, bring back the other voters, because a "
              "majority of them has to answer, and with repair also each promoted node");
-    } else if (!facts_is_joining(node) || node->condition.catching_up) {
+    } else if (!facts_is_joining(node) || is_excused(node)) {
         return;
     } else if (!node_kind_votes(node->kind)) {
         warn(judge, index, FINDING_JOINING, "is not a member yet", "not a member yet",
@@ -364,6 +389,7 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings)
 {
     const struct facts_node *node = &facts->nodes[index];
+    bool catching_up = node->condition.catching_up && !facts_cannot_write(node);
     int leader = facts_leader(facts);
     char names[FACTS_TEXT_ROOM];
     struct finding *finding;
@@ -371,13 +397,14 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
     if (has_stalled_disk(node)) {
         judge_stall(facts, index, no_quorum, findings);
     }
-    if (node->condition.catching_up && leader >= 0 && facts->nodes[leader].state == FACTS_LOCKED) {
+    judge_disks_condition(facts, index, no_quorum, findings);
+    if (catching_up && leader >= 0 && facts->nodes[leader].state == FACTS_LOCKED) {
         finding =
             findings_add(findings, FINDING_CATCHING_UP, FINDING_WARNING, index,
                          "%s is behind, and takes no snapshot from a locked leader", node->name);
         findings_advise(finding, "run `quadhsm node unlock` on %s", facts->nodes[leader].name);
         findings_brief(finding, "%s waits for an unlock", node->name);
-    } else if (node->condition.catching_up) {
+    } else if (catching_up) {
         judge_catching_up(node, index, findings);
     }
     if (node->condition.overloaded) {
@@ -414,7 +441,7 @@ static void judge_log(const struct judge *judge, int index)
                        node->name);
         finding->level = FINDING_CRITICAL;
     }
-    if (has_stalled_disk(node) || node->condition.catching_up) {
+    if (has_stalled_disk(node) || is_excused(node)) {
         return; /* This explains why it is behind. */
     }
     if (node->behind_known && node->connected && level != FINDING_OK) {
@@ -428,30 +455,10 @@ static void judge_log(const struct judge *judge, int index)
     }
 }
 
-/* Full disks are critical when they can cost the majority. */
-static void judge_space(const struct judge *judge)
+static void judge_usage_logs(const struct judge *judge)
 {
-    const struct facts *facts = judge->facts;
-    const struct outlook *outlook = judge->outlook;
-    unsigned full = 0;
-    bool critical;
-
-    for (unsigned i = 0; i < facts->node_count; i++) {
-        full += facts->nodes[i].disk_full && facts->nodes[i].voter ? 1u : 0u;
-    }
-    critical = full > 0 && outlook->answering <= full + outlook->voters / 2;
-    for (int i = 0; i < (int)facts->node_count; i++) {
-        if (facts->nodes[i].disk_full) {
-            struct finding *finding =
-                findings_add(judge->findings, FINDING_DISK_FULL,
-                             critical && !facts_is_replica(&facts->nodes[i]) ? FINDING_CRITICAL
-                                                                             : FINDING_WARNING,
-                             i, "the disk of %s is almost full", facts->nodes[i].name);
-
-            findings_advise(finding, "make space on the file system of its data directory");
-            findings_brief(finding, "%s has an almost full disk", facts->nodes[i].name);
-        }
-        if (facts->nodes[i].condition.unrecorded) {
+    for (int i = 0; i < (int)judge->facts->node_count; i++) {
+        if (judge->facts->nodes[i].condition.unrecorded) {
             warn(judge, i, FINDING_UNRECORDED,
                  "cannot write its usage log, and refuses any use or hand-out that needs it",
                  "cannot record uses", "see its log, and make space for its data directory");
@@ -498,6 +505,7 @@ void judge_nodes(const struct judge *judge)
 {
     judge_each(judge, ~judge->outlook->replicas);
     judge_each(judge, judge->outlook->replicas);
-    judge_space(judge);
+    judge_disks_space(judge);
+    judge_usage_logs(judge);
     judge_forwarded(judge);
 }

@@ -3,7 +3,25 @@
 
 bool links_are_expected(const struct facts_node *node)
 {
-    return node->voter && !node->leaving && !node->left_out && !node->condition.catching_up;
+    return node->voter && !node->leaving && !node->left_out && !node->condition.catching_up &&
+           !facts_cannot_write(node);
+}
+
+/* An observer that cannot write may be why it lacks links. If it hears no peer at all, it knows
+ * nothing about the nodes that nobody has asked. */
+static uint64_t hidden_by_disk(const struct facts *facts, uint64_t connected)
+{
+    uint64_t unasked = 0;
+    bool faulty = false;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        unasked |= facts->nodes[i].state == FACTS_UNASKED ? FACTS_BIT(i) : 0;
+        faulty = faulty || (facts->nodes[i].self && facts_cannot_write(&facts->nodes[i]));
+    }
+    if (!faulty) {
+        return 0;
+    }
+    return facts_select(facts, facts_answered) | (facts_count(connected) <= 1 ? unasked : 0);
 }
 
 void links_find(const struct facts *facts, struct links *ret_links)
@@ -39,6 +57,7 @@ void links_find(const struct facts *facts, struct links *ret_links)
     }
     /* An observer that is no member has no link that could explain why it misses a node. */
     links.heard = connected | (has_self ? vouched : 0);
+    links.hidden |= hidden_by_disk(facts, connected);
     links.hidden &= ~(links.heard | missed);
     *ret_links = links;
 }

@@ -20,7 +20,8 @@ void links_find(const struct facts *facts, struct links *ret_links);
 uint64_t links_of(const struct links *links, unsigned index);
 
 /* Returns true if the node should have a link to every other such node, and to each replica. A node
- * that joins or catches up may not know all members yet. */
+ * that joins or catches up may not know all members yet, and one that cannot write may have no
+ * links. */
 bool links_are_expected(const struct facts_node *node);
 
 /* Returns those of @nodes whose link to the node @index is not known to be cut. */

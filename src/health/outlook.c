@@ -10,6 +10,7 @@ struct parts {
     uint64_t storing; /* They can store a change. */
     uint64_t voting;  /* They also vote, and answer. */
     uint64_t leading; /* They can also lead. */
+    uint64_t roomy;   /* They have the space for changes that grow the store. */
     uint64_t serving; /* They can use keys. */
     uint64_t links[NODES_MAX];
 };
@@ -17,7 +18,8 @@ struct parts {
 static bool can_store_slowly(const struct facts_node *node)
 {
     return !node->refuses_leader && !node->hangs && !node->disk_blocks && !node->left_out &&
-           node->condition.disk_wait_ms < PEER_FAULT_LATE_MS && !node->condition.catching_up;
+           node->condition.disk_wait_ms < PEER_FAULT_LATE_MS && !node->condition.catching_up &&
+           !facts_cannot_write(node) && !facts_is_doubtful(node);
 }
 
 bool outlook_can_store(const struct facts_node *node)
@@ -67,7 +69,8 @@ uint64_t outlook_storing(const struct facts *facts, const struct links *links)
 
 static bool serves(const struct facts_node *node, bool heard)
 {
-    if (!node_kind_serves(node->kind) || node->left_out || node->leaving) {
+    if (!node_kind_serves(node->kind) || node->left_out || node->leaving ||
+        facts_is_doubtful(node)) {
         return false;
     }
     return node->state == FACTS_UNASKED ? heard && !node->condition.catching_up
@@ -113,10 +116,32 @@ static bool reaches_only_replicas(const struct facts *facts)
     return replica;
 }
 
+/* Returns the best level of space that a majority has among @nodes. If they are too few, space is
+ * not the cause. */
+static enum disk_space find_space(const struct facts *facts, uint64_t nodes, unsigned majority)
+{
+    unsigned counts[DISK_SPACE_COUNT] = {0};
+    unsigned count = 0;
+
+    for (; nodes != 0; nodes &= nodes - 1) {
+        const struct facts_node *node = &facts->nodes[__builtin_ctzll(nodes)];
+
+        counts[facts_cannot_write(node) ? DISK_SPACE_RESERVE : node->condition.disk.space]++;
+    }
+    for (unsigned level = 0; level < DISK_SPACE_COUNT; level++) {
+        count += counts[level];
+        if (count >= majority) {
+            return (enum disk_space)level;
+        }
+    }
+    return DISK_SPACE_ENOUGH;
+}
+
 static void find_parts(const struct facts *facts, struct outlook *outlook, struct parts *ret_parts)
 {
     struct parts parts = {.majority = outlook->voters / 2 + 1};
     bool by_hearsay = reaches_only_replicas(facts);
+    int leader = facts_leader(facts);
     uint64_t drained = 0;
     struct links links;
 
@@ -127,6 +152,7 @@ static void find_parts(const struct facts *facts, struct outlook *outlook, struc
         bool heard = (links.heard & FACTS_BIT(i)) != 0;
 
         parts.links[i] = links_of(&links, i);
+        parts.roomy |= node->condition.disk.space < DISK_SPACE_SHORT ? FACTS_BIT(i) : 0;
         parts.serving |= serves(node, heard) ? FACTS_BIT(i) : 0;
         drained |= node->drained && node->state == FACTS_UNASKED ? FACTS_BIT(i) : 0;
         /* A node that has just frozen is still heard, so it must also answer the observer. */
@@ -139,6 +165,9 @@ static void find_parts(const struct facts *facts, struct outlook *outlook, struc
                                  : 0;
         }
     }
+    outlook->space =
+        find_space(facts, facts_voters(facts) & (leader >= 0 ? parts.links[leader] : links.heard),
+                   parts.majority);
     parts.serving = find_recording(facts, parts.serving, outlook);
     if ((parts.serving & ~drained) != 0) { /* A drained node serves while no other one can. */
         parts.serving &= ~drained;
@@ -146,16 +175,21 @@ static void find_parts(const struct facts *facts, struct outlook *outlook, struc
     *ret_parts = parts;
 }
 
-/* Changes need a node that can lead, and that has links to a majority. */
-static bool commits_without(const struct parts *parts, uint64_t lost)
+/* Changes need a node that can lead, and that has links to a majority among @voting. */
+static bool commits_with(const struct parts *parts, uint64_t voting, uint64_t lost)
 {
     for (uint64_t left = parts->leading & ~lost; left != 0; left &= left - 1) {
-        if (facts_count(parts->links[__builtin_ctzll(left)] & parts->voting & ~lost) >=
-            parts->majority) {
+        if (facts_count(parts->links[__builtin_ctzll(left)] & voting & ~lost) >= parts->majority) {
             return true;
         }
     }
     return false;
+}
+
+/* The promise is for all changes, so a voter counts only if it has space for new keys. */
+static bool commits_without(const struct parts *parts, uint64_t lost)
+{
+    return commits_with(parts, parts->voting & parts->roomy, lost);
 }
 
 /* A node that refuses all partitions serves no keys. A node does not know when the others heard
@@ -165,7 +199,7 @@ static void drop_stale(const struct facts *facts, struct parts *parts, struct ou
     uint64_t assumed_ms = 0, youngest_ms = parts->serving != 0 ? UINT64_MAX : 0;
 
     for (unsigned i = 0; i < facts->node_count; i++) {
-        if (facts->nodes[i].self && !commits_without(parts, 0)) {
+        if (facts->nodes[i].self && !commits_with(parts, parts->voting, 0)) {
             assumed_ms = facts->nodes[i].majority_age_ms;
         }
     }
@@ -298,7 +332,9 @@ void outlook_text(const struct outlook *outlook, char ret_text[FACTS_TEXT_ROOM])
 {
     char reserve[40] = "one more failure stops changes";
 
-    if (outlook->spare > 0) {
+    if (outlook->space >= DISK_SPACE_SHORT) {
+        (void)snprintf(reserve, sizeof(reserve), "but too few have space for new keys");
+    } else if (outlook->spare > 0) {
         (void)snprintf(reserve, sizeof(reserve), "%u more can be lost", outlook->spare);
     }
     (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%u of %u voters answer, %s", outlook->answering,

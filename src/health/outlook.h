@@ -27,6 +27,9 @@ struct outlook {
      * if it asked them and reaches any voter. */
     unsigned answering;
     bool majority; /* @answering is a majority of @voters. */
+    /* The best level that a majority of the voters has, as in replica_cluster_space(). From SHORT
+     * on, the outlook promises no changes, although those that restrict or remove still work. */
+    enum disk_space space;
     enum outlook_rest now;
     /* The partitions that every node refuses because of max-staleness, and the youngest contact
      * with a majority among the nodes that would serve them. */

@@ -119,6 +119,9 @@ static void add_split(const struct judge *judge)
         findings_advise(finding, "follow the advice for the node that is refused");
         return;
     }
+    if (judge_disks_advise_unlinked(judge->facts, find_alive(judge), finding)) {
+        return;
+    }
     facts_names(judge->facts, judge->side, side);
     facts_names(judge->facts, find_alive(judge) & ~judge->side, rest);
     findings_advise(finding,
@@ -198,7 +201,9 @@ static void judge_service(const struct judge *judge, enum verdict_health health,
     if (judge->side != 0) {
         add_split(judge);
     } else if (health == VERDICT_NO_QUORUM) {
-        add_no_quorum(judge, alive);
+        if (!judge_disks_no_quorum(judge, alive)) {
+            add_no_quorum(judge, alive);
+        }
     } else if (health == VERDICT_NO_LEADER) {
         finding = findings_add(judge->findings, FINDING_NO_LEADER, FINDING_CRITICAL,
                                FINDING_NO_NODE, "no leader, changes wait");
@@ -213,6 +218,7 @@ static void judge_service(const struct judge *judge, enum verdict_health health,
                                                : "add one");
     }
     judge_keys(judge);
+    judge_disks_majority(judge);
 }
 
 static void judge_history(const struct judge *judge)
@@ -294,7 +300,9 @@ static void write_headline(const struct facts *facts, struct verdict *verdict, u
     }
     APPEND(verdict, "%u of %u voters", outlook->answering, outlook->voters);
     append_briefs(facts, verdict, true);
-    if (outlook->spare == 0) {
+    if (outlook->space >= DISK_SPACE_SHORT) {
+        APPEND(verdict, ", no space for changes that grow the store");
+    } else if (outlook->spare == 0) {
         APPEND(verdict, ", one more failure stops changes");
     } else {
         APPEND(verdict, ", can lose %u more", outlook->spare);
@@ -376,9 +384,10 @@ void verdict_judge_node(const struct facts *facts, unsigned index, bool no_quoru
     for (int i = 0; i < (int)facts->node_count; i++) {
         judge_nodes_condition(facts, i, no_quorum, ret_findings);
     }
+    judge_disks_space_of(facts, (int)index, FINDING_WARNING, ret_findings);
     judge_refusals(facts, no_quorum, ret_findings);
     facts_names(facts, node->unheard, names);
-    if (names[0] != '\0') {
+    if (names[0] != '\0' && !facts_cannot_write(node)) {
         findings_advise(findings_add(ret_findings, FINDING_DEAF, FINDING_WARNING, (int)index,
                                      "%s hears nothing from %s", node->name, names),
                         "run `quadhsm cluster status`, which tells a dead node from a cut link");

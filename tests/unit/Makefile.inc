@@ -434,6 +434,7 @@ tests_unit_crypto_stream_unit_LDADD = $(CLIENT_TEST_LIBS)
 UNIT_TESTS += tests/unit/health/unit
 tests_unit_health_unit_SOURCES = \
 	tests/unit/health/model.c tests/unit/health/model.h \
+	tests/unit/health/test_disks.c \
 	tests/unit/health/test_outlook.c \
 	tests/unit/health/test_refusals.c \
 	tests/unit/health/test_roster.c \

@@ -370,8 +370,8 @@ const struct command cluster_commands[] = {
      "A lost majority or leader, lost changes and forged log entries are CRITICAL. So is a\n"
      "cluster that could not be unlocked after a power loss, that no officer can manage,\n"
      "or whose next backup could not be restored. So are disks that are almost full, if\n"
-     "the cluster cannot lose all of these nodes. A check that exceeds --timeout ends with\n"
-     "UNKNOWN.\n\n"
+     "the cluster cannot lose all of these nodes, or refuses changes for lack of space. A\n"
+     "check that exceeds --timeout ends with UNKNOWN.\n\n"
      "exit status: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
      "quadhsm cluster check --can-lose 1,0", check_options, cli_client_options, check_run},
     {"cluster", "exposure", "", 0, 0, "List the keys, PINs and credentials that a thief had.",

@@ -137,6 +137,11 @@ static void print_history(const struct cli *cli, const Quadhsm__NodeState *state
 /* Explain how the absence or state of the other nodes affects this node. */
 static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
 {
+    /* A node that cannot write may have no connections, and a finding then names the cause. */
+    const char *alone = state->condition != NULL && state->condition->disk_fault != DISK_FAULT_NONE
+                            ? "it takes no part in the cluster while it cannot write"
+                            : "no majority of the voters answers";
+
     if (state->left_out) {
         output_say(
             &cli->output,
@@ -149,13 +154,11 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
                    "see the node's log");
     } else if (state->alone && (state->readiness == QUADHSM__READINESS__READINESS_LOCKED ||
                                 !node_kind_serves(wire_kind(&state->base)))) {
-        output_say(&cli->output, "alone: no majority of the voters answers");
+        output_say(&cli->output, "alone: %s", alone);
     } else if (state->alone) {
-        output_say(
-            &cli->output,
-            "alone: no majority of the voters answers, so changes are refused; keys are used as "
-            "of revision %" PRIu64,
-            state->revision);
+        output_say(&cli->output,
+                   "alone: %s, so changes are refused; keys are used as of revision %" PRIu64,
+                   alone, state->revision);
         if (state->heard_ms_ago > 0) {
             char age[DURATION_TEXT_ROOM];
 
@@ -243,6 +246,11 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
         table_pair(&table, "log", STYLE_PLAIN,
                    "revision %" PRIu64 ", term %" PRIu64 ", entry %" PRIu64 " applied of %" PRIu64,
                    state->revision, state->term, state->applied_index, state->last_index);
+    }
+    if (state->needed_size != 0) {
+        table_pair(&table, "disk", state->free_size < state->needed_size ? STYLE_WARN : STYLE_PLAIN,
+                   "%" PRIu64 " MiB free, %" PRIu64 " MiB needed", state->free_size >> 20,
+                   state->needed_size >> 20);
     }
     if (state->client_address[0] != '\0') {
         table_pair(&table, "clients", STYLE_PLAIN, "%s", state->client_address);

@@ -48,12 +48,16 @@ int placement_plan_vote(struct cli *cli, const char *doing, const struct facts *
 {
     static struct facts after; /* too large for the stack */
     struct facts_node *changed = &after.nodes[node - before->nodes];
+    int status = preview_check_writable(cli, doing, node->name, before);
 
     after = *before;
     changed->kind = node_kind_with_vote(node->kind, votes);
     changed->voter = votes;
     changed->standby = !votes;
     changed->leader = node->leader && votes;
+    if (status != EXIT_DONE) {
+        return status;
+    }
     /* Without a majority, the node that answered may not know whether this one runs. */
     if (votes && !preview_outlook(before).majority) {
         return output_fail(

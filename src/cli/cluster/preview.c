@@ -2,6 +2,7 @@
 #include "cli/cluster/preview.h"
 
 #include "base/clock.h"
+#include "base/explain.h"
 #include "base/os/thread.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/status/fill.h"
@@ -125,11 +126,33 @@ void preview_tell(const struct cli *cli, const char *when, const struct facts *v
     output_aside(&cli->output, "", "  %-7s %s", when, text);
 }
 
+int preview_check_writable(const struct cli *cli, const char *doing, const char *name,
+                           const struct facts *view)
+{
+    uint64_t faulty = facts_voters(view) & facts_select(view, facts_cannot_write);
+    char names[FACTS_TEXT_ROOM];
+
+    if (faulty == 0 || preview_outlook(view).majority) {
+        return EXIT_DONE;
+    }
+    facts_names(view, faulty, names);
+    return output_fail(
+        &cli->output, QH_ENOQUORUM,
+        explain_text("nothing was changed, because no majority of the voters can "
+                     "write: `quadhsm cluster status` says how to mend the disk of %.100s",
+                     names),
+        "%s %s", doing, name);
+}
+
 int preview_check(const struct cli *cli, const char *doing, const char *name,
                   const struct facts *before, const struct facts *after)
 {
     struct outlook outlook = preview_outlook(after);
+    int status = preview_check_writable(cli, doing, name, before);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     /* The leader would accept the change, and it would take effect whenever the disk returns. */
     if (majority_wait_ms(before) >= DISK_HANGS_MS) {
         return output_fail(&cli->output, QH_ENOQUORUM,

@@ -30,6 +30,10 @@ json_t *preview_json(const struct facts *view);
 void preview_tell_node(const struct cli *cli, const char *doing, const struct facts_node *node);
 void preview_tell(const struct cli *cli, const char *when, const struct facts *view);
 
+/* Refuse a change if the majority needs a voter that cannot write. preview_check() also does so. */
+int preview_check_writable(const struct cli *cli, const char *doing, const char *name,
+                           const struct facts *view);
+
 /* Refuse a change that cannot be stored now, or after which changes would wait. The node repeats
  * the check against its newest records. */
 int preview_check(const struct cli *cli, const char *doing, const char *name,

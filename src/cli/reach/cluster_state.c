@@ -72,11 +72,19 @@ static bool is_replica(const Quadhsm__ClusterState *state, const char *name)
     return false;
 }
 
-/* How much the node that answered knows. Only a voter has links to all nodes. */
-enum insight { INSIGHT_REPLICA, INSIGHT_VOTER, INSIGHT_LEADER_KNOWN };
+/* How much the node that answered knows. Only a voter has links to all nodes, and a node that
+ * cannot write may have none. */
+enum insight { INSIGHT_UNWRITABLE, INSIGHT_REPLICA, INSIGHT_VOTER, INSIGHT_LEADER_KNOWN };
 
 static enum insight insight_of(const Quadhsm__ClusterState *state)
 {
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        const Quadhsm__ClusterNode *node = state->nodes[i];
+
+        if (node->self && node->condition != NULL && node->condition->disk_fault != 0) {
+            return INSIGHT_UNWRITABLE;
+        }
+    }
     if (find_leader(state) != NULL) {
         return INSIGHT_LEADER_KNOWN;
     }

@@ -6,6 +6,7 @@
 #include "base/family.h"
 #include "cli/core/cli.h"
 #include "cli/status/fill.h"
+#include "wire/kind.h"
 
 const char *faults_level_name(enum finding_level level)
 {
@@ -109,6 +110,21 @@ static json_t *peer_faults_json(const struct facts *facts, const struct facts_co
     return object;
 }
 
+static json_t *disk_json(const struct disk_state *disk)
+{
+#define X(constant, name, ...) name,
+    static const char *const spaces[] = {DISK_SPACES(X)};
+    static const char *const faults[] = {DISK_FAULTS(X)};
+    static const char *const doubts[] = {DISK_DOUBTS(X)};
+#undef X
+    bool figures = disk->space != DISK_SPACE_ENOUGH;
+
+    return json_pack("{s:s, s:o, s:o, s:s, s:s}", "space", spaces[disk->space], "free_mib",
+                     figures ? json_integer(disk->free_mib) : json_null(), "needed_mib",
+                     figures ? json_integer(disk->needed_mib) : json_null(), "fault",
+                     faults[disk->fault], "doubt", doubts[disk->doubt]);
+}
+
 json_t *faults_condition_json(const struct facts *facts, const struct facts_node *node)
 {
     const struct facts_condition *condition = &node->condition;
@@ -117,7 +133,7 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         return json_null();
     }
     return json_pack(
-        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b, s:o}", "disk_wait_ms",
+        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o}", "disk_wait_ms",
         cli_json_nonzero(condition->disk_wait_ms), "catching_up", (int)condition->catching_up,
         "catch_up_percent",
         condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
@@ -126,7 +142,7 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         "forgotten", names_json(facts, condition->forgotten), "failed_tests",
         families_json(condition->failed_tests), "wrong_results",
         (json_int_t)condition->wrong_results, "overloaded", (int)condition->overloaded,
-        "peer_faults", peer_faults_json(facts, condition));
+        "peer_faults", peer_faults_json(facts, condition), "disk", disk_json(&condition->disk));
 }
 
 /* ---- one node ---- */
@@ -171,6 +187,8 @@ static const struct own *judge_own(const Quadhsm__NodeState *state)
 
     own.facts = (struct facts){0};
     add_names(&own.facts, &state->node, 1);
+    own.facts.nodes[0].self = true;
+    own.facts.nodes[0].voter = state->member && node_kind_votes(wire_kind(&state->base));
     if (condition != NULL) {
         add_names(&own.facts, condition->unheard, condition->n_unheard);
         add_names(&own.facts, condition->unresolved, condition->n_unresolved);
@@ -191,7 +209,9 @@ void faults_print_node(const Quadhsm__NodeState *state, const struct output *out
     const struct findings *findings = &judge_own(state)->findings;
 
     for (unsigned i = 0; i < findings->count; i++) {
-        output_say(output, "%s: %s", findings->all[i].what, findings->all[i].advice);
+        if (!findings->all[i].covered) {
+            output_say(output, "%s: %s", findings->all[i].what, findings->all[i].advice);
+        }
     }
 }
 
@@ -208,6 +228,10 @@ json_t *faults_add_node_json(const Quadhsm__NodeState *state, json_t *object)
                                               families_json(state->passed_tests), "failed",
                                               families_json(state->failed_tests), "duration_ms",
                                               (json_int_t)state->tests_ms));
+    (void)json_object_set_new(object, "free_bytes",
+                              state->needed_size != 0 ? json_integer((json_int_t)state->free_size)
+                                                      : json_null());
+    (void)json_object_set_new(object, "needed_bytes", cli_json_nonzero(state->needed_size));
     (void)json_object_set_new(object, "findings", faults_json(&own->facts, &own->findings));
     return object;
 }

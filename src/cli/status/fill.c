@@ -145,6 +145,10 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
         .forgotten = find_all(facts, from->forgotten, from->n_forgotten),
     };
+    facts_set_disk(&node->condition,
+                   disk_state_of(from->disk_space, from->disk_free_mib, from->disk_needed_mib,
+                                 from->disk_fault, from->disk_doubt));
+    node->disk_full = node->disk_full || node->condition.disk.space != DISK_SPACE_ENOUGH;
     for (size_t i = 0; i < from->n_faults; i++) {
         facts_add_faults(&node->condition, find_all(facts, &from->faults[i]->node, 1),
                          from->faults[i]->faults);
@@ -166,6 +170,7 @@ void fill_own_words(const Quadhsm__ClusterState *state, struct facts *facts, int
             fill_condition(from->condition, facts, index);
         }
         if (from->self) {
+            node->disk_full = from->disk_full;
             node->history_damaged = from->history_damaged;
             node->refuses_leader = from->refuses_leader;
         } else if (!from->connected && !from->relayed) {

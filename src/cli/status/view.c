@@ -162,8 +162,8 @@ static void cell_lag(struct table *table, const struct facts *facts, const struc
     bool answered = facts_answered(node) && !node->left_out;
     uint64_t lag = answered ? facts->revision - node->revision : node->entries_behind;
 
-    if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
-        table_cell(table, STYLE_BAD, "disk stalled");
+    if (facts_disk_trouble(node) != NULL) {
+        table_cell(table, STYLE_BAD, "%s", facts_disk_trouble(node));
     } else if (node->condition.catching_up) {
         table_cell(table, STYLE_WARN, "catching up, %u %%", node->condition.catch_up_percent);
     } else if (!answered && !(node->behind_known && node->connected)) {
@@ -233,8 +233,8 @@ static void print_nodes(const struct facts *facts, uint64_t nodes, const struct 
 /* Say why a replica is not ready. */
 static const char *trouble_text(const struct facts *facts, const struct facts_node *node)
 {
-    if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
-        return "disk stalled";
+    if (facts_disk_trouble(node) != NULL) {
+        return facts_disk_trouble(node);
     }
     if (node->condition.catching_up) {
         return "catching up";

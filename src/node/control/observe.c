@@ -20,6 +20,9 @@ bool observe_disk_stalled(const struct node *node, const struct sample *sample)
 {
     const struct replica_peer_status *own = replica_status_peer(&sample->status, sample->status.id);
 
+    if (sample->status.disk.fault != DISK_FAULT_NONE) { /* Writes fail, but nothing waits. */
+        return sample->status.disk_wait_ms > 0 || atomic_load(&node->control_blocked);
+    }
     return (own != NULL && own->condition.disk_wait_ms > 0) || node_is_stalled(node);
 }
 
@@ -80,6 +83,7 @@ static void add_condition(const struct replica_status *status, const struct repl
         .unresolved = find_all(status, &from->unresolved),
         .forgotten = find_all(status, &from->forgotten),
     };
+    facts_set_disk(&member->condition, from->disk);
     for (unsigned i = 0; i < status->peer_count; i++) {
         facts_add_faults(&member->condition, FACTS_BIT(i),
                          condition_faults_of(&from->faults, status->peers[i].id));

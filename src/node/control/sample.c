@@ -60,9 +60,10 @@ void sample_fill(const struct node *node, struct sample *sample)
         uint64_t id = sample->status.peers[i].id;
 
         sample->hears[i] = id == sample->status.id || replica_hears(replica, id);
-        /* replica_hears_unlocked() is also false for a stalled disk and another history. */
+        /* replica_hears_unlocked() is also false for a disk in trouble and another history. */
         sample->locked[i] = sample->hears[i] && !replica_hears_unlocked(replica, id) &&
                             !sample->status.peers[i].history_damaged &&
-                            sample->status.peers[i].condition.disk_wait_ms == 0;
+                            sample->status.peers[i].condition.disk_wait_ms == 0 &&
+                            sample->status.peers[i].condition.disk.doubt == DISK_DOUBT_NONE;
     }
 }

@@ -1,6 +1,6 @@
-/* Logs events of the membership, each once: a member is lost or reachable again, its disk stalls or
- * recovers, and a node has joined, was removed or has replaced another one. Every node with a vote
- * does this for itself. */
+/* Logs events of the membership, each once: a member is lost or reachable again, its disk stalls,
+ * fails or recovers, and a node has joined, was removed or has replaced another one. Every node
+ * with a vote does this for itself. */
 #include "node/jobs/jobs.h"
 
 #include <string.h>
@@ -19,9 +19,9 @@ struct member {
     uint64_t id;
     char name[NODE_NAME_LENGTH_MAX + 1];
     bool joined, voter;
-    bool reachable;      /* the state that was last logged */
-    bool stalled;        /* its disk, as last logged */
-    uint64_t differs_ms; /* since when the real state differs from @reachable, or 0 */
+    bool reachable;          /* the state that was last logged */
+    const struct news *disk; /* the trouble of its disk that was last logged, or NULL */
+    uint64_t differs_ms;     /* since when the real state differs from @reachable, or 0 */
 };
 
 struct events {
@@ -52,6 +52,9 @@ static const struct news found = {LOG_LEVEL_INFO, LOG_EVENT_MEMBER_REACHABLE,
 static const struct news stalled = {LOG_LEVEL_WARNING, LOG_EVENT_DISK_STALLED,
                                     "the disk of a member has stalled",
                                     "; check the disk of that node"};
+static const struct news unwritable = {LOG_LEVEL_WARNING, LOG_EVENT_DISK_FULL,
+                                       "a member cannot write to its disk",
+                                       "; `quadhsm cluster status` names the cause"};
 static const struct news works = {LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED,
                                   "the disk of a member works again", ""};
 
@@ -79,7 +82,9 @@ static void look_at_member(const struct job *job, const struct replica_status *s
 {
     uint64_t now_ms = job->now_ms;
 
-    if (replica_hears(control_replica(job->control), member->id) == member->reachable) {
+    /* A node that cannot write may have no connections for that reason. */
+    if (replica_hears(control_replica(job->control), member->id) == member->reachable ||
+        (member->reachable && status->disk.fault != DISK_FAULT_NONE)) {
         member->differs_ms = 0;
     } else if (member->differs_ms == 0) {
         member->differs_ms = now_ms;
@@ -91,15 +96,18 @@ static void look_at_member(const struct job *job, const struct replica_status *s
     }
 }
 
-/* ---- a stalled disk ---- */
+/* ---- a disk that stalls or takes no writes ---- */
 
 static void look_at_disk(const struct job *job, const struct replica_peer_status *peer,
                          struct member *member)
 {
+    const struct news *trouble = peer->condition.disk.fault != DISK_FAULT_NONE ? &unwritable
+                                 : peer->condition.disk_wait_ms > 0            ? &stalled
+                                                                               : NULL;
+
     if (peer->condition_known && replica_hears(control_replica(job->control), peer->id) &&
-        (peer->condition.disk_wait_ms > 0) != member->stalled &&
-        tell_member(job, member, member->stalled ? &works : &stalled)) {
-        member->stalled = !member->stalled;
+        trouble != member->disk && tell_member(job, member, trouble != NULL ? trouble : &works)) {
+        member->disk = trouble;
     }
 }
 

@@ -133,7 +133,20 @@ static void fill_links(const struct replica_status *status, Quadhsm__NodeState *
         }
         link->node = wire_string(status->peers[i].name);
         link->group = wire_string(status->peers[i].group);
-        link->disk_wait_ms = status->peers[i].condition.disk_wait_ms;
+        if (status->peers[i].condition.disk.fault == DISK_FAULT_NONE) { /* A fault is no stall. */
+            link->disk_wait_ms = status->peers[i].condition.disk_wait_ms;
+        }
+    }
+}
+
+static void fill_space(const struct replica *replica, Quadhsm__NodeState *state)
+{
+    struct replica_disk disk;
+
+    replica_disk(replica, &disk);
+    if (disk.free_size != UINT64_MAX) {
+        state->free_size = disk.free_size;
+        state->needed_size = disk.limits.needed;
     }
 }
 
@@ -175,6 +188,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     }
     state->no_quorum = state->member && finds_no_quorum(node);
     fill_links(&status, state);
+    fill_space(control_replica(node->control), state);
     VIEW_SCOPED;
     directory = view_directory(node->view);
     self = directory_node(directory, status.id);

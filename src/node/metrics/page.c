@@ -135,7 +135,11 @@ static void put_banner(const struct page *page)
     } else if (verdict->outlook.now == OUTLOOK_NOTHING) {
         text = "No node that can use keys answers this one";
     } else if (verdict->health == VERDICT_NO_QUORUM) {
-        text = "Keys can be used, but not changed: there is no majority";
+        text = has_finding(page, FINDING_DISK_FAULT)
+                   ? "Keys can be used, but not changed: no majority can write to its disks"
+                   : "Keys can be used, but not changed: there is no majority";
+    } else if (has_finding(page, FINDING_NO_SPACE)) {
+        text = "Keys can be used and destroyed, but not made: the disks lack space";
     } else if (verdict->outlook.now == OUTLOOK_KEYS) {
         text = "Keys can be used, but not changed: no leader reaches a majority";
     } else if (verdict->level == FINDING_CRITICAL) {
@@ -255,8 +259,8 @@ static void put_state(const struct page *page, const struct facts_node *node, co
     put_tag(page, node->state == FACTS_LOCKED, "warn", "locked");
     put_tag(page, facts_refused(page->facts, node->majority_age_ms, NULL) > 0, "warn", "too stale");
     put_tag(page, node->condition.catching_up, "warn", "catching up");
-    put_tag(page, node->disk_blocks || node->condition.disk_wait_ms > 0, "bad", "disk stalled");
-    put_tag(page, node->disk_full, "warn", "disk almost full");
+    put_tag(page, facts_disk_trouble(node) != NULL, "bad", facts_disk_trouble(node));
+    put_tag(page, node->disk_full && !facts_cannot_write(node), "warn", "disk almost full");
     put_tag(page, node->drained, "warn", "drained");
 }
 

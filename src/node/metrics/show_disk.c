@@ -13,6 +13,11 @@ static void show_space(const struct show *show)
 {
     struct statvfs info;
 
+    if (show->sample->disk.limits.needed != 0) {
+        show_gauge(show, "quadhsm_data_needed_bytes",
+                   "Free space that the node needs for changes that grow the store.",
+                   (double)show->sample->disk.limits.needed);
+    }
     if (observe_disk_stalled(show->node, show->sample) ||
         statvfs(show->node->config->data, &info) != 0) {
         return;
