@@ -31,7 +31,7 @@ groups:
         expr: |
           max by (cluster, finding, member, peer) (
             (quadhsm_finding and on (cluster, instance) quadhsm:judge)
-              or quadhsm_finding{finding=~"locked|stale|starting|stopping|hangs|catching_up|unresolved|disk_.*|history_.*"})
+              or quadhsm_finding{finding=~"locked|stale|starting|stopping|hangs|catching_up|unresolved|doubtful|disk_.*|history_.*"})
       # The findings of a cluster that has no fault.
       - record: quadhsm:upkeep
         expr: quadhsm:finding and on (cluster) (quadhsm_health{health="healthy"} == 1 and on (cluster, instance) quadhsm:judge)
@@ -44,9 +44,9 @@ groups:
                 unless on (cluster, instance, member) quadhsm_finding{finding=~"down|silent|leaving|left_out"})
               or quadhsm_member_up
             ) and on (cluster, instance) quadhsm:judge)
-      # Nobody should start a node that a recovery has left out.
+      # Nobody should start a node that a recovery has left out. A node that has started on a full disk runs without peers.
       - record: quadhsm:member_wanted_up
-        expr: quadhsm:member_up unless on (cluster, member) quadhsm:finding{finding="left_out"}
+        expr: quadhsm:member_up unless on (cluster, member) quadhsm:finding{finding=~"left_out|disk_fault"}
       # How many links to the nodes of a region take three times as long as before.
       - record: quadhsm:slow_links
         expr: |
@@ -88,6 +88,7 @@ groups:
         expr: |
           max by (cluster) (quadhsm_health{health=~"healthy|degraded"} or on (cluster, instance) quadhsm_has_leader) == 0
             and on (cluster) (quadhsm_has_leader unless on (cluster, instance) quadhsm_finding{finding="no_keys"})
+            unless on (cluster) (quadhsm:finding{finding="disk_fault"} and on (cluster, member) quadhsm_member_voter == 1)
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -186,7 +187,7 @@ groups:
 
       - alert: QuadhsmMemberNotReady
         expr: |
-          quadhsm:finding{finding=~"stale|starting|stopping|joining|demoting|leaving|left_out"}
+          quadhsm:finding{finding=~"stale|starting|stopping|joining|demoting|leaving|left_out|doubtful"}
             unless on (cluster, member) quadhsm:member_wanted_up == 0
         for: 5m
         labels: {severity: warning}
@@ -207,7 +208,8 @@ groups:
           max by (cluster, member) (
             quadhsm_member_behind_entries > 10000
               or (quadhsm_member_behind_entries and on (cluster, member) quadhsm:finding{finding="behind"}))
-            unless on (cluster, member) (quadhsm:finding{finding=~"catching_up|disk_stalled|no_progress"} or quadhsm:member_up == 0)
+            unless on (cluster, member)
+              (quadhsm:finding{finding=~"catching_up|disk_stalled|disk_fault|doubtful|no_progress"} or quadhsm:member_up == 0)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -325,6 +327,14 @@ groups:
           summary: The disk of node {{ $labels.member }} has stalled
           action: Check the device of the node's data directory and the kernel's log there. Replace the node if the disk is lost.
 
+      - alert: QuadhsmDiskFault
+        expr: max by (cluster, member) (quadhsm:finding{finding="disk_fault"})
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: Node {{ $labels.member }} cannot write to its disk
+          action: Run "quadhsm cluster status", which names the cause, such as a full disk, and says whether changes wait.
+
       - alert: QuadhsmComputesWrongly
         expr: max by (cluster, member, finding) (quadhsm:finding{finding=~"wrong_results|self_test"})
         for: 10s
@@ -336,12 +346,23 @@ groups:
           action: Run "quadhsm node status" there. Check its OpenSSL and its hardware, and replace a machine that computes wrongly.
 
       - alert: QuadhsmDiskLow
-        expr: max by (cluster, member) (quadhsm:finding{finding=~"disk_full|unrecorded"} or quadhsm_member_disk_low == 1)
+        expr: |
+          max by (cluster, member) (quadhsm:finding{finding=~"disk_full|unrecorded"} or quadhsm_member_disk_low == 1)
+            unless on (cluster, member) quadhsm:finding{finding="disk_fault"}
         for: 10s
         labels: {severity: critical}
         annotations:
           summary: The disk of node {{ $labels.member }} is almost full, or its usage log fails
-          action: Make room where the node's data directory is. The node stops when the disk is full.
+          action: Make room where the node's data directory is. Changes stop when a majority of the voters lacks space.
+
+      # The alerts above name the nodes. This one says that applications already notice.
+      - alert: QuadhsmNoSpace
+        expr: group by (cluster) (quadhsm:finding{finding="no_space"})
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: Changes that grow the store are refused, because no majority of the voters has disk space
+          action: Make room on the disks that "quadhsm cluster status" names, or destroy and purge keys that nobody uses.
 
       - alert: QuadhsmDiskSlow
         expr: |

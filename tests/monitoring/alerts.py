@@ -219,6 +219,14 @@ JUDGED = [
     ("a stalled disk, which also stops the node's metrics", "DiskStalled",
      {**unread("b"), **finding("a", "disk_stalled", "beta"), **finding("a", "behind", "beta"),
       'quadhsm_member_behind_entries{instance="a",member="beta"}': "20000"}, "The disk of node beta has stalled"),
+    ("a node that has started on a full disk, so that its peers miss it", "DiskFault",
+     {up("a", "b"): "0", **finding("a", "down", "beta"), **finding("b", "disk_fault", "beta"), **finding("b", "disk_full", "beta"),
+      **health("b", "no quorum"), 'quadhsm_has_leader{instance="b"}': "0"}, "Node beta cannot write to its disk"),
+    ("a majority that needs a full disk", "DiskFault",
+     {**health("a", "no quorum"), **health("b", "no quorum"), **finding("a", "disk_fault", "beta"),
+      'quadhsm_member_voter{instance="a",member="beta"}': "1"}, "Node beta cannot write to its disk"),
+    ("no majority with space", "NoSpace", finding("a", "no_space"),
+     "Changes that grow the store are refused, because no majority of the voters has disk space"),
     ("a faulty processor", "ComputesWrongly", {**finding("a", "wrong_results", "beta"), **finding("b", "wrong_results", "beta")},
      "Node beta has computed wrong results"),
     ("secrets that a thief had", "SecretsExposed", finding("a", "exposure"),
@@ -269,7 +277,7 @@ JUDGED = [
     *[(kind, "HistoryDamaged", finding("a", kind), "The history of the cluster is damaged (%s)" % kind.split("_")[-1])
       for kind in ("history_lost", "history_damaged", "forged")],
     *[(kind, "MemberNotReady", finding("a", kind, "beta"), "Node beta is no working member of the cluster (%s)" % kind)
-      for kind in ("stale", "starting", "stopping", "joining", "demoting", "leaving", "left_out")],
+      for kind in ("stale", "starting", "stopping", "joining", "demoting", "leaving", "left_out", "doubtful")],
 ]
 
 
@@ -348,7 +356,8 @@ LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "me
           "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"), "RefusesRequests": ("member",),
           "PeerRefused": ("finding", "member"),
           "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
-          **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NoProgress", "NodeLocked")}}
+          **{name: ("member",) for name in ("DiskStalled", "DiskFault", "DiskLow", "MemberCatchingUp", "MemberBehind", "NoProgress",
+                                           "NodeLocked")}}
 
 
 def check_complete(rules, guide, header):
