@@ -7,6 +7,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_differ.c \
 	raft-glue/replica_digest.c \
 	raft-glue/replica_disk.c \
+	raft-glue/replica_fault.c \
 	raft-glue/replica_hello.c raft-glue/replica_hello.h \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
@@ -65,7 +66,9 @@ libqh_glue_a_SOURCES = \
 	raft-glue/io/aio.c \
 	raft-glue/io/closed.c \
 	raft-glue/io/io.c raft-glue/io/io.h \
+	raft-glue/io/reader.c raft-glue/io/reader.h \
 	raft-glue/io/snapshot.c \
+	raft-glue/io/spool.c raft-glue/io/spool.h \
 	raft-glue/io/truncate.c \
 	raft-glue/log/disk_watch.c raft-glue/log/disk_watch.h \
 	raft-glue/log/failover.c raft-glue/log/failover.h \

@@ -75,6 +75,7 @@ static void on_tick(uv_timer_t *timer)
     uint64_t now_ms = uv_now(replica->loop);
 
     tick_schedule(timer, on_tick, REPLICA_TICK_MS);
+    replica_fault_tick(replica, now_ms);
     replica_space_tick(replica, now_ms);
     replica_disk_tick(replica, now_ms);
     replica_net_sync_peers(replica);
@@ -97,9 +98,11 @@ static QH_RESULT copy_config(struct replica *replica, const struct replica_confi
         return QH_ELIMIT;
     }
     replica->dir = strdup(config->dir);
-    if (replica->dir == NULL) {
+    replica->counters_path = config->counters != NULL ? strdup(config->counters) : NULL;
+    if (replica->dir == NULL || (config->counters != NULL && replica->counters_path == NULL)) {
         return QH_ENOMEM;
     }
+    replica->isolated = config->isolated;
     replica->self = config->self;
     replica->admission.left_out = config->left_out;
     memcpy(replica->nodes, config->nodes, config->node_count * sizeof config->nodes[0]);
@@ -159,13 +162,14 @@ static QH_RESULT compare_counters(const struct replica *replica, const char *pat
 }
 
 /* If this fails, the node continues without the file, like nodes of older versions. */
-static void open_counters(struct replica *replica, const char *path)
+static void open_counters(struct replica *replica)
 {
+    const char *path = replica->counters_path;
     const struct counters now = {.raft_id = replica->identity.id,
                                  .generation = replica->identity.generation,
                                  .start_count = replica->identity.start_count,
-                                 .term = replica->guard.term,
-                                 .vote = replica->guard.vote,
+                                 .term = replica->spool.stored_term,
+                                 .vote = replica->spool.stored_vote,
                                  .index = replica->raft.last_applied};
     enum qh_err err =
         path != NULL ? counters_open(&replica->counters, replica->loop, path, &now) : QH_OK;
@@ -178,9 +182,29 @@ static void open_counters(struct replica *replica, const char *path)
     }
 }
 
-/* Lock the directory, check its identity and its log, and count the start. */
-static QH_RESULT open_directory(struct replica *replica, const char *counters)
+/* A disk that cannot take the count is a fault, with which the node starts nevertheless. */
+static QH_RESULT count_start(struct replica *replica, enum disk_fault fault, bool *ret_stored)
 {
+    enum qh_err err = QH_OK;
+
+    identity_start(&replica->identity);
+    if (fault == DISK_FAULT_NONE) {
+        err = identity_store(replica->dir, &replica->identity);
+    }
+    if (err == QH_ENOSPACE || err == QH_EIO) {
+        fault = err == QH_ENOSPACE ? DISK_FAULT_FULL : DISK_FAULT_FAILING;
+    } else if (err != QH_OK) {
+        return err;
+    }
+    replica->condition.disk.fault = fault;
+    *ret_stored = fault == DISK_FAULT_NONE;
+    return QH_OK;
+}
+
+/* Lock the directory, check its identity and its log, and count the start. */
+static QH_RESULT open_directory(struct replica *replica, bool *ret_counted)
+{
+    const char *counters = replica->counters_path;
     struct datadir_summary summary;
     enum qh_err err = datadir_lock(replica->dir, &replica->lock_fd);
 
@@ -210,7 +234,7 @@ static QH_RESULT open_directory(struct replica *replica, const char *counters)
     if (err != QH_OK) {
         return err;
     }
-    return identity_start(replica->dir, &replica->identity);
+    return count_start(replica, summary.fault, ret_counted);
 }
 
 static QH_RESULT open_transport(struct replica *replica, const struct replica_config *config)
@@ -266,7 +290,8 @@ static QH_RESULT open_raft(struct replica *replica)
     }
     link_set_transport(&replica->link, replica->transport);
     replica->link.verify_snapshot = store_snapshot_verify;
-    guard_init(&replica->guard, &replica->link.io, &replica->raft, GUARD_RULES_ALL, callbacks);
+    replica_fault_init(replica);
+    guard_init(&replica->guard, &replica->spool.io, &replica->raft, GUARD_RULES_ALL, callbacks);
     err = fsm_init(&replica->fsm, &replica->raft, &replica->guard, true,
                    replica_log_fsm_callbacks(replica));
     if (err != QH_OK) {
@@ -309,13 +334,17 @@ static QH_RESULT start_raft(struct replica *replica)
             replica->dir);
         return QH_EROLLEDBACK;
     }
-    err = applied_index_open(&replica->applied_index, replica->loop, replica->dir,
-                             replica_log_fatal, replica);
-    if (err != QH_OK) {
-        log_error(
-            "node cannot start: its directory cannot be written: %s dir=%s; free space, or let "
-            "this user write it",
-            err_message(err), replica->dir);
+    applied_index_init(&replica->applied_index, replica->loop, replica_fault_applied_index,
+                       replica);
+    err = replica->spool.state == SPOOL_OPEN
+              ? applied_index_reopen(&replica->applied_index, replica->dir)
+              : QH_OK;
+    if (err == QH_ENOSPACE || err == QH_EIO) {
+        replica_fault_applied_index(replica, err);
+    } else if (err != QH_OK) {
+        log_error("node cannot start: its directory cannot be written: %s dir=%s; let this user "
+                  "write it",
+                  err_message(err), replica->dir);
         return err;
     }
     return QH_OK;
@@ -332,10 +361,23 @@ static void start_timers(struct replica *replica)
     tick_schedule(&replica->tick, on_tick, REPLICA_TICK_MS);
 }
 
+QH_RESULT replica_show_start(struct replica *replica)
+{
+    enum qh_err err = replica->isolated ? QH_OK : transport_listen(replica->transport);
+
+    if (err == QH_OK) {
+        open_counters(replica);
+        replica_refusals_start(replica);
+        replica->shown = true;
+    }
+    return err;
+}
+
 QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
                         struct replica_callbacks callbacks, struct replica **ret_replica)
 {
     struct replica *replica = calloc(1, sizeof *replica);
+    bool counted = false;
     enum qh_err err;
 
     if (replica == NULL) {
@@ -356,13 +398,14 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
         err = copy_config(replica, config);
     }
     if (err == QH_OK) {
-        err = open_directory(replica, config->counters);
+        err = open_directory(replica, &counted);
     }
     if (err == QH_OK) {
         err = open_transport(replica, config);
     }
     if (err == QH_OK) {
         replica_pins_load(replica);
+        probe_open(&replica->probe, loop, replica->dir);
         err = open_raft(replica);
     }
     if (err == QH_OK) {
@@ -377,9 +420,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
     if (err == QH_OK) {
         replica_compact_load(replica);
         replica_disk_start(replica);
-        open_counters(replica, config->counters);
-        replica_refusals_start(replica);
-        err = config->isolated ? QH_OK : transport_listen(replica->transport);
+        err = counted ? replica_show_start(replica) : QH_OK;
     }
     if (err != QH_OK) {
         /* The caller ends the process, because what libraft has by now cannot be released
@@ -401,6 +442,11 @@ void replica_stop(struct replica *replica, void (*stopped)(void *data), void *da
     replica->stop_deadline_ms = uv_now(replica->loop) + 2ull * replica->raft.election_timeout;
 }
 
+static bool is_withdrawn(const struct replica *replica)
+{
+    return replica->guard.withdrawn || replica->spool.state != SPOOL_OPEN;
+}
+
 QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, unsigned timeout_ms,
                           propose_cb cb, void *data)
 {
@@ -409,7 +455,7 @@ QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, uns
     if (replica->stopping) {
         return QH_ECANCELED;
     }
-    if (replica->guard.withdrawn || replica->guard.outlier) {
+    if (is_withdrawn(replica) || replica->guard.outlier) {
         return QH_EBUSY;
     }
     return propose_submit(replica->propose, transaction, now_ms, now_ms + timeout_ms, cb, data);
@@ -427,14 +473,14 @@ const struct store *replica_store(const struct replica *replica)
     return replica->fsm.store;
 }
 
-QH_RESULT replica_set_format(struct replica *replica, unsigned format)
+void replica_set_format(struct replica *replica, unsigned format)
 {
     if (format <= replica->identity.format) {
-        return QH_OK;
+        return;
     }
     replica->identity.format = format;
     require_macs(replica);
-    return identity_store(replica->dir, &replica->identity);
+    replica_fault_store_identity(replica);
 }
 
 static void fill_view(struct replica_peer_status *peer, struct peer_view view)
@@ -528,7 +574,7 @@ void replica_own_status(const struct replica *replica, struct replica_status *re
     ret_status->snapshotting = replica->fsm.view != NULL;
     ret_status->disk_wait_ms = replica->disk_watch.stall_ms;
     ret_status->disk = replica->condition.disk;
-    ret_status->withdrawn = replica->guard.withdrawn;
+    ret_status->withdrawn = is_withdrawn(replica);
     ret_status->peer_count = 0;
 }
 
@@ -560,7 +606,7 @@ void replica_disk(const struct replica *replica, struct replica_disk *ret_disk)
         .written_size = replica->guard.written_size,
         .snapshot_ms = replica->fsm.snapshot_took_ms,
         .proposals = replica->propose != NULL ? propose_pending(replica->propose) : 0,
-        .free_size = replica->probe.free_size,
+        .free_size = replica->probe.result.free_size,
         .limits = replica->space.limits,
     };
     histogram_add(&replica->guard.writes, &ret_disk->writes);

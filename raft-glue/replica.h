@@ -93,8 +93,9 @@ QH_RESULT replica_recover(const char *dir, const struct replica_member *members,
 
 /* Check the directory, load the log and start.
  *
- * Later, the process may end by itself. The exit code is REPLICA_EXIT_FATAL if an operator must
- * check the disk first, and REPLICA_EXIT_RESTART if a restart is enough.
+ * The node also starts on a disk that is full or read-only (replica_fault.c). Later, the process
+ * may end by itself. The exit code is REPLICA_EXIT_FATAL if an operator must
+ * act first, and REPLICA_EXIT_RESTART if a restart is enough.
  * Errors: those of datadir_check(), identity_load(), version_check(), transport_new() and
  *   transport_listen(). Each is logged with the remedy. */
 #define REPLICA_EXIT_FATAL 70
@@ -301,9 +302,8 @@ QH_RESULT replica_demote(struct replica *replica, uint64_t id, replica_changed_c
 void replica_interrupt_add(struct replica *replica);
 
 /* The cluster writes @format from now on. Note it in the identity file, and refuse peers that do
- * not support it. A lower number than before changes nothing.
- * Errors: those of identity_store(). */
-QH_RESULT replica_set_format(struct replica *replica, unsigned format);
+ * not support it. A lower number than before changes nothing. */
+void replica_set_format(struct replica *replica, unsigned format);
 
 /* Set the address of a node that is new or has moved. */
 QH_RESULT replica_set_address(struct replica *replica, const struct replica_node *node);

@@ -145,7 +145,8 @@ void replica_compact_tick(struct replica *replica, uint64_t now_ms)
     struct replica_compact *compact = &replica->compact;
     struct store_record record;
 
-    if (!store_get(replica->fsm.store, replica_compact_key(), &record)) {
+    /* A scrub that runs can neither take files nor be finished. */
+    if (!store_get(replica->fsm.store, replica_compact_key(), &record) || compact->scrub.running) {
         return;
     }
     if (record.mod_revision != compact->wanted) {

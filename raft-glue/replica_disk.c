@@ -30,12 +30,13 @@ static void check_stall(struct replica *replica, uint64_t now_ms)
     const struct disk_watch_writes writes = {
         .oldest = {[DISK_WATCH_PROBE] = replica->probe.running,
                    [DISK_WATCH_COUNTERS] = counters->writing ? counters->due_ms : 0},
-        .other_ms = replica->other_wait_ms};
+        .other_ms = replica->other_wait_ms,
+        .failed = replica->spool.state != SPOOL_OPEN};
     bool was_withdrawn = replica->guard.withdrawn;
     uint32_t stall_ms;
 
     disk_watch_tick(&replica->disk_watch, &writes, now_ms);
-    stall_ms = replica->disk_watch.stall_ms;
+    stall_ms = writes.failed ? PEER_FAULT_LATE_MS : replica->disk_watch.stall_ms;
     if ((stall_ms != 0) != (replica->condition.disk_wait_ms != 0)) {
         replica->report_due_ms = 0;
     }
@@ -43,14 +44,13 @@ static void check_stall(struct replica *replica, uint64_t now_ms)
     if (replica->guard.withdrawn != was_withdrawn) {
         replica_log_changed(replica);
     }
-    if (replica->guard.withdrawn) {
+    if (replica->guard.withdrawn || writes.failed) {
         propose_expire(replica->propose); /* their clients can ask another node */
     }
 }
 
 void replica_disk_start(struct replica *replica)
 {
-    probe_open(&replica->probe, replica->loop, replica->dir);
     disk_watch_init(&replica->disk_watch, &replica->guard,
                     (struct disk_watch_ops){.data = replica,
                                             .is_sound = is_sound,
@@ -65,7 +65,7 @@ static unsigned probe_interval_ms(struct replica *replica, bool stalled)
         replica->probed_written_size = replica->guard.written_size;
         return 0;
     }
-    return stalled ? PROBE_STALLED_MS : PROBE_MS;
+    return stalled || replica->spool.state != SPOOL_OPEN ? PROBE_STALLED_MS : PROBE_MS;
 }
 
 void replica_disk_tick(struct replica *replica, uint64_t now_ms)
@@ -74,7 +74,8 @@ void replica_disk_tick(struct replica *replica, uint64_t now_ms)
 
     check_stall(replica, now_ms);
     stalled = replica->disk_watch.stall_ms != 0;
-    probe_tick(&replica->probe, probe_interval_ms(replica, stalled), now_ms);
+    probe_tick(&replica->probe, probe_interval_ms(replica, stalled),
+               replica_fault_trial_size(replica), now_ms);
     if (stalled) {
         counters_rewrite(&replica->counters); /* the file may be on another disk */
     }

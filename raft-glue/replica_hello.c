@@ -69,7 +69,7 @@ void replica_hello_fill(void *data, struct transport_hello *ret_hello)
                                     .id = identity->id,
                                     .start_count = identity->start_count,
                                     .nonce = identity->nonce,
-                                    .term = replica->guard.term};
+                                    .term = replica->spool.stored_term};
 
     memcpy(hello.cluster, identity->cluster, sizeof hello.cluster);
     memcpy(hello.name, identity->name, sizeof hello.name);
@@ -92,7 +92,8 @@ static enum qh_err check_generation(struct replica *replica, const struct transp
     }
     replica->identity.generation = hello->generation;
     replica->admission.adopted_ms = uv_now(replica->loop);
-    return identity_store(replica->dir, &replica->identity);
+    replica_fault_store_identity(replica);
+    return QH_OK;
 }
 
 static bool is_connected(const struct replica *replica, uint64_t id)
@@ -133,9 +134,14 @@ static enum qh_err check_rollback(struct replica *replica, const struct transpor
                                  .term = hello->term,
                                  .began_ms = hello->began_ms,
                                  .seen_ms = uv_now(replica->loop)};
+    bool changed = false;
+    enum qh_err err =
+        identity_admit_peer(&replica->identity, &peer, is_connected(replica, hello->id), &changed);
 
-    return identity_admit_peer(replica->dir, &replica->identity, &peer,
-                               is_connected(replica, hello->id));
+    if (changed) {
+        replica_fault_store_identity(replica);
+    }
+    return err;
 }
 
 enum qh_err replica_hello_check(void *data, const struct transport_hello *hello)

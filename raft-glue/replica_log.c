@@ -7,7 +7,7 @@
 #include "raft-glue/entry/mac.h"
 #include "raft-glue/replica_private.h"
 
-/* A disk error, or a state that libraft cannot leave safely. Nothing may run after it, not even a
+/* A state that libraft cannot leave safely. Nothing may run after it, not even a
  * callback, because the data on the disk decides at the next start. */
 void replica_log_fatal(void *data, const char *why)
 {
@@ -74,10 +74,11 @@ void replica_log_changed(void *data)
     }
 }
 
-/* Stop reading from the peers while this node's disk is behind. */
+/* Stop reading from the peers while this node's disk is behind. A node that cannot write drops
+ * their entries, and needs their reports. */
 static void adjust_pause(struct replica *replica)
 {
-    uint64_t bytes = guard_bytes_inflight(&replica->guard);
+    uint64_t bytes = replica->spool.state == SPOOL_OPEN ? guard_bytes_inflight(&replica->guard) : 0;
 
     if (!replica->paused && bytes > REPLICA_PAUSE_BYTES) {
         replica->paused = true;
@@ -101,11 +102,14 @@ void replica_log_written(void *data)
     }
 }
 
+/* The counters must never be ahead of the data directory. */
 void replica_log_voted(void *data, raft_term term, raft_id vote)
 {
     struct replica *replica = data;
 
-    counters_voted(&replica->counters, term, vote);
+    if (term == replica->spool.stored_term && vote == replica->spool.stored_vote) {
+        counters_voted(&replica->counters, term, vote);
+    }
 }
 
 /* No client has got an answer for what is applied here, because answers follow in the next turn of
@@ -328,5 +332,8 @@ static void on_restored(void *data)
 
 struct fsm_callbacks replica_log_fsm_callbacks(struct replica *replica)
 {
-    return (struct fsm_callbacks){.data = replica, .applied = on_applied, .restored = on_restored};
+    return (struct fsm_callbacks){.data = replica,
+                                  .applied = on_applied,
+                                  .restored = on_restored,
+                                  .may_snapshot = replica_space_may_snapshot};
 }

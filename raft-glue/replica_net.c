@@ -152,10 +152,7 @@ static void note_membership(struct replica *replica)
 {
     if (!replica->identity.member) {
         replica->identity.member = true;
-        if (identity_store(replica->dir, &replica->identity) != QH_OK) {
-            replica_log_fatal(replica, "the identity file could not be written; check the disk, "
-                                       "then restart");
-        }
+        replica_fault_store_identity(replica);
     }
 }
 
@@ -188,7 +185,7 @@ QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,
     uint64_t leader = replica->guard.role.leader;
     struct replica_guest before = replica->guest;
 
-    if (replica->stopping || (leader != 0 && leader != id)) {
+    if (replica->stopping || !replica->shown || (leader != 0 && leader != id)) {
         return QH_EBUSY;
     }
     replica->guest = (struct replica_guest){id, *node, uv_now(replica->loop) + REPLICA_GUEST_MS};
@@ -230,6 +227,9 @@ void replica_net_sync_peers(struct replica *replica)
                            ? replica->raft.configuration_uncommitted_index
                            : replica->raft.configuration_index;
 
+    if (!replica->shown) {
+        return;
+    }
     keep_guest(replica);
     if (members_is_standby(&replica->raft, replica->raft.id)) {
         sync_standbys(replica);

@@ -18,6 +18,7 @@
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/guard.h"
 #include "raft-glue/io/io.h"
+#include "raft-glue/io/spool.h"
 #include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
@@ -157,9 +158,21 @@ struct replica_difference {
 /* replica_space.c */
 struct replica_space {
     struct space_limits limits;
-    uint64_t probe_count;  /* of the last probe that was judged */
+    uint64_t probe_number; /* of the last probe that was judged */
     bool snapshot_seen;    /* A snapshot was being written since then. */
     uint64_t hand_over_ms; /* the earliest next attempt */
+    uint64_t room_ms;      /* likewise, to make room for a snapshot */
+    uint64_t snapshot_ms;  /* likewise, for a snapshot */
+    bool wants_room;       /* A snapshot or a segment has not fitted. */
+    bool waiting_told;
+};
+
+/* replica_fault.c */
+struct replica_fault {
+    uint64_t probe_number; /* of the last probe that was judged */
+    uint64_t attempt_ms;   /* when the node last tried to return */
+    uint64_t pause_ms;     /* from then until the next attempt */
+    enum disk_fault told;  /* as last logged */
 };
 
 struct replica {
@@ -176,12 +189,16 @@ struct replica {
     struct pins pins;
     struct secret *signer; /* of net/proof.h; NULL while the node has no master key */
     int lock_fd;
+    char *counters_path; /* NULL: none */
+    bool isolated;       /* as in struct replica_config */
+    bool shown;          /* The start count is on the disk, so the peers may learn of this start. */
     struct counters_file counters;
     struct applied_index applied_index;
     struct applied_index_note noted; /* the note from before this start; index 0: none */
 
     struct raft raft;
     struct guard guard;
+    struct spool spool;
     struct link link;
     struct fsm fsm;
     struct failover failover;
@@ -198,6 +215,7 @@ struct replica {
     struct disk_watch disk_watch;
     unsigned other_wait_ms; /* from replica_note_disk_wait() */
     struct replica_space space;
+    struct replica_fault fault;
     bool contradiction_told;
     struct store_digest store_digest;
     struct replica_difference difference;
@@ -234,6 +252,22 @@ struct replica {
     void (*stopped)(void *data);
     void *stopped_data;
 };
+
+/* replica.c */
+/* Connect to the peers, after the count of this start was stored.
+ * Errors: those of transport_listen(). */
+QH_RESULT replica_show_start(struct replica *replica);
+
+/* replica_fault.c */
+/* Put the spool over the link. It begins closed if the condition has a fault. */
+void replica_fault_init(struct replica *replica);
+void replica_fault_tick(struct replica *replica, uint64_t now_ms);
+/* The size for the next probe_tick(). */
+uint64_t replica_fault_trial_size(const struct replica *replica);
+/* Store the identity, which has changed. If that fails, libraft receives and writes nothing until
+ * it is stored. */
+void replica_fault_store_identity(struct replica *replica);
+void replica_fault_applied_index(void *data, enum qh_err err); /* for applied_index_init() */
 
 /* replica_log.c */
 QH_RESULT replica_log_init(struct replica *replica);
@@ -303,6 +337,8 @@ bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* b
 
 /* replica_space.c */
 void replica_space_tick(struct replica *replica, uint64_t now_ms);
+bool replica_space_may_snapshot(void *data);                              /* struct fsm_callbacks */
+void replica_space_postponed(void *data, int status, const char *detail); /* struct spool_ops */
 
 /* replica_progress.c */
 void replica_progress_start(struct replica *replica);

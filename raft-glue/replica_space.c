@@ -2,9 +2,12 @@
  * measure. */
 #include "base/log.h"
 #include "base/number.h"
+#include "raft-glue/disk/snapfile.h"
 #include "raft-glue/replica_private.h"
 
-#define HAND_OVER_MS 1000u /* between two attempts */
+#define HAND_OVER_MS 1000u      /* between two attempts */
+#define MAKE_ROOM_MS 1000u      /* likewise */
+#define SNAPSHOT_PAUSE_MS 5000u /* after a snapshot has failed */
 
 static uint32_t in_mib(uint64_t size)
 {
@@ -63,7 +66,7 @@ static enum disk_space find_level(const struct replica *replica, uint64_t free_s
 static void judge(struct replica *replica)
 {
     struct disk_state *disk = &replica->condition.disk;
-    uint64_t free_size = replica->probe.free_size;
+    uint64_t free_size = replica->probe.result.free_size;
     enum disk_space level;
 
     replica->space.limits = limits_now(replica);
@@ -96,6 +99,58 @@ static void hand_over(struct replica *replica, uint64_t now_ms)
     }
 }
 
+/* ---- snapshots ---- */
+
+static void tell_waiting(struct replica *replica, const char *why)
+{
+    if (!replica->space.waiting_told) {
+        replica->space.waiting_told = true;
+        log_event(LOG_LEVEL_WARNING, LOG_EVENT_SNAPSHOT_FAILED,
+                  LOG_FIELDS(LOG_TEXT("error", err_name(QH_ENOSPACE))),
+                  "a snapshot waits: %s dir=%s needed=%llu; the log grows meanwhile, and keeps "
+                  "destroyed records; free some space",
+                  why, replica->dir, (unsigned long long)limits_now(replica).snapshot);
+    }
+}
+
+bool replica_space_may_snapshot(void *data)
+{
+    struct replica *replica = data;
+    struct replica_space *space = &replica->space;
+
+    if (replica->spool.state != SPOOL_OPEN || uv_now(replica->loop) < space->snapshot_ms) {
+        return false;
+    }
+    if (replica->probe.result.free_size < limits_now(replica).snapshot) {
+        tell_waiting(replica, "it does not fit on the disk");
+        space->wants_room = true;
+        return false;
+    }
+    space->waiting_told = false;
+    return true;
+}
+
+void replica_space_postponed(void *data, int status, const char *detail)
+{
+    struct replica *replica = data;
+
+    replica->space.snapshot_ms = uv_now(replica->loop) + SNAPSHOT_PAUSE_MS;
+    if (status == RAFT_NOSPACE) {
+        tell_waiting(replica, detail);
+        replica->space.wants_room = true;
+    }
+}
+
+/* No start needs the older snapshot. A compaction holds the files that it has removed until it has
+ * overwritten them. */
+static void make_room(struct replica *replica, uint64_t now_ms)
+{
+    replica->space.wants_room = false;
+    replica->space.room_ms = now_ms + MAKE_ROOM_MS;
+    (void)!snapfile_remove_older(replica->link.dir);
+    scrub_run_removed(&replica->compact.scrub, replica->loop);
+}
+
 void replica_space_tick(struct replica *replica, uint64_t now_ms)
 {
     struct replica_space *space = &replica->space;
@@ -103,17 +158,22 @@ void replica_space_tick(struct replica *replica, uint64_t now_ms)
     bool snapshotting = replica->fsm.view != NULL;
 
     space->snapshot_seen = space->snapshot_seen || snapshotting;
-    if (probe->running == 0 && probe->count != space->probe_count &&
-        probe->free_size != PROBE_SPACE_UNKNOWN) {
-        space->probe_count = probe->count;
+    if (probe->finished != space->probe_number && probe->result.free_size != PROBE_SPACE_UNKNOWN) {
+        space->probe_number = probe->finished;
         judge(replica);
         space->snapshot_seen = snapshotting;
+    }
+    if (space->wants_room && now_ms >= space->room_ms &&
+        (replica->guard.snapshots_inflight == 0 || replica->spool.state == SPOOL_CLOSED)) {
+        make_room(replica, now_ms);
     }
     if (replica->condition.disk.space >= DISK_SPACE_SHORT && now_ms >= space->hand_over_ms &&
         guard_leader_ready(&replica->guard)) {
         hand_over(replica, now_ms);
     }
 }
+
+/* ---- the cluster ---- */
 
 /* A silent voter has no space to offer. A voter of an older build reports no level. */
 static enum disk_space level_of(const struct replica *replica, uint64_t id)

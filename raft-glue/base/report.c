@@ -12,8 +12,6 @@
 #define FLAG_NEWLY_MARKED 64u
 #define FLAG_STILL_VOTES 128u
 
-#define DISK_SIZE 11u /* bytes */
-
 #define ROW_CONNECTED 1u
 #define ROW_HEARD 2u
 
@@ -112,7 +110,7 @@ bool report_decode(struct bytes body, struct report *ret_report)
     if (reader.left > 0 && !condition_decode_faults(&reader, &report.condition.faults)) {
         return false;
     }
-    if (reader.left >= DISK_SIZE) {
+    if (reader.left >= REPORT_DISK_SIZE) {
         report.condition.disk = decode_disk(&reader);
     }
     *ret_report = report;

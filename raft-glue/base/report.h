@@ -21,9 +21,10 @@
 #include "base/bytes.h"
 #include "raft-glue/base/condition.h"
 
-#define REPORT_SIZE_MAX                                                           \
-    (40u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX + VERSION_LENGTH_MAX + \
-     CONDITION_FAULTS_SIZE_MAX)
+#define REPORT_DISK_SIZE 11u /* bytes */
+#define REPORT_SIZE_MAX                                                         \
+    (29u + REPORT_DISK_SIZE + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX + \
+     VERSION_LENGTH_MAX + CONDITION_FAULTS_SIZE_MAX)
 #define REPORT_ROW_SIZE_MAX (24u + REPORT_SIZE_MAX)
 
 struct report {

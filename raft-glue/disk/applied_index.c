@@ -3,8 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -111,22 +109,39 @@ static QH_RESULT open_file(int dir_fd, const char *name, int *ret_fd)
     return QH_OK;
 }
 
-QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loop, const char *dir,
-                             void (*failed)(void *data, const char *why), void *data)
+void applied_index_init(struct applied_index *applied_index, uv_loop_t *loop,
+                        void (*failed)(void *data, enum qh_err err), void *data)
 {
-    struct applied_index_note note;
-    enum qh_err err;
-    unsigned newest = 0;
-    FD_SCOPED int dir_fd = -1;
-
     *applied_index =
         (struct applied_index){.loop = loop, .fds = {-1, -1}, .failed = failed, .data = data};
-    err = folder_open(dir, NULL, &dir_fd);
+}
+
+static QH_RESULT write_note(struct applied_index *applied_index)
+{
+    const struct applied_index_note *note = &applied_index->note;
+    const uint64_t values[VALUE_COUNT] = {note->raft_id, note->generation, note->index, note->term};
+    uint8_t content[SECTOR_SIZE];
+
+    sector_encode(KIND, ++applied_index->number, values, VALUE_COUNT, content);
+    applied_index->written = true;
+    return file_write_at(applied_index->fds[applied_index->current],
+                         (struct bytes){content, sizeof content}, 0);
+}
+
+QH_RESULT applied_index_reopen(struct applied_index *applied_index, const char *dir)
+{
+    struct applied_index_note note;
+    unsigned newest = 0;
+    FD_SCOPED int dir_fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
+
+    applied_index->usable = false;
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
     }
     err = read_newest(dir_fd, &note, &applied_index->number, &newest);
     for (unsigned i = 0; i < APPLIED_INDEX_FILE_COUNT && err == QH_OK; i++) {
+        fd_reset(&applied_index->fds[i]);
         err = open_file(dir_fd, names[i], &applied_index->fds[i]);
     }
     if (err == QH_OK) {
@@ -134,31 +149,28 @@ QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loo
     }
     /* The newest note stays until another one is on the disk. */
     applied_index->current = (newest + 1) % APPLIED_INDEX_FILE_COUNT;
+    if (err == QH_OK && applied_index->note.index != 0) {
+        err = write_note(applied_index);
+    }
+    applied_index->usable = err == QH_OK;
     return err;
 }
 
-static void fail(const struct applied_index *applied_index, int errnum)
+static void fail(struct applied_index *applied_index, enum qh_err err)
 {
-    char why[256];
-
-    (void)snprintf(why, sizeof why,
-                   "writing how far the log is applied failed: %s; free space or check the disk, "
-                   "then restart it (nothing that it acknowledged is lost)",
-                   strerror(errnum));
-    applied_index->failed(applied_index->data, why);
+    applied_index->usable = false;
+    applied_index->failed(applied_index->data, err);
 }
 
 void applied_index_write(struct applied_index *applied_index, const struct applied_index_note *note)
 {
-    const uint64_t values[VALUE_COUNT] = {note->raft_id, note->generation, note->index, note->term};
-    uint8_t content[SECTOR_SIZE];
+    enum qh_err err;
 
-    sector_encode(KIND, ++applied_index->number, values, VALUE_COUNT, content);
-    if (file_write_at(applied_index->fds[applied_index->current],
-                      (struct bytes){content, sizeof content}, 0) != QH_OK) {
-        fail(applied_index, errno);
+    applied_index->note = *note;
+    err = applied_index->usable ? write_note(applied_index) : QH_OK;
+    if (err != QH_OK) {
+        fail(applied_index, err);
     }
-    applied_index->written = true;
 }
 
 /* Thread: one of the pool's. */
@@ -176,7 +188,7 @@ static void end_sync(uv_work_t *work, int status)
 
     applied_index->syncing = false;
     if (status == 0 && applied_index->work_error != 0) {
-        fail(applied_index, applied_index->work_error);
+        fail(applied_index, err_from_errno(applied_index->work_error));
     }
 }
 
@@ -184,7 +196,8 @@ static void end_sync(uv_work_t *work, int status)
  * synced might have to wait. */
 void applied_index_tick(struct applied_index *applied_index, uint64_t now_ms)
 {
-    if (!applied_index->written || applied_index->syncing || now_ms < applied_index->sync_due_ms) {
+    if (!applied_index->usable || !applied_index->written || applied_index->syncing ||
+        now_ms < applied_index->sync_due_ms) {
         return;
     }
     applied_index->written = false;

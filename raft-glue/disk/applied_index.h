@@ -10,6 +10,7 @@
  * before anybody learns of the change that it covers, so a killed process loses nothing. It is on
  * the disk at most APPLIED_INDEX_SYNC_MS and one synced write later. A power failure may therefore
  * lose the newest notes. Then an older note counts, which is also true but covers fewer entries.
+ * The same holds for the entries that a node applies at the moment at which its disk fails.
  *
  * Version 1 of the data directory has no note, and its release ignores the files.
  *
@@ -51,16 +52,22 @@ struct applied_index {
     bool syncing;     /* a pool thread is syncing the other file */
     uint64_t sync_due_ms;
     uv_work_t work;
-    int work_error; /* errno */
-    /* The disk has failed, so the process must end. Does not return. */
-    void (*failed)(void *data, const char *why);
+    int work_error;                 /* errno */
+    struct applied_index_note note; /* the newest one; index 0: none */
+    /* A write has failed. The files are not used until applied_index_reopen(). */
+    void (*failed)(void *data, enum qh_err err);
+    bool usable;
     void *data;
 };
 
-/* Open the files, and create missing ones. @applied_index must not be moved afterwards.
+/* Notes are only kept in memory until applied_index_reopen(). @applied_index must not be moved
+ * afterwards. */
+void applied_index_init(struct applied_index *applied_index, uv_loop_t *loop,
+                        void (*failed)(void *data, enum qh_err err), void *data);
+
+/* Open the files, create missing ones, and write the newest note. Only while @syncing is false.
  * Errors: QH_EIO, QH_EPERM, QH_ENOSPACE, QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loop, const char *dir,
-                             void (*failed)(void *data, const char *why), void *data);
+QH_RESULT applied_index_reopen(struct applied_index *applied_index, const char *dir);
 
 /* Replace the note. */
 void applied_index_write(struct applied_index *applied_index,

@@ -14,10 +14,12 @@
 #include "base/os/fd.h"
 #include "base/os/folder.h"
 #include "raft-glue/disk/logdir.h"
+#include "raft-glue/disk/probe.h"
 #include "raft-glue/entry/entry.h"
 
 #define LOCK_NAME "lock"
 #define PROBE_NAME "tmp-datadir-check" /* libraft removes files with such names */
+#define PROBE_SIZE (64 << 10)          /* bytes, for the small files of a start */
 #define PID_LENGTH_MAX 20u
 
 /* The lock */
@@ -74,9 +76,24 @@ static int open_lock(int dir_fd)
     return fd;
 }
 
+/* The lock belongs to the open file and not to the process. Another close() of the same file does
+ * not release it. A file that cannot be written only takes a shared lock, so the other holders are
+ * looked for afterwards. Returns an errno or 0. */
+static int take_lock(int fd, bool writable)
+{
+    struct flock lock = {.l_type = writable ? F_WRLCK : F_RDLCK, .l_whence = SEEK_SET};
+    struct flock other = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+
+    if (fcntl(fd, F_OFD_SETLK, &lock) != 0 || fcntl(fd, F_OFD_GETLK, &other) != 0) {
+        return errno;
+    }
+    return other.l_type == F_UNLCK ? 0 : EAGAIN;
+}
+
 QH_RESULT datadir_lock(const char *dir, int *ret_fd)
 {
-    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    bool writable = true;
+    int errnum;
     FD_SCOPED int dir_fd = -1;
     int fd;
     enum qh_err err = folder_open(dir, NULL, &dir_fd);
@@ -85,13 +102,17 @@ QH_RESULT datadir_lock(const char *dir, int *ret_fd)
         return lock_error(dir, errno);
     }
     fd = open_lock(dir_fd);
+    if (fd < 0 && errno == EROFS) {
+        writable = false;
+        fd = openat(dir_fd, LOCK_NAME, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+        errno = EROFS;
+    }
     if (fd < 0) {
         return lock_error(dir, errno);
     }
-    /* This lock belongs to the open file and not to the process. Another close() of the same file
-     * does not release it. */
-    if (fcntl(fd, F_OFD_SETLK, &lock) != 0) {
-        err = errno == EAGAIN || errno == EACCES ? lock_busy(dir, fd) : lock_error(dir, errno);
+    errnum = take_lock(fd, writable);
+    if (errnum != 0) {
+        err = errnum == EAGAIN || errnum == EACCES ? lock_busy(dir, fd) : lock_error(dir, errnum);
         (void)close(fd);
         return err;
     }
@@ -102,23 +123,60 @@ QH_RESULT datadir_lock(const char *dir, int *ret_fd)
 
 /* The check */
 
-static QH_RESULT check_writable(const struct logdir *logdir)
+/* Returns an errno or 0. */
+static int try_file(const struct logdir *logdir)
 {
-    int fd = openat(logdir->fd, PROBE_NAME, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
-                    S_IRUSR | S_IWUSR);
-    enum qh_err err;
+    FD_SCOPED int fd = openat(logdir->fd, PROBE_NAME, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
+                              S_IRUSR | S_IWUSR);
 
-    if (fd >= 0) {
-        (void)close(fd);
-        if (unlinkat(logdir->fd, PROBE_NAME, 0) == 0) {
-            return QH_OK;
-        }
+    if (fd < 0 || unlinkat(logdir->fd, PROBE_NAME, 0) != 0) {
+        return errno;
     }
-    err = err_from_errno(errno);
+    return posix_fallocate(fd, 0, PROBE_SIZE);
+}
+
+static enum qh_err refuse_unwritable(const struct logdir *logdir, int errnum)
+{
+    enum qh_err err = err_from_errno(errnum);
+
     return logdir_refuse(
         logdir, err == QH_EPERM || err == QH_ENOSPACE ? err : QH_EIO, ".",
         "no file can be made in it",
-        "let this user write it, and check that the disk is not mounted read-only");
+        "let this user write it, and check that the disk is neither full nor mounted read-only");
+}
+
+static void drop_cached(const struct logdir *logdir, const char *name)
+{
+    FD_SCOPED int fd = openat(logdir->fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+
+    if (fd >= 0) {
+        (void)fdatasync(fd);
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    }
+}
+
+/* After a failed write, Linux keeps the data in its cache and calls it clean. The files that were
+ * written last are therefore read from the disk itself. */
+static void distrust_cache(const struct logdir *logdir)
+{
+    drop_cached(logdir, "metadata1");
+    drop_cached(logdir, "metadata2");
+    for (size_t i = logdir->closed_count > 0 ? logdir->closed_count - 1 : 0;
+         i < logdir->segment_count; i++) {
+        drop_cached(logdir, logdir->segments[i].name);
+    }
+}
+
+/* libraft also removes these segments at each start, but only after it has made a file. */
+static void remove_unused(const struct logdir *logdir)
+{
+    for (size_t i = logdir->segment_count; i > logdir->closed_count; i--) {
+        if (logdir->segments[i - 1].scan.end != SEGMENT_UNWRITTEN ||
+            unlinkat(logdir->fd, logdir->segments[i - 1].name, 0) != 0) {
+            break;
+        }
+    }
+    (void)!folder_sync(logdir->fd); /* ext4 frees blocks when its journal commits */
 }
 
 static enum qh_err missing(const char *dir, bool member)
@@ -154,31 +212,57 @@ static void fill_summary(const struct logdir *logdir, struct datadir_summary *re
     };
 }
 
-QH_RESULT datadir_check(const char *dir, bool member)
-{
-    struct datadir_summary summary;
-
-    return datadir_check_summary(dir, member, &summary);
-}
-
-QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_summary *ret_summary)
+/* *ret_errnum says why the directory cannot be written, or is 0. With @must_write, that is an
+ * error. Missing rights always are, because they are a mistake of the setup. */
+static QH_RESULT check_once(const char *dir, bool member, bool must_write, int *ret_errnum,
+                            struct datadir_summary *ret_summary)
 {
     SCOPED(logdir_close) struct logdir logdir = {.fd = -1};
     enum qh_err err = open_log(dir, &logdir);
+    int errnum;
 
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? missing(dir, member) : err;
     }
-    err = check_writable(&logdir);
-    if (err == QH_OK) {
-        err = logdir_check(&logdir, true);
+    errnum = try_file(&logdir);
+    if (errnum != 0 && (must_write || err_from_errno(errnum) == QH_EPERM)) {
+        return refuse_unwritable(&logdir, errnum);
     }
+    distrust_cache(&logdir);
+    err = logdir_check(&logdir, errnum == 0);
     if (err == QH_OK && member && logdir.last_index == 0) {
         err = logdir_refuse(&logdir, QH_EROLLEDBACK, ".",
                             "it is empty, though this node has had a log", LOGDIR_REJOIN);
     }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (err_from_errno(errnum) == QH_ENOSPACE) {
+        remove_unused(&logdir);
+    }
+    fill_summary(&logdir, ret_summary);
+    *ret_errnum = errnum;
+    return QH_OK;
+}
+
+QH_RESULT datadir_check(const char *dir, bool member)
+{
+    struct datadir_summary summary;
+    int errnum;
+
+    return check_once(dir, member, true, &errnum, &summary);
+}
+
+QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_summary *ret_summary)
+{
+    int errnum = 0;
+    enum qh_err err = check_once(dir, member, false, &errnum, ret_summary);
+
+    if (err == QH_OK && err_from_errno(errnum) == QH_ENOSPACE) {
+        err = check_once(dir, member, false, &errnum, ret_summary);
+    }
     if (err == QH_OK) {
-        fill_summary(&logdir, ret_summary);
+        ret_summary->fault = probe_fault_of(dir, errnum);
     }
     return err;
 }

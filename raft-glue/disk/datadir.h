@@ -9,12 +9,13 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/disk_state.h"
 #include "base/err.h"
 #include "raft-glue/disk/identity.h"
 #include "store/store.h"
 
 /* Take the lock DIR/lock, so that only one process at a time works on the directory. The lock is
- * held until *ret_fd is closed or the process ends.
+ * held until *ret_fd is closed or the process ends. This also works on a read-only file system.
  * Errors: QH_EBUSY (another process has it; logged with its pid), QH_ENOTFOUND (no DIR), QH_EIO,
  *   QH_EPERM, QH_ENOSPACE, QH_ESYSTEM. */
 QH_RESULT datadir_lock(const char *dir, int *ret_fd);
@@ -29,6 +30,7 @@ struct datadir_summary {
     uint64_t last_index;  /* of entries and snapshot; 0: nothing */
     uint64_t last_term;
     uint64_t configuration_index;
+    enum disk_fault fault; /* Only from datadir_check_summary(): why it cannot be written. */
 };
 /* Check DIR/raft before raft_start(). Repair the states that a crash can leave and that libraft
  * 0.15 cannot start from, without removing an entry that counts:
@@ -41,16 +43,18 @@ struct datadir_summary {
  * All other damage is refused and never repaired: a truncated or changed closed segment, snapshot
  * or metadata file; a changed open segment (segment.h and metadata.h say which changes can be
  * detected); a gap in the log; a missing end of the log (as far as closed_index.h knows it); a file
- * that was renamed to "corrupt-"; a file of another kind; too little free space; a directory that
- * cannot be written. Each refusal is logged in one line with the file, the problem and the remedy.
- * A refused directory stays unchanged.
+ * that was renamed to "corrupt-"; a file of another kind; a directory that cannot be written. Each
+ * refusal is logged in one line with the file, the problem and the remedy. A refused directory
+ * stays unchanged.
  *
  * @member means that the identity file says that there was a log. An empty directory is then
  * QH_EROLLEDBACK.
  * Errors: QH_ECORRUPT, QH_EROLLEDBACK, QH_ENOSPACE, QH_EIO, QH_EPERM, QH_EVERSION, QH_ENOMEM,
  *   QH_ESYSTEM. */
 QH_RESULT datadir_check(const char *dir, bool member);
-/* Like datadir_check(), and return a summary of the directory. */
+/* Like datadir_check(), and return a summary of the directory. A full, read-only or failing disk is
+ * no error here, but leaves the directory unrepaired. To make room on a full one, this removes the
+ * segments that were allocated ahead. */
 QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_summary *ret_summary);
 
 /* The following functions read a directory. They refuse what datadir_check() refuses, but change

@@ -264,19 +264,11 @@ QH_RESULT identity_create(const char *dir, const uint8_t cluster[16], const char
     return err;
 }
 
-QH_RESULT identity_start(const char *dir, struct identity *identity)
+void identity_start(struct identity *identity)
 {
-    struct identity next = *identity;
-    enum qh_err err;
-
     draw_setup();
-    next.start_count++;
-    next.nonce = draw_number();
-    err = identity_store(dir, &next);
-    if (err == QH_OK) {
-        *identity = next;
-    }
-    return err;
+    identity->start_count++;
+    identity->nonce = draw_number();
 }
 
 /* Peers */
@@ -387,30 +379,21 @@ static bool was_overtaken(const struct identity *identity, const struct identity
            (peer->began_ms <= known->seen_ms || peer->began_ms <= known->term_seen_ms);
 }
 
-QH_RESULT identity_admit_peer(const char *dir, struct identity *identity,
-                              const struct identity_peer *peer, bool connected)
+QH_RESULT identity_admit_peer(struct identity *identity, const struct identity_peer *peer,
+                              bool connected, bool *changed)
 {
-    struct identity next = *identity;
-    bool changed = false;
-    enum qh_err verdict = identity_check_peer(&next, peer, &changed);
-    enum qh_err err = QH_OK;
+    enum qh_err verdict = identity_check_peer(identity, peer, changed);
 
     if (verdict == QH_EROLLEDBACK && was_overtaken(identity, peer)) {
         return QH_ECONN;
     }
-    if (verdict == QH_EROLLEDBACK && !connected && proves_rollback(&next, peer)) {
-        unsigned index = find_peer(&next, peer->id);
-        struct identity_peer refused = next.peers[index];
+    if (verdict == QH_EROLLEDBACK && !connected && proves_rollback(identity, peer)) {
+        unsigned index = find_peer(identity, peer->id);
+        struct identity_peer refused = identity->peers[index];
 
         refused.start_count = IDENTITY_REFUSED;
-        renew_peer(&next, index, &refused);
-        changed = true;
+        renew_peer(identity, index, &refused);
+        *changed = true;
     }
-    if (changed) {
-        err = identity_store(dir, &next);
-    }
-    if (err == QH_OK) {
-        *identity = next;
-    }
-    return verdict != QH_OK ? verdict : err;
+    return verdict;
 }

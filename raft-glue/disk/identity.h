@@ -72,14 +72,14 @@ QH_RESULT identity_load(const char *dir, struct identity *ret_identity);
 /* Errors: QH_EIO, QH_ENOSPACE, QH_EPERM, QH_ESYSTEM. */
 QH_RESULT identity_store(const char *dir, const struct identity *identity);
 
-/* Count a start: increase start_count, draw a nonce and store both. After an error, @identity is
- * unchanged.
- * Errors: those of identity_store(). */
-QH_RESULT identity_start(const char *dir, struct identity *identity);
+/* Count a start: increase start_count, and draw a nonce. No peer may learn of the start before
+ * identity_store() has succeeded. */
+void identity_start(struct identity *identity);
 
-/* Check a peer's hello with identity_check_peer(), and store new values before this returns. A
- * peer's start is therefore on disk before anything else from the peer counts, in particular its
- * vote. @connected means that this node has another connection with the peer.
+/* Check a peer's hello with identity_check_peer(). If this sets *changed, which the caller has
+ * cleared, the identity must be stored before anything else from the peer counts, in particular its
+ * vote. That also holds after an error. @connected means that this node has another connection with
+ * the peer.
  *
  * A peer whose data directory was rolled back is refused for good, because its next starts would
  * raise its count above the remembered one. This needs proof, because a hello can also arrive late.
@@ -90,10 +90,9 @@ QH_RESULT identity_start(const char *dir, struct identity *identity);
  * Nodes open several connections at once. If the peer's term rises meanwhile, its hellos can arrive
  * in the wrong order. The older one is refused with QH_ECONN, and the peer connects again.
  *
- * After an error other than QH_EROLLEDBACK, @identity is unchanged.
- * Errors: QH_ECONN, and those of identity_check_peer() and identity_store(). */
-QH_RESULT identity_admit_peer(const char *dir, struct identity *identity,
-                              const struct identity_peer *peer, bool connected);
+ * Errors: QH_ECONN, and those of identity_check_peer(). */
+QH_RESULT identity_admit_peer(struct identity *identity, const struct identity_peer *peer,
+                              bool connected, bool *changed);
 
 /* Compare a peer's hello with the remembered values, and remember the new ones. If *ret_changed is
  * true, the caller must call identity_store(). If the table is full, the peer whose last new start

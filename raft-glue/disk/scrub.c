@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/fd.h"
 #include "base/os/file.h"
 
 /* Returns true if the file can contain records. The metadata and our own notes are replaced all the
@@ -50,8 +51,10 @@ static void run(uv_work_t *work)
             /* The file has no name any more, so nobody can open it. Code that is still reading it
              * checks what it has read. */
             failed += file_overwrite(scrub->fds[i], (uint64_t)status.st_size) != QH_OK;
+        } else if (scrub->keeps) {
+            continue;
         }
-        (void)close(scrub->fds[i]);
+        fd_reset(&scrub->fds[i]);
     }
     if (failed > 0) {
         log_warning("old files of the log are removed, but %u of them could not be overwritten: "
@@ -63,17 +66,34 @@ static void run(uv_work_t *work)
 static void on_done(uv_work_t *work, int status)
 {
     struct scrub *scrub = work->data;
+    unsigned kept = 0;
 
     (void)status;
-    scrub->count = 0;
+    for (unsigned i = 0; i < scrub->count; i++) {
+        if (scrub->fds[i] >= 0) {
+            scrub->fds[kept++] = scrub->fds[i];
+        }
+    }
+    scrub->count = kept;
     scrub->running = false;
 }
 
-void scrub_run(struct scrub *scrub, uv_loop_t *loop)
+static void begin(struct scrub *scrub, uv_loop_t *loop, bool keeps)
 {
     if (scrub->running || scrub->count == 0) {
         return;
     }
+    scrub->keeps = keeps;
     scrub->work.data = scrub;
     scrub->running = uv_queue_work(loop, &scrub->work, run, on_done) == 0;
+}
+
+void scrub_run(struct scrub *scrub, uv_loop_t *loop)
+{
+    begin(scrub, loop, false);
+}
+
+void scrub_run_removed(struct scrub *scrub, uv_loop_t *loop)
+{
+    begin(scrub, loop, true);
 }

@@ -21,6 +21,7 @@ struct scrub { /* begins with all zeros; must not move while it runs */
     int fds[SCRUB_FILES_MAX];
     unsigned count;
     bool running;
+    bool keeps; /* the files that are not removed yet */
     uv_work_t work;
 };
 
@@ -29,5 +30,8 @@ struct scrub { /* begins with all zeros; must not move while it runs */
 void scrub_take(struct scrub *scrub, const char *dir);
 /* Does nothing if it is already running. */
 void scrub_run(struct scrub *scrub, uv_loop_t *loop);
+/* The same, but files that are not removed yet stay open. A removed file takes space until this or
+ * scrub_run() has closed it. */
+void scrub_run_removed(struct scrub *scrub, uv_loop_t *loop);
 
 #endif

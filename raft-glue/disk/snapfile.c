@@ -249,14 +249,14 @@ static enum qh_err visit_snapshot(void *data, int dir_fd, const char *name)
     return QH_OK;
 }
 
-static QH_RESULT remove_snapshots(int dir_fd, const struct snapfile_pace *pace)
+static QH_RESULT remove_snapshots(int dir_fd, unsigned kept, const struct snapfile_pace *pace)
 {
     for (;;) {
         struct snapshots snapshots = {0};
         struct names names;
         enum qh_err err = folder_walk(dir_fd, visit_snapshot, &snapshots);
 
-        if (err != QH_OK || snapshots.count <= SNAPSHOTS_KEPT) {
+        if (err != QH_OK || snapshots.count <= kept) {
             return err;
         }
         names = format_names(snapshots.oldest[0], snapshots.oldest[1], snapshots.oldest[2]);
@@ -292,6 +292,25 @@ static QH_RESULT write_snapshot(int dir_fd, const struct snapfile *file,
     return err;
 }
 
+static bool always(void *data)
+{
+    (void)data;
+    return true;
+}
+
+/* The sync makes ext4 free the blocks now. */
+QH_RESULT snapfile_remove_older(const char *dir)
+{
+    const struct snapfile_pace at_once = {.keeps_removed = always};
+    FD_SCOPED int dir_fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
+
+    if (err == QH_OK) {
+        err = remove_snapshots(dir_fd, 1, &at_once);
+    }
+    return err == QH_OK ? folder_sync(dir_fd) : err;
+}
+
 QH_RESULT snapfile_write(const char *dir, const struct snapfile *file,
                          const struct snapfile_pace *pace)
 {
@@ -304,7 +323,7 @@ QH_RESULT snapfile_write(const char *dir, const struct snapfile *file,
     err = write_snapshot(dir_fd, file, pace);
     if (err == QH_OK) {
         pace->rest(pace->data);
-        err = remove_snapshots(dir_fd, pace);
+        err = remove_snapshots(dir_fd, SNAPSHOTS_KEPT, pace);
     }
     if (err == QH_OK) {
         err = remove_segments(dir_fd, file, pace);

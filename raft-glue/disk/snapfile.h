@@ -52,4 +52,8 @@ struct snapfile_pace {
 QH_RESULT snapfile_write(const char *dir, const struct snapfile *file,
                          const struct snapfile_pace *pace);
 
+/* Remove all snapshots except the last one, to make room. No snapshot may be being written.
+ * Errors: QH_EIO, QH_EPERM, QH_ESYSTEM. */
+QH_RESULT snapfile_remove_older(const char *dir);
+
 #endif

@@ -80,6 +80,31 @@ const char *snapmeta_check(struct bytes file, uint64_t *ret_configuration_index)
     return NULL;
 }
 
+QH_RESULT snapmeta_decode(struct bytes file, struct raft_configuration *configuration,
+                          uint64_t *ret_configuration_index)
+{
+    struct bytes_reader reader;
+    uint64_t index = 0;
+
+    if (snapmeta_check(file, &index) != NULL) {
+        return QH_ECORRUPT;
+    }
+    bytes_reader_init(&reader, file.base + HEAD_SIZE + 1, file.size - HEAD_SIZE - 1);
+    for (uint64_t left = bytes_read_u64(&reader); left > 0; left--) {
+        uint64_t id = bytes_read_u64(&reader);
+        const char *name = (const char *)reader.next;
+        int rv;
+
+        (void)bytes_read_span(&reader, strlen(name) + 1);
+        rv = raft_configuration_add(configuration, id, name, bytes_read_u8(&reader));
+        if (rv != 0) {
+            return rv == RAFT_NOMEM ? QH_ENOMEM : QH_ECORRUPT;
+        }
+    }
+    *ret_configuration_index = index;
+    return QH_OK;
+}
+
 static size_t configuration_size(const struct raft_configuration *configuration)
 {
     size_t size = sizeof(uint8_t) + sizeof(uint64_t);

@@ -19,6 +19,12 @@ const char *snapmeta_check(struct bytes file, uint64_t *ret_configuration_index)
  * padding. */
 bool snapmeta_configuration_valid(struct bytes encoded);
 
+/* Add the servers of a snapshot's file to the empty @configuration.
+ * Errors: QH_ECORRUPT, QH_ENOMEM.
+ * Owns: raft_configuration_close(), also after an error. */
+QH_RESULT snapmeta_decode(struct bytes file, struct raft_configuration *configuration,
+                          uint64_t *ret_configuration_index);
+
 /* Make the file for a snapshot with @configuration, which is from the entry at @index.
  * Errors: QH_ENOMEM.
  * Owns: release *ret_file with buffer_free(). */

@@ -56,7 +56,8 @@ static _Noreturn void guard_fail_disk(const struct guard *guard, const char *ope
  * A follower keeps entries in memory that its disk does not have. If storing a term or a vote
  * fails, libraft continues as if it had been stored.
  * Why that is wrong: the logs differ silently.
- * What the rule does: the process ends before libraft learns of the failure.
+ * What the rule does: the process ends before libraft learns of the failure. In a node, the spool
+ * holds failed writes (io/spool.h), so only a lack of memory for a request comes here.
  * Why that is safe: Raft expects a node that cannot write to crash. This node has not acknowledged
  * the entries that it was writing. One case is not covered: raft_uv does not report a truncation
  * that fails after it was accepted. The next start refuses the segments that this leaves. */
@@ -512,6 +513,12 @@ static void check_restored(const struct guard *guard, raft_index index)
     }
 }
 
+/* The disk may decline a snapshot of this node itself (io/spool.h). libraft then keeps its log. */
+static bool is_postponed(bool install, int status)
+{
+    return !install && status == RAFT_BUSY;
+}
+
 static void put_done(struct raft_io_snapshot_put *request, int status)
 {
     struct put put = *(struct put *)request;
@@ -523,7 +530,9 @@ static void put_done(struct raft_io_snapshot_put *request, int status)
     guard->writes_finished += put.install;
     guard->install_size = 0;
     raft_free(request);
-    (void)disk_result(guard, "writing a snapshot to the disk", status);
+    if (!is_postponed(put.install, status)) {
+        (void)disk_result(guard, "writing a snapshot to the disk", status);
+    }
     guard_enter(guard);
     if (!put.install) {
         raft_set_snapshot_trailing(guard->raft, guard_trailing_needed(guard, put.index, put.size));
@@ -576,7 +585,9 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
         guard->snapshots_inflight--;
         guard->writes_inflight -= put->install;
         raft_free(put);
-        return disk_result(guard, "writing a snapshot to the disk", status);
+        return is_postponed(trailing == 0, status)
+                   ? status
+                   : disk_result(guard, "writing a snapshot to the disk", status);
     }
     if (trailing == 0) {
         guard->install_size = snapshot->n_bufs > 0 ? snapshot->bufs[0].len : 0; /* it has one */

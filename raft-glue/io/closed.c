@@ -159,7 +159,6 @@ void link_closed_look_later(struct link *link)
     }
 }
 
-/* A disk error here ends the process, like all other disk errors of the log. */
 int link_closed_lower(struct link *link, uint64_t index)
 {
     struct link_closed *closed = link->closed;

@@ -136,6 +136,19 @@ static QH_RESULT check_arguments(const char *dir, unsigned segment_size)
     return S_ISDIR(info.st_mode) ? QH_OK : QH_EINVAL;
 }
 
+/* Encrypted data does not compress. Auto-recovery would silently set a damaged file aside. */
+static int make_raft_uv(struct link *link, uv_loop_t *loop, const char *dir)
+{
+    int rv = raft_uv_init(&link->io, loop, dir, &link->none);
+
+    if (rv == 0) {
+        (void)raft_uv_set_snapshot_compression(&link->io, false);
+        raft_uv_set_auto_recovery(&link->io, false);
+        raft_uv_set_segment_size(&link->io, link->segment_size);
+    }
+    return rv;
+}
+
 QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigned segment_size)
 {
     enum qh_err err = check_arguments(dir, segment_size);
@@ -150,14 +163,11 @@ QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigne
     link->none.listen = none_listen;
     link->none.connect = none_connect;
     link->none.close = none_close;
-    rv = raft_uv_init(&link->io, loop, dir, &link->none);
+    link->segment_size = segment_size;
+    rv = make_raft_uv(link, loop, dir);
     if (rv != 0) {
         return rv == RAFT_NOMEM ? QH_ENOMEM : QH_EINVAL;
     }
-    /* Encrypted data does not compress. Auto-recovery would silently set a damaged file aside. */
-    (void)raft_uv_set_snapshot_compression(&link->io, false);
-    raft_uv_set_auto_recovery(&link->io, false);
-    raft_uv_set_segment_size(&link->io, segment_size);
     /* raft_uv supports version 2 (async_work), but does not say so. */
     link->io.version = 2;
     link->uv_start = link->io.start;
@@ -181,6 +191,24 @@ QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigne
         raft_uv_close(&link->io);
     }
     return err;
+}
+
+/* raft_uv_init() overwrites the functions that the link has replaced. */
+int link_renew(struct link *link)
+{
+    struct raft_io before = link->io;
+    int rv = make_raft_uv(link, link->poll->loop, link->dir);
+    void *impl = link->io.impl;
+
+    link->io = before;
+    if (rv == 0) {
+        raft_uv_close(&link->io);
+        link->io.impl = impl;
+        link->io.errmsg[0] = '\0';
+        link->truncating = 0;
+        (void)uv_timer_stop(link->poll);
+    }
+    return rv;
 }
 
 void link_set_transport(struct link *link, struct transport *transport)

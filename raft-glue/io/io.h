@@ -23,6 +23,7 @@ struct link {
      * sender reads the snapshot from its disk without a check. NULL: no check. */
     enum qh_err (*verify_snapshot)(struct bytes data);
     int (*uv_start)(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv);
+    unsigned segment_size;
     /* The rest belongs to truncate.c. */
     int (*uv_append)(struct raft_io *io, struct raft_io_append *req,
                      const struct raft_entry entries[], unsigned n, raft_io_append_cb cb);
@@ -62,6 +63,11 @@ static inline struct link *link_of(struct raft_io *io)
  * Owns: call link_close() after raft's close callback, and after the transport has called back for
  *   everything that was sent. The loop must run once more before it is closed. */
 QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigned segment_size);
+/* Replace raft_uv by a new instance, after io.close() has called back and all writes have ended.
+ * Returns libraft's code. */
+int link_renew(struct link *link);
+/* Returns true while a truncation may still be running. raft_uv cannot be closed meanwhile. */
+bool link_is_truncating(const struct link *link);
 /* aio.c, only for io.c. From now on, the loop does not wait when raft_uv closes a segment. */
 void link_aio_init(void);
 /* truncate.c, only for io.c.

@@ -6,8 +6,8 @@
  * Why that is wrong: at the next start, the entries that should have been removed are still there.
  * Later entries follow them with wrong indexes, so this log never existed.
  * What is done here: appends that come after a truncation wait until the directory shows that it
- * has happened. If it does not happen in time, they fail. The guard then stops the process (R4),
- * and the disk only has what was there before. */
+ * has happened. If it does not happen in time, they fail, and the disk only has what was there
+ * before. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -92,7 +92,7 @@ static void fail_held(struct link *link, int status)
         raft_io_append_cb cb = append->cb;
 
         raft_free(append);
-        cb(request, status); /* does not return in production */
+        cb(request, status);
     }
 }
 
@@ -166,6 +166,11 @@ static int link_append(struct raft_io *io, struct raft_io_append *request,
     *link->held_end = append;
     link->held_end = &append->next;
     return 0;
+}
+
+bool link_is_truncating(const struct link *link)
+{
+    return link->truncating != 0 && uv_now(link->poll->loop) < link->truncate_deadline_ms;
 }
 
 static void on_poll_closed(uv_handle_t *handle)

@@ -56,7 +56,7 @@ static bool is_sound_voter(const struct disk_watch *watch, const struct raft_ser
     if (server->role != RAFT_VOTER) {
         return false;
     }
-    return server->id == watch->guard->raft->id ? watch->stall_ms == 0
+    return server->id == watch->guard->raft->id ? watch->stall_ms == 0 && !watch->failed
                                                 : watch->ops.is_sound(watch->ops.data, server);
 }
 
@@ -150,6 +150,18 @@ static void withdraw(struct disk_watch *watch)
     }
 }
 
+/* The writes that wait meanwhile are no stall. */
+static void stay_away(struct disk_watch *watch)
+{
+    struct guard *guard = watch->guard;
+    bool leading = guard->raft->state == RAFT_LEADER;
+
+    *watch = (struct disk_watch){.guard = guard, .ops = watch->ops, .failed = true};
+    if (!guard->withdrawn && !(leading && guard_is_lone_voter(guard->raft))) {
+        (void)guard_withdraw(guard, leading ? find_heir(watch) : 0); /* or at the next tick */
+    }
+}
+
 void disk_watch_tick(struct disk_watch *watch, const struct disk_watch_writes *writes,
                      uint64_t now_ms)
 {
@@ -157,6 +169,11 @@ void disk_watch_tick(struct disk_watch *watch, const struct disk_watch_writes *w
     uint64_t step_ms = watch->ticked_ms != 0 ? now_ms - watch->ticked_ms : 0;
     bool spare;
 
+    if (writes->failed) {
+        stay_away(watch);
+        return;
+    }
+    watch->failed = false;
     step_ms = step_ms < DISK_WATCH_STEP_MS_MAX ? step_ms : DISK_WATCH_STEP_MS_MAX;
     watch->ticked_ms = now_ms;
     follow_others(watch, step_ms);

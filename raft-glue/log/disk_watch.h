@@ -15,7 +15,10 @@
  * The reports of the other nodes may be late, so a node needs more evidence while there is a
  * leader. Either a majority has stored for DISK_WATCH_AHEAD_MS what this node has not, or the stall
  * has lasted for DISK_WATCH_REPORTED_MS. A leader also needs a follower that has the whole log, and
- * asks this follower to take over. */
+ * asks this follower to take over.
+ *
+ * A node that cannot write at all withdraws at once, whatever the others can do. Only a sole voter
+ * cannot step down, and commits nothing meanwhile. */
 #ifndef QH_GLUE_LOG_DISK_WATCH_H
 #define QH_GLUE_LOG_DISK_WATCH_H
 
@@ -50,6 +53,7 @@ struct disk_watch_writes {
     /* A number that identifies the oldest unfinished write of each queue; 0: there is none. */
     uint64_t oldest[DISK_WATCH_QUEUES];
     unsigned other_ms; /* a wait that the caller has measured itself */
+    bool failed;       /* The node cannot write, and its unfinished writes wait for a repair. */
 };
 
 struct disk_watch_wait {
@@ -62,6 +66,7 @@ struct disk_watch {
     struct disk_watch_ops ops;
     uint64_t ticked_ms; /* 0: no tick yet */
     struct disk_watch_wait log, queues[DISK_WATCH_QUEUES];
+    bool failed;              /* as in struct disk_watch_writes */
     uint32_t stall_ms;        /* the longest wait of the present stall; 0: the disk is sound */
     uint64_t stalled_ms;      /* how long the stall has lasted */
     uint64_t calm_ms;         /* how long all writes have been quick */

@@ -228,6 +228,9 @@ static int fsm_snapshot(struct raft_fsm *raft_fsm, struct raft_buffer *bufs[], u
     if (fsm->view != NULL || !snapshot_may_begin(fsm) || !guard_snapshot_allowed(fsm->guard)) {
         return RAFT_BUSY;
     }
+    if (fsm->callbacks.may_snapshot != NULL && !fsm->callbacks.may_snapshot(fsm->callbacks.data)) {
+        return RAFT_BUSY;
+    }
     if (store_freeze(fsm->store, &fsm->view) != QH_OK) {
         tell_not_taken(QH_ENOMEM);
         return RAFT_BUSY;

@@ -20,6 +20,8 @@ struct fsm_callbacks {
     /* A snapshot has replaced the whole store, at the start or because this node was too far
      * behind. May be NULL. */
     void (*restored)(void *data);
+    /* A snapshot is due. Returns false if it must wait. May be NULL. */
+    bool (*may_snapshot)(void *data);
 };
 
 /* When a snapshot is due. Normally, enough entries and enough bytes must have been added since the

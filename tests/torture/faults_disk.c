@@ -12,13 +12,13 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "raft-glue/replica.h"
 #include "tests/torture/faults.h"
 #include "tests/lib/driver.h"
 
+#define CANNOT_WRITE "this node cannot write, because "
+#define CAN_WRITE "this node can write again"
 #define VALUE_SIZE 4000u /* fills a segment soon */
 #define SMALL_DISK "size=224m"
-#define LEFT_FREE (1u << 20) /* bytes, below one log segment */
 
 /* Mount a small empty disk as n1's directory. */
 static bool mount_small_disk(struct scenario *scenario)
@@ -46,9 +46,9 @@ static bool fill_disk(struct scenario *scenario, const struct cluster_node *node
     bool done = false;
 
     if (fd >= 0 && fstatvfs(fd, &info) == 0) {
-        off_t size = (off_t)(info.f_bavail * info.f_frsize) - (off_t)LEFT_FREE;
+        off_t size = (off_t)(info.f_bavail * info.f_frsize);
 
-        done = posix_fallocate(fd, 0, size) == 0;
+        done = size == 0 || posix_fallocate(fd, lseek(fd, 0, SEEK_END), size) == 0;
     }
     if (fd >= 0) {
         (void)close(fd);
@@ -65,27 +65,53 @@ static void free_disk(const struct cluster_node *node)
     free(path);
 }
 
-/* Check that the node exits because of its disk and says so, and that the others continue. */
-static bool stops_clearly(struct scenario *scenario, const struct cluster_node *node, long from)
+static bool logs(struct scenario *scenario, const struct cluster_node *node, long from,
+                 const char *text)
 {
-    char how[64];
-
-    scenario->writer.options.rate = 0; /* the fault shows when the node needs its next segment */
-    if (!scenario_expect(scenario,
-                         cluster_wait_end(&scenario->cluster.nodes[0], 2 * FAULTS_WAIT_MS),
-                         "%s goes on", node->name)) {
-        return false;
-    }
-    driver_describe(&node->process, how, sizeof how);
-    return scenario_expect(scenario, node->process.status == REPLICA_EXIT_FATAL,
-                           "%s does not stop in the orderly way: %s", node->name, how) &&
-           scenario_expect(scenario, cluster_log_has(node, from, "node stopped:"),
-                           "the log does not say why %s stopped", node->name) &&
-           scenario_goes_on(scenario);
+    return scenario_expect(scenario, cluster_wait_log(node, from, text, 2 * FAULTS_WAIT_MS),
+                           "%s does not say '%s'", node->name, text);
 }
 
-/* A short write on a full disk leaves the log intact, so the node can restart with it. */
-static void run_full(struct scenario *scenario, bool leads)
+static bool is_any_state(struct cluster *cluster, const void *unused)
+{
+    (void)cluster;
+    (void)unused;
+    return true;
+}
+
+/* cluster_wait() first needs a new status from each running node. */
+static bool answers(struct scenario *scenario, const struct cluster_node *node)
+{
+    return scenario_expect(scenario,
+                           cluster_wait(&scenario->cluster, is_any_state, NULL, FAULTS_WAIT_MS) &&
+                               !node->ended_itself,
+                           "%s does not answer", node->name);
+}
+
+/* Check that the node names its fault and stays up, and that the others continue. */
+static bool withdraws(struct scenario *scenario, struct cluster_node *node, long from,
+                      const char *text)
+{
+    unsigned rate = scenario->writer.options.rate;
+    bool told;
+
+    scenario->writer.options.rate = 0; /* the fault shows when the node needs its next segment */
+    told = logs(scenario, node, from, text);
+    scenario->writer.options.rate = rate;
+    return told && scenario_goes_on(scenario) && answers(scenario, node);
+}
+
+/* The same process must return, and no peer may have taken it for a copy. */
+static void returns(struct scenario *scenario, struct cluster_node *node, long from)
+{
+    if (logs(scenario, node, from, CAN_WRITE) && scenario_goes_on(scenario) &&
+        scenario_transfer(scenario, node) && scenario_goes_on(scenario)) {
+        (void)scenario_finish(scenario);
+    }
+}
+
+/* Each start on the full disk must leave the count of starts in a state that the peers accept. */
+static void run_full(struct scenario *scenario, bool leads, unsigned restarts)
 {
     struct cluster_node *node;
     long from;
@@ -98,23 +124,57 @@ static void run_full(struct scenario *scenario, bool leads)
         return;
     }
     from = cluster_log_size(node);
-    if (!fill_disk(scenario, node) || !stops_clearly(scenario, node, from) ||
-        !scenario_refuses(scenario, node, "space", node->dir) || !scenario_goes_on(scenario)) {
+    if (!fill_disk(scenario, node) ||
+        !withdraws(scenario, node, from, CANNOT_WRITE "its disk is full")) {
         return;
     }
+    for (unsigned i = 0; i < restarts; i++) {
+        cluster_kill(node);
+        from = cluster_log_size(node);
+        if (!fill_disk(scenario, node)) {
+            return;
+        }
+        cluster_start(node);
+        if (!withdraws(scenario, node, from, CANNOT_WRITE "its disk is full")) {
+            return;
+        }
+    }
+    from = cluster_log_size(node);
     free_disk(node);
-    cluster_start(node);
-    (void)scenario_finish(scenario);
+    returns(scenario, node, from);
 }
 
 static void case_full_follower(struct scenario *scenario)
 {
-    run_full(scenario, false);
+    run_full(scenario, false, 2);
 }
 
 static void case_full_leader(struct scenario *scenario)
 {
-    run_full(scenario, true);
+    run_full(scenario, true, 0);
+}
+
+/* The node cannot store the start count of its peer, so it must close its log. That frees the
+ * segments which it has allocated ahead, and they are enough to go on. */
+static void case_peer_restarts(struct scenario *scenario)
+{
+    struct cluster_node *node;
+    long from;
+
+    if (!mount_small_disk(scenario) || !scenario_begin(scenario, 2, 64)) {
+        return;
+    }
+    node = &scenario->cluster.nodes[0];
+    from = cluster_log_size(node);
+    cluster_kill(&scenario->cluster.nodes[1]);
+    if (!fill_disk(scenario, node)) {
+        return;
+    }
+    cluster_start(&scenario->cluster.nodes[1]);
+    if (logs(scenario, node, from, "writing the identity file failed") &&
+        logs(scenario, node, from, CAN_WRITE) && scenario_goes_on(scenario)) {
+        (void)scenario_finish(scenario);
+    }
 }
 
 static int set_immutable(const char *dir, bool immutable)
@@ -150,14 +210,12 @@ static void case_unwritable(struct scenario *scenario)
     if (set_immutable(raft_dir, true) != 0) {
         scenario_skip(scenario, "the directory cannot be made immutable: %s", strerror(errno));
     } else {
-        bool clear = stops_clearly(scenario, node, from) &&
-                     scenario_refuses(scenario, node, node->dir, NULL) &&
-                     scenario_goes_on(scenario);
+        bool withdrawn = withdraws(scenario, node, from, CANNOT_WRITE "writes to its disk fail");
 
+        from = cluster_log_size(node);
         (void)set_immutable(raft_dir, false);
-        if (clear) {
-            cluster_start(node);
-            (void)scenario_finish(scenario);
+        if (withdrawn) {
+            returns(scenario, node, from);
         }
     }
     free(raft_dir);
@@ -167,6 +225,7 @@ static void case_unwritable(struct scenario *scenario)
 static void case_read_only(struct scenario *scenario)
 {
     struct cluster_node *node;
+    long from;
 
     if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return;
@@ -177,22 +236,26 @@ static void case_read_only(struct scenario *scenario)
         scenario_skip(scenario, "a directory cannot be mounted: %s", strerror(errno));
         return;
     }
+    from = cluster_log_size(node);
     if (mount("none", node->dir, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY, NULL) != 0) {
         scenario_skip(scenario, "a mount cannot be made read-only: %s", strerror(errno));
     } else {
-        (void)(scenario_refuses(scenario, node, node->dir, NULL) && scenario_goes_on(scenario));
+        cluster_start(node);
+        if (withdraws(scenario, node, from, CANNOT_WRITE "its file system is read-only") &&
+            scenario_expect(scenario,
+                            mount("none", node->dir, NULL, MS_REMOUNT | MS_BIND, NULL) == 0,
+                            "the mount stays read-only: %s", strerror(errno))) {
+            returns(scenario, node, from);
+        }
     }
     (void)umount2(node->dir, MNT_DETACH);
-    if (scenario->why[0] == '\0') {
-        cluster_start(node);
-        (void)scenario_finish(scenario);
-    }
 }
 
 const struct faults_entry faults_disk_cases[] = {
-    {"a_follower_with_a_full_disk_stops_and_comes_back", case_full_follower},
-    {"a_leader_with_a_full_disk_stops_and_comes_back", case_full_leader},
-    {"a_node_whose_directory_becomes_unwritable_stops", case_unwritable},
-    {"a_read_only_directory_is_refused", case_read_only},
+    {"a_follower_with_a_full_disk_stays_up_restarts_and_comes_back", case_full_follower},
+    {"a_leader_with_a_full_disk_stays_up_and_comes_back", case_full_leader},
+    {"a_pair_goes_on_when_the_peer_of_a_full_node_restarts", case_peer_restarts},
+    {"a_node_whose_directory_becomes_unwritable_stays_up_and_comes_back", case_unwritable},
+    {"a_node_starts_on_a_read_only_directory_and_comes_back", case_read_only},
     {NULL, NULL},
 };

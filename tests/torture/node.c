@@ -281,9 +281,7 @@ static int run_node(int argc, char **argv)
     node.config.mac_format = FORMAT;
     err = replica_start(&node.loop, &node.config, (struct replica_callbacks){0}, &node.replica);
     if (err == QH_OK) {
-        err = replica_set_format(node.replica, FORMAT);
-    }
-    if (err == QH_OK) {
+        replica_set_format(node.replica, FORMAT);
         err = set_key(&node);
     }
     if (err != QH_OK) {

@@ -918,6 +918,7 @@ tests_unit_raft_glue_disk_unit_SOURCES = \
 	tests/unit/raft-glue/disk/test_scrub.c \
 	tests/unit/raft-glue/disk/test_seed.c \
 	tests/unit/raft-glue/disk/test_snapfile.c \
+	tests/unit/raft-glue/disk/test_space.c \
 	tests/lib/raftdir.c
 tests_unit_raft_glue_disk_unit_LDADD = $(NODE_TEST_LIBS)
 
@@ -947,7 +948,8 @@ tests_unit_raft_glue_io_unit_SOURCES = \
 	tests/unit/raft-glue/io/test_io.c \
 	tests/unit/raft-glue/io/test_io_closed.c \
 	tests/unit/raft-glue/io/test_io_snapshot.c \
-	tests/unit/raft-glue/io/test_io_truncate.c
+	tests/unit/raft-glue/io/test_io_truncate.c \
+	tests/unit/raft-glue/io/test_spool.c
 tests_unit_raft_glue_io_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=aside_run
 tests_unit_raft_glue_io_unit_LDADD = $(NODE_TEST_LIBS)
 

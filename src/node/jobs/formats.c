@@ -187,11 +187,7 @@ void formats_job_changed(struct control *control, const struct directory *direct
             format, formats_current());
         _exit(REPLICA_EXIT_FATAL);
     }
-    if (replica_set_format(control_replica(control), format) != QH_OK) {
-        log_error("cannot write %s/identity; check the disk, then restart the node",
-                  job->node->config->data);
-        _exit(REPLICA_EXIT_FATAL);
-    }
+    replica_set_format(control_replica(control), format);
     if (format > 1) {
         log_info("the cluster stores format version %u: older builds are refused from now on",
                  format);

@@ -107,7 +107,7 @@ void start(unsigned i)
     memcpy(config.self.name, members[i].name, sizeof config.self.name);
     ck_assert_int_eq(replica_start(&loop, &config, (struct replica_callbacks){0}, &replicas[i]),
                      QH_OK);
-    ck_assert_int_eq(replica_set_format(replicas[i], FORMAT), QH_OK);
+    replica_set_format(replicas[i], FORMAT);
     if (!locked[i]) {
         unlock(i);
     }

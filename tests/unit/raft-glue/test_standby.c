@@ -397,7 +397,7 @@ static void fill_cluster(void)
         (void)give_role(i, ROLE_STANDBY);
     }
     ck_assert_uint_eq(add_until_full(leader), RELEASED_NODES_MAX);
-    ck_assert_int_eq(replica_set_format(leader, IDENTITY_FORMAT_MANY_NODES), QH_OK);
+    replica_set_format(leader, IDENTITY_FORMAT_MANY_NODES);
     ck_assert_uint_eq(add_until_full(leader), NODES_MAX);
     put(ALPHA, 'a');
     fsm_compact(&leader->fsm);

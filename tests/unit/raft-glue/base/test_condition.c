@@ -90,7 +90,7 @@ END_TEST
 START_TEST(the_fields_at_the_end_of_a_report_are_optional)
 {
     struct report report = {.condition_known = true, .confirmed = 9}, read;
-    uint8_t bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX];
+    uint8_t bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX - REPORT_DISK_SIZE];
     struct bytes_writer writer;
 
     report.condition = (struct replica_condition){.unheard.count = NODES_MAX,
@@ -146,6 +146,29 @@ START_TEST(a_report_has_the_faults_of_all_peers)
 }
 END_TEST
 
+START_TEST(a_report_ends_with_the_disk_unless_that_is_sound)
+{
+    struct report report = {.condition_known = true}, read;
+    const struct disk_state *disk = &read.condition.disk;
+    uint8_t bytes[REPORT_SIZE_MAX];
+    struct bytes_writer writer;
+
+    report.condition.disk =
+        disk_state_of(DISK_SPACE_SHORT, 3, 40, DISK_FAULT_QUOTA, DISK_DOUBT_LOG);
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    report_encode(&report, &writer);
+    ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
+    ck_assert(disk->space == DISK_SPACE_SHORT && disk->free_mib == 3 && disk->needed_mib == 40);
+    ck_assert(disk->fault == DISK_FAULT_QUOTA && disk->doubt == DISK_DOUBT_LOG);
+    ck_assert(report_decode((struct bytes){bytes, writer.size - REPORT_DISK_SIZE}, &read));
+    ck_assert(disk->space == DISK_SPACE_ENOUGH && disk->fault == DISK_FAULT_NONE);
+    memset(bytes + writer.size - REPORT_DISK_SIZE, 0xff, REPORT_DISK_SIZE); /* of a later build */
+    ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
+    ck_assert(disk->space == DISK_SPACE_RESERVE && disk->fault == DISK_FAULT_FAILING);
+    ck_assert_int_eq(disk->doubt, DISK_DOUBT_STARTS);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("condition");
@@ -157,6 +180,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
     tcase_add_test(tcase, the_fields_at_the_end_of_a_report_are_optional);
     tcase_add_test(tcase, a_report_has_the_faults_of_all_peers);
+    tcase_add_test(tcase, a_report_ends_with_the_disk_unless_that_is_sound);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -13,10 +13,10 @@ static char dir[128];
 static uv_loop_t loop;
 static struct applied_index applied_index;
 
-static void disk_failed(void *data, const char *why)
+static void disk_failed(void *data, enum qh_err err)
 {
     (void)data;
-    ck_abort_msg("%s", why);
+    ck_abort_msg("%s", err_message(err));
 }
 
 static void open_again(void)
@@ -24,7 +24,8 @@ static void open_again(void)
     for (unsigned i = 0; applied_index.loop != NULL && i < APPLIED_INDEX_FILE_COUNT; i++) {
         (void)close(applied_index.fds[i]);
     }
-    ck_assert_int_eq(applied_index_open(&applied_index, &loop, dir, disk_failed, NULL), QH_OK);
+    applied_index_init(&applied_index, &loop, disk_failed, NULL);
+    ck_assert_int_eq(applied_index_reopen(&applied_index, dir), QH_OK);
 }
 
 static void setup(void)

@@ -1,4 +1,4 @@
-/* Tests the permissions of the data directory, and how much free space it needs. */
+/* Tests the permissions of the data directory, its lock, and disks that cannot be written. */
 #include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
@@ -74,32 +74,66 @@ static bool mount_small(const char *options)
     return mount("tmpfs", raft_dir, "tmpfs", 0, options) == 0;
 }
 
-static void fill_a_page(const char *path)
+/* The file takes all space that is left. */
+static void make_file(const char *name)
 {
-    int fd = open(path, O_WRONLY | O_CREAT, 0600);
+    static const uint8_t zeroes[4096];
+    char path[340];
+    int fd;
 
-    ck_assert_int_eq(write(fd, "x", 1), 1);
+    (void)snprintf(path, sizeof(path), "%s/%s", raft_dir, name);
+    fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    ck_assert_int_ge(fd, 0);
+    while (write(fd, zeroes, sizeof zeroes) > 0) {
+    }
     (void)close(fd);
 }
 
-START_TEST(too_little_room_is_refused)
+static enum disk_fault fault_of_a_start(void)
 {
-    char path[320];
+    struct datadir_summary summary;
 
-    (void)snprintf(path, sizeof(path), "%s/tmp-one", raft_dir);
-    if (geteuid() != 0 || !mount_small("size=64m")) {
+    ck_assert_int_eq(datadir_check_summary(dir, false, &summary), QH_OK);
+    return summary.fault;
+}
+
+START_TEST(a_full_or_read_only_disk_stops_only_the_offline_tools)
+{
+    if (geteuid() != 0 || !mount_small("size=1m")) {
         (void)puts("skipped: root is needed"); /* for a file system of its own */
         return;
     }
     errors_forget();
-    ck_assert_int_eq(datadir_check(dir, false), QH_OK);
-    fill_a_page(path);
+    make_file("open-1"); /* allocated ahead, and never used */
     ck_assert_int_eq(datadir_check(dir, false), QH_ENOSPACE);
     ck_assert_uint_eq(errors_count(), 1);
-    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_int_eq(fault_of_a_start(), DISK_FAULT_NONE);
+    make_file("tmp-one");
+    ck_assert_int_eq(fault_of_a_start(), DISK_FAULT_FULL);
     ck_assert_int_eq(mount(NULL, raft_dir, NULL, MS_REMOUNT | MS_RDONLY, NULL), 0);
+    ck_assert_int_eq(fault_of_a_start(), DISK_FAULT_READ_ONLY);
     ck_assert_int_eq(datadir_check(dir, false), QH_EIO);
     ck_assert_uint_eq(errors_count(), 2);
+    ck_assert_int_eq(umount(raft_dir), 0);
+}
+END_TEST
+
+START_TEST(the_lock_also_holds_on_a_read_only_disk)
+{
+    int fd, again;
+
+    if (geteuid() != 0 || !mount_small("size=1m")) {
+        (void)puts("skipped: root is needed");
+        return;
+    }
+    ck_assert_int_eq(datadir_lock(raft_dir, &fd), QH_OK);
+    (void)close(fd);
+    ck_assert_int_eq(mount(NULL, raft_dir, NULL, MS_REMOUNT | MS_RDONLY, NULL), 0);
+    ck_assert_int_eq(datadir_lock(raft_dir, &fd), QH_OK);
+    ck_assert_int_eq(datadir_lock(raft_dir, &again), QH_EBUSY);
+    ck_assert_int_eq(mount(NULL, raft_dir, NULL, MS_REMOUNT, NULL), 0);
+    ck_assert_int_eq(datadir_lock(raft_dir, &again), QH_EBUSY);
+    (void)close(fd);
     ck_assert_int_eq(umount(raft_dir), 0);
 }
 END_TEST
@@ -145,7 +179,8 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_directory_that_cannot_be_written_is_refused);
-    tcase_add_test(tcase, too_little_room_is_refused);
+    tcase_add_test(tcase, a_full_or_read_only_disk_stops_only_the_offline_tools);
+    tcase_add_test(tcase, the_lock_also_holds_on_a_read_only_disk);
     tcase_add_test(tcase, one_process_at_a_time_holds_the_lock);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

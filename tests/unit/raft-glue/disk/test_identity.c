@@ -174,6 +174,12 @@ START_TEST(everything_is_stored_with_as_many_peers_as_there_may_be)
 }
 END_TEST
 
+static enum qh_err store_a_start(struct identity identity)
+{
+    identity_start(&identity);
+    return identity_store(dir, &identity);
+}
+
 START_TEST(a_start_is_counted_and_has_a_nonce)
 {
     struct identity identity;
@@ -181,13 +187,14 @@ START_TEST(a_start_is_counted_and_has_a_nonce)
     uint64_t nonce;
 
     create(&identity);
-    ck_assert_int_eq(identity_start(dir, &identity), QH_OK);
+    identity_start(&identity);
+    ck_assert_int_eq(identity_store(dir, &identity), QH_OK);
     ck_assert_uint_eq(identity.start_count, 1);
     nonce = identity.nonce;
     ck_assert_uint_ne(nonce, 0);
     ck_assert_int_eq(identity_load(dir, &loaded), QH_OK);
     ck_assert_uint_eq(loaded.start_count, 1);
-    ck_assert_int_eq(identity_start(dir, &loaded), QH_OK);
+    identity_start(&loaded);
     ck_assert_uint_eq(loaded.start_count, 2);
     ck_assert_uint_ne(loaded.nonce, nonce);
 }
@@ -308,8 +315,7 @@ START_TEST(a_directory_that_cannot_be_written_keeps_the_old_identity)
     create(&identity);
     before = drop_root();
     ck_assert_int_eq(chmod(dir, 0500), 0);
-    ck_assert_int_eq(identity_start(dir, &identity), QH_EPERM);
-    ck_assert_uint_eq(identity.start_count, 0);
+    ck_assert_int_eq(store_a_start(identity), QH_EPERM);
     ck_assert_int_eq(identity_load(dir, &loaded), QH_OK);
     assert_same(&identity, &loaded);
     ck_assert_int_eq(chmod(path_of("identity"), 0), 0);
@@ -363,8 +369,7 @@ START_TEST(a_write_that_fails_halfway_keeps_the_old_identity)
     create(&identity);
     ck_assert_ptr_ne((void *)signal(SIGXFSZ, SIG_IGN), (void *)SIG_ERR);
     ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &limit), 0);
-    ck_assert_int_eq(identity_start(dir, &identity), QH_ESYSTEM);
-    ck_assert_uint_eq(identity.start_count, 0);
+    ck_assert_int_eq(store_a_start(identity), QH_ESYSTEM);
     ck_assert_int_eq(identity_load(dir, &loaded), QH_OK);
     assert_same(&identity, &loaded);
 }
@@ -497,6 +502,18 @@ END_TEST
 
 /* ---- Peers are admitted, and what is new is stored at once. */
 
+static enum qh_err admit_and_store(struct identity *identity, const struct identity_peer *peer,
+                                   bool connected)
+{
+    bool changed = false;
+    enum qh_err err = identity_admit_peer(identity, peer, connected, &changed);
+
+    if (changed) {
+        ck_assert_int_eq(identity_store(dir, identity), QH_OK);
+    }
+    return err;
+}
+
 /* Peer 5 says hello at @time_ms on a connection that began 10 ms before. */
 static enum qh_err admit(struct identity *identity, uint64_t start_count, uint64_t nonce,
                          uint64_t time_ms, bool connected)
@@ -508,7 +525,7 @@ static enum qh_err admit(struct identity *identity, uint64_t start_count, uint64
                                  .began_ms = time_ms - 10,
                                  .seen_ms = time_ms};
 
-    return identity_admit_peer(dir, identity, &peer, connected);
+    return admit_and_store(identity, &peer, connected);
 }
 
 START_TEST(a_peer_from_the_past_stays_refused_after_restarts_of_both)
@@ -544,7 +561,7 @@ START_TEST(a_later_start_with_an_earlier_term_stays_refused)
     struct identity_peer peer = {.id = 5, .start_count = 10, .nonce = 77, .term = 8, .seen_ms = 9};
 
     create(&identity);
-    ck_assert_int_eq(identity_admit_peer(dir, &identity, &peer, false), QH_OK);
+    ck_assert_int_eq(admit_and_store(&identity, &peer, false), QH_OK);
     ck_assert_int_eq(admit(&identity, 11, 78, 1000, false), QH_EROLLEDBACK);
     ck_assert_int_eq(identity_load(dir, &identity), QH_OK); /* and forgets the term */
     ck_assert_int_eq(admit(&identity, 12, 79, 1000, false), QH_EROLLEDBACK);
@@ -562,10 +579,10 @@ START_TEST(a_hello_that_is_late_does_not_shut_its_node_out)
     ck_assert_int_eq(admit(&identity, 10, 77, 1000, false), QH_OK);
     late.began_ms = 1000;
     late.seen_ms = 2000;
-    ck_assert_int_eq(identity_admit_peer(dir, &identity, &late, false), QH_EROLLEDBACK);
+    ck_assert_int_eq(admit_and_store(&identity, &late, false), QH_EROLLEDBACK);
     ck_assert_int_eq(admit(&identity, 10, 77, 3000, false), QH_OK);
     late = (struct identity_peer){.id = 5, .start_count = 10, .nonce = 77, .began_ms = 4000};
-    ck_assert_int_eq(identity_admit_peer(dir, &identity, &late, false), QH_EROLLEDBACK); /* term */
+    ck_assert_int_eq(admit_and_store(&identity, &late, false), QH_EROLLEDBACK); /* term */
     ck_assert_int_eq(admit(&identity, 11, 78, 5000, false), QH_OK);
 }
 END_TEST
@@ -579,10 +596,10 @@ START_TEST(a_hello_that_was_overtaken_is_no_rollback)
 
     create(&identity);
     ck_assert_int_eq(admit(&identity, 10, 77, 1000, false), QH_OK);
-    ck_assert_int_eq(identity_admit_peer(dir, &identity, &hello, true), QH_OK);
+    ck_assert_int_eq(admit_and_store(&identity, &hello, true), QH_OK);
     ck_assert_int_eq(admit(&identity, 10, 77, 2020, true), QH_ECONN);       /* began at 2010 */
     ck_assert_int_eq(admit(&identity, 10, 77, 2021, true), QH_EROLLEDBACK); /* began later */
-    ck_assert_int_eq(identity_admit_peer(dir, &identity, &hello, true), QH_OK);
+    ck_assert_int_eq(admit_and_store(&identity, &hello, true), QH_OK);
 }
 END_TEST
 
@@ -609,26 +626,6 @@ START_TEST(a_copy_does_not_shut_out_a_node_that_was_cut_off)
     ck_assert_int_eq(admit(&identity, 10, 77, 4000, false), QH_OK);
     ck_assert_int_eq(identity_load(dir, &identity), QH_OK);
     ck_assert_int_eq(admit(&identity, 11, 78, 5000, false), QH_OK);
-}
-END_TEST
-
-START_TEST(a_peer_is_not_admitted_before_its_start_is_on_disk)
-{
-    struct identity identity;
-    struct identity before;
-    char aside[300];
-
-    create(&identity);
-    before = identity;
-    (void)snprintf(aside, sizeof aside, "%s.aside", dir);
-    ck_assert_int_eq(rename(dir, aside), 0);
-    ck_assert_int_eq(admit(&identity, 10, 77, 1000, false), QH_ESYSTEM);
-    assert_same(&before, &identity);
-    ck_assert_int_eq(admit(&identity, 10, 77, 1100, false), QH_ESYSTEM); /* asked again */
-    ck_assert_int_eq(rename(aside, dir), 0);
-    ck_assert_int_eq(admit(&identity, 10, 77, 1200, false), QH_OK);
-    ck_assert_int_eq(identity_load(dir, &identity), QH_OK);
-    ck_assert_uint_eq(identity.peers[0].start_count, 10);
 }
 END_TEST
 
@@ -664,7 +661,6 @@ TEST_MAIN()
     tcase_add_test(tcase, a_hello_that_was_overtaken_is_no_rollback);
     tcase_add_test(tcase, a_copy_does_not_shut_out_a_node_that_is_connected);
     tcase_add_test(tcase, a_copy_does_not_shut_out_a_node_that_was_cut_off);
-    tcase_add_test(tcase, a_peer_is_not_admitted_before_its_start_is_on_disk);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

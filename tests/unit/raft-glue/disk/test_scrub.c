@@ -54,6 +54,10 @@ START_TEST(only_removed_files_of_the_log_are_overwritten)
     scrub_take(&scrub, dir);
     ck_assert_uint_eq(scrub.count, 3);
     ck_assert_int_eq(unlink(path_of(names[0])), 0);
+    scrub_run_removed(&scrub, &loop);
+    ck_assert_int_eq(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    ck_assert(!has_text(fds[0]));
+    ck_assert_uint_eq(scrub.count, 2);
     ck_assert_int_eq(unlink(path_of(names[1])), 0);
     ck_assert_int_eq(unlink(path_of(names[3])), 0);
     scrub_run(&scrub, &loop);

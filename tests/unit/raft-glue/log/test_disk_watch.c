@@ -278,6 +278,22 @@ START_TEST(a_single_node_and_a_node_of_a_pair_stay)
 }
 END_TEST
 
+START_TEST(a_node_that_cannot_write_withdraws_at_once_and_for_as_long)
+{
+    begin((unsigned)_i);
+    world.writes.failed = true;
+    pass(TICK_MS);
+    ck_assert(world.guard.withdrawn);
+    world.leader_sends = false;
+    pass(2 * DISK_WATCH_LEADERLESS_MS);
+    ck_assert(world.guard.withdrawn);
+    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    world.writes.failed = false;
+    pass(TICK_MS);
+    ck_assert(!world.guard.withdrawn);
+}
+END_TEST
+
 START_TEST(a_node_returns_while_the_sound_voters_are_no_majority)
 {
     begin(5);
@@ -401,6 +417,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_slow_disk_stays_stalled_until_its_writes_are_quick);
     tcase_add_test(tcase, a_withdrawn_node_receives_nothing_and_stands_for_no_election);
     tcase_add_loop_test(tcase, a_single_node_and_a_node_of_a_pair_stay, 1, 3);
+    tcase_add_loop_test(tcase, a_node_that_cannot_write_withdraws_at_once_and_for_as_long, 2, 5);
     tcase_add_test(tcase, a_node_returns_while_the_sound_voters_are_no_majority);
     tcase_add_test(tcase, a_node_stays_if_no_other_may_lead_or_vote);
     tcase_add_test(tcase, a_node_returns_if_the_others_find_no_leader);
