@@ -16,6 +16,7 @@
  *     reported as done, and everything after that entry is removed and written again.
  *
  * A snapshot of this node itself is not held. It fails with RAFT_BUSY, and libraft keeps its log.
+ * The state machine must begin none unless the spool is open, or libraft would turn itself off.
  *
  * Thread: the loop's. */
 #ifndef QH_GLUE_IO_SPOOL_H

@@ -22,6 +22,7 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/scenario.c tests/sim/scenario.h \
 	tests/sim/scenario_private.h tests/sim/scenario_standbys.c \
+	tests/sim/space.c tests/sim/space.h \
 	tests/sim/stall.c tests/sim/stall.h \
 	tests/sim/steer.c tests/sim/steer.h \
 	tests/sim/world.c tests/sim/world.h

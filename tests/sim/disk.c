@@ -226,6 +226,50 @@ static int write_fault(const struct node *node)
     return !world.healed && world_chance(world.scenario->disk_fail) ? RAFT_IOERR : 0;
 }
 
+/* The same for a write that takes @size bytes. One that does not fit fills the disk. */
+static int take_space(struct node *node, uint64_t size)
+{
+    struct disk *disk = &node->disk;
+    bool fits = !disk->limited || size <= disk->free_size;
+
+    disk->free_size = size <= disk->free_size ? disk->free_size - size : 0;
+    return fits ? write_fault(node) : RAFT_NOSPACE;
+}
+
+/* A truncation writes the shortened segment to a new file. */
+static uint64_t size_of(const struct disk_operation *operation)
+{
+    uint64_t size = operation->kind == OPERATION_TRUNCATE ? 1 : 0;
+
+    for (unsigned i = 0; i < operation->count; i++) {
+        size += operation->entries[i].size;
+    }
+    return operation->snapshot != NULL ? operation->snapshot->size : size;
+}
+
+static uint64_t started_size(const struct disk *disk)
+{
+    uint64_t size = 0;
+
+    for (const struct disk_operation *at = disk->queue; at != NULL; at = at->next) {
+        size += at->kind == OPERATION_APPEND && at->started ? size_of(at) : 0;
+    }
+    return size;
+}
+
+/* A spool must expect that some entries of a failed write have reached the disk. */
+static void store_part(struct disk *disk, struct disk_operation *operation)
+{
+    unsigned count = (unsigned)world_between(0, operation->count);
+
+    if (count > 0 && operation->index == disk_last_index(disk) + 1) {
+        while (operation->count > count) {
+            free(operation->entries[--operation->count].base);
+        }
+        store_entries(disk, operation);
+    }
+}
+
 /* All queued appends fail together with the write before them. */
 static void fail_appends(struct node *node, int status)
 {
@@ -253,6 +297,9 @@ static void fail_appends(struct node *node, int status)
     while (disk->failing != NULL) {
         operation = disk->failing;
         disk->failing = operation->next;
+        if (world.scenario->space > 0 && operation->started) {
+            store_part(disk, operation);
+        }
         free_operation(operation);
     }
 }
@@ -263,7 +310,7 @@ static void appends_done(struct node *node, void *data)
     struct disk_operation *done = NULL;
     struct disk_operation **last = &done;
     struct disk_operation *operation = disk->queue;
-    int status = write_fault(node);
+    int status = take_space(node, started_size(disk));
 
     (void)data;
     disk->writing = false;
@@ -298,7 +345,7 @@ static void barrier_done(struct node *node, void *data)
     struct disk *disk = &node->disk;
     struct disk_operation *operation = data;
     struct disk_operation *next;
-    int status = write_fault(node);
+    int status = take_space(node, size_of(operation));
 
     QH_ASSERT(disk->barrier == operation);
     next = operation->next;
@@ -319,6 +366,8 @@ static void barrier_done(struct node *node, void *data)
             world.result->snapshots++;
         }
         operation->put->cb(operation->put, status);
+    } else if (status != 0 && world.scenario->space > 0) {
+        fail_appends(node, status); /* as raft-glue/io/truncate.c does */
     } else if (status != 0 && (world.rules & GUARD_R4_DISK_ERROR_STOPS) != 0) {
         /* A truncation has no callback to report a failure. The back-end must end the process
          * before it performs the writes queued behind the truncation. */

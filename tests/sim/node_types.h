@@ -11,6 +11,7 @@
 #include "raft-glue/disk/counters.h"
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/guard.h"
+#include "raft-glue/io/spool.h"
 #include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
@@ -67,6 +68,8 @@ struct disk {
     bool shifted; /* a lost truncation has left entries at wrong indexes, as raft_uv would */
     /* The state of the hardware. */
     bool full;
+    bool limited; /* Only @free_size more bytes can be written. */
+    uint64_t free_size;
     uint64_t stall_end_ms;   /* until then, writes take longer */
     uint64_t stall_write_ms; /* by at most this time */
     /* The state of the running process, which is lost when it dies. */
@@ -90,7 +93,8 @@ struct node_reign {
 struct node_process {
     struct arena arena;
     struct raft raft;
-    struct raft_io io; /* the guard's inner one */
+    struct raft_io io;  /* the guard's inner one */
+    struct spool spool; /* between both, in the scenarios of space.h */
     struct guard guard;
     struct fsm fsm;
     struct store_digest store_digest;

@@ -91,8 +91,10 @@ void olddisk_voted(void *data, raft_term term, raft_id vote)
 {
     struct node *node = data;
 
-    node->counters.term = term;
-    node->counters.vote = vote;
+    if (term == node->disk.term && vote == node->disk.vote) { /* A spool may still hold them. */
+        node->counters.term = term;
+        node->counters.vote = vote;
+    }
 }
 
 bool olddisk_is_old(struct node *node)

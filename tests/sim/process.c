@@ -16,6 +16,7 @@
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
 #include "tests/sim/paths.h"
+#include "tests/sim/space.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
@@ -39,10 +40,12 @@ static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, ra
 {
     struct node *node = io->impl;
 
+    if (node->process->tick == NULL) { /* A spool starts its disk again after a fault. */
+        world_after(world_between(1, msecs), node, run_tick, NULL);
+    }
     node->process->tick = tick;
     node->process->recv = recv;
     node->process->tick_ms = msecs;
-    world_after(world_between(1, msecs), node, run_tick, NULL);
     return 0;
 }
 
@@ -113,6 +116,9 @@ static void guard_is_fatal(void *data, const char *why)
     struct node *node = data;
 
     QH_ASSERT(world.current == node);
+    if (world.scenario->space > 0 && world.rules == GUARD_RULES_ALL) {
+        world_violation("SPOOL: n%llu ends: %s", node->id, why);
+    }
     world_kill_current(why, true);
 }
 
@@ -382,7 +388,7 @@ static void wire(struct node *node)
     enum qh_err err;
 
     attach_io(node);
-    guard_init(&process->guard, &process->io, &process->raft, world.rules,
+    guard_init(&process->guard, space_attach(node), &process->raft, world.rules,
                (struct guard_callbacks){
                    .data = node,
                    .fatal = guard_is_fatal,
@@ -401,6 +407,7 @@ static void wire(struct node *node)
                        .data = node,
                        .applied = fsm_has_applied,
                        .restored = fsm_has_restored,
+                       .may_snapshot = space_may_snapshot,
                    });
     QH_ASSERT(err == QH_OK);
     entry_mac_attach(node);

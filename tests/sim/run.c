@@ -15,6 +15,7 @@
 #include "tests/sim/process.h"
 #include "tests/sim/roles.h"
 #include "tests/sim/majority.h"
+#include "tests/sim/space.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/steer.h"
 
@@ -79,6 +80,7 @@ _Noreturn void run_start(const struct scenario *scenario, uint64_t seed, unsigne
     client_setup();
     faults_setup();
     stall_setup();
+    space_setup();
     paths_setup();
     away_setup();
     roles_setup();

@@ -57,6 +57,7 @@ struct scenario {
     double deaf;     /* one follower does not hear the leader any more, all others do */
     double freeze;   /* a process is suspended; its connections stay open */
     unsigned freeze_min_ms, freeze_max_ms;
+    double space; /* one disk or all get little free space, and the spool runs (space.h) */
     double stall; /* a disk hangs or becomes slow for some seconds (stall.h) */
     enum scenario_stalls stalls;
     enum scenario_ousts ousts;

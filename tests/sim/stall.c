@@ -4,6 +4,7 @@
 #include "tests/sim/disk.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
+#include "tests/sim/space.h"
 #include "tests/sim/world.h"
 
 #define STEP_MS 100u
@@ -75,14 +76,15 @@ static void watch(struct node *node, void *data)
 {
     struct node_process *process = node->process;
     const struct disk_watch_writes writes = {.oldest[DISK_WATCH_PROBE] =
-                                                 process->probing ? process->probed_ms : 0};
+                                                 process->probing ? process->probed_ms : 0,
+                                             .failed = space_has_fault(node)};
     bool was_withdrawn = process->guard.withdrawn;
 
     (void)data;
     world_after(FAILURE_DETECTOR_LOOK_MS, node, watch, NULL);
     process->watched_ms = world.now_ms;
     disk_watch_tick(&process->disk_watch, &writes, world.now_ms);
-    if (process->disk_watch.stall_ms == 0) {
+    if (process->disk_watch.stall_ms == 0 && !writes.failed) {
         process->stalled_since_ms = 0;
     } else if (process->stalled_since_ms == 0) {
         world_trace("n%llu: finds its disk stalled", node->id);
