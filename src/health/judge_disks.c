@@ -31,11 +31,11 @@ static bool has_passing_fault(const struct facts_node *node)
     return facts_cannot_write(node) && facts_disk(node).fault != DISK_FAULT_DAMAGED;
 }
 
-/* A node stores the start count of a peer before it admits that peer. An older build gives no
- * figures, and does not report that it cannot write. */
+/* An older build refuses a peer whose start count it cannot store. It reports neither that fault
+ * nor a level. */
 static bool may_refuse_peers(const struct facts_node *node)
 {
-    return node->disk_full && node->condition.disk.free_mib == 0;
+    return node->disk_full && node->condition.disk.space == DISK_SPACE_ENOUGH;
 }
 
 /* A node that is locked or starting tells the command nothing about its disk. */
@@ -162,11 +162,11 @@ void judge_disks_majority(const struct judge *judge)
         return;
     }
     finding = findings_add(judge->findings, FINDING_NO_SPACE, FINDING_CRITICAL, FINDING_NO_NODE,
-                           "no majority of the voters has the disk space that it needs, so %s are "
-                           "refused",
+                           "no majority of the voters has the disk space that it needs, so changes "
+                           "that grow the store are refused%s",
                            space == DISK_SPACE_SHORT
-                               ? "changes that grow the store"
-                               : "all changes except those that restrict or remove");
+                               ? ""
+                               : ", and the rest is kept for those that restrict or remove");
     findings_advise(finding, "free space on the disks that are named here, or enlarge them; or "
                              "make the store smaller: destroy and purge keys that nobody uses, or "
                              "zeroize them");
