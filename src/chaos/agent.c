@@ -405,6 +405,14 @@ static QH_RESULT note_fault(struct site *site, struct task *noted, struct record
     return err == QH_OK ? QH_OK : site_fail(site, "%s: %s", folder, err_message(err));
 }
 
+/* Some faults stop the node at their beginning or their end. */
+static void excuse_node(const struct site *site)
+{
+    if (fault_stops_service(&site->task->fault)) {
+        disk_excuse_node(site);
+    }
+}
+
 /* The record is created before the fault begins, and removed only after the fault is undone. */
 static int hold_fault(struct site *site, int signals)
 {
@@ -416,12 +424,17 @@ static int hold_fault(struct site *site, int signals)
     if (note_fault(site, &noted, &record) != QH_OK) {
         return answer_failed(site->error);
     }
+    excuse_node(site);
     err = acts[site->task->fault.kind].begin(site);
     if (err == QH_OK) {
         answer(
             json_pack("{s:s, s:s}", "state", "begun", "role", node_kind_name(site->config->kind)));
         err = hold(site, signals);
     }
+    if (err == QH_OK && site->task->fault.kind == FAULT_FULL_DISK) {
+        err = disk_check_survival(site);
+    }
+    excuse_node(site);
     if (err != QH_OK) {
         (void)snprintf(error, sizeof(error), "%s", site->error);
     }

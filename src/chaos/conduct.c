@@ -18,6 +18,7 @@
 #define READY_TIMEOUT_MS 30000u
 #define BEGIN_TIMEOUT_MS 120000u /* a node may need time to stop */
 #define END_TIMEOUT_MS 120000u   /* a node may need time to start */
+#define HEAL_TIMEOUT_MS 60000u
 #define ASK_AGAIN_MS 500
 
 /* ---- hosts ---- */
@@ -376,6 +377,29 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
     return failed ? CONDUCT_FAILED : stopped && !lasted ? CONDUCT_STOPPED : CONDUCT_DONE;
 }
 
+/* A cluster must return by itself when its disks have room again. */
+static enum conduct_result await_healing(const struct conduct *conduct)
+{
+    uint64_t end_ms = clock_monotonic_ms() + HEAL_TIMEOUT_MS;
+    char why[JUDGE_WHY_ROOM];
+    struct judge_state state;
+
+    while (*conduct->stop == 0) {
+        bool answered = judge_ask(conduct->plan, &state, why) == QH_OK;
+
+        if (answered && !state.changes_wait && !state.lacks_disks) {
+            break;
+        }
+        if (clock_monotonic_ms() >= end_ms) {
+            (void)fprintf(stderr, "the disks have room again, but the cluster has not healed: %s\n",
+                          answered ? state.verdict : why);
+            return CONDUCT_FAILED;
+        }
+        (void)poll(NULL, 0, ASK_AGAIN_MS);
+    }
+    return CONDUCT_DONE;
+}
+
 /* Transfer the leadership. This fault has no duration and needs no agent. */
 static enum conduct_result transfer(const struct conduct *conduct, const struct fault *fault,
                                     bool from_leader)
@@ -456,6 +480,10 @@ enum conduct_result conduct_fault(const struct conduct *conduct, const struct fa
         result = hold(conduct, &named, &before, contacts, count);
     }
     close_all(contacts, count);
+    if (result == CONDUCT_DONE && fault->kind == FAULT_FULL_DISK && !conduct->background &&
+        before.whole && !before.lacks_disks) {
+        return await_healing(conduct);
+    }
     return result;
 }
 

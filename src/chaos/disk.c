@@ -79,7 +79,32 @@ QH_RESULT disk_fill(struct site *site)
     return fd >= 0 ? file_close_after(fd, err) : err;
 }
 
-/* This also restarts a node that exited because of the full disk. */
+/* The mark is the mode of the filler, because a new file would not fit. */
+void disk_excuse_node(const struct site *site)
+{
+    char path[PATH_MAX];
+    int fd = open(name_filler(site, path), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+
+    if (fd >= 0) {
+        (void)fchmod(fd, S_IRUSR);
+        (void)close(fd);
+    }
+}
+
+/* A supervisor may have started the node again, so the process must be the same. */
+QH_RESULT disk_check_survival(struct site *site)
+{
+    char path[PATH_MAX];
+    struct stat filler;
+
+    if (site->task->pid == 0 || stat(name_filler(site, path), &filler) != 0 ||
+        (filler.st_mode & S_IWUSR) == 0 || site_pid(site) == site->task->pid) {
+        return QH_OK;
+    }
+    return site_fail(site, "the node has ended while its disk was full: see its log");
+}
+
+/* This also restarts a node that has ended, as one of an older build does. */
 QH_RESULT disk_empty(struct site *site)
 {
     char path[PATH_MAX];

@@ -196,7 +196,8 @@ bool fault_takes_nodes(const struct fault *fault)
 
 bool fault_stops_service(const struct fault *fault)
 {
-    return fault_takes_nodes(fault) && (!fault_is_network(fault->kind) || fault->clients);
+    return fault_takes_nodes(fault) && fault->kind != FAULT_FULL_DISK &&
+           (!fault_is_network(fault->kind) || fault->clients);
 }
 
 /* Each period begins with @first_ms of the first phase. */

@@ -101,8 +101,8 @@ bool fault_excludes(enum fault_kind one, enum fault_kind other);
 /* Must the cluster expect to lose the targets while the fault lasts? A short delay, for example,
  * takes no node away. */
 bool fault_takes_nodes(const struct fault *fault);
-/* Must clients also expect to lose the targets? A node that only lacks its peers still uses keys.
- */
+/* Must clients also expect to lose the targets? A node that only lacks its peers or disk space
+ * still uses keys. */
 bool fault_stops_service(const struct fault *fault);
 
 /* Some faults have a second phase: a fading line has failed, a flapping line works, and an

@@ -43,6 +43,18 @@ static bool read_node(const json_t *json, struct judge_node *node)
     return true;
 }
 
+static bool has_finding(const json_t *json, const char *name)
+{
+    const json_t *findings = json_object_get(json, "findings");
+
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        if (strcmp(text_of(json_array_get(findings, i), "finding"), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool read_state(const json_t *json, struct judge_state *state)
 {
     const char *cluster = json_string_value(json_object_get(json, "cluster"));
@@ -68,6 +80,7 @@ static bool read_state(const json_t *json, struct judge_state *state)
     state->changes_wait = strcmp(health, "no quorum") == 0 || strcmp(health, "no leader") == 0;
     state->whole = !state->changes_wait && json_equal(json_object_get(json, "voters"),
                                                       json_object_get(json, "voters_alive"));
+    state->lacks_disks = has_finding(json, "disk_fault") || has_finding(json, "no_space");
     return true;
 }
 

@@ -32,6 +32,7 @@ struct judge_state {
     unsigned can_lose;
     bool changes_wait; /* there is no majority or no leader */
     bool whole;        /* changes work, and the votes of all voters count */
+    bool lacks_disks;  /* a node cannot write, or changes are refused for lack of space */
     /* The caller sets this between the faults of a run, so that their effects do not add up. Even a
      * test cluster must then keep its majority. */
     bool must_recover;

@@ -11,6 +11,10 @@
 QH_RESULT disk_check_fill(struct site *site);
 QH_RESULT disk_fill(struct site *site);
 QH_RESULT disk_empty(struct site *site);
+/* Call this before disk_empty(). It fails if the node has ended by itself since disk_fill(). */
+QH_RESULT disk_check_survival(struct site *site);
+/* Tell the agent of a full disk, if there is one, that another fault may stop the node. */
+void disk_excuse_node(const struct site *site);
 
 /* For a slow disk, a control group limits the node's I/O operations per second. For a hung disk, it
  * limits the bytes that the node writes, so that the kernel accepts writes and finishes none. */

@@ -179,11 +179,14 @@ check "the cluster is healthy with DNS" soon is_healthy
 
 free_blocks() { stat -f -c %f "$small"; }
 is_full() { [ "$(free_blocks)" -lt 10 ]; }
+delta_before=$(cat "$work/delta.pid")
 check "a disk is filled" "$chaos" fault "$plan" full-disk delta --for 1h --background
 check "it has no space" is_full
+check "the status names it" soon status_says 'delta has (a full|an almost full) disk'
 check "undo empties it" "$chaos" undo "$plan"
 check "it has space again" not is_full
 check "delta runs" soon is_awake delta
+check "in the same process" test "$(cat "$work/delta.pid")" = "$delta_before"
 check_refused "the system's own disk is not filled by accident" 1 'root-disk' "$chaos" fault "$plan" full-disk beta
 check "the cluster is healthy with the disk" soon is_healthy
 

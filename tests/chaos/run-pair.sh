@@ -1,6 +1,7 @@
 #!/bin/bash
 # quadhsm-chaos and the scripts in scripts/chaos/ on a pair, where each fault takes the majority away. Also the faults flap,
-# narrow and pause, which are measured while they last. Needs root and iptables. Ends with "N passed, N failed".
+# narrow and pause, which are measured while they last, and two full disks. Needs root and iptables. Ends with
+# "N passed, N failed".
 set -u
 # shellcheck source=tests/chaos/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -8,6 +9,12 @@ need iptables python3
 scripts=$top_srcdir/scripts/chaos
 export QH_CHAOS=$chaos
 voters=(alpha gamma)
+for name in "${voters[@]}"; do
+    mkdir "$work/$name"
+    mount -t tmpfs -o size=320m,mode=700 tmpfs "$work/$name" 2>/dev/null || skip "no file system can be mounted here"
+done
+small_end() { umount -l "$work/alpha" "$work/gamma"; }
+at_end small_end
 cluster_apart
 
 # ---- the scripts
@@ -45,6 +52,36 @@ check "undo needs neither the controller nor the agent" prints '^1 fault undone'
 check "the node goes on" is_awake gamma
 check "without rules" has_no_rules gamma
 check "the pair is healthy again" soon is_healthy
+
+# ---- full disks
+
+check_refused "a pair in production keeps its space" 1 'Only a test cluster' production_fault full-disk all
+process_start full "$chaos" fault "$plan" full-disk all --for 1h
+check "both disks are full, and the status says so" soon status_says 'no space for changes|has a full disk'
+run "$chaos" fault "$plan" restart gamma --allow-loss
+check "a node that restarts names its disk" soon status_says 'gamma has (a full|an almost full) disk'
+check "and nobody blames the network" prints_no 'network|recover' "$quadhsm" cluster status
+process_stop alpha KILL
+run "$chaos" undo "$plan"
+check "the fault fails, because a node has ended" not process_wait full
+check "it names that node" grep '^alpha: the node has ended while its disk was full' "$work/full.log"
+check "but not the node that another fault has stopped" not grep '^gamma:' "$work/full.log"
+check "the pair is healthy with room" soon is_healthy
+
+run partition_make apps
+run client_make signer apps
+cp "$plan" "$work/plain.yaml"
+cat >>"$plan" <<END
+faults:
+  - {fault: full-disk, target: all, for: 4s}
+workload:
+  partition: apps
+  max_failed_signatures: 0
+  clients:
+    - {name: signer, config: signer/client.yaml, pin_file: $pins/co, threads: 2, rate: 20}
+END
+check "no signature fails while all disks are full, and the pair heals" game_day
+mv "$work/plain.yaml" "$plan"
 
 # ---- a narrow path
 
