@@ -43,7 +43,7 @@ tests_drill_qh_drill_SOURCES = \
 	tests/drill/drill.c tests/drill/drill.h \
 	tests/drill/drill_check.c tests/drill/drill_history.c tests/drill/drill_phases.c \
 	tests/drill/drill_report.c tests/drill/drill_verdict.c \
-	tests/drill/stage.c tests/drill/stage.h \
+	tests/drill/stage.c tests/drill/stage.h tests/drill/stage_disks.c \
 	tests/drill/stage_proxy.c tests/drill/stage_setup.c tests/drill/stage_status.c
 tests_drill_qh_drill_LDADD = libqh-load.la libqh-cluster.la $(CHAOS_LIBS)
 EXTRA_tests_drill_qh_drill_DEPENDENCIES = tests/drill/qh-flood$(EXEEXT)

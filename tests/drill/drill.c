@@ -34,6 +34,7 @@ static const char usage[] =
     "through\n"
     "the PKCS#11 module, and meanwhile kills, freezes and cuts off nodes and regions.\n"
     "Another partition's application also overloads the cluster for some seconds.\n"
+    "In the end all disks are full, if this user may mount a tmpfs in a namespace.\n"
     "--quick: shorter phases. --keep: leave the cluster running in the end, and print how to use "
     "it.\n"
     "--dir: instead of a temporary directory. --delay: one way between the regions (4).\n"
@@ -282,6 +283,11 @@ int main(int argc, char **argv)
         return EXIT_USAGE;
     }
     drill_report_begin(&drill);
+    drill.can_fill = stage_disks_prepare(drill.dir);
+    if (!drill.can_fill) {
+        drill_report_step(&drill, "full disks are skipped: this user may not mount a tmpfs in a "
+                                  "namespace");
+    }
     if (set_up(&drill) && drill_run(&drill)) {
         drill_check(&drill);
     }

@@ -28,7 +28,7 @@ struct drill_phase {
     struct load_summary signing, creating;
     uint64_t machine_ns; /* the longest scheduling delay on this machine */
     uint64_t disk_ns;    /* the longest disk write */
-    bool powerless;      /* without a majority, so that no key can be created */
+    bool powerless;      /* without a majority or space, so that no key can be created */
 };
 
 /* The latency of a client that prefers one region. */
@@ -65,6 +65,8 @@ struct drill {
     struct stage_node *victim; /* target of the new phase */
     bool leads;                /* the victim leads, or the affected region has the leader */
     char chosen[64];           /* node chosen without a preference, before any fault */
+    bool can_fill;             /* the system allows disks that can be full */
+    bool filled;               /* they were made full, so refused keys are only counted */
     bool stuck;                /* a wait timed out */
     bool finished;             /* the final checks have run */
     struct load_summary signing, creating; /* totals of all phases */

@@ -83,6 +83,7 @@ void drill_check(struct drill *drill)
         drill->stuck = true;
     }
     drill->stopped_well = stage_stop_all(&drill->stage);
+    drill->stuck = !stage_disks_move_back(&drill->stage) || drill->stuck;
     look_for_keys(drill);
     drill_report_step(drill, "all nodes stop; their directories are compared");
     drill->stopped_well = stage_stop_all(&drill->stage) && drill->stopped_well;

@@ -151,6 +151,20 @@ static bool all_to_bring_back(struct drill *drill, char *ret_event)
     return true;
 }
 
+/* Each node is down once in the two phases before the full disks. */
+static bool all_to_bring_back_in_memory(struct drill *drill, char *ret_event)
+{
+    for (unsigned i = 0; i < STAGE_NODES && drill->can_fill; i++) {
+        struct stage_node *node = &drill->stage.nodes[i];
+
+        if (node->process.state == PROCESS_DOWN && !node->in_memory &&
+            !stage_disk_to_memory(node)) {
+            return false;
+        }
+    }
+    return all_to_bring_back(drill, ret_event);
+}
+
 /* ---- Actions. */
 
 static void nothing(struct drill *drill)
@@ -277,6 +291,62 @@ static bool flood_to_end(struct drill *drill, char *ret_event)
     return ended;
 }
 
+/* ---- Full disks. The nodes must refuse new keys, go on signing, and heal by themselves. */
+
+/* Wait until a key was @refused, or else created, in the present phase. Returns how many were, or 0
+ * after a time-out. */
+static uint64_t await_creation(struct drill *drill, bool refused)
+{
+    uint64_t end_ms = clock_monotonic_ms() + SETTLE_TIMEOUT_MS, count = 0;
+
+    while (count == 0 && clock_monotonic_ms() < end_ms) {
+        struct load_summary summary;
+
+        (void)poll(NULL, 0, WATCH_MS / 5);
+        load_summarize(drill->load, LOAD_CREATING, drill->phases[drill->phase_count - 1].begin_ns,
+                       clock_monotonic_ns(), &summary);
+        count = refused ? summary.failed : summary.done;
+    }
+    if (count == 0) {
+        (void)fprintf(stderr, "\nafter %u s no key was %s\n", SETTLE_TIMEOUT_MS / 1000,
+                      refused ? "refused" : "created");
+    }
+    return count;
+}
+
+static bool disks_to_fill(struct drill *drill, char *ret_event)
+{
+    (void)drill;
+    say(ret_event, "the disks of all nodes are full", NULL, "");
+    return true;
+}
+
+static void fill_disks(struct drill *drill)
+{
+    drill_history_fault_begin(drill, FAULT_FULL_DISK, "all");
+    drill->filled = true;
+    drill->stuck = !stage_disks_set_full(&drill->stage, true) || drill->stuck;
+}
+
+static bool disks_to_empty(struct drill *drill, char *ret_event)
+{
+    unsigned long long refused = await_creation(drill, true);
+
+    (void)snprintf(ret_event, DRILL_TEXT_MAX, "  room again; new keys refused: %llu", refused);
+    return refused > 0;
+}
+
+static void empty_disks(struct drill *drill)
+{
+    drill_history_fault_end(drill);
+    drill->stuck = !stage_disks_set_full(&drill->stage, false) || drill->stuck;
+}
+
+static const struct step disk_steps[] = {
+    {disks_to_fill, fill_disks, 3000, 2000, 0, 0, 0, false, true},
+    {disks_to_empty, empty_disks, 1500, 500, 0, 0, 0, true, true},
+};
+
 static const struct step steps[] = {
     {nobody, nothing, 3000, 1000, 0, 0, 0, false, false},
     {in_use_to_kill, kill_victim, 3000, 1500, 100, 300, 300, false, false},
@@ -292,9 +362,9 @@ static const struct step steps[] = {
     {cluster_to_flood, start_flood, 3000, 1000, 0, 0, 0, false, false},
     {flood_to_end, nothing, 1500, 500, 0, 0, 0, true, false},
     {east_to_kill, kill_east, 4000, 3000, 0, 0, 0, false, false},
-    {all_to_bring_back, bring_back, 1500, 500, 0, 0, 0, true, false},
+    {all_to_bring_back_in_memory, bring_back, 1500, 500, 0, 0, 0, true, false},
     {power_to_fail, lose_power, 4000, 3000, 0, 0, 0, false, true},
-    {all_to_bring_back, bring_back, 1500, 500, 0, 0, 0, true, true},
+    {all_to_bring_back_in_memory, bring_back, 1500, 500, 0, 0, 0, true, true},
 };
 
 /* ---- Under load. */
@@ -455,6 +525,10 @@ bool drill_run(struct drill *drill)
             (void)snprintf(drill->chosen, sizeof drill->chosen, "%s",
                            node == NULL ? "nobody" : node->name);
         }
+    }
+    if (going && drill->can_fill) {
+        going = run_step(drill, &disk_steps[0]) && run_step(drill, &disk_steps[1]) &&
+                await_creation(drill, false) > 0;
     }
     close_phase(drill, clock_monotonic_ns());
     stop_load(drill);

@@ -70,6 +70,9 @@ static void print_failures(struct drill *drill)
     char room[24];
 
     while (load_next_failure(drill->load, &failure)) {
+        if (drill->filled && failure.work == LOAD_CREATE) {
+            continue;
+        }
         (void)printf("%7.1f s   %s: %s, after %.0f ms\n", since_begin_s(drill, failure.at_ns),
                      failure.work == LOAD_CREATE ? "a key was not created" : "A SIGNATURE FAILED",
                      failure.rv == CKR_OK ? "it is wrong" : p11_error(failure.rv, room),

@@ -7,7 +7,7 @@ top_builddir=${top_builddir:-.}
 work=$(mktemp -d /var/tmp/qh-drill-XXXXXX) || exit 1
 history=$work/run/history
 if "$top_builddir/tests/drill/qh-drill" --quick --dir "$work/run" &&
-    [ "$(wc -l <"$history/faults.jsonl")" -eq 7 ] && grep -q freeze "$history/report.html"; then
+    [ "$(grep -cv full-disk "$history/faults.jsonl")" -eq 7 ] && grep -q freeze "$history/report.html"; then
     rm -rf "$work"
     echo "1 passed, 0 failed"
     exit 0

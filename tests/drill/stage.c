@@ -236,9 +236,12 @@ bool stage_open(struct stage *stage, const struct stage_options *options)
 void stage_close(struct stage *stage)
 {
     for (unsigned i = 0; i < STAGE_NODES; i++) {
+        process_kill(&stage->nodes[i].process);
+    }
+    (void)stage_disks_move_back(stage); /* for the reader of a failed drill */
+    for (unsigned i = 0; i < STAGE_NODES; i++) {
         struct stage_node *node = &stage->nodes[i];
 
-        process_kill(&node->process);
         free(node->dir);
         free(node->data);
         free(node->config);

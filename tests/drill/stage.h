@@ -40,6 +40,7 @@ struct stage_status {
 struct stage_node {
     const char *name, *region, *host, *advertised;
     bool witness;
+    bool in_memory; /* Its data is on a disk that can be full. */
     char *dir, *data, *config, *control, *log;
     struct process process;
     struct stage_status status;
@@ -77,6 +78,18 @@ void stage_reap(struct stage *stage);
 
 /* Print the end of each node's log. */
 void stage_print_logs(const struct stage *stage);
+
+/* ---- stage_disks.c */
+
+/* Enter a mount namespace, which the other functions need. Call this before any thread starts.
+ * Returns false, without a message, if the system does not let this user mount a tmpfs on @dir. */
+bool stage_disks_prepare(const char *dir);
+/* Move the data of a node that is down to a disk of its own in memory. */
+bool stage_disk_to_memory(struct stage_node *node);
+/* Move the data of all nodes back to the real disk. They must be down. */
+bool stage_disks_move_back(struct stage *stage);
+/* Take all free space away, or give it back. All nodes must be in memory. */
+bool stage_disks_set_full(struct stage *stage, bool full);
 
 /* ---- stage_status.c */
 
