@@ -48,6 +48,7 @@ shareMachines: false
 
 # The claims data-POD. The class must wait for the first consumer. By default it is the cluster's default class.
 # Neither can change after the install; resize the claims themselves.
+# 8Gi is enough for the largest store and the log of key uses (doc/guides/disk-space.md).
 storage:
   class: ""
   size: 10Gi
