@@ -68,7 +68,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/io/io.c raft-glue/io/io.h \
 	raft-glue/io/reader.c raft-glue/io/reader.h \
 	raft-glue/io/snapshot.c \
-	raft-glue/io/spool.c raft-glue/io/spool.h \
+	raft-glue/io/log_spool.c raft-glue/io/log_spool.h \
 	raft-glue/io/truncate.c \
 	raft-glue/log/disk_watch.c raft-glue/log/disk_watch.h \
 	raft-glue/log/failover.c raft-glue/log/failover.h \

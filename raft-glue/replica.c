@@ -336,7 +336,7 @@ static QH_RESULT start_raft(struct replica *replica)
     }
     applied_index_init(&replica->applied_index, replica->loop, replica_fault_applied_index,
                        replica);
-    err = replica->spool.state == SPOOL_OPEN
+    err = replica->spool.state == LOG_SPOOL_OPEN
               ? applied_index_reopen(&replica->applied_index, replica->dir)
               : QH_OK;
     if (err == QH_ENOSPACE || err == QH_EIO) {
@@ -444,7 +444,7 @@ void replica_stop(struct replica *replica, void (*stopped)(void *data), void *da
 
 static bool is_withdrawn(const struct replica *replica)
 {
-    return replica->guard.withdrawn || replica->spool.state != SPOOL_OPEN;
+    return replica->guard.withdrawn || replica->spool.state != LOG_SPOOL_OPEN;
 }
 
 QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, unsigned timeout_ms,

@@ -31,7 +31,7 @@ static void check_stall(struct replica *replica, uint64_t now_ms)
         .oldest = {[DISK_WATCH_PROBE] = replica->probe.running,
                    [DISK_WATCH_COUNTERS] = counters->writing ? counters->due_ms : 0},
         .other_ms = replica->other_wait_ms,
-        .failed = replica->spool.state != SPOOL_OPEN};
+        .failed = replica->spool.state != LOG_SPOOL_OPEN};
     bool was_withdrawn = replica->guard.withdrawn;
     uint32_t stall_ms;
 
@@ -65,7 +65,7 @@ static unsigned probe_interval_ms(struct replica *replica, bool stalled)
         replica->probed_written_size = replica->guard.written_size;
         return 0;
     }
-    return stalled || replica->spool.state != SPOOL_OPEN ? PROBE_STALLED_MS : PROBE_MS;
+    return stalled || replica->spool.state != LOG_SPOOL_OPEN ? PROBE_STALLED_MS : PROBE_MS;
 }
 
 void replica_disk_tick(struct replica *replica, uint64_t now_ms)

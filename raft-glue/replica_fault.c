@@ -1,5 +1,5 @@
 /* Keeps a node running while it cannot write, and brings it back. The spool holds libraft's writes
- * (io/spool.h), and the node withdraws (log/disk_watch.h). This file names the fault, tries the
+ * (io/log_spool.h), and the node withdraws (log/disk_watch.h). This file names the fault, tries the
  * disk, and stores what the node could not store meanwhile:
  *
  *   a trial succeeds -> check the directory -> store the identity -> reopen the applied index
@@ -71,8 +71,8 @@ static void on_failed(void *data, const char *operation, int status, const char 
 
 static void fail_with(struct replica *replica, const char *operation, enum qh_err err)
 {
-    spool_fail(&replica->spool, operation, err == QH_ENOSPACE ? RAFT_NOSPACE : RAFT_IOERR,
-               err_message(err));
+    log_spool_fail(&replica->spool, operation, err == QH_ENOSPACE ? RAFT_NOSPACE : RAFT_IOERR,
+                   err_message(err));
 }
 
 void replica_fault_store_identity(struct replica *replica)
@@ -103,7 +103,7 @@ static int renew(void *data)
     return link_renew(&replica->link);
 }
 
-static int read_log(void *data, struct spool_log *ret_log)
+static int read_log(void *data, struct log_spool_log *ret_log)
 {
     const struct replica *replica = data;
 
@@ -112,15 +112,15 @@ static int read_log(void *data, struct spool_log *ret_log)
 
 void replica_fault_init(struct replica *replica)
 {
-    const struct spool_ops ops = {.data = replica,
-                                  .failed = on_failed,
-                                  .postponed = replica_space_postponed,
-                                  .may_close = may_close,
-                                  .renew = renew,
-                                  .read = read_log};
+    const struct log_spool_ops ops = {.data = replica,
+                                      .failed = on_failed,
+                                      .postponed = replica_space_postponed,
+                                      .may_close = may_close,
+                                      .renew = renew,
+                                      .read = read_log};
 
-    spool_init(&replica->spool, &replica->link.io, ops,
-               replica->condition.disk.fault == DISK_FAULT_NONE);
+    log_spool_init(&replica->spool, &replica->link.io, ops,
+                   replica->condition.disk.fault == DISK_FAULT_NONE);
 }
 
 /* ---- the way back ---- */
@@ -143,7 +143,7 @@ static QH_RESULT reopen(struct replica *replica)
     if (err == QH_OK) {
         err = applied_index_reopen(&replica->applied_index, replica->dir);
     }
-    return err == QH_OK ? spool_reopen(&replica->spool) : err;
+    return err == QH_OK ? log_spool_reopen(&replica->spool) : err;
 }
 
 static void attempt(struct replica *replica)
@@ -158,7 +158,7 @@ static void attempt(struct replica *replica)
         tell_fault(replica, DISK_FAULT_DAMAGED);
     } else if (err != QH_OK) {
         tell_fault(replica, err == QH_ENOSPACE ? DISK_FAULT_FULL : DISK_FAULT_FAILING);
-    } else if (replica->spool.state == SPOOL_OPEN) {
+    } else if (replica->spool.state == LOG_SPOOL_OPEN) {
         replica_log_voted(replica, replica->guard.term, replica->guard.vote);
         set_fault(replica, DISK_FAULT_NONE);
         fault->told = DISK_FAULT_NONE;
@@ -186,8 +186,9 @@ static void follow_trial(struct replica *replica, enum disk_fault found, uint64_
 
 uint64_t replica_fault_trial_size(const struct replica *replica)
 {
-    return replica->spool.state == SPOOL_CLOSED ? TRIAL_SIZE + spool_install_size(&replica->spool)
-                                                : 0;
+    return replica->spool.state == LOG_SPOOL_CLOSED
+               ? TRIAL_SIZE + log_spool_install_size(&replica->spool)
+               : 0;
 }
 
 void replica_fault_tick(struct replica *replica, uint64_t now_ms)
@@ -195,16 +196,17 @@ void replica_fault_tick(struct replica *replica, uint64_t now_ms)
     const struct probe *probe = &replica->probe;
     enum disk_fault found = probe->result.fault;
 
-    spool_tick(&replica->spool);
+    log_spool_tick(&replica->spool);
     if (probe->finished == replica->fault.probe_number || replica->stopping) {
         return;
     }
     replica->fault.probe_number = probe->finished;
-    if (probe->result.trial_size != 0 && replica->spool.state == SPOOL_CLOSED) {
+    if (probe->result.trial_size != 0 && replica->spool.state == LOG_SPOOL_CLOSED) {
         follow_trial(replica, found, now_ms);
     } else if (probe->result.trial_size == 0 && found != DISK_FAULT_NONE &&
-               replica->spool.state == SPOOL_OPEN) {
-        spool_fail(&replica->spool, "a probe of the disk", RAFT_IOERR, disk_state_problem(found));
+               replica->spool.state == LOG_SPOOL_OPEN) {
+        log_spool_fail(&replica->spool, "a probe of the disk", RAFT_IOERR,
+                       disk_state_problem(found));
         set_fault(replica, found);
     }
 }

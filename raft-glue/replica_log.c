@@ -78,7 +78,8 @@ void replica_log_changed(void *data)
  * their entries, and needs their reports. */
 static void adjust_pause(struct replica *replica)
 {
-    uint64_t bytes = replica->spool.state == SPOOL_OPEN ? guard_bytes_inflight(&replica->guard) : 0;
+    uint64_t bytes =
+        replica->spool.state == LOG_SPOOL_OPEN ? guard_bytes_inflight(&replica->guard) : 0;
 
     if (!replica->paused && bytes > REPLICA_PAUSE_BYTES) {
         replica->paused = true;

@@ -18,7 +18,7 @@
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/guard.h"
 #include "raft-glue/io/io.h"
-#include "raft-glue/io/spool.h"
+#include "raft-glue/io/log_spool.h"
 #include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
@@ -198,7 +198,7 @@ struct replica {
 
     struct raft raft;
     struct guard guard;
-    struct spool spool;
+    struct log_spool spool;
     struct link link;
     struct fsm fsm;
     struct failover failover;
@@ -338,7 +338,7 @@ bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* b
 /* replica_space.c */
 void replica_space_tick(struct replica *replica, uint64_t now_ms);
 bool replica_space_may_snapshot(void *data);                              /* struct fsm_callbacks */
-void replica_space_postponed(void *data, int status, const char *detail); /* struct spool_ops */
+void replica_space_postponed(void *data, int status, const char *detail); /* struct log_spool_ops */
 
 /* replica_progress.c */
 void replica_progress_start(struct replica *replica);

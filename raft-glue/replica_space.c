@@ -118,7 +118,7 @@ bool replica_space_may_snapshot(void *data)
     struct replica *replica = data;
     struct replica_space *space = &replica->space;
 
-    if (replica->spool.state != SPOOL_OPEN || uv_now(replica->loop) < space->snapshot_ms) {
+    if (replica->spool.state != LOG_SPOOL_OPEN || uv_now(replica->loop) < space->snapshot_ms) {
         return false;
     }
     if (replica->probe.result.free_size < limits_now(replica).snapshot) {
@@ -164,7 +164,7 @@ void replica_space_tick(struct replica *replica, uint64_t now_ms)
         space->snapshot_seen = snapshotting;
     }
     if (space->wants_room && now_ms >= space->room_ms &&
-        (replica->guard.snapshots_inflight == 0 || replica->spool.state == SPOOL_CLOSED)) {
+        (replica->guard.snapshots_inflight == 0 || replica->spool.state == LOG_SPOOL_CLOSED)) {
         make_room(replica, now_ms);
     }
     if (replica->condition.disk.space >= DISK_SPACE_SHORT && now_ms >= space->hand_over_ms &&

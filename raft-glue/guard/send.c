@@ -57,7 +57,7 @@ static _Noreturn void guard_fail_disk(const struct guard *guard, const char *ope
  * fails, libraft continues as if it had been stored.
  * Why that is wrong: the logs differ silently.
  * What the rule does: the process ends before libraft learns of the failure. In a node, the spool
- * holds failed writes (io/spool.h), so only a lack of memory for a request comes here.
+ * holds failed writes (io/log_spool.h), so only a lack of memory for a request comes here.
  * Why that is safe: Raft expects a node that cannot write to crash. This node has not acknowledged
  * the entries that it was writing. One case is not covered: raft_uv does not report a truncation
  * that fails after it was accepted. The next start refuses the segments that this leaves. */
@@ -513,7 +513,8 @@ static void check_restored(const struct guard *guard, raft_index index)
     }
 }
 
-/* The disk may decline a snapshot of this node itself (io/spool.h). libraft then keeps its log. */
+/* The disk may decline a snapshot of this node itself (io/log_spool.h). libraft then keeps its log.
+ */
 static bool is_postponed(bool install, int status)
 {
     return !install && status == RAFT_BUSY;

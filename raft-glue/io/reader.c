@@ -23,7 +23,7 @@ static QH_RESULT read_file(const struct logdir *logdir, const char *name,
     return QH_OK;
 }
 
-static QH_RESULT read_snapshot(const struct logdir *logdir, struct spool_log *log)
+static QH_RESULT read_snapshot(const struct logdir *logdir, struct log_spool_log *log)
 {
     SCOPED(buffer_free) struct buffer meta = {0};
     struct raft_snapshot *snapshot = raft_calloc(1, sizeof *snapshot);
@@ -56,7 +56,7 @@ static QH_RESULT read_snapshot(const struct logdir *logdir, struct spool_log *lo
 
 /* The entries of a segment point into one block, which libraft calls their batch. */
 static QH_RESULT read_segment(const struct logdir *logdir, const struct logdir_segment *segment,
-                              struct spool_log *log)
+                              struct log_spool_log *log)
 {
     struct segment_cursor cursor;
     struct segment_entry entry;
@@ -85,7 +85,7 @@ static QH_RESULT read_segment(const struct logdir *logdir, const struct logdir_s
     return QH_OK;
 }
 
-static QH_RESULT read_entries(const struct logdir *logdir, struct spool_log *log)
+static QH_RESULT read_entries(const struct logdir *logdir, struct log_spool_log *log)
 {
     enum qh_err err = QH_OK;
 
@@ -105,10 +105,10 @@ static QH_RESULT read_entries(const struct logdir *logdir, struct spool_log *log
     return err;
 }
 
-QH_RESULT reader_load(const char *dir, struct spool_log *ret_log)
+QH_RESULT reader_load(const char *dir, struct log_spool_log *ret_log)
 {
     SCOPED(logdir_close) struct logdir logdir = {.fd = -1};
-    struct spool_log log = {0};
+    struct log_spool_log log = {0};
     enum qh_err err = logdir_open(dir, &logdir);
 
     if (err == QH_OK) {
@@ -121,7 +121,7 @@ QH_RESULT reader_load(const char *dir, struct spool_log *ret_log)
         err = read_entries(&logdir, &log);
     }
     if (err != QH_OK) {
-        spool_log_close(&log);
+        log_spool_log_close(&log);
         return err;
     }
     log.term = logdir.metadata.term;

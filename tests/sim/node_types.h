@@ -11,7 +11,7 @@
 #include "raft-glue/disk/counters.h"
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/guard.h"
-#include "raft-glue/io/spool.h"
+#include "raft-glue/io/log_spool.h"
 #include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
@@ -93,8 +93,8 @@ struct node_reign {
 struct node_process {
     struct arena arena;
     struct raft raft;
-    struct raft_io io;  /* the guard's inner one */
-    struct spool spool; /* between both, in the scenarios of space.h */
+    struct raft_io io;      /* the guard's inner one */
+    struct log_spool spool; /* between both, in the scenarios of space.h */
     struct guard guard;
     struct fsm fsm;
     struct store_digest store_digest;

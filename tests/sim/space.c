@@ -101,7 +101,7 @@ static int renew(void *data)
     return 0;
 }
 
-static int read_log(void *data, struct spool_log *ret_log)
+static int read_log(void *data, struct log_spool_log *ret_log)
 {
     const struct node *node = data;
     struct raft_io *io = &node->process->io;
@@ -117,7 +117,7 @@ static void close_disk(struct raft_io *io, raft_io_close_cb cb)
 
 static int bootstrap(struct raft_io *io, const struct raft_configuration *configuration)
 {
-    const struct spool *spool = io->impl;
+    const struct log_spool *spool = io->impl;
 
     return spool->inner->bootstrap(spool->inner, configuration);
 }
@@ -132,14 +132,14 @@ static void discard(struct raft_io *io, struct raft_message *message)
 /* A trial may also succeed on a disk that is too small for the held writes. */
 static void tick(struct node *node, void *data)
 {
-    struct spool *spool = &node->process->spool;
+    struct log_spool *spool = &node->process->spool;
 
     (void)data;
     world_after(TICK_MS, node, tick, NULL);
-    spool_tick(spool);
-    if (spool->state == SPOOL_CLOSED && (!node->disk.limited || node->disk.free_size > 0) &&
+    log_spool_tick(spool);
+    if (spool->state == LOG_SPOOL_CLOSED && (!node->disk.limited || node->disk.free_size > 0) &&
         world_chance(TRIAL_CHANCE)) {
-        enum qh_err err = spool_reopen(spool);
+        enum qh_err err = log_spool_reopen(spool);
 
         world_trace("n%llu: reopens its log: %s", node->id, err_name(err));
         if (err != QH_OK && err != QH_EIO) {
@@ -150,7 +150,7 @@ static void tick(struct node *node, void *data)
 
 struct raft_io *space_attach(struct node *node)
 {
-    const struct spool_ops ops = {node, on_failed, on_postponed, may_close, renew, read_log};
+    const struct log_spool_ops ops = {node, on_failed, on_postponed, may_close, renew, read_log};
     struct node_process *process = node->process;
 
     if (world.scenario->space <= 0) {
@@ -158,7 +158,8 @@ struct raft_io *space_attach(struct node *node)
     }
     process->io.close = close_disk;
     process->recv = discard;
-    spool_init(&process->spool, &process->io, ops, !node->disk.limited || node->disk.free_size > 0);
+    log_spool_init(&process->spool, &process->io, ops,
+                   !node->disk.limited || node->disk.free_size > 0);
     process->spool.io.bootstrap = bootstrap;
     world_after(TICK_MS, node, tick, NULL);
     return &process->spool.io;
@@ -166,7 +167,7 @@ struct raft_io *space_attach(struct node *node)
 
 bool space_has_fault(const struct node *node)
 {
-    return node->process->spool.state != SPOOL_OPEN;
+    return node->process->spool.state != LOG_SPOOL_OPEN;
 }
 
 bool space_may_snapshot(void *data)

@@ -1,6 +1,6 @@
-/* Draws the free space of the disks, and runs the real spool (raft-glue/io/spool.h) over them. In
- * these scenarios no failed write ends a process, and processes also start on full disks. The usual
- * checks then show that nothing is acknowledged, and no vote is given, that a disk lacks. */
+/* Draws the free space of the disks, and runs the real spool (raft-glue/io/log_spool.h) over them.
+ * In these scenarios no failed write ends a process, and processes also start on full disks. The
+ * usual checks then show that nothing is acknowledged, and no vote is given, that a disk lacks. */
 #ifndef QH_SIM_SPACE_H
 #define QH_SIM_SPACE_H
 

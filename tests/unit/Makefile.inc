@@ -949,7 +949,7 @@ tests_unit_raft_glue_io_unit_SOURCES = \
 	tests/unit/raft-glue/io/test_io_closed.c \
 	tests/unit/raft-glue/io/test_io_snapshot.c \
 	tests/unit/raft-glue/io/test_io_truncate.c \
-	tests/unit/raft-glue/io/test_spool.c
+	tests/unit/raft-glue/io/test_log_spool.c
 tests_unit_raft_glue_io_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=aside_run
 tests_unit_raft_glue_io_unit_LDADD = $(NODE_TEST_LIBS)
 

@@ -1,5 +1,5 @@
 /* Tests the spool over the real raft_uv and real files. Writes fail by RLIMIT_FSIZE. */
-#include "raft-glue/io/spool.h"
+#include "raft-glue/io/log_spool.h"
 
 #include <signal.h>
 #include <stdio.h>
@@ -24,7 +24,7 @@ static struct {
     char dir[256];
     uv_loop_t loop;
     struct link link;
-    struct spool spool;
+    struct log_spool spool;
     struct raft_io *io;
     rlim_t size_max; /* of a file, while the product runs */
     /* The model. Each entry is filled with its own byte. */
@@ -82,7 +82,7 @@ static int renew(void *data)
     return link_renew(data);
 }
 
-static int read_log(void *data, struct spool_log *ret_log)
+static int read_log(void *data, struct log_spool_log *ret_log)
 {
     (void)data;
     return reader_load(world.dir, ret_log) == QH_OK ? 0 : RAFT_IOERR;
@@ -149,7 +149,7 @@ static void on_closed(struct raft_io *io)
 
 static bool is_closed(void)
 {
-    return world.spool.state == SPOOL_CLOSED;
+    return world.spool.state == LOG_SPOOL_CLOSED;
 }
 
 static bool is_written(void)
@@ -159,7 +159,7 @@ static bool is_written(void)
 
 static bool is_written_or_closed(void)
 {
-    return is_closed() || (is_written() && world.spool.state == SPOOL_OPEN);
+    return is_closed() || (is_written() && world.spool.state == LOG_SPOOL_OPEN);
 }
 
 static bool is_put(void)
@@ -184,7 +184,7 @@ static void run_until(bool (*condition)(void))
     limit(true);
     while (!condition() && clock_monotonic_ms() < end_ms) {
         (void)uv_run(&world.loop, UV_RUN_NOWAIT);
-        spool_tick(&world.spool);
+        log_spool_tick(&world.spool);
         (void)usleep(200);
     }
     limit(false);
@@ -199,11 +199,12 @@ static void open_link(void)
     world.link.io.append = count_append;
 }
 
-static void start(bool writable, struct spool_log *ret_log)
+static void start(bool writable, struct log_spool_log *ret_log)
 {
-    const struct spool_ops ops = {&world.link, on_failed, on_postponed, may_close, renew, read_log};
+    const struct log_spool_ops ops = {&world.link, on_failed, on_postponed,
+                                      may_close,   renew,     read_log};
 
-    spool_init(&world.spool, &world.link.io, ops, writable);
+    log_spool_init(&world.spool, &world.link.io, ops, writable);
     world.io = &world.spool.io;
     ck_assert_int_eq(world.io->init(world.io, 1, "alpha"), 0);
     ck_assert_int_eq(world.io->load(world.io, &ret_log->term, &ret_log->vote, &ret_log->snapshot,
@@ -249,7 +250,7 @@ static void make_snapshot(void)
 static void setup(void)
 {
     struct raft_configuration *configuration = &world.snapshot.configuration;
-    struct spool_log log;
+    struct log_spool_log log;
 
     memset(&world, 0, sizeof world);
     (void)signal(SIGXFSZ, SIG_IGN);
@@ -268,7 +269,7 @@ static void setup(void)
     (void)uv_run(&world.loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(link_renew(&world.link), 0);
     start(true, &log);
-    spool_log_close(&log);
+    log_spool_log_close(&log);
 }
 
 static void teardown(void)
@@ -301,11 +302,11 @@ static void append(unsigned count)
 static void repair(void)
 {
     world.size_max = RLIM_INFINITY;
-    ck_assert_int_eq(spool_reopen(&world.spool), QH_OK);
+    ck_assert_int_eq(log_spool_reopen(&world.spool), QH_OK);
     run_until(is_written);
 }
 
-static void assert_log(const struct spool_log *log)
+static void assert_log(const struct log_spool_log *log)
 {
     ck_assert_uint_eq(log->start_index + log->count - 1, world.last);
     for (size_t i = log->start_index == 1 ? 1 : 0; i < log->count; i++) {
@@ -319,13 +320,13 @@ static void assert_disk(void)
 {
     ck_assert(!world.disordered);
     for (unsigned writable = 0; writable < 2; writable++) {
-        struct spool_log log;
+        struct log_spool_log log;
 
         stop();
         open_link();
         start(writable == 1, &log);
         assert_log(&log);
-        spool_log_close(&log);
+        log_spool_log_close(&log);
     }
 }
 
@@ -378,13 +379,13 @@ START_TEST(a_disk_that_has_lost_acknowledged_entries_stays_closed)
 
     append(2);
     run_until(is_written);
-    spool_fail(&world.spool, "another file", RAFT_IOERR, "");
+    log_spool_fail(&world.spool, "another file", RAFT_IOERR, "");
     run_until(is_closed);
     (void)snprintf(path, sizeof path, "%s/%016u-%016u", world.dir, 2, 3);
     (void)snprintf(aside, sizeof aside, "%s/aside", world.dir);
     ck_assert_int_eq(rename(path, aside), 0);
-    ck_assert_int_eq(spool_reopen(&world.spool), QH_EROLLEDBACK);
-    ck_assert_int_ne(world.spool.state, SPOOL_OPEN);
+    ck_assert_int_eq(log_spool_reopen(&world.spool), QH_EROLLEDBACK);
+    ck_assert_int_ne(world.spool.state, LOG_SPOOL_OPEN);
     run_until(is_closed);
     ck_assert_int_eq(rename(aside, path), 0);
     repair();
@@ -406,7 +407,7 @@ static bool passes_messages(void)
 
 START_TEST(no_message_passes_until_the_vote_is_on_the_disk)
 {
-    struct spool_log log;
+    struct log_spool_log log;
     int status;
 
     ck_assert(passes_messages());
@@ -426,7 +427,7 @@ START_TEST(no_message_passes_until_the_vote_is_on_the_disk)
     ck_assert_int_eq(reader_load(world.dir, &log), QH_OK);
     ck_assert_uint_eq(log.term, 5);
     ck_assert_uint_eq(log.vote, 2);
-    spool_log_close(&log);
+    log_spool_log_close(&log);
 }
 END_TEST
 
@@ -464,7 +465,7 @@ END_TEST
 
 START_TEST(a_snapshot_from_the_leader_is_held_and_can_be_read_without_writing)
 {
-    struct spool_log log;
+    struct log_spool_log log;
 
     append(3);
     run_until(is_written);
@@ -472,7 +473,7 @@ START_TEST(a_snapshot_from_the_leader_is_held_and_can_be_read_without_writing)
     put(0, 40);
     run_until(is_closed);
     ck_assert_uint_eq(world.puts, 0);
-    ck_assert_uint_eq(spool_install_size(&world.spool), world.snapshot_data.len);
+    ck_assert_uint_eq(log_spool_install_size(&world.spool), world.snapshot_data.len);
     repair();
     run_until(is_put);
     ck_assert_int_eq(world.put_status, 0);
@@ -486,7 +487,7 @@ START_TEST(a_snapshot_from_the_leader_is_held_and_can_be_read_without_writing)
     ck_assert_str_eq(log.snapshot->configuration.servers[1].address, "beta");
     ck_assert_int_eq(log.snapshot->configuration.servers[1].role, RAFT_STANDBY);
     ck_assert_mem_eq(log.snapshot->bufs[0].base, world.data[0], world.snapshot_data.len);
-    spool_log_close(&log);
+    log_spool_log_close(&log);
 }
 END_TEST
 
@@ -518,7 +519,7 @@ END_TEST
 
 TEST_MAIN()
 {
-    Suite *suite = suite_create("spool");
+    Suite *suite = suite_create("log_spool");
     TCase *tcase = tcase_create("spool");
 
     tcase_add_checked_fixture(tcase, setup, teardown);

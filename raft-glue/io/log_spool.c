@@ -1,5 +1,6 @@
-/* Holds the writes of libraft until they have succeeded. spool.h has the states and the rules. */
-#include "raft-glue/io/spool.h"
+/* Holds the writes of libraft until they have succeeded. log_spool.h has the states and the rules.
+ */
+#include "raft-glue/io/log_spool.h"
 
 #include <string.h>
 
@@ -9,8 +10,8 @@
 enum write_kind { WRITE_APPEND, WRITE_TRUNCATE, WRITE_INSTALL };
 
 /* libraft keeps the entries and the snapshot until the callback. */
-struct spool_write {
-    struct spool_write *next;
+struct log_spool_write {
+    struct log_spool_write *next;
     enum write_kind kind;
     const struct raft_entry *entries;
     unsigned count;
@@ -20,38 +21,39 @@ struct spool_write {
     struct raft_io_snapshot_put *install;
 };
 
-static struct spool *spool_of(struct raft_io *io)
+static struct log_spool *log_spool_of(struct raft_io *io)
 {
     return io->impl;
 }
 
-static void move(struct spool *spool, enum spool_state state)
+static void move(struct log_spool *spool, enum log_spool_state state)
 {
     static const unsigned next[] = {
-        [SPOOL_OPEN] = 1u << SPOOL_DRAINING | 1u << SPOOL_CLOSED, /* closed if init() fails */
-        [SPOOL_DRAINING] = 1u << SPOOL_CLOSING,
-        [SPOOL_CLOSING] = 1u << SPOOL_CLOSED,
-        [SPOOL_CLOSED] = 1u << SPOOL_OPEN | 1u << SPOOL_DRAINING,
+        [LOG_SPOOL_OPEN] =
+            1u << LOG_SPOOL_DRAINING | 1u << LOG_SPOOL_CLOSED, /* closed if init() fails */
+        [LOG_SPOOL_DRAINING] = 1u << LOG_SPOOL_CLOSING,
+        [LOG_SPOOL_CLOSING] = 1u << LOG_SPOOL_CLOSED,
+        [LOG_SPOOL_CLOSED] = 1u << LOG_SPOOL_OPEN | 1u << LOG_SPOOL_DRAINING,
     };
 
     QH_ASSERT((next[spool->state] & 1u << state) != 0);
     spool->state = state;
 }
 
-void spool_fail(struct spool *spool, const char *operation, int status, const char *detail)
+void log_spool_fail(struct log_spool *spool, const char *operation, int status, const char *detail)
 {
-    if (spool->state == SPOOL_OPEN) {
-        move(spool, SPOOL_DRAINING);
+    if (spool->state == LOG_SPOOL_OPEN) {
+        move(spool, LOG_SPOOL_DRAINING);
         spool->ops.failed(spool->ops.data, operation, status, detail);
     }
 }
 
-static void fail_inner(struct spool *spool, const char *operation, int status)
+static void fail_inner(struct log_spool *spool, const char *operation, int status)
 {
-    spool_fail(spool, operation, status, spool->inner->errmsg);
+    log_spool_fail(spool, operation, status, spool->inner->errmsg);
 }
 
-static int status_from_inner(struct spool *spool, int status)
+static int status_from_inner(struct log_spool *spool, int status)
 {
     if (status != 0) {
         memcpy(spool->io.errmsg, spool->inner->errmsg, sizeof spool->io.errmsg);
@@ -61,11 +63,11 @@ static int status_from_inner(struct spool *spool, int status)
 
 /* ---- the log ---- */
 
-static void run_next(struct spool *spool);
+static void run_next(struct log_spool *spool);
 
-static struct spool_write take_head(struct spool *spool)
+static struct log_spool_write take_head(struct log_spool *spool)
 {
-    struct spool_write write = *spool->head;
+    struct log_spool_write write = *spool->head;
 
     raft_free(spool->head);
     spool->head = write.next;
@@ -75,7 +77,7 @@ static struct spool_write take_head(struct spool *spool)
     return write;
 }
 
-static void answer(const struct spool_write *write, int status)
+static void answer(const struct log_spool_write *write, int status)
 {
     if (write->kind == WRITE_APPEND) {
         write->append->cb(write->append, status);
@@ -85,7 +87,7 @@ static void answer(const struct spool_write *write, int status)
 }
 
 /* The callbacks come before the next write, so that the entries which they append can join it. */
-static void end_running(struct spool *spool, const char *operation, int status)
+static void end_running(struct log_spool *spool, const char *operation, int status)
 {
     unsigned count = spool->running;
 
@@ -98,7 +100,7 @@ static void end_running(struct spool *spool, const char *operation, int status)
     }
     spool->completing = true;
     for (unsigned i = 0; i < count; i++) {
-        struct spool_write write = take_head(spool);
+        struct log_spool_write write = take_head(spool);
 
         spool->stored_index =
             write.kind == WRITE_INSTALL ? write.snapshot->index : spool->stored_index + write.count;
@@ -118,7 +120,7 @@ static void installed(struct raft_io_snapshot_put *request, int status)
     end_running(request->data, "writing the leader's snapshot", status);
 }
 
-static uint64_t entries_size(const struct spool_write *write)
+static uint64_t entries_size(const struct log_spool_write *write)
 {
     uint64_t size = 0;
 
@@ -130,15 +132,15 @@ static uint64_t entries_size(const struct spool_write *write)
 
 /* Make the appends at the head the running writes, and return the number of their entries. Without
  * memory for the list, only the first append runs. */
-static unsigned join_appends(struct spool *spool)
+static unsigned join_appends(struct log_spool *spool)
 {
-    const struct spool_write *write = spool->head;
+    const struct log_spool_write *write = spool->head;
     uint64_t size = entries_size(write);
     unsigned count = write->count, joined = 1;
 
     for (write = write->next; write != NULL && write->kind == WRITE_APPEND; write = write->next) {
         size += entries_size(write);
-        if (size > SPOOL_BATCH_SIZE_MAX || count + write->count > SPOOL_BATCH_COUNT_MAX) {
+        if (size > LOG_SPOOL_BATCH_SIZE_MAX || count + write->count > LOG_SPOOL_BATCH_COUNT_MAX) {
             break;
         }
         count += write->count;
@@ -157,7 +159,7 @@ static unsigned join_appends(struct spool *spool)
     return count;
 }
 
-static void run_append(struct spool *spool)
+static void run_append(struct log_spool *spool)
 {
     unsigned count = join_appends(spool);
     const struct raft_entry *entries = spool->batch != NULL ? spool->batch : spool->head->entries;
@@ -168,7 +170,7 @@ static void run_append(struct spool *spool)
     }
 }
 
-static void run_install(struct spool *spool)
+static void run_install(struct log_spool *spool)
 {
     int status;
 
@@ -180,9 +182,9 @@ static void run_install(struct spool *spool)
     }
 }
 
-/* A truncation has no callback. If it fails later, so does the next append, and spool_reopen()
+/* A truncation has no callback. If it fails later, so does the next append, and log_spool_reopen()
  * truncates again. */
-static void run_truncate(struct spool *spool)
+static void run_truncate(struct log_spool *spool)
 {
     raft_index index = take_head(spool).index;
     int status;
@@ -194,9 +196,9 @@ static void run_truncate(struct spool *spool)
     }
 }
 
-static void run_next(struct spool *spool)
+static void run_next(struct log_spool *spool)
 {
-    while (spool->state == SPOOL_OPEN && spool->head != NULL && spool->running == 0 &&
+    while (spool->state == LOG_SPOOL_OPEN && spool->head != NULL && spool->running == 0 &&
            !spool->completing) {
         switch (spool->head->kind) {
         case WRITE_APPEND:
@@ -212,9 +214,9 @@ static void run_next(struct spool *spool)
     }
 }
 
-static int submit(struct spool *spool, const struct spool_write *what)
+static int submit(struct log_spool *spool, const struct log_spool_write *what)
 {
-    struct spool_write *write = raft_malloc(sizeof *write);
+    struct log_spool_write *write = raft_malloc(sizeof *write);
 
     if (write == NULL) {
         return RAFT_NOMEM;
@@ -230,21 +232,22 @@ static int io_append(struct raft_io *io, struct raft_io_append *request,
                      const struct raft_entry entries[], unsigned n, raft_io_append_cb cb)
 {
     request->cb = cb;
-    return submit(spool_of(io),
-                  &(struct spool_write){
+    return submit(log_spool_of(io),
+                  &(struct log_spool_write){
                       .kind = WRITE_APPEND, .entries = entries, .count = n, .append = request});
 }
 
 static int io_truncate(struct raft_io *io, raft_index index)
 {
-    return submit(spool_of(io), &(struct spool_write){.kind = WRITE_TRUNCATE, .index = index});
+    return submit(log_spool_of(io),
+                  &(struct log_spool_write){.kind = WRITE_TRUNCATE, .index = index});
 }
 
-uint64_t spool_install_size(const struct spool *spool)
+uint64_t log_spool_install_size(const struct log_spool *spool)
 {
     uint64_t size = 0;
 
-    for (const struct spool_write *write = spool->head; write != NULL; write = write->next) {
+    for (const struct log_spool_write *write = spool->head; write != NULL; write = write->next) {
         for (unsigned i = 0; write->kind == WRITE_INSTALL && i < write->snapshot->n_bufs; i++) {
             size += write->snapshot->bufs[i].len;
         }
@@ -255,7 +258,7 @@ uint64_t spool_install_size(const struct spool *spool)
 /* ---- snapshots ---- */
 
 /* The log is intact after a lack of space. Any other failure may also have hit a segment. */
-static int postpone(struct spool *spool, int status)
+static int postpone(struct log_spool *spool, int status)
 {
     spool->ops.postponed(spool->ops.data, status, spool->inner->errmsg);
     if (status != RAFT_NOSPACE && status != RAFT_NOMEM) {
@@ -266,7 +269,7 @@ static int postpone(struct spool *spool, int status)
 
 static void snapshot_written(struct raft_io_snapshot_put *own, int status)
 {
-    struct spool *spool = own->data;
+    struct log_spool *spool = own->data;
     struct raft_io_snapshot_put *request = spool->snapshot_request;
 
     spool->snapshot_request = NULL;
@@ -277,15 +280,15 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
                            struct raft_io_snapshot_put *request,
                            const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
 {
-    struct spool *spool = spool_of(io);
+    struct log_spool *spool = log_spool_of(io);
     int status;
 
     request->cb = cb;
     if (trailing == 0) {
-        return submit(spool, &(struct spool_write){
+        return submit(spool, &(struct log_spool_write){
                                  .kind = WRITE_INSTALL, .snapshot = snapshot, .install = request});
     }
-    if (spool->state != SPOOL_OPEN) {
+    if (spool->state != LOG_SPOOL_OPEN) {
         return RAFT_BUSY;
     }
     spool->snapshot_request = request;
@@ -301,9 +304,9 @@ static int io_snapshot_put(struct raft_io *io, unsigned trailing,
 static int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *request,
                            raft_io_snapshot_get_cb cb)
 {
-    struct spool *spool = spool_of(io);
+    struct log_spool *spool = log_spool_of(io);
 
-    if (spool->state != SPOOL_OPEN) {
+    if (spool->state != LOG_SPOOL_OPEN) {
         return RAFT_NOCONNECTION;
     }
     return status_from_inner(spool, spool->inner->snapshot_get(spool->inner, request, cb));
@@ -312,9 +315,9 @@ static int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *requ
 static int io_async_work(struct raft_io *io, struct raft_io_async_work *request,
                          raft_io_async_work_cb cb)
 {
-    struct spool *spool = spool_of(io);
+    struct log_spool *spool = log_spool_of(io);
 
-    if (spool->state != SPOOL_OPEN) {
+    if (spool->state != LOG_SPOOL_OPEN) {
         return RAFT_BUSY;
     }
     return status_from_inner(spool, spool->inner->async_work(spool->inner, request, cb));
@@ -322,13 +325,13 @@ static int io_async_work(struct raft_io *io, struct raft_io_async_work *request,
 
 /* ---- term, vote and messages ---- */
 
-static bool vote_is_stored(const struct spool *spool)
+static bool vote_is_stored(const struct log_spool *spool)
 {
     return spool->stored_term == spool->term && spool->stored_vote == spool->vote;
 }
 
 /* Storing a term also clears the vote. */
-static int store_vote(struct spool *spool)
+static int store_vote(struct log_spool *spool)
 {
     struct raft_io *inner = spool->inner;
     int status = 0;
@@ -348,13 +351,13 @@ static int store_vote(struct spool *spool)
     return status;
 }
 
-static int set_both(struct spool *spool, raft_term term, raft_id vote)
+static int set_both(struct log_spool *spool, raft_term term, raft_id vote)
 {
     int status;
 
     spool->term = term;
     spool->vote = vote;
-    status = spool->state == SPOOL_OPEN ? store_vote(spool) : 0;
+    status = spool->state == LOG_SPOOL_OPEN ? store_vote(spool) : 0;
     if (status != 0) {
         fail_inner(spool, "writing the term and the vote", status);
     }
@@ -363,18 +366,18 @@ static int set_both(struct spool *spool, raft_term term, raft_id vote)
 
 static int io_set_term(struct raft_io *io, raft_term term)
 {
-    return set_both(spool_of(io), term, 0);
+    return set_both(log_spool_of(io), term, 0);
 }
 
 static int io_set_vote(struct raft_io *io, raft_id server_id)
 {
-    return set_both(spool_of(io), spool_of(io)->term, server_id);
+    return set_both(log_spool_of(io), log_spool_of(io)->term, server_id);
 }
 
 static int io_send(struct raft_io *io, struct raft_io_send *request,
                    const struct raft_message *message, raft_io_send_cb cb)
 {
-    struct spool *spool = spool_of(io);
+    struct log_spool *spool = log_spool_of(io);
 
     if (!vote_is_stored(spool)) {
         return RAFT_NOCONNECTION;
@@ -384,9 +387,9 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
 
 static void on_recv(struct raft_io *inner, struct raft_message *message)
 {
-    struct spool *spool = inner->data;
+    struct log_spool *spool = inner->data;
 
-    if (spool->state == SPOOL_OPEN) {
+    if (spool->state == LOG_SPOOL_OPEN) {
         spool->recv(&spool->io, message);
     } else {
         codec_message_close(message);
@@ -395,7 +398,7 @@ static void on_recv(struct raft_io *inner, struct raft_message *message)
 
 static void on_tick(struct raft_io *inner)
 {
-    struct spool *spool = inner->data;
+    struct log_spool *spool = inner->data;
 
     spool->ticked_ms = inner->time(inner);
     spool->tick(&spool->io);
@@ -403,21 +406,21 @@ static void on_tick(struct raft_io *inner)
 
 static raft_time io_time(struct raft_io *io)
 {
-    struct raft_io *inner = spool_of(io)->inner;
+    struct raft_io *inner = log_spool_of(io)->inner;
 
     return inner->time(inner);
 }
 
 static int io_random(struct raft_io *io, int min, int max)
 {
-    struct raft_io *inner = spool_of(io)->inner;
+    struct raft_io *inner = log_spool_of(io)->inner;
 
     return inner->random(inner, min, max);
 }
 
 /* ---- opening and closing ---- */
 
-void spool_log_close(struct spool_log *log)
+void log_spool_log_close(struct log_spool_log *log)
 {
     void *batch = NULL;
 
@@ -436,12 +439,12 @@ void spool_log_close(struct spool_log *log)
         raft_free(log->snapshot->bufs);
         raft_free(log->snapshot);
     }
-    *log = (struct spool_log){0};
+    *log = (struct log_spool_log){0};
 }
 
-static int load_inner(struct spool *spool, struct spool_log *ret_log)
+static int load_inner(struct log_spool *spool, struct log_spool_log *ret_log)
 {
-    struct spool_log log = {0};
+    struct log_spool_log log = {0};
     int status = spool->inner->load(spool->inner, &log.term, &log.vote, &log.snapshot,
                                     &log.start_index, &log.entries, &log.count);
 
@@ -459,15 +462,15 @@ static bool is_damage(int status)
 /* raft_uv writes a file to learn what the file system can do. */
 static int io_init(struct raft_io *io, raft_id id, const char *address)
 {
-    struct spool *spool = spool_of(io);
-    int status = spool->state == SPOOL_OPEN ? spool->inner->init(spool->inner, id, address) : 0;
+    struct log_spool *spool = log_spool_of(io);
+    int status = spool->state == LOG_SPOOL_OPEN ? spool->inner->init(spool->inner, id, address) : 0;
 
     spool->id = id;
     spool->address = address;
     if (status == 0 || is_damage(status)) {
         return status_from_inner(spool, status);
     }
-    move(spool, SPOOL_CLOSED);
+    move(spool, LOG_SPOOL_CLOSED);
     spool->ops.failed(spool->ops.data, "opening the log", status, spool->inner->errmsg);
     return 0;
 }
@@ -477,14 +480,14 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
                    struct raft_snapshot **snapshot, raft_index *start_index,
                    struct raft_entry *entries[], size_t *n_entries)
 {
-    struct spool *spool = spool_of(io);
-    struct spool_log log = {0};
-    int status = spool->state == SPOOL_OPEN ? load_inner(spool, &log) : 0;
+    struct log_spool *spool = log_spool_of(io);
+    struct log_spool_log log = {0};
+    int status = spool->state == LOG_SPOOL_OPEN ? load_inner(spool, &log) : 0;
 
     if (status != 0 && !is_damage(status)) {
         fail_inner(spool, "loading the log", status);
     }
-    if (spool->state != SPOOL_OPEN) {
+    if (spool->state != LOG_SPOOL_OPEN) {
         status = spool->ops.read(spool->ops.data, &log);
     }
     if (status != 0) {
@@ -500,24 +503,24 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     return 0;
 }
 
-static int start_inner(struct spool *spool)
+static int start_inner(struct log_spool *spool)
 {
     return spool->inner->start(spool->inner, spool->tick_ms, on_tick, on_recv);
 }
 
 static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, raft_io_recv_cb recv)
 {
-    struct spool *spool = spool_of(io);
+    struct log_spool *spool = log_spool_of(io);
 
     spool->tick_ms = msecs;
     spool->tick = tick;
     spool->recv = recv;
-    return spool->state == SPOOL_OPEN ? status_from_inner(spool, start_inner(spool)) : 0;
+    return spool->state == LOG_SPOOL_OPEN ? status_from_inner(spool, start_inner(spool)) : 0;
 }
 
 /* Make the disk end where the writes that were reported as done end. A snapshot from a leader
  * replaces whatever the disk has. */
-static QH_RESULT resume_log(struct spool *spool, const struct spool_log *log)
+static QH_RESULT resume_log(struct log_spool *spool, const struct log_spool_log *log)
 {
     raft_index last = log->start_index + log->count - 1;
     bool replaced = spool->head != NULL && spool->head->kind == WRITE_INSTALL;
@@ -540,13 +543,13 @@ static QH_RESULT resume_log(struct spool *spool, const struct spool_log *log)
     return QH_OK;
 }
 
-QH_RESULT spool_reopen(struct spool *spool)
+QH_RESULT log_spool_reopen(struct log_spool *spool)
 {
-    struct spool_log log = {0};
+    struct log_spool_log log = {0};
     enum qh_err err;
     int status;
 
-    QH_ASSERT(spool->state == SPOOL_CLOSED);
+    QH_ASSERT(spool->state == LOG_SPOOL_CLOSED);
     status = spool->ops.renew(spool->ops.data);
     if (status == 0) {
         status = spool->inner->init(spool->inner, spool->id, spool->address);
@@ -560,23 +563,23 @@ QH_RESULT spool_reopen(struct spool *spool)
     } else {
         err = is_damage(status) ? QH_ECORRUPT : QH_EIO;
     }
-    spool_log_close(&log);
-    move(spool, err == QH_OK ? SPOOL_OPEN : SPOOL_DRAINING);
+    log_spool_log_close(&log);
+    move(spool, err == QH_OK ? LOG_SPOOL_OPEN : LOG_SPOOL_DRAINING);
     run_next(spool);
     return err;
 }
 
 static void on_closed(struct raft_io *inner)
 {
-    struct spool *spool = inner->data;
+    struct log_spool *spool = inner->data;
 
     spool->inner_closed = true;
 }
 
-static void cancel_and_end(struct spool *spool)
+static void cancel_and_end(struct log_spool *spool)
 {
     while (spool->head != NULL) {
-        struct spool_write write = take_head(spool);
+        struct log_spool_write write = take_head(spool);
 
         answer(&write, RAFT_CANCELED);
     }
@@ -585,45 +588,47 @@ static void cancel_and_end(struct spool *spool)
 }
 
 /* raft_uv must not be closed from inside one of its callbacks, so the steps are taken here. */
-void spool_tick(struct spool *spool)
+void log_spool_tick(struct log_spool *spool)
 {
     struct raft_io *inner = spool->inner;
 
-    if (spool->state == SPOOL_DRAINING && spool->running == 0 &&
+    if (spool->state == LOG_SPOOL_DRAINING && spool->running == 0 &&
         spool->ops.may_close(spool->ops.data)) {
-        move(spool, SPOOL_CLOSING);
+        move(spool, LOG_SPOOL_CLOSING);
         spool->inner_closed = false;
         inner->close(inner, on_closed);
     }
-    if (spool->state == SPOOL_CLOSING && spool->inner_closed && spool->snapshot_request == NULL) {
-        move(spool, SPOOL_CLOSED);
+    if (spool->state == LOG_SPOOL_CLOSING && spool->inner_closed &&
+        spool->snapshot_request == NULL) {
+        move(spool, LOG_SPOOL_CLOSED);
     }
-    if (spool->state == SPOOL_OPEN || spool->tick == NULL) {
+    if (spool->state == LOG_SPOOL_OPEN || spool->tick == NULL) {
         return;
     }
     if (spool->close_cb == NULL && inner->time(inner) - spool->ticked_ms >= spool->tick_ms) {
         on_tick(inner);
-    } else if (spool->close_cb != NULL && spool->state == SPOOL_CLOSED) {
+    } else if (spool->close_cb != NULL && spool->state == LOG_SPOOL_CLOSED) {
         cancel_and_end(spool);
     }
 }
 
-/* The owner calls spool_tick() until the callback. */
+/* The owner calls log_spool_tick() until the callback. */
 static void io_close(struct raft_io *io, raft_io_close_cb cb)
 {
-    struct spool *spool = spool_of(io);
+    struct log_spool *spool = log_spool_of(io);
 
     spool->close_cb = cb;
-    if (spool->state == SPOOL_OPEN) {
-        move(spool, SPOOL_DRAINING);
+    if (spool->state == LOG_SPOOL_OPEN) {
+        move(spool, LOG_SPOOL_DRAINING);
     }
 }
 
 /* bootstrap() and recover() are missing, because only stopped nodes need them. */
-void spool_init(struct spool *spool, struct raft_io *inner, struct spool_ops ops, bool writable)
+void log_spool_init(struct log_spool *spool, struct raft_io *inner, struct log_spool_ops ops,
+                    bool writable)
 {
-    *spool =
-        (struct spool){.inner = inner, .ops = ops, .state = writable ? SPOOL_OPEN : SPOOL_CLOSED};
+    *spool = (struct log_spool){
+        .inner = inner, .ops = ops, .state = writable ? LOG_SPOOL_OPEN : LOG_SPOOL_CLOSED};
     spool->end = &spool->head;
     spool->append.data = spool;
     spool->install.data = spool;
