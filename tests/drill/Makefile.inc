@@ -61,5 +61,5 @@ TESTS += tests/drill/test_verdict
 tests_drill_test_verdict_SOURCES = tests/drill/test_verdict.c tests/drill/drill_verdict.c
 tests_drill_test_verdict_LDADD = libqh-base.la libqh-test.la $(CHECK_LIBS)
 
-dist_check_SCRIPTS += tests/drill/run-drill.sh
-TESTS += tests/drill/run-drill.sh
+dist_check_SCRIPTS += tests/drill/run-drill.sh tests/drill/run-full-quad.sh
+TESTS += tests/drill/run-drill.sh tests/drill/run-full-quad.sh

@@ -5,6 +5,8 @@
  *   qh-keys ... --count N --data SIZE    data objects of SIZE bytes instead of keys
  *   qh-keys ... --count N --pairs        P-256 pairs instead of AES keys
  *   qh-keys ... --count N --first M      leave out the first M, which are there
+ *   qh-keys ... --missing N   search for N keys that do not exist
+ *   qh-keys ... --destroy     destroy all objects
  *   qh-keys ... --watch       make a key every 10 ms until SIGTERM, to see how long changes pause
  *
  * The keys are AES keys with the labels many-0, many-1, ... and their number as CKA_ID. Exit status
@@ -30,8 +32,8 @@
 
 struct options {
     const char *config, *partition, *pin_file;
-    unsigned count, threads, find, data_size, first;
-    bool watch, pairs;
+    unsigned count, threads, find, data_size, first, missing;
+    bool watch, pairs, destroy;
 };
 
 static struct quadhsm_token *token;
@@ -246,6 +248,60 @@ static int run_find(void)
     return 0;
 }
 
+static int run_missing(void)
+{
+    size_t count = 0;
+
+    for (unsigned i = 0; i < options.missing && count == 0; i++) {
+        struct quadhsm_object **list = NULL;
+
+        need(quadhsm_find(token, &(const struct quadhsm_attribute){CKA_LABEL, "missing", 7}, 1, 0,
+                          &list, &count),
+             "find");
+        quadhsm_objects_free(list, count);
+    }
+    return count == 0 ? 0 : 1;
+}
+
+static int run_destroy(void)
+{
+    struct quadhsm_object **list = NULL;
+    size_t count = 0;
+
+    need(quadhsm_find(token, NULL, 0, 0, &list, &count), "list");
+    for (size_t i = 0; i < count; i++) {
+        need(quadhsm_destroy(token, list[i]->id), "destroy");
+    }
+    quadhsm_objects_free(list, count);
+    return 0;
+}
+
+static int run(void)
+{
+    if (options.missing > 0) {
+        return run_missing();
+    }
+    if (options.destroy) {
+        return run_destroy();
+    }
+    return options.watch ? run_watch() : options.count > 0 ? run_make() : run_find();
+}
+
+static void check_options(void)
+{
+    int modes = (options.count > 0) + (options.find > 0) + (options.missing > 0) + options.watch +
+                options.destroy;
+
+    if (options.partition == NULL || options.pin_file == NULL || options.threads == 0 ||
+        options.threads > THREADS_MAX || options.data_size > ATTRIBUTE_SIZE_MAX ||
+        options.first > options.count || modes != 1) {
+        (void)fprintf(stderr, "usage: qh-keys --partition NAME --pin-file FILE [--config FILE] "
+                              "--count N [--first M] [--data SIZE | --pairs] [--threads 1..32] "
+                              "| --find N | --missing N | --destroy | --watch\n");
+        exit(2);
+    }
+}
+
 static void parse(int argc, char **argv)
 {
     static const struct option names[] = {
@@ -259,6 +315,8 @@ static void parse(int argc, char **argv)
         {"first", required_argument, NULL, 'm'},
         {"watch", no_argument, NULL, 'w'},
         {"pairs", no_argument, NULL, 'P'},
+        {"missing", required_argument, NULL, 'M'},
+        {"destroy", no_argument, NULL, 'D'},
         {NULL, 0, NULL, 0},
     };
     int option;
@@ -295,19 +353,17 @@ static void parse(int argc, char **argv)
         case 'P':
             options.pairs = true;
             break;
+        case 'M':
+            options.missing = (unsigned)strtoul(optarg, NULL, 10);
+            break;
+        case 'D':
+            options.destroy = true;
+            break;
         default:
             exit(2);
         }
     }
-    if (options.partition == NULL || options.pin_file == NULL || options.threads == 0 ||
-        options.threads > THREADS_MAX || options.data_size > ATTRIBUTE_SIZE_MAX ||
-        options.first > options.count ||
-        (options.count > 0) + (options.find > 0) + options.watch != 1) {
-        (void)fprintf(stderr, "usage: qh-keys --partition NAME --pin-file FILE [--config FILE] "
-                              "--count N [--first M] [--data SIZE | --pairs] [--threads 1..32] "
-                              "| --find N | --watch\n");
-        exit(2);
-    }
+    check_options();
 }
 
 int main(int argc, char **argv)
@@ -330,7 +386,7 @@ int main(int argc, char **argv)
     need(quadhsm_open(options.config, &handle), "open");
     need(quadhsm_token_open_name(handle, options.partition, &token), "partition");
     need(quadhsm_login(token, QUADHSM_CO, pin, size), "login");
-    status = options.watch ? run_watch() : options.count > 0 ? run_make() : run_find();
+    status = run();
     quadhsm_token_close(token);
     quadhsm_close(handle);
     return status;

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The usage log and the audit file leave the space alone that a node needs to start, and uses then follow the
+# The usage log and the audit file leave the reserve for changes alone, and uses then follow the
 # partition's rule. Needs root, for a small file system. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/gateway/lib.sh
@@ -12,7 +12,7 @@ mount -t tmpfs -o size=128m,mode=700 tmpfs "$small" 2>/dev/null || skip "no file
 small_end() { umount -l "$small"; }
 at_end small_end
 
-reserve_kib=$((72 << 10))
+reserve_kib=$((24 << 10)) # three segments, beside a snapshot of some KiB
 officer() { "$quadhsm" "$@" --password-file "$so_password"; }
 free_kib() { df -k --output=avail "$small" | tail -n 1 | tr -d ' '; }
 sign() { "$bin/tests/integration/qh-client" --partition apps --pin-file "$pins/cu" --label key --once; }

@@ -17,6 +17,7 @@ OPERATE = \
 	tests/operate/run-drain.sh \
 	tests/operate/run-drain-vote.sh \
 	tests/operate/run-events.sh \
+	tests/operate/run-full.sh \
 	tests/operate/run-invariants.sh \
 	tests/operate/run-journal.sh \
 	tests/operate/run-kept-logins.sh \

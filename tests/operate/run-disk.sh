@@ -33,7 +33,7 @@ run fill alpha 150M
 check "the status names the disk in time" soon status_says 'degraded: .*alpha has an almost full disk'
 check "also as JSON" soon prints '"disk_full": true' "$quadhsm" cluster status --json
 app_tell "the disk of alpha fills up"
-run fill alpha 185M
+run fill alpha 195M
 check "another node leads before it is full" soon led_elsewhere
 check "and keys are made" soon key generate --type ec:P-256 --label second
 app_tell "it has no space left"
@@ -41,9 +41,9 @@ run soon is_leader beta
 led=$(grep -c ' leading: ' "$work/alpha.log")
 check "a drained leader does not hand over to that node" prints 'still leads' officer node drain beta
 run officer node undrain beta
-run fill beta 335M
+run fill beta 345M
 run soon grep -q 'disk almost full' "$work/beta.log"
-check "nor does a leader whose disk is as full" key generate --type ec:P-256 --label third
+check "nor does a leader whose disk is as full" key destroy second --yes
 check "so alpha does not lead again" is_passed_over
 rm "$work"/{alpha,beta}/filler
 check "with some space everything is well" soon status_says ' healthy: '

@@ -671,6 +671,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_unlock.c \
 	tests/unit/node/admin/test_handle_zeroize.c \
 	tests/unit/node/admin/test_parts.c \
+	tests/unit/node/admin/test_reserve.c \
 	tests/unit/node/admin/test_two_records.c \
 	tests/unit/node/admin/test_unsaved.c \
 	tests/unit/node/admin/test_wear.c \
@@ -683,6 +684,7 @@ tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 	-Wl,--wrap=object_open \
 	-Wl,--wrap=randombytes_uniform \
 	-Wl,--wrap=replica_add \
+	-Wl,--wrap=replica_cluster_space,--wrap=replica_disk \
 	-Wl,--wrap=replica_remove \
 	-Wl,--wrap=replica_transfer \
 	-Wl,--wrap=zeroize_wait \

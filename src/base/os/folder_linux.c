@@ -197,7 +197,10 @@ QH_RESULT folder_remove(const char *folder, const char *name)
     if (err != QH_OK) {
         return err;
     }
-    err = discard(dir_fd, name, NULL);
+    /* On a read-only file system, the removal of a missing file fails with EROFS. */
+    if (faccessat(dir_fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT) {
+        err = discard(dir_fd, name, NULL);
+    }
     return file_close_after(dir_fd, err == QH_ENOTFOUND ? QH_OK : err);
 }
 

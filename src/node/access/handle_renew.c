@@ -12,6 +12,7 @@
 #include "hsm/succession.h"
 #include "node/access/access.h"
 #include "node/admin/admin.h"
+#include "node/control/reserve.h"
 #include "node/member/witness_signature.h"
 #include "node/control/control.h"
 #include "node/login/login.h"
@@ -411,7 +412,8 @@ static void run_node_renew(struct request *request)
 {
     const struct control *control = request->node->control;
     const char *detail = NULL;
-    bool alone = control_is_alone(request->node) || !atomic_load(&request->node->has_leader);
+    bool alone = control_is_alone(request->node) || !atomic_load(&request->node->has_leader) ||
+                 reserve_has_fault(request->node);
     enum qh_err err = QH_ELOCKED;
 
     if (control_keyring(control) != NULL) {

@@ -15,6 +15,7 @@
 #include "node/audit/recovery.h"
 #include "node/audit/retention.h"
 #include "node/control/change_list_private.h"
+#include "node/control/reserve.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -475,9 +476,10 @@ void audit_event_note(const struct request *request)
     fill(&event, request);
     err = put_event(&list, request->node, &event.message);
     view_leave();
-    /* An unlock may bring the majority back. After a backup the node may be stopped at once. */
+    /* An unlock may bring the majority back. After a backup the node may be stopped at once, and a
+     * script can make any number of backups. */
     if (request->message->op_case == QUADHSM__REQUEST__OP_BACKUP_READ &&
-        control_is_alone(request->node)) {
+        (control_is_alone(request->node) || !reserve_take_upkeep(request->node, 0))) {
         err = QH_ENOQUORUM;
     }
     if (err == QH_OK) {

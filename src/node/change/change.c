@@ -17,10 +17,12 @@
 #include "node/audit/event.h"
 #include "node/change/gates.h"
 #include "node/change/rights.h"
+#include "node/change/room.h"
 #include "node/change/stored_values.h"
 #include "node/change/turns.h"
 #include "node/control/change_list_private.h"
 #include "node/control/freeze.h"
+#include "node/control/reserve.h"
 #include "node/control/wait.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -226,9 +228,12 @@ static const char not_waited_for[] =
 
 static const char contended[] = "others keep changing the same thing: try again";
 
-static bool is_withdrawn(const struct change *change)
+/* Returns true if the disk of this node, or those of too many voters, take no change now. */
+static bool lacks_disks(const struct change *change)
 {
-    return atomic_load(&change->request->node->withdrawn);
+    const struct node *node = change->request->node;
+
+    return atomic_load(&node->withdrawn) || reserve_has_fault(node);
 }
 
 static void answer_no_majority(struct change *change)
@@ -250,8 +255,8 @@ static void answer_unknown(struct change *change)
 
 static void answer_failure(struct change *change, enum qh_err err)
 {
-    if (is_withdrawn(change)) {
-        answer(change, err == QH_EUNKNOWN ? err : QH_EBUSY, NODE_DISK_STALLED);
+    if (lacks_disks(change)) {
+        answer(change, err == QH_EUNKNOWN ? err : QH_EBUSY, reserve_explain(change->request->node));
     } else if (err == QH_ETIMEOUT) {
         answer_no_majority(change);
     } else if (err == QH_EUNKNOWN) {
@@ -290,7 +295,7 @@ static bool leaves_line(struct turn *turn)
 
     if (was_done(change) && load_answer(change) == QH_OK) {
         answer_response(change); /* another node made it meanwhile */
-    } else if (is_withdrawn(change) || control_is_stopping(request->node->control)) {
+    } else if (lacks_disks(change) || control_is_stopping(request->node->control)) {
         answer_failure(change, QH_EBUSY);
     } else if (atomic_load(&request->caller->gone)) {
         answer(change, QH_ECANCELED, "the connection was closed");
@@ -427,8 +432,9 @@ static void propose_or_park(struct change *change, const struct change_list *lis
 /* Delay an answer that no transaction confirms: a refusal with @err, or a success with nothing to
  * write. This node may lag behind or be a deposed leader, so either can be wrong. This is the rule
  * of node/confirmation.h for a request that cannot run again from its beginning: the node waits for
- * a barrier, and then builds the change again. Returns false if the answer is final. */
-static bool retry_after_barrier(struct change *change, enum qh_err err)
+ * a barrier, and then builds the change again. A change that @writes has passed the gates, so the
+ * reserve allows its barrier. Returns false if the answer is final. */
+static bool retry_after_barrier(struct change *change, enum qh_err err, bool writes)
 {
     struct request *request = change->request;
     struct control *control = request->node->control;
@@ -444,6 +450,13 @@ static bool retry_after_barrier(struct change *change, enum qh_err err)
     if (!control_is_started(control) || (err != QH_OK && control_is_alone(request->node))) {
         request->basis = QUADHSM__BASIS__BASIS_UNCONFIRMED;
         return false;
+    }
+    if (!writes && !reserve_take_barrier(request)) {
+        request->basis = QUADHSM__BASIS__BASIS_UNCONFIRMED;
+        if (err == QH_OK) {
+            answer(change, QH_ENOQUORUM, RESERVE_NO_BARRIER);
+        }
+        return err == QH_OK;
     }
     delayed = job_state(control, &change_job);
     change->next = delayed->after_barrier;
@@ -545,7 +558,8 @@ static void attempt(struct change *change)
      * too late, it therefore needs another one. */
     compared = err == QH_OK && list.count > 0 && rights_compare(request, &list) &&
                request->basis != QUADHSM__BASIS__BASIS_UNCONFIRMED;
-    if ((refusal == QH_OK && compared) || !retry_after_barrier(change, refusal)) {
+    if ((refusal == QH_OK && compared) ||
+        !retry_after_barrier(change, refusal, err == QH_OK && list.count > 0)) {
         if (err != QH_OK) {
             answer(change, err, detail);
         } else if (list.count == 0) {
@@ -607,11 +621,12 @@ static void begin(struct request *request)
             return;
         }
         answer_duplicate(change);
-    } else if (is_withdrawn(change)) {
+    } else if (lacks_disks(change)) {
         answer_failure(change, QH_EBUSY);
     } else if (control_is_alone(request->node)) {
         answer_no_majority(change);
-    } else if (work != NULL && freeze_revision(control_store(control)) == 0) {
+    } else if (work != NULL && freeze_revision(control_store(control)) == 0 &&
+               !room_is_lacking(request)) {
         work(end(change));
     } else {
         attempt(change);
@@ -681,6 +696,9 @@ static enum qh_err build_precheck(struct request *request, const struct store *s
     enum qh_err err = freeze_check(store, ret_detail);
 
     (void)list;
+    if (err == QH_OK) {
+        err = room_precheck(request, ret_detail);
+    }
     return err == QH_OK ? change_redo(request, request->change->work) : err;
 }
 
@@ -725,7 +743,7 @@ static void look_again(const struct job *job)
         if (was_done(change) || control_wait_barrier_done(control, change->barrier)) {
             change->request->basis = QUADHSM__BASIS__BASIS_CONFIRMED;
             attempt(change);
-        } else if (is_withdrawn(change) || control_is_stopping(control)) {
+        } else if (lacks_disks(change) || control_is_stopping(control)) {
             answer_failure(change, QH_EBUSY);
         } else if (control_is_alone(job->node) || job->now_ms >= deadline_of(change)) {
             answer_no_majority(change); /* This node's own answer may be wrong. */
@@ -749,7 +767,8 @@ static void continue_delayed(struct job *job)
     struct change *parked = delayed->parked;
 
     delayed->parked = NULL; /* both loops may park a change */
-    if (control_replica(job->control) != NULL && control_is_alone(job->node)) {
+    if (control_replica(job->control) != NULL &&
+        (control_is_alone(job->node) || reserve_has_fault(job->node))) {
         /* Only this node may be cut off, so its clients get time to ask another one. */
         replica_abandon(control_replica(job->control), on_result, is_of_client);
     }
@@ -761,7 +780,7 @@ static void continue_delayed(struct job *job)
         parked = change->next;
         if (was_done(change)) {
             answer_duplicate(change);
-        } else if (is_withdrawn(change)) {
+        } else if (lacks_disks(change)) {
             answer_failure(change, QH_EUNKNOWN);
         } else if (control_is_stopping(job->control) || job->now_ms >= deadline_of(change)) {
             answer_unknown(change);

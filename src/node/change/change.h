@@ -56,9 +56,9 @@ void change_run_then(struct request *request, change_build build,
 void change_run_before(struct request *request, const uint8_t key[OBJECT_ID_SIZE],
                        change_build build, void (*then)(struct request *request));
 /* Call this before costly work that ends in change_run(). If the request was done before, it gets
- * its answer now. Without a majority, or during a freeze, it is refused. Otherwise @work is called
- * on the control thread, and must hand the work to another thread. The possible errors are those of
- * change_run(). */
+ * its answer now. Without a majority or space, or during a freeze, it is refused. Otherwise @work
+ * is called on the control thread, and must hand the work to another thread. The possible errors
+ * are those of change_run(). */
 void change_precheck(struct request *request, void (*work)(struct request *request));
 /* Call this before the functions above for a request of the control socket, because its client
  * sends no request id. It sets an id and a deadline that is long enough to hash a password on a

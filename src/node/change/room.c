@@ -2,11 +2,56 @@
 #include "node/change/room.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 
 #include "base/cryptoki.h"
 #include "base/explain.h"
+#include "base/text.h"
 #include "node/control/change_list_private.h"
+#include "node/control/reserve.h"
+#include "node/request/descriptor.h"
 #include "node/request/node.h"
+#include "wire/detail.h"
+
+#define FIXED_VALUE_SIZE 8u /* a flag, a number or a date */
+
+enum need {
+    GROWS,   /* the need of every operation without a row */
+    UPKEEP,  /* It replaces a small record, and a program can repeat it. */
+    WAY_OUT, /* It restricts or removes, or officers need it for that or for larger nodes. */
+    FOLLOWS, /* It only undoes a change that was paid for. */
+};
+
+#define OP(name) [QUADHSM__REQUEST__OP_##name]
+/* clang-format off */
+static const enum need needs[DESCRIPTORS_MAX] = {
+    /* Keys and partitions. An undelete only moves a record. */
+    OP(DESTROY) = WAY_OUT,          OP(ZEROIZE) = WAY_OUT,          OP(KEPT_RESTORE) = WAY_OUT,
+    OP(PARTITION_DELETE) = WAY_OUT, OP(PARTITION_INIT) = WAY_OUT,   OP(PARTITION_POLICY) = WAY_OUT,
+    OP(PARTITION_RULES) = WAY_OUT,
+    /* Access. */
+    OP(CLIENT_REVOKE) = WAY_OUT,    OP(CLIENT_ACCESS) = WAY_OUT,    OP(CLIENT_REISSUE) = WAY_OUT,
+    OP(ROLE_INIT) = WAY_OUT,        OP(ROLE_UNLOCK) = WAY_OUT,      OP(PASSWORD_RESET) = WAY_OUT,
+    OP(USER_SET) = WAY_OUT,         OP(USER_REMOVE) = WAY_OUT,      OP(USER_UNLOCK) = WAY_OUT,
+    OP(PROGRAM_SET) = WAY_OUT,      OP(RIGHTS_SET) = WAY_OUT,       OP(GATEWAY_REASSIGN) = WAY_OUT,
+    OP(ISSUER_REMOVE) = WAY_OUT,    OP(CREDENTIAL_REMOVE) = WAY_OUT, OP(MONITOR_SET) = WAY_OUT,
+    OP(GRACE_END) = WAY_OUT,        OP(APPROVAL_SIGN) = WAY_OUT,    OP(APPROVAL_POLICY) = WAY_OUT,
+    /* The cluster and its nodes. */
+    OP(CLUSTER_LIMITS) = WAY_OUT,   OP(CLUSTER_FREEZE) = WAY_OUT,   OP(BACKUP_SETTINGS) = WAY_OUT,
+    OP(CLUSTER_REPAIR) = WAY_OUT,   OP(CLUSTER_PREFER) = WAY_OUT,   OP(UNLOCK_POLICY) = WAY_OUT,
+    OP(NODE_INIT) = WAY_OUT,        OP(TOKEN_CREATE) = WAY_OUT,     OP(JOIN) = WAY_OUT,
+    OP(NODE_JOIN) = WAY_OUT,        OP(NODE_REMOVE) = WAY_OUT,      OP(NODE_REPLACE) = WAY_OUT,
+    OP(NODE_DRAIN) = WAY_OUT,       OP(NODE_PROMOTE) = WAY_OUT,     OP(NODE_DEMOTE) = WAY_OUT,
+    OP(NODE_ANNOUNCE) = WAY_OUT,    OP(ANNOUNCE) = WAY_OUT,         OP(NODE_RENEW) = WAY_OUT,
+
+    OP(CLIENT_RENEW) = UPKEEP,      OP(ISSUER_REFRESH) = UPKEEP,    OP(APPROVAL_ASK) = UPKEEP,
+    OP(ROLE_PASSWD) = UPKEEP,       OP(USER_PASSWD) = UPKEEP,       OP(AUDIT_EXPORTED) = UPKEEP,
+    OP(BACKUP_DONE) = UPKEEP,       OP(BACKUP_COPIED) = UPKEEP,     OP(EXPOSURE_ACKNOWLEDGE) = UPKEEP,
+
+    /* The right PIN clears the count of wrong ones. */
+    OP(LOGIN) = FOLLOWS,            OP(USER_LOGIN) = FOLLOWS,
+};
+/* clang-format on */
 
 uint64_t room_store_size(const struct store *store)
 {
@@ -47,6 +92,122 @@ static bool is_always_allowed(const Quadhsm__Request *message)
            message->op_case == QUADHSM__REQUEST__OP_KEPT_RESTORE;
 }
 
+/* ---- the disks ---- */
+
+/* Each attribute exists once, so values of a fixed size cannot make an object grow for long. */
+static enum need need_of_attributes(const Quadhsm__Request *message)
+{
+    bool fixed = true, enables = false;
+
+    for (size_t i = 0; i < message->set_attributes->n_template_; i++) {
+        const Quadhsm__Attribute *attribute = message->set_attributes->template_[i];
+
+        fixed = fixed && attribute->value.len <= FIXED_VALUE_SIZE;
+        enables = enables || (attribute->type == CKA_QUADHSM_DISABLED &&
+                              sodium_is_zero(attribute->value.data, attribute->value.len));
+    }
+    if (is_always_allowed(message) && !enables) {
+        return WAY_OUT;
+    }
+    return fixed || is_always_allowed(message) ? UPKEEP : GROWS;
+}
+
+static enum need need_of_operation(const Quadhsm__Request *message)
+{
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_SET_ATTRIBUTES:
+        return need_of_attributes(message);
+    case QUADHSM__REQUEST__OP_CLIENT_ENROLL:
+        return message->client_enroll->admin ? WAY_OUT : GROWS;
+    default:
+        return needs[message->op_case];
+    }
+}
+
+static bool writes_only_approvals(const struct change_list *list)
+{
+    for (unsigned i = 0; i < list->count; i++) {
+        struct bytes key = buffer_bytes(list->items[i].key);
+
+        if (list->items[i].step != CHANGE_COMPARE && !text_begins(key, "q/") &&
+            !text_begins(key, "b/")) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static enum need need_of(const struct request *request, const struct change_list *list)
+{
+    enum need need = need_of_operation(request->message);
+
+    /* Such a change records a refusal: it counts a wrong PIN, or proposes an approval. */
+    if (request->response->error != QH_OK) {
+        return UPKEEP;
+    }
+    /* A use of a key is subtracted from an approval, which allows only so many. */
+    return need == GROWS && writes_only_approvals(list) ? FOLLOWS : need;
+}
+
+static size_t size_of(const struct change_list *list)
+{
+    size_t size = 0;
+
+    for (unsigned i = 0; i < list->count; i++) {
+        size += list->items[i].key.size + list->items[i].value.size;
+    }
+    return size;
+}
+
+static QH_RESULT refuse_growth(const struct request *request, const char **ret_detail)
+{
+    return reserve_refuse(request->node, "changes that grow the store", ret_detail);
+}
+
+static QH_RESULT refuse_upkeep(const struct request *request, const char **ret_detail)
+{
+    if (request->response->error == QH_EPIN || request->response->error == QH_EPINLOCKED) {
+        *ret_detail = detail_mark(DETAIL_REASON_PIN_WRONG, DETAIL_PIN_WRONG);
+        return QH_ENOQUORUM;
+    }
+    return reserve_refuse(request->node, "changes that neither restrict nor remove", ret_detail);
+}
+
+static QH_RESULT judge_disks(const struct request *request, const struct change_list *list,
+                             const char **ret_detail)
+{
+    if (list->count == 0 || reserve_level(request->node) < DISK_SPACE_SHORT) {
+        return QH_OK;
+    }
+    switch (need_of(request, list)) {
+    case GROWS:
+        return refuse_growth(request, ret_detail);
+    case UPKEEP:
+        return reserve_take_upkeep(request->node, size_of(list))
+                   ? QH_OK
+                   : refuse_upkeep(request, ret_detail);
+    case WAY_OUT:
+        reserve_refund(request);
+        break;
+    case FOLLOWS:
+        break;
+    }
+    return QH_OK;
+}
+
+bool room_is_lacking(const struct request *request)
+{
+    return reserve_level(request->node) >= DISK_SPACE_SHORT &&
+           need_of_operation(request->message) == GROWS;
+}
+
+QH_RESULT room_precheck(const struct request *request, const char **ret_detail)
+{
+    return room_is_lacking(request) ? refuse_growth(request, ret_detail) : QH_OK;
+}
+
+/* ---- the limits ---- */
+
 QH_RESULT room_gate(const struct request *request, const struct store *store,
                     const struct change_list *list, const char **ret_detail)
 {
@@ -55,7 +216,7 @@ QH_RESULT room_gate(const struct request *request, const struct store *store,
     /* The limit is 0 if the settings are damaged. */
     if (directory->store_size_max == 0 || room_store_size(store) < directory->store_size_max ||
         is_always_allowed(request->message) || !writes_object(list)) {
-        return QH_OK;
+        return judge_disks(request, list, ret_detail);
     }
     return explain_limit(ret_detail,
                          "the store has reached its limit of size, %u MiB: delete keys or "

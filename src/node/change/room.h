@@ -1,6 +1,6 @@
-/* Judges whether the cluster has room for a change: for another partition, and for objects in the
- * store and in their partition. The judgement precedes the proposal, so the store knows nothing
- * about these limits.
+/* Judges whether the cluster has room for a change: on the disks of its voters, for another
+ * partition, and for objects in the store and in their partition. The judgement precedes the
+ * proposal, so the store knows nothing about these limits.
  *
  * Thread: control, inside view_enter(). */
 #ifndef QH_NODE_CHANGE_ROOM_H
@@ -17,9 +17,23 @@ uint64_t room_store_size(const struct store *store);
  * Objects are the only records whose number and size have no small bound. All other changes pass,
  * so that the owner can always delete, log in, approve and administer. Changes that are in progress
  * at the same time can take the store beyond its limit, for which STORE_SIZE_MAX_MIB leaves room.
- * Errors: QH_ELIMIT, with a detail. */
+ *
+ * Also refuse it if a majority of the voters lacks space (control/reserve.h):
+ *
+ *   a change that                          space is short   only the reserve is left
+ *   adds keys, clients and the like        refused          refused
+ *   replaces a small record                passes           passes while its account lasts
+ *   restricts, removes or administers      passes           passes
+ *
+ * Errors: QH_ELIMIT, with a detail. Clients of all releases take this error as final, and do not
+ *   blame the node. QH_ENOQUORUM for a wrong PIN that cannot be counted, whose try then stays
+ *   pending (login/login_pending.h). */
 QH_RESULT room_gate(const struct request *request, const struct store *store,
                     const struct change_list *list, const char **ret_detail);
+/* Returns true if room_gate() refuses the operation of @request for lack of space, whatever it
+ * writes. room_precheck() then returns that refusal, so that no costly work is done in vain. */
+bool room_is_lacking(const struct request *request);
+QH_RESULT room_precheck(const struct request *request, const char **ret_detail);
 
 /* Check that the cluster may have another partition, and make this a condition of the change.
  * Errors: QH_ELIMIT, with a detail. */

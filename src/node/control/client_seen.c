@@ -6,6 +6,7 @@
 
 #include "base/number.h"
 #include "node/control/client_times.h"
+#include "node/control/reserve.h"
 #include "node/request/node.h"
 #include "proto/renewal.pb-c.h"
 #include "wire/frame.h"
@@ -248,7 +249,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     if (!seen->loaded) {
         load(job->node, seen, &key);
     }
-    if (!view_allows(job->node->view, FEATURE_CLIENT_SEEN) || control_is_alone(job->node) ||
+    if (!view_allows(job->node->view, FEATURE_CLIENT_SEEN) || reserve_defers_notes(job->node) ||
         !any_is_due(seen)) {
         return QH_ENOTFOUND;
     }

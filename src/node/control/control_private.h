@@ -1,7 +1,8 @@
 /* The control thread's state, private to this folder and to life/, which owns the thread. Periodic
  * work keeps its state in a job (job.h).
  *
- * Everything belongs to the control thread except that other threads post to its inbox. */
+ * Everything belongs to the control thread except that other threads post to its inbox, and read
+ * the atomic fields of its reserve. */
 #ifndef QH_NODE_CONTROL_PRIVATE_H
 #define QH_NODE_CONTROL_PRIVATE_H
 
@@ -10,6 +11,7 @@
 #include "base/secret.h"
 #include "node/control/control.h"
 #include "node/control/recovered_note.h"
+#include "node/control/reserve.h"
 #include "node/request/inbox.h"
 
 #define CONTROL_TICK_MS 20u
@@ -64,6 +66,8 @@ struct control {
     uint64_t barrier_urgent;   /* the number of the last one that is not paced */
     uint64_t barrier_since_ms; /* since when one is under way, and none was done; 0: none is */
     unsigned barriers_paced;   /* the part of the burst that is spent */
+
+    struct reserve reserve;
 
     struct job *jobs;
     struct control_socket *socket;

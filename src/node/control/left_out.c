@@ -8,6 +8,7 @@
 
 #define MARK_FILE "left-out"
 #define ABSTAIN_FILE "left-out-unconfirmed"
+#define MARK_AGAIN_MS 5000u
 #define CONFIRM_MS 15000u /* An abstention lasts this long after the unlock. */
 
 struct abstention {
@@ -51,11 +52,17 @@ bool left_out_load(struct control *control)
     return false;
 }
 
-static void leave_peers(const struct control *control, const char *file)
+static QH_RESULT write_mark(const char *dir, const char *file)
 {
     static const uint8_t note[] = "the cluster was recovered without this node\n";
+
+    return folder_replace(dir, file, (struct bytes){note, sizeof note - 1});
+}
+
+static void leave_peers(const struct control *control, const char *file)
+{
     const char *dir = control->node->config->data;
-    enum qh_err err = folder_replace(dir, file, (struct bytes){note, sizeof note - 1});
+    enum qh_err err = write_mark(dir, file);
 
     if (err != QH_OK) {
         log_error("cannot write that this node is left out: %s dir=%s; do not start it again",
@@ -168,6 +175,10 @@ static void run(struct job *job)
     struct control *control = job->control;
 
     if (control->left_out) {
+        job->next_ms = job->now_ms + MARK_AGAIN_MS;
+        if (!left_out_is_marked(job->node->config->data)) { /* The disk may have been full. */
+            (void)!write_mark(job->node->config->data, MARK_FILE);
+        }
         return;
     }
     if (control_is_locked(control)) {

@@ -44,6 +44,14 @@ static void run(struct job *job)
         return;
     }
     control_own_status(control, &status);
+    /* A withdrawn node applies nothing, so only a sole voter still has all that is committed. It
+     * can store no barrier, and needs none. */
+    if (status.withdrawn && control_is_sole_voter(control)) {
+        state->barrier = 0;
+        (void)quorum_contact_interrupted(&state->contact, now_ms, status.leader);
+    } else if (status.withdrawn) {
+        status.leader = 0;
+    }
     if (quorum_contact_interrupted(&state->contact, now_ms, status.leader) && status.leader != 0) {
         state->barrier = control_wait_begin_barrier(control);
     }

@@ -31,9 +31,12 @@ struct control_wait {
 
 static void start_barrier(struct control *control);
 
-static void refuse_stalled(struct request *request, bool linearizable)
+/* All nodes may have the same fault. QH_ENOQUORUM lets a client do without the majority then. */
+static void refuse_stalled(struct request *request, bool linearizable, const char *detail)
 {
-    request_answer(request, linearizable ? QH_EBUSY : QH_ESTALE, NODE_DISK_STALLED);
+    enum qh_err err = reserve_has_fault(request->node) ? QH_ENOQUORUM : QH_EBUSY;
+
+    request_answer(request, linearizable ? err : QH_ESTALE, detail);
 }
 
 static void finish(struct control_wait *wait, enum qh_err err)
@@ -50,8 +53,10 @@ static void finish(struct control_wait *wait, enum qh_err err)
     }
     if (err == QH_OK || optional) {
         request_run_on(request, REQUEST_CALLER, run);
-    } else if (atomic_load(&request->node->withdrawn)) {
-        refuse_stalled(request, linearizable);
+    } else if (atomic_load(&request->node->withdrawn) || reserve_has_fault(request->node)) {
+        refuse_stalled(request, linearizable, reserve_explain(request->node));
+    } else if (err == QH_ENOSPACE) {
+        request_answer(request, QH_ENOQUORUM, RESERVE_NO_BARRIER);
     } else {
         request_answer(
             request, err,
@@ -74,13 +79,15 @@ static bool is_through(const struct control *control, const struct control_wait 
 void control_wait_check(struct control *control, uint64_t now_ms)
 {
     bool hopeless = atomic_load(&control->node->withdrawn);
+    bool unwritable = reserve_has_fault(control->node);
     bool alone = control_is_alone(control->node);
     struct control_wait **link = &control->waits;
 
     while (*link != NULL) {
         struct control_wait *wait = *link;
         bool through = is_through(control, wait);
-        bool given_up = wait->until_ms != 0 && (alone || now_ms >= wait->until_ms);
+        bool given_up = (wait->until_ms != 0 && (alone || now_ms >= wait->until_ms)) ||
+                        (wait->barrier > 0 && unwritable);
 
         if (through || hopeless || given_up || now_ms >= wait->request->deadline_ms) {
             *link = wait->next;
@@ -175,6 +182,7 @@ static void begin_wait(struct request *request)
 {
     struct control *control = request->node->control;
     struct control_wait *wait = request->state;
+    bool needs_barrier;
 
     request->state = NULL;
     request->state_free = NULL;
@@ -190,10 +198,14 @@ static void begin_wait(struct request *request)
                                     CONTROL_WAITING_MAX));
         return;
     }
-    if (wait->linearizable) {
-        wait->barrier = control_wait_begin_barrier(control);
-    } else if (wait->until_ms != 0 && !control_is_sole_voter(control)) {
-        wait->barrier = control_wait_paced_barrier(control);
+    needs_barrier = wait->linearizable || (wait->until_ms != 0 && !control_is_sole_voter(control));
+    if (needs_barrier && (reserve_has_fault(control->node) || !reserve_take_barrier(request))) {
+        finish(wait, QH_ENOSPACE);
+        return;
+    }
+    if (needs_barrier) {
+        wait->barrier = wait->linearizable ? control_wait_begin_barrier(control)
+                                           : control_wait_paced_barrier(control);
     }
     if (is_through(control, wait)) {
         finish(wait, QH_OK);
@@ -220,7 +232,7 @@ void control_wait(struct request *request, uint64_t revision, bool linearizable,
                   void (*run)(struct request *request))
 {
     if (node_is_stalled(request->node)) {
-        refuse_stalled(request, linearizable);
+        refuse_stalled(request, linearizable, reserve_explain_own(request->node));
         return;
     }
     post_wait(&(struct control_wait){

@@ -11,7 +11,8 @@
 /* Call @run on the request's service thread when the view has reached @revision. With
  * @linearizable, also wait until the view has everything that was committed before this call. At
  * the deadline the request is answered with QH_ENOQUORUM if @linearizable is set, else with
- * QH_ESTALE. Thread: any that owns the request. */
+ * QH_ESTALE. QH_ENOQUORUM comes at once if the disks allow no barrier (reserve.h). Thread: any that
+ * owns the request. */
 void control_wait(struct request *request, uint64_t revision, bool linearizable,
                   void (*run)(struct request *request));
 

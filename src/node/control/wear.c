@@ -6,6 +6,7 @@
 
 #include "base/os/scoped_linux.h"
 #include "hsm/object_origin.h"
+#include "node/control/reserve.h"
 #include "node/control/trash.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
@@ -128,7 +129,7 @@ static enum qh_err build_sum(struct job *job, struct change_list *list)
     }
     (void)pthread_mutex_unlock(&lock);
     if (taken->count == 0 || !view_allows(job->node->view, FEATURE_WEAR) ||
-        control_is_alone(job->node) || wear_load(job->node, taken->key, &record) != QH_OK) {
+        reserve_defers_notes(job->node) || wear_load(job->node, taken->key, &record) != QH_OK) {
         return QH_ENOTFOUND;
     }
     record.encryptions += taken->count * WEAR_SAMPLE;

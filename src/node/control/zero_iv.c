@@ -6,6 +6,7 @@
 
 #include "base/os/scoped_linux.h"
 #include "hsm/object_origin.h"
+#include "node/control/reserve.h"
 #include "node/control/wear.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
@@ -146,7 +147,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
         take_waiting(job, batch);
     }
     if (batch->count == 0 || !view_allows(job->node->view, FEATURE_WEAR) ||
-        control_is_alone(job->node)) {
+        reserve_defers_notes(job->node)) {
         return QH_ENOTFOUND;
     }
     for (unsigned i = 0; err == QH_OK && i < batch->count; i++) {

@@ -38,14 +38,24 @@ void quorum_contact_read_boot(char ret_boot[QUORUM_CONTACT_BOOT_ROOM])
 
 /* ---- the file ---- */
 
+static int open_file(const char *dir, int flags)
+{
+    FD_SCOPED int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    return dir_fd < 0 ? -1
+                      : openat(dir_fd, QUORUM_CONTACT_FILE, flags | O_CLOEXEC | O_NOFOLLOW,
+                               S_IRUSR | S_IWUSR);
+}
+
 /* Returns 0 if the file has no valid moment for this boot. */
 static uint64_t read_moment(const struct quorum_contact *contact, uint64_t now_ms)
 {
+    FD_SCOPED int fd = open_file(contact->dir, O_RDONLY);
     char line[LINE_LENGTH + 1];
     char *end;
     uint64_t moment;
 
-    if (pread(contact->fd, line, sizeof line, 0) != (ssize_t)LINE_LENGTH ||
+    if (fd < 0 || pread(fd, line, sizeof line, 0) != (ssize_t)LINE_LENGTH ||
         contact->boot[0] == '\0' || memcmp(line, contact->boot, BOOT_LENGTH) != 0 ||
         line[BOOT_LENGTH] != ' ' || line[LINE_LENGTH - 1] != '\n') {
         return 0;
@@ -55,14 +65,26 @@ static uint64_t read_moment(const struct quorum_contact *contact, uint64_t now_m
     return end == line + LINE_LENGTH - 1 && moment <= now_ms ? moment : 0;
 }
 
+/* The file keeps its older moment, which errs on the safe side. The next write opens it again. */
 static void give_up_file(struct quorum_contact *contact, int errnum)
 {
-    log_warning(
-        "cannot write when this node last heard from the others: %s file=" QUORUM_CONTACT_FILE
-        "; after a restart partitions with a maximum staleness wait for a majority: check "
-        "the disk and who may write to the data directory",
-        strerror(errnum));
+    if (!contact->failing) {
+        log_warning(
+            "cannot write when this node last heard from the others: %s file=" QUORUM_CONTACT_FILE
+            "; after a restart partitions with a maximum staleness may wait for a majority: check "
+            "the disk and who may write to the data directory",
+            strerror(errnum));
+    }
+    contact->failing = true;
     quorum_contact_close(contact);
+}
+
+static void open_to_write(struct quorum_contact *contact)
+{
+    contact->fd = open_file(contact->dir, O_WRONLY | O_CREAT);
+    if (contact->fd < 0 || (contact->failing && ftruncate(contact->fd, LINE_LENGTH) != 0)) {
+        give_up_file(contact, errno);
+    }
 }
 
 static void on_written(uv_fs_t *write)
@@ -72,6 +94,8 @@ static void on_written(uv_fs_t *write)
     contact->writing = false;
     if (write->result != (ssize_t)LINE_LENGTH) {
         give_up_file(contact, write->result < 0 ? (int)-write->result : ENOSPC);
+    } else {
+        contact->failing = false;
     }
     uv_fs_req_cleanup(write);
 }
@@ -82,12 +106,18 @@ static void write_moment(struct quorum_contact *contact)
     const uv_buf_t line = uv_buf_init(contact->line, LINE_LENGTH);
 
     _Static_assert(sizeof contact->line > LINE_LENGTH, "the line fits");
-    if (contact->fd < 0 || contact->boot[0] == '\0' || contact->writing) {
+    if (contact->boot[0] == '\0' || contact->writing) {
+        return;
+    }
+    contact->noted_ms = contact->at_ms;
+    if (contact->fd < 0) {
+        open_to_write(contact);
+    }
+    if (contact->fd < 0) {
         return;
     }
     (void)snprintf(contact->line, sizeof contact->line, "%.*s %0*" PRIu64 "\n", (int)BOOT_LENGTH,
                    contact->boot, (int)MOMENT_DIGITS, contact->at_ms);
-    contact->noted_ms = contact->at_ms;
     contact->write.data = contact;
     if (contact->loop != NULL) {
         contact->writing =
@@ -101,22 +131,13 @@ static void write_moment(struct quorum_contact *contact)
 void quorum_contact_open(struct quorum_contact *contact, const char *dir, const char *boot,
                          unsigned late_ms, uint64_t now_ms)
 {
-    FD_SCOPED int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    *contact = (struct quorum_contact){.fd = -1, .late_ms = late_ms};
+    *contact = (struct quorum_contact){.dir = dir, .fd = -1, .late_ms = late_ms};
     (void)snprintf(contact->boot, sizeof contact->boot, "%s", boot);
-    if (dir_fd >= 0) {
-        contact->fd = openat(dir_fd, QUORUM_CONTACT_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
-                             S_IRUSR | S_IWUSR);
-    }
-    if (contact->fd < 0) {
+    contact->at_ms = read_moment(contact, now_ms);
+    contact->noted_ms = contact->at_ms;
+    open_to_write(contact);
+    if (contact->fd >= 0 && contact->at_ms == 0 && ftruncate(contact->fd, 0) != 0) {
         give_up_file(contact, errno);
-    } else {
-        contact->at_ms = read_moment(contact, now_ms);
-        contact->noted_ms = contact->at_ms;
-        if (contact->at_ms == 0 && ftruncate(contact->fd, 0) != 0) {
-            give_up_file(contact, errno);
-        }
     }
 }
 

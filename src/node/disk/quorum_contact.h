@@ -32,7 +32,9 @@
     UINT64_MAX /* the age: not since the machine started, as far as is known */
 
 struct quorum_contact {
-    int fd; /* -1: there is no file */
+    const char *dir;
+    int fd;       /* -1: the file is not open for writing */
+    bool failing; /* The last attempt to write it has failed, and that is logged. */
     char boot[QUORUM_CONTACT_BOOT_ROOM];
     unsigned late_ms;    /* a margin that is subtracted from every moment */
     uint64_t at_ms;      /* the moment, by clock_boottime_ms(); 0: never */
@@ -52,9 +54,9 @@ struct quorum_contact {
 /* Read the kernel's boot id. It is empty if it cannot be read; then every file is ignored. */
 void quorum_contact_read_boot(char ret_boot[QUORUM_CONTACT_BOOT_ROOM]);
 
-/* Begin with the moment in DIR/heard, if it is of this boot. If the file cannot be opened, the node
- * works without it and logs that. After a restart it then behaves as if it had never heard from the
- * others. */
+/* Begin with the moment in DIR/heard, if it is of this boot. If the file cannot be written, the
+ * node logs that, and tries again with each new moment. A restart meanwhile finds an older moment
+ * or none. Owns: the caller keeps @dir valid. */
 void quorum_contact_open(struct quorum_contact *contact, const char *dir, const char *boot,
                          unsigned late_ms, uint64_t now_ms);
 void quorum_contact_close(struct quorum_contact *contact);

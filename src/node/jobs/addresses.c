@@ -12,6 +12,15 @@
 #define NODES_FILE "nodes"
 #define NODES_FILE_SIZE_MAX 65536u /* bytes */
 
+/* Each start saves the addresses, also on a disk that takes no writes. */
+static bool has_content(const char *dir, struct bytes content)
+{
+    SCOPED(buffer_free) struct buffer file = {0};
+
+    return folder_read(dir, NODES_FILE, NODES_FILE_SIZE_MAX, &file) == QH_OK &&
+           bytes_compare(buffer_bytes(file), content) == 0;
+}
+
 QH_RESULT addresses_save(const char *dir, const struct directory_node *nodes, unsigned count)
 {
     Qhrec__NodeList list = QHREC__NODE_LIST__INIT;
@@ -35,7 +44,10 @@ QH_RESULT addresses_save(const char *dir, const struct directory_node *nodes, un
     }
     list.nodes = pointers;
     err = wire_pack(&list.base, &frame);
-    return err == QH_OK ? folder_replace(dir, NODES_FILE, wire_frame_body(frame)) : err;
+    if (err != QH_OK || has_content(dir, wire_frame_body(frame))) {
+        return err;
+    }
+    return folder_replace(dir, NODES_FILE, wire_frame_body(frame));
 }
 
 QH_RESULT addresses_read(const char *dir, struct directory_node ret_nodes[NODES_MAX],

@@ -4,6 +4,7 @@
 #include "node/jobs/jobs.h"
 
 #include "hsm/directory_credential.h"
+#include "node/control/reserve.h"
 #include "wire/frame.h"
 
 static bool has_unwritten(struct directory_credential_match match, void *data)
@@ -23,7 +24,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     struct record_key key;
     enum qh_err err;
 
-    if (user == NULL || control_is_alone(job->node)) {
+    if (user == NULL || reserve_defers_notes(job->node)) {
         return QH_ENOTFOUND;
     }
     key = record_key_user(user->id);

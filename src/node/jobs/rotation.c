@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "hsm/named.h"
 #include "node/control/freeze.h"
+#include "node/control/reserve.h"
 #include "node/control/wear.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -116,6 +117,9 @@ static void run(struct job *job)
     uint64_t revision = 0;
     bool ended;
 
+    if (reserve_level(job->node) >= DISK_SPACE_SHORT) {
+        return; /* A new version grows the store. The status names an overdue rotation. */
+    }
     view_enter();
     directory = view_directory(job->node->view);
     while (walk->index < directory->partition_count) {

@@ -119,7 +119,10 @@ static const char *membership_word(struct control *control, uint64_t now_ms)
     if (self == NULL || !(self->voter || self->standby)) {
         return "nonmember";
     }
-    return control->caught_up ? fitness_word(control, &status, now_ms) : "starting";
+    /* A node that cannot write catches up with nobody, and all nodes may have the same fault. */
+    return control->caught_up || reserve_has_fault(control->node)
+               ? fitness_word(control, &status, now_ms)
+               : "starting";
 }
 
 static const char *probe_word(struct control *control, uint64_t now_ms)

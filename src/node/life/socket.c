@@ -278,12 +278,37 @@ static bool is_answered(const char *path)
     return socket_connect_local(path, false, &fd) == QH_OK;
 }
 
-static QH_RESULT listen_at(struct control_socket *control_socket, uv_loop_t *loop)
+/* Returns 0 or an error of libuv. */
+static int listen_at(struct control_socket *control_socket, const char *path)
 {
-    const char *path = control_socket->control->node->config->control;
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int rv;
 
+    if (unlink(path) != 0 && errno == EROFS) {
+        return UV_EROFS;
+    }
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    rv = listener_open(&control_socket->listener, (const struct sockaddr *)&address, sizeof address,
+                       SOCKET_BACKLOG);
+    return rv == 0 && chmod(path, 0600) != 0 ? -errno : rv;
+}
+
+/* A member serves its clients without the socket. */
+static bool can_wait(const struct control *control, int rv)
+{
+    return control->replica != NULL && (rv == UV_ENOSPC || rv == UV_EROFS || rv == -EDQUOT);
+}
+
+QH_RESULT control_socket_open(struct control *control)
+{
+    const struct node_config *config = control->node->config;
+    const char *path = config->control;
+    int rv;
+
+    if (mkdir(config->data, 0700) != 0 && errno != EEXIST) {
+        log_error("cannot make the data directory: %s dir=%s", strerror(errno), config->data);
+        return err_from_errno(errno);
+    }
     if (is_other_file(path)) {
         log_error("the control socket's path is taken by something that is not a socket: path=%s",
                   path);
@@ -293,39 +318,39 @@ static QH_RESULT listen_at(struct control_socket *control_socket, uv_loop_t *loo
         log_error("another daemon listens on the control socket: path=%s", path);
         return QH_EEXIST;
     }
-    (void)unlink(path);
-    (void)snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
-    listener_init(&control_socket->listener, loop);
-    control_socket->listener.accepted = on_accepted;
-    control_socket->listener.failed = on_accept_failed;
-    control_socket->listener.data = control_socket;
-    rv = listener_open(&control_socket->listener, (const struct sockaddr *)&address, sizeof address,
-                       SOCKET_BACKLOG);
-    if (rv == 0) {
-        rv = chmod(path, 0600) == 0 ? 0 : -errno;
+    control->socket = calloc(1, sizeof *control->socket);
+    if (control->socket == NULL) {
+        return QH_ENOMEM;
     }
-    if (rv != 0) {
+    control->socket->control = control;
+    listener_init(&control->socket->listener, control->loop);
+    control->socket->listener.accepted = on_accepted;
+    control->socket->listener.failed = on_accept_failed;
+    control->socket->listener.data = control->socket;
+    rv = listen_at(control->socket, path);
+    if (can_wait(control, rv)) {
+        log_error("the node runs without its control socket until that can be made: %s path=%s; "
+                  "to unlock or ask the node before, set control: to a path in /run and restart it",
+                  strerror(-rv), path);
+    } else if (rv != 0) {
         log_error("cannot listen on the control socket: %s path=%s", uv_strerror(rv), path);
         return QH_ESYSTEM;
     }
     return QH_OK;
 }
 
-QH_RESULT control_socket_open(struct control *control)
+static void open_later(struct job *job)
 {
-    const struct node_config *config = control->node->config;
+    struct control_socket *control_socket = job->control->socket;
+    const char *path = job->node->config->control;
 
-    if (mkdir(config->data, 0700) != 0 && errno != EEXIST) {
-        log_error("cannot make the data directory: %s dir=%s", strerror(errno), config->data);
-        return err_from_errno(errno);
+    if (control_socket != NULL && control_socket->listener.fd < 0 && !is_other_file(path) &&
+        !is_answered(path) && listen_at(control_socket, path) == 0) {
+        log_info("the control socket is open: path=%s", path);
     }
-    control->socket = calloc(1, sizeof *control->socket);
-    if (control->socket == NULL) {
-        return QH_ENOMEM;
-    }
-    control->socket->control = control;
-    return listen_at(control->socket, control->loop);
 }
+
+const struct job_type control_socket_job = {.every_ms = 1000, .run = open_later};
 
 void control_socket_close(struct control *control)
 {

@@ -52,6 +52,7 @@
 /* The jobs, in the order in which they run within a tick. */
 static const struct job_type *const jobs[] = {
     &watchdog_job, /* first, because any of the others may block on the disk */
+    &reserve_job,        &reserve_refill_job,  &reserve_compact_job,
     &quorum_contact_job, &audit_recovery_job,  &membership_job,
     &formats_job,        &clocks_job,          &events_job,
     &watch_job,          &change_job,          &backup_job,
@@ -66,6 +67,7 @@ static const struct job_type *const jobs[] = {
     &wear_sweep_job,     &zero_iv_job,         &credentials_job,
     &concerns_job,       &founding_job,        &successors_job,
     &overload_job,       &login_clear_job,     &former_keys_job,
+    &control_socket_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */
@@ -108,14 +110,15 @@ static void on_applied(void *data, struct bytes transaction, const struct store_
     }
 }
 
-/* @err is the result of loading the view. */
+/* @err is the result of loading the view. A node without its new view would answer from records
+ * that it has told its peers are replaced. */
 static void follow_load(struct control *control, enum qh_err err)
 {
     if (err != QH_OK) {
         log_error("cannot open the records: %s; the limit of locked memory may be too low "
                   "(ulimit -l)",
                   err_message(err));
-        _exit(err == QH_ENOMEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
+        _exit(err == QH_ENOMEM || err == QH_ESYSTEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
     }
     follow_records(control);
 }

@@ -6,6 +6,7 @@
 #include "base/number.h"
 #include "crypto/core/signer.h"
 #include "node/control/control.h"
+#include "node/control/reserve.h"
 #include "node/login/challenge.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
@@ -181,7 +182,8 @@ static void verify(struct request *request)
     current = login_failures(request, &failures, &detail) == QH_OK;
     if (current && login->right) {
         accept_right(request, &failures);
-    } else if (current && !login->by_key && control_is_alone(request->node)) {
+    } else if (current && !login->by_key &&
+               (control_is_alone(request->node) || reserve_has_fault(request->node))) {
         /* This tells the client nothing new, because the right PIN would have logged it in. After
          * QH_ENOQUORUM the try stays pending, which limits the guesses (login_pending.h). */
         request_answer(request, QH_ENOQUORUM,

@@ -12,6 +12,7 @@
 #include "base/number.h"
 #include "base/os/scoped_linux.h"
 #include "node/change/change.h"
+#include "node/control/reserve.h"
 #include "node/login/challenge.h"
 #include "node/login/login_private.h"
 #include "node/login/pincache.h"
@@ -102,6 +103,13 @@ static QH_RESULT take_try(struct request *request, uint32_t tries, const char **
                                          clock_monotonic_ms());
     if (login->pending) {
         return QH_OK;
+    }
+    if (reserve_level(request->node) == DISK_SPACE_RESERVE ||
+        reserve_has_own_fault(request->node)) {
+        *ret_detail = detail_mark(DETAIL_REASON_CLIENT,
+                                  "wrong PINs of this client wait to be counted: free some space "
+                                  "on the disks of the voters, or mend them, then try again");
+        return atomic_load(&request->node->has_leader) ? QH_EBUSY : QH_ENOQUORUM;
     }
     if (!atomic_load(&request->node->has_leader)) {
         *ret_detail = detail_mark(

@@ -9,6 +9,7 @@
 #include "base/distance.h"
 #include "base/log.h"
 #include "node/audit/event.h"
+#include "node/control/reserve.h"
 #include "node/usage/usage.h"
 
 #define PAUSE_MS 60000u   /* minimum time between two anchors */
@@ -77,7 +78,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     char text[USAGE_ANCHOR_TEXT_ROOM];
     struct usage_head head;
 
-    if (!is_behind(job, &head)) {
+    if (reserve_level(job->node) == DISK_SPACE_RESERVE || !is_behind(job, &head)) {
         return QH_ENOTFOUND;
     }
     job->next_ms = job->now_ms + PAUSE_MS;

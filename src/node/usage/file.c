@@ -193,6 +193,10 @@ static QH_RESULT open_folder(struct usage_file *file, struct usage_list *ret_lis
     } else if (errno != EEXIST) {
         err = err_from_errno(errno);
     }
+    /* Each use tries again, and must not wait for the whole newest file to be read in vain. */
+    if (err == QH_OK && access(file->place.folder, W_OK) != 0 && errno == EROFS) {
+        err = err_from_errno(errno);
+    }
     if (err == QH_OK) {
         err = folder_open(file->place.folder, NULL, &file->dir_fd);
     }

@@ -162,7 +162,7 @@ static void tell_failure(struct usage_writer *writer, enum qh_err err)
         log_error("uses of keys cannot be recorded in %s: %s; partitions that require the log "
                   "refuse them until this is fixed",
                   writer->folder,
-                  err == QH_ENOSPACE ? "no space left on the disk, except the reserve for a start"
+                  err == QH_ENOSPACE ? "no space left on the disk, except the reserve for changes"
                                      : err_message(err));
     }
 }

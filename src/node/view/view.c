@@ -6,11 +6,14 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/thread.h"
 #include "hsm/directory_credential.h"
 #include "hsm/object_split.h"
 #include "hsm/record.h"
@@ -19,6 +22,9 @@
 #include "node/view/view_rcu.h"
 #include "raft-glue/base/aside.h"
 #include "store/txn.h"
+
+#define SHORTAGE_PAUSE_US 10000u
+#define SHORTAGE_PAUSES_MAX 200u
 
 /* view_load() replaces this state as a whole. view_applied() replaces its directory and changes its
  * index in place. */
@@ -265,10 +271,32 @@ static void release_directory(struct rcu_head *head)
     view_rcu_end_release();
 }
 
-/* A node that cannot apply a committed change aborts, because it must not answer from old data. */
+static bool is_shortage(enum qh_err err)
+{
+    return err == QH_ENOMEM || err == QH_ESYSTEM;
+}
+
+/* Requests hold memory and secrets only briefly, and a flood of them reaches all nodes. Returns
+ * true after a pause if the step that has failed with @err should be repeated. */
+static bool waits_for_memory(enum qh_err err, unsigned *pauses)
+{
+    if (!is_shortage(err) || (*pauses)++ == SHORTAGE_PAUSES_MAX) {
+        return false;
+    }
+    thread_sleep_us(SHORTAGE_PAUSE_US);
+    return true;
+}
+
+/* A node that cannot apply a committed change ends. It tells its peers that it has the change, so
+ * it must not answer from old data. */
 static void require(enum qh_err err)
 {
-    QH_ASSERT(err != QH_ENOMEM);
+    if (is_shortage(err)) {
+        log_error("node stopped: it has no memory for a committed change: %s; give it more memory, "
+                  "or raise its limit of locked memory (ulimit -l)",
+                  err_message(err));
+        _exit(EX_TEMPFAIL);
+    }
     QH_ASSERT(err == QH_OK);
 }
 
@@ -307,11 +335,16 @@ void view_tick(struct view *view)
 static void replace_directory(struct view *view, struct view_state *state,
                               const struct store *store)
 {
-    struct old_directory *old = calloc(1, sizeof *old);
+    struct old_directory *old = NULL;
     struct directory *directory = NULL;
+    unsigned pauses = 0;
+    enum qh_err err;
 
-    require(old != NULL ? QH_OK : QH_ENOMEM);
-    require(directory_build(state->keyring, store, &directory));
+    do {
+        old = old != NULL ? old : calloc(1, sizeof *old);
+        err = old != NULL ? directory_build(state->keyring, store, &directory) : QH_ENOMEM;
+    } while (waits_for_memory(err, &pauses));
+    require(err);
     old->directory = (struct directory *)(uintptr_t)directory_of(state);
     keep_seen(directory, old->directory);
     if (directory->damaged > old->directory->damaged) {
@@ -343,7 +376,13 @@ static void apply_record(struct view *view, struct view_state *state, const stru
         return;
     }
     if (store_get(store, key, &record)) {
-        require(open_record(view, state, &record, &entry));
+        unsigned pauses = 0;
+        enum qh_err err;
+
+        do {
+            err = open_record(view, state, &record, &entry);
+        } while (waits_for_memory(err, &pauses));
+        require(err);
         /* The plaintext is shorter than the sealed value. */
         sodium_memzero(secret_bytes(view->room), record.value.size);
     }

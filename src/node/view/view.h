@@ -36,7 +36,7 @@ void view_free(struct view *view); /* there must be no reader left */
  * QH_ESYSTEM.
  *
  * view_applied() updates the view after each applied transaction. It logs and counts records that
- * do not open, and aborts without memory. */
+ * do not open, and ends the process if it gets no memory within two seconds. */
 QH_RESULT view_load(struct view *view, const struct keyring *keyring, const struct store *store);
 void view_applied(struct view *view, const struct store *store, struct bytes transaction,
                   uint64_t revision);

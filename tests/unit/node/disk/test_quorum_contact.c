@@ -201,7 +201,7 @@ START_TEST(a_file_that_says_nothing_sensible_is_as_none)
 }
 END_TEST
 
-START_TEST(without_a_file_a_node_goes_on)
+START_TEST(without_a_file_a_node_goes_on_and_tries_again)
 {
     char path[300];
 
@@ -212,6 +212,11 @@ START_TEST(without_a_file_a_node_goes_on)
     begin(BOOT);
     ck_assert_int_eq(contact.fd, -1);
     follow(1, 10000);
+    ck_assert_uint_ne(contact.at_ms, 0);
+
+    ck_assert_int_eq(rmdir(path), 0); /* The disk works again. */
+    follow(1, 2 * QUORUM_CONTACT_NOTE_MS);
+    restart(BOOT);
     ck_assert_uint_ne(contact.at_ms, 0);
 }
 END_TEST
@@ -258,7 +263,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_restart_keeps_the_moment_but_for_a_second);
     tcase_add_test(tcase, another_boot_has_heard_nothing);
     tcase_add_test(tcase, a_file_that_says_nothing_sensible_is_as_none);
-    tcase_add_test(tcase, without_a_file_a_node_goes_on);
+    tcase_add_test(tcase, without_a_file_a_node_goes_on_and_tries_again);
     tcase_add_test(tcase, the_kernel_has_a_boot_id);
     tcase_add_test(tcase, the_age_counts_from_the_moment);
     suite_add_tcase(suite, tcase);

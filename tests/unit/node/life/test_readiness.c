@@ -15,8 +15,8 @@ static struct replica_status status;
 static struct replica_lag lag;
 static bool progress;
 static struct node_config config;
-static struct node node = {.config = &config};
 static struct control control;
+static struct node node = {.config = &config, .control = &control};
 
 TEST_WRAPS(replica_status);
 void __wrap_replica_status(const struct replica *replica, struct replica_status *ret_status)
@@ -133,6 +133,19 @@ START_TEST(the_strict_probe_needs_progress_and_outlasts_an_election_but_no_stall
 }
 END_TEST
 
+START_TEST(a_node_that_starts_on_a_full_disk_fails_only_the_strict_probe)
+{
+    status.reapplied = true;
+    status.peer_count = 1;
+    status.peers[0].id = status.id = 1;
+    status.peers[0].voter = true;
+    ck_assert_str_eq(probed(), "starting");
+    atomic_store(&control.reserve.own_fault, DISK_FAULT_FULL);
+    ck_assert_str_eq(probed(), "ready");
+    ck_assert_str_eq(probed_strictly(1), "noprogress");
+}
+END_TEST
+
 START_TEST(a_node_that_applied_again_what_it_had_applied_is_ready_at_once)
 {
     status.reapplied = true;
@@ -216,6 +229,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, probes_wait_for_a_role_and_for_the_first_commit_of_a_leader);
     tcase_add_test(tcase, the_strict_probe_needs_progress_and_outlasts_an_election_but_no_stall);
+    tcase_add_test(tcase, a_node_that_starts_on_a_full_disk_fails_only_the_strict_probe);
     tcase_add_test(tcase, a_node_that_applied_again_what_it_had_applied_is_ready_at_once);
     tcase_add_test(tcase, a_node_that_does_not_know_what_it_had_applied_first_reads_its_whole_log);
     tcase_add_test(tcase, without_a_leader_such_a_node_serves_its_snapshot_until_there_is_one);

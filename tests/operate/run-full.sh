@@ -1,0 +1,203 @@
+#!/bin/bash
+# The ext4 disks of all nodes fill while an application signs: by objects, by a foreign file, and by files that take all
+# inodes. Then they are read-only. No signature fails, the nodes start in each state, and the owner gets out of it.
+# Needs root, for loop devices. The cluster is a pair, or with FULL_LAYOUT=quad a quad. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
+# shellcheck source=tests/operate/lib.sh
+. "$(dirname "$0")/lib.sh"
+need mkfs.ext4 fallocate curl
+
+nodes=(alpha beta)
+production_without audit authority names approvals
+if [ "${FULL_LAYOUT:-pair}" = quad ]; then
+    nodes+=(gamma delta)
+    production_without shares
+fi
+
+# ---- disks
+
+disks_end() {
+    local name
+
+    for name in "${nodes[@]}"; do
+        process_stop "$name" KILL
+        ! mountpoint -q "$work/$name" || umount -l "$work/$name"
+        rm -f "$work/$name.img"
+    done
+}
+at_end disks_end
+for name in "${nodes[@]}"; do
+    mkdir "$work/$name"
+    run truncate -s 400M "$work/$name.img"
+    run mkfs.ext4 -q -b 4096 -m 0 -N 256 -E lazy_journal_init=1 "$work/$name.img"
+    mount -o loop "$work/$name.img" "$work/$name" 2>/dev/null || skip "no loop device can be mounted here (needs root)"
+    run chmod 700 "$work/$name"
+done
+
+each() { # COMMAND... with each node as its last argument
+    local name
+
+    for name in "${nodes[@]}"; do
+        "$@" "$name" || return 1
+    done
+}
+free_kib() { df -k --output=avail "$work/$1" | tail -n 1 | tr -d ' '; } # NODE
+leave() {                                                               # MIB NODE
+    local more=$(($(free_kib "$2") - ($1 << 10)))
+
+    [ "$more" -le 0 ] || fallocate -l "${more}K" "$(mktemp "$work/$2/filler.XXXXXX")"
+}
+take_bytes() { # NODE
+    leave 1 "$1"
+    sync -f "$work/$1"
+    dd if=/dev/zero of="$work/$1/filler.last" bs=4k oflag=append,sync conv=notrunc status=none
+    [ "$(free_kib "$1")" -eq 0 ]
+}
+take_inodes() { # NODE
+    touch "$work/$1/filler.$RANDOM".{1..256}
+    [ "$(df --output=iavail "$work/$1" | tail -n 1)" -eq 0 ]
+}
+give_back() { rm -f "$work/$1"/filler.*; }       # NODE
+remount() { mount -o "remount,$1" "$work/$2"; } # ro|rw NODE
+
+# ---- nodes and programs
+
+socket() { printf '%s/%s.sock' "$work" "$1"; } # NODE
+probe() { curl -fsS "http://$net.${node_number[$2]}:7603/$1"; } # PATH NODE
+# The disk is as bad as before, whatever the node has released at its end.
+restart() { # STEP... NODE
+    node_stop "${*: -1}" && "$@" && node_restart_apart "${*: -1}"
+}
+objects() { "$bin/tests/integration/qh-keys" --partition bulk --pin-file "$pins/co" "$@"; }
+as_po() { approved "$quadhsm" "$@" --pin-file "$pins/po"; }
+sign() { "$bin/tests/integration/qh-client" --config "$work/admin/app.yaml" --partition "${1:-apps}" --pin-file "$pins/cu" --label key --once; }
+acknowledged=(key)
+key_make() { key generate --type ec:P-256 --label "$1" && acknowledged+=("$1"); } # LABEL
+all_is_well() {
+    local label
+
+    prints ' healthy: ' "$quadhsm" cluster status || return 1
+    for label in "${acknowledged[@]}"; do
+        key show "$label" || return 1
+    done
+}
+# The command would look for the label first, and this program does not.
+change() { hastily objects --threads 1 --count 1; }
+refused_for() { fails_with 1 "$1" change; } # PATTERN
+
+for name in "${nodes[@]}"; do
+    region=east
+    [[ $name == alpha || $name == beta ]] || region=west
+    node_number[$name]=$((${#node_number[@]} + 1))
+    node_config "$name" "$region" hsm "control: $(socket "$name")" "probe:" "  listen: $net.${node_number[$name]}:7603"
+done
+run cluster_make "${nodes[@]}"
+run app_prepare
+run partition_make bulk
+run officer backup keep 7d
+run key generate --type ec:P-256 --label old
+run client_make shop apps
+app_start
+
+# ---- a program stores objects
+
+stored=0
+store_more() {
+    stored=$((stored + 100))
+    objects --data 30000 --first $((stored - 100)) --count "$stored" >"$work/stored" 2>&1
+    grep -m 1 'almost full' "$work/stored"
+}
+run each leave 56
+check "objects are refused in the end" soon store_more
+check_refused "the refusal names nodes, figures and the way out" 1 \
+    'refuses changes that grow the store: .* needs [0-9]+ MiB .* (alpha|beta|gamma|delta) has [0-9]+ MiB.*quadhsm key purge' \
+    key generate --type ec:P-256 --label refused
+check_refused "a client is refused too" 1 'grow the store' client_make other apps
+check "each node starts again" each restart true
+check "the application signs" soon app_signs_more
+check "a key is destroyed" key destroy old --yes
+check "it is undeleted" as_po key undelete old --partition apps
+check "all objects are destroyed" objects --destroy
+check "the trash keeps their bytes" refused_for 'grow the store'
+check "it is emptied" as_po key purge --all --partition bulk --yes
+check "then keys are made" soon key_make after-objects
+run each give_back
+check "without the foreign file the cluster is healthy" soon all_is_well
+app_tell "objects have filled the disks"
+
+# ---- only the reserve is left
+
+run production_approvals
+run each leave 4
+run soon refused_for 'alpha has [0-4] MiB, beta has [0-4] MiB'
+before=$(node_revision alpha)
+check "a program searches for missing keys" objects --missing 2000
+check "which writes next to nothing" test $(($(node_revision alpha) - before)) -lt 300
+check "a wrong PIN is counted" fails_with 4 'more wrong' "$quadhsm" key list --partition apps --pin-file "$pins/cu"
+check "a key is disabled" key disable old
+check "destroyed" key destroy old --yes
+check "and purged, with an approval" as_po key purge old --partition apps --yes
+check "a client is revoked" officer client revoke shop --yes
+app_tell "only the reserve is left"
+
+# ---- nothing can be written
+
+run each take_bytes
+check "without a free byte each node starts again" each restart take_bytes
+check "a change is refused for the full disk" soon refused_for 'its disk is full: free some space'
+check "a new program signs" sign
+check "the nodes stay in their load balancer" each probe readyz
+check "and are not killed" each probe livez
+run each give_back
+check "without the foreign file keys are made" soon key_make after-bytes
+check "and the cluster is healthy" soon all_is_well
+app_tell "a foreign file has filled the disks"
+
+run each take_inodes
+check "without a free inode each node starts again" each restart take_inodes
+check "a change is refused for that" soon refused_for 'no free inodes'
+run each give_back
+check "with inodes keys are made" soon key_make after-inodes
+app_tell "no inode was free"
+
+check "on a read-only file system each node starts again" each restart remount ro
+check "a change is refused for that" soon refused_for 'read-only'
+check "the application signs" soon app_signs_more
+# The control socket is in the data directory unless the configuration says otherwise.
+run node_stop alpha
+sed '/^control:/d' "$work/alpha.yaml" >"$work/inside.yaml"
+process_start alpha "$bin/quadhsmd" --config "$work/inside.yaml"
+check "a node starts without its control socket" process_soon alpha probe readyz alpha
+run each remount rw
+check "and makes it later" soon "$quadhsm" node status --control "$work/alpha/control.sock"
+run restart true alpha
+check "once it is writable keys are made" soon key_make after-read-only
+check "and the cluster is healthy" soon all_is_well
+app_tell "the disks were read-only"
+app_finish
+
+# ---- all nodes start at once, and the rules still bind them
+
+limited() { # PARTITION RULE...
+    partition_make "$1" && partition=$1 key generate --type ec:P-256 --label key && officer partition rules "$@"
+}
+run limited patient --max-staleness 1h
+run limited hasty --max-staleness 10s
+run limited recorded --audit all --audit-required on
+run nodes_catch_up "${nodes[@]}"
+run node_kill "${nodes[@]}"
+run each remount ro
+run each node_start
+! production_has shares || check "shares unlock the cluster" node_unlock alpha
+check "all nodes are ready" each node_await_ready
+check "and sign" sign
+check "also within a partition's staleness" sign patient
+check "but not beyond it" soon fails_with 1 'max-staleness' sign hasty
+check_refused "nor without a record that is required" 1 'cannot be recorded' sign recorded
+run each remount rw
+check "all partitions sign again" soon sign hasty
+check "also with a record" soon sign recorded
+check "the cluster is healthy" soon all_is_well
+finish
