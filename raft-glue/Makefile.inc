@@ -7,6 +7,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_differ.c \
 	raft-glue/replica_digest.c \
 	raft-glue/replica_disk.c \
+	raft-glue/replica_doubt.c \
 	raft-glue/replica_fault.c \
 	raft-glue/replica_hello.c raft-glue/replica_hello.h \
 	raft-glue/replica_log.c \
@@ -49,6 +50,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/entry/store_digest.c raft-glue/entry/store_digest.h \
 	raft-glue/guard/commit.c \
 	raft-glue/guard/committed.c \
+	raft-glue/guard/doubt.c raft-glue/guard/doubt.h raft-glue/guard/doubt_types.h \
 	raft-glue/guard/flow.c raft-glue/guard/flow_types.h \
 	raft-glue/guard/guard.c raft-glue/guard/guard.h \
 	raft-glue/guard/guard_private.h \
@@ -61,6 +63,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/guard/snapshot_send.c \
 	raft-glue/guard/snapshot_share.c \
 	raft-glue/guard/standby.c \
+	raft-glue/guard/suspect.c \
 	raft-glue/guard/window.c raft-glue/guard/window.h \
 	raft-glue/guard/withdraw.c \
 	raft-glue/io/aio.c \
@@ -88,6 +91,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/net/conn_private.h \
 	raft-glue/net/conn_send.c \
 	raft-glue/net/dial.c \
+	raft-glue/net/doubt_frame.c raft-glue/net/doubt_frame.h \
 	raft-glue/net/flight.c raft-glue/net/flight.h \
 	raft-glue/net/frame.c raft-glue/net/frame.h \
 	raft-glue/net/hello.c raft-glue/net/hello.h \
@@ -99,5 +103,6 @@ libqh_glue_a_SOURCES = \
 	raft-glue/net/sendq.c raft-glue/net/sendq.h \
 	raft-glue/net/tls.c raft-glue/net/tls.h \
 	raft-glue/net/transport.c raft-glue/net/transport.h \
+	raft-glue/net/transport_explain.c \
 	raft-glue/net/transport_private.h \
 	raft-glue/net/transport_types.h

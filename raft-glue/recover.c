@@ -225,6 +225,7 @@ QH_RESULT replica_recover(const char *dir, const struct replica_member *members,
     identity.generation =
         identity.generation < generation_min ? generation_min : identity.generation + 1;
     identity.member = true;
+    identity.doubt = DISK_DOUBT_NONE;
     err = identity_store(dir, &identity);
     if (err == QH_OK) {
         err = folder_remove(dir, IDENTITY_COPY_FILE);

@@ -292,6 +292,7 @@ static QH_RESULT open_raft(struct replica *replica)
     replica->link.verify_snapshot = store_snapshot_verify;
     replica_fault_init(replica);
     guard_init(&replica->guard, &replica->spool.io, &replica->raft, GUARD_RULES_ALL, callbacks);
+    replica_doubt_init(replica);
     err = fsm_init(&replica->fsm, &replica->raft, &replica->guard, true,
                    replica_log_fsm_callbacks(replica));
     if (err != QH_OK) {

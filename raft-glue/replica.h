@@ -187,8 +187,9 @@ const struct replica_peer_status *replica_status_peer(const struct replica_statu
 /* How far this node is behind its leader (log/lag.h). */
 struct replica_lag {
     bool behind;
-    bool joining; /* It is behind, and is neither a voter nor a standby yet. */
-    bool outlier; /* Its records differ from those of the others. */
+    bool joining;  /* It is behind, and is neither a voter nor a standby yet. */
+    bool outlier;  /* Its records differ from those of the others. */
+    bool doubtful; /* Its disk was rolled back, and it has not caught up yet (guard/doubt.h). */
     unsigned percent;
     uint32_t left_s;        /* 0: no estimate */
     uint64_t idle_ms;       /* While it is behind, nothing has arrived for this long. */
@@ -197,6 +198,17 @@ struct replica_lag {
 struct replica_lag replica_lag(const struct replica *replica);
 /* Catching up has stalled if nothing arrives for this long. */
 #define REPLICA_STALL_MS 60000u
+
+/* A member that was doubtful while this node led. */
+struct replica_return {
+    uint64_t id;
+    uint64_t start_count; /* It differs for each doubt. */
+    enum disk_doubt doubt;
+    char name[NODE_NAME_LENGTH_MAX + 1];
+};
+/* Returns false if replica_return_recorded() was called for all of them. */
+bool replica_next_return(const struct replica *replica, struct replica_return *ret_return);
+void replica_return_recorded(struct replica *replica, const struct replica_return *recorded);
 
 /* Figures about the disk, for operators. */
 struct replica_disk {

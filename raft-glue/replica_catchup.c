@@ -110,6 +110,7 @@ struct replica_lag replica_lag(const struct replica *replica)
         .behind = lag->behind,
         .joining = lag->behind && !lag->last.joined,
         .outlier = replica->guard.outlier,
+        .doubtful = guard_is_doubtful(&replica->guard, replica->raft.id),
         .percent = lag->percent,
         .left_s = lag->left_s,
         .idle_ms = lag->behind ? lag->last.now_ms - lag->moved_ms : 0,

@@ -126,6 +126,25 @@ static enum qh_err check_rival(struct replica *replica, const struct transport_h
                                 uv_now(replica->loop))];
 }
 
+/* A peer that can be told of its rollback may connect, but the guard counts nothing from it.
+ * Without a stored refusal the hello may be late, or the previous start still has connections. */
+static enum qh_err hold_rolled_back(struct replica *replica, const struct transport_hello *hello,
+                                    bool is_new_start)
+{
+    if (!identity_hold_peer(&replica->identity, hello->id, hello->nonce)) {
+        if (is_new_start) {
+            return QH_ECANCELED;
+        }
+        /* The term of a running process has gone back, as after a snapshot with its memory. */
+        identity_refuse_peer(&replica->identity, hello->id);
+        replica_fault_store_identity(replica);
+    }
+    if (is_new_start || !guard_suspects(&replica->guard, hello->id)) {
+        replica_doubt_suspect(replica, hello->id, DISK_DOUBT_STARTS);
+    }
+    return QH_OK;
+}
+
 static enum qh_err check_rollback(struct replica *replica, const struct transport_hello *hello)
 {
     struct identity_peer peer = {.id = hello->id,
@@ -134,12 +153,19 @@ static enum qh_err check_rollback(struct replica *replica, const struct transpor
                                  .term = hello->term,
                                  .began_ms = hello->began_ms,
                                  .seen_ms = uv_now(replica->loop)};
+    bool is_new_start = hello->nonce != identity_peer_nonce(&replica->identity, hello->id);
     bool changed = false;
     enum qh_err err =
         identity_admit_peer(&replica->identity, &peer, is_connected(replica, hello->id), &changed);
 
     if (changed) {
         replica_fault_store_identity(replica);
+    }
+    if (err == QH_EROLLEDBACK && hello->reads_doubts && hello->id != replica->identity.id) {
+        return hold_rolled_back(replica, hello, is_new_start);
+    }
+    if (err == QH_OK && guard_suspects(&replica->guard, hello->id)) {
+        replica_doubt_suspect(replica, hello->id, DISK_DOUBT_NONE); /* The original is back. */
     }
     return err;
 }

@@ -74,8 +74,10 @@ bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
 {
     struct peer_view view = replica_members_view(replica, id);
 
-    return view.heard && (view.says == NULL || (!view.says->locked && !view.says->history_damaged &&
-                                                view.says->condition.disk_wait_ms == 0));
+    return view.heard &&
+           (view.says == NULL || (!view.says->locked && !view.says->history_damaged &&
+                                  view.says->condition.disk.doubt == DISK_DOUBT_NONE &&
+                                  view.says->condition.disk_wait_ms == 0));
 }
 
 /* A peer that is far behind refuses its clients, or lacks their keys. */
@@ -154,7 +156,8 @@ static void start_step(struct replica *replica)
         finish_change(replica, err);
         return;
     }
-    if (err != QH_OK || !may_promote(replica)) {
+    if (err != QH_OK || !may_promote(replica) ||
+        !guard_doubt_allows_change(&replica->guard, replica->change.id, removing)) {
         return; /* a voter is behind or another change is running; the next tick tries again */
     }
     request = raft_calloc(1, sizeof *request);

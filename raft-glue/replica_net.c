@@ -51,7 +51,8 @@ bool replica_net_cannot_lead(void *data, const struct raft_server *server)
     const struct peer_report *report;
 
     /* Only the membership says whether a data node votes. Its kind may be older or newer. */
-    if (!node_kind_has_master_key(replica_net_kind(replica, server))) {
+    if (!node_kind_has_master_key(replica_net_kind(replica, server)) ||
+        guard_is_doubtful(&replica->guard, server->id)) {
         return true;
     }
     if (server->id == replica->raft.id) {
@@ -300,6 +301,12 @@ static enum qh_err receive_frame(void *data, enum transport_channel channel, uin
 {
     struct replica *replica = data;
 
+    if (channel == TRANSPORT_RAFT && doubt_frame_is(body)) {
+        return replica_doubt_receive(replica, peer, body);
+    }
+    if (guard_suspects(&replica->guard, peer)) {
+        return QH_OK;
+    }
     if (channel == TRANSPORT_RAFT && part_is(body)) {
         return guard_receive_part(&replica->guard, peer, body);
     }
@@ -323,6 +330,9 @@ static void on_outbound(void *data, enum transport_channel channel, uint64_t pee
 {
     struct replica *replica = data;
 
+    if (up && channel == TRANSPORT_RAFT) {
+        replica_doubt_greet(replica, peer);
+    }
     if (up && channel == TRANSPORT_RPC && replica->propose != NULL) {
         replica_relay_connected(replica, peer);
         propose_peer_up(replica->propose, peer, uv_now(replica->loop));

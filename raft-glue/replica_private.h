@@ -16,6 +16,7 @@
 #include "raft-glue/disk/probe.h"
 #include "raft-glue/disk/scrub.h"
 #include "raft-glue/entry/store_digest.h"
+#include "raft-glue/guard/doubt.h"
 #include "raft-glue/guard/guard.h"
 #include "raft-glue/io/io.h"
 #include "raft-glue/io/log_spool.h"
@@ -155,6 +156,16 @@ struct replica_difference {
     uint64_t most_ms; /* Most data voters are marked, which counts from this time; 0: no. */
 };
 
+/* replica_doubt.c: the doubtful members that this node has met as leader. */
+struct replica_returns {
+    struct noted_return {
+        struct replica_return what;
+        uint64_t ms;
+        bool recorded;
+    } all[NODES_MAX]; /* a ring */
+    unsigned next;
+};
+
 /* replica_space.c */
 struct replica_space {
     struct space_limits limits;
@@ -219,6 +230,7 @@ struct replica {
     bool contradiction_told;
     struct store_digest store_digest;
     struct replica_difference difference;
+    struct replica_returns returns;
     bool newer_generation;  /* a refused peer has claimed a newer generation */
     raft_term refused_term; /* as last logged */
     raft_id told_leader;    /* as last logged, in @told_term */
@@ -320,6 +332,13 @@ void replica_refusals_ended(void *data, const struct transport_end *end);
 bool replica_refusals_saw_end(const struct replica *replica, uint64_t peer);
 bool replica_refusals_on_trial(const struct replica *replica);
 uint32_t replica_refusals_faults(const struct replica *replica, uint64_t peer);
+
+/* replica_doubt.c */
+void replica_doubt_init(struct replica *replica);
+void replica_doubt_greet(struct replica *replica, uint64_t peer);
+enum qh_err replica_doubt_receive(struct replica *replica, uint64_t peer, struct bytes body);
+/* Like guard_suspect(), and close the connections of the peer's other starts. */
+void replica_doubt_suspect(struct replica *replica, uint64_t peer, enum disk_doubt cause);
 
 /* replica_pins.c */
 void replica_pins_load(struct replica *replica);

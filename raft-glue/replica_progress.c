@@ -29,6 +29,10 @@ static bool has_own_fault(const struct replica *replica, uint64_t id)
 {
     const struct report *says = replica_members_view(replica, id).says;
 
+    if (guard_is_doubtful(&replica->guard, id) ||
+        (says != NULL && says->condition.disk.doubt != DISK_DOUBT_NONE)) {
+        return true;
+    }
     if (id == replica->raft.id) {
         return replica->condition.disk_wait_ms != 0 || replica->guard.contradicted_by != 0;
     }

@@ -130,6 +130,10 @@ uint32_t replica_refusals_faults(const struct replica *replica, uint64_t peer)
           transport_connected(replica->transport, TRANSPORT_RPC, peer))) {
         faults |= note->causes;
     }
+    if (guard_suspected_ms(&replica->guard, peer) >= LASTING_MS &&
+        transport_peer_present(replica->transport, peer)) {
+        faults |= PEER_FAULT_BIT(PEER_FAULT_ROLLED_BACK);
+    }
     return faults;
 }
 

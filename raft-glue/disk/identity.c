@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/number.h"
 #include "base/os/fd.h"
 #include "base/os/folder.h"
 #include "base/text.h"
@@ -19,6 +20,7 @@
 #define MAGIC_SIZE 8u
 #define IDENTITY_VERSION 1u
 #define IDENTITY_VERSION_FORMAT 2u /* the number after it is a format version */
+#define IDENTITY_VERSION_DOUBT 3u  /* the same, and the node is doubtful */
 #define CHECKSUM_SIZE 32u
 #define PEERS_MAX (sizeof(((struct identity *)NULL)->peers) / sizeof(struct identity_peer))
 #define FIXED_SIZE 64u /* bytes before the name */
@@ -51,8 +53,17 @@ static uint64_t draw_number(void)
     return number;
 }
 
+static uint32_t choose_version(const struct identity *identity)
+{
+    if (identity->doubt != DISK_DOUBT_NONE) {
+        return IDENTITY_VERSION_DOUBT;
+    }
+    return identity->format > 1 ? IDENTITY_VERSION_FORMAT : IDENTITY_VERSION;
+}
+
 static size_t encode(const struct identity *identity, uint8_t *base, size_t room)
 {
+    uint32_t version = choose_version(identity);
     size_t length = strlen(identity->name);
     uint8_t sum[CHECKSUM_SIZE];
     struct bytes_writer writer;
@@ -60,15 +71,16 @@ static size_t encode(const struct identity *identity, uint8_t *base, size_t room
     QH_ASSERT(identity->peer_count <= PEERS_MAX);
     bytes_writer_init(&writer, base, room);
     bytes_write_span(&writer, magic, MAGIC_SIZE);
-    bytes_write_u32(&writer, identity->format > 1 ? IDENTITY_VERSION_FORMAT : IDENTITY_VERSION);
-    bytes_write_u32(&writer, identity->format > 1 ? identity->format : 0);
+    bytes_write_u32(&writer, version);
+    bytes_write_u32(&writer,
+                    version == IDENTITY_VERSION ? 0 : (uint32_t)number_max(identity->format, 1));
     bytes_write_span(&writer, identity->cluster, sizeof(identity->cluster));
     bytes_write_u64(&writer, identity->id);
     bytes_write_u64(&writer, identity->generation);
     bytes_write_u64(&writer, identity->start_count);
     bytes_write_u8(&writer, identity->member);
     bytes_write_u8(&writer, (uint8_t)length);
-    bytes_write_u16(&writer, 0);
+    bytes_write_u16(&writer, (uint16_t)identity->doubt);
     bytes_write_u32(&writer, identity->peer_count);
     bytes_write_span(&writer, identity->name, length);
     for (unsigned i = 0; i < identity->peer_count; i++) {
@@ -111,6 +123,9 @@ static bool read_format(struct bytes_reader *reader, uint32_t version, struct id
     uint32_t format = bytes_read_u32(reader);
 
     identity->format = version == IDENTITY_VERSION ? 1 : format;
+    if (version == IDENTITY_VERSION_DOUBT) {
+        return format > 0;
+    }
     return version == IDENTITY_VERSION ? format == 0 : format > 1;
 }
 
@@ -120,7 +135,7 @@ static bool read_body(struct bytes_reader *reader, struct identity *identity)
     struct bytes span;
     uint8_t member;
     uint8_t length;
-    uint16_t zero;
+    uint16_t doubt;
 
     span = bytes_read_span(reader, sizeof(identity->cluster));
     if (span.base == NULL) {
@@ -132,14 +147,15 @@ static bool read_body(struct bytes_reader *reader, struct identity *identity)
     identity->start_count = bytes_read_u64(reader);
     member = bytes_read_u8(reader);
     length = bytes_read_u8(reader);
-    zero = bytes_read_u16(reader);
+    doubt = bytes_read_u16(reader);
     identity->peer_count = bytes_read_u32(reader);
     span = bytes_read_span(reader, length);
-    if (reader->failed || zero != 0 || member > 1 || length > NODE_NAME_LENGTH_MAX ||
-        identity->id == 0 || identity->generation == 0) {
+    if (reader->failed || member > 1 || length > NODE_NAME_LENGTH_MAX || identity->id == 0 ||
+        identity->generation == 0) {
         return false;
     }
     identity->member = member == 1;
+    identity->doubt = disk_state_of(0, 0, 0, 0, doubt).doubt;
     memcpy(identity->name, span.base, span.size);
     return strlen(identity->name) == length && identity_name_valid(identity->name) &&
            read_peers(reader, identity);
@@ -161,11 +177,12 @@ static QH_RESULT decode(const uint8_t *base, size_t size, struct identity *ret_i
     }
     bytes_reader_init(&reader, base + MAGIC_SIZE, size - MAGIC_SIZE - CHECKSUM_SIZE);
     version = bytes_read_u32(&reader);
-    if (version != IDENTITY_VERSION && version != IDENTITY_VERSION_FORMAT) {
+    if (version < IDENTITY_VERSION || version > IDENTITY_VERSION_DOUBT) {
         return QH_EVERSION;
     }
     memset(&identity, 0, sizeof(identity));
-    if (!read_format(&reader, version, &identity) || !read_body(&reader, &identity)) {
+    if (!read_format(&reader, version, &identity) || !read_body(&reader, &identity) ||
+        choose_version(&identity) != version) {
         return QH_ECORRUPT;
     }
     *ret_identity = identity;
@@ -271,6 +288,16 @@ void identity_start(struct identity *identity)
     identity->nonce = draw_number();
 }
 
+bool identity_mark(struct identity *identity, enum disk_doubt doubt, uint64_t known_count)
+{
+    if (identity->doubt != DISK_DOUBT_NONE && identity->start_count > known_count) {
+        return false;
+    }
+    identity->doubt = doubt;
+    identity->start_count = number_max(identity->start_count, known_count) + IDENTITY_DOUBT_STARTS;
+    return true;
+}
+
 /* Peers */
 
 unsigned identity_members_max(const struct identity *identity)
@@ -291,8 +318,12 @@ static unsigned find_peer(const struct identity *identity, uint64_t id)
 uint64_t identity_peer_nonce(const struct identity *identity, uint64_t id)
 {
     unsigned index = find_peer(identity, id);
+    const struct identity_peer *known = &identity->peers[index];
 
-    return index < identity->peer_count ? identity->peers[index].nonce : 0;
+    if (index == identity->peer_count) {
+        return 0;
+    }
+    return known->held_nonce != 0 ? known->held_nonce : known->nonce;
 }
 
 /* Returns true if the last admitted start still runs, so the refused directory was a copy. */
@@ -368,14 +399,14 @@ static bool proves_rollback(const struct identity *identity, const struct identi
 }
 
 /* Returns true if this refused hello is from the known start, and may have been sent before the
- * hello with the higher term. */
+ * hello with the higher term, or before a doubt has raised the count. */
 static bool was_overtaken(const struct identity *identity, const struct identity_peer *peer)
 {
     unsigned index = find_peer(identity, peer->id);
     const struct identity_peer *known = &identity->peers[index];
 
-    return index < identity->peer_count && peer->start_count == known->start_count &&
-           peer->nonce == known->nonce &&
+    return index < identity->peer_count && peer->start_count <= known->start_count &&
+           known->start_count != IDENTITY_REFUSED && peer->nonce == known->nonce &&
            (peer->began_ms <= known->seen_ms || peer->began_ms <= known->term_seen_ms);
 }
 
@@ -391,9 +422,52 @@ QH_RESULT identity_admit_peer(struct identity *identity, const struct identity_p
         unsigned index = find_peer(identity, peer->id);
         struct identity_peer refused = identity->peers[index];
 
+        refused.refused_count = refused.start_count;
         refused.start_count = IDENTITY_REFUSED;
         renew_peer(identity, index, &refused);
         *changed = true;
     }
     return verdict;
+}
+
+void identity_refuse_peer(struct identity *identity, uint64_t id)
+{
+    unsigned index = find_peer(identity, id);
+    struct identity_peer *known = &identity->peers[index];
+
+    if (index < identity->peer_count && known->start_count != IDENTITY_REFUSED) {
+        *known = (struct identity_peer){.id = id,
+                                        .start_count = IDENTITY_REFUSED,
+                                        .refused_count = known->start_count,
+                                        .held_nonce = known->nonce};
+    }
+}
+
+bool identity_hold_peer(struct identity *identity, uint64_t id, uint64_t nonce)
+{
+    unsigned index = find_peer(identity, id);
+
+    if (index == identity->peer_count || identity->peers[index].start_count != IDENTITY_REFUSED) {
+        return false;
+    }
+    identity->peers[index].held_nonce = nonce;
+    return true;
+}
+
+void identity_readmit_peer(struct identity *identity, uint64_t id, uint64_t start_count,
+                           uint64_t now_ms)
+{
+    const struct identity_peer peer = {.id = id,
+                                       .start_count = start_count,
+                                       .nonce = identity_peer_nonce(identity, id),
+                                       .seen_ms = now_ms};
+
+    renew_peer(identity, find_peer(identity, id), &peer);
+}
+
+uint64_t identity_refused_count(const struct identity *identity, uint64_t id)
+{
+    unsigned index = find_peer(identity, id);
+
+    return index < identity->peer_count ? identity->peers[index].refused_count : 0;
 }

@@ -11,7 +11,7 @@
  * failed send counts as a lost message, which the follower reveals by rejecting a heartbeat.
  * Why that is safe: a prefix of an AppendEntries is a valid one, because the follower commits only
  * entries that it has compared (R1). The state and the next index of a follower only decide what is
- * sent. The match index, which decides what is committed, is never written. */
+ * sent. The match index, which decides what is committed, is never raised. */
 #include "raft-glue/guard/guard_private.h"
 #include "raft-glue/guard/members.h"
 

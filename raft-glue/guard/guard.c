@@ -214,6 +214,7 @@ static void tell(struct guard *guard)
 
 void guard_enter(struct guard *guard)
 {
+    guard_show_lone_vote(guard);
     guard->depth++;
 }
 
@@ -308,7 +309,7 @@ static bool election_is_due(const struct raft *raft)
  * skipped. */
 static bool tick_is_postponed(const struct guard *guard)
 {
-    return guard->restart_wanted || guard->withdrawn ||
+    return guard->restart_wanted || guard->withdrawn || guard->doubts.own != DISK_DOUBT_NONE ||
            (guard->contradicted_by != 0 && guard->raft->state != RAFT_LEADER) ||
            (guard_has(guard, GUARD_R3_NO_VOTE_UNPERSISTED) && guard->writes_inflight > 0 &&
             guard->raft->state == RAFT_FOLLOWER);
@@ -375,6 +376,7 @@ static void tick(struct guard *guard)
     }
     forget_silent_leader(guard);
     ask_before_next_round(guard);
+    guard_discount_doubtful(guard);
     if (guard_has(guard, GUARD_R17_LONE_VOTER_NEW_TERM) && election_is_due(raft) &&
         guard_is_lone_voter(raft)) {
         status = guard_begin_term(guard);
@@ -454,6 +456,7 @@ void guard_tick(struct raft_io *inner)
     guard_tick_heartbeats(guard);
     tick(guard);
     guard_leave(guard);
+    guard_tick_doubts(guard);
 }
 
 void guard_init(struct guard *guard, struct raft_io *inner, struct raft *raft, unsigned rules,
@@ -563,7 +566,7 @@ bool guard_campaign(struct guard *guard)
 
     if (guard->depth > 0 || guard->closing || guard->tick_cb == NULL || !may_ask(guard) ||
         guard->writes_inflight > 0 || guard->restart_wanted || guard->contradicted_by != 0 ||
-        guard->withdrawn || !is_voter(raft)) {
+        guard->withdrawn || guard->doubts.own != DISK_DOUBT_NONE || !is_voter(raft)) {
         return false;
     }
     guard_enter(guard);

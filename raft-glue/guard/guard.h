@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/secret.h"
 #include "base/histogram.h"
+#include "raft-glue/guard/doubt_types.h"
 #include "raft-glue/guard/flow_types.h"
 
 /* Each rule has a bit, so that the simulator can show what happens without it. Production always
@@ -41,8 +42,9 @@ enum guard_rule {
     GUARD_R25_STANDBY_HELD_BACK = 1 << 19,
     GUARD_R26_SILENT_STANDBY_PARKED = 1 << 20,
     GUARD_R27_SNAPSHOT_TERMS_RISE = 1 << 21,
+    GUARD_R28_DOUBTFUL_NODES = 1 << 22, /* needs R1, R2 and R5 */
 };
-#define GUARD_RULES_ALL 0x3fffffu
+#define GUARD_RULES_ALL 0x7fffffu
 
 struct guard;
 
@@ -191,6 +193,7 @@ struct guard {
     raft_time heard_ms;        /* of the last answer of guard_hear_leader() */
     raft_index trusted_commit; /* the highest commit index that a trusted leader has sent */
     struct guard_request requests[NODES_MAX]; /* see guard_needs_link() */
+    struct doubts doubts;                     /* R28 */
     /* Standstills; see notice_standstill() in guard.c. */
     bool notices_standstill;
     unsigned standstill_ms; /* see guard_allow_standstills() */

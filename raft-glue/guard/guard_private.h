@@ -8,6 +8,7 @@
  *   committed.c keeps what is committed
  *   mac.c   checks who wrote the log
  *   withdraw.c takes a node with a stalled disk out of Raft
+ *   suspect.c, doubt.c  notice and heal a node whose disk was rolled back
  *   flow.c    limits the entries that are on their way to a follower
  *   standby.c rules for servers that get the log but have no vote
  *   snapshot_send.c, snapshot_recv.c  move a snapshot in parts
@@ -144,6 +145,38 @@ int guard_send_parked(struct guard *guard, struct flow *flow, const struct raft_
 void guard_tick_standbys(struct guard *guard);
 /* Call this for each received message, for guard_needs_link(). */
 void guard_note_request(struct guard *guard, const struct raft_message *message);
+
+/* R28, suspect.c. */
+static inline bool guard_uses_doubts(const struct guard *guard)
+{
+    return guard->doubts.ops.send != NULL && guard_has(guard, GUARD_R28_DOUBTFUL_NODES);
+}
+/* Returns NULL if nothing is known of @server. */
+const struct doubt_peer *guard_find_peer(const struct guard *guard, raft_id server);
+uint64_t guard_draw_token(struct guard *guard);
+uint64_t guard_hash_membership(const struct raft *raft);
+struct doubt_frame guard_make_frame(const struct guard *guard, enum doubt_kind kind,
+                                    uint64_t token);
+void guard_send_frame(const struct guard *guard, raft_id server, struct doubt_frame frame);
+/* Returns false if the sender is suspected. Otherwise it notes what @message says of its disk. */
+bool guard_sender_counts(struct guard *guard, const struct raft_message *message);
+/* Call this before libraft's tick, which counts the voters that have answered. */
+void guard_discount_doubtful(struct guard *guard);
+/* Call this at each tick, outside of guard_enter(). */
+void guard_tick_doubts(struct guard *guard);
+
+/* R28, doubt.c. guard_doubt_allows_message() may change a request for a vote. */
+bool guard_doubt_allows_message(const struct guard *guard, struct raft_message *message);
+bool guard_cap_doubtful_ack(const struct guard *guard, struct raft_message *message);
+/* The first hides this node's vote from raft_start(), and the second restores it. */
+void guard_hide_lone_vote(struct guard *guard);
+void guard_show_lone_vote(struct guard *guard);
+void guard_hear_suspicion(struct guard *guard, struct doubt_peer *peer,
+                          const struct doubt_frame *frame);
+void guard_hear_answer(struct guard *guard, struct doubt_peer *peer,
+                       const struct doubt_frame *frame);
+void guard_send_questions(const struct guard *guard);
+void guard_tick_own_doubt(struct guard *guard);
 
 /* The callbacks of the inner raft_io. */
 void guard_tick(struct raft_io *inner);

@@ -22,6 +22,16 @@ bool members_is_standby(const struct raft *raft, raft_id id)
     return server != NULL && server->role == RAFT_STANDBY;
 }
 
+unsigned members_count_voters(const struct raft *raft)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        count += raft->configuration.servers[i].role == RAFT_VOTER;
+    }
+    return count;
+}
+
 bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match)
 {
     const struct raft_server *member = members_find(raft, server);

@@ -14,6 +14,7 @@ struct raft_server *members_find(const struct raft *raft, raft_id id);
 /* Returns true if the current configuration has @id as a standby. A standby gets the log, but has
  * no vote. A server that is still being added is a spare, and not a standby. */
 bool members_is_standby(const struct raft *raft, raft_id id);
+unsigned members_count_voters(const struct raft *raft);
 
 /* Check whether this leader may now start a change of the server @target. @removing is true for a
  * removal and for a demotion.

@@ -340,7 +340,8 @@ static bool is_pre_vote(const struct raft_message *message)
 
 static bool message_passes(struct guard *guard, struct raft_message *message)
 {
-    if (!guard_may_receive(guard) || guard_is_refused(guard, message)) {
+    if (!guard_may_receive(guard) || guard_is_refused(guard, message) ||
+        !guard_doubt_allows_message(guard, message)) {
         return false;
     }
     if (is_pre_vote(message) && guard->pre_vote_filter != NULL &&
@@ -369,6 +370,10 @@ void guard_recv(struct raft_io *inner, struct raft_message *message)
     raft_index last_stored = raft->last_stored;
     raft_index index = last_stored;
 
+    if (!guard_sender_counts(guard, message)) {
+        message_discard(message);
+        return;
+    }
     if (message->type == RAFT_IO_APPEND_ENTRIES) {
         guard->leader_messages++;
         guard->leader_commit = message->append_entries.leader_commit;

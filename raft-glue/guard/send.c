@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "raft-glue/guard/doubt.h"
 #include "raft-glue/guard/guard_private.h"
 
 static struct guard *guard_of(struct raft_io *io)
@@ -120,6 +121,7 @@ static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, ra
 
     guard->tick_cb = tick;
     guard->recv_cb = recv;
+    guard_hide_lone_vote(guard);
     if (guard_has(guard, GUARD_R17_LONE_VOTER_NEW_TERM) && guard_is_lone_voter(guard->raft)) {
         int status = guard_begin_term(guard);
 
@@ -339,7 +341,8 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
     struct raft_message changed;
     int status;
 
-    if (guard->replaying || is_garbage(guard, message)) {
+    if (guard->replaying || is_garbage(guard, message) ||
+        guard_suspects(guard, message->server_id)) {
         return send_failed(guard, request, message, cb, RAFT_NOCONNECTION);
     }
     /* R3, last part; see message_timeout_now() in recv.c. */
@@ -357,6 +360,9 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
     }
     changed = *message;
     if (cap_ack(guard, &changed) || correct_prevote(guard, &changed)) {
+        message = &changed;
+    }
+    if (guard_cap_doubtful_ack(guard, &changed)) {
         message = &changed;
     }
     guard->depth++;

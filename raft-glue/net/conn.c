@@ -127,6 +127,7 @@ static QH_RESULT say_hello(struct conn *conn, enum qh_err code)
     struct bytes head = {.base = body};
 
     conn->env->handler->hello(conn, &hello);
+    hello.reads_doubts = tls_session_reads_doubts(conn->ssl);
     head.size = hello_encode(&hello, code, body);
     return conn_send_now(conn, head);
 }
@@ -362,6 +363,7 @@ static void take_greeting(struct conn *conn, struct bytes body)
         conn->hello.format = tls_session_format(conn->ssl);
         conn->hello.reads_reports = tls_session_reads_reports(conn->ssl);
         conn->hello.reads_parts = tls_session_reads_parts(conn->ssl);
+        conn->hello.reads_doubts |= tls_session_reads_doubts(conn->ssl);
         conn->hello.dialled = conn->dialled;
         conn->hello.began_ms = conn->began_ms;
     }

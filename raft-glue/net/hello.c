@@ -18,7 +18,7 @@ size_t hello_encode(const struct transport_hello *hello, enum qh_err code,
     bytes_writer_init(&writer, ret_body, HELLO_SIZE_MAX);
     bytes_write_u32(&writer, HELLO_MAGIC);
     bytes_write_u16(&writer, HELLO_VERSION);
-    bytes_write_u16(&writer, 0);
+    bytes_write_u16(&writer, hello->reads_doubts ? HELLO_READS_DOUBTS : 0);
     bytes_write_u32(&writer, (uint32_t)code);
     bytes_write_span(&writer, hello->cluster, sizeof hello->cluster);
     bytes_write_u64(&writer, hello->generation);
@@ -33,14 +33,15 @@ size_t hello_encode(const struct transport_hello *hello, enum qh_err code,
 }
 
 /* Read the part that is the same in all versions. */
-static QH_RESULT read_start(struct bytes_reader *reader, uint32_t *ret_code)
+static QH_RESULT read_start(struct bytes_reader *reader, struct transport_hello *hello,
+                            uint32_t *ret_code)
 {
     uint32_t magic = bytes_read_u32(reader);
     uint16_t version = bytes_read_u16(reader);
-    uint16_t zero = bytes_read_u16(reader);
+    uint16_t flags = bytes_read_u16(reader);
     uint32_t code = bytes_read_u32(reader);
 
-    if (reader->failed || magic != HELLO_MAGIC || zero != 0) {
+    if (reader->failed || magic != HELLO_MAGIC || flags > HELLO_READS_DOUBTS) {
         return QH_EMALFORMED;
     }
     if (version != HELLO_VERSION) {
@@ -49,6 +50,7 @@ static QH_RESULT read_start(struct bytes_reader *reader, uint32_t *ret_code)
     if (code > UINT16_MAX) { /* larger than any error number */
         return QH_EMALFORMED;
     }
+    hello->reads_doubts = flags == HELLO_READS_DOUBTS;
     *ret_code = code;
     return QH_OK;
 }
@@ -62,7 +64,7 @@ QH_RESULT hello_decode(struct bytes body, struct transport_hello *ret_hello, enu
     enum qh_err err;
 
     bytes_reader_init(&reader, body.base, body.size);
-    err = read_start(&reader, &code);
+    err = read_start(&reader, &hello, &code);
     if (err != QH_OK) {
         return err;
     }

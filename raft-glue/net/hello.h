@@ -6,8 +6,11 @@
  *
  * All three have the same form. The body of a frame (transport.h) is little-endian:
  *
- *   u32 magic   u16 version   u16 zero   u32 code: 0, or why the peer is refused (enum qh_err)
+ *   u32 magic   u16 version   u16 flags   u32 code: 0, or why the peer is refused (enum qh_err)
  *   cluster[16] u64 generation, id, start count, nonce, term   u8 length, name
+ *
+ * The only flag is HELLO_READS_DOUBTS. Older builds reject any flag, so only an acceptor sets it,
+ * and only for a dialler that has announced the same ability.
  *
  * Without the third frame, the acceptor would take a refused connection for one that was up and
  * then broke. */
@@ -23,6 +26,7 @@
 
 #define HELLO_MAGIC 0x50485148u /* "HQHP" */
 #define HELLO_VERSION 1u
+#define HELLO_READS_DOUBTS 1u
 #define HELLO_SIZE_MIN (12u + 16u + 5u * 8u + 1u + 1u) /* with a name of one character */
 #define HELLO_SIZE_MAX (HELLO_SIZE_MIN - 1u + NODE_NAME_LENGTH_MAX)
 

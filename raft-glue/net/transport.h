@@ -106,6 +106,8 @@ QH_RESULT transport_peer_set(struct transport *transport, uint64_t peer, const c
 /* Stop dialling @peer, and close the connections that it made. callbacks.check decides whether it
  * may connect again. */
 void transport_peer_remove(struct transport *transport, uint64_t peer);
+/* Only close the connections that @peer made, including those that are not up yet. */
+void transport_close_inbound(struct transport *transport, uint64_t peer);
 /* Close the connections for which @stays returns false. It gets the data of the callbacks. */
 void transport_close_unless(struct transport *transport,
                             bool (*stays)(void *data, const struct transport_hello *hello));
@@ -178,6 +180,10 @@ const char *transport_peer_group(const struct transport *transport, uint64_t pee
 bool transport_peer_reads_reports(const struct transport *transport, uint64_t peer);
 /* Returns true if the peer is connected and understands snapshots in parts (part.h). */
 bool transport_peer_reads_parts(const struct transport *transport, uint64_t peer);
+/* Returns true if this node's Raft connection to @peer is up, and @peer reads doubt_frame.h. */
+bool transport_peer_reads_doubts(const struct transport *transport, uint64_t peer);
+/* The loop time at which the Raft connection from @peer began; 0 if there is none. */
+uint64_t transport_began_ms(const struct transport *transport, uint64_t peer);
 /* The bytes that have arrived of an incomplete frame from @peer on the Raft channel. */
 uint64_t transport_arriving_size(const struct transport *transport, uint64_t peer);
 

@@ -27,6 +27,7 @@ struct transport_hello {
     uint64_t nonce;       /* random, new for each start */
     uint64_t term;        /* persisted Raft term */
     char name[NODE_NAME_LENGTH_MAX + 1];
+    bool reads_doubts; /* the frames of doubt_frame.h; a dialler says so in the TLS handshake */
     /* Not encoded: */
     unsigned format;               /* from the TLS handshake: see tls_session_format() */
     uint8_t pin[FINGERPRINT_SIZE]; /* of the key with which the peer made the handshake */

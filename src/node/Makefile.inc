@@ -116,6 +116,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/overload.c \
 	src/node/jobs/prefer.c \
 	src/node/jobs/repair.c \
+	src/node/jobs/returns.c \
 	src/node/jobs/rotation.c \
 	src/node/jobs/soundness.c src/node/jobs/soundness.h \
 	src/node/jobs/successors.c \

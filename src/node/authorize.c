@@ -41,6 +41,10 @@ static struct verdict check_node(const struct node *node)
         if (atomic_load_explicit(&node->serves_behind, memory_order_relaxed)) {
             break;
         }
+        if (atomic_load(&node->doubtful)) {
+            return refused(QH_EBUSY, "the node's disk was rolled back, and it has not caught up: "
+                                     "ask another one, or see `quadhsm cluster status`");
+        }
         return refused(QH_EBUSY,
                        "the node is still reading its log, or its records differ from "
                        "the leader's: ask another one, or see `quadhsm node status` there");
@@ -290,12 +294,28 @@ static bool is_admin_at_drained_node(const struct request *request)
     return self != NULL && self->drained && client != NULL && client->admin;
 }
 
+/* A doubtful node must learn where its leader is. If all nodes are doubtful, nobody else can tell
+ * an administrator what has happened. */
+static bool serves_in_doubt(const struct request *request)
+{
+    const struct directory_client *client =
+        directory_client(view_directory(request->node->view), request->fingerprint);
+
+    return atomic_load(&request->node->doubtful) &&
+           (request->message->op_case == QUADHSM__REQUEST__OP_ANNOUNCE ||
+            (request->message->op_case == QUADHSM__REQUEST__OP_CLUSTER_STATUS && client != NULL &&
+             client->admin));
+}
+
 /* Does the node serve the request although check_node() has said @err? */
 static bool serves_anyway(const struct request *request, const struct operation *operation,
                           enum qh_err err)
 {
     if (err == QH_ESTALE) { /* A left-out node tells its old peers. */
         return request->message->op_case == QUADHSM__REQUEST__OP_ANNOUNCE;
+    }
+    if (err == QH_EBUSY && serves_in_doubt(request)) {
+        return true;
     }
     switch (operation->drained) {
     case OPERATION_DRAINED_NOBODY:

@@ -42,6 +42,7 @@ INTEGRATION = \
 	tests/integration/run-purposes.sh \
 	tests/integration/run-reasons.sh \
 	tests/integration/run-reserve.sh \
+	tests/integration/run-returns.sh \
 	tests/integration/run-room.sh \
 	tests/integration/run-scenario-library.sh \
 	tests/integration/run-single.sh \

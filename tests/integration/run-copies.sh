@@ -1,6 +1,6 @@
 #!/bin/bash
-# Copies of running nodes are started at other addresses. Each copy stops, and its original stays a member. A disk that was
-# really rolled back is refused, and the status says why. Ends with "N passed, N failed".
+# Copies of running nodes are started at other addresses. Each copy stops, and its original stays a member.
+# run-returns.sh has copies that take the place of their original. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/lib/cluster.sh
@@ -58,7 +58,6 @@ check "the cluster stays healthy" soon status_says 'healthy: 3 of 3'
 
 # ---- the peers start while both run
 run copy beta
-cp -a "$work/beta2" "$work/beta.old"
 node_kill alpha omega rho
 sed -i "s|^  listen: .*:\(760.\)|&\n  advertise: $net.${node_number[beta]}:\1|" "$work/beta2.yaml"
 run node_start beta2
@@ -67,17 +66,4 @@ for node in alpha omega rho; do
 done
 check "peers that start beside a copy stop it" stops beta2
 check "and admit the original" soon status_says 'healthy: 3 of 3'
-
-# ---- a real rollback
-run node_stop beta
-run node_restart beta
-run soon status_says 'healthy: 3 of 3'
-run node_stop beta
-rm -r "$work/beta" "$work/beta.counters"
-mv "$work/beta.old" "$work/beta"
-run node_start beta
-check "the status names a rollback" soon status_says "beta is refused by .*rolled back.*node replace beta"
-run node_stop omega
-check "and a recovery if there is no majority" soon status_says "beta is refused by .*rolled back.*cluster recover"
-check "it does not blame the network" not grep -E "network|firewall" "$work/status"
 finish

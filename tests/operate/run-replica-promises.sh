@@ -84,7 +84,8 @@ check "a replica refuses an older copy of its directory" soon grep -q 'older tha
 node_kill sigma
 rm "$work/sigma.counters"
 process_start sigma "$bin/quadhsmd" --config "$work/sigma.yaml"
-check "if its whole machine went back, the voters refuse it" soon grep -q 'rolled back.* peer=sigma' "$work/alpha.log"
+check "if its whole machine went back, the voters notice" soon grep -q 'rolled back.* peer=sigma' "$work/alpha.log"
+check "and catch it up" soon grep -q 'caught up after its rollback' "$work/sigma.log"
 disk_lose sigma
 run officer node remove sigma --yes
 check "it joins again with an empty disk" node_join sigma

@@ -11,6 +11,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/olddisk.h"
 #include "tests/sim/process.h"
+#include "tests/sim/restored.h"
 #include "tests/sim/roles.h"
 #include "tests/sim/world.h"
 
@@ -227,7 +228,8 @@ static int start_change(struct node *node, raft_id target, struct raft_change *r
         return RAFT_CANTCHANGE;
     }
     if (!guard_may_append(&node->process->guard) ||
-        members_may_change(raft, target, down) != QH_OK) {
+        members_may_change(raft, target, down) != QH_OK ||
+        !guard_doubt_allows_change(&node->process->guard, target, down)) {
         return RAFT_BUSY;
     }
     if (role < 0) {
@@ -400,6 +402,17 @@ static void compact_due(struct node *node, void *data)
     }
 }
 
+static void strike_disks(void)
+{
+    if (due(world.scenario->old_disk)) {
+        turn_back_disk();
+    }
+    /* The other scenarios draw no number for this, so that their seeds keep their histories. */
+    if (world.scenario->restores > 0 && due(world.scenario->restores)) {
+        restored_strike();
+    }
+}
+
 static void step(struct node *nobody, void *data)
 {
     const struct scenario *scenario = world.scenario;
@@ -452,9 +465,7 @@ static void step(struct node *nobody, void *data)
     if (scenario->lies && due(1)) {
         propose_lies();
     }
-    if (due(scenario->old_disk)) {
-        turn_back_disk();
-    }
+    strike_disks();
     if (due(scenario->blackout)) {
         black_out();
     }

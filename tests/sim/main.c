@@ -256,6 +256,7 @@ static void add_result(struct world_result *sum, const struct world_result *resu
     sum->freezes += result->freezes;
     sum->partitions += result->partitions;
     sum->withdrawals += result->withdrawals;
+    sum->healings += result->healings;
     sum->lies += result->lies;
 }
 
@@ -394,7 +395,7 @@ static void print_summary(void)
     (void)printf("answers: %llu duplicate, %llu refused (%llu fenced), %llu unknown, %llu never "
                  "sent; %llu messages, %llu fail-stops, %llu changes, %llu transfers, %llu "
                  "campaigns, %llu hand-overs, %llu freezes, %llu suspicions, %llu lies, "
-                 "%llu withdrawals\n",
+                 "%llu withdrawals, %llu ended doubts\n",
                  (unsigned long long)total.sum.duplicates, (unsigned long long)total.sum.refused,
                  (unsigned long long)total.sum.fenced, (unsigned long long)total.sum.unknown,
                  (unsigned long long)total.sum.never_sent, (unsigned long long)total.sum.messages,
@@ -402,7 +403,7 @@ static void print_summary(void)
                  (unsigned long long)total.sum.transfers, (unsigned long long)total.sum.campaigns,
                  (unsigned long long)total.sum.handovers, (unsigned long long)total.sum.freezes,
                  (unsigned long long)total.sum.suspicions, (unsigned long long)total.sum.lies,
-                 (unsigned long long)total.sum.withdrawals);
+                 (unsigned long long)total.sum.withdrawals, (unsigned long long)total.sum.healings);
     (void)printf("sim: rules %x: %llu seeds, %llu ok, %llu violations, %llu crashes, %llu stuck\n",
                  options.rules, (unsigned long long)total.seeds, (unsigned long long)total.ok,
                  (unsigned long long)total.violations, (unsigned long long)total.crashes,

@@ -81,7 +81,8 @@ static void check_leader(struct node *node)
     const struct raft *raft = &process->raft;
     struct node_reign *reign = &process->reign;
     /* A disk that went back has forgotten its vote and entries, and a liar counts as it likes. */
-    bool judged = world.scenario->old_disk == 0 && node->id != world.scenario->witness;
+    bool judged = world.scenario->old_disk == 0 && world.scenario->restores == 0 &&
+                  node->id != world.scenario->witness;
 
     if (reign->term != raft->current_term) {
         *reign =

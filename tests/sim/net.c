@@ -11,9 +11,10 @@
 #include "tests/sim/liar.h"
 #include "tests/sim/node.h"
 #include "tests/sim/majority.h"
+#include "tests/sim/restored.h"
 #include "tests/sim/world.h"
 
-enum message_kind { MESSAGE_RAFT, MESSAGE_PART, MESSAGE_FORWARD, MESSAGE_REJECT };
+enum message_kind { MESSAGE_RAFT, MESSAGE_PART, MESSAGE_DOUBT, MESSAGE_FORWARD, MESSAGE_REJECT };
 
 /* As in the real transport, Raft and proposals use separate connections. */
 #define CHANNELS 2
@@ -28,9 +29,11 @@ struct wire_entry {
 struct message {
     enum message_kind kind;
     raft_id from, to;
-    unsigned to_life;         /* of the process that had the connection */
-    unsigned resets;          /* of its link, when it was sent */
-    struct raft_message raft; /* its pointers are invalid */
+    unsigned to_life; /* of the process that had the connection */
+    unsigned from_life;
+    struct doubt_frame greeting; /* that a new connection would have begun with */
+    unsigned resets;             /* of its link, when it was sent */
+    struct raft_message raft;    /* its pointers are invalid */
     struct wire_entry *entries;
     struct disk_configuration configuration;
     uint8_t *payload; /* entries' data, snapshot, transaction or id */
@@ -91,6 +94,11 @@ void net_sync_links(const struct node *node)
     for (raft_id id = 1; world.scenario->standbys != 0 && id <= world.scenario->nodes; id++) {
         (void)may_send(node, id);
     }
+}
+
+static bool is_on_raft_channel(const struct message *message)
+{
+    return message->kind != MESSAGE_FORWARD && message->kind != MESSAGE_REJECT;
 }
 
 static void free_message(struct message *message)
@@ -187,6 +195,16 @@ static void deliver_part(struct node *to, raft_id from, struct bytes frame)
     }
 }
 
+static void deliver_doubt(struct node *to, raft_id from, struct bytes body)
+{
+    struct doubt_frame frame;
+
+    if (doubt_frame_decode(body, &frame) != QH_OK) {
+        world_violation("DOUBT: n%llu refuses a frame of n%llu", to->id, from);
+    }
+    guard_receive_doubt(&to->process->guard, from, &frame, world.now_ms);
+}
+
 static void deliver(struct node *nobody, void *data)
 {
     struct message *message = data;
@@ -196,13 +214,18 @@ static void deliver(struct node *nobody, void *data)
     (void)nobody;
     if (!net_is_connected(message->from, message->to) ||
         message->resets != links[message->from][message->to].resets ||
-        (!world.scenario->reorder && to->life != message->to_life)) {
+        ((!world.scenario->reorder || message->kind == MESSAGE_DOUBT) &&
+         to->life != message->to_life)) {
         free_message(message);
         return;
     }
     world.result->messages++;
     node_enter(to);
-    if (message->kind == MESSAGE_RAFT || message->kind == MESSAGE_PART) {
+    if (!restored_meet(to, message->from, message->from_life, &message->greeting)) {
+        free_message(message);
+        return;
+    }
+    if (is_on_raft_channel(message)) {
         to->process->heard_ms[message->from] = world.now_ms;
     }
     switch (message->kind) {
@@ -211,6 +234,9 @@ static void deliver(struct node *nobody, void *data)
         break;
     case MESSAGE_PART:
         deliver_part(to, message->from, bytes);
+        break;
+    case MESSAGE_DOUBT:
+        deliver_doubt(to, message->from, bytes);
         break;
     case MESSAGE_FORWARD:
         propose_forwarded(to->process->propose, message->from, bytes);
@@ -315,12 +341,14 @@ static void plan_arrival(struct message *message, uint64_t delay_ms)
 
 static void transmit(struct message *message)
 {
-    unsigned channel = message->kind == MESSAGE_RAFT || message->kind == MESSAGE_PART ? 0 : 1;
+    unsigned channel = is_on_raft_channel(message) ? 0 : 1;
     struct link *link = &links[message->from][message->to];
 
     enqueue(link, HEAD_SIZE + message->payload_size);
     message->resets = link->resets;
     message->to_life = node_of_id(message->to)->life;
+    message->from_life = node_of_id(message->from)->life;
+    message->greeting = guard_greeting(&node_of_id(message->from)->process->guard);
     /* A process that has just blocked on its disk sends nothing. */
     if (node_is_frozen(node_of_id(message->from)) ||
         (link->size_max != 0 && HEAD_SIZE + message->payload_size > link->size_max) ||
@@ -431,6 +459,11 @@ bool net_send_forward(struct node *from, raft_id to, struct bytes transaction)
 void net_send_reject(struct node *from, raft_id to, const uint8_t id[ONCE_ID_SIZE])
 {
     (void)send_bytes(from, to, MESSAGE_REJECT, (struct bytes){.base = id, .size = ONCE_ID_SIZE});
+}
+
+void net_send_doubt(struct node *from, raft_id to, struct bytes frame)
+{
+    (void)send_bytes(from, to, MESSAGE_DOUBT, frame);
 }
 
 bool net_reads_parts(void *data, raft_id server)

@@ -25,6 +25,9 @@ void net_attach(struct node *node);
 bool net_send_forward(struct node *from, raft_id to, struct bytes transaction);
 void net_send_reject(struct node *from, raft_id to, const uint8_t id[ONCE_ID_SIZE]);
 
+/* Send a frame of raft-glue/net/doubt_frame.h. */
+void net_send_doubt(struct node *from, raft_id to, struct bytes frame);
+
 /* The guard's callbacks for snapshots in parts. @data is the node. In most scenarios, some nodes
  * are of a release that reads no parts. */
 bool net_reads_parts(void *data, raft_id server);

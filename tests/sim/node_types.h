@@ -66,6 +66,8 @@ struct disk {
     struct disk_note syncing_note;  /* on its way to the disk */
     bool member;                    /* it has held a log */
     bool shifted; /* a lost truncation has left entries at wrong indexes, as raft_uv would */
+    enum disk_doubt doubt;                 /* its own mark (restored.h) */
+    bool suspects[SCENARIO_NODES_MAX + 1]; /* by id */
     /* The state of the hardware. */
     bool full;
     bool limited; /* Only @free_size more bytes can be written. */
@@ -119,9 +121,10 @@ struct node_process {
     bool started;
     bool deliver_due;
     bool note_syncs;
-    uint64_t failover_at;                      /* the tick that is planned, 0: none */
-    uint64_t heard_ms[SCENARIO_NODES_MAX + 1]; /* by id: time of the last message from the peer */
-    unsigned applies;                          /* raft_apply calls without callback yet */
+    uint64_t failover_at;                       /* the tick that is planned, 0: none */
+    uint64_t heard_ms[SCENARIO_NODES_MAX + 1];  /* by id: time of the last message from the peer */
+    unsigned met_lives[SCENARIO_NODES_MAX + 1]; /* by id: the peer's last start that has greeted */
+    unsigned applies;                           /* raft_apply calls without callback yet */
 };
 
 struct node {

@@ -2,6 +2,7 @@
 #include "tests/sim/olddisk.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "tests/sim/disk.h"
 #include "tests/sim/node.h"
@@ -35,8 +36,10 @@ static struct disk copy_disk(const struct disk *disk)
                         .note = disk->synced_note,
                         .synced_note = disk->synced_note,
                         .member = disk->member,
+                        .doubt = disk->doubt,
                         .shifted = disk->shifted};
 
+    memcpy(copy.suspects, disk->suspects, sizeof copy.suspects);
     if (disk->snapshot != NULL) {
         copy.snapshot = world_copy(disk->snapshot, sizeof *disk->snapshot);
         copy.snapshot->base = world_copy(disk->snapshot->base, disk->snapshot->size);
@@ -58,7 +61,7 @@ static void take_copy(struct node *nobody, void *data)
 
 void olddisk_setup(void)
 {
-    if (world.scenario->old_disk > 0) {
+    if (world.scenario->old_disk > 0 || world.scenario->restores > 0) {
         world_after(COPY_EVERY_MS, NULL, take_copy, NULL);
     }
 }
@@ -82,9 +85,14 @@ struct node *olddisk_victim(void)
     return node;
 }
 
+bool olddisk_has_copy(const struct node *node)
+{
+    return copies[node->id].term != 0;
+}
+
 void olddisk_replace(struct node *node)
 {
-    node->disk = copies[node->id];
+    node->disk = copy_disk(&copies[node->id]);
 }
 
 void olddisk_voted(void *data, raft_term term, raft_id vote)

@@ -14,6 +14,7 @@ void olddisk_setup(void);
  * the victim must not start again and the others need a majority. Call olddisk_replace() once its
  * process is dead. */
 struct node *olddisk_victim(void);
+bool olddisk_has_copy(const struct node *node);
 void olddisk_replace(struct node *node);
 
 /* This is a callback of struct guard_callbacks. */

@@ -16,6 +16,7 @@
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
 #include "tests/sim/paths.h"
+#include "tests/sim/restored.h"
 #include "tests/sim/space.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/world.h"
@@ -411,6 +412,7 @@ static void wire(struct node *node)
                    });
     QH_ASSERT(err == QH_OK);
     entry_mac_attach(node);
+    restored_attach(node);
     err = propose_new(ops, world.scenario->election_ms, &process->propose);
     QH_ASSERT(err == QH_OK);
     failover_init(&process->failover, &process->guard, &process->raft, GRACE_MS(world.scenario),

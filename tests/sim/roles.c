@@ -1,6 +1,7 @@
 /* Changes roles, and injects the faults that concern standbys. */
 #include "tests/sim/roles.h"
 
+#include "raft-glue/guard/doubt.h"
 #include "raft-glue/guard/members.h"
 #include "tests/sim/check.h"
 #include "tests/sim/majority.h"
@@ -67,6 +68,7 @@ void roles_change(struct node *leader, raft_id target, int role)
 
         world.result->transfers += heir != 0 && failover_hand_over(&process->failover, heir);
     } else if (err == QH_OK && guard_may_append(&process->guard) &&
+               guard_doubt_allows_change(&process->guard, target, role != RAFT_VOTER) &&
                submit(leader, target, role) == 0) {
         world_trace("n%llu: gives n%llu the role %d", leader->id, target, role);
     }

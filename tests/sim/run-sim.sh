@@ -13,7 +13,7 @@ sim=${top_builddir:-.}/tests/sim/qh-sim
 seeds=${SIM_SEEDS:-253}
 first=$((${QH_SEED:-0} * 10000 + 1))
 unguarded=$((seeds < 92 ? seeds : 92))
-all=3fffff # GUARD_RULES_ALL
+all=7fffff # GUARD_RULES_ALL
 passed=0
 failed=0
 out=$(mktemp) || exit 1
@@ -90,6 +90,7 @@ if [ "${SIM_EACH_RULE:-yes}" = yes ]; then
     needs_rule "R25 alone" $((1 << 19)) demoted 5
     needs_rule "R25 alone" $((1 << 19)) promoted 5
     needs_rule "R26 alone" $((1 << 20)) standbys-fail 2
+    needs_rule "R28 alone" $((1 << 22)) restored-three 20
 fi
 
 echo

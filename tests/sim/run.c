@@ -13,6 +13,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/paths.h"
 #include "tests/sim/process.h"
+#include "tests/sim/restored.h"
 #include "tests/sim/roles.h"
 #include "tests/sim/majority.h"
 #include "tests/sim/space.h"
@@ -33,6 +34,7 @@ static void run_event(const struct world_event *event)
     node = world.current;
     if (node != NULL && node->state == NODE_UP) {
         majority_check_node(node);
+        restored_check_node(node);
         if (check_node(node)) {
             faults_new_leader(node);
         }
@@ -61,6 +63,7 @@ static void finish(struct node *node, void *data)
 {
     (void)node;
     (void)data;
+    restored_end();
     check_end();
     steer_end();
     client_end();

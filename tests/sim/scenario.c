@@ -736,11 +736,14 @@ static const struct scenario table[] = {
 
 unsigned scenario_count(void)
 {
-    return TABLE_COUNT + scenario_standbys_count;
+    return TABLE_COUNT + scenario_standbys_count + scenario_restored_count;
 }
 
 const struct scenario *scenario_at(unsigned index)
 {
+    if (index >= TABLE_COUNT + scenario_standbys_count) {
+        return &scenario_restored[index - TABLE_COUNT - scenario_standbys_count];
+    }
     return index < TABLE_COUNT ? &table[index] : &scenario_standbys[index - TABLE_COUNT];
 }
 

@@ -53,6 +53,7 @@ struct scenario {
     double blackout; /* all nodes die, and one of them comes back first and alone */
     double compact;  /* a node purges deleted data from its disk (fsm_compact()) */
     double old_disk; /* a disk is replaced by an older copy, at most once in a run */
+    double restores; /* a machine is restored from a backup (restored.h) */
     double coup;     /* probability that a new leader soon dies or is cut off */
     double deaf;     /* one follower does not hear the leader any more, all others do */
     double freeze;   /* a process is suspended; its connections stay open */
@@ -68,6 +69,8 @@ struct scenario {
     bool last_demotion;  /* at the end of the faults, a demotion reaches only the demoted voter */
     bool lost_promotion; /* a promotion and the next leader's barrier reach different servers */
     bool standbys_fail;  /* three standbys fail in different ways, until the faults end */
+
+    bool may_refuse; /* A restored machine may stay doubtful for good, and stop the cluster. */
 
     bool lies;     /* the witness lies (liar.h) */
     bool locked;   /* it is a data node that stays locked, and the others start locked */

@@ -17,4 +17,7 @@
 extern const struct scenario scenario_standbys[];
 extern const unsigned scenario_standbys_count;
 
+extern const struct scenario scenario_restored[];
+extern const unsigned scenario_restored_count;
+
 #endif

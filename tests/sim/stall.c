@@ -1,6 +1,7 @@
 /* Stalls disks, and checks that changes continue. */
 #include "tests/sim/stall.h"
 
+#include "raft-glue/guard/doubt.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
@@ -49,7 +50,8 @@ bool stall_must_not_lead(void *data, const struct raft_server *server)
 {
     const struct node *node = data;
 
-    return is_witness(data, server) || progress_is_late(&node->process->progress, server->id) ||
+    return is_witness(data, server) || guard_is_doubtful(&node->process->guard, server->id) ||
+           progress_is_late(&node->process->progress, server->id) ||
            (server->id != node->id && reports_stall(node_of_id(server->id)) &&
             disk_watch_can_spare(&node->process->disk_watch, server->id));
 }

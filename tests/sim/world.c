@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "tests/sim/node_types.h"
+#include "tests/sim/restored.h"
 
 struct world world;
 
@@ -221,6 +222,12 @@ _Noreturn void world_stuck(const char *format, ...)
 {
     va_list args;
 
+    if (restored_may_refuse()) {
+        world_trace("ok: a doubt lasts");
+        world.result->virtual_ms = world.now_ms;
+        (void)fflush(stdout);
+        _exit(WORLD_EXIT_OK);
+    }
     va_start(args, format);
     end_run("stuck:", format, args);
     va_end(args);

@@ -29,6 +29,7 @@ struct world_result {
     uint64_t applied; /* transactions of the replicated history */
     uint64_t crashes, fatals, elections, snapshots, installs, changes, transfers, messages;
     uint64_t campaigns, handovers, suspicions, freezes, partitions, lies, withdrawals;
+    uint64_t healings; /* doubts that have ended */
     uint64_t latency_p50_ms, latency_p99_ms;
     uint64_t failovers, failover_p50_ms, failover_p90_ms;
 };

@@ -174,30 +174,22 @@ static void case_second_process(struct scenario *scenario)
     }
 }
 
-/* n3 is refused and says what to do. Its start count grows with each start and is soon above the
- * one that the peers knew, but it stays outside, also when the peers have restarted. */
-static void stays_refused(struct scenario *scenario)
+/* n3 learns of its rollback, catches up, and then replaces n2 in the majority. */
+static void catches_up(struct scenario *scenario)
 {
     struct cluster *cluster = &scenario->cluster;
+    struct cluster_node *node = &cluster->nodes[2];
+    long from = cluster_log_size(node);
 
-    for (unsigned round = 0; round < 3 && scenario->why[0] == '\0'; round++) {
-        struct cluster_node *node = &cluster->nodes[2];
-        long from = cluster_log_size(node);
-
-        cluster_start(node);
-        if (!scenario_expect(scenario,
-                             cluster_wait_log(node, from, "join as a new node", FAULTS_WAIT_MS),
-                             "start %u: %s does not say what to do", round + 1, node->name)) {
-            return;
-        }
-        cluster_kill(node);
-        if (round == 1) {
-            cluster_kill(&cluster->nodes[0]);
-            cluster_kill(&cluster->nodes[1]);
-            cluster_start(&cluster->nodes[0]);
-            cluster_start(&cluster->nodes[1]);
-        }
-        (void)scenario_goes_on(scenario);
+    cluster_start(node);
+    if (scenario_expect(scenario,
+                        cluster_wait_log(node, from, "disk was rolled back", FAULTS_WAIT_MS),
+                        "%s does not notice its rollback", node->name) &&
+        scenario_expect(scenario,
+                        cluster_wait_log(node, from, "a member like any other", FAULTS_WAIT_MS),
+                        "%s stays doubtful", node->name)) {
+        cluster_kill(&cluster->nodes[1]);
+        (void)(scenario_goes_on(scenario) && scenario_finish(scenario));
     }
 }
 
@@ -220,10 +212,7 @@ static void case_rolled_back(struct scenario *scenario)
         scenario_goes_on(scenario)) {
         cluster_kill(node);
         scenario_copy(backup, node->dir);
-        stays_refused(scenario);
-        if (scenario->why[0] == '\0') {
-            stays_outside(scenario, "rolled back");
-        }
+        catches_up(scenario);
     }
     free(backup);
 }
@@ -236,6 +225,6 @@ const struct faults_entry faults_peer_cases[] = {
     {"a_node_made_anew_but_not_added_is_refused", case_other_id},
     {"another_node's_directory_is_refused", case_other_directory},
     {"a_directory_in_use_is_refused", case_second_process},
-    {"a_directory_from_a_backup_is_refused_by_the_peers", case_rolled_back},
+    {"a_directory_from_a_backup_counts_when_it_has_caught_up", case_rolled_back},
     {NULL, NULL},
 };

@@ -975,6 +975,7 @@ tests_unit_raft_glue_net_unit_SOURCES = \
 	tests/unit/raft-glue/net/test_codec.c \
 	tests/unit/raft-glue/net/test_conn.c \
 	tests/unit/raft-glue/net/test_dial.c \
+	tests/unit/raft-glue/net/test_doubt_frame.c \
 	tests/unit/raft-glue/net/test_frame.c \
 	tests/unit/raft-glue/net/test_hello.c \
 	tests/unit/raft-glue/net/test_inbound.c \

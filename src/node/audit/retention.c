@@ -300,6 +300,7 @@ static const struct {
     {"cluster_format", OF_SO},
     {"voters", OF_SO},
     {"repair", OF_SO},
+    {"node_rolled_back", OF_SO},
     {"partition_expired", OF_SO},
     /* An application can claim a partition, and is then its officer. */
     {"partition_init", OF_PO},

@@ -14,6 +14,7 @@ extern const struct job_type former_keys_job;
 extern const struct job_type overload_job;
 extern const struct job_type prefer_job;
 extern const struct job_type repair_job;
+extern const struct job_type returns_job;
 extern const struct job_type rotation_job;
 extern const struct job_type successors_job;
 

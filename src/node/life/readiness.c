@@ -50,7 +50,8 @@ static bool gives_way(const struct control *control)
 /* A node that catches up is not ready, so clients prefer every other node. It still serves them,
  * because it may be the only node that they reach. A node that is joining passes through old
  * states of the records, and serves these only while it has no leader. A node whose records
- * differ from the others' serves nobody, because the cluster may never know a key that it has. */
+ * differ from the others' serves nobody, because the cluster may never know a key that it has.
+ * Neither does a doubtful node, because it may have forgotten a revocation. */
 void readiness_publish(struct control *control)
 {
     Quadhsm__Readiness readiness = QUADHSM__READINESS__READINESS_READY;
@@ -73,14 +74,16 @@ void readiness_publish(struct control *control)
     } else if (is_reading_log(control)) {
         readiness = QUADHSM__READINESS__READINESS_STARTING;
     } else {
-        serves_behind = !lag.outlier && (!lag.joining || !atomic_load(&control->node->has_leader));
-        if (lag.behind || lag.outlier) {
+        serves_behind = !lag.outlier && !lag.doubtful &&
+                        (!lag.joining || !atomic_load(&control->node->has_leader));
+        if (lag.behind || lag.outlier || lag.doubtful) {
             readiness = QUADHSM__READINESS__READINESS_STARTING;
         } else if (control->keyring != NULL && control->node->view != NULL && !lag.joining &&
                    gives_way(control)) {
             readiness = QUADHSM__READINESS__READINESS_DRAINING;
         }
     }
+    atomic_store(&control->node->doubtful, lag.doubtful);
     atomic_store(&control->node->serves_behind, serves_behind);
     atomic_store(&control->node->readiness, (int)readiness);
 }

@@ -67,7 +67,7 @@ static const struct job_type *const jobs[] = {
     &wear_sweep_job,     &zero_iv_job,         &credentials_job,
     &concerns_job,       &founding_job,        &successors_job,
     &overload_job,       &login_clear_job,     &former_keys_job,
-    &control_socket_job,
+    &control_socket_job, &returns_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

@@ -419,7 +419,8 @@ static bool is_in_step(const struct node *node)
     struct replica_status status;
 
     control_own_status(node->control, &status);
-    return !status.differs && atomic_load(&node->has_leader);
+    return !status.differs && status.disk.doubt == DISK_DOUBT_NONE &&
+           atomic_load(&node->has_leader);
 }
 
 /* *ret_known is true if no record needs to change.

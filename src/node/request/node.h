@@ -30,7 +30,8 @@ struct node {
     struct usage *usage;     /* the usage log; NULL on a witness */
     _Atomic int readiness;   /* enum Quadhsm__Readiness */
     _Atomic bool
-        serves_behind; /* It is STARTING only because it catches up, and serves if asked. */
+        serves_behind;     /* It is STARTING only because it catches up, and serves if asked. */
+    _Atomic bool doubtful; /* It is STARTING because its disk was rolled back. */
     _Atomic unsigned round_trip_ms;     /* to the farthest member; 0: unknown */
     _Atomic uint64_t leader_seen_ms;    /* clock_monotonic_ms() when a leader was last known */
     _Atomic uint64_t quorum_contact_ms; /* by clock_boottime_ms(); 0: never */

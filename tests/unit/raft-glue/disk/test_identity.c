@@ -242,7 +242,7 @@ START_TEST(every_truncation_and_flipped_bit_is_refused)
 }
 END_TEST
 
-/* Offsets: 8 version, 12 zero, 32 id, 40 generation, 56 member, 57 name length, 58 zero,
+/* Offsets: 8 version, 12 zero, 32 id, 40 generation, 56 member, 57 name length, 58 doubt,
  * 60 peer count, 64 name. */
 START_TEST(a_right_checksum_does_not_make_up_for_wrong_content)
 {
@@ -271,9 +271,12 @@ START_TEST(a_right_checksum_does_not_make_up_for_wrong_content)
     file_seal(changed, size);
     ck_assert_int_eq(identity_load(dir, &identity), QH_ECORRUPT);
     memcpy(changed, content, size);
-    changed[8] = 3;
+    changed[8] = 4;
     file_seal(changed, size);
     ck_assert_int_eq(identity_load(dir, &identity), QH_EVERSION);
+    changed[8] = 3; /* has a doubt */
+    file_seal(changed, size);
+    ck_assert_int_eq(identity_load(dir, &identity), QH_ECORRUPT);
     changed[8] = 2; /* has a format version, and none below 2 */
     file_seal(changed, size);
     ck_assert_int_eq(identity_load(dir, &identity), QH_ECORRUPT);
@@ -629,6 +632,44 @@ START_TEST(a_copy_does_not_shut_out_a_node_that_was_cut_off)
 }
 END_TEST
 
+START_TEST(a_doubt_is_stored_in_a_version_that_older_builds_refuse)
+{
+    uint8_t content[FILE_SIZE_MAX];
+    struct identity identity;
+
+    create(&identity);
+    ck_assert(identity_mark(&identity, DISK_DOUBT_LOG, 7));
+    ck_assert(!identity_mark(&identity, DISK_DOUBT_LOG, 7));
+    ck_assert_int_eq(identity_store(dir, &identity), QH_OK);
+    ck_assert_int_eq(identity_load(dir, &identity), QH_OK);
+    ck_assert_int_eq(identity.doubt, DISK_DOUBT_LOG);
+    ck_assert_uint_eq(identity.start_count, 7 + IDENTITY_DOUBT_STARTS);
+    (void)file_read(content);
+    ck_assert_uint_eq(content[8], 3);
+
+    identity.doubt = DISK_DOUBT_NONE;
+    ck_assert_int_eq(identity_store(dir, &identity), QH_OK);
+    (void)file_read(content);
+    ck_assert_uint_eq(content[8], 1);
+}
+END_TEST
+
+START_TEST(a_refusal_ends_only_for_the_start_that_has_learnt_of_it)
+{
+    struct identity identity;
+
+    create(&identity);
+    ck_assert_int_eq(admit(&identity, 10, 77, 1000, false), QH_OK);
+    ck_assert(!identity_hold_peer(&identity, 5, 88));
+    ck_assert_int_eq(admit(&identity, 9, 88, 2000, false), QH_EROLLEDBACK);
+    ck_assert(identity_hold_peer(&identity, 5, 88));
+    ck_assert_uint_eq(identity_refused_count(&identity, 5), 10);
+    identity_readmit_peer(&identity, 5, 1010, 3000);
+    ck_assert_int_eq(admit(&identity, 1010, 88, 4000, false), QH_OK);
+    ck_assert_int_eq(admit(&identity, 11, 78, 5000, false), QH_EROLLEDBACK);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("identity");
@@ -637,6 +678,8 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_new_node_has_an_id_of_its_own);
+    tcase_add_test(tcase, a_doubt_is_stored_in_a_version_that_older_builds_refuse);
+    tcase_add_test(tcase, a_refusal_ends_only_for_the_start_that_has_learnt_of_it);
     tcase_add_test(tcase, a_newer_format_is_noted_so_that_the_release_refuses_the_directory);
     tcase_add_test(tcase, a_node_is_not_made_twice);
     tcase_add_test(tcase, everything_is_stored_with_as_many_peers_as_there_may_be);

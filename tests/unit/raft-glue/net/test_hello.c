@@ -98,7 +98,8 @@ START_TEST(each_field_is_checked)
     ck_assert_int_eq(decode_with(0, 'X'), QH_EMALFORMED);
     ck_assert_int_eq(decode_with(4, 2), QH_EVERSION);
     ck_assert_int_eq(decode_with(5, 1), QH_EVERSION);
-    ck_assert_int_eq(decode_with(6, 1), QH_EMALFORMED);
+    ck_assert_int_eq(decode_with(6, HELLO_READS_DOUBTS), QH_OK);
+    ck_assert_int_eq(decode_with(6, 2), QH_EMALFORMED);
     ck_assert_int_eq(decode_with(9, 255), QH_OK);        /* a code from a newer version */
     ck_assert_int_eq(decode_with(10, 1), QH_EMALFORMED); /* too large for any */
     ck_assert_int_eq(decode_with(68, 4), QH_EMALFORMED); /* the name's length */
