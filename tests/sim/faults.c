@@ -402,6 +402,17 @@ static void compact_due(struct node *node, void *data)
     }
 }
 
+static void restore_machine(void)
+{
+    struct node *node = restored_victim();
+
+    if (node != NULL) {
+        process_crash(node, "its machine is restored",
+                      world_between(1, world_chance(0.5) ? 50 : 2000));
+        restored_replace(node);
+    }
+}
+
 static void strike_disks(void)
 {
     if (due(world.scenario->old_disk)) {
@@ -409,7 +420,7 @@ static void strike_disks(void)
     }
     /* The other scenarios draw no number for this, so that their seeds keep their histories. */
     if (world.scenario->restores > 0 && due(world.scenario->restores)) {
-        restored_strike();
+        restore_machine();
     }
 }
 

@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "raft-glue/guard/doubt.h"
 #include "raft-glue/net/codec.h"
 #include "tests/sim/check.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/liar.h"
 #include "tests/sim/node.h"
 #include "tests/sim/majority.h"
-#include "tests/sim/restored.h"
 #include "tests/sim/world.h"
 
 enum message_kind { MESSAGE_RAFT, MESSAGE_PART, MESSAGE_DOUBT, MESSAGE_FORWARD, MESSAGE_REJECT };
@@ -221,7 +221,7 @@ static void deliver(struct node *nobody, void *data)
     }
     world.result->messages++;
     node_enter(to);
-    if (!restored_meet(to, message->from, message->from_life, &message->greeting)) {
+    if (!world.meet(to, message->from, message->from_life, &message->greeting)) {
         free_message(message);
         return;
     }

@@ -5,7 +5,6 @@
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/olddisk.h"
-#include "tests/sim/process.h"
 #include "tests/sim/world.h"
 
 static struct {
@@ -103,6 +102,7 @@ void restored_attach(struct node *node)
                                   .unmark = unmark,
                                   .fence = fence};
 
+    world.meet = restored_meet;
     if (world.rules == GUARD_RULES_ALL && !world.scenario->lies && world.scenario->old_disk == 0) {
         guard_init_doubt(&node->process->guard, ops, node->disk.doubt);
     }
@@ -138,6 +138,12 @@ static unsigned count_doubtful(void)
     return count;
 }
 
+/* Returns true if the servers that are still doubtful may stop the cluster. */
+static bool may_refuse(void)
+{
+    return (world.scenario->may_refuse || old_suspicion) && count_doubtful() > 0;
+}
+
 /* One voter of a pair is enough, and otherwise a majority of the fewest voters must remain. */
 static bool may_strike(void)
 {
@@ -157,16 +163,20 @@ static struct node *choose_victim(void)
                : node_of_id(world_between(1, world.scenario->nodes));
 }
 
-void restored_strike(void)
+struct node *restored_victim(void)
 {
     struct node *node = choose_victim();
 
-    if (node->state != NODE_UP || !node->process->started || !olddisk_has_copy(node) ||
-        (!servers[node->id].doubtful && !may_strike())) {
-        return;
+    if (node->state != NODE_UP || !node->process->started || !olddisk_has_copy(node)) {
+        return NULL;
     }
-    process_crash(node, "its machine is restored", world_between(1, world_chance(0.5) ? 50 : 2000));
+    return servers[node->id].doubtful || may_strike() ? node : NULL;
+}
+
+void restored_replace(struct node *node)
+{
     olddisk_replace(node);
+    world.may_refuse = may_refuse;
     node->counters = (struct counters){0};
     servers[node->id].forgetful = servers[node->id].doubtful = true;
     servers[node->id].life = node->life;
@@ -185,11 +195,6 @@ void restored_check_node(const struct node *node)
         !node->process->guard.restart_wanted) {
         world_violation("DOUBT: n%llu leads, and is doubtful", node->id);
     }
-}
-
-bool restored_may_refuse(void)
-{
-    return (world.scenario->may_refuse || old_suspicion) && count_doubtful() > 0;
 }
 
 void restored_end(void)

@@ -17,8 +17,10 @@ struct node;
 /* Call this between guard_init() and raft_start(). */
 void restored_attach(struct node *node);
 
-/* Restore a machine, unless the others would be too few. */
-void restored_strike(void);
+/* Choose a machine to restore. Returns NULL if the others would be too few. Call restored_replace()
+ * once its process is dead. */
+struct node *restored_victim(void);
+void restored_replace(struct node *node);
 
 /* Call this before @to gets a message from the start @life of @from, which had @greeting when it
  * sent the message. Returns false if a later start has replaced that start's connection. */
@@ -28,8 +30,5 @@ bool restored_meet(struct node *to, raft_id from, unsigned life,
 /* Check after each event of @node that it does nothing that its doubt forbids. */
 void restored_check_node(const struct node *node);
 void restored_end(void);
-
-/* Returns true if the servers that are still doubtful may stop the cluster. */
-bool restored_may_refuse(void);
 
 #endif

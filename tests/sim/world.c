@@ -9,7 +9,6 @@
 
 #include "base/assert.h"
 #include "tests/sim/node_types.h"
-#include "tests/sim/restored.h"
 
 struct world world;
 
@@ -222,7 +221,7 @@ _Noreturn void world_stuck(const char *format, ...)
 {
     va_list args;
 
-    if (restored_may_refuse()) {
+    if (world.may_refuse != NULL && world.may_refuse()) {
         world_trace("ok: a doubt lasts");
         world.result->virtual_ms = world.now_ms;
         (void)fflush(stdout);

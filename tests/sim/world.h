@@ -13,6 +13,7 @@
 
 #include "tests/sim/scenario.h"
 
+struct doubt_frame;
 struct node;
 
 /* The exit statuses of a seed's process. SIGALRM and SIGXCPU count as hangs, and other signals as
@@ -50,6 +51,9 @@ struct world {
     struct node *current; /* the node whose process is running */
     struct world_result *result;
     void (*started)(struct node *node); /* called when a process has started; may be NULL */
+    bool (*meet)(struct node *to, unsigned long long from, unsigned life,
+                 const struct doubt_frame *greeting); /* restored_meet() */
+    bool (*may_refuse)(void); /* Returns true if a stuck cluster is right to wait; may be NULL. */
     /* world_kill_current() stores its arguments here and jumps to @escape. */
     jmp_buf escape;
     char death_why[256];
