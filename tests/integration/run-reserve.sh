@@ -42,7 +42,7 @@ run gateway_make
 
 leave $((reserve_kib + 600))
 check "above the reserve a use is recorded" sign
-run officer partition rules apps --audit-required off
+check "the rule is switched off, and says so" prints 'audit-required +off' officer partition rules apps --audit-required off
 check "at the reserve the record stops, and keys work" soon stopped_recording
 check "so the gateway is ready" ready_is 200 '?partition=apps'
 check "the reserve is untouched" test "$(free_kib)" -ge $((reserve_kib - 8))

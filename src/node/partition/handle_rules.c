@@ -33,11 +33,10 @@ static QH_RESULT answer(struct request *request, const struct directory_partitio
 {
     const struct view *view = request->node->view;
     Quadhsm__PartitionInfoList *list = partition_info_begin(request, 1);
+    struct directory_partition changed = *partition;
 
-    if (list == NULL || partition_info_add(list, view, partition) != QH_OK) {
-        return QH_ENOMEM;
-    }
-    return rules_write(rules, &list->partitions[0]->base) ? QH_OK : QH_ENOMEM;
+    changed.rules = *rules;
+    return list != NULL ? partition_info_add(list, view, &changed) : QH_ENOMEM;
 }
 
 /* ---- the change ---- */
