@@ -6,18 +6,17 @@
 
 #include "base/number.h"
 
-#define SMALL_FILES_SIZE (1ull << 20) /* for notes, and for what a file system adds to a file */
-#define LOG_RESERVE_SIZE (2ull * SPACE_SEGMENT_SIZE)
+#define SMALL_FILES_SIZE (1ull << 20)  /* for notes, and for what a file system adds to a file */
 #define IN_PROGRESS_SIZE (16ull << 20) /* of changes that are admitted before a report arrives */
 
-static _Atomic uint64_t published_reserve = LOG_RESERVE_SIZE;
+static _Atomic uint64_t published_reserve = SPACE_LOG_RESERVE_SIZE;
 
 /* The store may grow by the whole log between two snapshots, and some nodes wait for almost twice
  * the usual log (log/fsm.h). */
 struct space_limits space_limits(uint64_t store_size, uint64_t log_size)
 {
     struct space_limits limits = {.snapshot = store_size + SMALL_FILES_SIZE,
-                                  .reserve = store_size + LOG_RESERVE_SIZE};
+                                  .reserve = store_size + SPACE_LOG_RESERVE_SIZE};
 
     limits.needed = limits.reserve + 2 * log_size + IN_PROGRESS_SIZE;
     limits.warning = number_max(2 * limits.needed, SPACE_WARNING_MIN);

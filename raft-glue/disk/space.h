@@ -18,6 +18,7 @@
 /* The bytes of a segment of the log. Three are allocated ahead, and do not count as free. Smaller
  * ones are closed more often, and each closing holds writes up for tens of milliseconds. */
 #define SPACE_SEGMENT_SIZE (8u << 20)
+#define SPACE_LOG_RESERVE_SIZE (2ull * SPACE_SEGMENT_SIZE)
 #define SPACE_WARNING_MIN (256ull << 20)
 
 /* All in bytes. */

@@ -71,7 +71,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/observe.c src/node/control/observe.h \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
 	src/node/control/recovered.c src/node/control/recovered.h src/node/control/recovered_note.h \
-	src/node/control/reserve.c src/node/control/reserve.h \
+	src/node/control/reserve.c src/node/control/reserve.h src/node/control/reserve_types.h \
 	src/node/control/sample.c src/node/control/sample.h \
 	src/node/control/shared_time.c src/node/control/shared_time.h \
 	src/node/control/trail.c src/node/control/trail.h \

@@ -14,6 +14,7 @@
 #include "wire/detail.h"
 
 #define FIXED_VALUE_SIZE 8u /* a flag, a number or a date */
+#define REMEDY "destroy keys and then empty the trash with `quadhsm key purge`"
 
 enum need {
     GROWS,   /* the need of every operation without a row */
@@ -159,9 +160,20 @@ static size_t size_of(const struct change_list *list)
     return size;
 }
 
+/* The trash gets a copy of each destroyed object, so destroying a large store fills the log. */
+static size_t size_for_trash(const struct change_list *list)
+{
+    size_t size = 0;
+
+    for (unsigned i = 0; i < list->count; i++) {
+        size += text_begins(buffer_bytes(list->items[i].key), "k/") ? list->items[i].value.size : 0;
+    }
+    return size;
+}
+
 static QH_RESULT refuse_growth(const struct request *request, const char **ret_detail)
 {
-    return reserve_refuse(request->node, "changes that grow the store", ret_detail);
+    return reserve_refuse(request->node, "changes that grow the store", REMEDY, ret_detail);
 }
 
 static QH_RESULT refuse_upkeep(const struct request *request, const char **ret_detail)
@@ -170,7 +182,8 @@ static QH_RESULT refuse_upkeep(const struct request *request, const char **ret_d
         *ret_detail = detail_mark(DETAIL_REASON_PIN_WRONG, DETAIL_PIN_WRONG);
         return QH_ENOQUORUM;
     }
-    return reserve_refuse(request->node, "changes that neither restrict nor remove", ret_detail);
+    return reserve_refuse(request->node, "changes that neither restrict nor remove", REMEDY,
+                          ret_detail);
 }
 
 static QH_RESULT judge_disks(const struct request *request, const struct change_list *list,
@@ -187,6 +200,10 @@ static QH_RESULT judge_disks(const struct request *request, const struct change_
                    ? QH_OK
                    : refuse_upkeep(request, ret_detail);
     case WAY_OUT:
+        if (!reserve_take_trash(request->node, size_for_trash(list))) {
+            return reserve_refuse(request->node, "more copies for the trash",
+                                  "use `quadhsm zeroize`, which makes no copies", ret_detail);
+        }
         reserve_refund(request);
         break;
     case FOLLOWS:

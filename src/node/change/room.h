@@ -23,6 +23,7 @@ uint64_t room_store_size(const struct store *store);
  *   a change that                          space is short   only the reserve is left
  *   adds keys, clients and the like        refused          refused
  *   replaces a small record                passes           passes while its account lasts
+ *   puts objects into the trash            passes           passes while the purge keeps its room
  *   restricts, removes or administers      passes           passes
  *
  * Errors: QH_ELIMIT, with a detail. Clients of all releases take this error as final, and do not

@@ -11,7 +11,7 @@
 #include "base/secret.h"
 #include "node/control/control.h"
 #include "node/control/recovered_note.h"
-#include "node/control/reserve.h"
+#include "node/control/reserve_types.h"
 #include "node/request/inbox.h"
 
 #define CONTROL_TICK_MS 20u

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "node/control/control_private.h"
 #include "raft-glue/base/crc32.h"
+#include "raft-glue/disk/space.h"
 
 #define REFILL_MS 8000u  /* for one barrier */
 #define EVENT_SIZE 1024u /* bytes of log for the event and the answer of a small change */
@@ -54,8 +55,9 @@ static const struct disk_state *voter_disk(const struct control *control,
     return peer->voter && replica_hears(control->replica, peer->id) ? &peer->condition.disk : NULL;
 }
 
-/* Call this only at the reserve, where a majority answers. */
-static bool lacks_writers(const struct control *control)
+/* Returns true unless a majority of the voters can write, and has @free_size bytes. Call this only
+ * at the reserve, where a majority answers. */
+static bool lacks_writers(const struct control *control, uint64_t free_size)
 {
     struct replica_status status;
     unsigned voter_count = 0, writer_count = 0;
@@ -65,7 +67,8 @@ static bool lacks_writers(const struct control *control)
         const struct disk_state *disk = voter_disk(control, &status, &status.peers[i]);
 
         voter_count += status.peers[i].voter;
-        writer_count += disk != NULL && disk->fault == DISK_FAULT_NONE;
+        writer_count += disk != NULL && disk->fault == DISK_FAULT_NONE &&
+                        (disk->space == DISK_SPACE_ENOUGH || disk->free_mib >= free_size >> 20);
     }
     return writer_count <= voter_count / 2;
 }
@@ -84,7 +87,7 @@ static void follow(struct job *job)
     control_own_status(control, &status);
     atomic_store(&reserve->level, (int)level);
     atomic_store(&reserve->own_fault, (int)status.disk.fault);
-    atomic_store(&reserve->no_writes, level == DISK_SPACE_RESERVE && lacks_writers(control));
+    atomic_store(&reserve->no_writes, level == DISK_SPACE_RESERVE && lacks_writers(control, 0));
 }
 
 const struct job_type reserve_job = {.run = follow};
@@ -119,10 +122,11 @@ const char *reserve_explain(const struct node *node)
             return explain(status.peers[i].name, disk->fault);
         }
     }
-    return "too many voters cannot write to their disks: see `quadhsm cluster status`";
+    return "no majority of the voters can write to its disks: see `quadhsm cluster status`";
 }
 
-QH_RESULT reserve_refuse(const struct node *node, const char *what, const char **ret_detail)
+QH_RESULT reserve_refuse(const struct node *node, const char *what, const char *remedy,
+                         const char **ret_detail)
 {
     char nodes[NODES_TEXT_ROOM] = "";
     struct replica_status status;
@@ -142,16 +146,16 @@ QH_RESULT reserve_refuse(const struct node *node, const char *what, const char *
     }
     return explain_limit(ret_detail,
                          "the disks are almost full, so the cluster refuses %s: a majority of the "
-                         "voters needs %u MiB of free space, and %s; free some space, or destroy "
-                         "keys and then empty the trash with `quadhsm key purge`",
-                         what, (unsigned)(own.limits.needed >> 20), nodes);
+                         "voters needs %u MiB of free space, and %s; free some space, or %s",
+                         what, (unsigned)(own.limits.needed >> 20), nodes, remedy);
 }
 
 /* ---- the accounts ---- */
 
 static bool take(struct reserve *reserve, enum reserve_account account, size_t size)
 {
-    if (reserve->spent_size[account] + size > RESERVE_ACCOUNT_SIZE) {
+    if (reserve->spent_size[account] + size >
+        (account == RESERVE_TRASH ? RESERVE_TRASH_SIZE : RESERVE_ACCOUNT_SIZE)) {
         return false;
     }
     reserve->spent_size[account] += size;
@@ -215,6 +219,13 @@ bool reserve_take_upkeep(const struct node *node, size_t size)
 {
     return reserve_level(node) != DISK_SPACE_RESERVE ||
            take(reserve_of(node), RESERVE_UPKEEP, size + EVENT_SIZE);
+}
+
+bool reserve_take_trash(const struct node *node, size_t size)
+{
+    return reserve_level(node) != DISK_SPACE_RESERVE ||
+           !lacks_writers(node->control, SPACE_LOG_RESERVE_SIZE) ||
+           take(reserve_of(node), RESERVE_TRASH, size);
 }
 
 void reserve_refund(const struct request *request)

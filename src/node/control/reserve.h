@@ -9,6 +9,7 @@
  *   OFFICERS   barriers of administrators and the control socket    by removals, and slowly by time
  *   PROGRAMS   barriers of all other clients                        by removals
  *   UPKEEP     small changes                                        never
+ *   TRASH      copies for the trash, once the log's part is in use  never
  *
  * One connection gets only a few barriers, so that a busy program leaves some for the owner's
  * commands. All accounts are full again when the cluster leaves the reserve. Without its barrier, a
@@ -18,29 +19,14 @@
 #ifndef QH_NODE_CONTROL_RESERVE_H
 #define QH_NODE_CONTROL_RESERVE_H
 
-#include <stdatomic.h>
-
 #include "base/disk_state.h"
 #include "node/control/job.h"
+#include "node/control/reserve_types.h"
 
 #define RESERVE_ACCOUNT_SIZE (512u << 10) /* bytes of log */
+#define RESERVE_TRASH_SIZE (2u << 20)     /* the same for RESERVE_TRASH */
 #define RESERVE_BARRIER_SIZE 256u
 #define RESERVE_CONNECTION_BARRIERS 32u
-#define RESERVE_CONNECTIONS_MAX 256u /* that are told apart */
-
-enum reserve_account { RESERVE_OFFICERS, RESERVE_PROGRAMS, RESERVE_UPKEEP, RESERVE_ACCOUNTS };
-
-/* All zero for sound disks with enough space. */
-struct reserve {
-    _Atomic int level;      /* replica_cluster_space() */
-    _Atomic int own_fault;  /* enum disk_fault */
-    _Atomic bool no_writes; /* A majority answers, but too many of its disks have a fault. */
-    uint64_t spent_size[RESERVE_ACCOUNTS];
-    struct reserve_connection {
-        uint32_t hash; /* of its address */
-        unsigned barriers;
-    } connections[RESERVE_CONNECTIONS_MAX];
-};
 
 extern const struct job_type reserve_job;         /* keeps struct reserve up to date */
 extern const struct job_type reserve_refill_job;  /* refills RESERVE_OFFICERS */
@@ -61,13 +47,18 @@ const char *reserve_explain(const struct node *node);
 bool reserve_has_own_fault(const struct node *node);
 const char *reserve_explain_own(const struct node *node);
 
-/* Refuse @what for lack of space. Errors: always QH_ELIMIT, with the nodes and their figures. */
-QH_RESULT reserve_refuse(const struct node *node, const char *what, const char **ret_detail);
+/* Refuse @what for lack of space, and name the @remedy that needs no larger disk.
+ * Errors: always QH_ELIMIT, with the nodes and their figures. */
+QH_RESULT reserve_refuse(const struct node *node, const char *what, const char *remedy,
+                         const char **ret_detail);
 
 /* Pay for a barrier that @request wants, or for a small change whose records have @size bytes. Both
  * return false if the account is empty, and always true above the reserve. */
 bool reserve_take_barrier(const struct request *request);
 bool reserve_take_upkeep(const struct node *node, size_t size);
+/* The same for copies of @size bytes in the trash. They are free while a majority has
+ * SPACE_LOG_RESERVE_SIZE, which is enough for the purge. */
+bool reserve_take_trash(const struct node *node, size_t size);
 #define RESERVE_NO_BARRIER                                                                    \
     "the disks of the voters are full, and a majority confirms only through them: free some " \
     "space; `quadhsm cluster status` has the figures"

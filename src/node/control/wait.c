@@ -13,6 +13,7 @@
 #include "base/explain.h"
 #include "node/control/change_list_private.h"
 #include "node/control/control_private.h"
+#include "node/control/reserve.h"
 
 #define BARRIER_TIMEOUT_MS 5000u
 _Static_assert(BARRIER_TIMEOUT_MS >= DISTANCE_FARTHEST_MS(2),

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "node/control/control_private.h"
+#include "node/control/reserve.h"
 #include "node/control/wait.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/membership.h"

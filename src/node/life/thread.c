@@ -21,6 +21,7 @@
 #include "node/control/left_out.h"
 #include "node/control/quorum_contact_tick.h"
 #include "node/control/recovered.h"
+#include "node/control/reserve.h"
 #include "node/control/wait.h"
 #include "node/disk/boot.h"
 #include "node/disk/boot_watch.h"

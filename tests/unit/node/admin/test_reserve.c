@@ -109,7 +109,7 @@ static unsigned take_barriers(uint8_t client, const char *address)
     struct request request = {.node = &fixture.node, .caller = &caller};
     unsigned count = 0;
 
-    memset(request.fingerprint, client, sizeof request.fingerprint);
+    memset(request.fingerprint, (uint8_t)~client, sizeof request.fingerprint);
     while (reserve_take_barrier(&request)) {
         count++;
     }
