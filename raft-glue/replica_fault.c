@@ -2,8 +2,8 @@
  * (io/log_spool.h), and the node withdraws (log/disk_watch.h). This file names the fault, tries the
  * disk, and stores what the node could not store meanwhile:
  *
- *   a trial succeeds -> check the directory -> store the identity -> reopen the applied index
- *     -> reopen the spool -> store the counters
+ *   a trial succeeds -> lock and check the directory -> store the identity
+ *     -> reopen the applied index -> reopen the spool -> store the counters
  *
  * The identity comes before the spool, because it has the start counts of the peers, and nothing
  * from a peer may count before its start is on the disk. It also has this node's own count. A start
@@ -135,8 +135,11 @@ static QH_RESULT store_identity(struct replica *replica)
 
 static QH_RESULT reopen(struct replica *replica)
 {
-    enum qh_err err = datadir_check(replica->dir, false);
+    enum qh_err err = datadir_keep_lock(replica->dir, &replica->lock_fd);
 
+    if (err == QH_OK) {
+        err = datadir_check(replica->dir, false);
+    }
     if (err == QH_OK) {
         err = store_identity(replica);
     }

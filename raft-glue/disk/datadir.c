@@ -121,6 +121,26 @@ QH_RESULT datadir_lock(const char *dir, int *ret_fd)
     return QH_OK;
 }
 
+QH_RESULT datadir_keep_lock(const char *dir, int *fd)
+{
+    FD_SCOPED int dir_fd = -1;
+    struct stat held, named;
+    int new_fd;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
+
+    if (err == QH_OK && fstat(*fd, &held) == 0 &&
+        fstatat(dir_fd, LOCK_NAME, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
+        held.st_dev == named.st_dev && held.st_ino == named.st_ino) {
+        return QH_OK;
+    }
+    err = datadir_lock(dir, &new_fd);
+    if (err == QH_OK) {
+        (void)close(*fd);
+        *fd = new_fd;
+    }
+    return err;
+}
+
 /* The check */
 
 /* Returns an errno or 0. */

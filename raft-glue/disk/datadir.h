@@ -19,6 +19,9 @@
  * Errors: QH_EBUSY (another process has it; logged with its pid), QH_ENOTFOUND (no DIR), QH_EIO,
  *   QH_EPERM, QH_ENOSPACE, QH_ESYSTEM. */
 QH_RESULT datadir_lock(const char *dir, int *ret_fd);
+/* Take the lock again if *@fd is no longer DIR/lock, as after the file system was mounted anew.
+ * Errors: the same; *@fd then stays open. */
+QH_RESULT datadir_keep_lock(const char *dir, int *fd);
 
 /* The contents of a directory in numbers, to compare nodes, and for recover. */
 struct datadir_summary {

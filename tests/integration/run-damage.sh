@@ -104,12 +104,10 @@ if [ "$(id -u)" -eq 0 ] && mkdir -p "$work/small" && mount -t tmpfs -o size=96m 
     check "its key" key generate --type ec:P-256 --label ec
     head -c 200000000 /dev/zero >"$work/small/ballast" 2>/dev/null
     node_kill gamma
-    check_refused "with a full disk it refuses to start and says why" 1 "too little free space" \
-        timeout 60 "$bin/quadhsmd" --config "$work/gamma.yaml"
-    rm -f "$work/small/ballast"
-    check "with room again it starts" node_start gamma
-    check "and is ready" wait_for 10 node_is_ready gamma
+    check "with a full disk it starts" node_restart_apart gamma
     check "and has its key" key show ec
+    rm -f "$work/small/ballast"
+    check "with room again it makes keys" soon key generate --type ec:P-256 --label later
     node_stop gamma
     umount "$work/small"
 else

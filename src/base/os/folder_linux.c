@@ -191,6 +191,7 @@ static QH_RESULT discard(int dir_fd, const char *name, const char *to)
 
 QH_RESULT folder_remove(const char *folder, const char *name)
 {
+    bool missing;
     int dir_fd;
     enum qh_err err = open_holder(folder, &name, &dir_fd);
 
@@ -198,10 +199,9 @@ QH_RESULT folder_remove(const char *folder, const char *name)
         return err;
     }
     /* On a read-only file system, the removal of a missing file fails with EROFS. */
-    if (faccessat(dir_fd, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT) {
-        err = discard(dir_fd, name, NULL);
-    }
-    return file_close_after(dir_fd, err == QH_ENOTFOUND ? QH_OK : err);
+    missing = faccessat(dir_fd, name, F_OK, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT;
+    err = discard(dir_fd, name, NULL);
+    return file_close_after(dir_fd, missing || err == QH_ENOTFOUND ? QH_OK : err);
 }
 
 QH_RESULT folder_rename(const char *folder, const char *name, const char *to)

@@ -337,6 +337,17 @@ static bool has_room(struct usage_file *file, size_t size)
     return space_can_spare(file->dir_fd, growth);
 }
 
+/* After a failure, the file system may have been mounted anew. */
+static void reopen_folder(struct usage_file *file)
+{
+    int dir_fd;
+
+    if (folder_open(file->place.folder, NULL, &dir_fd) == QH_OK) {
+        (void)close(file->dir_fd);
+        file->dir_fd = dir_fd;
+    }
+}
+
 QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t last,
                            const uint8_t link[AUDIT_LINK_SIZE])
 {
@@ -347,6 +358,9 @@ QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t
     if (file->fd >= 0 && file->size >= file_limit(file)) {
         usage_file_rest(file);
         drop_oldest(file);
+    }
+    if (file->fd < 0) {
+        reopen_folder(file);
     }
     size = seal_frame(file, group);
     if (!has_room(file, size)) {
