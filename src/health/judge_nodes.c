@@ -461,7 +461,8 @@ static void judge_usage_logs(const struct judge *judge)
         if (judge->facts->nodes[i].condition.unrecorded) {
             warn(judge, i, FINDING_UNRECORDED,
                  "cannot write its usage log, and refuses any use or hand-out that needs it",
-                 "cannot record uses", "see its log, and make space for its data directory");
+                 "cannot record uses",
+                 "see its log, and make space for its data directory or mend its disk");
         }
     }
 }

@@ -193,9 +193,10 @@ static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16
         }
     }
     if (err != QH_OK) {
-        log_error("cannot read the node's TLS key: %s file=%s/tls/%s; restore it from a "
-                  "copy of the directory, " REJOIN,
-                  err_message(err), config->data, name);
+        log_error("cannot read the node's TLS key: %s file=%s/tls/%s; %s", err_message(err),
+                  config->data, name,
+                  err == QH_EIO ? "check the disk"
+                                : "restore it from a copy of the directory, " REJOIN);
     }
     return err;
 }

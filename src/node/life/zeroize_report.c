@@ -42,6 +42,11 @@ void zeroize_report_nodes(Quadhsm__ZeroizeReport *report, const struct replica_s
                 "it when it is back among the others; if it is lost or left out, run `quadhsm "
                 "zeroize node` there",
                 peer->name);
+        } else if (peer->compacted < revision && peer->condition.disk.fault != DISK_FAULT_NONE) {
+            zeroize_report_add(report,
+                               "node %s: it cannot write, so its disk and memory still have it, "
+                               "and it still serves it; mend its disk, or stop the node",
+                               peer->name);
         } else if (peer->compacted < revision) {
             zeroize_report_add(report,
                                "node %s: its log and snapshots still have it, encrypted; it is "

@@ -238,14 +238,17 @@ END_TEST
 START_TEST(nodes_that_are_behind_or_down_are_named)
 {
     Quadhsm__ZeroizeReport *report = wire_zalloc(sizeof *report);
-    struct replica_status status = {.peer_count = 3,
+    struct replica_status status = {.peer_count = 4,
                                     .peers = {{.name = "done", .connected = true, .compacted = 9},
                                               {.name = "late", .connected = true, .compacted = 8},
-                                              {.name = "down", .compacted = 9}}};
+                                              {.name = "down", .compacted = 9},
+                                              {.name = "full", .connected = true}}};
 
+    status.peers[3].condition.disk.fault = DISK_FAULT_FULL;
     quadhsm__zeroize_report__init(report);
     zeroize_report_nodes(report, &status, 9);
-    ck_assert_uint_eq(report->n_remains, 2);
+    ck_assert_uint_eq(report->n_remains, 3);
+    ck_assert_ptr_nonnull(strstr(report->remains[2], "node full: it cannot write"));
     ck_assert_ptr_nonnull(strstr(report->remains[0], "node late"));
     ck_assert_ptr_nonnull(strstr(report->remains[1], "node down"));
     wire_message_free(&report->base);
