@@ -532,6 +532,7 @@ static void fill_peer(const struct replica *replica, const struct raft_server *s
         fill_view(peer, replica_relay_view(replica, server->id));
     } else {
         fill_view(peer, replica_reports_view(replica, server->id));
+        peer->past = replica_doubt_past(replica, server->id);
         peer->estranged = transport_peer_estranged(replica->transport, server->id);
         peer->round_trip_us = transport_peer_round_trip_us(replica->transport, server->id);
         (void)strncpy(peer->group, transport_peer_group(replica->transport, server->id),

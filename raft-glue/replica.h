@@ -122,6 +122,11 @@ void replica_abandon(struct replica *replica, propose_cb cb, bool (*which)(const
 
 const struct store *replica_store(const struct replica *replica);
 
+/* What a node remembers of a peer's disk. 0 means nothing. */
+struct replica_past {
+    uint64_t start_count;     /* of the last start that it has seen */
+    uint64_t committed_index; /* The peer's log had all entries up to this one. */
+};
 struct replica_peer_status {
     uint64_t id;
     char name[NODE_NAME_LENGTH_MAX + 1];
@@ -131,12 +136,13 @@ struct replica_peer_status {
      * voting data nodes relay, without round trip and group. It counts as connected or heard if
      * this node hears such a voter to which it is. */
     bool unlinked;
-    bool estranged;         /* It runs, but seems not to know this node or its address. */
-    bool connected;         /* it has a connection to this node */
-    unsigned format;        /* the newest format version that it supports; 0: not connected */
-    uint64_t match_index;   /* leader only */
-    unsigned round_trip_us; /* 0: unknown */
-    char group[32];         /* key exchange group of its connection; "": not connected */
+    bool estranged;       /* It runs, but seems not to know this node or its address. */
+    bool connected;       /* it has a connection to this node */
+    unsigned format;      /* the newest format version that it supports; 0: not connected */
+    uint64_t match_index; /* leader only */
+    struct replica_past past;
+    unsigned round_trip_us;        /* 0: unknown */
+    char group[32];                /* key exchange group of its connection; "": not connected */
     uint8_t pin[FINGERPRINT_SIZE]; /* of the key on that connection, or zeroes */
     bool clock_known;
     /* How far its clock is ahead of this node's. Without @clock_known this is 0, or an estimate
@@ -198,6 +204,11 @@ struct replica_lag {
 struct replica_lag replica_lag(const struct replica *replica);
 /* Catching up has stalled if nothing arrives for this long. */
 #define REPLICA_STALL_MS 60000u
+
+/* Become doubtful if this node has less than the @past that a data node remembers of it. This is
+ * for a start that cannot be stored, because such a start has no connections on which peers judge
+ * it. */
+void replica_judge_own_past(struct replica *replica, struct replica_past past);
 
 /* A member that was doubtful while this node led. */
 struct replica_return {

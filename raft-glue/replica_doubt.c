@@ -32,7 +32,7 @@ static void send_frame(void *data, raft_id server, struct doubt_frame *frame)
     uint8_t body[DOUBT_FRAME_SIZE_MAX];
 
     frame->start_count = frame->kind == DOUBT_SUSPICION
-                             ? identity_refused_count(&replica->identity, server)
+                             ? identity_known_count(&replica->identity, server)
                              : replica->identity.start_count;
     (void)!transport_send(replica->transport, TRANSPORT_RAFT, server,
                           (struct bytes){body, doubt_frame_encode(frame, body)}, NULL, 0, NULL,
@@ -98,6 +98,12 @@ static void fence(void *data, raft_id server)
     transport_close_inbound(replica->transport, server);
 }
 
+struct replica_past replica_doubt_past(const struct replica *replica, uint64_t peer)
+{
+    return (struct replica_past){.start_count = identity_known_count(&replica->identity, peer),
+                                 .committed_index = guard_known_index(&replica->guard, peer)};
+}
+
 /* ---- this node ---- */
 
 static void publish(struct replica *replica)
@@ -139,6 +145,18 @@ static void unmark(void *data)
     replica->identity.doubt = DISK_DOUBT_NONE;
     publish(replica);
     replica_fault_store_identity(replica);
+}
+
+/* No peer can know the count of this start, because it was never shown. */
+void replica_judge_own_past(struct replica *replica, struct replica_past past)
+{
+    bool lacks_log = past.committed_index > raft_last_index(&replica->raft);
+
+    if (!replica->shown && past.start_count <= INT64_MAX &&
+        (lacks_log || past.start_count >= replica->identity.start_count)) {
+        guard_doubt_self(&replica->guard, lacks_log ? DISK_DOUBT_LOG : DISK_DOUBT_STARTS,
+                         past.start_count);
+    }
 }
 
 void replica_doubt_init(struct replica *replica)

@@ -335,6 +335,7 @@ uint32_t replica_refusals_faults(const struct replica *replica, uint64_t peer);
 
 /* replica_doubt.c */
 void replica_doubt_init(struct replica *replica);
+struct replica_past replica_doubt_past(const struct replica *replica, uint64_t peer);
 void replica_doubt_greet(struct replica *replica, uint64_t peer);
 enum qh_err replica_doubt_receive(struct replica *replica, uint64_t peer, struct bytes body);
 /* Like guard_suspect(), and close the connections of the peer's other starts. */

@@ -465,9 +465,13 @@ void identity_readmit_peer(struct identity *identity, uint64_t id, uint64_t star
     renew_peer(identity, find_peer(identity, id), &peer);
 }
 
-uint64_t identity_refused_count(const struct identity *identity, uint64_t id)
+uint64_t identity_known_count(const struct identity *identity, uint64_t id)
 {
     unsigned index = find_peer(identity, id);
+    const struct identity_peer *known = &identity->peers[index];
 
-    return index < identity->peer_count ? identity->peers[index].refused_count : 0;
+    if (index == identity->peer_count) {
+        return 0;
+    }
+    return known->start_count == IDENTITY_REFUSED ? known->refused_count : known->start_count;
 }

@@ -123,8 +123,8 @@ bool identity_hold_peer(struct identity *identity, uint64_t id, uint64_t nonce);
 void identity_readmit_peer(struct identity *identity, uint64_t id, uint64_t start_count,
                            uint64_t now_ms);
 
-/* Returns the start count that the peer @id had before its refusal, or 0. */
-uint64_t identity_refused_count(const struct identity *identity, uint64_t id);
+/* Returns the start count with which the peer @id was last admitted, or 0. */
+uint64_t identity_known_count(const struct identity *identity, uint64_t id);
 
 /* Note the @doubt of this node, and raise its start count above @known_count, which a peer knows.
  * Returns true if the identity has changed. */

@@ -321,6 +321,16 @@ static void become_doubtful(struct guard *guard, enum disk_doubt cause)
     guard_step_down(guard, 0);
 }
 
+void guard_doubt_self(struct guard *guard, enum disk_doubt cause, uint64_t known_count)
+{
+    const struct doubt_ops *ops = &guard->doubts.ops;
+
+    if (guard_uses_doubts(guard) && !is_doubtful(guard) && !guard_is_lone_voter(guard->raft)) {
+        become_doubtful(guard, cause);
+        (void)ops->mark(ops->data, cause, known_count);
+    }
+}
+
 /* Nobody could ever end the doubt of the only voter, so its peers just go on refusing it. */
 void guard_hear_suspicion(struct guard *guard, struct doubt_peer *peer,
                           const struct doubt_frame *frame)

@@ -39,6 +39,11 @@ void guard_receive_doubt(struct guard *guard, raft_id server, const struct doubt
  * concerned another process. */
 void guard_suspect(struct guard *guard, raft_id server, enum disk_doubt cause);
 
+/* Make this node doubtful for @cause, as after the suspicion of a peer that knows @known_count. */
+void guard_doubt_self(struct guard *guard, enum disk_doubt cause, uint64_t known_count);
+/* Returns the highest committed index that @server is known to have had, or 0. */
+raft_index guard_known_index(const struct guard *guard, raft_id server);
+
 bool guard_suspects(const struct guard *guard, raft_id server);
 /* For how long this node has suspected @server; 0 if it does not. */
 raft_time guard_suspected_ms(const struct guard *guard, raft_id server);

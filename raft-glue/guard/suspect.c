@@ -64,6 +64,13 @@ bool guard_suspects(const struct guard *guard, raft_id server)
     return peer != NULL && peer->cause != DISK_DOUBT_NONE;
 }
 
+raft_index guard_known_index(const struct guard *guard, raft_id server)
+{
+    const struct doubt_peer *peer = guard_find_peer(guard, server);
+
+    return peer != NULL ? peer->known.committed_index : 0;
+}
+
 raft_time guard_suspected_ms(const struct guard *guard, raft_id server)
 {
     const struct doubt_peer *peer = guard_find_peer(guard, server);

@@ -10,10 +10,10 @@ set -u
 need mkfs.ext4 fallocate curl
 
 nodes=(alpha beta)
-production_without audit authority names approvals
+production_without audit authority names approvals # rules and approvals follow when the disks are full
 if [ "${FULL_LAYOUT:-pair}" = quad ]; then
     nodes+=(gamma delta)
-    production_without shares
+    production_without shares # the pair has them
 fi
 
 # ---- disks
@@ -60,6 +60,9 @@ take_inodes() { # NODE
     [ "$(df --output=iavail "$work/$1" | tail -n 1)" -eq 0 ]
 }
 give_back() { rm -f "$work/$1"/filler.*; }       # NODE
+is_locked() { # FILE
+    fails_with 1 BlockingIOError python3 -c 'import fcntl, sys; fcntl.lockf(open(sys.argv[1], "a"), fcntl.LOCK_EX | fcntl.LOCK_NB)' "$1"
+}
 remount() { mount -o "remount,$1" "$work/$2"; } # ro|rw NODE
 
 # ---- nodes and programs
@@ -73,6 +76,7 @@ restart() { # STEP... NODE
 objects() { "$bin/tests/integration/qh-keys" --partition bulk --pin-file "$pins/co" "$@"; }
 as_po() { approved "$quadhsm" "$@" --pin-file "$pins/po"; }
 sign() { "$bin/tests/integration/qh-client" --config "$work/admin/app.yaml" --partition "${1:-apps}" --pin-file "$pins/cu" --label key --once; }
+status_says() { "$quadhsm" cluster status 2>&1 | tee "$work/status" | grep -E "$1"; } # PATTERN
 acknowledged=(key)
 key_make() { key generate --type ec:P-256 --label "$1" && acknowledged+=("$1"); } # LABEL
 all_is_well() {
@@ -127,6 +131,16 @@ run each give_back
 check "without the foreign file the cluster is healthy" soon all_is_well
 app_tell "objects have filled the disks"
 
+# ---- the trash would take the room of the purge
+
+run objects --data 30000 --count 200
+run each leave 6
+run soon refused_for 'alpha has [0-6] MiB, beta has [0-6] MiB'
+check_refused "its copies are refused in the end" 1 'copies for the trash.*quadhsm zeroize' objects --destroy
+check "zeroizing still works" officer zeroize partition bulk --confirm bulk
+run each give_back
+run soon partition_make bulk
+
 # ---- only the reserve is left
 
 run production_approvals
@@ -147,6 +161,8 @@ app_tell "only the reserve is left"
 run each take_bytes
 check "without a free byte each node starts again" each restart take_bytes
 check "a change is refused for the full disk" soon refused_for 'its disk is full: free some space'
+check "the status names the disks" soon status_says 'no quorum.*full disk'
+check "and advises no recovery" not grep -E 'network|cluster recover' "$work/status"
 check "a new program signs" sign
 check "the nodes stay in their load balancer" each probe readyz
 check "and are not killed" each probe livez
@@ -177,6 +193,33 @@ check "once it is writable keys are made" soon key_make after-read-only
 check "and the cluster is healthy" soon all_is_well
 app_tell "the disks were read-only"
 app_finish
+
+# ---- a restored machine starts on a read-only disk
+
+run node_stop beta
+run sync -f "$work/beta"
+run mkdir "$work/backup"
+run cp -a --sparse=always "$work/beta.img" "$work/beta.counters" "$work/backup"
+run node_restart beta
+run key_make forgotten
+run nodes_catch_up "${nodes[@]}"
+node_kill beta
+run umount "$work/beta"
+run mv "$work"/backup/* "$work"
+run mount -o loop "$work/beta.img" "$work/beta"
+run remount ro beta
+run node_start beta
+check "it learns of its rollback" process_soon beta grep "this node's disk was rolled back" "$work/beta.log"
+check "and leaves its load balancer" soon fails_with 22 503 probe readyz beta
+
+# ---- its file system is mounted anew
+
+run cp --sparse=always "$work/beta.img" "$work/backup"
+run umount -l "$work/beta"
+run mv "$work/backup/beta.img" "$work"
+run mount -o loop "$work/beta.img" "$work/beta"
+check "it catches up" soon all_is_well
+check "and has the lock of its directory" is_locked "$work/beta/lock"
 
 # ---- all nodes start at once, and the rules still bind them
 

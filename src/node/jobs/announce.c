@@ -188,7 +188,8 @@ static void run(struct job *job)
     if (status.on_trial && !status.newer_generation) {
         return; /* A copy would draw away those peers that do not hear its original. */
     }
-    /* A node that cannot write receives no entries. Only this question tells it of a removal. */
+    /* A node that cannot write receives no entries. Only this question tells it of its removal or
+     * its rollback. */
     if ((announce->moved || control_is_alone(job->node) || status.newer_generation ||
          status.disk.fault != DISK_FAULT_NONE) &&
         job->now_ms >= announce->again_ms) {

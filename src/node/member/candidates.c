@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/number.h"
 #include "node/control/control.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
@@ -43,6 +44,10 @@ void candidates_name(struct request *request)
         const struct replica_peer_status *peer = &status.peers[i];
         const struct directory_node *node = directory_node(directory, peer->id);
 
+        if (peer->id == request->message->announce->raft_id) {
+            answer->start_count = peer->past.start_count;
+            answer->committed_index = peer->past.committed_index;
+        }
         if (node != NULL && node_kind_has_master_key(node->kind) &&
             (answer->leads ? peer->id == status.leader
                            : peer->voter && replica_hears_unlocked(replica, peer->id))) {
@@ -82,6 +87,9 @@ void candidates_collect(struct candidates *candidates, const Quadhsm__Response *
         return;
     }
     answer = response->candidates;
+    candidates->past.start_count = number_max(candidates->past.start_count, answer->start_count);
+    candidates->past.committed_index =
+        number_max(candidates->past.committed_index, answer->committed_index);
     if (answer->leads && !candidates->leads) {
         candidates->leads = true;
         candidates->count = 0;

@@ -3,6 +3,8 @@
  * the server in its answer to an Announce. Unlike introduce.h, this also works for a witness and
  * during an election, but the node must know a data node that runs.
  *
+ * The answer also has what the member remembers of the node's disk.
+ *
  * The node trusts the answer, as it trusts the same node's word that it was removed. */
 #ifndef QH_NODE_ADMIN_CANDIDATES_H
 #define QH_NODE_ADMIN_CANDIDATES_H
@@ -20,6 +22,7 @@ struct candidates {
     unsigned count;
     uint64_t ids[VOTERS_MAX];
     struct replica_node nodes[VOTERS_MAX];
+    struct replica_past past; /* the most that any member remembers of this node */
 };
 
 /* Add those of @response, which may be NULL or have another result. Thread: any. */

@@ -380,6 +380,7 @@ static void run_told(struct request *request)
 {
     const struct announcer *announcer = request->state;
 
+    replica_judge_own_past(control_replica(request->node->control), announcer->candidates.past);
     if (announcer->err == QH_OK && (announcer->announce.generation != 0 ||
                                     replica_has_pin(control_replica(request->node->control), 0))) {
         candidates_admit(&announcer->candidates, request->node);

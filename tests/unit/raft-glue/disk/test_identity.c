@@ -663,7 +663,7 @@ START_TEST(a_refusal_ends_only_for_the_start_that_has_learnt_of_it)
     ck_assert(!identity_hold_peer(&identity, 5, 88));
     ck_assert_int_eq(admit(&identity, 9, 88, 2000, false), QH_EROLLEDBACK);
     ck_assert(identity_hold_peer(&identity, 5, 88));
-    ck_assert_uint_eq(identity_refused_count(&identity, 5), 10);
+    ck_assert_uint_eq(identity_known_count(&identity, 5), 10);
     identity_readmit_peer(&identity, 5, 1010, 3000);
     ck_assert_int_eq(admit(&identity, 1010, 88, 4000, false), QH_OK);
     ck_assert_int_eq(admit(&identity, 11, 78, 5000, false), QH_EROLLEDBACK);
