@@ -99,7 +99,9 @@ static void judge_refused(const struct facts *facts, int index, bool no_quorum,
         char names[FACTS_TEXT_ROOM];
         struct finding *finding;
 
-        if (refusers == 0) {
+        /* A doubtful node is refused only until it can store its doubt. */
+        if (refusers == 0 || (causes[i].fault == PEER_FAULT_ROLLED_BACK &&
+                              facts_is_doubtful(&facts->nodes[index]))) {
             continue;
         }
         facts_names(facts, refusers, names);

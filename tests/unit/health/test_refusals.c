@@ -50,6 +50,19 @@ static const struct finding *find(enum finding_kind kind)
     return &verdict.findings.all[i];
 }
 
+START_TEST(a_doubtful_node_that_cannot_write_is_not_given_up)
+{
+    observe(PEER_FAULT_ROLLED_BACK, 1, false);
+    facts.nodes[1].condition.disk =
+        (struct disk_state){.fault = DISK_FAULT_INODES, .doubt = DISK_DOUBT_LOG};
+    verdict_judge(&facts, &verdict_default_limits, &verdict);
+    ck_assert_int_eq(find(FINDING_DOUBTFUL)->node, 1);
+    for (unsigned i = 0; i < verdict.findings.count; i++) {
+        ck_assert_ptr_null(strstr(verdict.findings.all[i].advice, "cluster recover"));
+    }
+}
+END_TEST
+
 START_TEST(a_refusal_names_its_cause_and_not_the_network)
 {
     for (unsigned observer = 0; observer < 2; observer++) {
@@ -82,6 +95,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_refusal_names_its_cause_and_not_the_network, 0,
                         (int)(sizeof(causes) / sizeof(causes[0])));
     tcase_add_test(tcase, a_refused_copy_neither_degrades_the_cluster_nor_hides_a_cut);
+    tcase_add_test(tcase, a_doubtful_node_that_cannot_write_is_not_given_up);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
