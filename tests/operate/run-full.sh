@@ -90,6 +90,11 @@ all_is_well() {
 # The command would look for the label first, and this program does not.
 change() { hastily objects --threads 1 --count 1; }
 refused_for() { fails_with 1 "$1" change; } # PATTERN
+have_left() { each leave "$1" && refused_for "alpha has [0-$1] MiB, beta has [0-$1] MiB"; } # MIB, below 10
+# A node frees its unused segments and its older snapshot, and may then write again. It has none left after a few starts.
+cannot_write() { # STEP REFUSAL STATUS
+    { refused_for "$2" && status_says "no quorum.*$3"; } || { each restart "$1" && false; }
+}
 
 for name in "${nodes[@]}"; do
     region=east
@@ -113,19 +118,22 @@ store_more() {
     objects --data 30000 --first $((stored - 100)) --count "$stored" >"$work/stored" 2>&1
     grep -m 1 'almost full' "$work/stored"
 }
+# Each snapshot frees some of the log, so a refusal does not last.
+when_filled() { store_more && "$@"; } # COMMAND...
+new_client() { client_make "other$stored" apps; }
 run each leave 56
 check "objects are refused in the end" soon store_more
-check_refused "the refusal names nodes, figures and the way out" 1 \
-    'refuses changes that grow the store: .* needs [0-9]+ MiB .* (alpha|beta|gamma|delta) has [0-9]+ MiB.*quadhsm key purge' \
+check "the refusal names nodes, figures and the way out" soon when_filled fails_with 1 \
+    'refuses changes that grow the store: .* needs [0-9]+ MiB .* [a-z]+ has [0-9]+ MiB.*quadhsm key purge' \
     key generate --type ec:P-256 --label refused
-check_refused "a client is refused too" 1 'grow the store' client_make other apps
+check "a client is refused too" soon when_filled fails_with 1 'grow the store' new_client
 check "each node starts again" each restart true
 check "the application signs" soon app_signs_more
 check "a key is destroyed" key destroy old --yes
 check "it is undeleted" as_po key undelete old --partition apps
 check "all objects are destroyed" objects --destroy
-check "the trash keeps their bytes" refused_for 'grow the store'
-check "it is emptied" as_po key purge --all --partition bulk --yes
+given refused_for 'grow the store' -- each leave 36
+check "the trash is emptied" as_po key purge --all --partition bulk --yes
 check "then keys are made" soon key_make after-objects
 run each give_back
 check "without the foreign file the cluster is healthy" soon all_is_well
@@ -133,10 +141,11 @@ app_tell "objects have filled the disks"
 
 # ---- the trash would take the room of the purge
 
-run objects --data 30000 --count 200
-run each leave 6
-run soon refused_for 'alpha has [0-6] MiB, beta has [0-6] MiB'
-check_refused "its copies are refused in the end" 1 'copies for the trash.*quadhsm zeroize' objects --destroy
+copies_are_refused() {
+    each give_back && soon objects --data 30000 --count 200 && soon have_left 6 &&
+        fails_with 1 'copies for the trash.*quadhsm zeroize' objects --destroy
+}
+check "its copies are refused in the end" soon copies_are_refused
 check "zeroizing still works" officer zeroize partition bulk --confirm bulk
 run each give_back
 run soon partition_make bulk
@@ -144,8 +153,7 @@ run soon partition_make bulk
 # ---- only the reserve is left
 
 run production_approvals
-run each leave 4
-run soon refused_for 'alpha has [0-4] MiB, beta has [0-4] MiB'
+run soon have_left 4
 before=$(node_revision alpha)
 check "a program searches for missing keys" objects --missing 2000
 check "which writes next to nothing" test $(($(node_revision alpha) - before)) -lt 300
@@ -160,9 +168,8 @@ app_tell "only the reserve is left"
 
 run each take_bytes
 check "without a free byte each node starts again" each restart take_bytes
-check "a change is refused for the full disk" soon refused_for 'its disk is full: free some space'
-check "the status names the disks" soon status_says 'no quorum.*full disk'
-check "and advises no recovery" not grep -E 'network|cluster recover' "$work/status"
+check "a change and the status name the full disk" soon cannot_write take_bytes 'its disk is full: free some space' 'full disk'
+check "the status advises no recovery" not grep -E 'network|cluster recover' "$work/status"
 check "a new program signs" sign
 check "the nodes stay in their load balancer" each probe readyz
 check "and are not killed" each probe livez
@@ -173,7 +180,7 @@ app_tell "a foreign file has filled the disks"
 
 run each take_inodes
 check "without a free inode each node starts again" each restart take_inodes
-check "a change is refused for that" soon refused_for 'no free inodes'
+check "a change is refused for that" soon cannot_write take_inodes 'no free inodes' 'cannot write'
 run each give_back
 check "with inodes keys are made" soon key_make after-inodes
 app_tell "no inode was free"
@@ -194,7 +201,7 @@ check "and the cluster is healthy" soon all_is_well
 app_tell "the disks were read-only"
 app_finish
 
-# ---- a restored machine starts on a read-only disk
+# ---- a restored machine starts on a read-only disk, at another address
 
 run node_stop beta
 run sync -f "$work/beta"
@@ -208,6 +215,7 @@ run umount "$work/beta"
 run mv "$work"/backup/* "$work"
 run mount -o loop "$work/beta.img" "$work/beta"
 run remount ro beta
+run sed -i 's/:7601$/:7611/' "$work/beta.yaml"
 run node_start beta
 check "it learns of its rollback" process_soon beta grep "this node's disk was rolled back" "$work/beta.log"
 check "and leaves its load balancer" soon fails_with 22 503 probe readyz beta

@@ -289,8 +289,9 @@ static void run_node_status(struct request *request)
 
 struct announcer {
     struct member_query query;  /* first */
-    Quadhsm__Announce announce; /* borrows from the configuration */
-    uint64_t nonce;             /* of this start */
+    Quadhsm__Announce announce; /* borrows from the configuration, or from @recorded */
+    struct directory_node recorded;
+    uint64_t nonce; /* of this start */
     uint8_t mac[SEAL_MAC_SIZE];
     bool needs_proof;                    /* Members must show that they have the cluster's key. */
     uint8_t member_proof[SEAL_MAC_SIZE]; /* for the present connection */
@@ -412,6 +413,24 @@ static void describe_self(const struct node *node, uint64_t raft_id, Quadhsm__An
     announce->client_port = config->client_advertise.port;
 }
 
+/* A member answers a new address only when a majority has stored it. A node that cannot write must
+ * learn of its rollback without one, so it announces its move only when it can write again. */
+static void keep_recorded_address(struct announcer *announcer)
+{
+    VIEW_SCOPED;
+    Quadhsm__Announce *announce = &announcer->announce;
+    const struct directory_node *self =
+        directory_node(view_directory(announcer->query.node->view), announce->raft_id);
+
+    if (self != NULL) {
+        announcer->recorded = *self;
+        announce->peer_host = announcer->recorded.peer_host;
+        announce->peer_port = self->peer_port;
+        announce->client_host = announcer->recorded.client_host;
+        announce->client_port = self->client_port;
+    }
+}
+
 static enum qh_err build_own_address(struct request *request, const struct store *store,
                                      struct change_list *list, const char **ret_detail)
 {
@@ -466,6 +485,9 @@ static void run_node_announce(struct request *request)
         member_query_shorten(&announcer->query);
     }
     announcer->announce = announce;
+    if (status.disk.fault != DISK_FAULT_NONE) {
+        keep_recorded_address(announcer);
+    }
     announcer->nonce = replica_hello_nonce(control_replica(request->node->control));
     announcer->needs_proof = control_keyring(node->control) != NULL &&
                              replica_has_pin(control_replica(node->control), 0);
