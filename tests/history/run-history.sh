@@ -113,6 +113,8 @@ for i in {1..9}; do
     run key generate --type ec:P-256 --id "0$i" --label "quadhsm-history.0000000000000001-$i:$(printf '%32000s' x)"
 done
 check "a list from several nodes names none" soon has_listed found
+# The checker judges only the keys that this run has created.
+run soon grep -q '"op":"create".*"result":"ok"' "$work/pages"
 run process_stop spread
 check "and its history is correct" prints '^correct: ' "$history" check "$work/pages"
 
