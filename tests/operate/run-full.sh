@@ -49,16 +49,19 @@ leave() {                                                               # MIB NO
 
     [ "$more" -le 0 ] || fallocate -l "${more}K" "$(mktemp "$work/$2/filler.XXXXXX")"
 }
-take_bytes() { # NODE
+take_free_bytes() { # NODE
     leave 1 "$1"
     sync -f "$work/$1"
-    dd if=/dev/zero of="$work/$1/filler.last" bs=4k oflag=append,sync conv=notrunc status=none
+    dd if=/dev/zero of="$work/$1/filler.$RANDOM" bs=4k oflag=append,sync conv=notrunc status=none
     [ "$(free_kib "$1")" -eq 0 ]
 }
-take_inodes() { # NODE
+take_free_inodes() { # NODE
     touch "$work/$1/filler.$RANDOM".{1..256}
     [ "$(df --output=iavail "$work/$1" | tail -n 1)" -eq 0 ]
 }
+# A running node may delete a file at any moment.
+take_bytes() { soon take_free_bytes "$1"; }   # NODE
+take_inodes() { soon take_free_inodes "$1"; } # NODE
 give_back() { rm -f "$work/$1"/filler.*; }       # NODE
 is_locked() { # FILE
     fails_with 1 BlockingIOError python3 -c 'import fcntl, sys; fcntl.lockf(open(sys.argv[1], "a"), fcntl.LOCK_EX | fcntl.LOCK_NB)' "$1"

@@ -33,6 +33,7 @@ for _ in 1 2 3; do
     run soon hears_all
 done
 check "it does not return between the flaps of a link" test "$(moves)" -eq 1
-check "the status says where it should be" prints "is not in the preferred region south" "$quadhsm" cluster status
+# A connection that the last cut has hit may time out even now, and the status then names that instead.
+check "the status says where it should be" soon prints "is not in the preferred region south" "$quadhsm" cluster status
 check "it returns when the link has been quiet" wait_for 30 node_leads gamma
 finish
