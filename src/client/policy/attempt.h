@@ -105,10 +105,11 @@ struct attempt {
     enum attempt_cause cause;
     enum attempt_connection connection;
     enum attempt_freshness freshness;
-    uint64_t min_revision; /* the call's, when the attempt began */
-    bool concurrent;       /* Another attempt was open when it began. */
-    unsigned report_ms;    /* The call must know the node's load after this time; 0: no hurry. */
-    size_t size;           /* the largest of its signs */
+    uint64_t min_revision;    /* of the request */
+    uint64_t needed_revision; /* the call's, when the attempt began */
+    bool concurrent;          /* Another attempt was open when it began. */
+    unsigned report_ms;       /* The call must know the node's load after this time; 0: no hurry. */
+    size_t size;              /* the largest of its signs */
 
     /* The result of the last check. */
     enum attempt_state state;

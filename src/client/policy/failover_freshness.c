@@ -2,6 +2,7 @@
  *
  *   reads and changes   They need the watermark. If no node has offered it for
  *                       FAILOVER_REVISION_MS, they need the newest revision that a node offers.
+ *                       A node that reaches the watermark later is asked for it again.
  *   uses of keys        They want only the revision of their key and login. A node that lacks it
  *                       gets a moment to catch up, and is then asked to use what it has. The node
  *                       itself refuses that beyond the partition's maximum staleness.
@@ -153,6 +154,14 @@ static bool is_known_stale(const struct failover *call, const struct attempt *at
            attempt->cause == ATTEMPT_FALLBACK || (call->terms.has_deadline && node->lagging);
 }
 
+/* The need of a call never rises again. If a node that has caught up were still allowed old data,
+ * the call would reject each absence that the node reports, until its time-out. */
+static uint64_t revision_for(const struct failover *call, const struct health *node)
+{
+    return node->revision >= call->freshness.wanted ? call->freshness.wanted
+                                                    : call->freshness.needed;
+}
+
 void failover_freshness_demand(struct failover *call, struct attempt *attempt,
                                Quadhsm__Request *request, uint64_t now_ms)
 {
@@ -162,9 +171,10 @@ void failover_freshness_demand(struct failover *call, struct attempt *attempt,
         lower_need(call, now_ms);
     }
     request->level = call->freshness.level;
-    request->min_revision = attempt->min_revision = call->freshness.needed;
+    attempt->needed_revision = call->freshness.needed;
+    request->min_revision = attempt->min_revision = revision_for(call, attempt->node);
     attempt->freshness =
-        call->freshness.needed < call->freshness.wanted ? ATTEMPT_STALE_ALLOWED : ATTEMPT_FRESH;
+        attempt->min_revision < call->freshness.wanted ? ATTEMPT_STALE_ALLOWED : ATTEMPT_FRESH;
     if (request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE && failover_give_up_on_quorum(call)) {
         request->timeout_ms = (uint32_t)number_min(request->timeout_ms, CATCH_UP_MS);
     }

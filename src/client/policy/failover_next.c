@@ -174,7 +174,7 @@ static enum attempt_state best_state(const struct failover *call)
     for (size_t i = 0; i < FAILOVER_ATTEMPTS_MAX; i++) {
         const struct attempt *attempt = &call->attempts[i];
         bool gamble =
-            attempt->cause == ATTEMPT_REDIAL || attempt->min_revision > call->freshness.needed;
+            attempt->cause == ATTEMPT_REDIAL || attempt->needed_revision > call->freshness.needed;
 
         if (attempt->node != NULL && attempt->state < best &&
             !(gamble && attempt->state == ATTEMPT_ON_TIME)) {

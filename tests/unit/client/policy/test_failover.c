@@ -365,6 +365,66 @@ START_TEST(a_use_stays_in_a_far_queue_while_the_line_works)
 }
 END_TEST
 
+/* ---- nodes that return ---- */
+
+static void return_at(struct health *node, uint64_t revision)
+{
+    const struct health_pong pong = {
+        .readiness = QUADHSM_READY, .has_leader = true, .revision = revision, .generation = 1};
+
+    health_pong(node, now_ms, node->round_trip_ms, &pong, HEALTH_PROBE_MS, 0);
+}
+
+/* The handle has seen revision 5, and the nodes have restarted at revision 1. */
+static void begin_change_with_old_data(void)
+{
+    watermark_raise(&balancer.watermark, 5);
+    begin(QUADHSM__REQUEST__OP_DESTROY);
+    while (run(STALLED, TIMEOUT_MS) != NOBODY && request.min_revision == 5) {
+        answer(QH_ENOQUORUM, 0);
+    }
+    ck_assert_uint_eq(request.min_revision, 1);
+    answer(QH_ENOQUORUM, 0);
+}
+
+/* In the first turn, the node still lacks one revision. */
+START_TEST(a_node_that_has_caught_up_can_tell_an_absence_again)
+{
+    NODES_AT(1.0);
+    begin_change_with_old_data();
+    return_at(&nodes[0], 4 + (unsigned)_i);
+    ck_assert_int_eq(run(STALLED, TIMEOUT_MS), 0);
+    answer(QH_ENOTFOUND, 0);
+    ck_assert_int_eq(call.answered, _i == 1);
+    ck_assert_uint_eq(request.min_revision, _i == 1 ? 5 : 1);
+}
+END_TEST
+
+START_TEST(an_attempt_at_a_node_that_has_caught_up_is_not_duplicated)
+{
+    NODES_AT(1.0, 2.0, 3.0);
+    begin_change_with_old_data();
+    for (size_t i = 0; i < balancer.count; i++) {
+        return_at(&nodes[i], 5);
+    }
+    ck_assert_int_ne(run(STALLED, TIMEOUT_MS), NOBODY);
+    ck_assert_int_eq(run(STALLED, 200), NOBODY);
+    ck_assert_uint_eq(call.open, 1);
+}
+END_TEST
+
+START_TEST(a_node_that_falls_behind_again_is_asked_for_old_data)
+{
+    NODES_AT(1.0);
+    begin_change_with_old_data();
+    return_at(&nodes[0], 5);
+    ck_assert_int_eq(run(STALLED, TIMEOUT_MS), 0);
+    return_at(&nodes[0], 1);
+    ck_assert_int_eq(run(STALLED, 200), 0);
+    ck_assert_uint_eq(request.min_revision, 1);
+}
+END_TEST
+
 /* ---- time ---- */
 
 /* The turns have a wrong PIN in the library, the same in the command, and a credential. */
@@ -500,6 +560,9 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_use_does_not_fall_back_behind_a_restriction_of_its_own_handle, 0,
                         2);
     tcase_add_test(tcase, live_attempts_are_kept_when_all_slots_are_in_use);
+    tcase_add_loop_test(tcase, a_node_that_has_caught_up_can_tell_an_absence_again, 0, 2);
+    tcase_add_test(tcase, an_attempt_at_a_node_that_has_caught_up_is_not_duplicated);
+    tcase_add_test(tcase, a_node_that_falls_behind_again_is_asked_for_old_data);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
