@@ -264,10 +264,11 @@ struct dial *dial_other(const struct dial *dial)
     return &dial->peer->dials[dial->channel == TRANSPORT_RAFT ? TRANSPORT_RPC : TRANSPORT_RAFT];
 }
 
-/* Check that this is the peer that was dialled. */
+/* Check that this is the peer that was dialled. This is also the last moment to cancel a trial,
+ * because the peer closes the old connection when it gets this node's verdict. */
 enum qh_err dial_check(const struct conn *conn)
 {
-    const struct dial *dial = conn->owner;
+    struct dial *dial = conn->owner;
     const struct peer *peer = dial->peer;
 
     if (dial->conn != conn && dial->spare != conn) {
@@ -275,6 +276,11 @@ enum qh_err dial_check(const struct conn *conn)
     }
     if (conn->hello.id != peer->id || strcmp(conn->hello.name, peer->name) != 0) {
         return QH_EPEER;
+    }
+    if (conn == dial->spare && dial->purpose == SPARE_TRIAL && redial_has_backlog(dial->conn)) {
+        redial_note_wide(dial->peer);
+        dial_cancel_spare(dial);
+        return QH_ECANCELED;
     }
     return QH_OK;
 }

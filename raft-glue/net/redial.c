@@ -5,7 +5,7 @@
  *   rescue   The connection is stuck. If large data waits, the spare has smaller segments. It is
  *            cancelled if the connection moves again.
  *   trial    The connection has small segments. The spare has full ones, and begins by sending
- *            several of them.
+ *            several of them. It replaces no connection that has a backlog.
  *   follow   The path is narrow, and only the other channel has small segments yet.
  *
  * An outage or a frozen peer also leads to small segments, so they prove nothing. The path counts
@@ -132,14 +132,21 @@ static void tend_trial(struct dial *dial, uint64_t now_ms)
     }
 }
 
-/* A replacement drops the frames that still wait, so a connection with a backlog gets no trial. */
+/* A replacement drops the frames that still wait, here or in the kernel. The follower then also
+ * rejects all later entries, and the leader sends its whole window again. */
+bool redial_has_backlog(struct conn *conn)
+{
+    conn_measure(conn);
+    return conn->flying || conn->written > conn->flight.last.acked_size + REDIAL_BACKLOG_SIZE;
+}
+
 static bool is_trial_due(const struct dial *dial, uint64_t now_ms)
 {
-    const struct conn *conn = dial->conn;
+    struct conn *conn = dial->conn;
 
     return conn->path.segment_size != SEGMENT_FULL && now_ms >= dial->peer->trial_due_ms &&
-           now_ms >= dial->up_ms + TRIAL_FIRST_MS && dial->retired == NULL && !conn->flying &&
-           !conn->window_closed && conn->flight.state == FLIGHT_MOVING;
+           now_ms >= dial->up_ms + TRIAL_FIRST_MS && dial->retired == NULL &&
+           !conn->window_closed && conn->flight.state == FLIGHT_MOVING && !redial_has_backlog(conn);
 }
 
 /* ---- All spares. */

@@ -133,7 +133,9 @@ void dial_begin_spare(struct dial *dial, enum spare_purpose purpose);
 void dial_cancel_spare(struct dial *dial);
 
 /* redial.c */
+#define REDIAL_BACKLOG_SIZE 32768u   /* More unacknowledged bytes than these postpone a trial. */
 void redial_tick(struct dial *dial); /* only while the dial is up */
+bool redial_has_backlog(struct conn *conn);
 void redial_note_wide(struct peer *peer);
 void redial_note_congested(struct peer *peer);
 uint64_t redial_unacked_since_ms(const struct peer *peer);

@@ -97,6 +97,34 @@ START_TEST(a_stall_of_large_data_steps_down_until_a_trial_passes)
 }
 END_TEST
 
+/* The kernel takes either frame at once. Only that of the second turn is a backlog. */
+START_TEST(a_backlog_in_the_kernel_postpones_a_trial)
+{
+    struct dial *dial = dial_of(TRANSPORT_RAFT);
+
+    drop_acknowledgements(TRANSPORT_RAFT);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 1, REDIAL_BACKLOG_SIZE - (_i == 0 ? 1000u : 0u));
+    dial->conn->path.segment_size = SEGMENT_SAFE;
+    dial->up_ms = 0;
+    redial_tick(dial);
+    ck_assert_int_eq(dial->spare == NULL, _i == 1);
+}
+END_TEST
+
+START_TEST(a_trial_replaces_no_connection_that_has_got_a_backlog_meanwhile)
+{
+    struct dial *dial = dial_of(TRANSPORT_RAFT);
+
+    dial_begin_spare(dial, SPARE_TRIAL);
+    transport_pause(beta->transport, true);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 1, 1u << 20);
+    FIXTURE_WAIT(&fixture, dial->spare == NULL);
+    ck_assert_uint_eq(alpha->up[TRANSPORT_RAFT][2], 1);
+    transport_pause(beta->transport, false);
+    FIXTURE_WAIT(&fixture, beta->frames[TRANSPORT_RAFT] == 1);
+}
+END_TEST
+
 START_TEST(a_stall_that_ends_by_itself_holds_back_spares)
 {
     const struct flight *flight = &dial_of(TRANSPORT_RAFT)->conn->flight;
@@ -187,6 +215,8 @@ TEST_MAIN()
     tcase_add_test(tcase, forgotten_connections_are_replaced_although_one_is_idle);
     tcase_add_test(tcase, a_stall_of_small_data_on_one_connection_replaces_nothing);
     tcase_add_test(tcase, a_stall_of_large_data_steps_down_until_a_trial_passes);
+    tcase_add_loop_test(tcase, a_backlog_in_the_kernel_postpones_a_trial, 0, 2);
+    tcase_add_test(tcase, a_trial_replaces_no_connection_that_has_got_a_backlog_meanwhile);
     tcase_add_test(tcase, a_stall_that_ends_by_itself_holds_back_spares);
     tcase_add_test(tcase, a_long_queue_is_no_stall);
     tcase_add_test(tcase, a_paused_machine_blames_no_firewall);
