@@ -60,7 +60,7 @@ process_start full "$chaos" fault "$plan" full-disk all --for 1h
 check "both disks are full, and the status says so" soon status_says 'no space for changes|has a full disk'
 run "$chaos" fault "$plan" restart gamma --allow-loss
 check "a node that restarts names its disk" soon status_says 'gamma has (a full|an almost full) disk'
-check "and nobody blames the network" prints_no 'network|recover' "$quadhsm" cluster status
+check "and nobody blames the network" not grep -E 'network|recover' "$work/printed"
 process_stop alpha KILL
 run "$chaos" undo "$plan"
 check "the fault fails, because a node has ended" not process_wait full

@@ -30,7 +30,9 @@ run key generate --type ec:P-256 --label missed
 revision=$(node_revision beta)
 node_thaw alpha
 check "so has one that has thawed" has_all alpha
-check "and the leader counts on it" prints 'healthy: 3 of 3' "$quadhsm" cluster status
+check "and the leader counts on it" prints ': 3 of 3 voters' "$quadhsm" cluster status
+# Settling does not wait for the links between followers.
+check "the witness also hears it again" soon prints 'healthy: 3 of 3' "$quadhsm" cluster status
 kill -s STOP "${process_pid[beta]}"
 process_start waker sh -c 'sleep 0.2 && kill -s CONT "$0"' "${process_pid[beta]}"
 check "a short pause of the leader from outside only delays the settling" node_settle alpha

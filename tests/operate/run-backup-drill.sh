@@ -103,6 +103,9 @@ chmod +x "$work/held"
 run drill_hold
 check "the node's unlock key is not on the disk" prints '^/proc/self/fd/' readlink "$scratch"/*/unlock.key
 check "nor is its TLS key in clear" not files_have "PRIVATE KEY" "$scratch"
+# ls fails on a descriptor that a running node closes meanwhile.
+kill -STOP "$node"
+pid_await_leaving "$node" RSD
 if ls -l "/proc/$node/fd" >/dev/null 2>&1; then # Only root may look.
     check "it has no socket" has_no_socket "$node"
 fi
