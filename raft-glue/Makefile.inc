@@ -104,5 +104,8 @@ libqh_glue_a_SOURCES = \
 	raft-glue/net/tls.c raft-glue/net/tls.h \
 	raft-glue/net/transport.c raft-glue/net/transport.h \
 	raft-glue/net/transport_explain.c \
+	raft-glue/net/transport_handler.c \
+	raft-glue/net/transport_peers.c \
 	raft-glue/net/transport_private.h \
+	raft-glue/net/transport_query.c \
 	raft-glue/net/transport_types.h

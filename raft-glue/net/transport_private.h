@@ -1,6 +1,12 @@
-/* The state of the transport (transport.h) that its parts share: transport.c (the interface),
- * dial.c and redial.c (connections that this node makes) and inbound.c (connections from peers).
- * Tests lower limits here. */
+/* The state of the transport (transport.h) that its parts share. Tests lower limits here.
+ *
+ *   transport.c           opening, closing and sending
+ *   transport_peers.c     the table of peers
+ *   transport_handler.c   the events of connections, and proofs
+ *   transport_query.c     questions about peers
+ *   transport_explain.c   log lines about connections that have ended
+ *   dial.c, redial.c      connections that this node makes
+ *   inbound.c             connections from peers */
 #ifndef QH_GLUE_NET_TRANSPORT_PRIVATE_H
 #define QH_GLUE_NET_TRANSPORT_PRIVATE_H
 
@@ -118,6 +124,12 @@ void transport_release(struct transport *transport);
  * for each peer, until transport_forget(). */
 void transport_explain(struct transport *transport, const struct conn *conn, const char *who);
 void transport_forget(struct transport *transport, const char *who, bool dialled);
+
+/* transport_handler.c */
+extern const struct conn_handler transport_handler;
+
+/* transport_peers.c */
+struct peer *transport_peers_find(const struct transport *transport, uint64_t id); /* or NULL */
 
 /* dial.c */
 void dial_start(struct dial *dial, struct peer *peer, enum transport_channel channel);
