@@ -201,6 +201,10 @@ static void follow_queue(struct attempt *attempt, const struct attempt_terms *te
     if (node->load.received_ms < attempt->sent_ms) {
         return;
     }
+    /* A copy at another node would join the same queue, and cross the full line twice. */
+    if (terms->traits.needs_leader && node->load.changes_held) {
+        attempt->progress_ms = number_max(attempt->progress_ms, node->load.received_ms);
+    }
     if (node->load.wait_ms > attempt->queue_ms) {
         attempt->queue_ms = node->load.wait_ms;
     }

@@ -90,6 +90,7 @@ struct failover_round {
     size_t tried_count;
     const struct health *behind; /* It did not catch up in time, and may be asked for old data. */
     unsigned retry_after_ms;     /* the shortest that an overloaded node has named; 0: none */
+    bool congested;              /* The leader has no room for the change, so no node has. */
     bool retryable;              /* A node's error may pass. */
     bool restarted;              /* A connection that existed before this call has broken. */
     bool ambiguous; /* A node has failed, but is neither absent nor has it refused the login. */

@@ -205,7 +205,7 @@ static const struct rank_entry *find_in_turn(const struct failover *call,
     /* There may be no next round, in which the node that is behind would be asked for old data. */
     const struct health *again = overloaded || call->terms.has_deadline ? call->round.behind : NULL;
 
-    for (size_t i = 0; i < ranking->count; i++) {
+    for (size_t i = 0; i < ranking->count && !call->round.congested; i++) {
         const struct rank_entry *entry = &ranking->entries[i];
 
         if ((is_untried(call, entry->node) || entry->node == again) &&

@@ -109,7 +109,12 @@ static void take_refusal(struct failover *call, const struct attempt *attempt, c
         attempt->node->declined_ms = now_ms;
     }
     if (overloaded) {
-        health_full(attempt->node, call->terms.traits.flow, response->retry_after_ms, now_ms);
+        /* A full node would send the next calls to other regions, over the line that is full. */
+        if (response->congested) {
+            round->congested = true;
+        } else {
+            health_full(attempt->node, call->terms.traits.flow, response->retry_after_ms, now_ms);
+        }
         balancer_count(call->terms.balancer, QUADHSM_COUNT_REFUSALS);
         if (round->retry_after_ms == 0 || response->retry_after_ms < round->retry_after_ms) {
             round->retry_after_ms = response->retry_after_ms;

@@ -184,6 +184,7 @@ struct health_load health_load_of(const Quadhsm__Pong *pong, uint64_t now_ms)
     return (struct health_load){.received_ms = now_ms,
                                 .pending = pong->load->pending,
                                 .stalled_ms = pong->load->stalled_ms,
+                                .changes_held = pong->load->changes_held,
                                 .wait_ms = pong->load->wait_ms};
 }
 

@@ -58,6 +58,7 @@ struct health_load {
     uint32_t pending;
     uint32_t stalled_ms;
     double wait_ms;
+    bool changes_held; /* Its changes wait in the leader's queue, which moves. */
 };
 
 /* Pings cannot show the recovery of a node that answers pings but not calls. Such a node is

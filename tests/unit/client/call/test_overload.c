@@ -123,6 +123,39 @@ START_TEST(the_log_has_a_line_for_leaving_the_region_and_one_for_returning)
 }
 END_TEST
 
+START_TEST(a_change_that_the_leader_holds_goes_to_no_second_node)
+{
+    unsigned asked;
+
+    open_ready(2);
+    asked = peer_requests(peers[0]) + peer_requests(peers[1]);
+    forget_usual_times();
+    peer_set_mode(peers[0], PEER_WORKS);
+    peer_set_delay(peers[0], 2500);
+    peer_hold_changes(peers[0]);
+    ck_assert_int_eq(call_destroy(), QH_OK);
+    ck_assert_uint_eq(peer_requests(peers[0]) + peer_requests(peers[1]), asked + 1);
+}
+END_TEST
+
+static uint32_t is_congested(unsigned asked, const Quadhsm__Request *request,
+                             Quadhsm__Response *response)
+{
+    response->congested = true;
+    return is_overloaded(asked, request, response);
+}
+
+START_TEST(a_change_that_the_leader_refuses_asks_one_node_in_each_round)
+{
+    open_ready(2);
+    peer_set_answer(peers[0], is_congested);
+    peer_set_answer(peers[1], is_congested);
+    ck_assert_int_eq(call_destroy(), QH_EBUSY);
+    ck_assert_uint_eq(quadhsm_error_retry_after_ms(), RETRY_AFTER_MS);
+    ck_assert_uint_eq(peer_asked(peers[0]) + peer_asked(peers[1]), 2);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("overload");
@@ -131,6 +164,8 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, syslog_set_up, syslog_tear_down);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, a_change_that_the_leader_refuses_asks_one_node_in_each_round);
+    tcase_add_test(tcase, a_change_that_the_leader_holds_goes_to_no_second_node);
     tcase_add_test(tcase, a_use_waits_in_a_queue_that_moves);
     tcase_add_test(tcase, overload_everywhere_is_named_and_counted);
     tcase_add_test(tcase, a_call_gets_the_answer_that_came_while_its_process_was_stopped);
