@@ -408,6 +408,14 @@ groups:
           summary: Node {{ $labels.member }} is overloaded and refuses requests
           action: Add nodes or processors, or send less. The metric quadhsm_operations_total shows the load of each partition.
 
+      - alert: QuadhsmCongested
+        expr: max by (cluster) (quadhsm:finding{finding="congested"})
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: More changes arrive than the line between the nodes or their disks carry
+          action: Run "quadhsm cluster status", which names the partition, and slow down its program.
+
       - alert: QuadhsmOverloaded
         expr: |
           quadhsm_workers_waiting_requests * on (cluster, instance) group_left (member) quadhsm:node > 1000

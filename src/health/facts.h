@@ -46,6 +46,9 @@ struct facts_condition {
     uint32_t wrong_results; /* that its processor has computed since the node started */
     bool unrecorded;        /* Writes to its usage log fail. */
     bool overloaded;        /* It has lately refused requests for lack of time. */
+    bool congested;         /* It has lately had more changes than the line or the disks carry. */
+    char congested_by[PARTITION_NAME_LENGTH_MAX + 1]; /* the partition; "": not known */
+    bool commits_slowly; /* It leads, and its entries take seconds but are committed. */
     enum facts_timing timing;
     uint64_t peers[PEER_FAULT_COUNT]; /* the nodes with which it finds each fault */
 };

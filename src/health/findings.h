@@ -54,6 +54,7 @@
     X(SELF_TEST, "self_test", true)                \
     X(WRONG_RESULTS, "wrong_results", true)        \
     X(OVERLOADED, "overloaded", true)              \
+    X(CONGESTED, "congested", true)                \
     X(FROZEN, "frozen", true)                      \
     X(FORGOTTEN, "forgotten", false)               \
     X(FORWARDED, "forwarded", false)               \

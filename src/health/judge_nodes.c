@@ -385,6 +385,37 @@ static void judge_overload(const struct facts_node *node, int index, struct find
     findings_brief(finding, "%s overloaded", node->name);
 }
 
+/* Returns one congested node, if possible the leader, or -1. The others share its line. */
+static int find_congested(const struct facts *facts)
+{
+    int leader = facts_leader(facts);
+
+    if (leader >= 0 && facts->nodes[leader].condition.congested) {
+        return leader;
+    }
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].condition.congested) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+static void judge_congestion(const struct facts_node *node, int index, struct findings *findings)
+{
+    const char *partition = node->condition.congested_by;
+    struct finding *finding =
+        findings_add(findings, FINDING_CONGESTED, FINDING_WARNING, index,
+                     "changes%s%s fill the line or the disks behind %s, and those that would be "
+                     "late are refused",
+                     partition[0] != '\0' ? " of the partition " : "", partition, node->name);
+
+    findings_advise(finding, "let the import end, give it fewer threads, or revoke its client; "
+                             "restrictions and revocations go first");
+    findings_brief(finding, "changes%s%s fill the line", partition[0] != '\0' ? " of " : "",
+                   partition);
+}
+
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings)
 {
@@ -409,6 +440,9 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
     }
     if (node->condition.overloaded) {
         judge_overload(node, index, findings);
+    }
+    if (find_congested(facts) == index) {
+        judge_congestion(node, index, findings);
     }
     facts_names(facts, node->condition.unresolved, names);
     if (names[0] != '\0') {

@@ -15,11 +15,23 @@ struct parts {
     uint64_t links[NODES_MAX];
 };
 
-static bool can_store_slowly(const struct facts_node *node)
+static bool can_store_some_time(const struct facts_node *node)
 {
     return !node->refuses_leader && !node->hangs && !node->disk_blocks && !node->left_out &&
-           node->condition.disk_wait_ms < PEER_FAULT_LATE_MS && !node->condition.catching_up &&
-           !facts_cannot_write(node) && !facts_is_doubtful(node);
+           !node->condition.catching_up && !facts_cannot_write(node) && !facts_is_doubtful(node);
+}
+
+static bool can_store_slowly(const struct facts_node *node)
+{
+    return can_store_some_time(node) && node->condition.disk_wait_ms < PEER_FAULT_LATE_MS;
+}
+
+static bool commits_slowly(const struct facts *facts)
+{
+    int leader = facts_leader(facts);
+
+    return leader >= 0 && facts->nodes[leader].connected &&
+           facts->nodes[leader].condition.commits_slowly;
 }
 
 bool outlook_can_store(const struct facts_node *node)
@@ -43,7 +55,7 @@ uint64_t outlook_unserved(const struct facts *facts)
     int leader = facts_leader(facts);
     uint64_t unserved = 0;
 
-    for (unsigned i = 0; i < facts->node_count && leader >= 0; i++) {
+    for (unsigned i = 0; i < facts->node_count && leader >= 0 && !commits_slowly(facts); i++) {
         const struct facts_node *node = &facts->nodes[i];
 
         if (node->voter && node->connected &&
@@ -61,6 +73,10 @@ uint64_t outlook_storing(const struct facts *facts, const struct links *links)
     uint64_t slow = facts_select(facts, can_store_slowly) & in_time & voters;
     unsigned half = facts_count(voters) / 2;
 
+    /* The leader's commits prove that a majority of the late voters does store. */
+    if (commits_slowly(facts) && facts_count(slow & links->heard) <= half) {
+        slow = facts_select(facts, can_store_some_time) & voters;
+    }
     return facts_count(sound & voters & links->heard) <= half &&
                    facts_count(slow & links->heard) > half
                ? sound | slow

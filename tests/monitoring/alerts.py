@@ -271,6 +271,8 @@ JUDGED = [
      "Prometheus takes 2 clusters for one, so a healthy one hides the faults of another"),
     ("a control thread that hangs", "NodeHangs", finding("b", "hangs", "beta"), "Node beta hangs"),
     ("overload", "RefusesRequests", finding("a", "overloaded", "beta"), "Node beta is overloaded and refuses requests"),
+    ("an import over a thin line", "Congested", finding("a", "congested", "alpha"),
+     "More changes arrive than the line between the nodes or their disks carry"),
     ("a frozen cluster", "Frozen", finding("a", "frozen"), "The cluster is frozen, and refuses changes"),
     *[(kind, "DiskLow", finding("a", kind, "beta"), "The disk of node beta is almost full, or its usage log fails")
       for kind in ("disk_full", "unrecorded")],

@@ -141,10 +141,14 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .wrong_results = from->wrong_results,
         .unrecorded = from->unrecorded,
         .overloaded = from->overloaded,
+        .congested = from->congested,
+        .commits_slowly = from->commits_slowly,
         .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
         .forgotten = find_all(facts, from->forgotten, from->n_forgotten),
     };
+    (void)snprintf(node->condition.congested_by, sizeof node->condition.congested_by, "%s",
+                   from->congested_by);
     facts_set_disk(&node->condition,
                    disk_state_of(from->disk_space, from->disk_free_mib, from->disk_needed_mib,
                                  from->disk_fault, from->disk_doubt));

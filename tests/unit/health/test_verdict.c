@@ -15,7 +15,7 @@
 
 /* ---- the table ---- */
 
-/* Small letters are for nodes that are slow, late, or find the leader stuck. */
+/* Small letters are for nodes that are slow, late, congested, or find the leader stuck. */
 static void add_delay(char kind, unsigned index)
 {
     struct facts_node *node = &world.nodes[index];
@@ -23,6 +23,13 @@ static void add_delay(char kind, unsigned index)
     switch (kind) {
     case 'd':
         node->condition.disk_wait_ms = PEER_FAULT_LATE_MS - 1;
+        break;
+    case 'c':
+        node->condition.commits_slowly = true;
+        break;
+    case 'f':
+        node->condition.congested = true;
+        memcpy(node->condition.congested_by, "apps", sizeof "apps");
         break;
     case 'l':
         world.nodes[world.leader].condition.peers[PEER_FAULT_LATE] |= FACTS_BIT(index);
@@ -126,6 +133,10 @@ static const struct row {
     const char *what; /* of the last finding; NULL: there is none */
 } rows[] = {
     {"hhh", "", "abc", "healthy: 3 of 3 voters, can lose 1 more", NULL},
+    {"hhh", "fa fb", "abc",
+     "degraded: 3 of 3 voters, changes of apps fill the line, can lose 1 more",
+     "changes of the partition apps fill the line or the disks behind a, and those that would be "
+     "late are refused"},
     {"hww", "", "abc", "healthy: 3 of 3 voters, " NONE, NULL},
     {"hhh", "Kc", "ab", "degraded: 2 of 3 voters, c unreachable, " NONE, "c does not answer"},
     {"hhw", "Fc", "ab", "degraded: 2 of 3 voters, c not connected, " NONE,
@@ -714,6 +725,21 @@ START_TEST(the_reserve_is_exactly_the_number_of_failures_that_the_cluster_surviv
 }
 END_TEST
 
+START_TEST(slow_voters_are_a_quorum_while_their_leader_commits)
+{
+    make_world("hhh");
+    add_faults("Da Db Dc lb lc sb sc");
+    observe(1);
+    ck_assert_int_eq(verdict.health, VERDICT_NO_QUORUM);
+    add_faults("ca");
+    observe(1);
+    ck_assert_int_eq(verdict.health, VERDICT_DEGRADED);
+    add_faults("Kb Kc");
+    observe(0);
+    ck_assert_int_eq(verdict.health, VERDICT_NO_QUORUM);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("verdict");
@@ -724,6 +750,7 @@ TEST_MAIN()
                         (int)(sizeof(rows) / sizeof(rows[0])));
     tcase_add_loop_test(tcase, advice_names_a_replica_only_if_one_can_help, 0,
                         (int)(sizeof(advices) / sizeof(advices[0])));
+    tcase_add_test(tcase, slow_voters_are_a_quorum_while_their_leader_commits);
     tcase_add_test(tcase, another_history_is_no_reserve);
     tcase_add_test(tcase, a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region);
     tcase_add_test(tcase, a_command_that_reaches_only_replicas_counts_the_voters_that_they_hear);
