@@ -134,6 +134,7 @@ tests_unit_cli_checkup_unit_LDADD = $(CLI_TEST_LIBS)
 UNIT_TESTS += tests/unit/cli/core/unit
 tests_unit_cli_core_unit_SOURCES = \
 	tests/unit/cli/core/test_control.c \
+	tests/unit/cli/core/test_pace.c \
 	tests/unit/cli/core/test_share_input.c \
 	tests/unit/cli/core/test_typed.c \
 	tests/unit/cli/core/test_unreached.c

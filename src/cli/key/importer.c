@@ -2,6 +2,7 @@
 #include "cli/key/importer.h"
 
 #include "base/assert.h"
+#include "cli/core/pace.h"
 #include "cli/key/bounds.h"
 #include "cli/key/names.h"
 #include "cli/object/describe.h"
@@ -226,8 +227,12 @@ void importer_add(struct importer *importer, struct quadhsm_object *object, bool
 int importer_create(struct importer *importer, const struct attrlist *template, const char *doing)
 {
     struct quadhsm_object *object = NULL;
-    int err = quadhsm_create(importer->token, template->list, template->count, &object);
+    struct pace pace = {0};
+    int err;
 
+    do {
+        err = quadhsm_create(importer->token, template->list, template->count, &object);
+    } while (pace_waits(&pace, err));
     if (err != QUADHSM_OK) {
         return cli_fail(importer->cli, err, "%s of %s", doing, importer->label);
     }

@@ -3,6 +3,7 @@
 
 #include "base/explain.h"
 #include "base/text.h"
+#include "cli/core/pace.h"
 #include "crypto/key/des.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech.h"
@@ -162,6 +163,8 @@ static int ask_node(const struct unwrap *unwrap, const struct wrap_way *way,
                     struct quadhsm_object **ret_object)
 {
     struct attrlist all = {.count = 0};
+    struct pace pace = {0};
+    int err;
 
     attrlist_add_all(&all, template);
     if (key_size > 0) {
@@ -170,9 +173,12 @@ static int ask_node(const struct unwrap *unwrap, const struct wrap_way *way,
     if (unwrap->clues->check_value.size > 0) {
         attrlist_add_bytes(&all, CKA_CHECK_VALUE, unwrap->clues->check_value);
     }
-    return quadhsm_unwrap(unwrap->importer->token, unwrap->wrapping, &way->mechanism,
-                          way->ciphertext.base, way->ciphertext.size, all.list, all.count,
-                          ret_object);
+    do {
+        err = quadhsm_unwrap(unwrap->importer->token, unwrap->wrapping, &way->mechanism,
+                             way->ciphertext.base, way->ciphertext.size, all.list, all.count,
+                             ret_object);
+    } while (pace_waits(&pace, err));
+    return err;
 }
 
 /* SoftHSM 2.6 pads with zeroes before KWP, and the node cuts nothing off under KWP. For whole

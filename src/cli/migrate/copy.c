@@ -9,6 +9,7 @@
 #include "base/explain.h"
 #include "base/scoped.h"
 #include "base/text.h"
+#include "cli/core/pace.h"
 #include "cli/key/bounds.h"
 #include "cli/migrate/compare.h"
 #include "cli/migrate/trial.h"
@@ -525,12 +526,17 @@ static int settle(struct copy *copy, int err)
 static int copy_plain(struct copy *copy)
 {
     OBJECT_SCOPED struct quadhsm_object *object = NULL;
+    struct pace pace = {0};
+    int err;
 
     if (!copy->migration->dry_run) {
         attrlist_replace(&copy->template, CKA_TOKEN, "\1", 1);
     }
-    return settle(copy, quadhsm_create(copy->migration->token, copy->template.list,
-                                       copy->template.count, &object));
+    do {
+        err = quadhsm_create(copy->migration->token, copy->template.list, copy->template.count,
+                             &object);
+    } while (pace_waits(&pace, err));
+    return settle(copy, err);
 }
 
 static int store_key(struct copy *copy, const struct trial *trial)

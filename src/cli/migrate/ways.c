@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "cli/core/pace.h"
 #include "cli/migrate/compare.h"
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
@@ -178,15 +179,18 @@ static int unwrap_joined(const struct ways *ways, const struct parcel *parcel,
 {
     struct quadhsm_mechanism mechanism = transfer_mechanism(ways->oaep_carrier.way->hash);
     struct buffer joined;
+    struct pace pace = {0};
+    int error;
 
     if (buffer_join(buffer_bytes(ways->oaep_carrier.bytes), buffer_bytes(parcel->bytes), &joined) !=
         QH_OK) {
         return QUADHSM_ENOMEM;
     }
-    int error =
-        quadhsm_unwrap(ways->transfer->token, ways->transfer->private, &mechanism, joined.base,
-                       joined.size, attributes->list, attributes->count, ret_object);
-
+    do {
+        error =
+            quadhsm_unwrap(ways->transfer->token, ways->transfer->private, &mechanism, joined.base,
+                           joined.size, attributes->list, attributes->count, ret_object);
+    } while (pace_waits(&pace, error));
     buffer_free(&joined);
     return error;
 }
@@ -197,11 +201,15 @@ int ways_unwrap(const struct ways *ways, const struct parcel *parcel,
     const struct quadhsm_object *by =
         parcel->way->form == NULL ? ways->transfer->private : ways->our_carrier;
     struct quadhsm_mechanism mechanism = our_mechanism(parcel);
+    struct pace pace = {0};
     int error = QUADHSM_EMECHANISM;
 
     if (by != NULL) {
-        error = quadhsm_unwrap(ways->transfer->token, by, &mechanism, parcel->bytes.base,
+        do {
+            error =
+                quadhsm_unwrap(ways->transfer->token, by, &mechanism, parcel->bytes.base,
                                parcel->bytes.size, attributes->list, attributes->count, ret_object);
+        } while (pace_waits(&pace, error));
     }
     if (error == QUADHSM_EMECHANISM && mechanism.type == CKM_AES_KEY_WRAP_KWP &&
         ways->oaep_carrier.way != NULL) {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/cryptoki.h"
+#include "cli/core/pace.h"
 #include "cli/term/progress.h"
 #include "crypto/mech/mech.h"
 
@@ -106,9 +107,12 @@ int transfer_key(struct transfer *transfer, const struct secret *plain,
     }
     if (err == QUADHSM_OK) {
         struct quadhsm_mechanism how = transfer_mechanism(params.hash);
+        struct pace pace = {0};
 
-        err = quadhsm_unwrap(transfer->token, transfer->private, &how, wrapped, size,
-                             attributes->list, attributes->count, ret_object);
+        do {
+            err = quadhsm_unwrap(transfer->token, transfer->private, &how, wrapped, size,
+                                 attributes->list, attributes->count, ret_object);
+        } while (pace_waits(&pace, err));
     }
     return err;
 }
