@@ -82,6 +82,10 @@ libqh_glue_a_SOURCES = \
 	raft-glue/log/progress.c raft-glue/log/progress.h \
 	raft-glue/log/resign.c raft-glue/log/resign.h \
 	raft-glue/log/propose.c raft-glue/log/propose.h \
+	raft-glue/log/admit.c raft-glue/log/admit.h \
+	raft-glue/log/offer.c raft-glue/log/offer.h \
+	raft-glue/log/propose_append.c \
+	raft-glue/log/propose_forward.c \
 	raft-glue/log/propose_private.h \
 	raft-glue/log/propose_queue.c \
 	raft-glue/log/snapload.c raft-glue/log/snapload.h \

@@ -448,18 +448,16 @@ static bool is_withdrawn(const struct replica *replica)
     return replica->guard.withdrawn || replica->spool.state != LOG_SPOOL_OPEN;
 }
 
-QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, unsigned timeout_ms,
-                          propose_cb cb, void *data)
+QH_RESULT replica_propose(struct replica *replica, struct bytes transaction,
+                          const struct propose_terms *terms, propose_cb cb, void *data)
 {
-    uint64_t now_ms = uv_now(replica->loop);
-
     if (replica->stopping) {
         return QH_ECANCELED;
     }
     if (is_withdrawn(replica) || replica->guard.outlier) {
         return QH_EBUSY;
     }
-    return propose_submit(replica->propose, transaction, now_ms, now_ms + timeout_ms, cb, data);
+    return propose_submit(replica->propose, transaction, terms, uv_now(replica->loop), cb, data);
 }
 
 void replica_abandon(struct replica *replica, propose_cb cb, bool (*which)(const void *data))
@@ -552,6 +550,8 @@ void replica_own_status(const struct replica *replica, struct replica_status *re
     ret_status->ready = guard_leader_ready(&replica->guard);
     ret_status->leader = replica->guard.role.leader;
     ret_status->leader_works = replica_progress_leader_works(replica);
+    ret_status->load =
+        replica->propose != NULL ? propose_load(replica->propose) : (struct propose_load){0};
     ret_status->last_index = raft_last_index((struct raft *)(uintptr_t)raft);
     ret_status->last_term = guard_log_term(raft, ret_status->last_index);
     ret_status->commit_index = raft->commit_index;
@@ -608,6 +608,7 @@ void replica_disk(const struct replica *replica, struct replica_disk *ret_disk)
         .written_size = replica->guard.written_size,
         .snapshot_ms = replica->fsm.snapshot_took_ms,
         .proposals = replica->propose != NULL ? propose_pending(replica->propose) : 0,
+        .busy_proposals = replica->propose != NULL ? propose_counters(replica->propose)->busy : 0,
         .free_size = replica->probe.result.free_size,
         .limits = replica->space.limits,
     };

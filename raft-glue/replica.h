@@ -114,8 +114,8 @@ void replica_set_key(struct replica *replica, const struct secret *key);
 void replica_stop(struct replica *replica, void (*stopped)(void *data), void *data);
 
 /* See propose_submit(). A node that is withdrawn (struct replica_status) refuses with QH_EBUSY. */
-QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, unsigned timeout_ms,
-                          propose_cb cb, void *data);
+QH_RESULT replica_propose(struct replica *replica, struct bytes transaction,
+                          const struct propose_terms *terms, propose_cb cb, void *data);
 
 /* See propose_abandon(). */
 void replica_abandon(struct replica *replica, propose_cb cb, bool (*which)(const void *data));
@@ -163,6 +163,7 @@ struct replica_status {
     uint64_t id, generation, term, leader;
     bool leading, ready; /* @ready: it leads, and its barrier is applied */
     bool leader_works;   /* there is a leader, and proposals reach it and commit */
+    struct propose_load load;
     uint64_t last_index, last_term, commit_index, applied_index, revision;
     bool reapplied; /* at the start, everything that had been applied before was applied again */
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
@@ -227,6 +228,7 @@ struct replica_disk {
     uint64_t written_size;         /* bytes of log entries since the start */
     uint64_t snapshot_ms;          /* duration of the last snapshot; 0: none since the start */
     unsigned proposals;            /* of this node, not applied yet */
+    uint64_t busy_proposals;       /* of this node since the start, refused for lack of time */
     uint64_t free_size;            /* bytes, at most a second ago; UINT64_MAX: unknown */
     struct space_limits limits;
 };

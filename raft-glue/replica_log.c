@@ -227,6 +227,13 @@ bool replica_log_is_keyless(void *data, raft_id id)
                                   : replica_pins_is_keyless(replica, TRANSPORT_RAFT, id);
 }
 
+static bool reads_offers(void *data, uint64_t peer)
+{
+    const struct replica *replica = data;
+
+    return replica->transport != NULL && transport_peer_reads_offers(replica->transport, peer);
+}
+
 QH_RESULT replica_log_init(struct replica *replica)
 {
     struct propose_ops ops = {
@@ -241,6 +248,7 @@ QH_RESULT replica_log_init(struct replica *replica)
         .store = get_store,
         .tell = tell_commit,
         .wake = wake_deliver,
+        .reads_offers = reads_offers,
     };
     struct failover_ops failover = {
         .data = replica,
@@ -299,6 +307,7 @@ void replica_log_tick(struct replica *replica, uint64_t now_ms)
     /* A forwarded proposal takes two round trips, like an election. */
     propose_set_resend(replica->propose, replica->raft.election_timeout);
     propose_tick(replica->propose, now_ms);
+    replica->condition.load = propose_load(replica->propose).condition;
     guard_tell_commit(&replica->guard, 0);
     applied_index_tick(&replica->applied_index, now_ms);
     counters_tick(&replica->counters, now_ms);

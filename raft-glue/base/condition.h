@@ -31,6 +31,13 @@ struct condition_faults {
     uint64_t ids[NODES_MAX];
 };
 
+/* What the changes do to the log (log/admit.h). */
+struct condition_load {
+    bool congested; /* It has lately had more changes than the line or the disks carry. */
+    uint8_t partition[PARTITION_ID_SIZE]; /* that has sent most of them; zeroes: none */
+    bool commits_slowly; /* It leads, and its entries take seconds but are committed. */
+};
+
 /* All fields are zero for a member without a fault. */
 struct replica_condition {
     uint32_t disk_wait_ms; /* Its disk has stalled, and the oldest unfinished write is this old. */
@@ -52,6 +59,7 @@ struct replica_condition {
     /* With a fault, @disk_wait_ms is PEER_FAULT_LATE_MS, so that every build and every rule knows
      * that the member stores nothing. */
     struct disk_state disk;
+    struct condition_load load;
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);

@@ -12,6 +12,9 @@
 #define FLAG_NEWLY_MARKED 64u
 #define FLAG_STILL_VOTES 128u
 
+#define LOAD_CONGESTED 1u
+#define LOAD_COMMITS_SLOWLY 2u
+
 #define ROW_CONNECTED 1u
 #define ROW_HEARD 2u
 
@@ -42,6 +45,43 @@ static struct disk_state decode_disk(struct bytes_reader *reader)
     return has_disk(&disk) ? disk : (struct disk_state){0};
 }
 
+static void encode_load(const struct condition_load *load, struct bytes_writer *writer)
+{
+    bytes_write_u8(writer, (uint8_t)((load->congested ? LOAD_CONGESTED : 0) |
+                                     (load->commits_slowly ? LOAD_COMMITS_SLOWLY : 0)));
+    bytes_write_span(writer, load->partition, sizeof load->partition);
+}
+
+/* @reader must have REPORT_LOAD_SIZE bytes. */
+static struct condition_load decode_load(struct bytes_reader *reader)
+{
+    uint8_t flags = bytes_read_u8(reader);
+    struct bytes partition = bytes_read_span(reader, PARTITION_ID_SIZE);
+    struct condition_load load = {.congested = (flags & LOAD_CONGESTED) != 0,
+                                  .commits_slowly = (flags & LOAD_COMMITS_SLOWLY) != 0};
+
+    if (load.congested) {
+        memcpy(load.partition, partition.base, sizeof load.partition);
+    }
+    return load;
+}
+
+static void encode_end(const struct replica_condition *condition, struct bytes_writer *writer)
+{
+    bool with_load = condition->load.congested || condition->load.commits_slowly;
+    bool with_disk = with_load || has_disk(&condition->disk);
+
+    if (with_disk || condition->faults.count > 0) {
+        condition_encode_faults(&condition->faults, writer);
+    }
+    if (with_disk) {
+        encode_disk(&condition->disk, writer);
+    }
+    if (with_load) {
+        encode_load(&condition->load, writer);
+    }
+}
+
 void report_encode(const struct report *report, struct bytes_writer *writer)
 {
     bytes_write_u8(
@@ -63,12 +103,7 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         bytes_write_span(writer, report->condition.version, strlen(report->condition.version) + 1);
         bytes_write_u8(writer, report->condition.unrecorded ? 1 : 0);
         bytes_write_u8(writer, report->condition.overloaded ? 1 : 0);
-        if (report->condition.faults.count > 0 || has_disk(&report->condition.disk)) {
-            condition_encode_faults(&report->condition.faults, writer);
-        }
-        if (has_disk(&report->condition.disk)) {
-            encode_disk(&report->condition.disk, writer);
-        }
+        encode_end(&report->condition, writer);
     }
 }
 
@@ -112,6 +147,9 @@ bool report_decode(struct bytes body, struct report *ret_report)
     }
     if (reader.left >= REPORT_DISK_SIZE) {
         report.condition.disk = decode_disk(&reader);
+    }
+    if (reader.left >= REPORT_LOAD_SIZE) {
+        report.condition.load = decode_load(&reader);
     }
     *ret_report = report;
     return true;

@@ -1,12 +1,12 @@
-/* The proposals of this node, from submission to the answer. The queue of transactions that wait
- * for an entry at the leader is in propose_queue.c. */
+/* The proposals of this node, from submission to the answer. propose_private.h names the other
+ * parts. */
 #include "raft-glue/log/propose.h"
 
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "base/number.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/log/propose_private.h"
 #include "store/txn.h"
@@ -19,7 +19,7 @@ static int compare_ids(const void *left, const void *right)
     return memcmp(a->id, b->id, ONCE_ID_SIZE);
 }
 
-static struct proposal *find_proposal(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
+struct proposal *propose_find(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
 {
     struct proposal key;
     struct proposal *const *node;
@@ -27,6 +27,16 @@ static struct proposal *find_proposal(const struct propose *propose, const uint8
     memcpy(key.id, id, ONCE_ID_SIZE);
     node = tfind(&key, &propose->index, compare_ids);
     return node == NULL ? NULL : *node;
+}
+
+bool propose_find_answer(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE],
+                         struct store_record *ret_record)
+{
+    uint8_t key[ONCE_KEY_SIZE];
+
+    txn_once_key(id, key);
+    return store_get(propose->ops.store(propose->ops.data),
+                     (struct bytes){.base = key, .size = sizeof key}, ret_record);
 }
 
 static void free_proposal(struct proposal *proposal)
@@ -40,6 +50,8 @@ static void finish_proposal(struct propose *propose, struct proposal *proposal,
                             struct propose_result result)
 {
     proposal->result = result;
+    admit_end(&propose->uplink, &proposal->flight, result.outcome != PROPOSE_FAILED,
+              propose->now_ms);
     propose_queue_forget(propose, proposal);
     (void)tdelete(proposal, &propose->index, compare_ids);
     TAILQ_REMOVE(&propose->pending, proposal, link);
@@ -53,6 +65,19 @@ static void finish_failed(struct propose *propose, struct proposal *proposal, en
 {
     finish_proposal(propose, proposal,
                     (struct propose_result){.outcome = PROPOSE_FAILED, .err = err});
+}
+
+void propose_refuse(struct propose *propose, struct proposal *proposal, uint32_t retry_after_ms)
+{
+    if (propose_is_unwanted(proposal)) {
+        finish_failed(propose, proposal, QH_ECANCELED);
+        return;
+    }
+    propose->counters.busy++;
+    finish_proposal(propose, proposal,
+                    (struct propose_result){.outcome = PROPOSE_FAILED,
+                                            .err = QH_EBUSY,
+                                            .retry_after_ms = retry_after_ms});
 }
 
 /* The request was already done or fenced. In both cases r/<id> has the answer, and the caller reads
@@ -81,40 +106,49 @@ static void finish_refused(struct propose *propose, struct proposal *proposal,
  * leader. If there is none, it waits. */
 static void dispatch_proposal(struct propose *propose, struct proposal *proposal)
 {
-    struct bytes transaction = {.base = proposal->transaction, .size = proposal->size};
+    if (propose->role.leading && proposal->queued == NULL) {
+        propose_queue_push_own(propose, proposal);
+    } else if (!propose->role.leading && propose->role.leader != 0) {
+        propose_forward_send(propose, proposal);
+    }
+}
 
-    if (propose->role.leading) {
-        if (proposal->queued == NULL) {
-            propose_queue_push_own(propose, proposal);
+/* Dispatch the proposals that wait, and are @urgent or not. The leader may refuse them at once. */
+static void dispatch_waiting(struct propose *propose, bool urgent)
+{
+    struct proposal *proposal = TAILQ_FIRST(&propose->pending);
+
+    while (proposal != NULL) {
+        struct proposal *next = TAILQ_NEXT(proposal, link);
+
+        if (proposal->state == PROPOSAL_QUEUED && proposal->terms.urgent == urgent) {
+            dispatch_proposal(propose, proposal);
         }
-        return;
+        proposal = next;
     }
-    if (propose->role.leader == 0) {
-        return;
-    }
-    if (propose->ops.forward(propose->ops.data, propose->role.leader, transaction) == QH_OK) {
-        proposal->state = PROPOSAL_SENT;
-        proposal->sent_ms = propose->now_ms;
-        proposal->copies++;
-    }
+}
+
+static void dispatch_all(struct propose *propose)
+{
+    propose->uplink_blocked = false;
+    dispatch_waiting(propose, true);
+    dispatch_waiting(propose, false);
+    admit_set_full(&propose->uplink, propose->uplink_blocked, propose->now_ms);
+    propose_append_flush(propose);
 }
 
 /* Propose again what was sent to an old leader or over a lost connection, because its outcome is
  * unknown. */
-static void dispatch_all(struct propose *propose, bool sent_too)
+static void dispatch_again(struct propose *propose)
 {
     struct proposal *proposal;
 
     TAILQ_FOREACH(proposal, &propose->pending, link)
     {
-        if (sent_too) {
-            proposal->state = PROPOSAL_QUEUED;
-        }
-        if (proposal->state == PROPOSAL_QUEUED) {
-            dispatch_proposal(propose, proposal);
-        }
+        proposal->state = PROPOSAL_QUEUED;
     }
-    propose_queue_flush(propose);
+    propose_forward_reset(propose);
+    dispatch_all(propose);
 }
 
 /* Replace a refused proposal by its fence. This is a transaction with the same id that only stores
@@ -141,6 +175,8 @@ static void fence_proposal(struct propose *propose, struct proposal *proposal,
     proposal->size = encoded.size;
     propose->pending_size += proposal->size;
     proposal->fence = true;
+    proposal->terms.urgent = true;
+    proposal->terms.gone = NULL;
     proposal->refusal = *refusal;
     proposal->state = PROPOSAL_QUEUED;
     propose->ops.wake(propose->ops.data);
@@ -190,7 +226,7 @@ void propose_applied(struct propose *propose, struct bytes transaction,
     if (transaction.size < TXN_HEADER_SIZE) {
         return;
     }
-    proposal = find_proposal(propose, transaction.base + TXN_ID_OFFSET);
+    proposal = propose_find(propose, transaction.base + TXN_ID_OFFSET);
     if (proposal != NULL) {
         resolve_proposal(propose, proposal, transaction, answer);
     }
@@ -250,8 +286,9 @@ static QH_RESULT make_proposal(struct bytes transaction, const struct txn *txn,
     return QH_OK;
 }
 
-QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint64_t now_ms,
-                         uint64_t deadline_ms, propose_cb cb, void *data)
+QH_RESULT propose_submit(struct propose *propose, struct bytes transaction,
+                         const struct propose_terms *terms, uint64_t now_ms, propose_cb cb,
+                         void *data)
 {
     struct store_record record;
     struct proposal *proposal;
@@ -264,7 +301,7 @@ QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint
     if (txn_decode(transaction, &txn) != QH_OK || !is_once_transaction(&txn)) {
         return QH_EINVAL;
     }
-    if (find_proposal(propose, txn.id) != NULL) {
+    if (propose_find(propose, txn.id) != NULL) {
         return QH_EEXIST;
     }
     if (propose->pending_count >= PROPOSE_PENDING_MAX ||
@@ -279,7 +316,8 @@ QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint
         free_proposal(proposal);
         return QH_ENOMEM;
     }
-    proposal->deadline_ms = deadline_ms;
+    proposal->terms = *terms;
+    proposal->deadline_ms = now_ms + terms->timeout_ms;
     proposal->cb = cb;
     proposal->data = data;
     TAILQ_INSERT_TAIL(&propose->pending, proposal, link);
@@ -291,7 +329,7 @@ QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint
         return QH_OK;
     }
     dispatch_proposal(propose, proposal);
-    propose_queue_flush(propose);
+    propose_append_flush(propose);
     return QH_OK;
 }
 
@@ -326,14 +364,43 @@ void propose_role_changed(struct propose *propose, struct propose_role role, uin
     if (!role.leading) {
         propose_queue_clear(propose);
     }
-    dispatch_all(propose, true);
+    dispatch_again(propose);
 }
 
 void propose_peer_up(struct propose *propose, uint64_t peer, uint64_t now_ms)
 {
     propose->now_ms = now_ms;
     if (peer == propose->role.leader && peer != 0) {
-        dispatch_all(propose, true);
+        dispatch_again(propose);
+    }
+}
+
+void propose_send(struct propose *propose, uint64_t peer, const struct offer *offer)
+{
+    uint8_t message[OFFER_HEAD_SIZE];
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, message, sizeof message);
+    offer_encode(offer, &writer);
+    (void)!propose->ops.forward(propose->ops.data, peer, (struct bytes){message, writer.size});
+}
+
+void propose_forwarded(struct propose *propose, uint64_t from, struct bytes message)
+{
+    struct offer offer;
+
+    if (propose->ops.may_propose != NULL && !propose->ops.may_propose(propose->ops.data, from)) {
+        return;
+    }
+    if (!offer_decode(message, &offer)) {
+        offer = (struct offer){.kind = OFFER_TRANSACTION, .transaction = message};
+    }
+    if (offer.kind == OFFER_TRANSACTION) {
+        propose_queue_offered(propose, from, &offer);
+    } else if (offer.kind == OFFER_WITHDRAW) {
+        propose_queue_withdraw(propose, from, &offer);
+    } else if (from == propose->role.leader) {
+        propose_forward_answered(propose, &offer);
     }
 }
 
@@ -341,7 +408,7 @@ void propose_peer_up(struct propose *propose, uint64_t peer, uint64_t now_ms)
  * tries again. */
 void propose_rejected(struct propose *propose, uint64_t from, const uint8_t id[ONCE_ID_SIZE])
 {
-    struct proposal *proposal = find_proposal(propose, id);
+    struct proposal *proposal = propose_find(propose, id);
 
     if (proposal != NULL && from == propose->role.leader) {
         proposal->state = PROPOSAL_QUEUED;
@@ -360,20 +427,6 @@ void propose_pad(struct propose *propose, unsigned count)
     propose_digest(propose);
 }
 
-void propose_written(struct propose *propose)
-{
-    propose->writing = false;
-    propose_queue_flush(propose);
-}
-
-void propose_entry_done(struct propose *propose)
-{
-    QH_ASSERT(propose->entries_inflight > 0);
-    propose->entries_inflight--;
-    propose->entries_done++;
-    propose->ops.wake(propose->ops.data);
-}
-
 void propose_deliver(struct propose *propose)
 {
     struct proposal *proposal;
@@ -385,7 +438,7 @@ void propose_deliver(struct propose *propose)
         free_proposal(proposal);
     }
     propose->delivering = false;
-    dispatch_all(propose, false);
+    dispatch_all(propose);
     propose_queue_tell(propose);
 }
 
@@ -399,23 +452,80 @@ static uint64_t patience_ms(const struct propose *propose)
     return (uint64_t)propose->resend_ms * (moves ? PROPOSE_MOVING_PATIENCE : 1u);
 }
 
+static bool is_overdue(const struct propose *propose, const struct proposal *proposal)
+{
+    return proposal->state == PROPOSAL_SENT && propose->role.leader != 0 &&
+           propose->now_ms >= propose->held_until_ms &&
+           propose->now_ms - proposal->sent_ms >= patience_ms(propose);
+}
+
+static bool is_congested(const struct propose *propose)
+{
+    return admit_state(&propose->log, propose->now_ms) == ADMIT_CONGESTED ||
+           admit_state(&propose->uplink, propose->now_ms) == ADMIT_CONGESTED;
+}
+
 void propose_tick(struct propose *propose, uint64_t now_ms)
 {
-    struct proposal *proposal = TAILQ_FIRST(&propose->pending);
+    struct proposal *proposal, *next;
 
     propose->now_ms = now_ms;
-    while (proposal != NULL) {
-        struct proposal *next = TAILQ_NEXT(proposal, link);
-
-        if (now_ms >= proposal->deadline_ms) {
-            finish_failed(propose, proposal, proposal->copies > 0 ? QH_EUNKNOWN : QH_ETIMEOUT);
-        } else if (proposal->state == PROPOSAL_SENT && propose->role.leader != 0 &&
-                   now_ms - proposal->sent_ms >= patience_ms(propose)) {
+    propose_queue_tick(propose);
+    propose_forward_tick(propose);
+    for (proposal = TAILQ_FIRST(&propose->pending); proposal != NULL; proposal = next) {
+        next = TAILQ_NEXT(proposal, link);
+        if (is_overdue(propose, proposal)) {
             proposal->state = PROPOSAL_QUEUED;
         }
-        proposal = next;
+        if (now_ms >= proposal->deadline_ms) {
+            finish_failed(propose, proposal, proposal->copies > 0 ? QH_EUNKNOWN : QH_ETIMEOUT);
+        } else if (propose_is_unwanted(proposal) &&
+                   (proposal->state == PROPOSAL_QUEUED || proposal->queued != NULL)) {
+            finish_failed(propose, proposal, proposal->copies > 0 ? QH_EUNKNOWN : QH_ECANCELED);
+        }
+    }
+    if (is_congested(propose)) {
+        propose->congested_until_ms = now_ms + PROPOSE_CONGESTION_END_MS;
     }
     propose_deliver(propose);
+}
+
+void propose_count_share(struct propose *propose, const uint8_t partition[PARTITION_ID_SIZE],
+                         size_t size)
+{
+    struct propose_share *share = &propose->share;
+
+    if (memcmp(share->partition, partition, PARTITION_ID_SIZE) == 0) {
+        share->lead_size = number_min(share->lead_size + size, PROPOSE_SHARE_LEAD_SIZE_MAX);
+    } else if (share->lead_size >= size) {
+        share->lead_size -= size;
+    } else {
+        share->lead_size = size - share->lead_size;
+        memcpy(share->partition, partition, PARTITION_ID_SIZE);
+    }
+}
+
+bool propose_is_bystander(const struct propose *propose, const struct admit *line,
+                          const uint8_t partition[PARTITION_ID_SIZE])
+{
+    return admit_state(line, propose->now_ms) == ADMIT_CONGESTED &&
+           memcmp(partition, propose->share.partition, PARTITION_ID_SIZE) != 0;
+}
+
+struct propose_load propose_load(const struct propose *propose)
+{
+    uint64_t now_ms = propose->now_ms;
+    struct propose_load load = {
+        .changes_held = admit_holds(&propose->log, now_ms) ||
+                        admit_holds(&propose->uplink, now_ms) || now_ms < propose->held_until_ms,
+        .condition = {.congested = now_ms < propose->congested_until_ms,
+                      .commits_slowly = admit_is_slow(&propose->log, now_ms)},
+    };
+
+    if (load.condition.congested) {
+        memcpy(load.condition.partition, propose->share.partition, PARTITION_ID_SIZE);
+    }
+    return load;
 }
 
 void propose_expire(struct propose *propose)
@@ -438,7 +548,12 @@ QH_RESULT propose_new(struct propose_ops ops, unsigned resend_ms, struct propose
     propose->resend_ms = resend_ms;
     TAILQ_INIT(&propose->pending);
     TAILQ_INIT(&propose->done);
-    TAILQ_INIT(&propose->queue);
+    for (unsigned rank = 0; rank < QUEUE_RANKS; rank++) {
+        TAILQ_INIT(&propose->queues[rank]);
+    }
+    TAILQ_INIT(&propose->appended);
+    propose_forward_reset(propose);
+    propose_append_reset(propose);
     *ret_propose = propose;
     return QH_OK;
 }

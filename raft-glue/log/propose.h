@@ -11,11 +11,15 @@
  *        the leader changed, its connection closed, it refused, or it was
  *        silent for resend_ms: the outcome is unknown, so it is proposed again
  *
+ * A node admits transactions by time (admit.h). Those that do not fit into its window wait in a
+ * queue, where urgent ones overtake them, and where they can still be refused as busy.
+ *
  * Proposing again is safe, because every transaction requires that r/<id> is absent, and stores its
  * answer there. See doc/decisions/ for why a refusal that follows a second copy needs a fence. */
 #ifndef QH_GLUE_LOG_PROPOSE_H
 #define QH_GLUE_LOG_PROPOSE_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -23,6 +27,7 @@
 #include "base/buffer.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "raft-glue/base/condition.h"
 #include "store/store.h"
 
 struct propose;
@@ -34,18 +39,34 @@ enum propose_outcome {
     PROPOSE_REFUSED,   /* Not done, and no copy of it will ever be: a compare failed, or it is too
                           late. @fenced: the id cannot be used again; compute the transaction again
                           under a new id. */
-    PROPOSE_FAILED     /* @err is QH_ETIMEOUT (never sent), QH_EUNKNOWN (sent, outcome unknown) or
-                          QH_ECANCELED (never sent, and the node is stopping) */
+    PROPOSE_FAILED     /* @err is QH_ETIMEOUT (never sent), QH_EUNKNOWN (sent, outcome unknown),
+                          QH_ECANCELED (never sent, and the node is stopping or the caller is gone)
+                          or QH_EBUSY (it would be too late, and the leader has no copy of it) */
 };
 
 struct propose_result {
     enum propose_outcome outcome;
-    enum qh_err err; /* PROPOSE_FAILED only */
-    bool fenced;     /* PROPOSE_REFUSED only */
+    enum qh_err err;         /* PROPOSE_FAILED only */
+    uint32_t retry_after_ms; /* with QH_EBUSY: the time that it would have needed */
+    bool fenced;             /* PROPOSE_REFUSED only */
     struct store_answer answer;
 };
 
 typedef void (*propose_cb)(void *data, const struct propose_result *result);
+
+#define PROPOSE_URGENT_SIZE_MAX 8192u /* bytes */
+
+/* What the caller says about a transaction. */
+struct propose_terms {
+    unsigned timeout_ms;
+    /* It goes ahead of the others. Up to PROPOSE_URGENT_SIZE_MAX, it also has a window of its own,
+     * and is never refused as busy. */
+    bool urgent;
+    uint8_t partition[PARTITION_ID_SIZE]; /* for which it is made; zeroes: none */
+    /* Once this is true, the transaction is not begun any more. Any thread may set it. It must stay
+     * valid until the callback. May be NULL. */
+    const atomic_bool *gone;
+};
 
 struct propose_ops {
     void *data;
@@ -56,9 +77,9 @@ struct propose_ops {
     /* Allocate memory for an entry (raft_malloc). Returns NULL on failure. */
     void *(*alloc)(void *data, size_t size);
     void (*release)(void *data, void *entry);
-    /* Send a transaction to the leader, for its propose_forwarded().
+    /* Send a transaction or a message of offer.h to @peer, for its propose_forwarded().
      * Errors: QH_ECONN, QH_EBUSY. */
-    enum qh_err (*forward)(void *data, uint64_t leader, struct bytes transaction);
+    enum qh_err (*forward)(void *data, uint64_t peer, struct bytes message);
     /* Tell @peer that this node does not lead, for its propose_rejected(). Best effort. */
     void (*reject)(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE]);
     /* The replica's store, for looking up r/<id>. */
@@ -77,10 +98,14 @@ struct propose_ops {
      *   has no transaction and only covers the entries before it.
      * Owns: the caller releases *ret_transaction with buffer_free(). */
     enum qh_err (*store_digest)(void *data, struct buffer *ret_transaction);
+    /* Returns true if @peer understands offer.h. NULL: no peer does. */
+    bool (*reads_offers)(void *data, uint64_t peer);
 };
 
 struct propose_counters {
-    uint64_t answered; /* own proposals that have come back in the log */
+    /* Own proposals that have come back in the log, and the leader's other answers about them. */
+    uint64_t answered;
+    uint64_t busy; /* own proposals that have failed with QH_EBUSY */
     uint64_t appended_transactions, duplicates;
 };
 
@@ -95,13 +120,14 @@ void propose_free(struct propose *propose);
 /* Propose a transaction from txn_build_once() whose answer has at least one byte.
  *
  * @cb is called exactly once, and never from inside this call. It is called at the latest in the
- * first propose_tick() after @deadline_ms.
+ * first propose_tick() after its time-out.
  * Errors: QH_EINVAL (not a transaction that happens once), QH_EEXIST (its id is already pending
  *   here), QH_EBUSY (PROPOSE_PENDING_MAX or PROPOSE_QUEUE_SIZE_MAX is reached), QH_ECANCELED
  *   (called from a callback of propose_free()). After an error @cb is not called.
  * Owns: copies @transaction. */
-QH_RESULT propose_submit(struct propose *propose, struct bytes transaction, uint64_t now_ms,
-                         uint64_t deadline_ms, propose_cb cb, void *data);
+QH_RESULT propose_submit(struct propose *propose, struct bytes transaction,
+                         const struct propose_terms *terms, uint64_t now_ms, propose_cb cb,
+                         void *data);
 
 /* Let the pending proposals with the callback @cb fail as at their deadline, if @which returns true
  * for their data. @cb is not called from inside this call. */
@@ -116,7 +142,7 @@ struct propose_role {
 };
 void propose_role_changed(struct propose *propose, struct propose_role role, uint64_t now_ms);
 void propose_peer_up(struct propose *propose, uint64_t peer, uint64_t now_ms); /* (re)connected */
-void propose_forwarded(struct propose *propose, uint64_t from, struct bytes transaction);
+void propose_forwarded(struct propose *propose, uint64_t from, struct bytes message);
 void propose_rejected(struct propose *propose, uint64_t from, const uint8_t id[ONCE_ID_SIZE]);
 void propose_written(struct propose *propose);    /* an entry of this node reached the local disk */
 void propose_entry_done(struct propose *propose); /* one appended entry was applied or failed */
@@ -141,6 +167,15 @@ void propose_tick(struct propose *propose, uint64_t now_ms);
 
 /* Fail all pending proposals as if their deadlines had passed. */
 void propose_expire(struct propose *propose);
+
+/* A node reports congestion for this long after its end, so that the status does not flicker. */
+#define PROPOSE_CONGESTION_END_MS 5000u
+struct propose_load {
+    bool
+        changes_held; /* Changes wait in a queue that moves, here or for this node at the leader. */
+    struct condition_load condition;
+};
+struct propose_load propose_load(const struct propose *propose);
 
 unsigned propose_pending(const struct propose *propose);
 const struct propose_counters *propose_counters(const struct propose *propose);

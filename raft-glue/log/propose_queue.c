@@ -1,335 +1,447 @@
-/* Group commit: transactions that wait at the leader share the next entry. */
+/* Keeps the transactions that wait at the leader, in the order in which they get an entry.
+ *
+ * "Busy" must mean "not done". The leader therefore counts the copies of each request until their
+ * entries are finished. It refuses an item only if that is the only copy, and the store has no
+ * answer. A ready leader has applied all entries of earlier leaders, so there is no other place. */
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "raft-glue/base/heap.h"
-#include "raft-glue/entry/entry.h"
 #include "raft-glue/log/propose_private.h"
 #include "store/txn.h"
 
-/* The maximum number of transactions in one entry, if they all fit. */
-#define ENTRY_TRANSACTIONS_MAX 1024u
+/* ---- requests and peers ---- */
 
-static struct bytes item_bytes(const struct queue_item *item)
+static int compare_requests(const void *left, const void *right)
 {
-    if (item->own != NULL) {
-        return (struct bytes){.base = item->own->transaction, .size = item->own->size};
+    const struct queue_request *a = left;
+    const struct queue_request *b = right;
+
+    return memcmp(a->id, b->id, ONCE_ID_SIZE);
+}
+
+static struct queue_request *find_request(const struct propose *propose,
+                                          const uint8_t id[ONCE_ID_SIZE])
+{
+    struct queue_request key;
+    struct queue_request *const *node;
+
+    memcpy(key.id, id, ONCE_ID_SIZE);
+    node = tfind(&key, &propose->requests, compare_requests);
+    return node == NULL ? NULL : *node;
+}
+
+/* Returns NULL without memory. */
+static struct queue_request *add_copy(struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
+{
+    struct queue_request *request = calloc(1, sizeof *request);
+    struct queue_request **node;
+
+    if (request == NULL) {
+        return NULL;
     }
-    return (struct bytes){.base = item->copy, .size = item->size};
-}
-
-bool propose_find_answer(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE],
-                         struct store_record *ret_record)
-{
-    uint8_t key[ONCE_KEY_SIZE];
-
-    txn_once_key(id, key);
-    return store_get(propose->ops.store(propose->ops.data),
-                     (struct bytes){.base = key, .size = sizeof key}, ret_record);
-}
-
-static struct propose_taken *slot_of(struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
-{
-    unsigned hash = 0;
-
-    for (unsigned i = 0; i < ONCE_ID_SIZE; i++) {
-        hash = (31 * hash + id[i]) % PROPOSE_TAKEN_SLOTS;
+    memcpy(request->id, id, ONCE_ID_SIZE);
+    node = tsearch(request, &propose->requests, compare_requests);
+    if (node == NULL || *node != request) {
+        free(request);
     }
-    return &propose->taken[hash];
+    if (node == NULL) {
+        return NULL;
+    }
+    (*node)->copies++;
+    return *node;
 }
 
-static void note_taken(struct propose *propose, const struct queue_item *item, uint64_t entry)
+static bool is_done(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
 {
-    const uint8_t *id = item_bytes(item).base + TXN_ID_OFFSET;
-    struct propose_taken *slot = slot_of(propose, id);
-
-    memcpy(slot->id, id, ONCE_ID_SIZE);
-    slot->entry = entry;
-}
-
-static bool is_taken(struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
-{
-    const struct propose_taken *slot = slot_of(propose, id);
     struct store_record record;
 
-    return (slot->entry > propose->entries_done && memcmp(slot->id, id, ONCE_ID_SIZE) == 0) ||
-           propose_find_answer(propose, id, &record);
+    return propose_find_answer(propose, id, &record);
 }
 
-static void push_item(struct propose *propose, struct queue_item *item)
+static bool is_known(const struct propose *propose, const uint8_t id[ONCE_ID_SIZE])
 {
-    note_taken(propose, item, PROPOSE_TAKEN_QUEUED);
-    TAILQ_INSERT_TAIL(&propose->queue, item, link);
-    propose->queue_size += item->size;
+    return find_request(propose, id) != NULL || is_done(propose, id);
+}
+
+/* Returns NULL if there are more peers than places. Such a peer learns from the heartbeats. */
+static struct propose_peer *find_peer(struct propose *propose, uint64_t id)
+{
+    struct propose_peer *idle = NULL;
+
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        struct propose_peer *peer = &propose->peers[i];
+
+        if (peer->id == id || peer->id == 0) {
+            peer->id = id;
+            return peer;
+        }
+        if (peer->waiting == 0 && peer->entry == 0) {
+            idle = peer;
+        }
+    }
+    if (idle != NULL) {
+        *idle = (struct propose_peer){.id = id};
+    }
+    return idle;
+}
+
+static void send_receipt(struct propose *propose, struct propose_peer *peer, uint8_t flags)
+{
+    peer->unreceipted_size = 0;
+    propose_send(propose, peer->id,
+                 &(struct offer){.kind = OFFER_RECEIPT, .flags = flags, .serial = peer->serial});
+}
+
+static void send_busy(struct propose *propose, uint64_t peer, const uint8_t id[ONCE_ID_SIZE],
+                      uint64_t serial, uint32_t retry_after_ms)
+{
+    struct offer offer = {.kind = OFFER_BUSY, .serial = serial, .time_ms = retry_after_ms};
+
+    memcpy(offer.subject, id, ONCE_ID_SIZE);
+    propose_send(propose, peer, &offer);
+}
+
+/* ---- items ---- */
+
+struct bytes propose_queue_bytes(const struct queue_item *item)
+{
+    return (struct bytes){item->own != NULL ? item->own->transaction : item->copy, item->size};
+}
+
+struct queue_item *propose_queue_next(const struct propose *propose, const struct queue_item *item)
+{
+    struct queue_item *next = item != NULL ? TAILQ_NEXT(item, link) : NULL;
+
+    for (unsigned rank = item != NULL ? item->rank + 1 : 0; next == NULL && rank < QUEUE_RANKS;
+         rank++) {
+        next = TAILQ_FIRST(&propose->queues[rank]);
+    }
+    return next;
+}
+
+/* The bytes that wait with @rank or a better one. */
+static size_t size_up_to(const struct propose *propose, enum queue_rank rank)
+{
+    size_t size = 0;
+
+    for (unsigned i = 0; i <= rank; i++) {
+        size += propose->queue_sizes[i];
+    }
+    return size;
+}
+
+static enum queue_rank rank_of(const struct propose *propose, const struct queue_item *item,
+                               bool urgent)
+{
+    if (urgent) {
+        return propose_goes_first(urgent, item->size) ? QUEUE_URGENT : QUEUE_AHEAD;
+    }
+    return propose_is_bystander(propose, &propose->log, item->partition) ? QUEUE_AHEAD : QUEUE_BULK;
+}
+
+/* Put a copy of @draft at the end of its queue. Returns NULL if there is no room. */
+static struct queue_item *push_item(struct propose *propose, const struct queue_item *draft,
+                                    const uint8_t id[ONCE_ID_SIZE], bool urgent)
+{
+    enum queue_rank rank = rank_of(propose, draft, urgent);
+    struct queue_item *item = NULL;
+
+    if (size_up_to(propose, QUEUE_BULK) + draft->size <= PROPOSE_QUEUE_SIZE_MAX) {
+        item = malloc(sizeof *item);
+    }
+    if (item == NULL) {
+        return NULL;
+    }
+    *item = *draft;
+    item->request = add_copy(propose, id);
+    if (item->request == NULL) {
+        free(item);
+        return NULL;
+    }
+    item->rank = rank;
+    item->refusable = draft->refusable && rank != QUEUE_URGENT;
+    TAILQ_INSERT_TAIL(&propose->queues[rank], item, link);
+    propose->queue_sizes[rank] += item->size;
+    return item;
+}
+
+/* Take @item out of its queue, and release its bytes. */
+static void unlink_item(struct propose *propose, struct queue_item *item)
+{
+    struct propose_peer *peer = item->own == NULL ? find_peer(propose, item->from) : NULL;
+
+    TAILQ_REMOVE(&propose->queues[item->rank], item, link);
+    propose->queue_sizes[item->rank] -= item->size;
+    if (item->own != NULL) {
+        item->own->queued = NULL;
+    }
+    if (peer != NULL && peer->waiting > 0) {
+        peer->waiting--;
+    }
+    heap_release(item->copy);
+    item->copy = NULL;
+    item->own = NULL;
+    if (propose_queue_next(propose, NULL) == NULL) {
+        admit_set_full(&propose->log, false, propose->now_ms);
+    }
+}
+
+static void free_item(struct propose *propose, struct queue_item *item)
+{
+    if (--item->request->copies == 0) {
+        (void)tdelete(item->request, &propose->requests, compare_requests);
+        free(item->request);
+    }
+    free(item);
 }
 
 static void drop_item(struct propose *propose, struct queue_item *item)
 {
-    TAILQ_REMOVE(&propose->queue, item, link);
-    propose->queue_size -= item->size;
-    if (item->own != NULL) {
-        item->own->queued = NULL;
-    }
-    heap_release(item->copy);
-    free(item);
+    unlink_item(propose, item);
+    free_item(propose, item);
 }
+
+/* Returns true if @item would be too late, and was refused and freed. */
+static bool refuse_if_late(struct propose *propose, struct queue_item *item, size_t queue_size,
+                           bool arrives)
+{
+    uint64_t left_ms = item->deadline_ms - number_min(propose->now_ms, item->deadline_ms);
+    uint32_t needed_ms = admit_judge(&propose->log, queue_size, left_ms, arrives, propose->now_ms);
+
+    if (needed_ms == 0 || !item->refusable || !propose->role.leader_ready ||
+        item->request->copies > 1 || is_done(propose, item->request->id)) {
+        return false;
+    }
+    if (item->own != NULL) {
+        propose_refuse(propose, item->own, needed_ms);
+    } else {
+        send_busy(propose, item->from, item->request->id, item->serial, needed_ms);
+        drop_item(propose, item);
+    }
+    return true;
+}
+
+/* ---- arrivals ---- */
 
 void propose_queue_push_own(struct propose *propose, struct proposal *proposal)
 {
+    struct queue_item draft = {.own = proposal,
+                               .size = proposal->size,
+                               .deadline_ms = proposal->deadline_ms,
+                               .refusable = proposal->copies == 0};
     struct queue_item *item;
 
-    if (propose->queue_size + proposal->size > PROPOSE_QUEUE_SIZE_MAX) {
-        return;
+    memcpy(draft.partition, proposal->terms.partition, PARTITION_ID_SIZE);
+    item = push_item(propose, &draft, proposal->id, proposal->terms.urgent);
+    if (item != NULL) {
+        proposal->queued = item;
+        proposal->state = PROPOSAL_SENT;
+        proposal->sent_ms = propose->now_ms;
+        (void)refuse_if_late(propose, item, size_up_to(propose, item->rank), true);
     }
-    item = calloc(1, sizeof *item);
-    if (item == NULL) {
-        return;
-    }
-    item->own = proposal;
-    item->size = proposal->size;
-    proposal->queued = item;
-    proposal->state = PROPOSAL_SENT;
-    proposal->sent_ms = propose->now_ms;
-    push_item(propose, item);
 }
 
 void propose_queue_forget(struct propose *propose, struct proposal *proposal)
 {
     if (proposal->queued != NULL) {
-        note_taken(propose, proposal->queued, 0);
         drop_item(propose, proposal->queued);
     }
 }
 
-void propose_forwarded(struct propose *propose, uint64_t from, struct bytes transaction)
+/* Returns NULL if there is no room. */
+static struct queue_item *push_offer(struct propose *propose, uint64_t from,
+                                     const struct offer *offer, const uint8_t id[ONCE_ID_SIZE])
 {
+    bool timed = offer->serial != 0;
+    struct queue_item draft = {.from = from,
+                               .serial = offer->serial,
+                               .copy = malloc(offer->transaction.size),
+                               .size = offer->transaction.size,
+                               .deadline_ms = timed ? propose->now_ms + offer->time_ms : UINT64_MAX,
+                               .refusable = timed && (offer->flags & OFFER_REPEAT) == 0};
+    struct queue_item *item;
+
+    if (draft.copy == NULL) {
+        return NULL;
+    }
+    memcpy(draft.copy, offer->transaction.base, draft.size);
+    memcpy(draft.partition, offer->subject, PARTITION_ID_SIZE);
+    item = push_item(propose, &draft, id, (offer->flags & OFFER_URGENT) != 0);
+    if (item == NULL) {
+        heap_release(draft.copy);
+    }
+    return item;
+}
+
+void propose_queue_offered(struct propose *propose, uint64_t from, const struct offer *offer)
+{
+    struct propose_peer *peer;
     struct queue_item *item;
     struct txn txn;
 
-    if ((propose->ops.may_propose != NULL && !propose->ops.may_propose(propose->ops.data, from)) ||
-        txn_decode(transaction, &txn) != QH_OK) {
+    if (txn_decode(offer->transaction, &txn) != QH_OK) {
         return; /* the peer makes the same checks, so this is none of ours */
     }
-    if (propose->role.leading && transaction.size >= PROPOSE_COPY_SIZE_MIN &&
-        is_taken(propose, txn.id)) {
-        return;
-    }
-    item = NULL;
-    if (propose->role.leading && propose->queue_size + transaction.size <= PROPOSE_QUEUE_SIZE_MAX) {
-        item = calloc(1, sizeof *item);
-    }
-    if (item != NULL) {
-        item->copy = malloc(transaction.size);
-    }
-    if (item == NULL || item->copy == NULL) {
-        free(item);
+    if (!propose->role.leading) {
         propose->ops.reject(propose->ops.data, from, txn.id);
         return;
     }
-    memcpy(item->copy, transaction.base, transaction.size);
-    item->size = transaction.size;
-    item->from = from;
-    push_item(propose, item);
-    propose_queue_flush(propose);
+    if (offer->transaction.size >= PROPOSE_COPY_SIZE_MIN && is_known(propose, txn.id)) {
+        return;
+    }
+    item = push_offer(propose, from, offer, txn.id);
+    if (item == NULL) {
+        propose->ops.reject(propose->ops.data, from, txn.id);
+        return;
+    }
+    peer = find_peer(propose, from);
+    if (peer != NULL) {
+        peer->waiting++;
+        peer->offers = offer->serial != 0;
+    }
+    if (!refuse_if_late(propose, item, size_up_to(propose, item->rank), true)) {
+        propose_append_flush(propose);
+    }
 }
 
-void propose_queue_clear(struct propose *propose)
+void propose_queue_withdraw(struct propose *propose, uint64_t from, const struct offer *offer)
 {
-    struct queue_item *item;
+    const struct queue_request *request = find_request(propose, offer->subject);
+    struct queue_item *item = request != NULL ? propose_queue_next(propose, NULL) : NULL;
 
-    while ((item = TAILQ_FIRST(&propose->queue)) != NULL) {
-        if (item->own != NULL) {
-            item->own->state = PROPOSAL_QUEUED;
-        } else {
-            propose->ops.reject(propose->ops.data, item->from, item->copy + TXN_ID_OFFSET);
-        }
+    while (item != NULL && (item->request != request || item->from != from)) {
+        item = propose_queue_next(propose, item);
+    }
+    if (item != NULL && item->serial == offer->serial) {
         drop_item(propose, item);
     }
-    memset(propose->taken, 0, sizeof propose->taken);
-    propose->writing = false;
+    if (propose->role.leader_ready && !is_known(propose, offer->subject)) {
+        send_busy(propose, from, offer->subject, offer->serial, offer->time_ms);
+    }
 }
 
-/* The first transactions of the queue that fit into one entry together. */
-static unsigned gather_items(const struct propose *propose, struct bytes *ret_list, unsigned room,
-                             size_t *ret_payload)
+/* ---- departures ---- */
+
+/* A receipt covers all earlier serials, so an item that has overtaken them earns none. */
+static void note_appended(struct propose *propose, struct propose_peer *peer,
+                          const struct queue_item *item)
 {
-    const struct queue_item *item;
-    size_t payload = 0;
-    unsigned count = 0;
-
-    TAILQ_FOREACH(item, &propose->queue, link)
-    {
-        struct bytes bytes = item_bytes(item);
-
-        if (count == room || entry_size(count + 1, payload + bytes.size) > ENTRY_PLAIN_SIZE_MAX) {
-            break;
-        }
-        ret_list[count++] = bytes;
-        payload += bytes.size;
+    peer->entry = item->entry;
+    if (!peer->offers || size_up_to(propose, QUEUE_BULK) > size_up_to(propose, item->rank)) {
+        return;
     }
-    *ret_payload = payload;
-    return count;
+    peer->serial = item->serial;
+    peer->unreceipted_size += item->size;
+    if (peer->unreceipted_size >= PROPOSE_RECEIPT_SIZE) {
+        send_receipt(propose, peer, 0);
+    }
 }
 
-/* If there are more peers than places, the others learn it from the next heartbeat. */
-static void note_waiter(struct propose *propose, uint64_t peer)
+void propose_queue_take(struct propose *propose, unsigned count)
 {
-    struct propose_waiter *free_place = NULL;
+    while (count-- > 0) {
+        struct queue_item *item = propose_queue_next(propose, NULL);
+        struct propose_peer *peer = item->own == NULL ? find_peer(propose, item->from) : NULL;
 
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        struct propose_waiter *waiter = &propose->waiters[i];
+        item->entry = propose->entries_done + propose->entries_inflight;
+        if (item->own != NULL) {
+            item->own->copies++;
+            item->own->state = PROPOSAL_SENT;
+        } else if (peer != NULL) {
+            note_appended(propose, peer, item);
+        }
+        propose_count_share(propose, item->partition, item->size);
+        unlink_item(propose, item);
+        TAILQ_INSERT_TAIL(&propose->appended, item, link);
+    }
+}
 
-        if (waiter->peer == peer) {
-            free_place = waiter;
-            break;
-        }
-        if (waiter->peer == 0 && free_place == NULL) {
-            free_place = waiter;
-        }
+static void forget_appended(struct propose *propose, uint64_t last_entry)
+{
+    struct queue_item *item = TAILQ_FIRST(&propose->appended);
+
+    while (item != NULL && item->entry <= last_entry) {
+        struct queue_item *next = TAILQ_NEXT(item, link);
+
+        TAILQ_REMOVE(&propose->appended, item, link);
+        free_item(propose, item);
+        item = next;
     }
-    if (free_place != NULL) {
-        free_place->peer = peer;
-        free_place->entry = propose->entries_done + propose->entries_inflight;
-    }
+}
+
+void propose_queue_settle(struct propose *propose)
+{
+    forget_appended(propose, propose->entries_done);
 }
 
 void propose_queue_tell(struct propose *propose)
 {
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        struct propose_waiter *waiter = &propose->waiters[i];
+    for (unsigned i = 0; i < NODES_MAX && propose->peers[i].id != 0; i++) {
+        struct propose_peer *peer = &propose->peers[i];
 
-        if (waiter->peer != 0 && waiter->entry <= propose->entries_done) {
-            propose->ops.tell(propose->ops.data, waiter->peer);
-            waiter->peer = 0;
+        if (peer->entry != 0 && peer->entry <= propose->entries_done) {
+            propose->ops.tell(propose->ops.data, peer->id);
+            peer->entry = 0;
         }
     }
 }
 
-static void remove_appended(struct propose *propose, unsigned count)
+/* A follower that knows why it waits sends no copies, and does not blame its leader. */
+static void tell_held(struct propose *propose)
 {
-    while (count-- > 0) {
-        struct queue_item *item = TAILQ_FIRST(&propose->queue);
+    for (unsigned i = 0; i < NODES_MAX && propose->peers[i].id != 0; i++) {
+        struct propose_peer *peer = &propose->peers[i];
+
+        if (peer->waiting > 0 && peer->offers &&
+            propose->now_ms >= peer->receipt_ms + PROPOSE_RECEIPT_MS) {
+            peer->receipt_ms = propose->now_ms;
+            send_receipt(propose, peer, OFFER_HELD);
+        }
+    }
+}
+
+void propose_queue_tick(struct propose *propose)
+{
+    struct queue_item *item = propose_queue_next(propose, NULL);
+    size_t queue_size = 0;
+
+    while (item != NULL) {
+        struct queue_item *next = propose_queue_next(propose, item);
+
+        if (refuse_if_late(propose, item, queue_size + item->size, false)) {
+            item = next;
+            continue;
+        }
+        if (item->own == NULL && propose->now_ms >= item->deadline_ms) {
+            drop_item(propose, item);
+        } else {
+            queue_size += item->size;
+        }
+        item = next;
+    }
+    if (admit_holds(&propose->log, propose->now_ms)) {
+        tell_held(propose);
+    }
+}
+
+void propose_queue_clear(struct propose *propose)
+{
+    struct queue_item *item = propose_queue_next(propose, NULL);
+
+    while (item != NULL) {
+        struct queue_item *next = propose_queue_next(propose, item);
 
         if (item->own != NULL) {
-            item->own->copies++;
-            item->own->state = PROPOSAL_SENT;
+            item->own->state = PROPOSAL_QUEUED;
         } else {
-            note_waiter(propose, item->from);
+            propose->ops.reject(propose->ops.data, item->from, item->request->id);
         }
-        note_taken(propose, item, propose->entries_done + propose->entries_inflight);
         drop_item(propose, item);
+        item = next;
     }
-}
-
-/* Append one entry. */
-static QH_RESULT append_list(struct propose *propose, const struct bytes *list, unsigned count,
-                             size_t payload)
-{
-    size_t size = entry_size(count, payload);
-    void *entry = propose->ops.alloc(propose->ops.data, size);
-    enum qh_err err;
-
-    if (entry == NULL) {
-        return QH_ENOMEM;
-    }
-    entry_encode(list, count, entry, size);
-    propose->writing = true;
-    propose->entries_inflight++;
-    err = propose->ops.append(propose->ops.data, entry, size);
-    if (err != QH_OK) {
-        propose->entries_inflight--;
-        propose->writing = false;
-        propose->ops.release(propose->ops.data, entry);
-        return err;
-    }
-    propose->digest_entries++;
-    propose->digest_bytes += size;
-    return QH_OK;
-}
-
-/* Append an entry with the waiting transactions. */
-static QH_RESULT append_waiting(struct propose *propose)
-{
-    struct bytes list[ENTRY_TRANSACTIONS_MAX];
-    size_t payload;
-    unsigned count = gather_items(propose, list, ENTRY_TRANSACTIONS_MAX, &payload);
-    enum qh_err err = append_list(propose, list, count, payload);
-
-    if (err == QH_OK) {
-        propose->counters.appended_transactions += count;
-        remove_appended(propose, count);
-    }
-    return err;
-}
-
-static bool digest_is_due(const struct propose *propose)
-{
-    return propose->ops.store_digest != NULL &&
-           (propose->digest_due || propose->digest_entries >= PROPOSE_DIGEST_ENTRIES ||
-            propose->digest_bytes >= PROPOSE_DIGEST_BYTES);
-}
-
-/* Append an entry with a store digest. No other entry is in progress, so the state of the
- * store is known. */
-static QH_RESULT append_digest(struct propose *propose)
-{
-    struct buffer transaction = {0};
-    enum qh_err err = propose->ops.store_digest(propose->ops.data, &transaction);
-
-    if (err != QH_ENOTFOUND) {
-        struct bytes item = buffer_bytes(transaction);
-
-        err = append_list(propose, &item, err == QH_OK, item.size);
-        buffer_free(&transaction);
-        if (err != QH_OK) {
-            return err;
-        }
-    }
-    propose->digest_due = false;
-    propose->digest_entries = 0;
-    propose->digest_bytes = 0;
-    return QH_OK;
-}
-
-static QH_RESULT append_next(struct propose *propose)
-{
-    if (propose->pads_due > 0) {
-        propose->pads_due--; /* waiting transactions fill the log as well as an empty entry */
-        return TAILQ_EMPTY(&propose->queue) ? append_list(propose, NULL, 0, 0)
-                                            : append_waiting(propose);
-    }
-    if (!digest_is_due(propose)) {
-        return TAILQ_EMPTY(&propose->queue) ? QH_ENOTFOUND : append_waiting(propose);
-    }
-    if (propose->entries_inflight == 0) {
-        propose->digest_wait_ms = 0;
-        return append_digest(propose);
-    }
-    /* libraft may never report the end of an entry. In that case, stop waiting and append the
-     * digest later. */
-    if (propose->digest_wait_ms == 0) {
-        propose->digest_wait_ms = propose->now_ms + 1;
-    } else if (propose->now_ms > propose->digest_wait_ms + propose->resend_ms) {
-        propose->digest_wait_ms = 0;
-        propose->digest_due = false;
-        propose->digest_entries = 0;
-        propose->digest_bytes = 0;
-        return TAILQ_EMPTY(&propose->queue) ? QH_ENOTFOUND : append_waiting(propose);
-    }
-    return QH_EBUSY;
-}
-
-void propose_queue_flush(struct propose *propose)
-{
-    if (propose->flushing || propose->delivering) {
-        return;
-    }
-    propose->flushing = true;
-    while (propose->role.leader_ready && !propose->writing &&
-           propose->entries_inflight < PROPOSE_ENTRIES_MAX) {
-        if (append_next(propose) != QH_OK) {
-            break; /* the next tick, write or change of role tries again */
-        }
-    }
-    propose->flushing = false;
+    forget_appended(propose, UINT64_MAX);
+    propose_append_reset(propose);
 }

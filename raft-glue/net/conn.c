@@ -363,6 +363,7 @@ static void take_greeting(struct conn *conn, struct bytes body)
         conn->hello.format = tls_session_format(conn->ssl);
         conn->hello.reads_reports = tls_session_reads_reports(conn->ssl);
         conn->hello.reads_parts = tls_session_reads_parts(conn->ssl);
+        conn->hello.reads_offers = tls_session_reads_offers(conn->ssl);
         conn->hello.reads_doubts |= tls_session_reads_doubts(conn->ssl);
         conn->hello.dialled = conn->dialled;
         conn->hello.began_ms = conn->began_ms;

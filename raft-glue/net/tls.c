@@ -25,15 +25,16 @@ static const char *const tls_channels[TRANSPORT_CHANNELS] = {
 };
 #define TLS_PROTOCOL_ROOM 20u
 /* These names are never selected. They announce that the dialler understands reports
- * (replica_reports.c), snapshots in parts (part.h), and the frames of doubt_frame.h. A node ignores
- * names that it does not know. */
+ * (replica_reports.c), snapshots in parts (part.h), the frames of doubt_frame.h, and the messages
+ * of log/offer.h. A node ignores names that it does not know. */
 static const char *const tls_abilities[] = {"quadhsm-reports/1", "quadhsm-parts/1",
-                                            "quadhsm-doubts/1"};
+                                            "quadhsm-doubts/1", "quadhsm-offers/1"};
 #define TLS_ABILITY_COUNT (sizeof tls_abilities / sizeof tls_abilities[0])
 /* A session's data has the format version, and above it a flag for each ability. */
 #define TLS_READS_REPORTS 0x100u
 #define TLS_READS_PARTS (TLS_READS_REPORTS << 1)
 #define TLS_READS_DOUBTS (TLS_READS_REPORTS << 2)
+#define TLS_READS_OFFERS (TLS_READS_REPORTS << 3)
 
 static enum qh_err log_file_error(const char *what, const char *file)
 {
@@ -425,6 +426,11 @@ bool tls_session_reads_parts(const SSL *ssl)
 bool tls_session_reads_doubts(const SSL *ssl)
 {
     return SSL_is_server(ssl) && ((uintptr_t)SSL_get_app_data(ssl) & TLS_READS_DOUBTS) != 0;
+}
+
+bool tls_session_reads_offers(const SSL *ssl)
+{
+    return SSL_is_server(ssl) && ((uintptr_t)SSL_get_app_data(ssl) & TLS_READS_OFFERS) != 0;
 }
 
 const char *tls_session_group(SSL *ssl)

@@ -48,6 +48,7 @@ bool tls_session_reads_reports(const SSL *ssl);
 /* The same for snapshots in parts. */
 bool tls_session_reads_parts(const SSL *ssl);
 bool tls_session_reads_doubts(const SSL *ssl);
+bool tls_session_reads_offers(const SSL *ssl);
 
 /* The name of the key exchange group, for example "X25519MLKEM768". Only after the handshake. The
  * nodes set no list of groups, so OpenSSL chooses: the hybrid group if both ends have OpenSSL 3.5.

@@ -180,6 +180,8 @@ const char *transport_peer_group(const struct transport *transport, uint64_t pee
 bool transport_peer_reads_reports(const struct transport *transport, uint64_t peer);
 /* Returns true if the peer is connected and understands snapshots in parts (part.h). */
 bool transport_peer_reads_parts(const struct transport *transport, uint64_t peer);
+/* The same for the messages of log/offer.h. */
+bool transport_peer_reads_offers(const struct transport *transport, uint64_t peer);
 /* Returns true if this node's Raft connection to @peer is up, and @peer reads doubt_frame.h. */
 bool transport_peer_reads_doubts(const struct transport *transport, uint64_t peer);
 /* The loop time at which the Raft connection from @peer began; 0 if there is none. */

@@ -175,6 +175,13 @@ bool transport_peer_reads_parts(const struct transport *transport, uint64_t id)
     return conn != NULL && conn->hello.reads_parts;
 }
 
+bool transport_peer_reads_offers(const struct transport *transport, uint64_t id)
+{
+    const struct conn *conn = find_inbound(transport, id);
+
+    return conn != NULL && conn->hello.reads_offers;
+}
+
 bool transport_peer_reads_doubts(const struct transport *transport, uint64_t id)
 {
     const struct peer *peer = transport_peers_find(transport, id);

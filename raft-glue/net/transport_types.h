@@ -33,6 +33,7 @@ struct transport_hello {
     uint8_t pin[FINGERPRINT_SIZE]; /* of the key with which the peer made the handshake */
     bool reads_reports;
     bool reads_parts;
+    bool reads_offers;
     bool dialled;      /* by this node */
     uint64_t began_ms; /* loop time when the connection began, which is before the hello */
 };

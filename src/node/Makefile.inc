@@ -36,6 +36,7 @@ libqh_node_a_SOURCES = \
 	src/node/audit/retention.c src/node/audit/retention.h \
 	src/node/change/approval_use.c src/node/change/approval_use.h \
 	src/node/change/change.c src/node/change/change.h \
+	src/node/change/change_local.c \
 	src/node/change/duties.c src/node/change/duties.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
 	src/node/change/gates.c src/node/change/gates.h \
@@ -44,6 +45,7 @@ libqh_node_a_SOURCES = \
 	src/node/change/room.c src/node/change/room.h \
 	src/node/change/sources.c src/node/change/sources.h \
 	src/node/change/stored_values.c src/node/change/stored_values.h \
+	src/node/change/terms.c src/node/change/terms.h \
 	src/node/change/turns.c src/node/change/turns.h \
 	src/node/cluster/handle_backup.c \
 	src/node/cluster/handle_cluster.c \

@@ -1,10 +1,11 @@
-/* Fuzzes the hello, a member's condition, a relayed report and the frame reader. A hello or a
- * condition is refused, or encodes again to the same bytes, and a report to the same values. A
- * stream yields whole frames within the limit, or an error. */
+/* Fuzzes the hello, a member's condition, a relayed report, an offer and the frame reader. A hello,
+ * a condition or an offer is refused, or encodes again to the same bytes, and a report to the same
+ * values. A stream yields whole frames within the limit, or an error. */
 #include <string.h>
 
 #include "base/assert.h"
 #include "raft-glue/base/report.h"
+#include "raft-glue/log/offer.h"
 #include "raft-glue/net/frame.h"
 #include "raft-glue/net/hello.h"
 #include "tests/fuzz/fuzz.h"
@@ -63,6 +64,22 @@ static void try_row(const uint8_t *data, size_t size)
     QH_ASSERT(report_equal(&report, &report_again));
 }
 
+static void try_offer(struct bytes body)
+{
+    uint8_t again[OFFER_HEAD_SIZE];
+    struct bytes_writer writer;
+    struct offer offer;
+
+    if (!offer_decode(body, &offer)) {
+        return;
+    }
+    QH_ASSERT(offer.transaction.size == body.size - OFFER_HEAD_SIZE);
+    offer.transaction.size = 0;
+    bytes_writer_init(&writer, again, sizeof again);
+    offer_encode(&offer, &writer);
+    QH_ASSERT(memcmp(again, body.base, sizeof again) == 0);
+}
+
 /* The first byte sets the size of the pieces in which the rest is fed to the reader. */
 static void try_frames(const uint8_t *data, size_t size)
 {
@@ -97,6 +114,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     try_hello((struct bytes){.base = data, .size = size});
     try_condition(data, size);
     try_row(data, size);
+    try_offer((struct bytes){.base = data, .size = size});
     try_frames(data, size);
     return 0;
 }

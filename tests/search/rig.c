@@ -164,12 +164,12 @@ const struct store *__wrap_replica_store(const struct replica *replica)
 
 WRAPS(replica_propose);
 QH_RESULT __wrap_replica_propose(struct replica *replica, struct bytes transaction,
-                                 unsigned timeout_ms, propose_cb cb, void *data)
+                                 const struct propose_terms *terms, propose_cb cb, void *data)
 {
     struct task task = {.applied = cb, .data = data};
 
     (void)replica;
-    (void)timeout_ms;
+    (void)terms;
     rig.log.proposed = true;
     if (rig.lag < RIG_UNANSWERED) {
         task.transaction = copy_of(transaction);

@@ -256,7 +256,7 @@ static void retry_later(struct node *nobody, void *data)
 
 static void note_failed(struct submission *submission, enum qh_err err)
 {
-    if (err == QH_ETIMEOUT) {
+    if (err == QH_ETIMEOUT || err == QH_EBUSY) {
         if (submission->request->applied && submission->request->applied_hash == submission->hash) {
             world_violation("RESULT: request %llu at n%llu: told never sent, but it is applied",
                             (unsigned long long)submission->request->number, submission->node->id);
@@ -292,6 +292,12 @@ static void answered(void *data, const struct propose_result *result)
         note_failed(submission, result->err);
         break;
     }
+}
+
+bool client_reads_offers(void *data, uint64_t peer)
+{
+    (void)data;
+    return (world.seed + peer) % 4 != 1;
 }
 
 void client_node_died(const struct node *node)
@@ -403,6 +409,7 @@ static struct buffer build(const struct request *request, const struct store *st
 static void submit(struct request *request, bool flush, struct node *node)
 {
     struct submission *submission = &request->submissions[request->attempts];
+    struct propose_terms terms = {.urgent = request->number % 8 == 0};
     struct buffer transaction;
     enum qh_err err;
 
@@ -417,11 +424,12 @@ static void submit(struct request *request, bool flush, struct node *node)
         .deadline_ms = world.now_ms + (flush ? 10000 : world_between(200, 8000)),
         .flush = flush,
     };
+    terms.timeout_ms = (unsigned)(submission->deadline_ms - world.now_ms);
     request->attempts++;
     pending = world_grow(pending, (pending_count + 1) * sizeof(struct submission *));
     pending[pending_count++] = submission;
-    err = propose_submit(node->process->propose, buffer_bytes(transaction), world.now_ms,
-                         submission->deadline_ms, answered, submission);
+    err = propose_submit(node->process->propose, buffer_bytes(transaction), &terms, world.now_ms,
+                         answered, submission);
     buffer_free(&transaction);
     world.result->submitted++;
     if (err != QH_OK) {

@@ -17,5 +17,7 @@ void client_applied(struct bytes transaction, const struct store_answer *answer)
 
 /* Call this when @node dies. Its pending submissions get no answer. */
 void client_node_died(const struct node *node);
+/* For struct propose_ops. Some leaders get bare transactions, like those of an older build. */
+bool client_reads_offers(void *data, uint64_t peer);
 
 #endif

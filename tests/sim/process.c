@@ -385,6 +385,7 @@ static void wire(struct node *node)
         .store = ops_store,
         .tell = ops_tell,
         .wake = ops_wake,
+        .reads_offers = client_reads_offers,
     };
     enum qh_err err;
 

@@ -133,8 +133,10 @@ static void do_put(struct session *session, char **words)
     err = node_build_put(session->node, id, (struct bytes){.base = key, .size = key_size},
                          strtoul(words[3], NULL, 10), &encoded);
     if (err == QH_OK) {
-        err = replica_propose(session->node->replica, buffer_bytes(encoded),
-                              (unsigned)strtoul(words[4], NULL, 10), on_proposed, request);
+        const struct propose_terms terms = {.timeout_ms = (unsigned)strtoul(words[4], NULL, 10)};
+
+        err = replica_propose(session->node->replica, buffer_bytes(encoded), &terms, on_proposed,
+                              request);
         buffer_free(&encoded);
     }
     if (err != QH_OK) {

@@ -150,8 +150,9 @@ static bool submit_one(struct load *load)
     request->begin_ns = clock_monotonic_ns();
     err = node_build_put(load->node, id, make_key(load, id, key), load->size, &encoded);
     if (err == QH_OK) {
-        err = replica_propose(load->node->replica, buffer_bytes(encoded), LOAD_TIMEOUT_MS,
-                              on_result, request);
+        err = replica_propose(load->node->replica, buffer_bytes(encoded),
+                              &(struct propose_terms){.timeout_ms = LOAD_TIMEOUT_MS}, on_result,
+                              request);
         buffer_free(&encoded);
     }
     if (err != QH_OK) {

@@ -958,6 +958,7 @@ tests_unit_raft_glue_io_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/log/unit
 tests_unit_raft_glue_log_unit_SOURCES = \
+	tests/unit/raft-glue/log/test_admit.c \
 	tests/unit/raft-glue/log/test_disk_watch.c \
 	tests/unit/raft-glue/log/test_failover.c \
 	tests/unit/raft-glue/log/test_failover_pause.c \
@@ -966,6 +967,7 @@ tests_unit_raft_glue_log_unit_SOURCES = \
 	tests/unit/raft-glue/log/test_lag.c \
 	tests/unit/raft-glue/log/test_placement.c \
 	tests/unit/raft-glue/log/test_propose.c \
+	tests/unit/raft-glue/log/test_propose_busy.c \
 	tests/unit/raft-glue/log/test_propose_leader.c \
 	tests/unit/raft-glue/log/test_snapload.c \
 	tests/unit/fixture/scripted.c

@@ -19,6 +19,7 @@
 #include "node/change/rights.h"
 #include "node/change/room.h"
 #include "node/change/stored_values.h"
+#include "node/change/terms.h"
 #include "node/change/turns.h"
 #include "node/control/change_list_private.h"
 #include "node/control/freeze.h"
@@ -354,7 +355,11 @@ static void take_result(struct change *change, const struct propose_result *resu
         }
         return;
     case PROPOSE_FAILED:
-        answer_failure(change, result->err);
+        if (result->err == QH_EBUSY) {
+            answer(change, QH_EBUSY, terms_refuse(change->request, result->retry_after_ms));
+        } else {
+            answer_failure(change, result->err);
+        }
         return;
     }
 }
@@ -384,6 +389,7 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     uint64_t now_ms = clock_monotonic_ms();
     SCOPED(buffer_free) struct buffer sealed = {0};
     SCOPED(buffer_free) struct buffer encoded = {0};
+    struct propose_terms terms;
     enum qh_err err;
 
     if (now_ms >= deadline_of(change)) {
@@ -398,8 +404,9 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     if (err != QH_OK) {
         return err;
     }
-    return replica_propose(control_replica(control), buffer_bytes(encoded),
-                           (unsigned)(deadline_of(change) - now_ms), on_result, change);
+    terms = terms_of(request, (unsigned)(deadline_of(change) - now_ms));
+    return replica_propose(control_replica(control), buffer_bytes(encoded), &terms, on_result,
+                           change);
 }
 
 /* An earlier copy of the request is still in progress on this node, and its client may have
@@ -711,21 +718,6 @@ void change_precheck(struct request *request, void (*work)(struct request *reque
 void change_run(struct request *request, change_build build)
 {
     change_run_then(request, build, NULL);
-}
-
-#define LOCAL_MS 60000u
-
-QH_RESULT change_begin_local(struct request *request)
-{
-    ProtobufCBinaryData *id = &request->message->request_id;
-    uint8_t new_id[ONCE_ID_SIZE];
-
-    request->deadline_ms = clock_monotonic_ms() + LOCAL_MS;
-    if (id->len == 0) {
-        randombytes_buf(new_id, sizeof new_id);
-        *id = wire_bytes((struct bytes){new_id, sizeof new_id});
-    }
-    return id->data != NULL ? QH_OK : QH_ENOMEM;
 }
 
 /* Build the changes that retry_after_barrier() delayed again, once this node has caught up. */

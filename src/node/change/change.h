@@ -35,7 +35,7 @@ typedef enum qh_err (*change_build)(struct request *request, const struct store 
  * The answer can be QH_EINVAL (the request has no request_id), an error of @build, QH_EREFUSED
  * (control/freeze.h), QH_ECONFLICT (all attempts were refused), QH_ENOQUORUM (there is no majority,
  * and the change was not made), QH_EUNKNOWN (no majority confirmed the change in time, so it may
- * still happen), or QH_EBUSY. */
+ * still happen), or QH_EBUSY (the change was not made). */
 void change_run(struct request *request, change_build build);
 /* The same, with more attempts, for a record that many clients change at the same time. */
 void change_run_contended(struct request *request, change_build build);

@@ -150,6 +150,14 @@ static enum need need_of(const struct request *request, const struct change_list
     return need == GROWS && writes_only_approvals(list) ? FOLLOWS : need;
 }
 
+bool room_is_way_out(const Quadhsm__Request *message)
+{
+    enum need need = need_of_operation(message);
+
+    return need == WAY_OUT || need == FOLLOWS ||
+           (need == UPKEEP && message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES);
+}
+
 static size_t size_of(const struct change_list *list)
 {
     size_t size = 0;

@@ -36,6 +36,10 @@ QH_RESULT room_gate(const struct request *request, const struct store *store,
 bool room_is_lacking(const struct request *request);
 QH_RESULT room_precheck(const struct request *request, const char **ret_detail);
 
+/* Returns true if the operation restricts, removes or administers, or if officers need it for that.
+ * Attributes of a fixed size count, because the dates and the permitted uses are among them. */
+bool room_is_way_out(const Quadhsm__Request *message);
+
 /* Check that the cluster may have another partition, and make this a condition of the change.
  * Errors: QH_ELIMIT, with a detail. */
 QH_RESULT room_for_partition(const struct directory *directory, const struct store *store,

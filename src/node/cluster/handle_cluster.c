@@ -150,13 +150,31 @@ static bool may_see(const struct request *request, const struct directory *direc
            (client != NULL && directory_client_may(client, partition->id));
 }
 
+static void name_congestion(const struct request *request, const struct directory *directory,
+                            const struct replica_status *status, Quadhsm__ClusterNode *node)
+{
+    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
+    const struct directory_partition *partition = NULL;
+
+    if (peer != NULL && node->condition != NULL && node->condition->congested) {
+        partition = directory_partition(directory, peer->condition.load.partition);
+    }
+    if (partition != NULL && may_see(request, directory, partition)) {
+        node->condition->congested_by = wire_string(partition->name);
+    }
+}
+
 static QH_RESULT fill_lists(const struct request *request, const struct directory *directory,
                             const struct replica_status *status, Quadhsm__ClusterState *state)
 {
     for (unsigned i = 0; i < directory->node_count; i++) {
-        if (add_node(request->node->control, &directory->nodes[i], status, state) == NULL) {
+        Quadhsm__ClusterNode *node =
+            add_node(request->node->control, &directory->nodes[i], status, state);
+
+        if (node == NULL) {
             return QH_ENOMEM;
         }
+        name_congestion(request, directory, status, node);
     }
     if (add_leaving(request->node->control, directory, status, state) != QH_OK) {
         return QH_ENOMEM;

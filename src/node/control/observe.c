@@ -79,6 +79,8 @@ static void add_condition(const struct replica_status *status, const struct repl
         .wrong_results = from->wrong_results,
         .unrecorded = from->unrecorded,
         .overloaded = from->overloaded,
+        .congested = from->load.congested,
+        .commits_slowly = from->load.commits_slowly,
         .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(status, &from->unresolved),
         .forgotten = find_all(status, &from->forgotten),
@@ -90,6 +92,18 @@ static void add_condition(const struct replica_status *status, const struct repl
     }
     member->unheard = find_all(status, &from->unheard);
     member->unheard_known = member->connected; /* The last report of a silent node is old. */
+}
+
+static void name_congestion(const struct directory *directory, const struct condition_load *load,
+                            struct facts_condition *condition)
+{
+    const struct directory_partition *partition =
+        load->congested ? directory_partition(directory, load->partition) : NULL;
+
+    if (partition != NULL) {
+        (void)snprintf(condition->congested_by, sizeof condition->congested_by, "%s",
+                       partition->name);
+    }
 }
 
 static void add_record(const struct directory *directory, uint64_t id, struct facts_node *member)
@@ -143,6 +157,7 @@ static void add_member(const struct node *node, const struct sample *sample,
     }
     if (peer->condition_known) {
         add_condition(status, &peer->condition, member);
+        name_congestion(directory, &peer->condition.load, &member->condition);
     }
     add_record(directory, peer->id, member);
     if (self) {

@@ -229,6 +229,7 @@ void readiness_tick(struct control *control, uint64_t now_ms)
     control_own_status(control, &status);
     atomic_store(&control->node->round_trip_ms, status.round_trip_ms);
     atomic_store(&control->node->has_leader, status.leader_works);
+    atomic_store(&control->node->changes_held, status.load.changes_held);
     atomic_store(&control->node->generation, status.generation);
     if (status.leader_works) {
         atomic_store(&control->node->leader_seen_ms, now_ms);

@@ -101,6 +101,8 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     to->wrong_results = from->wrong_results;
     to->unrecorded = from->unrecorded;
     to->overloaded = from->overloaded;
+    to->congested = from->load.congested;
+    to->commits_slowly = from->load.commits_slowly;
     to->timing = from->timing;
     to->disk_space = from->disk.space;
     to->disk_free_mib = from->disk.free_mib;

@@ -91,6 +91,9 @@ static void show_queues(const struct show *show)
         show_gauge(show, "quadhsm_changes_waiting",
                    "Changes of this node's clients that wait for the majority.",
                    show->sample->disk.proposals);
+        promtext_single(show->text, "quadhsm_changes_refused_total", PROMTEXT_COUNTER,
+                        "Changes refused because they could not be committed in time.",
+                        (double)show->sample->disk.busy_proposals);
     }
 }
 

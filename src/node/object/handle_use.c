@@ -33,8 +33,9 @@
 
 /* ---- Ping. */
 
-static void give_load(struct workers *workers, Quadhsm__Pong *pong)
+static void give_load(const struct node *node, Quadhsm__Pong *pong)
 {
+    struct workers *workers = node->workers;
     struct backlog_load load = workers_load(workers);
 
     pong->queued = workers_queued(workers);
@@ -44,6 +45,7 @@ static void give_load(struct workers *workers, Quadhsm__Pong *pong)
         pong->load->pending = load.pending;
         pong->load->wait_ms = load.wait_ms;
         pong->load->stalled_ms = load.stalled_ms;
+        pong->load->changes_held = atomic_load(&node->changes_held);
     }
 }
 
@@ -69,7 +71,7 @@ static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
     pong->view_age_ms = now_ms > seen_ms ? now_ms - seen_ms : 0;
     pong->heard_ms_ago = age_ms != 0 ? age_ms : 1; /* 0 means an older node */
     if (node->workers != NULL) {
-        give_load(node->workers, pong);
+        give_load(node, pong);
     }
 }
 

@@ -36,6 +36,7 @@ struct node {
     _Atomic uint64_t leader_seen_ms;    /* clock_monotonic_ms() when a leader was last known */
     _Atomic uint64_t quorum_contact_ms; /* by clock_boottime_ms(); 0: never */
     _Atomic bool has_leader;
+    _Atomic bool changes_held;     /* as in struct propose_load */
     _Atomic bool withdrawn;        /* as in struct replica_status */
     _Atomic uint64_t withdrawn_ms; /* clock_monotonic_ms() when it last was */
     _Atomic bool control_blocked;  /* the control thread waits for the disk; life/watchdog.h */

@@ -225,8 +225,9 @@ void put_value(unsigned i, uint8_t key, struct bytes value)
     txn_build_once(&builder, id, store_revision(replica_store(replicas[i])), bytes);
     txn_build_put(&builder, bytes, value, 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    WAIT(replica_propose(replicas[i], buffer_bytes(encoded), PATIENCE_MS, on_proposed, NULL) ==
-         QH_OK);
+    WAIT(replica_propose(replicas[i], buffer_bytes(encoded),
+                         &(struct propose_terms){.timeout_ms = PATIENCE_MS}, on_proposed,
+                         NULL) == QH_OK);
     busy = true;
     WAIT(!busy);
     buffer_free(&encoded);

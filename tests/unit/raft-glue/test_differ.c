@@ -57,7 +57,9 @@ static void mark_gamma(void)
     spoil(gamma);
     (void)compare();
     WAIT(only_marked(gamma));
-    ck_assert_int_eq(replica_propose(gamma, (struct bytes){0}, 1, NULL, NULL), QH_EBUSY);
+    ck_assert_int_eq(
+        replica_propose(gamma, (struct bytes){0}, &(struct propose_terms){0}, NULL, NULL),
+        QH_EBUSY);
     WAIT(!replica_hears_unlocked(replicas[ALPHA], members[GAMMA].id));
     term = gamma->raft.current_term;
     UNTIL(gamma->raft.state == RAFT_LEADER,

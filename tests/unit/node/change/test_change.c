@@ -20,11 +20,13 @@ static const struct record_key victim = {.base = "z/victim", .size = 8};
 static bool caught_up;
 static unsigned successes, refusals;
 static enum qh_err last_error;
+static uint32_t congested_for_ms;
 
 static struct {
     struct buffer transaction; /* empty: there is no proposal */
     propose_cb cb;
     void *data;
+    struct propose_terms terms;
 } proposal;
 
 static bool alone;
@@ -60,12 +62,11 @@ void __wrap_replica_own_status(const struct replica *replica, struct replica_sta
 
 /* Only copies of one request are proposed at the same time in these tests. */
 enum qh_err __wrap_replica_propose(struct replica *replica, struct bytes transaction,
-                                   unsigned timeout_ms, propose_cb cb, void *data)
+                                   const struct propose_terms *terms, propose_cb cb, void *data)
 {
     uint8_t *copy;
 
     (void)replica;
-    (void)timeout_ms;
     if (proposal.transaction.size > 0) {
         return QH_EEXIST;
     }
@@ -73,6 +74,7 @@ enum qh_err __wrap_replica_propose(struct replica *replica, struct bytes transac
     ck_assert_ptr_nonnull(copy);
     proposal.transaction.base = memcpy(copy, transaction.base, transaction.size);
     proposal.transaction.size = transaction.size;
+    proposal.terms = *terms;
     proposal.cb = cb;
     proposal.data = data;
     return QH_OK;
@@ -138,6 +140,7 @@ static enum qh_err build_removal(struct request *request, const struct store *no
 static void deliver(struct request *request)
 {
     last_error = (enum qh_err)request->response->error;
+    congested_for_ms = request->response->congested ? request->response->retry_after_ms : 0;
     successes += request->response->error == QH_OK;
     refusals += request->response->error != QH_OK;
     request_free(request);
@@ -527,6 +530,26 @@ START_TEST(a_node_that_cannot_commit_sends_waiting_uses_away)
 }
 END_TEST
 
+START_TEST(removals_and_wrong_pins_are_urgent_and_busy_names_the_wait)
+{
+    struct request *request = new_use(1);
+
+    if (_i > 0) {
+        wire_message_free(&request->message->destroy->base);
+        request->message->create = wire_message_new(&quadhsm__create_object__descriptor);
+        request->message->op_case = QUADHSM__REQUEST__OP_CREATE;
+        request->wrong_pin = _i == 2;
+    }
+    change_run(request, build_use);
+    ck_assert(proposal.terms.urgent == (_i != 1));
+    ck_assert_ptr_eq(proposal.terms.gone, _i == 1 ? &caller.gone : NULL);
+    end_proposal(
+        (struct propose_result){.outcome = PROPOSE_FAILED, .err = QH_EBUSY, .retry_after_ms = 9});
+    ck_assert_int_eq(last_error, QH_EBUSY);
+    ck_assert_uint_eq(congested_for_ms, 9);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("change");
@@ -547,6 +570,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_use_of_another_key_does_not_wait);
     tcase_add_test(tcase, a_use_that_loses_against_other_nodes_keeps_its_turn);
     tcase_add_test(tcase, a_waiting_copy_spends_no_second_use);
+    tcase_add_loop_test(tcase, removals_and_wrong_pins_are_urgent_and_busy_names_the_wait, 0, 3);
     tcase_add_test(tcase, no_use_is_spent_for_a_client_that_is_gone);
     tcase_add_loop_test(tcase, no_use_is_spent_without_time_for_its_commit, 0, 2);
     tcase_add_loop_test(tcase, a_node_that_cannot_commit_sends_waiting_uses_away, 0, 3);

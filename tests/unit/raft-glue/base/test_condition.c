@@ -90,7 +90,8 @@ END_TEST
 START_TEST(the_fields_at_the_end_of_a_report_are_optional)
 {
     struct report report = {.condition_known = true, .confirmed = 9}, read;
-    uint8_t bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX - REPORT_DISK_SIZE];
+    uint8_t
+        bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX - REPORT_DISK_SIZE - REPORT_LOAD_SIZE];
     struct bytes_writer writer;
 
     report.condition = (struct replica_condition){.unheard.count = NODES_MAX,
@@ -169,6 +170,24 @@ START_TEST(a_report_ends_with_the_disk_unless_that_is_sound)
 }
 END_TEST
 
+START_TEST(a_report_ends_with_the_load_if_there_is_one)
+{
+    struct report report = {.condition_known = true}, read;
+    const struct condition_load *load = &read.condition.load;
+    uint8_t bytes[REPORT_SIZE_MAX];
+    struct bytes_writer writer;
+
+    report.condition.load =
+        (struct condition_load){.congested = true, .partition = {7}, .commits_slowly = true};
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    report_encode(&report, &writer);
+    ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
+    ck_assert(load->congested && load->commits_slowly && load->partition[0] == 7);
+    ck_assert(report_decode((struct bytes){bytes, writer.size - 1}, &read));
+    ck_assert(!load->congested && !load->commits_slowly);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("condition");
@@ -180,6 +199,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
     tcase_add_test(tcase, the_fields_at_the_end_of_a_report_are_optional);
     tcase_add_test(tcase, a_report_has_the_faults_of_all_peers);
+    tcase_add_test(tcase, a_report_ends_with_the_load_if_there_is_one);
     tcase_add_test(tcase, a_report_ends_with_the_disk_unless_that_is_sound);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -290,15 +290,18 @@ START_TEST(only_transactions_that_happen_once_are_taken)
     txn_build_plain(&builder, id, 5);
     txn_build_put(&builder, text("a"), text("v"), 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    ck_assert_int_eq(propose_submit(world.propose, buffer_bytes(encoded), 0, 1, on_result, &world),
-                     QH_EINVAL);
+    ck_assert_int_eq(
+        propose_submit(world.propose, buffer_bytes(encoded), WITHIN(1), 0, on_result, &world),
+        QH_EINVAL);
     buffer_free(&encoded);
     txn_build_once(&builder, id, 0, (struct bytes){0}); /* an empty answer is a fence */
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    ck_assert_int_eq(propose_submit(world.propose, buffer_bytes(encoded), 0, 1, on_result, &world),
-                     QH_EINVAL);
+    ck_assert_int_eq(
+        propose_submit(world.propose, buffer_bytes(encoded), WITHIN(1), 0, on_result, &world),
+        QH_EINVAL);
     buffer_free(&encoded);
-    ck_assert_int_eq(propose_submit(world.propose, text("x"), 0, 1, on_result, &world), QH_EINVAL);
+    ck_assert_int_eq(propose_submit(world.propose, text("x"), WITHIN(1), 0, on_result, &world),
+                     QH_EINVAL);
 }
 END_TEST
 
@@ -320,7 +323,7 @@ static enum qh_err submit_numbered(unsigned number)
     memcpy(id, &number, sizeof number);
     txn_build_once(&builder, id, 0, text("done"));
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    err = propose_submit(world.propose, buffer_bytes(encoded), 0, 1000, on_result, &world);
+    err = propose_submit(world.propose, buffer_bytes(encoded), WITHIN(1000), 0, on_result, &world);
     buffer_free(&encoded);
     return err;
 }

@@ -37,9 +37,9 @@ START_TEST(transactions_submitted_by_callbacks_travel_in_one_entry)
     for (uint8_t i = 1; i <= 3; i++) {
         struct buffer encoded = make_put(i, "a", false);
 
-        ck_assert_int_eq(
-            propose_submit(world.propose, buffer_bytes(encoded), 0, 1000, submit_another, NULL),
-            QH_OK);
+        ck_assert_int_eq(propose_submit(world.propose, buffer_bytes(encoded), WITHIN(1000), 0,
+                                        submit_another, NULL),
+                         QH_OK);
         buffer_free(&encoded);
     }
     propose_written(world.propose);
