@@ -7,6 +7,7 @@ WAN = \
 	tests/wan/run-replicas.sh \
 	tests/wan/run-news.sh \
 	tests/wan/run-half-broken.sh \
+	tests/wan/run-import.sh \
 	tests/wan/run-narrow.sh \
 	tests/wan/run-names.sh \
 	tests/wan/run-disk.sh \
@@ -26,6 +27,10 @@ tests_wan_qh_router_SOURCES = tests/wan/router.c
 check_PROGRAMS += tests/wan/qh-news
 tests_wan_qh_news_SOURCES = tests/wan/news.c
 tests_wan_qh_news_LDADD = $(CLIENT_LIBS)
+
+check_PROGRAMS += tests/wan/qh-import
+tests_wan_qh_import_SOURCES = tests/wan/import.c
+tests_wan_qh_import_LDADD = $(CLIENT_LIBS)
 
 # A module for LD_PRELOAD, also in processes that have no sanitizer.
 check_LTLIBRARIES += tests/wan/stall.la
