@@ -93,7 +93,8 @@ def check_refusals(tree: Tree) -> Iterator[str]:
 def definitions(tree: Tree) -> dict[str, dict[str, str]]:
     """Constants, values of enums in the protocol, and defaults of configuration keys: name, file, expression."""
     found: dict[str, dict[str, str]] = {}
-    for path, code in sources(tree):
+    glue = [(path, code_of(text)) for path, text in tree.items() if path.startswith("raft-glue/") and path.endswith(".h")]
+    for path, code in [*sources(tree), *glue]:
         pairs = re.findall(r"^#define (\w+) +(.+)", code, re.M) if "#define" in code else []
         if path.startswith("src/config/"):
             pairs += re.findall(r'\{"(\w+)", value_number,[^{}]*?\.preset = "(\d+)"', code)
