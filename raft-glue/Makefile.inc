@@ -10,10 +10,11 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_doubt.c \
 	raft-glue/replica_fault.c \
 	raft-glue/replica_hello.c raft-glue/replica_hello.h \
+	raft-glue/replica_lead.c \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
 	raft-glue/replica_net.c \
-	raft-glue/replica_pins.c raft-glue/replica_progress.c \
+	raft-glue/replica_pins.c \
 	raft-glue/replica_private.h \
 	raft-glue/replica_refusals.c \
 	raft-glue/replica_relay.c \
@@ -73,14 +74,23 @@ libqh_glue_a_SOURCES = \
 	raft-glue/io/snapshot.c \
 	raft-glue/io/log_spool.c raft-glue/io/log_spool.h \
 	raft-glue/io/truncate.c \
-	raft-glue/log/disk_watch.c raft-glue/log/disk_watch.h \
-	raft-glue/log/failover.c raft-glue/log/failover.h \
-	raft-glue/log/failure_detector.c raft-glue/log/failure_detector.h \
+	raft-glue/lead/decide.c raft-glue/lead/decide.h \
+	raft-glue/lead/disk_watch.c raft-glue/lead/disk_watch.h \
+	raft-glue/lead/driver.c raft-glue/lead/driver.h \
+	raft-glue/lead/election.c raft-glue/lead/election.h \
+	raft-glue/lead/failure_detector.c raft-glue/lead/failure_detector.h \
+	raft-glue/lead/heir.c raft-glue/lead/heir.h \
+	raft-glue/lead/leader.c raft-glue/lead/leader.h \
+	raft-glue/lead/limits.c raft-glue/lead/limits.h \
+	raft-glue/lead/memory.c raft-glue/lead/memory.h \
+	raft-glue/lead/order.c raft-glue/lead/order.h \
+	raft-glue/lead/reason.c raft-glue/lead/reason.h \
+	raft-glue/lead/roster.c raft-glue/lead/roster.h \
+	raft-glue/lead/withdrawal.c raft-glue/lead/withdrawal.h \
+	raft-glue/lead/record.h raft-glue/lead/view.h \
 	raft-glue/log/fsm.c raft-glue/log/fsm.h \
 	raft-glue/log/lag.c raft-glue/log/lag.h \
-	raft-glue/log/placement.c raft-glue/log/placement.h \
 	raft-glue/log/progress.c raft-glue/log/progress.h \
-	raft-glue/log/resign.c raft-glue/log/resign.h \
 	raft-glue/log/propose.c raft-glue/log/propose.h \
 	raft-glue/log/admit.c raft-glue/log/admit.h \
 	raft-glue/log/offer.c raft-glue/log/offer.h \
@@ -89,6 +99,8 @@ libqh_glue_a_SOURCES = \
 	raft-glue/log/propose_private.h \
 	raft-glue/log/propose_queue.c \
 	raft-glue/log/snapload.c raft-glue/log/snapload.h \
+	raft-glue/membership/placement.c raft-glue/membership/placement.h \
+	raft-glue/membership/reconfigure.c raft-glue/membership/reconfigure.h \
 	raft-glue/net/bio.c raft-glue/net/bio.h \
 	raft-glue/net/codec.c raft-glue/net/codec.h \
 	raft-glue/net/conn.c raft-glue/net/conn.h \

@@ -16,29 +16,18 @@
 #include "raft-glue/replica_private.h"
 #include "raft-glue/version.h"
 
-struct replica_timing replica_timing(enum replica_preset preset, enum node_kind kind)
+struct replica_timing replica_timing(enum replica_preset preset)
 {
-    struct replica_timing timing;
+    static const struct replica_timing timings[] = {
+        [REPLICA_REGION] =
+            {{.election_ms = 500, .heartbeat_ms = 50, .silence_ms = 250, .grace_ms = 10},
+             .install_ms = 30000},
+        [REPLICA_CROSS_REGION] =
+            {{.election_ms = 1200, .heartbeat_ms = 50, .silence_ms = 400, .grace_ms = 60},
+             .install_ms = 120000},
+    };
 
-    if (preset == REPLICA_REGION) {
-        timing = (struct replica_timing){.election_ms = 500,
-                                         .heartbeat_ms = 50,
-                                         .silence_ms = 250,
-                                         .install_ms = 30000,
-                                         .grace_ms = 10};
-    } else {
-        timing = (struct replica_timing){.election_ms = 1200,
-                                         .heartbeat_ms = 50,
-                                         .silence_ms = 400,
-                                         .install_ms = 120000,
-                                         .grace_ms = 60};
-    }
-    if (!node_kind_has_master_key(kind)) {
-        /* A voter refuses its vote until its own timer has fired, so a slow witness would delay
-         * every fail-over. */
-        timing.election_ms /= 2;
-    }
-    return timing;
+    return timings[preset];
 }
 
 static void finish_stop(void *data)
@@ -49,19 +38,16 @@ static void finish_stop(void *data)
     replica->stopped(replica->stopped_data);
 }
 
-/* Leadership is handed over first, so that the others do not need an election. */
+/* A leader with an heir has begun to hand over in this tick, so that the others need no election.
+ */
 static void tick_stop(struct replica *replica, uint64_t now_ms)
 {
-    if (replica->raft.state == RAFT_LEADER && now_ms < replica->stop_deadline_ms) {
-        raft_id heir = failover_heir(&replica->failover, replica_net_must_not_lead, replica);
-
-        if (heir != 0 || replica->failover.transferring) {
-            (void)failover_hand_over(&replica->failover, heir);
-            return;
-        }
+    if (replica->raft.state == RAFT_LEADER && replica->raft.transfer != NULL &&
+        now_ms < replica->stop_deadline_ms) {
+        return;
     }
     uv_timer_stop(&replica->tick);
-    uv_timer_stop(&replica->campaign);
+    uv_timer_stop(&replica->lead_timer);
     uv_idle_stop(&replica->deliver);
     propose_free(replica->propose);
     replica->propose = NULL;
@@ -79,11 +65,10 @@ static void on_tick(uv_timer_t *timer)
     replica_space_tick(replica, now_ms);
     replica_disk_tick(replica, now_ms);
     replica_net_sync_peers(replica);
-    replica_net_tick(replica, now_ms);
-    replica_members_tick(replica, now_ms);
+    replica_lead_tick(replica, now_ms);
+    reconfigure_tick(&replica->change, now_ms);
     replica_log_tick(replica, now_ms);
     replica_catchup_tick(replica, now_ms);
-    replica_progress_tick(replica, now_ms);
     replica_compact_tick(replica, now_ms);
     replica_relay_tick(replica, now_ms);
     replica_reports_tick(replica, now_ms);
@@ -107,7 +92,7 @@ static QH_RESULT copy_config(struct replica *replica, const struct replica_confi
     replica->admission.left_out = config->left_out;
     memcpy(replica->nodes, config->nodes, config->node_count * sizeof config->nodes[0]);
     replica->node_count = config->node_count;
-    replica->timing = replica_timing(config->preset, config->self.kind);
+    replica->timing = replica_timing(config->preset);
     replica->condition.timing = (uint8_t)(1 + config->preset);
     (void)strncpy(replica->condition.version, version_text(), VERSION_LENGTH_MAX);
     return QH_OK;
@@ -244,8 +229,8 @@ static QH_RESULT open_transport(struct replica *replica, const struct replica_co
         .listen_port = replica->self.port,
         .tls = config->tls,
         .source = config->source,
-        .retry_ms = replica->timing.election_ms / 4,
-        .user_timeout_ms = 3 * replica->timing.election_ms,
+        .retry_ms = replica->timing.lead.election_ms / 4,
+        .user_timeout_ms = 3 * replica->timing.lead.election_ms,
         .idle_ms = 0,
     };
 
@@ -306,13 +291,13 @@ static QH_RESULT open_raft(struct replica *replica)
                   raft_errmsg(&replica->raft), replica->dir);
         return QH_EIO;
     }
-    raft_set_election_timeout(&replica->raft, replica->timing.election_ms);
-    raft_set_heartbeat_timeout(&replica->raft, replica->timing.heartbeat_ms);
+    raft_set_election_timeout(&replica->raft, replica->timing.lead.election_ms);
+    raft_set_heartbeat_timeout(&replica->raft, replica->timing.lead.heartbeat_ms);
     raft_set_install_snapshot_timeout(&replica->raft, replica->timing.install_ms);
     raft_set_pre_vote(&replica->raft, true);
     raft_set_snapshot_threshold(&replica->raft, 64); /* fsm.c decides; not asked below this */
     raft_set_snapshot_trailing(&replica->raft, 2 * FSM_SNAPSHOT_ENTRIES_MIN);
-    raft_set_max_catch_up_rounds(&replica->raft, UINT_MAX); /* replica_members.c decides */
+    raft_set_max_catch_up_rounds(&replica->raft, UINT_MAX); /* reconfigure.c decides */
     return QH_OK;
 }
 
@@ -354,10 +339,8 @@ static QH_RESULT start_raft(struct replica *replica)
 static void start_timers(struct replica *replica)
 {
     (void)uv_timer_init(replica->loop, &replica->tick);
-    (void)uv_timer_init(replica->loop, &replica->campaign);
     (void)uv_idle_init(replica->loop, &replica->deliver);
     replica->tick.data = replica;
-    replica->campaign.data = replica;
     replica->deliver.data = replica;
     tick_schedule(&replica->tick, on_tick, REPLICA_TICK_MS);
 }
@@ -411,7 +394,9 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
     }
     if (err == QH_OK) {
         replica_differ_load(replica);
-        replica_progress_start(replica);
+        replica_lead_init(replica);
+        replica->change =
+            (struct reconfigure){.guard = &replica->guard, .roster = &replica->lead.roster};
         start_timers(replica);
         err = replica_log_init(replica);
     }
@@ -420,7 +405,6 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
     }
     if (err == QH_OK) {
         replica_compact_load(replica);
-        replica_disk_start(replica);
         err = counted ? replica_show_start(replica) : QH_OK;
     }
     if (err != QH_OK) {
@@ -438,12 +422,14 @@ void replica_stop(struct replica *replica, void (*stopped)(void *data), void *da
 {
     QH_ASSERT(!replica->stopping);
     replica->stopping = true;
+    replica->lead.roster.stopping = true;
     replica->stopped = stopped;
     replica->stopped_data = data;
-    replica->stop_deadline_ms = uv_now(replica->loop) + 2ull * replica->raft.election_timeout;
+    replica->stop_deadline_ms =
+        uv_now(replica->loop) + LEAD_HAND_OVER_MS_MAX + replica->raft.election_timeout;
 }
 
-static bool is_withdrawn(const struct replica *replica)
+bool replica_is_withdrawn(const struct replica *replica)
 {
     return replica->guard.withdrawn || replica->spool.state != LOG_SPOOL_OPEN;
 }
@@ -454,7 +440,7 @@ QH_RESULT replica_propose(struct replica *replica, struct bytes transaction,
     if (replica->stopping) {
         return QH_ECANCELED;
     }
-    if (is_withdrawn(replica) || replica->guard.outlier) {
+    if (replica_is_withdrawn(replica) || replica->guard.outlier) {
         return QH_EBUSY;
     }
     return propose_submit(replica->propose, transaction, terms, uv_now(replica->loop), cb, data);
@@ -549,7 +535,7 @@ void replica_own_status(const struct replica *replica, struct replica_status *re
     ret_status->leading = raft->state == RAFT_LEADER;
     ret_status->ready = guard_leader_ready(&replica->guard);
     ret_status->leader = replica->guard.role.leader;
-    ret_status->leader_works = replica_progress_leader_works(replica);
+    ret_status->leader_works = replica_lead_works(replica);
     ret_status->load =
         replica->propose != NULL ? propose_load(replica->propose) : (struct propose_load){0};
     ret_status->last_index = raft_last_index((struct raft *)(uintptr_t)raft);
@@ -576,7 +562,8 @@ void replica_own_status(const struct replica *replica, struct replica_status *re
     ret_status->snapshotting = replica->fsm.view != NULL;
     ret_status->disk_wait_ms = replica->disk_watch.stall_ms;
     ret_status->disk = replica->condition.disk;
-    ret_status->withdrawn = is_withdrawn(replica);
+    ret_status->withdrawn = replica_is_withdrawn(replica);
+    memcpy(ret_status->moves, replica->lead.moves, sizeof ret_status->moves);
     ret_status->peer_count = 0;
 }
 

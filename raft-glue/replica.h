@@ -18,23 +18,24 @@
 #include "base/histogram.h"
 #include "raft-glue/disk/pins.h"
 #include "raft-glue/disk/space.h"
+#include "raft-glue/lead/limits.h"
+#include "raft-glue/lead/reason.h"
+#include "raft-glue/lead/record.h"
 #include "raft-glue/log/propose.h"
 #include "raft-glue/net/transport.h"
 #include "store/store.h"
 
 struct replica;
 
-/* The shortest time-outs. They grow with the measured distance between the nodes (failover.h). */
+/* The shortest time-outs. They grow with the measured distance between the nodes (lead/limits.h).
+ */
 enum replica_preset { REPLICA_REGION, REPLICA_CROSS_REGION };
 
 struct replica_timing {
-    unsigned election_ms;
-    unsigned heartbeat_ms;
-    unsigned silence_ms; /* of a leader, until its followers give it up */
+    struct lead_timing lead;
     unsigned install_ms; /* a snapshot is given up after this long without progress */
-    unsigned grace_ms; /* from a leader's death to the first election, and between two candidates */
 };
-struct replica_timing replica_timing(enum replica_preset preset, enum node_kind kind);
+struct replica_timing replica_timing(enum replica_preset preset);
 
 /* A configured node: its address and its kind. */
 struct replica_node {
@@ -177,10 +178,11 @@ struct replica_status {
     bool snapshotting;                /* a snapshot is being encoded or written */
     unsigned disk_wait_ms; /* the longest wait in the present stall of its disk; 0: no stall */
     struct disk_state disk;
-    /* It takes no part in the log, because its disk has stalled or has a fault (log/disk_watch.h).
+    /* It takes no part in the log, because its disk has stalled or has a fault (lead/withdrawal.h).
      * With a fault this is also true of a sole voter, which stays the leader. */
     bool withdrawn;
-    unsigned round_trip_ms; /* to the farthest member; 0: unknown */
+    unsigned round_trip_ms;            /* to the farthest member; 0: unknown */
+    uint64_t moves[LEAD_REASON_COUNT]; /* of the leadership, that this node has begun */
     unsigned peer_count;
     struct replica_peer_status peers[NODES_MAX]; /* Only @peer_count are written. */
 };
@@ -264,9 +266,8 @@ bool replica_hears(const struct replica *replica, uint64_t id);
 /* The same, but false for a data node that reports that it is locked, and for a peer that reports
  * a stalled disk or another history. */
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
-/* The same, but also false unless replica_stores(). Only such a node gets leadership or a vote. */
-bool replica_may_take_over(const struct replica *replica, uint64_t id);
-/* The same, but also false for a peer that is catching up or reports condition.unrecorded. */
+/* The same, but also false unless replica_stores(), and for a peer that is catching up or reports
+ * condition.unrecorded. */
 bool replica_hears_serving(const struct replica *replica, uint64_t id);
 
 /* Returns true if the member @id, which may be this node, stores entries in time: it responds, its
@@ -275,6 +276,23 @@ bool replica_stores(const struct replica *replica, uint64_t id);
 /* The same, but it must also have caught up with a leader that works. For a voter this means that
  * its vote counts now, and for a standby that it keeps up. */
 bool replica_makes_progress(const struct replica *replica, uint64_t id);
+
+/* Tell the replica the records of all nodes, of which there are at most NODES_MAX. It moves the
+ * leadership by itself (lead/decide.h). */
+void replica_set_records(struct replica *replica, const struct lead_record *records,
+                         unsigned count);
+/* See lead_may_take_over() and lead_is_fit(). */
+bool replica_may_take_over(const struct replica *replica, uint64_t id);
+bool replica_is_fit(const struct replica *replica, uint64_t id);
+/* The voter that a transfer without a name should go to; 0: none. */
+uint64_t replica_heir(struct replica *replica);
+/* As leader, begin to hand over to the voter @id. The status shows the outcome.
+ * Errors: QH_ENOTFOUND, QH_EINVAL (it is no other voter), QH_ENOTLEADER, QH_EBUSY (the membership
+ *   is changing). */
+QH_RESULT replica_transfer(struct replica *replica, uint64_t id);
+/* Ask @leader, which must read format version 12, for replica_transfer(). It sends no answer.
+ * Errors: those of transport_send(). */
+QH_RESULT replica_ask_transfer(struct replica *replica, uint64_t leader, uint64_t id);
 
 /* The longest time that can have passed since the leader that this node knows heard from a
  * majority. */
@@ -287,7 +305,7 @@ bool replica_has_member(const struct replica *replica, uint64_t id);
  * name. */
 void replica_forget_address(struct replica *replica, const char *name);
 
-/* Change the membership or transfer leadership. Only the leader can do this, one change at a time.
+/* Change the membership. Only the leader can do this, one change at a time.
  * @cb is called once, later.
  *
  * replica_add() adds a voter, which first gets the log. That may take any time. If the new
@@ -299,10 +317,6 @@ typedef void (*replica_changed_cb)(void *data, enum qh_err status);
 QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, replica_changed_cb cb,
                       void *data);
 QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
-QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
-/* Ask @leader, which must read format version 12, for replica_transfer(). It sends no answer.
- * Errors: those of transport_send(). */
-QH_RESULT replica_ask_transfer(struct replica *replica, uint64_t leader, uint64_t id);
 
 /* The changes of standbys, with the same conditions and errors. Nodes of older releases would make
  * a standby a voter, so the caller must know that there are none. The caller also keeps the
@@ -313,10 +327,9 @@ QH_RESULT replica_ask_transfer(struct replica *replica, uint64_t leader, uint64_
  * replica_promote() makes a standby a voter. It waits until the standby answers and has the log,
  * and gives up like replica_add().
  * replica_demote() makes a voter a standby, as soon as the other voters that answer are a majority
- * without it. A leader cannot demote itself. It hands over instead, and @cb gets QH_ENOTLEADER when
- * another node leads, which must then repeat the call.
+ * without it.
  * Errors: also QH_EEXIST (the server has this role, or for replica_add_standby() a vote), QH_EINVAL
- *   (it has no role yet), QH_EREFUSED (it is the only voter). */
+ *   (it has no role yet), QH_EREFUSED (it is this leader, which must hand over first). */
 QH_RESULT replica_add_standby(struct replica *replica, uint64_t id, const char *name,
                               replica_changed_cb cb, void *data);
 QH_RESULT replica_promote(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);

@@ -115,7 +115,7 @@ static void pad(struct replica *replica, uint64_t now_ms)
 {
     struct replica_compact *compact = &replica->compact;
     raft_index applied = replica->raft.last_applied;
-    unsigned round_trip_ms = replica->failover.round_trip_ms;
+    unsigned round_trip_ms = replica->lead.view.round_trip_ms;
     unsigned waiting;
 
     if (!guard_leader_ready(&replica->guard) ||

@@ -149,15 +149,6 @@ static bool are_most_marked(const struct replica *replica)
     return 2 * marked > voters;
 }
 
-/* A locked node cannot prove its mark, but would hand the leadership back at once. */
-static bool is_no_heir(void *data, const struct raft_server *server)
-{
-    const struct peer_report *report = replica_reports_find(data, server->id);
-
-    return replica_differ_is_outlier(data, server->id) ||
-           (report != NULL && report->says.locked && report->says.history_damaged);
-}
-
 void replica_differ_tick(struct replica *replica, uint64_t now_ms)
 {
     if (!are_most_marked(replica)) {
@@ -168,11 +159,5 @@ void replica_differ_tick(struct replica *replica, uint64_t now_ms)
     if (replica_differ_is_outlier(replica, replica->raft.id) != replica->guard.outlier) {
         guard_set_outlier(&replica->guard, !replica->guard.outlier);
         replica_log_changed(replica);
-    }
-    /* A witness can give a node the entries that this one withholds, so it is a better leader. */
-    if (replica->guard.outlier && replica->raft.state == RAFT_LEADER) {
-        raft_id heir = failover_heir(&replica->failover, is_no_heir, replica);
-
-        (void)(heir != 0 && failover_hand_over(&replica->failover, heir));
     }
 }

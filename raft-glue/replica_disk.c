@@ -7,18 +7,6 @@
 
 _Static_assert(REPLICA_DISK_LIMIT_MS == DISK_WATCH_LIMIT_MS, "replica.h repeats the limit");
 
-bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer)
-{
-    const struct peer_report *report = replica_reports_find(replica, peer);
-
-    return report != NULL && report->says.condition.disk_wait_ms != 0;
-}
-
-static bool is_sound(void *data, const struct raft_server *server)
-{
-    return replica_stores(data, server->id);
-}
-
 void replica_note_disk_wait(struct replica *replica, unsigned wait_ms)
 {
     replica->other_wait_ms = wait_ms;
@@ -32,7 +20,6 @@ static void check_stall(struct replica *replica, uint64_t now_ms)
                    [DISK_WATCH_COUNTERS] = counters->writing ? counters->due_ms : 0},
         .other_ms = replica->other_wait_ms,
         .failed = replica->spool.state != LOG_SPOOL_OPEN};
-    bool was_withdrawn = replica->guard.withdrawn;
     uint32_t stall_ms;
 
     disk_watch_tick(&replica->disk_watch, &writes, now_ms);
@@ -41,20 +28,6 @@ static void check_stall(struct replica *replica, uint64_t now_ms)
         replica->report_due_ms = 0;
     }
     replica->condition.disk_wait_ms = stall_ms;
-    if (replica->guard.withdrawn != was_withdrawn) {
-        replica_log_changed(replica);
-    }
-    if (replica->guard.withdrawn || writes.failed) {
-        propose_expire(replica->propose); /* their clients can ask another node */
-    }
-}
-
-void replica_disk_start(struct replica *replica)
-{
-    disk_watch_init(&replica->disk_watch, &replica->guard,
-                    (struct disk_watch_ops){.data = replica,
-                                            .is_sound = is_sound,
-                                            .must_not_lead = replica_net_cannot_lead});
 }
 
 /* A node with little space must notice in time how fast changes take it. */

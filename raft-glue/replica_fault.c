@@ -1,6 +1,6 @@
 /* Keeps a node running while it cannot write, and brings it back. The spool holds libraft's writes
- * (io/log_spool.h), and the node withdraws (log/disk_watch.h). This file names the fault, tries the
- * disk, and stores what the node could not store meanwhile:
+ * (io/log_spool.h), and the node withdraws (lead/withdrawal.h). This file names the fault, tries
+ * the disk, and stores what the node could not store meanwhile:
  *
  *   a trial succeeds -> lock and check the directory -> store the identity
  *     -> reopen the applied index -> reopen the spool -> store the counters

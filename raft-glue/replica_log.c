@@ -28,19 +28,25 @@ void replica_log_restart(void *data, const char *why)
     _exit(REPLICA_EXIT_RESTART);
 }
 
-/* Log each leader once. */
-static void tell_leader(struct replica *replica, raft_id leader, raft_term term)
+/* Log each leader once. libraft keeps the old leader while a follower votes for its heir. */
+static void tell_leader(struct replica *replica)
 {
+    const struct guard *guard = &replica->guard;
+    raft_id leader = guard->role.leader;
+    raft_term term = guard->role.term;
     const struct raft_server *server = members_find(&replica->raft, leader);
     const char *name = server != NULL ? server->address : "unknown";
     const struct log_field *fields = LOG_FIELDS(LOG_TEXT("leader", name), LOG_NUMBER("term", term));
+    bool leads = guard->role.state == RAFT_LEADER;
 
-    if (leader == replica->told_leader && term == replica->told_term) {
+    if (leader == 0 || (leader == replica->told_leader && term == replica->told_term) ||
+        (leads ? !guard_leader_ready(guard) || !guard_may_append(guard)
+               : guard->leader_term < term)) {
         return;
     }
     replica->told_leader = leader;
     replica->told_term = term;
-    if (leader == replica->identity.id) {
+    if (leads) {
         log_event(LOG_LEVEL_INFO, LOG_EVENT_LEADER_CHANGED, fields, "leading: node=%s term=%llu",
                   replica->self.name, term);
     } else {
@@ -63,11 +69,7 @@ void replica_log_changed(void *data)
     if (replica->propose == NULL) {
         return;
     }
-    if (propose_role.leader_ready) {
-        tell_leader(replica, replica->identity.id, role->term);
-    } else if (propose_role.leader != 0) {
-        tell_leader(replica, propose_role.leader, role->term);
-    }
+    tell_leader(replica);
     propose_role_changed(replica->propose, propose_role, uv_now(replica->loop));
     if (replica->callbacks.changed != NULL) {
         replica->callbacks.changed(replica->callbacks.data);
@@ -250,19 +252,8 @@ QH_RESULT replica_log_init(struct replica *replica)
         .wake = wake_deliver,
         .reads_offers = reads_offers,
     };
-    struct failover_ops failover = {
-        .data = replica,
-        .must_not_lead = replica_net_must_not_lead,
-        .is_present = replica_net_is_present,
-        .heard_ms = replica_net_heard_ms,
-        .unacked_since_ms = replica_net_unacked_since_ms,
-        .round_trip_ms = replica_net_round_trip_ms,
-    };
 
-    failover_init(&replica->failover, &replica->guard, &replica->raft, replica->timing.grace_ms,
-                  failover);
-    failover_follow_distance(&replica->failover, replica->timing.silence_ms);
-    return propose_new(ops, replica->timing.election_ms, &replica->propose);
+    return propose_new(ops, replica->timing.lead.election_ms, &replica->propose);
 }
 
 /* The cluster was rolled back: R20. */
@@ -301,6 +292,7 @@ static void hurry_snapshot(struct replica *replica)
 void replica_log_tick(struct replica *replica, uint64_t now_ms)
 {
     hurry_snapshot(replica);
+    tell_leader(replica); /* The same node may have won the next term. */
     tell_contradiction(replica);
     replica_digest_tick(replica, now_ms);
     replica_differ_tick(replica, now_ms);

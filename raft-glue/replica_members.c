@@ -1,60 +1,7 @@
-/* Changes the membership. There is one change at a time, and each step waits until the rules allow
- * it. */
+/* Says which members this node hears, and checks the daemon's changes of the membership. */
 #include <string.h>
 
-#include "base/log.h"
 #include "raft-glue/replica_private.h"
-
-#define APPEAR_DEADLINE_MS 5000u /* for a new server to connect */
-
-/* libraft 0.15 may keep a pointer to a change after its callback or after an error. Therefore a
- * change is never freed. This costs a few bytes for each attempt of a rare command. */
-struct change_request {
-    struct raft_change raft_change;
-    bool answered;
-    int status;
-};
-
-static void finish_change(struct replica *replica, enum qh_err err)
-{
-    struct change change = replica->change;
-
-    replica->change = (struct change){.state = CHANGE_IDLE};
-    if (change.cb != NULL) {
-        change.cb(change.data, err);
-    }
-}
-
-/* Called from inside libraft, so this only notes the result. The tick continues. */
-static void change_answered(struct raft_change *raft_change, int status)
-{
-    struct change_request *request = raft_change->data;
-
-    request->answered = true;
-    request->status = status;
-}
-
-static int submit_change(struct replica *replica, struct change_request *request)
-{
-    struct raft *raft = &replica->raft;
-    struct raft_change *change = &request->raft_change;
-
-    switch (replica->change.state) {
-    case CHANGE_ADDING:
-        return raft_add(raft, change, replica->change.id, replica->change.name, change_answered);
-    case CHANGE_PROMOTING:
-        return raft_assign(raft, change, replica->change.id, RAFT_VOTER, change_answered);
-    case CHANGE_STANDING_BY:
-        return raft_assign(raft, change, replica->change.id, RAFT_STANDBY, change_answered);
-    case CHANGE_REMOVING:
-        return raft_remove(raft, change, replica->change.id, change_answered);
-    case CHANGE_IDLE:
-    case CHANGE_ABDICATING:
-    case CHANGE_TRANSFERRING:
-        break;
-    }
-    return RAFT_INVALID;
-}
 
 struct peer_view replica_members_view(const struct replica *replica, uint64_t id)
 {
@@ -85,7 +32,7 @@ bool replica_hears_serving(const struct replica *replica, uint64_t id)
 {
     const struct report *says = replica_members_view(replica, id).says;
 
-    return replica_may_take_over(replica, id) &&
+    return replica_hears_unlocked(replica, id) && replica_stores(replica, id) &&
            (says == NULL || !(says->condition.unrecorded || says->condition.catching_up));
 }
 
@@ -107,183 +54,22 @@ void replica_forget_address(struct replica *replica, const char *name)
     replica->node_count = kept;
 }
 
-/* libraft accepts no other change during a promotion. Therefore a server that does not answer is
- * not promoted at all. A standby may have the whole log although its disk has stalled. */
-static bool may_promote(const struct replica *replica)
+_Static_assert(REPLICA_STALL_MS == RECONFIGURE_STALL_MS, "replica.h repeats the limit");
+
+static QH_RESULT begin_change(struct replica *replica, enum reconfigure_state state, uint64_t id,
+                              const char *name, replica_changed_cb cb, void *data)
 {
-    uint64_t id = replica->change.id;
+    struct reconfigure_order order = {.state = state, .id = id, .cb = cb, .data = data};
 
-    return replica->change.state != CHANGE_PROMOTING ||
-           (members_is_standby(&replica->raft, id) ? replica_stores(replica, id)
-                                                   : replica_hears(replica, id));
-}
-
-/* Move the limits of a promotion with the progress of the server. */
-static void follow_promotion(struct replica *replica, uint64_t now_ms)
-{
-    struct change *change = &replica->change;
-    uint64_t moved_ms = guard_moved_ms(&replica->guard, change->id);
-    uint64_t end_ms =
-        (moved_ms > change->submitted_ms ? moved_ms : change->submitted_ms) + REPLICA_STALL_MS;
-
-    if (members_promote_until(&replica->raft, change->interrupted ? 0 : end_ms)) {
-        change->deadline_ms = now_ms + CHANGE_DEADLINE_MS;
-    }
-}
-
-static void end_promotion(struct replica *replica)
-{
-    if (replica->change.interrupted) {
-        finish_change(replica, QH_ECANCELED);
-        return;
-    }
-    log_warning(
-        "a new node does not catch up: it has confirmed nothing for %u s node=%s; check its "
-        "disk and its log, and that this node reaches its peer address",
-        REPLICA_STALL_MS / 1000, replica->change.name);
-    finish_change(replica, QH_ETIMEOUT);
-}
-
-static void start_step(struct replica *replica)
-{
-    bool removing =
-        replica->change.state == CHANGE_REMOVING || replica->change.state == CHANGE_STANDING_BY;
-    struct change_request *request;
-    enum qh_err err = members_may_change(&replica->raft, replica->change.id, removing);
-    int rv;
-
-    if (err == QH_ENOTLEADER || err == QH_EREFUSED) {
-        finish_change(replica, err);
-        return;
-    }
-    if (err != QH_OK || !may_promote(replica) ||
-        !guard_doubt_allows_change(&replica->guard, replica->change.id, removing)) {
-        return; /* a voter is behind or another change is running; the next tick tries again */
-    }
-    request = raft_calloc(1, sizeof *request);
-    if (request == NULL) {
-        finish_change(replica, QH_ENOMEM);
-        return;
-    }
-    request->raft_change.data = request;
-    rv = submit_change(replica, request);
-    if (rv == 0) {
-        replica->change.request = request;
-        replica->change.deadline_ms = uv_now(replica->loop) + CHANGE_DEADLINE_MS;
-        replica->change.submitted_ms = uv_now(replica->loop);
-        follow_promotion(replica, uv_now(replica->loop));
-    } else if (rv == RAFT_NOTLEADER) {
-        finish_change(replica, QH_ENOTLEADER);
-    } else if (rv != RAFT_CANTCHANGE && rv != RAFT_NOCONNECTION) {
-        log_warning("membership change refused: %s id=%llu", raft_errmsg(&replica->raft),
-                    (unsigned long long)replica->change.id);
-        finish_change(replica, QH_EREFUSED);
-    }
-}
-
-static void end_step(struct replica *replica)
-{
-    int status = replica->change.request->status;
-
-    replica->change.request = NULL;
-    if (status == RAFT_LEADERSHIPLOST || status == RAFT_NOTLEADER) {
-        finish_change(replica, QH_EUNKNOWN);
-    } else if (status == RAFT_NOCONNECTION && replica->change.state == CHANGE_PROMOTING) {
-        end_promotion(replica);
-    } else if (status != 0) {
-        return; /* The next tick tries again. */
-    } else if (replica->change.state == CHANGE_ADDING) {
-        replica->change.state = replica->change.after_adding;
-        replica->change.deadline_ms = uv_now(replica->loop) + APPEAR_DEADLINE_MS;
-    } else {
-        finish_change(replica, QH_OK);
-    }
-}
-
-static void tick_transfer(struct replica *replica)
-{
-    if (replica->raft.state != RAFT_LEADER) {
-        if (replica->guard.role.leader != 0) {
-            finish_change(replica,
-                          replica->guard.role.leader == replica->change.id ? QH_OK : QH_EREFUSED);
-        }
-        return;
-    }
-    if (!replica->failover.transferring) {
-        (void)failover_hand_over(&replica->failover, replica->change.id);
-    }
-}
-
-static void tick_abdication(struct replica *replica)
-{
-    raft_id heir = failover_heir(&replica->failover, replica_net_must_not_lead, replica);
-
-    if (replica->raft.state != RAFT_LEADER && replica->guard.role.leader != 0) {
-        finish_change(replica, QH_ENOTLEADER);
-    } else if (heir != 0) {
-        (void)failover_hand_over(&replica->failover, heir);
-    }
-}
-
-/* Returns true if an interrupted promotion of a standby is not with libraft yet. */
-static bool ends_unsubmitted(const struct replica *replica)
-{
-    const struct change *change = &replica->change;
-
-    return change->interrupted && change->request == NULL &&
-           members_is_standby(&replica->raft, change->id);
-}
-
-void replica_members_tick(struct replica *replica, uint64_t now_ms)
-{
-    struct change *change = &replica->change;
-
-    if (change->state == CHANGE_IDLE) {
-        return;
-    }
-    if (change->request != NULL && change->request->answered) {
-        end_step(replica);
-    } else if (now_ms >= change->deadline_ms) {
-        finish_change(replica, change->request != NULL ? QH_EUNKNOWN : QH_ETIMEOUT);
-    } else if (change->state == CHANGE_TRANSFERRING) {
-        tick_transfer(replica);
-    } else if (change->state == CHANGE_ABDICATING) {
-        tick_abdication(replica);
-    } else if (ends_unsubmitted(replica)) {
-        finish_change(replica, QH_ECANCELED);
-    } else if (change->request == NULL) {
-        start_step(replica);
-    } else {
-        follow_promotion(replica, now_ms);
-    }
-}
-
-static QH_RESULT begin_change(struct replica *replica, enum change_state state, uint64_t id,
-                              unsigned deadline_ms, replica_changed_cb cb, void *data)
-{
-    bool hands_over = state == CHANGE_TRANSFERRING || state == CHANGE_ABDICATING;
-
-    /* A membership change needs a command that covers it (guard/mac.c). */
-    if (replica->raft.state != RAFT_LEADER || (!hands_over && !guard_may_append(&replica->guard))) {
-        return QH_ENOTLEADER;
-    }
-    if (replica->change.state != CHANGE_IDLE) {
-        return QH_EBUSY;
-    }
-    replica->change = (struct change){.state = state,
-                                      .id = id,
-                                      .deadline_ms = uv_now(replica->loop) + deadline_ms,
-                                      .cb = cb,
-                                      .data = data};
-    return QH_OK;
+    (void)strncpy(order.name, name, sizeof order.name - 1);
+    return reconfigure_begin(&replica->change, &order, uv_now(replica->loop));
 }
 
 /* If a server was added but never got a role, adding it again continues with the step @assign. */
 static QH_RESULT add_server(struct replica *replica, uint64_t id, const char *name,
-                            enum change_state assign, replica_changed_cb cb, void *data)
+                            enum reconfigure_state assign, replica_changed_cb cb, void *data)
 {
     const struct raft_server *member = members_find(&replica->raft, id);
-    enum qh_err err;
 
     if (id == 0 || !identity_name_valid(name)) {
         return QH_EINVAL;
@@ -298,25 +84,19 @@ static QH_RESULT add_server(struct replica *replica, uint64_t id, const char *na
         replica->raft.configuration.n >= identity_members_max(&replica->identity)) {
         return QH_ELIMIT;
     }
-    err = begin_change(replica, member == NULL ? CHANGE_ADDING : assign, id, CHANGE_DEADLINE_MS, cb,
-                       data);
-    if (err == QH_OK) {
-        replica->change.after_adding = assign;
-        (void)strncpy(replica->change.name, name, sizeof replica->change.name - 1);
-    }
-    return err;
+    return begin_change(replica, assign, id, name, cb, data);
 }
 
 QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, replica_changed_cb cb,
                       void *data)
 {
-    return add_server(replica, id, name, CHANGE_PROMOTING, cb, data);
+    return add_server(replica, id, name, RECONFIGURE_PROMOTING, cb, data);
 }
 
 QH_RESULT replica_add_standby(struct replica *replica, uint64_t id, const char *name,
                               replica_changed_cb cb, void *data)
 {
-    return add_server(replica, id, name, CHANGE_STANDING_BY, cb, data);
+    return add_server(replica, id, name, RECONFIGURE_STANDING_BY, cb, data);
 }
 
 /* Check that @member can get @role in place of the other one. */
@@ -336,13 +116,9 @@ QH_RESULT replica_promote(struct replica *replica, uint64_t id, replica_changed_
     const struct raft_server *member = members_find(&replica->raft, id);
     enum qh_err err = check_role(member, RAFT_VOTER);
 
-    if (err == QH_OK) {
-        err = begin_change(replica, CHANGE_PROMOTING, id, CHANGE_DEADLINE_MS, cb, data);
-    }
-    if (err == QH_OK) {
-        (void)strncpy(replica->change.name, member->address, sizeof replica->change.name - 1);
-    }
-    return err;
+    return err == QH_OK
+               ? begin_change(replica, RECONFIGURE_PROMOTING, id, member->address, cb, data)
+               : err;
 }
 
 QH_RESULT replica_demote(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
@@ -353,18 +129,13 @@ QH_RESULT replica_demote(struct replica *replica, uint64_t id, replica_changed_c
     if (err != QH_OK) {
         return err;
     }
-    if (id != raft->id) {
-        return begin_change(replica, CHANGE_STANDING_BY, id, CHANGE_DEADLINE_MS, cb, data);
-    }
-    if (guard_is_lone_voter(raft)) {
-        return QH_EREFUSED;
-    }
-    return begin_change(replica, CHANGE_ABDICATING, id, 4 * raft->election_timeout, cb, data);
+    return id != raft->id ? begin_change(replica, RECONFIGURE_STANDING_BY, id, "", cb, data)
+                          : QH_EREFUSED;
 }
 
 void replica_interrupt_add(struct replica *replica)
 {
-    replica->change.interrupted = replica->change.state == CHANGE_PROMOTING;
+    reconfigure_interrupt(&replica->change);
 }
 
 QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
@@ -372,21 +143,7 @@ QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_c
     if (members_find(&replica->raft, id) == NULL) {
         return QH_ENOTFOUND;
     }
-    return begin_change(replica, CHANGE_REMOVING, id, CHANGE_DEADLINE_MS, cb, data);
-}
-
-QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
-{
-    const struct raft_server *member = members_find(&replica->raft, id);
-
-    if (member == NULL) {
-        return QH_ENOTFOUND;
-    }
-    if (member->role != RAFT_VOTER || id == replica->raft.id) {
-        return QH_EINVAL;
-    }
-    return begin_change(replica, CHANGE_TRANSFERRING, id, 4 * replica->raft.election_timeout, cb,
-                        data);
+    return begin_change(replica, RECONFIGURE_REMOVING, id, "", cb, data);
 }
 
 bool replica_has_member(const struct replica *replica, uint64_t id)

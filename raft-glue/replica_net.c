@@ -45,74 +45,6 @@ bool replica_net_may_propose(void *data, uint64_t peer)
            !replica_pins_is_keyless(replica, TRANSPORT_RPC, peer);
 }
 
-bool replica_net_cannot_lead(void *data, const struct raft_server *server)
-{
-    const struct replica *replica = data;
-    const struct peer_report *report;
-
-    /* Only the membership says whether a data node votes. Its kind may be older or newer. */
-    if (!node_kind_has_master_key(replica_net_kind(replica, server)) ||
-        guard_is_doubtful(&replica->guard, server->id)) {
-        return true;
-    }
-    if (server->id == replica->raft.id) {
-        return !guard_may_append(&replica->guard);
-    }
-    report = replica_reports_find(replica, server->id);
-    return (report != NULL && report->says.locked && guard_macs_due(&replica->guard)) ||
-           replica_differ_is_outlier(replica, server->id);
-}
-
-bool replica_net_must_not_lead(void *data, const struct raft_server *server)
-{
-    const struct replica *replica = data;
-
-    return replica_net_cannot_lead(data, server) || replica_progress_is_late(replica, server->id) ||
-           (replica_disk_is_stalled(replica, server->id) &&
-            disk_watch_can_spare(&replica->disk_watch, server->id));
-}
-
-bool replica_net_is_present(void *data, raft_id server)
-{
-    const struct replica *replica = data;
-
-    return transport_peer_present(replica->transport, server);
-}
-
-/* Reports do not count, because a leader that has stepped down still sends them. */
-uint64_t replica_net_heard_ms(void *data, raft_id server)
-{
-    const struct replica *replica = data;
-
-    return transport_heard_ms(replica->transport, TRANSPORT_RAFT, server);
-}
-
-uint64_t replica_net_unacked_since_ms(void *data, raft_id server)
-{
-    const struct replica *replica = data;
-
-    return transport_unacked_since_ms(replica->transport, server);
-}
-
-/* Standbys do not count, because no election and no commit waits for them. */
-unsigned replica_net_round_trip_ms(void *data, raft_id server)
-{
-    const struct replica *replica = data;
-    unsigned longest_ms = 0;
-
-    if (server != 0) {
-        return transport_peer_distance_ms(replica->transport, server);
-    }
-    for (unsigned i = 0; i < replica->peers_count; i++) {
-        if (!members_is_standby(&replica->raft, replica->peers[i])) {
-            unsigned ms = transport_peer_distance_ms(replica->transport, replica->peers[i]);
-
-            longest_ms = ms > longest_ms ? ms : longest_ms;
-        }
-    }
-    return longest_ms;
-}
-
 bool replica_net_remember_peer(struct replica *replica, uint64_t id, const char *name)
 {
     const struct replica_node *node = find_address(replica, id, name);
@@ -283,7 +215,7 @@ static enum qh_err receive_rpc(struct replica *replica, uint64_t peer, struct by
         /* The sender has checked the officer's login, which takes the master key. */
         if (!replica_pins_is_keyless(replica, TRANSPORT_RPC, peer) &&
             replica_may_take_over(replica, heir)) {
-            (void)!replica_transfer(replica, heir, NULL, NULL);
+            (void)!replica_transfer(replica, heir);
         }
         return QH_OK;
     }
@@ -322,7 +254,7 @@ static void note_connected(struct replica *replica, enum transport_channel chann
     if (channel == TRANSPORT_RAFT && replica->propose != NULL && !replica->stopping &&
         transport_connected(replica->transport, channel, peer) &&
         transport_heard_ms(replica->transport, channel, peer) != 0) {
-        failover_peer_back(&replica->failover);
+        replica_lead_peer_back(replica);
     }
 }
 
@@ -342,39 +274,6 @@ static void on_outbound(void *data, enum transport_channel channel, uint64_t pee
     }
 }
 
-static void on_campaign(uv_timer_t *timer)
-{
-    struct replica *replica = timer->data;
-
-    replica_net_tick(replica, uv_now(replica->loop));
-}
-
-static void arm_campaign(struct replica *replica)
-{
-    uint64_t due = failover_due(&replica->failover);
-    uint64_t now = uv_now(replica->loop);
-
-    if (due != 0) {
-        (void)uv_timer_start(&replica->campaign, on_campaign, due > now ? due - now : 0, 0);
-    }
-}
-
-void replica_net_tick(struct replica *replica, uint64_t now_ms)
-{
-    uint64_t leader = replica->guard.role.leader;
-    uint64_t suspicions = replica->failover.suspicions;
-
-    failover_tick(&replica->failover, now_ms);
-    if (replica->failover.suspicions != suspicions) {
-        const struct raft_server *server = members_find(&replica->raft, leader);
-
-        log_warning("the leader is silent, and this node asks for an election: leader=%s; if this "
-                    "happens often, find out what stalls that node or its network",
-                    server != NULL ? server->address : "unknown");
-    }
-    arm_campaign(replica);
-}
-
 static void on_inbound(void *data, enum transport_channel channel, uint64_t peer, bool up,
                        bool gone)
 {
@@ -385,8 +284,7 @@ static void on_inbound(void *data, enum transport_channel channel, uint64_t peer
     }
     /* Either channel counts, because only the other one notices while reading is paused. */
     if (!up && gone && replica->propose != NULL && !replica->stopping) {
-        failover_peer_gone(&replica->failover, peer, uv_now(replica->loop));
-        arm_campaign(replica);
+        replica_lead_peer_gone(replica, peer);
     }
 }
 

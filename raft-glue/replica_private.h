@@ -1,7 +1,5 @@
-/* The state that the replica's files share. Only they and their tests include it. replica.c starts
- * and stops the replica, replica_log.c connects proposals, guard and libraft, replica_net.c handles
- * the peers, replica_digest.c makes and checks MACs of the log, and replica_members.c changes the
- * membership. */
+/* The state that the replica's files share. They connect the folders of raft-glue, none of which
+ * knows this state. Only they and their tests include it. */
 #ifndef QH_GLUE_REPLICA_PRIVATE_H
 #define QH_GLUE_REPLICA_PRIVATE_H
 
@@ -20,11 +18,11 @@
 #include "raft-glue/guard/guard.h"
 #include "raft-glue/io/io.h"
 #include "raft-glue/io/log_spool.h"
-#include "raft-glue/log/disk_watch.h"
-#include "raft-glue/log/failover.h"
+#include "raft-glue/guard/members.h"
+#include "raft-glue/lead/driver.h"
 #include "raft-glue/log/fsm.h"
 #include "raft-glue/log/lag.h"
-#include "raft-glue/log/resign.h"
+#include "raft-glue/membership/reconfigure.h"
 #include "raft-glue/replica.h"
 
 #define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
@@ -33,46 +31,6 @@
 #define REPLICA_REPORT_VALID_MS 10000u
 #define REPLICA_PAUSE_BYTES (32u << 20)  /* unwritten log: reading from peers stops */
 #define REPLICA_RESUME_BYTES (16u << 20) /* and continues below this */
-
-/* The current membership change or transfer. There is only one at a time.
- *
- *   IDLE -> ADDING -> PROMOTING -> IDLE      (replica_add)
- *   IDLE -> ADDING -> STANDING_BY -> IDLE    (replica_add_standby)
- *   IDLE -> PROMOTING -> IDLE                (replica_promote)
- *   IDLE -> STANDING_BY -> IDLE              (replica_demote)
- *   IDLE -> ABDICATING -> IDLE               (replica_demote of the leader)
- *   IDLE -> REMOVING -> IDLE                 (replica_remove)
- *   IDLE -> TRANSFERRING -> IDLE             (replica_transfer)
- *
- * Each step is submitted when members_may_change() allows it. If it fails for a temporary reason,
- * it is submitted again until the deadline. A promotion lasts as long as the server makes progress.
- */
-enum change_state {
-    CHANGE_IDLE,
-    CHANGE_ADDING,
-    CHANGE_PROMOTING,
-    CHANGE_STANDING_BY,
-    CHANGE_ABDICATING,
-    CHANGE_REMOVING,
-    CHANGE_TRANSFERRING
-};
-
-#define CHANGE_DEADLINE_MS 60000u
-
-struct change_request;
-
-struct change {
-    enum change_state state;
-    enum change_state after_adding;
-    uint64_t id;
-    char name[NODE_NAME_LENGTH_MAX + 1];
-    uint64_t deadline_ms;
-    uint64_t submitted_ms;
-    bool interrupted;               /* replica_interrupt_add() was called */
-    struct change_request *request; /* submitted to libraft and not answered yet, or NULL */
-    replica_changed_cb cb;
-    void *data;
-};
 
 /* The first byte of a frame on the RPC channel; see replica_net.c. */
 enum rpc_type { RPC_FORWARD = 1, RPC_REJECT = 2, RPC_REPORT = 3, RPC_RELAY = 4, RPC_TRANSFER = 5 };
@@ -171,8 +129,7 @@ struct replica_space {
     struct space_limits limits;
     uint64_t probe_number; /* of the last probe that was judged */
     bool snapshot_seen;    /* A snapshot was being written since then. */
-    uint64_t hand_over_ms; /* the earliest next attempt */
-    uint64_t room_ms;      /* likewise, to make room for a snapshot */
+    uint64_t room_ms;      /* the earliest next attempt to make room for a snapshot */
     uint64_t snapshot_ms;  /* likewise, for a snapshot */
     bool wants_room;       /* A snapshot or a segment has not fitted. */
     bool waiting_told;
@@ -212,15 +169,14 @@ struct replica {
     struct log_spool spool;
     struct link link;
     struct fsm fsm;
-    struct failover failover;
     struct progress progress;
-    struct resign resign;
+    struct lead_driver lead;
     struct propose *propose;
     struct transport *transport;
 
-    uv_timer_t tick;     /* every REPLICA_TICK_MS */
-    uv_timer_t campaign; /* at failover_due() */
-    uv_idle_t deliver;   /* active while results wait */
+    uv_timer_t tick;       /* every REPLICA_TICK_MS */
+    uv_timer_t lead_timer; /* at lead.due_ms */
+    uv_idle_t deliver;     /* active while results wait */
     struct probe probe;
     uint64_t probed_written_size; /* of the guard, at the last probe that it has caused */
     struct disk_watch disk_watch;
@@ -244,9 +200,10 @@ struct replica {
     uint64_t peers[NODES_MAX];
     struct replica_guest guest;
     struct replica_admission admission;
-    struct change change;
+    struct reconfigure change;
     uint64_t reporters[NODES_MAX]; /* the sender of each report; 0: free */
     struct peer_report reports[NODES_MAX];
+    struct report own_report; /* for the driver, which may ask at any time */
     struct relay relay;
     uint64_t report_due_ms;
     uint64_t to_confirm;                /* the highest revision that a data node has confirmed */
@@ -269,6 +226,7 @@ struct replica {
 /* Connect to the peers, after the count of this start was stored.
  * Errors: those of transport_listen(). */
 QH_RESULT replica_show_start(struct replica *replica);
+bool replica_is_withdrawn(const struct replica *replica); /* as in struct replica_status */
 
 /* replica_fault.c */
 /* Put the spool over the link. It begins closed if the condition has a fault. */
@@ -300,21 +258,9 @@ bool replica_net_is_newcomer(const struct replica *replica);
 bool replica_net_remember_peer(struct replica *replica, uint64_t id, const char *name);
 const struct replica_node *replica_net_find_node(const struct replica *replica, const char *name);
 enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server);
-bool replica_net_is_present(void *data, raft_id server);
-uint64_t replica_net_heard_ms(void *data, raft_id server);
-uint64_t replica_net_unacked_since_ms(void *data, raft_id server);
-unsigned replica_net_round_trip_ms(void *data, raft_id server);
 enum qh_err replica_net_forward(void *data, uint64_t leader, struct bytes transaction);
 void replica_net_reject(void *data, uint64_t peer, const uint8_t id[ONCE_ID_SIZE]);
-/* Call this every REPLICA_TICK_MS, for fail-over. */
-void replica_net_tick(struct replica *replica, uint64_t now_ms);
-
 bool replica_net_may_propose(void *data, uint64_t peer);
-/* Returns true if @server cannot serve as leader, because of its kind or because it is locked. */
-bool replica_net_cannot_lead(void *data, const struct raft_server *server);
-/* The same, but also true for a late peer, and for one with a stalled disk if the others can do
- * without it. */
-bool replica_net_must_not_lead(void *data, const struct raft_server *server);
 
 /* replica_hello.c */
 void replica_hello_fill(void *data, struct transport_hello *ret_hello);
@@ -351,21 +297,20 @@ bool replica_pins_is_keyless(const struct replica *replica, enum transport_chann
                              uint64_t peer);
 
 /* replica_disk.c */
-void replica_disk_start(struct replica *replica);
 void replica_disk_tick(struct replica *replica, uint64_t now_ms);
-bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* by its report */
 
 /* replica_space.c */
 void replica_space_tick(struct replica *replica, uint64_t now_ms);
 bool replica_space_may_snapshot(void *data);                              /* struct fsm_callbacks */
 void replica_space_postponed(void *data, int status, const char *detail); /* struct log_spool_ops */
 
-/* replica_progress.c */
-void replica_progress_start(struct replica *replica);
-void replica_progress_tick(struct replica *replica, uint64_t now_ms);
-bool replica_progress_is_late(const struct replica *replica, uint64_t id); /* by the leader */
-bool replica_progress_leader_works(const struct replica *replica);
-uint32_t replica_progress_faults(const struct replica *replica, uint64_t peer);
+/* replica_lead.c */
+void replica_lead_init(struct replica *replica);
+void replica_lead_tick(struct replica *replica, uint64_t now_ms);
+void replica_lead_step(struct replica *replica, uint64_t now_ms); /* without measuring */
+void replica_lead_peer_gone(struct replica *replica, uint64_t peer);
+void replica_lead_peer_back(struct replica *replica);
+bool replica_lead_works(const struct replica *replica); /* as in struct replica_status */
 
 /* replica_digest.c */
 void replica_digest_count(struct replica *replica); /* the store was replaced */
@@ -421,6 +366,5 @@ void replica_compact_tick(struct replica *replica, uint64_t now_ms);
 /* replica_members.c */
 /* The view of any member. This node itself is heard, and has no report. */
 struct peer_view replica_members_view(const struct replica *replica, uint64_t id);
-void replica_members_tick(struct replica *replica, uint64_t now_ms);
 
 #endif

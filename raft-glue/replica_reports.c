@@ -166,8 +166,7 @@ struct peer_view replica_reports_view(const struct replica *replica, uint64_t pe
 
 static bool is_patient(const struct replica *replica)
 {
-    return replica->raft.election_timeout >
-           replica_timing(REPLICA_REGION, NODE_KIND_HSM).election_ms;
+    return replica->raft.election_timeout > replica_timing(REPLICA_REGION).lead.election_ms;
 }
 
 /* Returns true if the leader may have a longer election time-out than that of REPLICA_REGION. A
@@ -193,8 +192,8 @@ static bool leader_may_be_patient(const struct replica *replica)
 unsigned replica_leader_doubt_ms(const struct replica *replica)
 {
     const struct raft *raft = &replica->raft;
-    unsigned near_ms = 4 * replica->timing.election_ms;
-    unsigned far_ms = 2 * DISTANCE_FARTHEST_MS(FAILOVER_ELECTION_ROUND_TRIPS) + DISTANCE_MAX_MS;
+    unsigned near_ms = 4 * replica->timing.lead.election_ms;
+    unsigned far_ms = 2 * DISTANCE_FARTHEST_MS(LEAD_ELECTION_ROUND_TRIPS) + DISTANCE_MAX_MS;
     uint64_t silent_ms =
         raft->state == RAFT_FOLLOWER ? uv_now(replica->loop) - raft->election_timer_start : 0;
     bool far = leader_may_be_patient(replica) ||
@@ -265,7 +264,7 @@ static uint32_t find_faults(const struct replica *replica, uint64_t peer)
     uint32_t faults = 0;
 
     faults |= replica_refusals_faults(replica, peer);
-    faults |= replica_progress_faults(replica, peer);
+    faults |= lead_roster_faults(&replica->lead.roster, peer);
     if (transport_peer_narrow(replica->transport, peer)) {
         faults |= PEER_FAULT_BIT(PEER_FAULT_NARROW);
     }

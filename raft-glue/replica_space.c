@@ -5,8 +5,7 @@
 #include "raft-glue/disk/snapfile.h"
 #include "raft-glue/replica_private.h"
 
-#define HAND_OVER_MS 1000u      /* between two attempts */
-#define MAKE_ROOM_MS 1000u      /* likewise */
+#define MAKE_ROOM_MS 1000u      /* between two attempts */
 #define SNAPSHOT_PAUSE_MS 5000u /* after a snapshot has failed */
 
 static uint32_t in_mib(uint64_t size)
@@ -81,24 +80,6 @@ static void judge(struct replica *replica)
     disk->needed_mib = level != DISK_SPACE_ENOUGH ? in_mib(replica->space.limits.needed) : 0;
 }
 
-/* A peer with little space would soon hand the leadership back. */
-static bool is_no_relief(void *data, const struct raft_server *server)
-{
-    const struct peer_report *report = replica_reports_find(data, server->id);
-
-    return replica_net_must_not_lead(data, server) || (report != NULL && report->says.space_few);
-}
-
-static void hand_over(struct replica *replica, uint64_t now_ms)
-{
-    raft_id heir = failover_heir(&replica->failover, is_no_relief, replica);
-
-    replica->space.hand_over_ms = now_ms + HAND_OVER_MS;
-    if (heir != 0) {
-        (void)failover_hand_over(&replica->failover, heir);
-    }
-}
-
 /* ---- snapshots ---- */
 
 static void tell_waiting(struct replica *replica, const char *why)
@@ -166,10 +147,6 @@ void replica_space_tick(struct replica *replica, uint64_t now_ms)
     if (space->wants_room && now_ms >= space->room_ms &&
         (replica->guard.snapshots_inflight == 0 || replica->spool.state == LOG_SPOOL_CLOSED)) {
         make_room(replica, now_ms);
-    }
-    if (replica->condition.disk.space >= DISK_SPACE_SHORT && now_ms >= space->hand_over_ms &&
-        guard_leader_ready(&replica->guard)) {
-        hand_over(replica, now_ms);
     }
 }
 

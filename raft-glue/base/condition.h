@@ -55,6 +55,7 @@ struct replica_condition {
     char version[VERSION_LENGTH_MAX + 1]; /* of its build, unless @timing is 0 */
     bool unrecorded;                      /* Writes to its usage log fail. */
     bool overloaded;                      /* It has lately refused requests for lack of time. */
+    bool held_back;                       /* It has lately stood still or resigned as leader. */
     struct condition_faults faults;       /* that it finds with its peers */
     /* With a fault, @disk_wait_ms is PEER_FAULT_LATE_MS, so that every build and every rule knows
      * that the member stores nothing. */

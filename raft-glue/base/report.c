@@ -14,6 +14,7 @@
 
 #define LOAD_CONGESTED 1u
 #define LOAD_COMMITS_SLOWLY 2u
+#define LOAD_HELD_BACK 4u
 
 #define ROW_CONNECTED 1u
 #define ROW_HEARD 2u
@@ -45,15 +46,18 @@ static struct disk_state decode_disk(struct bytes_reader *reader)
     return has_disk(&disk) ? disk : (struct disk_state){0};
 }
 
-static void encode_load(const struct condition_load *load, struct bytes_writer *writer)
+static void encode_load(const struct replica_condition *condition, struct bytes_writer *writer)
 {
+    const struct condition_load *load = &condition->load;
+
     bytes_write_u8(writer, (uint8_t)((load->congested ? LOAD_CONGESTED : 0) |
-                                     (load->commits_slowly ? LOAD_COMMITS_SLOWLY : 0)));
+                                     (load->commits_slowly ? LOAD_COMMITS_SLOWLY : 0) |
+                                     (condition->held_back ? LOAD_HELD_BACK : 0)));
     bytes_write_span(writer, load->partition, sizeof load->partition);
 }
 
 /* @reader must have REPORT_LOAD_SIZE bytes. */
-static struct condition_load decode_load(struct bytes_reader *reader)
+static void decode_load(struct bytes_reader *reader, struct replica_condition *condition)
 {
     uint8_t flags = bytes_read_u8(reader);
     struct bytes partition = bytes_read_span(reader, PARTITION_ID_SIZE);
@@ -63,12 +67,14 @@ static struct condition_load decode_load(struct bytes_reader *reader)
     if (load.congested) {
         memcpy(load.partition, partition.base, sizeof load.partition);
     }
-    return load;
+    condition->load = load;
+    condition->held_back = (flags & LOAD_HELD_BACK) != 0;
 }
 
 static void encode_end(const struct replica_condition *condition, struct bytes_writer *writer)
 {
-    bool with_load = condition->load.congested || condition->load.commits_slowly;
+    bool with_load =
+        condition->load.congested || condition->load.commits_slowly || condition->held_back;
     bool with_disk = with_load || has_disk(&condition->disk);
 
     if (with_disk || condition->faults.count > 0) {
@@ -78,7 +84,7 @@ static void encode_end(const struct replica_condition *condition, struct bytes_w
         encode_disk(&condition->disk, writer);
     }
     if (with_load) {
-        encode_load(&condition->load, writer);
+        encode_load(condition, writer);
     }
 }
 
@@ -149,7 +155,7 @@ bool report_decode(struct bytes body, struct report *ret_report)
         report.condition.disk = decode_disk(&reader);
     }
     if (reader.left >= REPORT_LOAD_SIZE) {
-        report.condition.load = decode_load(&reader);
+        decode_load(&reader, &report.condition);
     }
     *ret_report = report;
     return true;

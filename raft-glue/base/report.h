@@ -5,7 +5,7 @@
  *             u64 confirmed, u32 failed_tests, u32 wrong_results, u8 timing, version, a zero byte,
  *             u8 unrecorded, u8 overloaded, condition.faults, the disk, the load
  *   the disk: u8 space, u32 free_mib, u32 needed_mib, u8 fault, u8 doubt
- *   the load: u8 flags (1 congested, 2 commits_slowly), partition[16]
+ *   the load: u8 flags (1 congested, 2 commits_slowly, 4 held_back), partition[16]
  *   flags:    1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient, 32 wants_digest,
  *             64 newly_marked, 128 still_votes
  *   a row:    u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64 clock_ms,

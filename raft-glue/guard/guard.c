@@ -558,15 +558,20 @@ static bool may_ask(const struct guard *guard)
     return raft->state == RAFT_FOLLOWER && raft->follower_state.current_leader.id == 0;
 }
 
+bool guard_may_campaign(const struct guard *guard)
+{
+    return guard->depth == 0 && !guard->closing && guard->tick_cb != NULL && may_ask(guard) &&
+           guard->writes_inflight == 0 && !guard->restart_wanted && guard->contradicted_by == 0 &&
+           !guard->withdrawn && guard->doubts.own == DISK_DOUBT_NONE && is_voter(guard->raft);
+}
+
 /* The election starts like one after a time-out, with a pre-vote. Term and vote do not change until
  * a majority has agreed. */
 bool guard_campaign(struct guard *guard)
 {
     struct raft *raft = guard->raft;
 
-    if (guard->depth > 0 || guard->closing || guard->tick_cb == NULL || !may_ask(guard) ||
-        guard->writes_inflight > 0 || guard->restart_wanted || guard->contradicted_by != 0 ||
-        guard->withdrawn || guard->doubts.own != DISK_DOUBT_NONE || !is_voter(raft)) {
+    if (!guard_may_campaign(guard)) {
         return false;
     }
     guard_enter(guard);

@@ -145,6 +145,7 @@ struct guard {
     bool closing;
     bool withdrawn;           /* see guard_withdraw() */
     raft_index leader_commit; /* by the last message of a leader */
+    raft_term leader_term;    /* the highest of such a message */
     uint64_t leader_messages; /* from any leader, including those that were dropped */
     raft_io_tick_cb tick_cb;  /* libraft's own callbacks */
     raft_io_recv_cb recv_cb;
@@ -306,6 +307,7 @@ void guard_repeat_pre_vote(struct guard *guard, struct raft_message message);
  * unless this node is a voter without a leader and nothing is being written (R3). Returns true if
  * an election has begun; otherwise the caller tries again soon. */
 bool guard_campaign(struct guard *guard);
+bool guard_may_campaign(const struct guard *guard);
 
 /* A number that identifies the oldest unfinished log write or snapshot install; 0: none. */
 uint64_t guard_oldest_write(const struct guard *guard);

@@ -113,11 +113,7 @@ QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool remov
     if (removing && target == raft->id) {
         return QH_EREFUSED;
     }
-    if (raft->transfer != NULL || raft->leader_state.change != NULL ||
-        raft->leader_state.promotee_id != 0) {
-        return QH_EBUSY;
-    }
-    if (raft->configuration_uncommitted_index != 0 ||
+    if (raft->transfer != NULL || members_are_changing(raft) ||
         raft->commit_index < raft->configuration_index) {
         return QH_EBUSY;
     }
@@ -159,26 +155,19 @@ bool members_promote_until(struct raft *raft, raft_time end_ms)
     return true;
 }
 
-raft_id members_heir(const struct raft *raft, members_filter must_not_lead, void *data,
-                     raft_id after)
+bool members_was_sent_all(const struct raft *raft, raft_id server)
 {
-    raft_index last = raft->last_stored;
-    unsigned start = 0;
+    const struct raft_progress *progress = guard_progress_of(raft, server);
+    raft_index last = guard_log_last(raft);
 
-    if (raft->state != RAFT_LEADER || raft->transfer != NULL) {
-        return 0;
-    }
-    for (unsigned i = 0; i < raft->configuration.n; i++) {
-        start = raft->configuration.servers[i].id == after ? i + 1 : start;
-    }
-    for (unsigned k = 0; k < raft->configuration.n; k++) {
-        unsigned i = (start + k) % raft->configuration.n;
-        const struct raft_server *server = &raft->configuration.servers[i];
+    return progress != NULL &&
+           (progress->match_index >= last ||
+            (progress->state == PROGRESS_PIPELINE && progress->next_index > last));
+}
 
-        if (server->id != raft->id && server->role == RAFT_VOTER && !must_not_lead(data, server) &&
-            raft->leader_state.progress[i].match_index >= last) {
-            return server->id;
-        }
-    }
-    return 0;
+bool members_are_changing(const struct raft *raft)
+{
+    return raft->state == RAFT_LEADER &&
+           (raft->leader_state.change != NULL || raft->leader_state.promotee_id != 0 ||
+            raft->configuration_uncommitted_index != 0);
 }

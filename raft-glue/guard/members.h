@@ -45,11 +45,10 @@ bool members_gets_snapshot(const struct raft *raft, raft_id server);
  * promotion. */
 bool members_promote_until(struct raft *raft, raft_time end_ms);
 
-/* The voter that should lead: the first one in the order of the configuration that is not this
- * server and has the leader's whole log. 0 if there is none. @must_not_lead tells which servers to
- * skip. @after is the server that was last asked and did not take over, or 0. It comes last. */
-typedef bool (*members_filter)(void *data, const struct raft_server *server);
-raft_id members_heir(const struct raft *raft, members_filter must_not_lead, void *data,
-                     raft_id after);
+/* Returns true if this node leads, and @server has the last entry or that entry is on its way. */
+bool members_was_sent_all(const struct raft *raft, raft_id server);
+
+/* Returns true if this node leads, and a change of the membership or a promotion is in progress. */
+bool members_are_changing(const struct raft *raft);
 
 #endif

@@ -2,6 +2,7 @@
  * tolerates networks that lose messages, and the sender sends it again. */
 #include <string.h>
 
+#include "base/number.h"
 #include "raft-glue/guard/guard_private.h"
 #include "raft-glue/guard/members.h"
 
@@ -377,6 +378,7 @@ void guard_recv(struct raft_io *inner, struct raft_message *message)
     if (message->type == RAFT_IO_APPEND_ENTRIES) {
         guard->leader_messages++;
         guard->leader_commit = message->append_entries.leader_commit;
+        guard->leader_term = number_max(guard->leader_term, message->append_entries.term);
     }
     guard_note_request(guard, message);
     guard->pending_term = 0;

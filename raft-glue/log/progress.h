@@ -1,6 +1,6 @@
 /* Measures whether the log makes progress. Heartbeats do not show this, because they also pass a
  * path that drops large packets, and a node answers them while its disk hangs. This module decides
- * nothing (resign.h does). Pure logic: the caller passes the time.
+ * nothing (lead/leader.h does). Pure logic: the caller passes the time.
  *
  * A leader measures each member. A member is late if it has lacked an entry for the time limit
  * without getting any further, or has not answered for that long. Every node also measures its

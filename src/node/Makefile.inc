@@ -67,6 +67,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/freeze.c src/node/control/freeze.h \
 	src/node/control/job.c src/node/control/job.h \
 	src/node/control/last_copy.c src/node/control/last_copy.h \
+	src/node/control/leadership.c src/node/control/leadership.h \
 	src/node/control/left_out.c src/node/control/left_out.h \
 	src/node/control/logins_record.c src/node/control/logins_record.h \
 	src/node/control/master_key.c src/node/control/master_key.h \
@@ -116,7 +117,6 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/membership.c src/node/jobs/membership.h \
 	src/node/jobs/names.c src/node/jobs/names.h \
 	src/node/jobs/overload.c \
-	src/node/jobs/prefer.c \
 	src/node/jobs/repair.c \
 	src/node/jobs/returns.c \
 	src/node/jobs/rotation.c \

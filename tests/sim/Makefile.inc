@@ -6,7 +6,9 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/check.c tests/sim/check.h \
 	tests/sim/client.c tests/sim/client.h \
 	tests/sim/disk.c tests/sim/disk.h \
+	tests/sim/drains.c tests/sim/drains.h \
 	tests/sim/faults.c tests/sim/faults.h \
+	tests/sim/leadership.c tests/sim/leadership.h \
 	tests/sim/liar.c tests/sim/liar.h \
 	tests/sim/main.c \
 	tests/sim/model.c tests/sim/model.h \
@@ -18,11 +20,13 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/process.c tests/sim/process.h \
 	tests/sim/entry_mac.c tests/sim/entry_mac.h \
 	tests/sim/majority.c tests/sim/majority.h \
+	tests/sim/reports.c tests/sim/reports.h \
 	tests/sim/restored.c tests/sim/restored.h \
 	tests/sim/roles.c tests/sim/roles.h \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/scenario.c tests/sim/scenario.h \
-	tests/sim/scenario_private.h tests/sim/scenario_restored.c tests/sim/scenario_standbys.c \
+	tests/sim/scenario_lead.c tests/sim/scenario_private.h \
+	tests/sim/scenario_restored.c tests/sim/scenario_standbys.c \
 	tests/sim/space.c tests/sim/space.h \
 	tests/sim/stall.c tests/sim/stall.h \
 	tests/sim/steer.c tests/sim/steer.h \

@@ -43,6 +43,7 @@ static raft_term leaders_room;
 static uint64_t leader_died_ms; /* when the last leader died; 0: there is a leader */
 static uint64_t *failovers;     /* how long each took, in ms */
 static size_t failover_count;
+static uint64_t handed_over_ms;
 static const struct node *ousted; /* it may believe for a while that it still leads */
 
 /* History. */
@@ -280,6 +281,16 @@ void check_send(const struct node *node, const struct raft_message *message)
 
 /* Leader changes. */
 
+void check_hand_over(void)
+{
+    handed_over_ms = world.now_ms;
+}
+
+bool check_leader_moves(void)
+{
+    return handed_over_ms != 0 && world.now_ms < handed_over_ms + CHECK_MOVE_MS;
+}
+
 static void note_failover(void)
 {
     if (leader_died_ms != 0) {
@@ -368,6 +379,10 @@ static void expect_leader(struct node *nobody, void *data)
         if (node_leader_ready(node_of_id(id))) {
             return;
         }
+    }
+    if (check_leader_moves()) {
+        world_after(CHECK_MOVE_MS, NULL, expect_leader, NULL);
+        return;
     }
     for (raft_id id = 1; world.trace && id <= world.scenario->nodes; id++) {
         const struct node *node = node_of_id(id);

@@ -40,4 +40,10 @@ bool check_node(struct node *node);
 /* Call this when the process has died or is frozen. */
 void check_ended(const struct node *node);
 
+/* A hand-over begins. There may be no leader for CHECK_MOVE_MS, while the second function returns
+ * true. */
+#define CHECK_MOVE_MS 3000u
+void check_hand_over(void);
+bool check_leader_moves(void);
+
 #endif

@@ -14,11 +14,22 @@
 #include "tests/sim/majority.h"
 #include "tests/sim/world.h"
 
-enum message_kind { MESSAGE_RAFT, MESSAGE_PART, MESSAGE_DOUBT, MESSAGE_FORWARD, MESSAGE_REJECT };
+enum message_kind {
+    MESSAGE_RAFT,
+    MESSAGE_PART,
+    MESSAGE_DOUBT,
+    MESSAGE_FORWARD,
+    MESSAGE_REJECT,
+    MESSAGE_REPORT
+};
 
-/* As in the real transport, Raft and proposals use separate connections. */
+/* As in the real transport, Raft has one connection, and proposals and reports another. */
 #define CHANNELS 2
 #define HEAD_SIZE 64u /* bytes of a message besides its payload */
+#define PACKET_SIZE 1500u
+#define LINE_BUFFER_MS 100u  /* A line drops packets while a link has more than this to send. */
+#define LINE_DROP 0.03       /* for each message */
+#define LINE_TIMEOUT_MS 200u /* TCP waits for so long if the repetition is dropped too. */
 
 struct wire_entry {
     raft_term term;
@@ -51,6 +62,7 @@ struct link {
     uint64_t sent_size;
     size_t size_max; /* of a message that arrives; 0: any */
     unsigned resets;
+    uint64_t blocked_ms; /* when it was last blocked */
     uint64_t dialled_ms; /* when it is up after the sender had closed it; UINT64_MAX: closed */
 };
 
@@ -72,7 +84,20 @@ bool net_is_connected(raft_id from, raft_id to)
 
 unsigned net_far_ms(raft_id from, raft_id to)
 {
-    return node_began_as_standby(from) || node_began_as_standby(to) ? world.scenario->far_ms : 0;
+    bool far = world.scenario->standbys != 0
+                   ? node_began_as_standby(from) || node_began_as_standby(to)
+                   : node_region(from) != node_region(to);
+
+    return far ? world.scenario->far_ms : 0;
+}
+
+/* TCP needs both directions. */
+uint64_t net_cut_since_ms(raft_id a, raft_id b)
+{
+    if (blocked[a][b]) {
+        return links[a][b].blocked_ms;
+    }
+    return blocked[b][a] ? links[b][a].blocked_ms : 0;
 }
 
 /* A standby has no connection to another one. When it needs one, it must dial first. */
@@ -98,7 +123,8 @@ void net_sync_links(const struct node *node)
 
 static bool is_on_raft_channel(const struct message *message)
 {
-    return message->kind != MESSAGE_FORWARD && message->kind != MESSAGE_REJECT;
+    return message->kind != MESSAGE_FORWARD && message->kind != MESSAGE_REJECT &&
+           message->kind != MESSAGE_REPORT;
 }
 
 static void free_message(struct message *message)
@@ -205,6 +231,17 @@ static void deliver_doubt(struct node *to, raft_id from, struct bytes body)
     guard_receive_doubt(&to->process->guard, from, &frame, world.now_ms);
 }
 
+static void deliver_report(struct node *to, raft_id from, struct bytes body)
+{
+    if (guard_suspects(&to->process->guard, from)) {
+        return;
+    }
+    if (!report_decode(body, &to->process->reports[from])) {
+        world_violation("REPORT: n%llu refuses one of n%llu", to->id, from);
+    }
+    to->process->reported_ms[from] = world.now_ms;
+}
+
 static void deliver(struct node *nobody, void *data)
 {
     struct message *message = data;
@@ -244,6 +281,9 @@ static void deliver(struct node *nobody, void *data)
     case MESSAGE_REJECT:
         propose_rejected(to->process->propose, message->from, message->payload);
         break;
+    case MESSAGE_REPORT:
+        deliver_report(to, message->from, bytes);
+        break;
     }
     free_message(message);
 }
@@ -263,14 +303,46 @@ static uint64_t queue_time(raft_id from, raft_id to)
     return free_ms > world.now_ms ? free_ms - world.now_ms : 0;
 }
 
-static void enqueue(struct link *link, uint64_t size)
+/* The busy links between two regions get equal shares of their line. 0: no limit. */
+static unsigned rate_of(raft_id from, raft_id to)
 {
+    unsigned sharing = 1;
+
+    if (world.scenario->line_kbit_per_s == 0 || node_region(from) == node_region(to)) {
+        return world.scenario->kbit_per_s;
+    }
+    for (raft_id a = 1; a <= world.scenario->nodes; a++) {
+        for (raft_id b = 1; b <= world.scenario->nodes; b++) {
+            sharing += (a != from || b != to) && node_region(a) == node_region(from) &&
+                       node_region(b) == node_region(to) && queue_time(a, b) > 0;
+        }
+    }
+    return world.scenario->line_kbit_per_s / sharing;
+}
+
+/* TCP repeats what a full line drops, so the link only stands still. */
+static uint64_t repair_time(raft_id from, raft_id to)
+{
+    uint64_t round_trip_ms = 2ull * (world.scenario->net_max_ms + net_far_ms(from, to));
+
+    if (world.scenario->line_kbit_per_s == 0 || queue_time(from, to) <= LINE_BUFFER_MS ||
+        !world_chance(LINE_DROP)) {
+        return 0;
+    }
+    return round_trip_ms + (world_chance(LINE_DROP) ? LINE_TIMEOUT_MS : 0);
+}
+
+static void enqueue(raft_id from, raft_id to, uint64_t size)
+{
+    struct link *link = &links[from][to];
+    unsigned kbit_per_s = rate_of(from, to);
+
     link->sent_size += size;
-    if (world.scenario->kbit_per_s != 0) {
+    if (kbit_per_s != 0) {
         if (link->free_us < 1000 * world.now_ms) {
             link->free_us = 1000 * world.now_ms;
         }
-        link->free_us += size * 8000 / world.scenario->kbit_per_s;
+        link->free_us += 1000 * repair_time(from, to) + size * 8000 / kbit_per_s;
     }
 }
 
@@ -328,7 +400,7 @@ static void arrive(struct node *nobody, void *data)
 
 static void plan_arrival(struct message *message, uint64_t delay_ms)
 {
-    unsigned kbit_per_s = world.scenario->kbit_per_s;
+    unsigned kbit_per_s = rate_of(message->from, message->to);
     unsigned step_ms = world.scenario->heartbeat_ms;
     uint64_t length_ms = kbit_per_s != 0 ? 8 * message->payload_size / kbit_per_s : 0;
 
@@ -339,19 +411,28 @@ static void plan_arrival(struct message *message, uint64_t delay_ms)
     world_after(delay_ms, NULL, deliver, message);
 }
 
+/* A witness makes no proposals. A narrow path stops its reports instead, because the transport pads
+ * some of them to a full packet. */
+static size_t packet_size(const struct message *message)
+{
+    return message->kind == MESSAGE_REPORT && message->from == world.scenario->witness
+               ? PACKET_SIZE
+               : HEAD_SIZE + message->payload_size;
+}
+
 static void transmit(struct message *message)
 {
     unsigned channel = is_on_raft_channel(message) ? 0 : 1;
     struct link *link = &links[message->from][message->to];
 
-    enqueue(link, HEAD_SIZE + message->payload_size);
+    enqueue(message->from, message->to, HEAD_SIZE + message->payload_size);
     message->resets = link->resets;
     message->to_life = node_of_id(message->to)->life;
     message->from_life = node_of_id(message->from)->life;
     message->greeting = guard_greeting(&node_of_id(message->from)->process->guard);
     /* A process that has just blocked on its disk sends nothing. */
     if (node_is_frozen(node_of_id(message->from)) ||
-        (link->size_max != 0 && HEAD_SIZE + message->payload_size > link->size_max) ||
+        (link->size_max != 0 && packet_size(message) > link->size_max) ||
         (!world.healed && world_chance(world.scenario->drop))) {
         free_message(message);
         return;
@@ -466,6 +547,11 @@ void net_send_doubt(struct node *from, raft_id to, struct bytes frame)
     (void)send_bytes(from, to, MESSAGE_DOUBT, frame);
 }
 
+void net_send_report(struct node *from, raft_id to, struct bytes body)
+{
+    (void)send_bytes(from, to, MESSAGE_REPORT, body);
+}
+
 bool net_reads_parts(void *data, raft_id server)
 {
     (void)data;
@@ -523,6 +609,9 @@ void net_block(raft_id from, raft_id to, bool block)
 {
     if (blocked[from][to] && !block) {
         expect_connection(node_of_id(from), node_of_id(to));
+    }
+    if (!blocked[from][to] && block) {
+        links[from][to].blocked_ms = world.now_ms;
     }
     blocked[from][to] = block;
 }

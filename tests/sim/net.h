@@ -25,6 +25,9 @@ void net_attach(struct node *node);
 bool net_send_forward(struct node *from, raft_id to, struct bytes transaction);
 void net_send_reject(struct node *from, raft_id to, const uint8_t id[ONCE_ID_SIZE]);
 
+/* Send a report of raft-glue/base/report.h. */
+void net_send_report(struct node *from, raft_id to, struct bytes body);
+
 /* Send a frame of raft-glue/net/doubt_frame.h. */
 void net_send_doubt(struct node *from, raft_id to, struct bytes frame);
 
@@ -44,6 +47,9 @@ struct node *net_receiver(const struct world_event *event);
 
 /* Return whether a message can get from @from to @to. */
 bool net_is_connected(raft_id from, raft_id to);
+
+/* Since when the link between two servers is blocked in either direction; 0: it is not. */
+uint64_t net_cut_since_ms(raft_id a, raft_id b);
 
 /* The delay between two servers beyond that of the scenario's network. */
 unsigned net_far_ms(raft_id from, raft_id to);

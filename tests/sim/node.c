@@ -1,4 +1,4 @@
-/* Keeps the table of servers and drives their fail-over. */
+/* Keeps the table of servers and times the steps of their drivers. */
 #include "tests/sim/node.h"
 
 #include <stdio.h>
@@ -62,54 +62,52 @@ void node_maybe_die(struct node *node)
     }
 }
 
-/* Fail-over. */
+/* Leadership. */
 
-static void tick_failover(struct node *node, void *data)
+static void step_if_due(struct node *node, void *data)
 {
-    struct failover *failover = &node->process->failover;
-    uint64_t suspicions = failover->suspicions;
-    uint64_t campaigns = failover->campaigns;
-
     (void)data;
-    node->process->failover_at = 0;
-    failover_tick(failover, world.now_ms);
-    if (failover->suspicions != suspicions) {
-        world_trace("n%llu: its leader n%llu is silent", node->id, failover->gone);
+    if (node->process->step_ms != 0 && world.now_ms >= node->process->step_ms) {
+        node_step_lead(node);
     }
-    if (failover->campaigns != campaigns) {
-        world_trace("n%llu: asks for votes, term %llu, last %llu", node->id,
-                    node->process->raft.current_term, node->process->raft.last_stored);
-    }
-    node_plan_failover(node);
 }
 
-/* Tick when the fail-over has work due, and at least as often as the replica does. */
-void node_plan_failover(struct node *node)
+/* The next tick comes soon enough for anything later. */
+static void plan_step(struct node *node)
 {
     struct node_process *process = node->process;
-    uint64_t due = failover_due(&process->failover);
+    uint64_t due_ms = process->lead.due_ms;
 
-    if (due == 0 || due > world.now_ms + FAILURE_DETECTOR_LOOK_MS) {
-        due = world.now_ms + FAILURE_DETECTOR_LOOK_MS;
-    } else if (due <= world.now_ms) {
-        due = world.now_ms + 1;
+    process->step_ms = 0;
+    if (due_ms != 0 && due_ms < world.now_ms + FAILURE_DETECTOR_LOOK_MS) {
+        process->step_ms = due_ms > world.now_ms ? due_ms : world.now_ms + 1;
+        world_after(process->step_ms - world.now_ms, node, step_if_due, NULL);
     }
-    if (process->failover_at == 0 || due < process->failover_at) {
-        process->failover_at = due;
-        world_after(due - world.now_ms, node, tick_failover, NULL);
-    }
+}
+
+void node_step_lead(struct node *node)
+{
+    lead_driver_step(&node->process->lead, world.now_ms);
+    plan_step(node);
 }
 
 void node_peer_gone(struct node *node, raft_id peer)
 {
     world_trace("n%llu: the process of n%llu is gone", node->id, peer);
-    failover_peer_gone(&node->process->failover, peer, world.now_ms);
-    node_plan_failover(node);
+    lead_driver_peer_gone(&node->process->lead, peer, world.now_ms);
+    plan_step(node);
 }
 
 void node_peer_up(struct node *node, raft_id peer)
 {
     propose_peer_up(node->process->propose, peer, world.now_ms);
+    lead_driver_peer_back(&node->process->lead, world.now_ms);
+    plan_step(node);
+}
+
+unsigned node_region(raft_id id)
+{
+    return world.scenario->region_size != 0 ? (unsigned)(id - 1) / world.scenario->region_size : 0;
 }
 
 bool node_began_as_standby(raft_id id)

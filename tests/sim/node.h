@@ -1,4 +1,4 @@
-/* Keeps the table of simulated servers, their roles and their fail-over. process.h starts and kills
+/* Keeps the table of simulated servers, their roles and their regions. process.h starts and kills
  * their processes. */
 #ifndef QH_SIM_NODE_H
 #define QH_SIM_NODE_H
@@ -28,8 +28,11 @@ bool node_leader_ready(const struct node *node); /* leads and may serve */
 void node_peer_up(struct node *node, raft_id peer);
 void node_peer_gone(struct node *node, raft_id peer);
 
-/* Plan the next tick of the fail-over. Call this after each change that may bring it forward. */
-void node_plan_failover(struct node *node);
+/* Let the driver of leadership take a step, and plan the next one if it is due before a tick. */
+void node_step_lead(struct node *node);
+
+/* From 0, which is the preferred one in scenarios that prefer one. */
+unsigned node_region(raft_id id);
 
 /* Returns true if the first configuration has @id as a standby. */
 bool node_began_as_standby(raft_id id);

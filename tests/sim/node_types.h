@@ -12,12 +12,9 @@
 #include "raft-glue/entry/store_digest.h"
 #include "raft-glue/guard/guard.h"
 #include "raft-glue/io/log_spool.h"
-#include "raft-glue/log/disk_watch.h"
-#include "raft-glue/log/failover.h"
+#include "raft-glue/lead/driver.h"
 #include "raft-glue/log/fsm.h"
-#include "raft-glue/log/placement.h"
 #include "raft-glue/log/propose.h"
-#include "raft-glue/log/resign.h"
 #include "tests/sim/arena.h"
 #include "tests/sim/scenario.h"
 
@@ -70,7 +67,8 @@ struct disk {
     bool suspects[SCENARIO_NODES_MAX + 1]; /* by id */
     /* The state of the hardware. */
     bool full;
-    bool limited; /* Only @free_size more bytes can be written. */
+    enum disk_space space; /* as the process would measure it */
+    bool limited;          /* Only @free_size more bytes can be written. */
     uint64_t free_size;
     uint64_t stall_end_ms;   /* until then, writes take longer */
     uint64_t stall_write_ms; /* by at most this time */
@@ -101,11 +99,9 @@ struct node_process {
     struct fsm fsm;
     struct store_digest store_digest;
     struct propose *propose;
-    struct failover failover;
+    struct lead_driver lead;
     struct progress progress;
-    struct resign resign;
     struct disk_watch disk_watch;
-    uint64_t watched_ms;       /* the last tick of the disk watch */
     uint64_t stalled_since_ms; /* by the disk watch; 0: the disk is sound */
     uint64_t probed_ms;        /* when the last probe began */
     bool probing;
@@ -115,13 +111,15 @@ struct node_process {
     uint64_t position; /* position in the history, in transactions */
     raft_term led;     /* last term in which the process was seen to lead */
     struct node_reign reign;
-    struct placement_preference preference;
     uint64_t followed_ms; /* when it was last seen not to lead (steer.c) */
     bool leading;
     bool started;
     bool deliver_due;
     bool note_syncs;
-    uint64_t failover_at;                       /* the tick that is planned, 0: none */
+    uint64_t step_ms; /* when the driver takes a step between two ticks; 0: never */
+    struct report reports[SCENARIO_NODES_MAX + 1]; /* by id, including its own */
+    uint64_t reported_ms[SCENARIO_NODES_MAX + 1];  /* when they arrived; 0: never */
+    uint64_t report_due_ms, report_summary;        /* of its own */
     uint64_t heard_ms[SCENARIO_NODES_MAX + 1];  /* by id: time of the last message from the peer */
     unsigned met_lives[SCENARIO_NODES_MAX + 1]; /* by id: the peer's last start that has greeted */
     unsigned applies;                           /* raft_apply calls without callback yet */
@@ -130,8 +128,9 @@ struct node_process {
 struct node {
     raft_id id; /* from 1 */
     enum node_state state;
-    unsigned life;    /* raised when a process ends */
-    uint64_t thaw_ms; /* the process is frozen until this time */
+    unsigned life;         /* raised when a process ends */
+    uint64_t thaw_ms;      /* the process is frozen until this time */
+    bool drained, demoted; /* by its record */
     struct disk disk;
     struct counters counters;     /* a second copy, outside of the disk's directory */
     struct node_process *process; /* NODE_UP only */

@@ -3,7 +3,6 @@
 
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
-#include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
 #define STEP_MS 100u
@@ -21,57 +20,6 @@ static bool flapping, down;
 static uint64_t end_ms, flap_ms;
 static unsigned working;      /* the servers that belong to a majority with sound links */
 static uint64_t committed_ms; /* when a change last committed, or was not expected to */
-
-/* The process. */
-
-/* A witness makes no proposals. Its reports stop instead, because the transport pads some of them
- * to a full packet. */
-static bool reaches_leader(void *data, const struct raft_server *server)
-{
-    const struct node *leader = data, *peer = node_of_id(server->id);
-
-    if (peer->id == world.scenario->witness) {
-        return world.healed || flapping || (impaired[peer->id] & BIT(leader->id)) == 0;
-    }
-    return peer->state == NODE_UP && !progress_is_stuck(&peer->process->progress);
-}
-
-static void measure(struct node *node, void *data)
-{
-    struct node_process *process = node->process;
-    const struct progress_sample sample = {
-        .now_ms = world.now_ms,
-        .round_trip_ms = process->failover.round_trip_ms,
-        .proposing = propose_pending(process->propose) > 0 && process->disk_watch.stall_ms == 0 &&
-                     process->guard.trusted_commit <= guard_log_last(&process->raft),
-        .answered = propose_counters(process->propose)->answered};
-    enum resign_cause cause;
-
-    (void)data;
-    world_after(FAILURE_DETECTOR_LOOK_MS, node, measure, NULL);
-    progress_tick(&process->progress, &sample);
-    cause = resign_tick(&process->resign,
-                        process->guard.role.leader != 0 && !progress_is_stuck(&process->progress),
-                        world.now_ms);
-    if (cause != RESIGN_NONE) {
-        world_trace("n%llu: resigns for lack of %s", node->id,
-                    cause == RESIGN_NO_COMMITS ? "commits" : "proposals");
-    }
-}
-
-void paths_attach(struct node *node)
-{
-    struct node_process *process = node->process;
-
-    progress_init(&process->progress, &process->guard);
-    resign_init(&process->resign, &process->failover, &process->progress,
-                (struct resign_ops){
-                    .data = node, .is_sound = stall_is_sound, .reaches_leader = reaches_leader});
-    /* The measure reads the state of the flow control. */
-    if (!world.progress_unwatched && (world.rules & GUARD_R23_FLOW_CONTROL) != 0) {
-        world_after(FAILURE_DETECTOR_LOOK_MS, node, measure, NULL);
-    }
-}
 
 /* The faults. */
 

@@ -11,21 +11,18 @@
 #include "tests/sim/client.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/entry_mac.h"
+#include "tests/sim/leadership.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
-#include "tests/sim/paths.h"
 #include "tests/sim/restored.h"
 #include "tests/sim/space.h"
-#include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
 #define PROPOSE_TICK_MS 20u
 #define FATAL_RESTART_MS 300u
-/* These values match replica_timing(). The grace period depends on the distance. libraft asks for a
- * snapshot early, because the FSM makes the decision. */
-#define GRACE_MS(scenario) ((scenario)->net_max_ms <= 3 ? 10u : 60u)
+/* libraft asks for a snapshot early, because the FSM makes the decision. */
 #define SNAPSHOT_THRESHOLD 64u
 
 /* The parts of raft_io that are neither disk nor network. */
@@ -289,37 +286,6 @@ static void fsm_has_restored(void *data)
     propose_restored(node->process->propose);
 }
 
-/* Fail-over. */
-
-static bool ops_is_present(void *data, raft_id server)
-{
-    const struct node *node = data;
-
-    return net_is_connected(server, node->id) && net_is_connected(node->id, server);
-}
-
-static uint64_t ops_heard_ms(void *data, raft_id server)
-{
-    const struct node *node = data;
-
-    return node->process->heard_ms[server];
-}
-
-/* As in replica_net.c, standbys do not count. */
-static unsigned ops_round_trip_ms(void *data, raft_id server)
-{
-    const struct node *node = data;
-    unsigned far_ms = 0;
-
-    for (raft_id id = 1; world.scenario->far_ms != 0 && id <= world.scenario->nodes; id++) {
-        if ((server != 0 ? id == server : !members_is_standby(&node->process->raft, id)) &&
-            net_far_ms(node->id, id) > far_ms) {
-            far_ms = net_far_ms(node->id, id);
-        }
-    }
-    return 2 * (world.scenario->net_max_ms + far_ms);
-}
-
 /* Start. */
 
 static void bootstrap(struct node *node)
@@ -356,13 +322,8 @@ static void configure(struct node *node)
         fsm->entries_max = entries;
         fsm->bytes_min = 0;
     }
-    raft_set_election_timeout(raft, node->id == scenario->witness ? scenario->election_ms / 2
-                                                                  : scenario->election_ms);
+    raft_set_election_timeout(raft, scenario->election_ms);
     raft_set_heartbeat_timeout(raft, scenario->heartbeat_ms);
-    if (scenario->follows_distance) {
-        failover_follow_distance(&node->process->failover,
-                                 FAILOVER_SILENT_HEARTBEATS * scenario->heartbeat_ms);
-    }
     raft_set_pre_vote(raft, true);
     raft_set_snapshot_threshold(raft, entries < SNAPSHOT_THRESHOLD ? entries : SNAPSHOT_THRESHOLD);
     raft_set_snapshot_trailing(raft, 2 * entries);
@@ -416,14 +377,7 @@ static void wire(struct node *node)
     restored_attach(node);
     err = propose_new(ops, world.scenario->election_ms, &process->propose);
     QH_ASSERT(err == QH_OK);
-    failover_init(&process->failover, &process->guard, &process->raft, GRACE_MS(world.scenario),
-                  (struct failover_ops){
-                      .data = node,
-                      .must_not_lead = stall_must_not_lead,
-                      .is_present = ops_is_present,
-                      .heard_ms = ops_heard_ms,
-                      .round_trip_ms = ops_round_trip_ms,
-                  });
+    leadership_attach(node);
 }
 
 static void start(struct node *nobody, void *data)
@@ -463,9 +417,6 @@ static void start(struct node *nobody, void *data)
                 node->disk.snapshot == NULL ? 0 : node->disk.snapshot->index);
     tell_role(node);
     world_after(world_between(1, PROPOSE_TICK_MS), node, tick_propose, NULL);
-    node_plan_failover(node);
-    stall_attach(node);
-    paths_attach(node);
     if (world.started != NULL) {
         world.started(node);
     }
@@ -489,22 +440,6 @@ void process_setup(void)
 
 /* Death. */
 
-static void count_failovers(const struct node_process *process)
-{
-    world.result->campaigns += process->failover.campaigns;
-    world.result->handovers += process->failover.handovers;
-    world.result->suspicions += process->failover.suspicions;
-}
-
-void process_count_rest(void)
-{
-    for (raft_id id = 1; id <= world.scenario->nodes; id++) {
-        if (node_of_id(id)->state == NODE_UP) {
-            count_failovers(node_of_id(id)->process);
-        }
-    }
-}
-
 static void end_process(struct node *node, const char *why)
 {
     const struct node_process *process = node->process;
@@ -513,7 +448,6 @@ static void end_process(struct node *node, const char *why)
                 node->id, why, process->raft.state, process->raft.current_term,
                 process->raft.last_stored, process->raft.commit_index, process->raft.last_applied);
     world.result->crashes++;
-    count_failovers(process);
     check_ended(node);
     disk_crash(node);
     note_crash(node);

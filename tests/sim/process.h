@@ -14,9 +14,6 @@ void process_setup(void);
 /* Call this after each event of the running process. */
 void process_settle(struct node *node);
 
-/* At the end of a run: account for the processes that still run. */
-void process_count_rest(void);
-
 /* Account for a process that has died, and schedule its restart. Do not call this from inside that
  * process. */
 void process_bury(struct node *node, const char *why, bool fatal);

@@ -51,12 +51,6 @@ static int submit(struct node *leader, raft_id target, int role)
     return raft_assign(raft, request, target, role, change_done);
 }
 
-static bool is_witness(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return server->id == world.scenario->witness;
-}
-
 void roles_change(struct node *leader, raft_id target, int role)
 {
     struct node_process *process = leader->process;
@@ -64,9 +58,13 @@ void roles_change(struct node *leader, raft_id target, int role)
 
     node_enter(leader);
     if (err == QH_EREFUSED) {
-        raft_id heir = failover_heir(&process->failover, is_witness, NULL);
+        raft_id heir = lead_decide_heir(&process->lead.view, &process->lead.memory, world.now_ms);
 
-        world.result->transfers += heir != 0 && failover_hand_over(&process->failover, heir);
+        /* With repairs, the leader hands over by itself because of its record. */
+        if (heir != 0 && !leader->demoted) {
+            lead_driver_wish(&process->lead, heir, world.now_ms);
+            world.result->transfers++;
+        }
     } else if (err == QH_OK && guard_may_append(&process->guard) &&
                guard_doubt_allows_change(&process->guard, target, role != RAFT_VOTER) &&
                submit(leader, target, role) == 0) {

@@ -8,7 +8,7 @@ struct node;
 
 void roles_setup(void);
 
-/* As leader: start the change that gives @target the role @role, like replica_members.c. -1 removes
+/* As leader: start the change that gives @target the role @role, like reconfigure.c. -1 removes
  * it. A server that is not a member only becomes a spare. Does nothing if the rules forbid the
  * change. Call this from outside of libraft. */
 void roles_change(struct node *leader, raft_id target, int role);

@@ -8,6 +8,7 @@
 #include "tests/sim/away.h"
 #include "tests/sim/check.h"
 #include "tests/sim/client.h"
+#include "tests/sim/drains.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
@@ -63,11 +64,14 @@ static void finish(struct node *node, void *data)
 {
     (void)node;
     (void)data;
+    if (check_leader_moves()) {
+        world_after(CHECK_MOVE_MS, NULL, finish, NULL);
+        return;
+    }
     restored_end();
     check_end();
     steer_end();
     client_end();
-    process_count_rest();
     world.result->virtual_ms = world.now_ms;
     world_trace("ok");
     (void)fflush(stdout);
@@ -88,6 +92,7 @@ _Noreturn void run_start(const struct scenario *scenario, uint64_t seed, unsigne
     away_setup();
     roles_setup();
     steer_setup();
+    drains_setup();
     check_setup();
     world_after(1000ull * (scenario->seconds + scenario->heal_seconds), NULL, finish, NULL);
     run_events();

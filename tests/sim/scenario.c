@@ -732,19 +732,34 @@ static const struct scenario table[] = {
     HALF_BROKEN("paths-five", "a quad and a witness", 5, 5, 15000),
 };
 
-#define TABLE_COUNT ((unsigned)(sizeof table / sizeof table[0]))
+static const unsigned table_count = sizeof table / sizeof table[0];
+
+static const struct {
+    const struct scenario *rows;
+    const unsigned *count;
+} tables[] = {{table, &table_count},
+              {scenario_standbys, &scenario_standbys_count},
+              {scenario_restored, &scenario_restored_count},
+              {scenario_lead, &scenario_lead_count}};
 
 unsigned scenario_count(void)
 {
-    return TABLE_COUNT + scenario_standbys_count + scenario_restored_count;
+    unsigned count = 0;
+
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
+        count += *tables[i].count;
+    }
+    return count;
 }
 
 const struct scenario *scenario_at(unsigned index)
 {
-    if (index >= TABLE_COUNT + scenario_standbys_count) {
-        return &scenario_restored[index - TABLE_COUNT - scenario_standbys_count];
+    size_t i = 0;
+
+    for (; index >= *tables[i].count; i++) {
+        index -= *tables[i].count;
     }
-    return index < TABLE_COUNT ? &table[index] : &scenario_standbys[index - TABLE_COUNT];
+    return &tables[i].rows[index];
 }
 
 unsigned scenario_find(const char *name)

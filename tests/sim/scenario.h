@@ -25,7 +25,7 @@ struct scenario {
     unsigned nodes;
     unsigned members;  /* of the first configuration, the lowest ids; 0: all */
     unsigned standbys; /* of the first configuration, the highest ids (roles.h) */
-    unsigned witness;  /* id of the witness, 0: none; it has half the election time-out */
+    unsigned witness;  /* id of the witness, 0: none */
     unsigned election_ms, heartbeat_ms;
     bool follows_distance; /* as in production; otherwise time-outs may be too short on purpose */
     unsigned entries_min;  /* snapshots after so many entries; 0: as in production */
@@ -36,11 +36,12 @@ struct scenario {
 
     /* The network. Delays in ms, one way. */
     unsigned net_min_ms, net_max_ms;
-    unsigned far_ms;        /* more, to and from the servers that begin as standbys */
+    unsigned far_ms;        /* more, to and from the first standbys; without any, between regions */
     bool reorder;           /* otherwise FIFO, and a process's death drops its messages in flight */
     double drop, duplicate; /* probability per message */
     unsigned kbit_per_s;    /* of each direction between two servers; 0: no limit */
-    double notice;          /* probability that a peer notices a process's death at once */
+    unsigned line_kbit_per_s; /* the same for a line between regions, which all links share */
+    double notice;            /* probability that a peer notices a process's death at once */
 
     /* The disks. A write takes @disk_min_ms to @disk_max_ms, and sometimes up to @slow_ms more. */
     unsigned disk_min_ms, disk_max_ms, slow_ms;
@@ -92,8 +93,9 @@ struct scenario {
     unsigned failover_p90_max_ms; /* the same for nine of ten fail-overs */
     unsigned pause_max_ms;       /* bound on the time without a change while disks stall, 0: none */
     unsigned paths_pause_max_ms; /* the same while links half work (paths.h); 0: they all work */
-    unsigned leaders_max;        /* bound on the number of terms with a leader, 0: none */
-    unsigned memory_kib_max;     /* bound on the leader's heap while standbys fail */
+    unsigned leave_max_ms; /* bound on the time until a leader has left (drains.h); 0: none does */
+    unsigned leaders_max;  /* bound on the number of terms with a leader, 0: none */
+    unsigned memory_kib_max;   /* bound on the leader's heap while standbys fail */
     unsigned sent_percent_max; /* with away_s: bound on the bytes sent, to those that were missed */
 };
 

@@ -20,4 +20,7 @@ extern const unsigned scenario_standbys_count;
 extern const struct scenario scenario_restored[];
 extern const unsigned scenario_restored_count;
 
+extern const struct scenario scenario_lead[];
+extern const unsigned scenario_lead_count;
+
 #endif

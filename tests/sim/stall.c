@@ -1,9 +1,7 @@
 /* Stalls disks, and checks that changes continue. */
 #include "tests/sim/stall.h"
 
-#include "raft-glue/guard/doubt.h"
 #include "tests/sim/disk.h"
-#include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/space.h"
 #include "tests/sim/world.h"
@@ -15,46 +13,14 @@
 #define SLOW_MS_MIN 1200u /* for each write of a disk that is slow */
 #define SLOW_MS_MAX 5000u
 #define APART_MS 4000u /* between two single faults, so that the node has returned */
-/* These values match replica_disk.c and replica_hears(). */
+/* These values match replica_disk.c. */
 #define PROBE_MS 1000u
 #define PROBE_STALLED_MS 250u
-#define SILENCE_MS 2500u
 
 static uint64_t acked_ms;
 static uint64_t last_end_ms; /* of all stalls */
 
 /* The process. */
-
-static bool is_witness(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return server->id == world.scenario->witness;
-}
-
-static bool reports_stall(const struct node *peer)
-{
-    return peer->state == NODE_UP && peer->process->stalled_since_ms != 0 &&
-           world.now_ms >= peer->process->stalled_since_ms + world.scenario->net_max_ms;
-}
-
-bool stall_is_sound(void *data, const struct raft_server *server)
-{
-    const struct node *node = data;
-    const struct node *peer = node_of_id(server->id);
-
-    return net_is_connected(peer->id, node->id) && peer->state == NODE_UP &&
-           world.now_ms < peer->process->watched_ms + SILENCE_MS && !reports_stall(peer);
-}
-
-bool stall_must_not_lead(void *data, const struct raft_server *server)
-{
-    const struct node *node = data;
-
-    return is_witness(data, server) || guard_is_doubtful(&node->process->guard, server->id) ||
-           progress_is_late(&node->process->progress, server->id) ||
-           (server->id != node->id && reports_stall(node_of_id(server->id)) &&
-            disk_watch_can_spare(&node->process->disk_watch, server->id));
-}
 
 static void end_probe(struct node *node, void *data)
 {
@@ -74,17 +40,16 @@ static void probe(struct node *node)
     }
 }
 
-static void watch(struct node *node, void *data)
+void stall_watch(struct node *node)
 {
     struct node_process *process = node->process;
     const struct disk_watch_writes writes = {.oldest[DISK_WATCH_PROBE] =
                                                  process->probing ? process->probed_ms : 0,
                                              .failed = space_has_fault(node)};
-    bool was_withdrawn = process->guard.withdrawn;
 
-    (void)data;
-    world_after(FAILURE_DETECTOR_LOOK_MS, node, watch, NULL);
-    process->watched_ms = world.now_ms;
+    if (world.disks_unwatched) {
+        return;
+    }
     disk_watch_tick(&process->disk_watch, &writes, world.now_ms);
     if (process->disk_watch.stall_ms == 0 && !writes.failed) {
         process->stalled_since_ms = 0;
@@ -92,26 +57,7 @@ static void watch(struct node *node, void *data)
         world_trace("n%llu: finds its disk stalled", node->id);
         process->stalled_since_ms = world.now_ms;
     }
-    if (process->guard.withdrawn != was_withdrawn) {
-        world_trace("n%llu: %s", node->id, was_withdrawn ? "returns" : "withdraws");
-        world.result->withdrawals += !was_withdrawn;
-    }
-    if (process->guard.withdrawn) {
-        propose_expire(process->propose);
-    }
     probe(node);
-}
-
-void stall_attach(struct node *node)
-{
-    struct node_process *process = node->process;
-
-    disk_watch_init(&process->disk_watch, &process->guard,
-                    (struct disk_watch_ops){
-                        .data = node, .is_sound = stall_is_sound, .must_not_lead = is_witness});
-    if (!world.disks_unwatched) {
-        world_after(FAILURE_DETECTOR_LOOK_MS, node, watch, NULL);
-    }
 }
 
 /* The faults. */

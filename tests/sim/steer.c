@@ -1,7 +1,8 @@
-/* Carries out the decisions of log/placement.h in the simulated cluster. */
+/* Carries out the decisions of membership/placement.h in the simulated cluster. */
 #include "tests/sim/steer.h"
 
-#include "raft-glue/log/lag.h"
+#include "raft-glue/guard/members.h"
+#include "raft-glue/membership/placement.h"
 #include "tests/sim/check.h"
 #include "tests/sim/majority.h"
 #include "tests/sim/net.h"
@@ -12,15 +13,14 @@
 
 #define STEP_MS 200u
 #define ANSWER_MS 1000u /* a member answers if it was heard within this time */
-#define TRANSFER_MS 2000u
 #define DEAD_MS 3000u
 #define DEATHS_APART_MS 10000u
 #define SECONDS_JUDGED_MIN 40u
 #define PREFERRED 1u /* the server of the preferred region */
 #define FLAP_DOWN_MS 2000u
 /* The link is up for longer than the first hold time, and for shorter than the second. */
-#define FLAP_UP_MS_MIN (PLACEMENT_HOLD_MS_MIN + 3000u)
-#define FLAP_UP_MS_MAX (2 * PLACEMENT_HOLD_MS_MIN - 3000u)
+#define FLAP_UP_MS_MIN (LEAD_BACK_OFF_MS_MIN + 3000u)
+#define FLAP_UP_MS_MAX (2 * LEAD_BACK_OFF_MS_MIN - 3000u)
 
 #define STAGES 5u /* of an exchange: it is recorded, and two changes are appended and committed */
 #define ROLES 4u  /* of the second victim */
@@ -28,11 +28,6 @@
 static unsigned deaths;
 static bool recorded[SCENARIO_NODES_MAX + 1]; /* the servers that should vote, by their ids */
 static struct placement_exchange first;       /* of this run */
-
-static unsigned region_of(raft_id id)
-{
-    return (unsigned)(id - 1) / world.scenario->region_size;
-}
 
 static unsigned voters_wanted(void)
 {
@@ -48,26 +43,15 @@ static struct placement_member describe(const struct node *node, const struct ra
     uint64_t silent_ms =
         world.now_ms - (heard_ms > process->followed_ms ? heard_ms : process->followed_ms);
     bool answers = server->id == node->id || world.now_ms < heard_ms + ANSWER_MS;
-    raft_index match = 0;
+    struct lead_member member = lead_roster_member(&process->lead.roster, server->id);
 
-    (void)members_match_index(&process->raft, server->id, &match);
     return (struct placement_member){.id = server->id,
-                                     .region = region_of(server->id),
+                                     .region = node_region(server->id),
                                      .voter = recorded[server->id],
                                      .has_vote = server->role == RAFT_VOTER,
-                                     .witness = server->id == world.scenario->witness,
-                                     .fit = answers &&
-                                            match + LAG_ENTRIES_MAX >= process->raft.commit_index,
+                                     .witness = member.witness,
+                                     .fit = answers && lead_is_fit(&member),
                                      .silent_ms = answers ? 0 : silent_ms + 1};
-}
-
-/* The checks look for a ready leader in the middle and at the end of the time without faults, and
- * must not meet a transfer. */
-static bool check_is_near(void)
-{
-    uint64_t half_ms = 500ull * world.scenario->heal_seconds;
-
-    return world.healed && (world.now_ms - world.heal_ms) % half_ms >= half_ms - TRANSFER_MS;
 }
 
 /* Make the membership follow the records, or else change the records, as the daemon's jobs do. */
@@ -88,6 +72,8 @@ static void repair(struct node *leader, const struct placement_cluster *cluster)
     if (exchange.promoted != 0 && leader->process->raft.configuration_uncommitted_index == 0) {
         recorded[exchange.promoted] = true;
         recorded[exchange.demoted] = false;
+        node_of_id(exchange.promoted)->demoted = false;
+        node_of_id(exchange.demoted)->demoted = true;
         first = first.promoted != 0 ? first : exchange;
     }
 }
@@ -97,32 +83,23 @@ static void steer(struct node *node, void *data)
     struct node_process *process = node->process;
     const struct raft_configuration *configuration = &process->raft.configuration;
     struct placement_cluster cluster = {.leader = process->guard.role.leader};
-    const unsigned region = region_of(PREFERRED);
-    raft_id heir;
 
     (void)data;
     world_after(STEP_MS, node, steer, NULL);
     if (!node_leads(node)) {
         process->followed_ms = world.now_ms;
     }
-    if (check_is_near()) {
-        return;
-    }
-    for (unsigned i = 0; i < configuration->n; i++) {
-        cluster.members[cluster.count++] = describe(node, &configuration->servers[i]);
-    }
-    heir = placement_prefer(&process->preference, &cluster, node->id, &region,
-                            world.scenario->prefers, world.now_ms);
-    if (heir != 0) {
-        world.result->transfers += failover_hand_over(&process->failover, heir);
-    } else if (world.scenario->repairs && node == check_find_leader()) {
+    if (node == check_find_leader()) {
+        for (unsigned i = 0; i < configuration->n; i++) {
+            cluster.members[cluster.count++] = describe(node, &configuration->servers[i]);
+        }
         repair(node, &cluster);
     }
 }
 
 static void attach(struct node *node)
 {
-    if (world.scenario->region_size != 0) {
+    if (world.scenario->repairs) {
         node->process->followed_ms = world.now_ms;
         world_after(STEP_MS, node, steer, NULL);
     }
@@ -291,7 +268,7 @@ void steer_end(void)
         deaths != scenario->standbys) {
         world_stuck("REPAIR: it was so slow that only %u voters died", deaths);
     }
-    if (scenario->flaps && region_of(leader->id) != region_of(PREFERRED)) {
+    if (scenario->flaps && node_region(leader->id) != node_region(PREFERRED)) {
         world_stuck("PREFER: n%llu leads at the end", leader->id);
     }
 }

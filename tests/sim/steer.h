@@ -1,5 +1,5 @@
-/* Lets the leaders repair the voters and hand over to a preferred region (log/placement.h), injects
- * the faults that make them do so, and judges the outcome. */
+/* Lets the leaders repair the voters (membership/placement.h). Injects the faults that cause
+ * repairs and hand-overs to a preferred region, and judges the outcome. */
 #ifndef QH_SIM_STEER_H
 #define QH_SIM_STEER_H
 

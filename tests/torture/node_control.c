@@ -214,7 +214,8 @@ static void do_member(struct session *session, char **words)
     } else if (strcmp(words[0], "remove") == 0) {
         err = replica_remove(replica, id, on_changed, request);
     } else if (strcmp(words[0], "transfer") == 0) {
-        err = replica_transfer(replica, id, on_changed, request);
+        end_request(request, err_name(replica_transfer(replica, id)));
+        return;
     } else {
         err = QH_EINVAL;
     }

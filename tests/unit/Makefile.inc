@@ -692,7 +692,7 @@ tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 	-Wl,--wrap=zeroize_node \
 	-Wl,--wrap=zeroize_order_key \
 	-Wl,--wrap=zeroize_order_make \
-	-Wl,--wrap=membership_heir
+	-Wl,--wrap=replica_heir
 
 UNIT_TESTS += tests/unit/node/approval/unit
 tests_unit_node_approval_unit_SOURCES = \
@@ -766,8 +766,9 @@ tests_unit_node_jobs_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 	-Wl,--wrap=replica_add \
 	-Wl,--wrap=replica_demote \
 	-Wl,--wrap=replica_interrupt_add \
+	-Wl,--wrap=replica_is_fit \
 	-Wl,--wrap=replica_promote \
-	-Wl,--wrap=replica_transfer
+	-Wl,--wrap=replica_set_records
 
 UNIT_TESTS += tests/unit/node/life/unit
 tests_unit_node_life_unit_SOURCES = \
@@ -956,22 +957,32 @@ tests_unit_raft_glue_io_unit_SOURCES = \
 tests_unit_raft_glue_io_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=aside_run
 tests_unit_raft_glue_io_unit_LDADD = $(NODE_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/raft-glue/lead/unit
+tests_unit_raft_glue_lead_unit_SOURCES = \
+	tests/unit/raft-glue/lead/peers.c tests/unit/raft-glue/lead/peers.h \
+	tests/unit/raft-glue/lead/test_decide.c \
+	tests/unit/raft-glue/lead/test_disk_watch.c \
+	tests/unit/raft-glue/lead/test_driver.c \
+	tests/unit/raft-glue/lead/test_election.c \
+	tests/unit/fixture/scripted.c
+tests_unit_raft_glue_lead_unit_LDADD = $(NODE_TEST_LIBS)
+
 UNIT_TESTS += tests/unit/raft-glue/log/unit
 tests_unit_raft_glue_log_unit_SOURCES = \
 	tests/unit/raft-glue/log/test_admit.c \
-	tests/unit/raft-glue/log/test_disk_watch.c \
-	tests/unit/raft-glue/log/test_failover.c \
-	tests/unit/raft-glue/log/test_failover_pause.c \
 	tests/unit/raft-glue/log/test_fsm.c \
 	tests/unit/raft-glue/log/test_progress.c \
 	tests/unit/raft-glue/log/test_lag.c \
-	tests/unit/raft-glue/log/test_placement.c \
 	tests/unit/raft-glue/log/test_propose.c \
 	tests/unit/raft-glue/log/test_propose_busy.c \
 	tests/unit/raft-glue/log/test_propose_leader.c \
 	tests/unit/raft-glue/log/test_snapload.c \
 	tests/unit/fixture/scripted.c
 tests_unit_raft_glue_log_unit_LDADD = $(NODE_TEST_LIBS)
+
+UNIT_TESTS += tests/unit/raft-glue/membership/unit
+tests_unit_raft_glue_membership_unit_SOURCES = tests/unit/raft-glue/membership/test_placement.c
+tests_unit_raft_glue_membership_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/net/unit
 tests_unit_raft_glue_net_unit_SOURCES = \

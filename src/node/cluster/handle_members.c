@@ -179,7 +179,7 @@ static void run_transfer(struct request *request)
     view_enter();
     directory = view_directory(request->node->view);
     node = directory_node_by_name(directory, name);
-    heir = name[0] == '\0' ? membership_heir(control, directory, &status)
+    heir = name[0] == '\0'                                  ? replica_heir(control_replica(control))
            : node != NULL && node_kind_may_lead(node->kind) ? node->raft_id
                                                             : 0;
     is_replica = node != NULL && node_kind_serves(node->kind) && !node_kind_votes(node->kind);
@@ -212,12 +212,13 @@ static void run_transfer(struct request *request)
     if (!replica_may_take_over(control_replica(control), heir)) {
         request_answer(
             request, QH_EREFUSED,
-            "that node does not answer or is locked, its disk has stalled, its history differs, or "
+            "that node does not answer, is locked or catches up, its disk has stalled, its history "
+            "differs, or "
             "its link to the leader is cut or carries no entries: `quadhsm cluster status` shows "
             "what to do");
         return;
     }
-    err = status.leading ? replica_transfer(control_replica(control), heir, NULL, NULL)
+    err = status.leading ? replica_transfer(control_replica(control), heir)
                          : replica_ask_transfer(control_replica(control), leader, heir);
     request_answer(request, err,
                    err == QH_OK     ? NULL

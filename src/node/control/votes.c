@@ -184,31 +184,13 @@ unsigned votes_region(const struct directory *directory, const char *region)
     return index;
 }
 
-/* Does @peer miss a voter that this node hears? It would be a weaker voter or leader. */
-static bool has_cut_link(const struct control *control, const struct replica_status *status,
-                         const struct replica_peer_status *peer)
-{
-    for (unsigned i = 0; i < peer->condition.unheard.count; i++) {
-        const struct replica_peer_status *other =
-            replica_status_peer(status, peer->condition.unheard.ids[i]);
-
-        if (other != NULL && other->voter && replica_hears(control_replica(control), other->id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The member itself says whether it has caught up. The leader's count of missing entries would also
- * include those that are on their way to a far member. */
+/* A member that is being promoted gets no second promotion. */
 static bool is_fit(const struct control *control, const struct replica_status *status,
                    const struct directory_node *node, const struct replica_peer_status *peer)
 {
-    return status->leading && (peer->voter || !node_kind_votes(node->kind)) && !node->drained &&
-           replica_may_take_over(control_replica(control), peer->id) &&
-           (peer->match_index != 0 || peer->id == status->id) && !peer->condition.catching_up &&
-           !peer->space_few && !peer->history_damaged && !peer->ended &&
-           !has_cut_link(control, status, peer);
+    return status->leading && (peer->voter || !node_kind_votes(node->kind)) &&
+           (peer->match_index != 0 || peer->id == status->id) &&
+           replica_is_fit(control_replica(control), peer->id);
 }
 
 void votes_describe(const struct control *control, const struct directory *directory,

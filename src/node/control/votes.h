@@ -1,4 +1,5 @@
-/* Judges whether a node may gain or lose a vote, and describes the members for log/placement.h.
+/* Judges whether a node may gain or lose a vote, and describes the members for
+ * membership/placement.h.
  *
  * A node's record says whether it should vote, and the leader makes the membership follow
  * (node/jobs/membership.h). These functions count only the votes that are in both.
@@ -9,7 +10,7 @@
 
 #include "hsm/directory.h"
 #include "node/control/change_list.h"
-#include "raft-glue/log/placement.h"
+#include "raft-glue/membership/placement.h"
 
 /* Does @peer answer this node, and can it write to its disk? */
 bool votes_can_store(const struct control *control, const struct replica_peer_status *peer);

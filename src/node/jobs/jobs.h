@@ -12,7 +12,6 @@ extern const struct job_type credentials_job;
 extern const struct job_type events_job;
 extern const struct job_type former_keys_job;
 extern const struct job_type overload_job;
-extern const struct job_type prefer_job;
 extern const struct job_type repair_job;
 extern const struct job_type returns_job;
 extern const struct job_type rotation_job;

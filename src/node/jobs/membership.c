@@ -2,7 +2,6 @@
  * the leader, also changes the membership so that it matches the records. */
 #include "node/jobs/membership.h"
 
-#include <limits.h>
 #include <string.h>
 
 #include "base/log.h"
@@ -156,70 +155,6 @@ static void on_removed(void *data, enum qh_err status)
     }
 }
 
-static void on_moved(void *data, enum qh_err status)
-{
-    struct membership *membership = data;
-
-    membership->changing = false;
-    if (status == QH_OK) {
-        log_info("another node leads now");
-    }
-}
-
-QH_RESULT membership_transfer(struct control *control, uint64_t id)
-{
-    struct membership *membership = job_state(control, &membership_job);
-    enum qh_err err = replica_transfer(control_replica(control), id, on_moved, membership);
-
-    membership->changing = membership->changing || err == QH_OK;
-    return err;
-}
-
-static unsigned rank_region(const struct directory *directory, const char *region)
-{
-    unsigned rank = 0;
-
-    while (rank < directory->preferred_count && strcmp(directory->preferred[rank], region) != 0) {
-        rank++;
-    }
-    return rank;
-}
-
-uint64_t membership_heir(const struct control *control, const struct directory *directory,
-                         const struct replica_status *status)
-{
-    uint64_t leader = status->leading ? status->id : status->leader;
-    uint64_t best = 0;
-    unsigned best_rank = UINT_MAX;
-
-    for (unsigned i = 0; i < directory->node_count; i++) {
-        const struct directory_node *node = &directory->nodes[i];
-        const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
-        unsigned rank = rank_region(directory, node->region) +
-                        (peer != NULL && peer->space_few ? directory->preferred_count + 1 : 0);
-
-        if (node_kind_may_lead(node->kind) && !node->drained && peer != NULL &&
-            peer->id != leader && peer->voter &&
-            (leader == status->id ? peer->match_index >= status->last_index
-                                  : !peer->condition.catching_up) &&
-            replica_may_take_over(control_replica(control), peer->id) && rank < best_rank) {
-            best = node->raft_id;
-            best_rank = rank;
-        }
-    }
-    return best;
-}
-
-/* Transfer the leadership. A leader must do this before it is removed or demoted, because it cannot
- * take its own vote. */
-static enum qh_err give_way(const struct job *job, const struct directory *directory,
-                            const struct replica_status *status)
-{
-    uint64_t heir = membership_heir(job->control, directory, status);
-
-    return heir != 0 ? membership_transfer(job->control, heir) : QH_EBUSY;
-}
-
 /* A removed data node keeps its vote while witnesses would be a majority without it. This happens
  * if a witness got its vote during the removal, or if an older build accepted the removal. */
 static bool must_leave(const struct directory *directory, const struct replica_status *status,
@@ -228,7 +163,8 @@ static bool must_leave(const struct directory *directory, const struct replica_s
     return directory_is_removed(directory, id) && witnesses_allow_leaving(directory, status, id);
 }
 
-/* Returns false if no member must leave now. */
+/* Returns false if no member must leave now. A leader cannot take its own vote. It hands over by
+ * itself when its record is removed or demoted, and the next leader continues. */
 static bool remove_next(const struct job *job, const struct directory *directory,
                         const struct replica_status *status)
 {
@@ -238,12 +174,9 @@ static bool remove_next(const struct job *job, const struct directory *directory
         const struct replica_peer_status *peer = &status->peers[i];
 
         if (must_leave(directory, status, peer->id)) {
-            enum qh_err err = peer->id == status->id
-                                  ? give_way(job, directory, status)
-                                  : replica_remove(control_replica(job->control), peer->id,
-                                                   on_removed, job->state);
-
-            membership->changing = err == QH_OK;
+            membership->changing =
+                peer->id != status->id && replica_remove(control_replica(job->control), peer->id,
+                                                         on_removed, job->state) == QH_OK;
             return true;
         }
     }
@@ -307,10 +240,8 @@ static bool has_earlier_step(const struct job *job, const struct directory *dire
     return false;
 }
 
-/* A demoted leader without an heir hands over to any voter, which may be drained. */
-static enum qh_err begin_step(const struct job *job, const struct directory *directory,
-                              const struct replica_status *status,
-                              const struct directory_node *node, enum step step)
+static enum qh_err begin_step(const struct job *job, const struct directory_node *node,
+                              enum step step)
 {
     struct replica *replica = control_replica(job->control);
 
@@ -321,9 +252,7 @@ static enum qh_err begin_step(const struct job *job, const struct directory *dir
         return replica_promote(replica, node->raft_id, on_stepped, job->state);
     case STEP_DEMOTE_SILENT:
     case STEP_DEMOTE:
-        return node->raft_id == status->id && give_way(job, directory, status) == QH_OK
-                   ? QH_OK
-                   : replica_demote(replica, node->raft_id, on_stepped, job->state);
+        return replica_demote(replica, node->raft_id, on_stepped, job->state);
     case STEP_ADD_VOTER:
         return replica_add(replica, node->raft_id, node->name, on_stepped, job->state);
     case STEP_NONE:
@@ -350,7 +279,7 @@ static void step_next(const struct job *job, const struct directory *directory,
                 voters_await_event(job->node, status)) {
                 return;
             }
-            if (steps[i] != step || begin_step(job, directory, status, node, step) != QH_OK) {
+            if (steps[i] != step || begin_step(job, node, step) != QH_OK) {
                 continue;
             }
             membership->changing = true;
@@ -365,27 +294,8 @@ static void step_next(const struct job *job, const struct directory *directory,
     }
 }
 
-/* A drained leader transfers the leadership, even if it was elected again. A node with an almost
- * full disk would hand it back. */
-static bool should_leave_lead(const struct job *job, const struct directory *directory,
-                              const struct replica_status *status)
-{
-    const struct directory_node *self = directory_node(directory, status->id);
-    uint64_t heir =
-        self != NULL && self->drained ? membership_heir(job->control, directory, status) : 0;
-
-    return heir != 0 && !replica_status_peer(status, heir)->space_few;
-}
-
-static bool leave_lead(const struct job *job, const struct directory *directory,
-                       const struct replica_status *status)
-{
-    return should_leave_lead(job, directory, status) && give_way(job, directory, status) == QH_OK;
-}
-
 /* A node may take long to catch up for its vote. A removal does not wait for that, and neither does
- * a drained leader that has an heir, or the demotion of that node. A new voter also lets the steps
- * of a repair pass. */
+ * the demotion of that node. A new voter also lets the steps of a repair pass. */
 static bool has_urgent_change(const struct job *job, const struct directory *directory,
                               const struct replica_status *status)
 {
@@ -397,12 +307,9 @@ static bool has_urgent_change(const struct job *job, const struct directory *dir
             return true;
         }
     }
-    if ((waiting != NULL && !node_kind_votes(waiting->kind)) ||
-        (membership->step == STEP_ADD_VOTER &&
-         has_earlier_step(job, directory, status, STEP_ADD_VOTER))) {
-        return true;
-    }
-    return should_leave_lead(job, directory, status);
+    return (waiting != NULL && !node_kind_votes(waiting->kind)) ||
+           (membership->step == STEP_ADD_VOTER &&
+            has_earlier_step(job, directory, status, STEP_ADD_VOTER));
 }
 
 /* Only a leader that can check the records changes the membership. */
@@ -421,8 +328,7 @@ static void run(struct job *job)
         replica_interrupt_add(control_replica(job->control));
     }
     /* Removals come first, because a new node may have the name of a removed one. */
-    if (status.ready && !membership->changing && !remove_next(job, directory, &status) &&
-        !leave_lead(job, directory, &status)) {
+    if (status.ready && !membership->changing && !remove_next(job, directory, &status)) {
         step_next(job, directory, &status);
     }
 }

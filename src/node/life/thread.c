@@ -18,6 +18,7 @@
 #include "node/change/change.h"
 #include "node/control/concerns.h"
 #include "node/control/control_private.h"
+#include "node/control/leadership.h"
 #include "node/control/left_out.h"
 #include "node/control/quorum_contact_tick.h"
 #include "node/control/recovered.h"
@@ -63,12 +64,12 @@ static const struct job_type *const jobs[] = {
     &announce_job,       &certificates_job,    &certificates_witness_job,
     &adopt_job,          &client_seen_job, /* after the certificates, whose check makes it write */
     &left_out_job,       &zeroize_job,         &repair_job,
-    &prefer_job,         &rotation_job,        &sweep_expired_job,
-    &tombstones_job,     &soundness_job,       &wear_count_job,
-    &wear_sweep_job,     &zero_iv_job,         &credentials_job,
-    &concerns_job,       &founding_job,        &successors_job,
-    &overload_job,       &login_clear_job,     &former_keys_job,
-    &control_socket_job, &returns_job,
+    &rotation_job,       &sweep_expired_job,   &tombstones_job,
+    &soundness_job,      &wear_count_job,      &wear_sweep_job,
+    &zero_iv_job,        &credentials_job,     &concerns_job,
+    &founding_job,       &successors_job,      &overload_job,
+    &login_clear_job,    &former_keys_job,     &control_socket_job,
+    &returns_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */
@@ -93,6 +94,7 @@ static void follow_records(struct control *control)
 {
     view_enter();
     formats_job_changed(control, view_directory(control->node->view));
+    leadership_follow(control->replica, view_directory(control->node->view));
     view_leave();
     membership_changed(control);
 }

@@ -1,5 +1,5 @@
 /* Keeps a stalled disk from holding up clients. The replica watches its own writes
- * (raft-glue/log/disk_watch.h). The watchdog is a thread that never touches the disk, and watches
+ * (raft-glue/lead/disk_watch.h). The watchdog is a thread that never touches the disk, and watches
  * the two threads that make blocking system calls: the control thread and the writer of the usage
  * log. It
  *

@@ -20,6 +20,12 @@ static void show_leadership(const struct show *show)
                "Seconds since this node last heard from a majority; +Inf: not since its "
                "machine started.",
                silence_ms == QUORUM_CONTACT_NEVER ? (double)INFINITY : (double)silence_ms / 1000);
+    promtext_family(show->text, "quadhsm_leadership_moves_total", PROMTEXT_COUNTER,
+                    "Times that this node gave up its leader or its own leadership.");
+    for (enum lead_reason reason = 0; reason < LEAD_REASON_COUNT; reason++) {
+        promtext_value(show->text, (double)status->moves[reason], "reason",
+                       lead_reason_name(reason), NULL);
+    }
 }
 
 static void show_log(const struct show *show)

@@ -178,6 +178,10 @@ static void submit_change(unsigned i, enum role role)
     if (busy || leader == NULL || has_role(leader, i, role)) {
         return;
     }
+    if (leader == replicas[i]) {
+        (void)!replica_transfer(leader, replica_heir(leader));
+        return;
+    }
     if (role == ROLE_NONE) {
         err = replica_remove(leader, id, on_changed, NULL);
     } else if (role == ROLE_VOTER) {

@@ -64,7 +64,7 @@ static void mark_gamma(void)
     term = gamma->raft.current_term;
     UNTIL(gamma->raft.state == RAFT_LEADER,
           (void)((leader = find_leader()) != NULL &&
-                 failover_hand_over(&leader->failover, members[GAMMA].id)));
+                 replica_transfer(leader, members[GAMMA].id) == QH_OK));
     put(ALPHA, 'b');
     WAIT(has_record(BETA, 'b') && has_record(GAMMA, 'b'));
     ck_assert(gamma->raft.current_term > term + 1 && only_marked(gamma));
@@ -146,7 +146,7 @@ static void mark_beta_too(void)
     WAIT(only_marked(replicas[GAMMA]) && !replica_differ_is_newly_marked(replicas[GAMMA]));
     if (replicas[BETA]->raft.state == RAFT_LEADER) {
         UNTIL(replicas[ALPHA]->raft.state == RAFT_LEADER,
-              (void)failover_hand_over(&replicas[BETA]->failover, members[ALPHA].id));
+              (void)!replica_transfer(replicas[BETA], members[ALPHA].id));
     }
     spoil(replicas[BETA]);
     UNTIL(replicas[BETA]->difference.marked, (void)compare());
@@ -165,10 +165,10 @@ static void lead_locked_and_marked(void)
          view(replicas[GAMMA], BETA).history_damaged);
     WAIT(replicas[BETA]->raft.state == RAFT_LEADER || replicas[GAMMA]->raft.state == RAFT_LEADER);
     leader = replicas[replicas[BETA]->raft.state == RAFT_LEADER ? BETA : GAMMA];
-    leader->failover.heir = 0;
+    leader->lead.hand_over.node = 0;
     until_ms = uv_now(&loop) + 300;
-    WAIT(leader->failover.heir != 0 || uv_now(&loop) > until_ms);
-    ck_assert_uint_eq(leader->failover.heir, 0);
+    WAIT(leader->lead.hand_over.node != 0 || uv_now(&loop) > until_ms);
+    ck_assert_uint_eq(leader->lead.hand_over.node, 0);
 }
 
 START_TEST(a_locked_marked_node_is_no_heir)

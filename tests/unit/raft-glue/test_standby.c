@@ -52,20 +52,20 @@ static void refuse_wrong_changes(void)
     ck_assert_int_eq(replica_demote(leader, standby, NULL, NULL), QH_EEXIST);
     ck_assert_int_eq(replica_promote(leader, members[BETA].id, NULL, NULL), QH_EEXIST);
     ck_assert_int_eq(replica_promote(leader, 0, NULL, NULL), QH_ENOTFOUND);
-    ck_assert_int_eq(replica_transfer(leader, standby, NULL, NULL), QH_EINVAL);
+    ck_assert_int_eq(replica_transfer(leader, standby), QH_EINVAL);
     ck_assert_int_eq(replica_promote(replicas[GAMMA], standby, NULL, NULL), QH_ENOTLEADER);
 }
 
 static void tick_all(void)
 {
     for (unsigned i = 0; i < NODES; i++) {
-        replica_net_tick(replicas[i], uv_now(&loop));
+        replica_lead_step(replicas[i], uv_now(&loop));
     }
 }
 
 static void keep_far_standbys_out_of_time_outs(void)
 {
-    unsigned near_ms = replica_timing(REPLICA_REGION, NODE_KIND_HSM).election_ms;
+    unsigned near_ms = replica_timing(REPLICA_REGION).lead.election_ms;
 
     far_id = members[DELTA].id;
     tick_all();
@@ -204,7 +204,7 @@ static void ask_for_transfer(void)
     add_two_standbys();
     leader = find_leader();
     heir = replicas[leader == replicas[ALPHA] ? BETA : ALPHA];
-    WAIT(replica_hears_unlocked(leader, heir->raft.id));
+    WAIT(replica_may_take_over(leader, heir->raft.id));
     for (unsigned i = 0; i < leader->node_count; i++) {
         if (strcmp(leader->nodes[i].name, names[GAMMA]) == 0) {
             leader->nodes[i].kind = NODE_KIND_WITNESS;
@@ -217,7 +217,7 @@ static void ask_for_transfer(void)
                                                          names[GAMMA],
                                                          (struct bytes){frame, sizeof frame}),
                      QH_OK);
-    ck_assert_int_eq(leader->change.state, CHANGE_IDLE);
+    ck_assert_uint_eq(leader->lead.wish, 0);
     UNTIL(heir->raft.state == RAFT_LEADER,
           (void)!replica_ask_transfer(replicas[DELTA], leader->raft.id, heir->raft.id));
 }
@@ -375,7 +375,7 @@ static unsigned add_until_full(struct replica *leader)
         ck_assert_int_eq(replica_set_address(leader, &node), QH_OK);
         err = replica_add_standby(leader, id, node.name, on_changed, NULL);
         busy = err == QH_OK;
-        UNTIL(!busy, replica_members_tick(leader, uv_now(&loop)));
+        UNTIL(!busy, reconfigure_tick(&leader->change, uv_now(&loop)));
     }
     ck_assert_int_eq(err, QH_ELIMIT);
     return leader->raft.configuration.n;

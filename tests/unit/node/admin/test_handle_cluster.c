@@ -11,23 +11,17 @@ static uint64_t transferred_to;
 /* ---- in place of the replica ---- */
 
 TEST_WRAPS(replica_transfer);
-QH_RESULT __wrap_replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb,
-                                  void *data)
+QH_RESULT __wrap_replica_transfer(struct replica *replica, uint64_t id)
 {
     (void)replica;
-    (void)cb;
-    (void)data;
     transferred_to = id;
     return QH_OK;
 }
 
-TEST_WRAPS(membership_heir);
-uint64_t __wrap_membership_heir(const struct control *control, const struct directory *directory,
-                                const struct replica_status *now)
+TEST_WRAPS(replica_heir);
+uint64_t __wrap_replica_heir(struct replica *replica)
 {
-    (void)control;
-    (void)directory;
-    (void)now;
+    (void)replica;
     return 3;
 }
 

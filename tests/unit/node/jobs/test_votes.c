@@ -1,6 +1,7 @@
-/* Tests how votes and the leadership move: the handlers change records, the repair decides, and the
+/* Tests how votes move: the handlers change records, the repair decides, and the
  * membership follows. */
 #include "hsm/formats.h"
+#include "node/control/leadership.h"
 #include "node/jobs/formats.h"
 #include "node/jobs/membership.h"
 #include "node/jobs/jobs.h"
@@ -9,7 +10,9 @@
 #define TICK_MS 200u
 #define AFTER_S 60u
 
-static char steps[128]; /* "+4-2>3": 4 was promoted, 2 demoted, and 3 got the leadership */
+static char steps[128]; /* "+4-2": 4 was promoted, and 2 demoted */
+static uint64_t unfit;
+static struct lead_record records[NODES_MAX];
 static uint64_t now_ms;
 static struct {
     replica_changed_cb cb;
@@ -29,6 +32,9 @@ static enum qh_err begin(char sign, uint64_t id, replica_changed_cb cb, void *da
     size_t length = strlen(steps);
 
     ck_assert(change.cb == NULL);
+    if (id == fixture.status.id) {
+        return QH_EREFUSED;
+    }
     (void)snprintf(steps + length, sizeof steps - length, "%c%u", sign, (unsigned)id);
     change.cb = cb;
     change.data = data;
@@ -36,9 +42,6 @@ static enum qh_err begin(char sign, uint64_t id, replica_changed_cb cb, void *da
     if (sign == '+' || sign == '-') {
         peer(id)->voter = sign == '+';
         peer(id)->standby = sign == '-';
-    } else if (sign == '>') {
-        fixture.status.leading = fixture.status.ready = false;
-        fixture.status.leader = id;
     }
     return QH_OK;
 }
@@ -53,7 +56,22 @@ static enum qh_err begin(char sign, uint64_t id, replica_changed_cb cb, void *da
     }
 WRAP_CHANGE(replica_promote, '+')
 WRAP_CHANGE(replica_demote, '-')
-WRAP_CHANGE(replica_transfer, '>')
+
+TEST_WRAPS(replica_is_fit);
+bool __wrap_replica_is_fit(const struct replica *replica, uint64_t id)
+{
+    return id != unfit && replica_stores(replica, id);
+}
+
+TEST_WRAPS(replica_set_records);
+void __wrap_replica_set_records(struct replica *replica, const struct lead_record *told,
+                                unsigned count)
+{
+    (void)replica;
+    for (unsigned i = 0; i < count; i++) {
+        records[told[i].id] = told[i];
+    }
+}
 
 TEST_WRAPS(replica_add);
 QH_RESULT __wrap_replica_add(struct replica *replica, uint64_t id, const char *name,
@@ -138,19 +156,6 @@ static const char *steps_after(unsigned seconds)
     return steps;
 }
 
-START_TEST(a_replica_proposes_no_heir_that_is_catching_up)
-{
-    make_cluster("ah ah ah br");
-    fixture.status.id = 4;
-    fixture.status.leading = false;
-    peer(2)->condition.catching_up = true;
-    view_enter();
-    ck_assert_uint_eq(
-        membership_heir(&fixture.control, view_directory(fixture.node.view), &fixture.status), 3);
-    view_leave();
-}
-END_TEST
-
 static enum qh_err ask_vote(const char *name, bool votes)
 {
     Quadhsm__Request *message = fixture_message(0);
@@ -198,7 +203,7 @@ static void setup(void)
     (void)fixture_add_job(&membership_job);
     (void)fixture_add_job(&formats_job);
     (void)fixture_add_job(&repair_job);
-    (void)fixture_add_job(&prefer_job);
+    unfit = 0;
     steps[0] = '\0';
     change.cb = NULL;
 }
@@ -215,7 +220,7 @@ static const struct {
     {"ah ar", "2", 0, true, QH_OK, "+2"},      {"ah ar", "2", 2, true, QH_EREFUSED, ""},
     {"ah ar", "3", 0, true, QH_ENOTFOUND, ""}, {"ah ar", "1", 0, true, QH_OK, ""},
     {"ah ar", "1", 0, false, QH_EREFUSED, ""}, {"ah ah", "2", 0, false, QH_OK, "-2"},
-    {"ah ah", "1", 0, false, QH_OK, ">2"},     {"ah aj", "1", 2, false, QH_EREFUSED, ""},
+    {"ah ah", "1", 0, false, QH_OK, ""},       {"ah aj", "1", 2, false, QH_EREFUSED, ""},
     {"ah ah ah", "3", 3, false, QH_OK, "-3"},  {"ah ah ah", "2", 3, false, QH_EREFUSED, ""},
     {"ah ah aw", "3", 0, false, QH_OK, "-3"},  {"ah ah aw aw ar", "2", 0, false, QH_EREFUSED, ""},
 };
@@ -342,13 +347,8 @@ START_TEST(only_a_sound_replica_gets_the_vote)
     make_repairing("ah bh ch br");
     die(2);
     fixture.answering[4] = _i != 0;
-    peer(4)->condition.catching_up = _i == 1;
-    peer(4)->space_few = _i == 2;
-    peer(4)->history_damaged = _i == 3;
-    peer(4)->match_index = _i != 4;
-    if (_i == 5) {
-        miss(4, 3);
-    }
+    unfit = _i == 1 ? 4 : 0;
+    peer(4)->match_index = _i != 2;
     ck_assert_str_eq(steps_after(2 * AFTER_S), "");
 }
 END_TEST
@@ -428,23 +428,17 @@ END_TEST
 
 /* ---- the leader ---- */
 
-START_TEST(the_leader_moves_to_a_voter_of_the_preferred_region_that_hears_all)
+START_TEST(the_replica_learns_the_preferred_regions_and_who_should_vote)
 {
-    make_cluster("ah br bh bh cw");
-    miss(3, 5);
+    make_cluster("ah bh br");
     ck_assert_int_eq(ask_prefer("d"), QH_ENOTFOUND);
     ck_assert_int_eq(ask_prefer("b"), QH_OK);
-    ck_assert_str_eq(steps_after(9), "");
-    ck_assert_str_eq(steps_after(2), ">4");
-}
-END_TEST
-
-START_TEST(a_demoted_leader_hands_over_within_the_preferred_region)
-{
-    make_cluster("ah bh ah");
-    ck_assert_int_eq(ask_prefer("a"), QH_OK);
     ck_assert_int_eq(ask_vote("1", false), QH_OK);
-    ck_assert_str_eq(steps_after(2), ">3");
+    view_enter();
+    leadership_follow(NULL, view_directory(fixture.node.view));
+    view_leave();
+    ck_assert(records[1].region == 1 && records[2].region == 0 && records[3].region == 0);
+    ck_assert(!records[1].votes && records[2].votes && !records[3].votes);
 }
 END_TEST
 
@@ -456,7 +450,6 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_loop_test(tcase, a_vote_moves_only_if_changes_can_go_on, 0,
                         sizeof commands / sizeof commands[0]);
-    tcase_add_test(tcase, a_replica_proposes_no_heir_that_is_catching_up);
     tcase_add_test(tcase, the_last_voter_with_the_history_keeps_its_vote);
     tcase_add_test(tcase, the_last_place_for_a_voter_is_given_once);
     tcase_add_test(tcase, a_second_demotion_counts_the_first_before_its_vote_is_gone);
@@ -467,7 +460,7 @@ TEST_MAIN()
     tcase_add_loop_test(
         tcase, a_new_leader_counts_the_time_under_the_old_one_and_not_the_time_without, 0, 2);
     tcase_add_test(tcase, a_cut_link_is_no_death_and_a_stalled_disk_is_one);
-    tcase_add_loop_test(tcase, only_a_sound_replica_gets_the_vote, 0, 6);
+    tcase_add_loop_test(tcase, only_a_sound_replica_gets_the_vote, 0, 3);
     tcase_add_test(tcase, nothing_moves_without_a_majority);
     tcase_add_test(tcase, a_lost_region_is_replaced_one_vote_at_a_time);
     tcase_add_test(tcase, a_replica_that_dies_before_its_promotion_is_replaced_too);
@@ -475,8 +468,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_slow_join_does_not_hold_up_a_repair);
     tcase_add_test(tcase, votes_spread_after_the_set_time);
     tcase_add_test(tcase, a_voter_that_answers_keeps_its_vote_if_its_successor_dies);
-    tcase_add_test(tcase, the_leader_moves_to_a_voter_of_the_preferred_region_that_hears_all);
-    tcase_add_test(tcase, a_demoted_leader_hands_over_within_the_preferred_region);
+    tcase_add_test(tcase, the_replica_learns_the_preferred_regions_and_who_should_vote);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -188,6 +188,19 @@ START_TEST(a_report_ends_with_the_load_if_there_is_one)
 }
 END_TEST
 
+START_TEST(a_report_says_that_its_sender_is_held_back)
+{
+    struct report report = {.condition_known = true, .condition.held_back = true}, read;
+    uint8_t bytes[REPORT_SIZE_MAX];
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    report_encode(&report, &writer);
+    ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
+    ck_assert(read.condition.held_back && !read.condition.load.congested);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("condition");
@@ -198,6 +211,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_truncated_list_is_refused);
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
     tcase_add_test(tcase, the_fields_at_the_end_of_a_report_are_optional);
+    tcase_add_test(tcase, a_report_says_that_its_sender_is_held_back);
     tcase_add_test(tcase, a_report_has_the_faults_of_all_peers);
     tcase_add_test(tcase, a_report_ends_with_the_load_if_there_is_one);
     tcase_add_test(tcase, a_report_ends_with_the_disk_unless_that_is_sound);

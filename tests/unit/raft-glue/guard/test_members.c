@@ -169,39 +169,6 @@ START_TEST(a_living_voter_stays_while_the_others_are_no_majority_without_it)
 }
 END_TEST
 
-static bool second_is_witness(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return server->id == 2;
-}
-
-START_TEST(the_heir_is_the_first_data_node_that_has_everything)
-{
-    ck_assert_uint_eq(members_heir(&world.raft, second_is_witness, NULL, 0), 3);
-    world.progress[2].match_index = 9;
-    ck_assert_uint_eq(members_heir(&world.raft, second_is_witness, NULL, 0), 0);
-    world.progress[2].match_index = 10;
-    world.raft.state = RAFT_FOLLOWER;
-    ck_assert_uint_eq(members_heir(&world.raft, second_is_witness, NULL, 0), 0);
-}
-END_TEST
-
-static bool nobody_is_witness(void *data, const struct raft_server *server)
-{
-    (void)data;
-    (void)server;
-    return false;
-}
-
-START_TEST(an_heir_that_does_not_take_over_comes_last)
-{
-    ck_assert_uint_eq(members_heir(&world.raft, nobody_is_witness, NULL, 0), 2);
-    ck_assert_uint_eq(members_heir(&world.raft, nobody_is_witness, NULL, 2), 3);
-    ck_assert_uint_eq(members_heir(&world.raft, nobody_is_witness, NULL, 3), 2);
-    ck_assert_uint_eq(members_heir(&world.raft, second_is_witness, NULL, 3), 3);
-}
-END_TEST
-
 START_TEST(a_silent_standby_is_not_promoted_and_blocks_no_other_change)
 {
     world.servers[3].role = RAFT_STANDBY;
@@ -245,8 +212,6 @@ TEST_MAIN()
     tcase_add_test(tcase, a_dead_voter_does_not_keep_a_new_one_out);
     tcase_add_test(tcase, a_voter_is_silent_only_after_it_had_time_to_answer);
     tcase_add_test(tcase, a_living_voter_stays_while_the_others_are_no_majority_without_it);
-    tcase_add_test(tcase, the_heir_is_the_first_data_node_that_has_everything);
-    tcase_add_test(tcase, an_heir_that_does_not_take_over_comes_last);
     tcase_add_test(tcase, a_silent_standby_is_not_promoted_and_blocks_no_other_change);
     tcase_add_test(tcase, a_match_index_is_known_for_members_on_the_leader);
     suite_add_tcase(suite, tcase);

@@ -1,9 +1,7 @@
-/* Tests when members are late and leaders are stuck, and when a leader resigns. libraft and the
- * guard are real. tests/sim has whole clusters. */
+/* Tests when members are late and leaders are stuck. libraft and the guard are real. */
 #include "raft-glue/log/progress.h"
 
 #include "base/peer_fault.h"
-#include "raft-glue/log/resign.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/scripted.h"
 
@@ -13,44 +11,19 @@
 #define BARRIER 2u /* its index */
 
 static struct scripted a;
-static struct failover failover;
 static struct progress progress;
-static struct resign resign;
 static struct world {
     unsigned count;
     struct {
         raft_index stored; /* in each of its answers */
-        bool mute, unsound, unreached;
+        bool mute;
     } servers[SERVERS_MAX + 1];
     struct progress_sample sample;
-    enum resign_cause cause;
 } world;
 
-static bool never(void *data, const struct raft_server *server)
-{
-    (void)data;
-    (void)server;
-    return false;
-}
-
-static bool is_sound(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return !world.servers[server->id].unsound;
-}
-
-static bool reaches_leader(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return !world.servers[server->id].unreached;
-}
-
-/* Ends early at a resignation. */
 static void pass(unsigned ms)
 {
-    world.cause = RESIGN_NONE;
-    for (unsigned passed_ms = 0; passed_ms < ms && world.cause == RESIGN_NONE;
-         passed_ms += TICK_MS) {
+    for (unsigned passed_ms = 0; passed_ms < ms; passed_ms += TICK_MS) {
         a.now += TICK_MS;
         a.guard.ticked = a.now; /* libraft gets no ticks, because its messages would fill a.sent */
         for (raft_id id = 2; id <= world.count && a.raft.state == RAFT_LEADER; id++) {
@@ -59,9 +32,7 @@ static void pass(unsigned ms)
             }
         }
         world.sample.now_ms = a.now;
-        failover_tick(&failover, a.now);
         progress_tick(&progress, &world.sample);
-        world.cause = resign_tick(&resign, false, a.now);
     }
 }
 
@@ -72,10 +43,7 @@ static void begin(unsigned count)
     a.term = 1;
     scripted_store_change(&a, 1, count);
     scripted_start(&a);
-    failover_init(&failover, &a.guard, &a.raft, 10, (struct failover_ops){.must_not_lead = never});
     progress_init(&progress, &a.guard);
-    resign_init(&resign, &failover, &progress,
-                (struct resign_ops){.is_sound = is_sound, .reaches_leader = reaches_leader});
 }
 
 static void lead(unsigned count)
@@ -93,8 +61,6 @@ static void append(void)
     scripted_apply(&a, "x");
     scripted_disk_all(&a);
 }
-
-/* ---- the measure ---- */
 
 START_TEST(a_member_that_answers_without_storing_is_late_at_the_limit)
 {
@@ -160,67 +126,6 @@ START_TEST(a_follower_finds_its_leader_stuck_while_proposals_get_no_answer)
 }
 END_TEST
 
-/* ---- resigning ---- */
-
-START_TEST(a_leader_that_commits_nothing_steps_down_and_lets_the_others_stand_first)
-{
-    lead(3);
-    append();
-    pass(LIMIT_MS);
-    ck_assert(progress_is_stuck(&progress));
-    ck_assert_int_eq(a.raft.state, RAFT_LEADER);
-    pass(a.raft.election_timeout);
-    ck_assert_int_eq(world.cause, RESIGN_NO_COMMITS);
-    pass(RESIGN_HOLD_TIMEOUTS * a.raft.election_timeout - TICK_MS);
-    scripted_tick(&a);
-    failover_peer_back(&failover);
-    ck_assert_int_eq(a.raft.state, RAFT_FOLLOWER);
-    pass(TICK_MS);
-    failover_peer_back(&failover);
-    ck_assert_int_eq(a.raft.state, RAFT_CANDIDATE);
-}
-END_TEST
-
-/* It is one of a pair, or the disks of both others hang. */
-START_TEST(a_leader_stays_if_no_other_could_do_better)
-{
-    lead((unsigned)_i);
-    world.servers[2].unsound = world.servers[3].unsound = _i == 3;
-    append();
-    pass(2 * LIMIT_MS);
-    ck_assert(progress_is_stuck(&progress));
-    ck_assert_int_eq(a.raft.state, RAFT_LEADER);
-}
-END_TEST
-
-START_TEST(a_leader_hands_over_if_a_majority_cannot_send_it_proposals)
-{
-    lead(3);
-    world.servers[2].unreached = true;
-    pass(2 * LIMIT_MS);
-    ck_assert_int_eq(world.cause, RESIGN_NONE);
-    world.servers[3].unreached = true;
-    pass(LIMIT_MS);
-    ck_assert_int_eq(world.cause, RESIGN_NO_PROPOSALS);
-    ck_assert_ptr_nonnull(scripted_last(&a, RAFT_IO_TIMEOUT_NOW, 2));
-}
-END_TEST
-
-/* Each entry takes two seconds, as on a full line. */
-START_TEST(a_leader_with_a_backlog_stays_although_proposals_are_late)
-{
-    lead(3);
-    world.servers[2].unreached = world.servers[3].unreached = true;
-    for (unsigned i = 0; i < 3; i++) {
-        append();
-        pass(2000);
-        ck_assert_int_eq(world.cause, RESIGN_NONE);
-        world.servers[2].stored++;
-        world.servers[3].stored++;
-    }
-}
-END_TEST
-
 TEST_MAIN()
 {
     Suite *suite = suite_create("progress");
@@ -231,10 +136,6 @@ TEST_MAIN()
     tcase_add_test(tcase, a_member_is_in_time_while_a_large_entry_arrives);
     tcase_add_test(tcase, time_in_which_the_leader_did_not_run_does_not_count);
     tcase_add_test(tcase, a_follower_finds_its_leader_stuck_while_proposals_get_no_answer);
-    tcase_add_test(tcase, a_leader_that_commits_nothing_steps_down_and_lets_the_others_stand_first);
-    tcase_add_loop_test(tcase, a_leader_stays_if_no_other_could_do_better, 2, 4);
-    tcase_add_test(tcase, a_leader_hands_over_if_a_majority_cannot_send_it_proposals);
-    tcase_add_test(tcase, a_leader_with_a_backlog_stays_although_proposals_are_late);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

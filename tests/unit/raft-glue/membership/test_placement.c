@@ -1,24 +1,19 @@
-/* Tests the choice of voters and of the leader. The simulator's scenarios repair* and prefer carry
- * out these decisions. */
-#include "raft-glue/log/placement.h"
+/* Tests the choice of voters. The simulator's scenarios repair* carry out these decisions. */
+#include "raft-glue/membership/placement.h"
 
 #include <ctype.h>
 
 #include "tests/lib/test.h"
 
 #define DEAD_MS 60000u
-#define STEP_MS 100u
 
 static struct placement_cluster cluster;
-static struct placement_preference preference;
-static uint64_t now_ms;
 
 /* Each letter is a member in the region of that letter, and a capital is a voter. The ids count
  * from 1, and server 1 leads. */
 static void begin(const char *layout)
 {
     cluster = (struct placement_cluster){.leader = 1};
-    preference = (struct placement_preference){0};
     for (; layout[cluster.count] != '\0'; cluster.count++) {
         int letter = (unsigned char)layout[cluster.count];
 
@@ -174,94 +169,6 @@ START_TEST(every_repair_ends_with_as_many_voters_as_before)
 }
 END_TEST
 
-/* Server 1 prefers the region c, and then b. */
-static uint64_t prefer(void)
-{
-    static const unsigned regions[] = {'c', 'b'};
-
-    return placement_prefer(&preference, &cluster, 1, regions, 2, now_ms);
-}
-
-/* Returns the time until server 1 chooses @heir, or 0 if it chooses nobody. */
-static uint64_t time_of_transfer(uint64_t heir)
-{
-    for (uint64_t ms = 0; ms <= 2ull * PLACEMENT_HOLD_MS_MAX; ms += STEP_MS, now_ms += STEP_MS) {
-        uint64_t chosen = prefer();
-
-        if (chosen != 0) {
-            ck_assert_uint_eq(chosen, heir);
-            return ms;
-        }
-    }
-    return 0;
-}
-
-static void lead_for(uint64_t leader, uint64_t ms)
-{
-    cluster.leader = leader;
-    ck_assert_uint_eq(prefer(), 0);
-    now_ms += ms;
-    cluster.leader = 1;
-}
-
-START_TEST(the_first_region_with_a_fit_voter_gets_the_leadership)
-{
-    begin("ABC");
-    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
-    begin("ABCCc");
-    member(3)->fit = false;
-    member(4)->witness = true;
-    ck_assert_uint_eq(time_of_transfer(2), PLACEMENT_HOLD_MS_MIN);
-    begin("BBA");
-    ck_assert_uint_eq(time_of_transfer(0), 0);
-}
-END_TEST
-
-START_TEST(a_break_starts_the_hold_time_again)
-{
-    begin("AAC");
-    ck_assert_uint_eq(prefer(), 0);
-    now_ms += PLACEMENT_HOLD_MS_MIN;
-    member(3)->silent_ms = 1;
-    ck_assert_uint_eq(prefer(), 0);
-    member(3)->silent_ms = 0;
-    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
-}
-END_TEST
-
-START_TEST(each_fall_back_doubles_the_hold_time_until_a_leader_stays)
-{
-    begin("AAC");
-    for (uint64_t ms = PLACEMENT_HOLD_MS_MIN; ms <= PLACEMENT_HOLD_MS_MAX; ms *= 2) {
-        ck_assert_uint_eq(time_of_transfer(3), ms);
-        lead_for(3, PLACEMENT_HOLD_MS_MAX - 1);
-    }
-    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MAX);
-    lead_for(3, PLACEMENT_HOLD_MS_MAX);
-    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
-}
-END_TEST
-
-START_TEST(transfers_that_fail_become_rarer)
-{
-    begin("AAC");
-    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
-    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
-    ck_assert_uint_eq(time_of_transfer(3), 2ull * PLACEMENT_HOLD_MS_MIN);
-}
-END_TEST
-
-START_TEST(a_new_list_of_regions_starts_with_the_shortest_hold_time)
-{
-    const unsigned before = 'a';
-
-    begin("AAC");
-    preference.doublings = 3;
-    ck_assert_uint_eq(placement_prefer(&preference, &cluster, 1, &before, 1, now_ms), 0);
-    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
-}
-END_TEST
-
 TEST_MAIN()
 {
     Suite *suite = suite_create("placement");
@@ -274,11 +181,6 @@ TEST_MAIN()
     tcase_add_test(tcase, voters_are_spread_only_until_any_region_can_be_lost);
     tcase_add_test(tcase, witnesses_stay_a_minority_and_lose_their_vote_only_when_silent);
     tcase_add_test(tcase, every_repair_ends_with_as_many_voters_as_before);
-    tcase_add_test(tcase, the_first_region_with_a_fit_voter_gets_the_leadership);
-    tcase_add_test(tcase, a_break_starts_the_hold_time_again);
-    tcase_add_test(tcase, each_fall_back_doubles_the_hold_time_until_a_leader_stays);
-    tcase_add_test(tcase, transfers_that_fail_become_rarer);
-    tcase_add_test(tcase, a_new_list_of_regions_starts_with_the_shortest_hold_time);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -4,8 +4,8 @@
  * How long a healthy peer is silent depends on the load of both machines. Therefore the limit is
  * twice the longest recent silence that ended by itself, between a minimum and a maximum that the
  * caller sets. */
-#ifndef QH_GLUE_LOG_FAILURE_DETECTOR_H
-#define QH_GLUE_LOG_FAILURE_DETECTOR_H
+#ifndef QH_GLUE_LEAD_FAILURE_DETECTOR_H
+#define QH_GLUE_LEAD_FAILURE_DETECTOR_H
 
 #include <stdint.h>
 

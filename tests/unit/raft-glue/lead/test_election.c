@@ -1,16 +1,17 @@
 /* Tests fast fail-over: when a follower gives up on its leader, and which server campaigns when.
  * The guard is real. A stub replaces libraft's tick and only records that an election began. */
-#include "raft-glue/log/failover.h"
+#include "raft-glue/lead/election.h"
 
 #include <string.h>
 
 #include "base/distance.h"
 #include "raft-glue/base/heap.h"
 #include "tests/lib/test.h"
+#include "tests/unit/raft-glue/lead/peers.h"
 
 #define SERVERS 4u
 #define LEADER 4u
-#define GRACE_MS 10u
+#define GRACE_MS PEERS_GRACE_MS
 #define HEARTBEAT_MS 50u
 #define ELECTION_MS 500u
 
@@ -18,10 +19,7 @@ struct world {
     struct raft raft;
     struct raft_io inner;
     struct guard guard;
-    struct failover failover;
     struct raft_server servers[SERVERS];
-    bool present[SERVERS + 1];
-    raft_id witness;
     uint64_t heard_ms; /* the leader */
     uint64_t unacked_since_ms;
     unsigned round_trip_ms;
@@ -58,36 +56,27 @@ static void fake_fatal(void *data, const char *why)
     ck_abort_msg("fatal: %s", why);
 }
 
-static bool is_witness(void *data, const struct raft_server *server)
+static void step(uint64_t now_ms)
 {
-    (void)data;
-    return server->id == world.witness;
+    for (raft_id id = 1; id <= SERVERS; id++) {
+        peers.servers[id].link.round_trip_ms =
+            world.round_trip_ms + (id != LEADER ? world.farther_ms : 0);
+    }
+    peers.servers[LEADER].link.heard_ms = world.heard_ms;
+    peers.servers[LEADER].link.unacked_since_ms = world.unacked_since_ms;
+    peers_step(now_ms);
 }
 
-static bool is_present(void *data, raft_id server)
+static void lose(raft_id peer)
 {
-    (void)data;
-    return world.present[server];
+    lead_driver_peer_gone(&peers.driver, peer, world.now_ms);
+    step(world.now_ms);
 }
 
-static uint64_t heard_ms(void *data, raft_id server)
+static void regain_peer(void)
 {
-    (void)data;
-    ck_assert_uint_eq(server, LEADER);
-    return world.heard_ms;
-}
-
-static uint64_t unacked_since_ms(void *data, raft_id server)
-{
-    (void)data;
-    ck_assert_uint_eq(server, LEADER);
-    return world.unacked_since_ms;
-}
-
-static unsigned round_trip_ms(void *data, raft_id server)
-{
-    (void)data;
-    return world.round_trip_ms + (server == 0 ? world.farther_ms : 0);
+    lead_driver_peer_back(&peers.driver, world.now_ms);
+    step(world.now_ms);
 }
 
 static void know_leader(void)
@@ -106,7 +95,6 @@ static void begin(raft_id self)
     for (unsigned i = 0; i < SERVERS; i++) {
         world.servers[i] =
             (struct raft_server){.id = i + 1, .address = address, .role = RAFT_VOTER};
-        world.present[i + 1] = i + 1 != self;
     }
     world.inner.time = fake_time;
     world.raft.id = self;
@@ -121,13 +109,8 @@ static void begin(raft_id self)
     world.guard.tick_cb = fake_tick;
     world.guard.recv_cb = fake_recv;
     world.raft.io = &world.guard.io;
-    failover_init(&world.failover, &world.guard, &world.raft, GRACE_MS,
-                  (struct failover_ops){.must_not_lead = is_witness,
-                                        .is_present = is_present,
-                                        .heard_ms = heard_ms,
-                                        .unacked_since_ms = unacked_since_ms,
-                                        .round_trip_ms = round_trip_ms});
-    failover_follow_distance(&world.failover, FAILOVER_SILENT_HEARTBEATS * HEARTBEAT_MS);
+    peers_begin(&world.guard);
+    peers.servers[LEADER].silent = true;
     know_leader();
 }
 
@@ -137,12 +120,12 @@ static uint64_t time_of_election(void)
 {
     uint64_t begin_ms = world.now_ms;
 
-    world.present[LEADER] = false;
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    peers.servers[LEADER].absent = true;
+    lose(LEADER);
     while (world.elections == 0 && world.now_ms < begin_ms + 1000) {
         world.now_ms++;
         world.heard_ms = world.now_ms;
-        failover_tick(&world.failover, world.now_ms);
+        step(world.now_ms);
     }
     return world.elections > 0 ? world.now_ms - begin_ms : 0;
 }
@@ -163,9 +146,9 @@ START_TEST(a_standby_forgets_its_leader_and_takes_no_turn)
 {
     begin(1);
     world.servers[0].role = RAFT_STANDBY;
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    lose(LEADER);
     ck_assert_uint_eq(world.raft.follower_state.current_leader.id, 0);
-    ck_assert_uint_eq(failover_due(&world.failover), 0);
+    ck_assert_uint_eq(peers.driver.due_ms, 0);
     begin(2);
     world.servers[0].role = RAFT_STANDBY;
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2);
@@ -176,8 +159,8 @@ END_TEST
 static void begin_as_witness(void)
 {
     begin(2);
-    world.witness = 2;
-    world.present[3] = false;
+    peers.servers[2].witness = true;
+    peers.servers[3].absent = true;
 }
 
 START_TEST(a_witness_leaves_the_others_the_time_that_an_election_takes)
@@ -185,7 +168,7 @@ START_TEST(a_witness_leaves_the_others_the_time_that_an_election_takes)
     begin_as_witness();
     world.round_trip_ms = 30;
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * 30);
-    ck_assert_uint_eq(world.guard.patience_ms, FAILOVER_PATIENCE * 2 * 30);
+    ck_assert_uint_eq(world.guard.patience_ms, LEAD_PATIENCE_ROUNDS * 2 * 30);
     begin_as_witness();
     world.guard.write_eighths = 8 * 20; /* ms for a write */
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 4 * 20);
@@ -204,7 +187,7 @@ END_TEST
 START_TEST(a_survivor_that_is_not_there_is_not_waited_for)
 {
     begin(3);
-    world.present[1] = false;
+    peers.servers[1].absent = true;
     ck_assert_uint_eq(time_of_election(), GRACE_MS);
     begin(3);
     world.servers[0].role = RAFT_SPARE;
@@ -215,10 +198,10 @@ END_TEST
 START_TEST(a_witness_comes_last)
 {
     begin(1);
-    world.witness = 1;
+    peers.servers[1].witness = true;
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2 + 2 * GRACE_MS);
     begin(2);
-    world.witness = 1;
+    peers.servers[1].witness = true;
     ck_assert_uint_eq(time_of_election(), GRACE_MS / 2);
 }
 END_TEST
@@ -226,21 +209,31 @@ END_TEST
 START_TEST(the_death_of_another_follower_means_nothing)
 {
     begin(1);
-    failover_peer_gone(&world.failover, 2, world.now_ms);
-    ck_assert_uint_eq(failover_due(&world.failover), 0);
+    lose(2);
+    ck_assert_uint_eq(peers.driver.memory.election.lost, 0);
     ck_assert_uint_eq(world.raft.follower_state.current_leader.id, LEADER);
+}
+END_TEST
+
+/* The old leader may stop as soon as it has voted for its heir. */
+START_TEST(the_end_of_a_leader_of_an_earlier_term_starts_no_election)
+{
+    begin(1);
+    world.raft.current_term++;
+    lose(LEADER);
+    ck_assert_uint_eq(peers.driver.memory.election.lost, 0);
 }
 END_TEST
 
 START_TEST(a_leader_that_appears_ends_the_plan)
 {
     begin(2);
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
-    ck_assert_uint_ne(failover_due(&world.failover), 0);
+    lose(LEADER);
+    ck_assert_uint_ne(peers.driver.due_ms, 0);
     ck_assert_uint_eq(world.raft.follower_state.current_leader.id, 0);
     know_leader();
-    failover_tick(&world.failover, world.now_ms + 1000);
-    ck_assert_uint_eq(world.failover.gone, 0);
+    step(world.now_ms + 1000);
+    ck_assert_uint_eq(peers.driver.memory.election.lost, 0);
     ck_assert_uint_eq(world.elections, 0);
 }
 END_TEST
@@ -249,11 +242,11 @@ START_TEST(no_election_while_the_log_is_being_written)
 {
     begin(1);
     world.guard.writes_inflight = 1;
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
-    failover_tick(&world.failover, world.now_ms + GRACE_MS);
+    lose(LEADER);
+    step(world.now_ms + GRACE_MS);
     ck_assert_uint_eq(world.elections, 0);
     world.guard.writes_inflight = 0;
-    failover_tick(&world.failover, world.now_ms + 2 * GRACE_MS);
+    step(world.now_ms + 2 * GRACE_MS);
     ck_assert_uint_eq(world.elections, 1);
 }
 END_TEST
@@ -263,13 +256,13 @@ START_TEST(a_server_without_a_vote_never_campaigns)
     begin(1);
     world.servers[0].role = RAFT_STANDBY;
     ck_assert_uint_eq(time_of_election(), 0);
-    ck_assert_uint_eq(failover_due(&world.failover), 0);
+    ck_assert_uint_eq(peers.driver.due_ms, 0);
 }
 END_TEST
 
 /* Silence */
 
-#define FLOOR_MS (FAILOVER_SILENT_HEARTBEATS * HEARTBEAT_MS)
+#define FLOOR_MS (PEERS_SILENT_HEARTBEATS * HEARTBEAT_MS)
 
 /* Ticks as the replica does. The leader sends a message every @gap_ms. */
 static void run_healthy(uint64_t duration_ms, uint64_t gap_ms)
@@ -281,7 +274,7 @@ static void run_healthy(uint64_t duration_ms, uint64_t gap_ms)
         if (world.now_ms >= world.heard_ms + gap_ms) {
             world.heard_ms = world.now_ms;
         }
-        failover_tick(&world.failover, world.now_ms);
+        step(world.now_ms);
     }
 }
 
@@ -290,13 +283,13 @@ static void run_healthy(uint64_t duration_ms, uint64_t gap_ms)
 static uint64_t time_of_suspicion(uint64_t step_ms)
 {
     world.heard_ms = world.now_ms;
-    failover_tick(&world.failover, world.now_ms);
-    while (world.failover.suspicions == 0 && world.now_ms < world.heard_ms + 60000) {
-        uint64_t due_ms = failover_due(&world.failover);
+    step(world.now_ms);
+    while (peers.driver.moves[LEAD_REASON_SILENT] == 0 && world.now_ms < world.heard_ms + 60000) {
+        uint64_t due_ms = peers.driver.due_ms;
 
         ck_assert_uint_ne(due_ms, 0);
         world.now_ms = due_ms < world.now_ms + step_ms ? due_ms : world.now_ms + step_ms;
-        failover_tick(&world.failover, world.now_ms);
+        step(world.now_ms);
     }
     return world.now_ms - world.heard_ms;
 }
@@ -307,9 +300,9 @@ START_TEST(a_silent_leader_is_given_up_after_four_heartbeats)
     run_healthy(5000, HEARTBEAT_MS);
     ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), FLOOR_MS);
     ck_assert_uint_eq(world.raft.follower_state.current_leader.id, 0);
-    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + GRACE_MS / 2);
+    ck_assert_uint_eq(peers.driver.due_ms, world.now_ms + GRACE_MS / 2);
     world.now_ms += GRACE_MS / 2;
-    failover_tick(&world.failover, world.now_ms);
+    step(world.now_ms);
     ck_assert_uint_eq(world.elections, 1);
 }
 END_TEST
@@ -345,14 +338,14 @@ START_TEST(only_the_leader_of_this_term_asks_for_votes_when_a_peer_is_back)
 {
     begin(1);
     world.raft.current_term = 5;
-    world.failover.led_term = 5;
-    failover_peer_back(&world.failover); /* it follows another leader */
+    peers.driver.memory.office.term = 5;
+    regain_peer(); /* it follows another leader */
     ck_assert(guard_forget_leader(&world.guard, LEADER));
-    world.failover.led_term = 4;
-    failover_peer_back(&world.failover);
+    peers.driver.memory.office.term = 4;
+    regain_peer();
     ck_assert_uint_eq(world.elections, 0);
-    world.failover.led_term = 5;
-    failover_peer_back(&world.failover);
+    peers.driver.memory.office.term = 5;
+    regain_peer();
     ck_assert_uint_eq(world.elections, 1);
 }
 END_TEST
@@ -372,7 +365,7 @@ END_TEST
 START_TEST(no_silence_is_allowed_for_longer_than_the_time_out)
 {
     begin(1);
-    world.failover.silence.record =
+    peers.driver.memory.silence.record =
         (struct failure_detector_record){.longest_ms = 10000, .changed_ms = world.now_ms};
     ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS), 2 * ELECTION_MS);
 }
@@ -383,11 +376,11 @@ START_TEST(time_in_which_this_node_stood_still_does_not_count)
     begin(1);
     run_healthy(5000, HEARTBEAT_MS);
     world.now_ms += 5000;
-    failover_tick(&world.failover, world.now_ms); /* before anything was read */
-    ck_assert_uint_eq(world.failover.suspicions, 0);
+    step(world.now_ms); /* before anything was read */
+    ck_assert_uint_eq(peers.driver.moves[LEAD_REASON_SILENT], 0);
     world.heard_ms = world.now_ms;
     run_healthy(1000, HEARTBEAT_MS);
-    ck_assert_uint_eq(world.failover.suspicions, 0);
+    ck_assert_uint_eq(peers.driver.moves[LEAD_REASON_SILENT], 0);
     ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS),
                       FLOOR_MS); /* and nothing was learned */
 }
@@ -409,13 +402,13 @@ START_TEST(a_node_that_is_refused_asks_again_and_then_stops)
     begin(1);
     run_healthy(1000, HEARTBEAT_MS);
     (void)time_of_suspicion(FAILURE_DETECTOR_LOOK_MS);
-    for (unsigned i = 0; i < 2 * FAILOVER_GRACES_MAX * GRACE_MS; i++) {
+    for (unsigned i = 0; i < 2 * LEAD_TURNS_MAX * GRACE_MS; i++) {
         world.now_ms++;
-        failover_tick(&world.failover, world.now_ms);
+        step(world.now_ms);
     }
     elections = world.elections;
     ck_assert_uint_gt(elections, 5);
-    ck_assert_uint_eq(failover_due(&world.failover), 0);
+    ck_assert_uint_eq(peers.driver.due_ms, 0);
     run_healthy(1000, HEARTBEAT_MS);
     ck_assert_uint_eq(world.elections, elections);
 }
@@ -424,15 +417,14 @@ END_TEST
 START_TEST(while_votes_are_cast_nobody_is_asked)
 {
     begin(2);
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    lose(LEADER);
     world.raft.current_term++; /* this node has voted for somebody */
-    world.now_ms = failover_due(&world.failover);
-    failover_tick(&world.failover, world.now_ms);
+    world.now_ms = peers.driver.due_ms;
+    step(world.now_ms);
     ck_assert_uint_eq(world.elections, 0);
-    ck_assert_uint_eq(failover_due(&world.failover),
-                      world.now_ms + (FAILOVER_VOTE_GRACES + 1) * GRACE_MS);
-    world.now_ms = failover_due(&world.failover);
-    failover_tick(&world.failover, world.now_ms);
+    ck_assert_uint_eq(peers.driver.due_ms, world.now_ms + (LEAD_VOTE_GRACES + 1) * GRACE_MS);
+    world.now_ms = peers.driver.due_ms;
+    step(world.now_ms);
     ck_assert_uint_eq(world.elections, 1);
 }
 END_TEST
@@ -442,16 +434,16 @@ START_TEST(votes_that_bring_no_leader_get_more_time_and_a_new_measurement)
     static const unsigned vote_ms[] = {60, 120, 240, 480, ELECTION_MS, ELECTION_MS};
 
     begin(1);
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    lose(LEADER);
     for (size_t i = 0; i < sizeof vote_ms / sizeof vote_ms[0]; i++) {
         world.raft.current_term++;
-        failover_tick(&world.failover, world.now_ms);
-        ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + vote_ms[i]);
+        step(world.now_ms);
+        ck_assert_uint_eq(peers.driver.due_ms, world.now_ms + vote_ms[i]);
     }
     world.round_trip_ms = 400;
     world.raft.current_term++;
-    failover_tick(&world.failover, world.now_ms);
-    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + 1600);
+    step(world.now_ms);
+    ck_assert_uint_eq(peers.driver.due_ms, world.now_ms + 1600);
 }
 END_TEST
 
@@ -459,23 +451,23 @@ START_TEST(a_candidate_with_a_slow_disk_waits_for_slow_voters)
 {
     begin(1);
     (void)time_of_election();
-    world.failover.give_up_ms = UINT64_MAX;
+    peers.driver.memory.election.end_ms = UINT64_MAX;
     world.raft.state = RAFT_CANDIDATE;
     world.raft.candidate_state.in_pre_vote = false;
     world.raft.current_term++;
     world.now_ms += 4000;
-    failover_tick(&world.failover, world.now_ms);
-    ck_assert_uint_ge(failover_due(&world.failover), world.now_ms + 8000);
+    step(world.now_ms);
+    ck_assert_uint_ge(peers.driver.due_ms, world.now_ms + 8000);
     ck_assert_uint_eq(world.guard.patience_ms, 8000);
     world.raft.candidate_state.in_pre_vote = true;
-    failover_tick(&world.failover, world.now_ms);
+    step(world.now_ms);
     ck_assert_uint_eq(world.guard.patience_ms, 0);
 }
 END_TEST
 
 START_TEST(a_candidate_with_a_quick_disk_waits_longer_after_each_failed_vote)
 {
-    static const unsigned patience_ms[] = {0, 1000, 2000, 4000, 8000, FAILOVER_SLOW_VOTE_MS_MAX};
+    static const unsigned patience_ms[] = {0, 1000, 2000, 4000, 8000, LEAD_SLOW_VOTE_MS_MAX};
 
     begin(1);
     (void)time_of_election();
@@ -483,7 +475,7 @@ START_TEST(a_candidate_with_a_quick_disk_waits_longer_after_each_failed_vote)
     world.raft.candidate_state.in_pre_vote = false;
     for (size_t i = 0; i < sizeof patience_ms / sizeof patience_ms[0]; i++) {
         world.raft.current_term++;
-        failover_tick(&world.failover, world.now_ms);
+        step(world.now_ms);
         ck_assert_uint_eq(world.guard.patience_ms, patience_ms[i]);
     }
 }
@@ -492,18 +484,18 @@ END_TEST
 /* Rivals */
 
 #define FAR_MS 200u
-#define SPACE_MS (FAILOVER_ELECTION_ROUND_TRIPS * FAR_MS)
+#define SPACE_MS (LEAD_ELECTION_ROUND_TRIPS * FAR_MS)
 #define LAST_INDEX 10u
 
 static void lose_far_leader(raft_id self)
 {
     begin(self);
     world.round_trip_ms = FAR_MS;
-    world.raft.current_term = 1;
+    world.raft.current_term = world.guard.leader_term = 1;
     world.raft.log.offset = LAST_INDEX;
     world.raft.log.snapshot.last_index = LAST_INDEX;
     world.raft.log.snapshot.last_term = 1;
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    lose(LEADER);
 }
 
 static void hear_pre_vote(raft_id rival, raft_index last_index)
@@ -540,7 +532,7 @@ START_TEST(of_two_rivals_exactly_one_yields)
         lose_far_leader(cases[i].self);
         hear_pre_vote(cases[i].rival, cases[i].last_index);
         ck_assert(may_win_pre_vote() == !cases[i].yields);
-        ck_assert((failover_due(&world.failover) >= world.now_ms + SPACE_MS) == cases[i].yields);
+        ck_assert((peers.driver.due_ms >= world.now_ms + SPACE_MS) == cases[i].yields);
     }
 }
 END_TEST
@@ -548,9 +540,9 @@ END_TEST
 START_TEST(a_rival_that_never_wins_is_not_waited_for_for_ever)
 {
     lose_far_leader(2);
-    for (unsigned i = 0; i <= FAILOVER_YIELDS_MAX; i++) {
+    for (unsigned i = 0; i <= LEAD_YIELDS_MAX; i++) {
         hear_pre_vote(1, LAST_INDEX);
-        ck_assert(may_win_pre_vote() == (i == FAILOVER_YIELDS_MAX));
+        ck_assert(may_win_pre_vote() == (i == LEAD_YIELDS_MAX));
         world.now_ms += SPACE_MS;
     }
 }
@@ -559,11 +551,11 @@ END_TEST
 START_TEST(the_turn_of_a_rival_with_a_shorter_log_is_skipped)
 {
     lose_far_leader(3);
-    world.witness = 3;
+    peers.servers[3].witness = true;
     know_leader();
-    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    lose(LEADER);
     hear_pre_vote(1, LAST_INDEX - 1);
-    ck_assert_uint_eq(failover_due(&world.failover), world.now_ms + GRACE_MS / 2 + SPACE_MS);
+    ck_assert_uint_eq(peers.driver.due_ms, world.now_ms + GRACE_MS / 2 + SPACE_MS);
 }
 END_TEST
 
@@ -596,14 +588,14 @@ START_TEST(the_time_in_which_the_leader_received_nothing_counts_as_silence)
     world.unacked_since_ms = world.now_ms;
     run_healthy(_i == 0 ? 100 : 1000, HEARTBEAT_MS);
     ck_assert_uint_eq(time_of_suspicion(FAILURE_DETECTOR_LOOK_MS),
-                      _i == 0 ? FLOOR_MS - 100 : FAILOVER_DEAF_HEARTBEATS * HEARTBEAT_MS);
+                      _i == 0 ? FLOOR_MS - 100 : 2 * HEARTBEAT_MS);
 }
 END_TEST
 
 TEST_MAIN()
 {
-    Suite *suite = suite_create("failover");
-    TCase *tcase = tcase_create("failover");
+    Suite *suite = suite_create("election");
+    TCase *tcase = tcase_create("election");
 
     tcase_add_test(tcase, the_first_survivor_starts_at_once_and_the_others_one_after_the_other);
     tcase_add_test(tcase, a_standby_forgets_its_leader_and_takes_no_turn);
@@ -611,6 +603,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_survivor_that_is_not_there_is_not_waited_for);
     tcase_add_test(tcase, a_witness_comes_last);
     tcase_add_test(tcase, the_death_of_another_follower_means_nothing);
+    tcase_add_test(tcase, the_end_of_a_leader_of_an_earlier_term_starts_no_election);
     tcase_add_test(tcase, a_leader_that_appears_ends_the_plan);
     tcase_add_test(tcase, no_election_while_the_log_is_being_written);
     tcase_add_test(tcase, a_server_without_a_vote_never_campaigns);

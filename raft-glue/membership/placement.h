@@ -1,7 +1,7 @@
-/* Decides which members should vote, and which voter should lead. Pure functions: the caller
- * describes the members, and carries out the decision with the functions of replica.h. */
-#ifndef QH_GLUE_LOG_PLACEMENT_H
-#define QH_GLUE_LOG_PLACEMENT_H
+/* Decides which members should vote. Pure functions: the caller describes the members, and carries
+ * out the decision with the functions of replica.h. */
+#ifndef QH_GLUE_MEMBERSHIP_PLACEMENT_H
+#define QH_GLUE_MEMBERSHIP_PLACEMENT_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,9 +15,7 @@ struct placement_member {
     bool voter;      /* It should vote, as the records say. */
     bool has_vote;   /* It votes in the membership, which follows the records. */
     bool witness;
-    /* It answers, has caught up, is not locked and has a sound disk. Clear this for a member that
-     * must get neither a vote nor the leadership. */
-    bool fit;
+    bool fit;           /* by lead_is_fit(), and it has answered this leader */
     uint64_t silent_ms; /* since this leader last heard it, or was elected; 0: it answers */
     unsigned round_trip_ms;
 };
@@ -59,31 +57,5 @@ enum placement_turn {
 /* Returns the change that the member @id needs. The decision needs no memory, so the next leader
  * finishes what this one began. */
 enum placement_turn placement_turn(const struct placement_cluster *cluster, uint64_t id);
-
-/* A voter must be fit for the hold time without a break before it gets the leadership. This time
- * doubles when a transfer fails, and when the leadership falls back to a worse region. It starts
- * again at the minimum if the better region had led for the maximum. */
-#define PLACEMENT_HOLD_MS_MIN 10000u
-#define PLACEMENT_HOLD_MS_MAX 640000u
-
-/* What a node remembers for placement_prefer(). All zeros is a valid start. */
-struct placement_preference {
-    unsigned doublings; /* of the hold time */
-    uint64_t leader;    /* the last one that was known */
-    unsigned rank;      /* of its region */
-    uint64_t rank_ms;   /* since when the leaders have had this rank */
-    bool asked;         /* this leader has already chosen an heir */
-    unsigned steady_count;
-    struct placement_steady {
-        uint64_t id, since_ms;
-    } steady[NODES_MAX];
-};
-
-/* Returns the voter to which the node @self should hand over now, or 0. @regions lists the
- * preferred regions, the best first. Every node calls this several times a second, also while it
- * does not lead, because the next leader must know how often the leadership has fallen back. */
-uint64_t placement_prefer(struct placement_preference *preference,
-                          const struct placement_cluster *cluster, uint64_t self,
-                          const unsigned *regions, unsigned region_count, uint64_t now_ms);
 
 #endif

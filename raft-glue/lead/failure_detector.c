@@ -1,5 +1,5 @@
 /* Measures silences, and decides how long they may last. */
-#include "raft-glue/log/failure_detector.h"
+#include "raft-glue/lead/failure_detector.h"
 
 void failure_detector_record_note(struct failure_detector_record *record, uint64_t silent_ms,
                                   uint64_t now_ms)

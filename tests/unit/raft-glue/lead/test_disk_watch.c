@@ -1,11 +1,13 @@
 /* Tests when a disk counts as stalled, and when its node withdraws and returns. The guard is real.
  * A stub replaces libraft's tick, and steps down like libraft. tests/sim has the real library. */
-#include "raft-glue/log/disk_watch.h"
+#include "raft-glue/lead/disk_watch.h"
 
 #include <string.h>
 
 #include "raft-glue/guard/guard_private.h"
+#include "raft-glue/lead/withdrawal.h"
 #include "tests/lib/test.h"
+#include "tests/unit/raft-glue/lead/peers.h"
 
 #define SERVERS_MAX 5u
 #define TICK_MS 20u
@@ -15,11 +17,9 @@ static struct {
     struct raft raft;
     struct raft_io inner;
     struct guard guard;
-    struct disk_watch watch;
     struct disk_watch_writes writes;
     struct raft_server servers[SERVERS_MAX];
     struct raft_progress progress[SERVERS_MAX];
-    bool unsound[SERVERS_MAX + 1], unfit[SERVERS_MAX + 1];
     bool leader_sends;
     raft_index leader_commit;
     raft_id heir;
@@ -70,18 +70,6 @@ static void fake_fatal(void *data, const char *why)
     ck_abort_msg("fatal: %s", why);
 }
 
-static bool is_sound(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return !world.unsound[server->id];
-}
-
-static bool is_unfit(void *data, const struct raft_server *server)
-{
-    (void)data;
-    return world.unfit[server->id];
-}
-
 static void receive_heartbeat(void)
 {
     struct raft_message message = {
@@ -98,7 +86,8 @@ static void pass(unsigned ms)
         if (world.leader_sends) {
             receive_heartbeat();
         }
-        disk_watch_tick(&world.watch, &world.writes, world.now_ms);
+        disk_watch_tick(&peers.watch, &world.writes, world.now_ms);
+        peers_step(world.now_ms);
     }
 }
 
@@ -119,6 +108,7 @@ static void begin(unsigned count)
     world.raft.configuration.servers = world.servers;
     world.raft.configuration.n = count;
     world.raft.election_timeout = 500;
+    world.raft.heartbeat_timeout = 50;
     world.raft.log.offset = world.raft.log.snapshot.last_index = LAST;
     world.raft.log.snapshot.last_term = 2;
     world.raft.last_stored = LAST;
@@ -128,8 +118,7 @@ static void begin(unsigned count)
     world.guard.recv_cb = fake_recv;
     world.raft.io = &world.guard.io;
     world.leader_sends = true;
-    disk_watch_init(&world.watch, &world.guard,
-                    (struct disk_watch_ops){.is_sound = is_sound, .must_not_lead = is_unfit});
+    peers_begin(&world.guard);
     pass(TICK_MS);
 }
 
@@ -180,11 +169,11 @@ START_TEST(a_write_of_any_queue_stalls_the_disk_at_the_limit)
     begin(3);
     begin_write((unsigned)_i);
     pass(DISK_WATCH_LIMIT_MS - TICK_MS);
-    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    ck_assert_uint_eq(peers.watch.stall_ms, 0);
     pass(TICK_MS);
-    ck_assert_uint_eq(world.watch.stall_ms, DISK_WATCH_LIMIT_MS);
+    ck_assert_uint_eq(peers.watch.stall_ms, DISK_WATCH_LIMIT_MS);
     pass(4000);
-    ck_assert_uint_eq(world.watch.stall_ms, DISK_WATCH_LIMIT_MS + 4000);
+    ck_assert_uint_eq(peers.watch.stall_ms, DISK_WATCH_LIMIT_MS + 4000);
 }
 END_TEST
 
@@ -193,10 +182,10 @@ START_TEST(a_wait_that_the_caller_measured_counts_too)
     begin(3);
     world.writes.other_ms = DISK_WATCH_LIMIT_MS - 1;
     pass(TICK_MS);
-    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    ck_assert_uint_eq(peers.watch.stall_ms, 0);
     world.writes.other_ms++;
     pass(TICK_MS);
-    ck_assert_uint_eq(world.watch.stall_ms, DISK_WATCH_LIMIT_MS);
+    ck_assert_uint_eq(peers.watch.stall_ms, DISK_WATCH_LIMIT_MS);
 }
 END_TEST
 
@@ -207,7 +196,7 @@ START_TEST(a_busy_disk_that_finishes_writes_is_not_stalled)
         begin_write(0);
         pass(DISK_WATCH_LIMIT_MS - TICK_MS);
     }
-    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    ck_assert_uint_eq(peers.watch.stall_ms, 0);
 }
 END_TEST
 
@@ -217,8 +206,8 @@ START_TEST(time_in_which_the_process_did_not_run_does_not_count)
     begin_write(0);
     world.now_ms += 60000;
     pass(TICK_MS);
-    ck_assert_uint_eq(world.watch.log.ms, DISK_WATCH_STEP_MS_MAX);
-    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    ck_assert_uint_eq(peers.watch.log.ms, DISK_WATCH_STEP_MS_MAX);
+    ck_assert_uint_eq(peers.watch.stall_ms, 0);
 }
 END_TEST
 
@@ -228,9 +217,9 @@ START_TEST(a_large_snapshot_gets_more_time)
     world.guard.install_size = 10000 * DISK_WATCH_BYTES_PER_MS;
     begin_write(0);
     pass(DISK_WATCH_LIMIT_MS + 10000 - TICK_MS);
-    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    ck_assert_uint_eq(peers.watch.stall_ms, 0);
     pass(TICK_MS);
-    ck_assert_uint_gt(world.watch.stall_ms, 0);
+    ck_assert_uint_gt(peers.watch.stall_ms, 0);
 }
 END_TEST
 
@@ -247,7 +236,7 @@ START_TEST(a_slow_disk_stays_stalled_until_its_writes_are_quick)
     pass(DISK_WATCH_CALM_MS - TICK_MS);
     ck_assert(world.guard.withdrawn);
     pass(TICK_MS);
-    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    ck_assert_uint_eq(peers.watch.stall_ms, 0);
     ck_assert(!world.guard.withdrawn);
 }
 END_TEST
@@ -259,7 +248,7 @@ START_TEST(a_withdrawn_node_receives_nothing_and_stands_for_no_election)
     begin(3);
     hang();
     world.received = 0;
-    pass(2 * DISK_WATCH_LEADERLESS_MS);
+    pass(2 * LEAD_LEADERLESS_MS);
     guard_tick(&world.inner);
     ck_assert(!guard_campaign(&world.guard));
     ck_assert_uint_eq(world.received + world.ticks, 0);
@@ -273,7 +262,7 @@ START_TEST(a_single_node_and_a_node_of_a_pair_stay)
 {
     begin((unsigned)_i);
     hang();
-    ck_assert_uint_gt(world.watch.stall_ms, 0);
+    ck_assert_uint_gt(peers.watch.stall_ms, 0);
     ck_assert(!world.guard.withdrawn);
 }
 END_TEST
@@ -285,9 +274,9 @@ START_TEST(a_node_that_cannot_write_withdraws_at_once_and_for_as_long)
     pass(TICK_MS);
     ck_assert(world.guard.withdrawn);
     world.leader_sends = false;
-    pass(2 * DISK_WATCH_LEADERLESS_MS);
+    pass(2 * LEAD_LEADERLESS_MS);
     ck_assert(world.guard.withdrawn);
-    ck_assert_uint_eq(world.watch.stall_ms, 0);
+    ck_assert_uint_eq(peers.watch.stall_ms, 0);
     world.writes.failed = false;
     pass(TICK_MS);
     ck_assert(!world.guard.withdrawn);
@@ -297,13 +286,13 @@ END_TEST
 START_TEST(a_node_returns_while_the_sound_voters_are_no_majority)
 {
     begin(5);
-    world.unsound[5] = true;
+    peers.servers[5].says.condition.disk_wait_ms = true;
     hang();
     ck_assert(world.guard.withdrawn);
-    world.unsound[4] = true;
+    peers.servers[4].says.condition.disk_wait_ms = true;
     pass(TICK_MS);
     ck_assert(!world.guard.withdrawn);
-    world.unsound[4] = false;
+    peers.servers[4].says.condition.disk_wait_ms = false;
     pass(TICK_MS);
     ck_assert(world.guard.withdrawn);
 }
@@ -312,7 +301,7 @@ END_TEST
 START_TEST(a_node_stays_if_no_other_may_lead_or_vote)
 {
     begin(3);
-    world.unfit[2] = world.unfit[3] = true;
+    peers.servers[2].witness = peers.servers[3].witness = true;
     hang();
     ck_assert(!world.guard.withdrawn);
     begin(3);
@@ -327,7 +316,7 @@ START_TEST(a_node_returns_if_the_others_find_no_leader)
     begin(3);
     hang();
     world.leader_sends = false;
-    pass(DISK_WATCH_LEADERLESS_MS - TICK_MS);
+    pass(LEAD_LEADERLESS_MS - TICK_MS);
     ck_assert(world.guard.withdrawn);
     pass(TICK_MS);
     ck_assert(!world.guard.withdrawn);
@@ -352,11 +341,13 @@ END_TEST
 START_TEST(a_leader_stays_if_the_other_disks_only_recover_a_moment_earlier)
 {
     begin_leading(LAST);
-    world.unsound[2] = world.unsound[3] = true;
+    peers.servers[2].says.condition.disk_wait_ms = peers.servers[3].says.condition.disk_wait_ms =
+        true;
     hang();
     pass(DISK_WATCH_REPORTED_MS);
     end_writes();
-    world.unsound[2] = world.unsound[3] = false;
+    peers.servers[2].says.condition.disk_wait_ms = peers.servers[3].says.condition.disk_wait_ms =
+        false;
     pass(DISK_WATCH_CALM_MS);
     ck_assert_int_eq(world.raft.state, RAFT_LEADER);
 }
@@ -365,7 +356,7 @@ END_TEST
 START_TEST(a_leader_hands_over_early_if_a_majority_is_ahead)
 {
     begin_leading(LAST - 1);
-    world.unfit[2] = true;
+    peers.servers[2].witness = true;
     begin_write(0);
     world.progress[1].match_index = world.progress[2].match_index = LAST;
     pass(DISK_WATCH_AHEAD_MS - TICK_MS);
@@ -374,6 +365,19 @@ START_TEST(a_leader_hands_over_early_if_a_majority_is_ahead)
     ck_assert_uint_eq(world.heir, 3);
     ck_assert_int_eq(world.raft.state, RAFT_FOLLOWER);
     ck_assert(world.guard.withdrawn);
+}
+END_TEST
+
+START_TEST(the_heir_of_a_stalled_leader_need_not_have_confirmed_the_last_entry)
+{
+    begin_leading(LAST - 1);
+    hang();
+    pass(DISK_WATCH_REPORTED_MS);
+    ck_assert_uint_eq(world.heir, 0);
+    world.progress[2].state = PROGRESS_PIPELINE;
+    world.progress[2].next_index = LAST + 1;
+    pass(TICK_MS);
+    ck_assert(world.heir == 3 && peers.reason == LEAD_REASON_STALLED);
 }
 END_TEST
 
@@ -396,7 +400,7 @@ START_TEST(an_idle_leader_first_waits_for_the_reports_of_the_others)
     hang();
     pass(DISK_WATCH_REPORTED_MS - 2 * TICK_MS);
     ck_assert_int_eq(world.raft.state, RAFT_LEADER);
-    world.unsound[3] = _i == 1;
+    peers.servers[3].says.condition.disk_wait_ms = _i == 1;
     pass(TICK_MS);
     ck_assert_uint_eq(world.heir, _i == 1 ? 0 : 2);
     ck_assert_int_eq(world.raft.state, _i == 1 ? RAFT_LEADER : RAFT_FOLLOWER);
@@ -426,6 +430,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, an_idle_leader_first_waits_for_the_reports_of_the_others, 0, 2);
     tcase_add_test(tcase, a_follower_withdraws_once_the_others_have_committed_without_it);
     tcase_add_test(tcase, a_leader_stays_if_the_other_disks_only_recover_a_moment_earlier);
+    tcase_add_test(tcase, the_heir_of_a_stalled_leader_need_not_have_confirmed_the_last_entry);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
