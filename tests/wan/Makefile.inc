@@ -2,6 +2,7 @@
 WAN = \
 	tests/wan/run-barred-copy.sh \
 	tests/wan/run-far.sh \
+	tests/wan/run-leaving.sh \
 	tests/wan/run-many.sh \
 	tests/wan/run-prefer.sh \
 	tests/wan/run-replicas.sh \
