@@ -45,8 +45,18 @@ static void read_record(const struct lead_roster *roster, struct lead_member *me
                       (member->id == raft->id && roster->stopping);
 }
 
+/* A member applies nothing on the word of a leader that appends nothing (R21), so it would catch up
+ * for ever. With that leader's whole log, it has all that it can get. */
+static bool has_all_of_stand_in(const struct guard *guard, raft_id id)
+{
+    raft_index match;
+
+    return !guard_may_append(guard) && members_match_index(guard->raft, id, &match) &&
+           match >= guard_log_last(guard->raft);
+}
+
 /* A locked node cannot prove that its records differ, but would hand the leadership back at once.
- * Older builds report only whether their space is low. */
+ * Older builds do not report how little space they have, and might do the same. */
 static void read_report(const struct lead_roster *roster, const struct report *says,
                         struct lead_member *member)
 {
@@ -59,10 +69,10 @@ static void read_report(const struct lead_roster *roster, const struct report *s
     member->stalled = condition->disk_wait_ms != 0;
     member->unwritable = condition->disk.fault != DISK_FAULT_NONE;
     member->space = says->space_few && condition->disk.space == DISK_SPACE_ENOUGH
-                        ? DISK_SPACE_LOW
+                        ? DISK_SPACE_SHORT
                         : condition->disk.space;
     member->held_back = condition->held_back;
-    member->catching_up = condition->catching_up;
+    member->catching_up = condition->catching_up && !has_all_of_stand_in(roster->guard, member->id);
     member->ended = says->ended;
     member->stuck =
         condition_has_fault(&condition->faults, roster->guard->raft->id, PEER_FAULT_STUCK);

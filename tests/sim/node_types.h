@@ -14,6 +14,7 @@
 #include "raft-glue/io/log_spool.h"
 #include "raft-glue/lead/driver.h"
 #include "raft-glue/log/fsm.h"
+#include "raft-glue/log/lag.h"
 #include "raft-glue/log/propose.h"
 #include "tests/sim/arena.h"
 #include "tests/sim/scenario.h"
@@ -100,6 +101,7 @@ struct node_process {
     struct store_digest store_digest;
     struct propose *propose;
     struct lead_driver lead;
+    struct lag lag;
     struct progress progress;
     struct disk_watch disk_watch;
     uint64_t stalled_since_ms; /* by the disk watch; 0: the disk is sound */

@@ -1,7 +1,7 @@
 /* Describes a process to its peers, and its peers to the process. */
 #include "tests/sim/reports.h"
 
-#include "raft-glue/log/lag.h"
+#include "raft-glue/guard/members.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/world.h"
@@ -82,23 +82,41 @@ static uint64_t describe(const struct node *node, struct report *report)
     condition->disk.space = node->disk.space;
     condition->disk.fault = watch->failed ? DISK_FAULT_FULL : DISK_FAULT_NONE;
     condition->disk.doubt = process->guard.doubts.own;
-    condition->catching_up =
-        process->guard.role.leader != 0 &&
-        process->guard.trusted_commit > guard_log_last(&process->raft) + LAG_ENTRIES_MAX;
+    condition->catching_up = process->lag.behind;
     condition->held_back = lead_driver_is_held_back(&process->lead, world.now_ms);
     summary = (summary << 2 | condition->disk.space) << 2 | condition->disk.doubt;
     summary = (summary << 1 | report->locked) << 1 | (condition->disk_wait_ms != 0);
     return (summary << 1 | condition->catching_up) << 1 | condition->held_back;
 }
 
+static void measure_lag(struct node_process *process)
+{
+    const struct guard *guard = &process->guard;
+    const struct raft_server *self = members_find(&process->raft, process->raft.id);
+    const struct lag_sample sample = {
+        .now_ms = world.now_ms,
+        .joined = self != NULL && self->role != RAFT_SPARE,
+        .leading = guard->role.state == RAFT_LEADER,
+        .following = guard->role.state == RAFT_FOLLOWER && guard->role.leader != 0,
+        .leader_commit = guard->trusted_commit,
+        .last_index = guard_log_last(&process->raft),
+        .applied_index = process->raft.last_applied,
+        .snapshot_index = guard->incoming.index,
+    };
+
+    lag_look(&process->lag, &sample);
+}
+
 void reports_tick(struct node *node)
 {
     struct node_process *process = node->process;
     struct report *report = &process->reports[node->id];
-    uint64_t summary = describe(node, report);
+    uint64_t summary;
     uint8_t body[REPORT_SIZE_MAX];
     struct bytes_writer writer;
 
+    measure_lag(process);
+    summary = describe(node, report);
     if (summary == process->report_summary && world.now_ms < process->report_due_ms) {
         return;
     }

@@ -46,6 +46,22 @@ const struct scenario scenario_lead[] = {
         FULL_LINE,
         .leave_max_ms = 4000,
     },
+    {
+        .name = "lagging-heir",
+        .about = "the leader of a pair with a witness dies for ever while its peer catches up",
+        SERVERS(3),
+        WITNESS(3),
+        LASTS(20),
+        TIMES(1200, 50),
+        NETWORK(10, 20, 0),
+        DISK(4, 0, 0),
+        WORK(40, 64),
+        .kbit_per_s = 1000,
+        .ballast_size = 3000,
+        .deaf = 0.3,
+        .notice = 1,
+        .dead = 1,
+    },
 };
 
 const unsigned scenario_lead_count = sizeof scenario_lead / sizeof scenario_lead[0];

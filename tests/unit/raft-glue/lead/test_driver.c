@@ -330,6 +330,18 @@ START_TEST(the_records_say_who_is_drained_and_who_loses_its_vote)
 }
 END_TEST
 
+START_TEST(a_stand_in_hands_over_to_a_voter_that_catches_up_and_has_its_whole_log)
+{
+    lead();
+    a.guard.macs_required = true;
+    peers.servers[1].witness = true;
+    peers.servers[2].says.condition.catching_up = true;
+    peers.servers[3].absent = true;
+    pass(1);
+    ck_assert(peers.reason == LEAD_REASON_NO_KEY && asked_to_lead(2));
+}
+END_TEST
+
 START_TEST(each_fault_in_a_report_makes_its_member_unfit)
 {
     static const struct report reports[] = {
@@ -379,6 +391,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_hand_over_lasts_while_its_heir_catches_up_but_not_for_ever);
     tcase_add_test(tcase, the_records_say_who_is_drained_and_who_loses_its_vote);
     tcase_add_test(tcase, each_fault_in_a_report_makes_its_member_unfit);
+    tcase_add_test(tcase, a_stand_in_hands_over_to_a_voter_that_catches_up_and_has_its_whole_log);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
