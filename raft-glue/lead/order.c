@@ -26,10 +26,11 @@ enum lead_class lead_class(const struct lead_member *member)
     if (member->leaving) {
         return LEAD_LEAVING;
     }
-    if (member->drained || member->space >= (leads ? DISK_SPACE_SHORT : DISK_SPACE_LOW)) {
+    if (member->drained || member->space >= DISK_SPACE_SHORT) {
         return LEAD_DRAINED;
     }
-    return !leads && member->held_back ? LEAD_SHAKY : LEAD_GOOD;
+    return !leads && (member->held_back || member->space == DISK_SPACE_LOW) ? LEAD_SHAKY
+                                                                            : LEAD_GOOD;
 }
 
 bool lead_comes_before(const struct lead_member *a, const struct lead_member *b)
@@ -66,5 +67,6 @@ bool lead_is_fit(const struct lead_member *member)
 
     as_data_node.witness = false;
     as_data_node.leads = false;
-    return lead_class(&as_data_node) <= LEAD_SHAKY && !member->cut;
+    return lead_class(&as_data_node) <= LEAD_SHAKY && member->space == DISK_SPACE_ENOUGH &&
+           !member->cut;
 }

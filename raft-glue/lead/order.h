@@ -43,8 +43,8 @@ struct lead_member {
 /* From the best to the worst. */
 enum lead_class {
     LEAD_GOOD,
-    LEAD_SHAKY,    /* It is held back. */
-    LEAD_DRAINED,  /* It is drained, or has little space. */
+    LEAD_SHAKY,    /* It is held back, or its space is low. */
+    LEAD_DRAINED,  /* It is drained, or short of space. */
     LEAD_LEAVING,  /* It will soon have no vote. */
     LEAD_STALLED,  /* Changes would be slow. */
     LEAD_STAND_IN, /* It is a witness or locked, and can only pass on the entries that it has. */
@@ -52,8 +52,8 @@ enum lead_class {
     LEAD_UNABLE,   /* It is silent, late, far behind, doubtful, cut off, or cannot write. */
 };
 
-/* A leader is judged more mildly, so that the leadership does not move at each small fault. Its
- * space counts as little only from the level "short" on. Its disk, its links and its standstills
+/* A leader is judged more mildly, so that the leadership does not move at each small fault. Low
+ * space does not count for it. Its disk, its links and its standstills
  * have rules of their own (leader.h, withdrawal.h), which wait for evidence. */
 enum lead_class lead_class(const struct lead_member *member);
 

@@ -223,6 +223,12 @@ static const char *find_leader(const struct facts *view)
     return leader >= 0 ? view->nodes[leader].name : "";
 }
 
+/* An older node does not say how little space it has. */
+static bool lacks_space(const struct facts_node *node)
+{
+    return node->disk_full && facts_disk(node).space != DISK_SPACE_LOW;
+}
+
 /* A drained leader hands over only to a voter that may lead, is not drained and has space. */
 static bool has_heir(const struct facts *view, const char *name)
 {
@@ -230,7 +236,7 @@ static bool has_heir(const struct facts *view, const char *name)
         const struct facts_node *node = &view->nodes[i];
 
         if (node_kind_may_lead(node->kind) && node->voter && node->connected && !node->drained &&
-            !node->disk_full && strcmp(node->name, name) != 0) {
+            !lacks_space(node) && strcmp(node->name, name) != 0) {
             return true;
         }
     }

@@ -122,7 +122,7 @@ static const struct {
 } classes[] = {
     {".", LEAD_GOOD, LEAD_GOOD, true},          {"x", LEAD_GOOD, LEAD_GOOD, false},
     {"h", LEAD_SHAKY, LEAD_GOOD, true},         {"d", LEAD_DRAINED, LEAD_DRAINED, false},
-    {"L", LEAD_DRAINED, LEAD_GOOD, false},      {"S", LEAD_DRAINED, LEAD_DRAINED, false},
+    {"L", LEAD_SHAKY, LEAD_GOOD, false},        {"S", LEAD_DRAINED, LEAD_DRAINED, false},
     {"ld", LEAD_LEAVING, LEAD_LEAVING, false},  {"s", LEAD_STALLED, LEAD_GOOD, false},
     {"w", LEAD_STAND_IN, LEAD_STAND_IN, true},  {"ws", LEAD_STAND_IN, LEAD_STAND_IN, false},
     {"k", LEAD_STAND_IN, LEAD_STAND_IN, false}, {"ko", LEAD_OUTLIER, LEAD_OUTLIER, false},
@@ -162,6 +162,7 @@ static const struct {
     {"lp . dp .", 2, LEAD_REASON_LEAVING},
     {"d h .", 3, LEAD_REASON_DRAINED},
     {"d L .", 3, LEAD_REASON_DRAINED},
+    {"d L w", 2, LEAD_REASON_DRAINED},
     {"l d w", 2, LEAD_REASON_LEAVING},
     {"w s -", 2, LEAD_REASON_NO_KEY},
     {"o ko w", 3, LEAD_REASON_HISTORY},
@@ -171,9 +172,9 @@ static const struct {
     {"d z .", 3, LEAD_REASON_DRAINED},
     /* Nobody is better. */
     {"d d w", 0, LEAD_REASON_NONE},
-    {"d L w", 0, LEAD_REASON_NONE},
+    {"d S w", 0, LEAD_REASON_NONE},
     {"S S S", 0, LEAD_REASON_NONE},
-    {"S L su", 0, LEAD_REASON_NONE},
+    {"S d su", 0, LEAD_REASON_NONE},
     {"L . .", 0, LEAD_REASON_NONE},
     {"l l w", 0, LEAD_REASON_NONE},
     {"d s k", 0, LEAD_REASON_NONE},
@@ -197,7 +198,7 @@ END_TEST
 
 START_TEST(a_named_heir_needs_no_better_class_and_an_unnamed_one_is_not_drained)
 {
-    begin(". d L w");
+    begin(". d S w");
     (void)step(STEP_MS);
     ck_assert_uint_eq(lead_decide_heir(&view, &memory, now_ms), 3);
     view.wish = 2;
