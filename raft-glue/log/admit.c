@@ -155,7 +155,10 @@ void admit_end(struct admit *admit, struct admit_flight *flight, bool arrived, u
     if (arrived && flight->size > 0) {
         admit->took_ms = now_ms - flight->begun_ms;
         admit->moved_ms = now_ms;
-        admit->slow_until_ms = admit->took_ms >= ADMIT_SLOW_MS ? now_ms + ADMIT_SLOW_END_MS : 0;
+        /* A quick flight ends nothing, because the disks are still reported as stalled then. */
+        if (admit->took_ms >= ADMIT_SLOW_MS) {
+            admit->slow_until_ms = now_ms + ADMIT_SLOW_END_MS;
+        }
         measure_base(admit, flight, now_ms);
         adapt_window(admit, flight, now_ms);
         if (admit->full) {

@@ -10,8 +10,9 @@
  *   FREE        Nothing waits for the window. Every transaction is admitted.
  *   HOLDING     Transactions wait, and flights end. Only one that is about to expire is refused.
  *   CONGESTED   This has lasted for ADMIT_PERIODS periods in which the window did not grow much.
- * The rate of the best period then tells how long a transaction will wait. STALLED     Transactions
- * wait, and no flight ends. Nothing is refused, because the cause is not the load.
+ *               The rate of the best period then tells how long a transaction will wait.
+ *   STALLED     Transactions wait, and no flight ends. Nothing is refused, because the cause is
+ *               not the load.
  *
  * Every estimate errs towards admitting: a burst, a hiccup and a new leader refuse nothing. */
 #ifndef QH_GLUE_LOG_ADMIT_H

@@ -171,8 +171,8 @@ void propose_expire(struct propose *propose);
 /* A node reports congestion for this long after its end, so that the status does not flicker. */
 #define PROPOSE_CONGESTION_END_MS 5000u
 struct propose_load {
-    bool
-        changes_held; /* Changes wait in a queue that moves, here or for this node at the leader. */
+    /* Changes wait in a queue that moves, here or for this node at the leader. */
+    bool changes_held;
     struct condition_load condition;
 };
 struct propose_load propose_load(const struct propose *propose);

@@ -196,6 +196,8 @@ START_TEST(a_slow_commit_counts_until_the_next_one_is_overdue)
 
     now_ms += ADMIT_SLOW_MS - 1 + (unsigned)_i;
     admit_end(&admit, &flight, true, now_ms);
+    flight = admit_begin(&admit, KEY_SIZE, false, now_ms);
+    admit_end(&admit, &flight, true, now_ms);
     ck_assert(admit_is_slow(&admit, now_ms + ADMIT_SLOW_END_MS - 1) == (_i == 1));
     ck_assert(!admit_is_slow(&admit, now_ms + ADMIT_SLOW_END_MS));
 }
