@@ -78,7 +78,7 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
     request.op_case = QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN;
     request.credential_login = login;
     call_options_set(
-        (struct call_options){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
+        (struct call_options){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms(handle)});
     err = client_call(handle, &request, &response);
     call_options_set(usual);
     if (err != QH_OK && login->user[0] == '\0') {

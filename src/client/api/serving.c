@@ -22,7 +22,7 @@ static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
     request->level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
     request->confirm = QUADHSM__CONFIRM__CONFIRM_NOTHING;
     call_options_set((struct call_options){
-        .end_ms = latest_end_ms(), .any_revision = true, .fail_fast = fail_fast});
+        .end_ms = latest_end_ms(NULL), .any_revision = true, .fail_fast = fail_fast});
     err = client_call(handle, request, ret_response);
     call_options_set((struct call_options){0});
     return err;

@@ -44,11 +44,37 @@ void latest_keep_key_refusals(void)
     keeps_key_refusals = true;
 }
 
-uint64_t latest_end_ms(void)
+/* On a full line, a barrier waits for the large entries that are in flight, and perhaps for an
+ * earlier barrier. The caller has the handle's lock. */
+static uint64_t wait_ms_of(const struct balancer *balancer, uint64_t now_ms)
+{
+    uint64_t wait_ms = LATEST_WAIT_MS;
+
+    for (size_t i = 0; i < balancer->count; i++) {
+        const struct health_load *load = &balancer->nodes[i]->load;
+
+        if (load->changes_held && now_ms < load->received_ms + LATEST_WAIT_MS) {
+            wait_ms = LATEST_HELD_WAIT_MS;
+        }
+    }
+    return number_max(wait_ms, insisted_ms);
+}
+
+uint64_t latest_end_ms(struct quadhsm *handle)
 {
     uint64_t end_ms = call_options_of_thread().end_ms;
+    uint64_t now_ms, wait_ms = insisted_ms;
 
-    return end_ms != 0 || insisted_ms == 0 ? end_ms : clock_monotonic_ms() + insisted_ms;
+    if (end_ms != 0 || insisted_ms == 0) {
+        return end_ms;
+    }
+    now_ms = clock_monotonic_ms();
+    if (handle != NULL) {
+        handle_lock(handle);
+        wait_ms = wait_ms_of(&handle->balancer, now_ms);
+        handle_unlock(handle);
+    }
+    return now_ms + wait_ms;
 }
 
 void latest_for_thread(enum latest_mode mode)
@@ -142,11 +168,12 @@ static enum qh_err ask_majority(void *data)
 
 uint64_t latest_repeat_end_ms(struct quadhsm *handle, uint64_t expiry_ms)
 {
-    uint64_t now_ms = clock_monotonic_ms(), farthest_ms = 0;
+    uint64_t now_ms = clock_monotonic_ms(), farthest_ms = 0, wait_ms;
     bool has_leader;
 
     handle_lock(handle);
     handle_update_balancer(handle);
+    wait_ms = wait_ms_of(&handle->balancer, now_ms);
     has_leader = balancer_leaderless_ms(&handle->balancer) < HEALTH_ELECTION_MS;
     for (size_t i = 0; i < handle->balancer.count; i++) {
         farthest_ms = number_max(farthest_ms, (uint64_t)handle->balancer.nodes[i]->round_trip_ms);
@@ -155,8 +182,7 @@ uint64_t latest_repeat_end_ms(struct quadhsm *handle, uint64_t expiry_ms)
     if (!has_leader || now_ms < mine.pause_ms) {
         return 0;
     }
-    return number_min(expiry_ms, now_ms + number_max(insisted_ms, LATEST_WAIT_MS) +
-                                     FAR_ROUND_TRIPS * farthest_ms);
+    return number_min(expiry_ms, now_ms + wait_ms + FAR_ROUND_TRIPS * farthest_ms);
 }
 
 /* Returns true if question->result is a majority's answer. Otherwise this thread's error stays that
@@ -353,7 +379,8 @@ void latest_judge(struct quadhsm *handle, const char *node, const Quadhsm__Reque
 /* A thread that has waited for a majority in vain does not wait again for its next search. */
 static struct call_result search_majority(struct quadhsm *handle, Quadhsm__Request *request)
 {
-    struct question question = {.handle = handle, .request = *request, .end_ms = latest_end_ms()};
+    struct question question = {
+        .handle = handle, .request = *request, .end_ms = latest_end_ms(handle)};
 
     if (!mine.no_majority && latest_ask(ask_majority, &question) != QH_ENOQUORUM) {
         return question.result;

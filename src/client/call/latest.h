@@ -17,7 +17,8 @@
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define LATEST_WAIT_MS 2000u /* for a majority, besides the round trips to far nodes */
+#define LATEST_WAIT_MS 2000u      /* for a majority, besides the round trips to far nodes */
+#define LATEST_HELD_WAIT_MS 6000u /* instead, while a node says that the line is full but moves */
 /* For LATEST_OUTAGE_MS after a wait has failed, only so many threads wait at once. */
 #define LATEST_WAITERS_MAX 8u
 #define LATEST_OUTAGE_MS 10000u
@@ -29,8 +30,9 @@ void latest_insist(unsigned wait_ms);
 /* Even so, take one node's word that a key is disabled or does not fit. The callers of a gateway
  * would retry such a use for as long as an outage lasts. Thread: as above. */
 void latest_keep_key_refusals(void);
-/* The end of such a wait that begins now, for struct call_options. */
-uint64_t latest_end_ms(void);
+/* The end of such a wait that begins now, for struct call_options. Without a @handle, a full line
+ * does not lengthen it. */
+uint64_t latest_end_ms(struct quadhsm *handle);
 
 /* How this thread reads. Only LATEST_NOTHING also concerns uses, logins and changes. */
 enum latest_mode {

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/call/latest.h"
 #include "client/policy/failover.h"
 #include "tests/lib/driver.h"
 #include "tests/unit/fixture/client_fixture.h"
@@ -138,6 +139,22 @@ START_TEST(a_change_that_the_leader_holds_goes_to_no_second_node)
 }
 END_TEST
 
+START_TEST(a_majority_gets_more_time_while_the_leader_holds_changes)
+{
+    uint64_t before_ms;
+
+    open_ready(1);
+    ck_assert_uint_lt(latest_repeat_end_ms(handle, UINT64_MAX),
+                      clock_monotonic_ms() + LATEST_HELD_WAIT_MS);
+    peer_set_mode(peers[0], PEER_WORKS);
+    peer_set_delay(peers[0], 2500);
+    peer_hold_changes(peers[0]);
+    ck_assert_int_eq(call_destroy(), QH_OK);
+    before_ms = clock_monotonic_ms();
+    ck_assert_uint_ge(latest_repeat_end_ms(handle, UINT64_MAX), before_ms + LATEST_HELD_WAIT_MS);
+}
+END_TEST
+
 static uint32_t is_congested(unsigned asked, const Quadhsm__Request *request,
                              Quadhsm__Response *response)
 {
@@ -166,6 +183,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, a_change_that_the_leader_refuses_asks_one_node_in_each_round);
     tcase_add_test(tcase, a_change_that_the_leader_holds_goes_to_no_second_node);
+    tcase_add_test(tcase, a_majority_gets_more_time_while_the_leader_holds_changes);
     tcase_add_test(tcase, a_use_waits_in_a_queue_that_moves);
     tcase_add_test(tcase, overload_everywhere_is_named_and_counted);
     tcase_add_test(tcase, a_call_gets_the_answer_that_came_while_its_process_was_stopped);
