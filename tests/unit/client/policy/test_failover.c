@@ -369,8 +369,11 @@ END_TEST
 
 static void return_at(struct health *node, uint64_t revision)
 {
-    const struct health_pong pong = {
-        .readiness = QUADHSM_READY, .has_leader = true, .revision = revision, .generation = 1};
+    const struct health_pong pong = {.readiness = QUADHSM_READY,
+                                     .has_leader = true,
+                                     .revision = revision,
+                                     .generation = 1,
+                                     .start = node->start + 1};
 
     health_pong(node, now_ms, node->round_trip_ms, &pong, HEALTH_PROBE_MS, 0);
 }
