@@ -368,6 +368,7 @@ void replica_set_unresolved(struct replica *replica, const struct condition_memb
 void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results,
                            bool unrecorded);
 void replica_set_overloaded(struct replica *replica, bool overloaded);
+void replica_set_crash(struct replica *replica, const struct crash *crash, uint8_t others);
 
 /* A node that a recovery has left out closes its connections, and refuses all peers with
  * QH_EGENERATION. It therefore neither votes nor stores their entries. */

@@ -239,6 +239,12 @@ void replica_set_overloaded(struct replica *replica, bool overloaded)
     replica->condition.overloaded = overloaded;
 }
 
+void replica_set_crash(struct replica *replica, const struct crash *crash, uint8_t others)
+{
+    replica->condition.crash = *crash;
+    replica->condition.crash_others = others;
+}
+
 /* Returns true if the list has changed. */
 static bool note_unheard(struct replica *replica)
 {

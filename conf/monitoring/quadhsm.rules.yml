@@ -345,6 +345,16 @@ groups:
             {{ if eq $labels.finding "self_test" }}failed a self-test{{ else }}computed wrong results{{ end }}
           action: Run "quadhsm node status" there. Check its OpenSSL and its hardware, and replace a machine that computes wrongly.
 
+      - alert: QuadhsmNodeCrashed
+        expr: max by (cluster, member, finding) (quadhsm:finding{finding=~"crashed|quarantine"})
+        for: 10s
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Node {{ $labels.member }} has
+            crashed{{ if eq $labels.finding "quarantine" }} repeatedly, and refuses the requests of one caller{{ end }}
+          action: Run "quadhsm cluster status", which names the request. Stop the program that sends it, and report the fault.
+
       - alert: QuadhsmDiskLow
         expr: |
           max by (cluster, member) (quadhsm:finding{finding=~"disk_full|unrecorded"} or quadhsm_member_disk_low == 1)

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/crash.h"
 #include "base/disk_state.h"
 #include "base/limits.h"
 #include "base/peer_fault.h"
@@ -61,6 +62,8 @@ struct replica_condition {
      * that the member stores nothing. */
     struct disk_state disk;
     struct condition_load load;
+    struct crash crash;   /* the one that matters most of its recent ones */
+    uint8_t crash_others; /* the number of further causes */
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);

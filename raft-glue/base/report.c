@@ -73,8 +73,9 @@ static void decode_load(struct bytes_reader *reader, struct replica_condition *c
 
 static void encode_end(const struct replica_condition *condition, struct bytes_writer *writer)
 {
-    bool with_load =
-        condition->load.congested || condition->load.commits_slowly || condition->held_back;
+    bool with_crash = condition->crash.count > 0;
+    bool with_load = with_crash || condition->load.congested || condition->load.commits_slowly ||
+                     condition->held_back;
     bool with_disk = with_load || has_disk(&condition->disk);
 
     if (with_disk || condition->faults.count > 0) {
@@ -85,6 +86,10 @@ static void encode_end(const struct replica_condition *condition, struct bytes_w
     }
     if (with_load) {
         encode_load(condition, writer);
+    }
+    if (with_crash) {
+        crash_encode(&condition->crash, writer);
+        bytes_write_u8(writer, condition->crash_others);
     }
 }
 
@@ -156,6 +161,9 @@ bool report_decode(struct bytes body, struct report *ret_report)
     }
     if (reader.left >= REPORT_LOAD_SIZE) {
         decode_load(&reader, &report.condition);
+    }
+    if (reader.left >= REPORT_CRASH_SIZE && crash_decode(&reader, &report.condition.crash)) {
+        report.condition.crash_others = bytes_read_u8(&reader);
     }
     *ret_report = report;
     return true;

@@ -4,6 +4,7 @@ libqh_health_a_SOURCES = \
 	src/health/facts.c src/health/facts.h \
 	src/health/findings.c src/health/findings.h \
 	src/health/judge.h \
+	src/health/judge_crashes.c \
 	src/health/judge_disks.c \
 	src/health/judge_links.c \
 	src/health/judge_nodes.c src/health/judge_progress.c \

@@ -32,6 +32,18 @@ enum facts_state {
 
 enum facts_timing { FACTS_TIMING_UNKNOWN, FACTS_TIMING_REGION, FACTS_TIMING_CROSS_REGION };
 
+/* A node's recent crashes with one cause: NodeCrash of proto/quadhsm.proto. A name that is not
+ * known is empty. */
+struct facts_crash {
+    uint32_t count; /* 0: it has not crashed lately */
+    unsigned others;
+    uint64_t unix_s, quarantine_ends_unix_s;
+    char operation[32], role[8];
+    char client[CLIENT_NAME_LENGTH_MAX + 1];
+    char partition[PARTITION_NAME_LENGTH_MAX + 1];
+    char user[USER_NAME_LENGTH_MAX + 1];
+};
+
 /* The faults that a node reports about itself. */
 struct facts_condition {
     bool known;             /* false for a silent node, and for a build that reports none */
@@ -50,6 +62,7 @@ struct facts_condition {
     char congested_by[PARTITION_NAME_LENGTH_MAX + 1]; /* the partition; "": not known */
     bool commits_slowly; /* It leads, and its entries take seconds but are committed. */
     enum facts_timing timing;
+    struct facts_crash crash;
     uint64_t peers[PEER_FAULT_COUNT]; /* the nodes with which it finds each fault */
 };
 

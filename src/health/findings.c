@@ -45,7 +45,7 @@ bool findings_need_leader(const char *text, const char *program)
 {
     static const char *const always[] = {"cluster recover", "cluster status", "node unlock",
                                          "node list",       "node status",    "node rekey",
-                                         "backup create"};
+                                         "backup create",   "support",        "node clear-crashes"};
 
     for (const char *at = strstr(text, program); at != NULL; at = strstr(at + 1, program)) {
         bool works = false;

@@ -456,6 +456,7 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
     }
     judge_forgotten(facts, index, findings);
     judge_soundness(node, index, findings);
+    judge_crashes(facts, index, findings);
 }
 
 /* ---- log and disk ---- */

@@ -62,6 +62,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/client_seen.c src/node/control/client_seen.h \
 	src/node/control/client_times.c src/node/control/client_times.h \
 	src/node/control/concerns.c src/node/control/concerns.h \
+	src/node/control/crash_names.c src/node/control/crash_names.h \
 	src/node/control/control.c src/node/control/control.h \
 	src/node/control/control_private.h \
 	src/node/control/freeze.c src/node/control/freeze.h \
@@ -89,6 +90,8 @@ libqh_node_a_SOURCES = \
 	src/node/disk/boot.c src/node/disk/boot.h \
 	src/node/disk/boot_watch.c src/node/disk/boot_watch.h \
 	src/node/disk/box.c src/node/disk/box.h \
+	src/node/disk/crash_file.c src/node/disk/crash_file.h \
+	src/node/disk/crash_list.c src/node/disk/crash_list.h \
 	src/node/disk/datacheck.c src/node/disk/datacheck.h \
 	src/node/disk/key_file.c src/node/disk/key_file.h \
 	src/node/disk/owner.c src/node/disk/owner.h \
@@ -107,6 +110,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/announce.c src/node/jobs/announce.h \
 	src/node/jobs/certificates.c \
 	src/node/jobs/clocks.c \
+	src/node/jobs/crashes.c src/node/jobs/crashes.h \
 	src/node/jobs/credentials.c \
 	src/node/jobs/events.c src/node/jobs/jobs.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
@@ -236,6 +240,7 @@ libqh_node_a_SOURCES = \
 	src/node/request/limited.c src/node/request/limited.h \
 	src/node/request/rates.c src/node/request/rates.h \
 	src/node/request/request.c src/node/request/request.h \
+	src/node/request/running.c src/node/request/running.h \
 	src/node/request/request_place.h \
 	src/node/request/request_result.c \
 	src/node/request/shape.c src/node/request/shape.h \

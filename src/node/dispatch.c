@@ -1,9 +1,12 @@
 /* Takes requests through their steps, and calls their handlers. */
 #include "node/dispatch.h"
 
+#include <string.h>
+
 #include "node/authorize.h"
 #include "node/change/change.h"
 #include "node/confirmation.h"
+#include "node/jobs/crashes.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -69,12 +72,68 @@ void dispatch_handle(struct request *request)
     }
 }
 
+/* The id is looked up once for each connection, because a crash can come before authorization. */
+static void name_client(const struct request *request, uint8_t ret_id[CLIENT_ID_SIZE])
+{
+    struct caller_cache *cache = &request->caller->cache;
+
+    if (!cache->identified && request->node->view != NULL) {
+        VIEW_SCOPED;
+        const struct directory_client *client =
+            directory_client_of(view_directory(request->node->view), request->fingerprint);
+
+        if (client != NULL) {
+            memcpy(cache->client, client->id, sizeof cache->client);
+            cache->identified = true;
+        }
+    }
+    memcpy(ret_id, cache->client, CLIENT_ID_SIZE);
+}
+
+static struct crash_cause begin_cause(struct request *request)
+{
+    static const uint8_t sources[] = {[REQUEST_FROM_CLIENT] = CRASH_OF_CLIENT,
+                                      [REQUEST_FROM_JOINER] = CRASH_OF_STRANGER,
+                                      [REQUEST_FROM_CONTROL] = CRASH_OF_CONTROL};
+    const Quadhsm__Request *message = request->message;
+    struct crash_cause *cause = &request->cause;
+
+    *cause = (struct crash_cause){.source = sources[request->origin],
+                                  .operation = (uint16_t)message->op_case};
+    if (message->op_case == QUADHSM__REQUEST__OP_USE &&
+        (unsigned)message->use->kind < OPERATION_USES) {
+        cause->use = (uint8_t)(1 + message->use->kind);
+    }
+    if (request->origin == REQUEST_FROM_CLIENT) {
+        name_client(request, cause->client);
+    }
+    return *cause;
+}
+
+/* A handler may change the ticket, so the cause is fixed here, where the quarantine is checked. */
+static struct crash_cause complete_cause(struct request *request)
+{
+    struct crash_cause *cause = &request->cause;
+
+    cause->authorized = true;
+    cause->role = (uint8_t)request->ticket.role;
+    memcpy(cause->user, request->ticket.user, sizeof cause->user);
+    if (request->has_partition) {
+        memcpy(cause->partition, request->message->partition.data, sizeof cause->partition);
+    }
+    return *cause;
+}
+
 static void run(struct request *request)
 {
     const char *detail = NULL;
     enum qh_err err =
         authorize_request(request, operation_find(request->message->op_case), &detail);
+    RUNNING_SCOPED(complete_cause(request));
 
+    if (crashes_refuse(request)) {
+        return;
+    }
     if (err == QH_OK && request->origin == REQUEST_FROM_CONTROL) {
         err = change_begin_local(request);
     }
@@ -90,7 +149,7 @@ static bool hold_back(struct request *request, enum qh_err err)
     return confirmation_hold_back(request, err, run);
 }
 
-void dispatch_begin(struct request *request)
+static void check(struct request *request)
 {
     const Quadhsm__Request *message = request->message;
     const struct operation *operation = operation_find(request->message->op_case);
@@ -112,5 +171,14 @@ void dispatch_begin(struct request *request)
     } else {
         request->hold_back = hold_back;
         confirmation_begin(request, operation, run);
+    }
+}
+
+void dispatch_begin(struct request *request)
+{
+    RUNNING_SCOPED(begin_cause(request));
+
+    if (!crashes_refuse(request)) {
+        check(request);
     }
 }

@@ -53,6 +53,7 @@ static const struct row rows[DETAIL_REASON_COUNT] = {
         "the client has"),
     ROW(FROZEN, "frozen", QH_EREFUSED, WHOLE, NULL),
     ROW(RIGHT_MISSING, "right_missing", QH_EPOLICY, WHOLE, NULL),
+    ROW(QUARANTINE, "quarantine", QH_ESYSTEM, WHOLE, NULL),
 #undef ROW
 };
 

@@ -40,6 +40,7 @@ enum detail_reason {
     DETAIL_REASON_CLIENT = 19,             /* another client might not get this refusal */
     DETAIL_REASON_FROZEN = 20,             /* the change can succeed after the freeze */
     DETAIL_REASON_RIGHT_MISSING = 21, /* the user is limited, and its rights do not allow this */
+    DETAIL_REASON_QUARANTINE = 22,    /* such a request has crashed the node repeatedly */
     DETAIL_REASON_COUNT
 };
 

@@ -280,6 +280,7 @@ OP(NODE_JOIN)        = {"node_join",        CONTROL, NONE, 0,       CHANGES, ARG
 OP(NODE_UNLOCK)      = {"node_unlock",      CONTROL, NONE, 0,       READS,   ARGON2, NEVER, .locked = true},
 OP(NODE_ANNOUNCE)    = {"node_announce",    CONTROL, NONE, 0,       CHANGES, COMMIT, NEVER, .locked = true,
     .harmless = own_address},
+OP(NODE_CLEAR_CRASHES) = {"node_clear_crashes", CONTROL, NONE, 0,   READS,   QUICK,  NEVER, .locked = true},
 OP(CLIENT_REISSUE)   = {"client_reissue",   LOCAL,   NONE, 0,       CHANGES, ARGON2, .ticket_optional = true,
     .harmless = "The client keeps its rights. It needs a node's control socket, which is the way "
                 "back after certificates have expired. While approvals are on, a client that acts "
@@ -316,6 +317,13 @@ const ProtobufCMessage *operation_message(const Quadhsm__Request *request)
 
     memcpy(&message, (const uint8_t *)request + field->offset, sizeof message);
     return message;
+}
+
+const char *operation_use_name(unsigned kind)
+{
+    static const char *const names[OPERATION_USES] = {"sign", "verify", "encrypt", "decrypt"};
+
+    return kind < OPERATION_USES ? names[kind] : NULL;
 }
 
 bool operation_is_once(const struct operation *operation)

@@ -104,6 +104,10 @@ const struct operation *operation_find(unsigned op_case);
 /* The message of the operation inside @request, whose op_case must be known. */
 const ProtobufCMessage *operation_message(const Quadhsm__Request *request);
 
+/* The name that logs, the audit trail and metrics give a Use of this UseKind, or NULL. */
+#define OPERATION_USES 4u
+const char *operation_use_name(unsigned kind);
+
 /* Is the operation done once for each request id? Then a client may repeat the request after an
  * unclear outcome. */
 bool operation_is_once(const struct operation *operation);

@@ -1,9 +1,11 @@
-/* Fuzzes the hello, a member's condition, a relayed report, an offer and the frame reader. A hello,
- * a condition or an offer is refused, or encodes again to the same bytes, and a report to the same
- * values. A stream yields whole frames within the limit, or an error. */
+/* Fuzzes the hello, a member's condition, a relayed report, an offer, the frame reader, and the
+ * list of crashes whose entries reports carry. A hello, a condition or an offer is refused, or
+ * encodes again to the same bytes, and a report to the same values. A stream yields whole frames
+ * within the limit, or an error. */
 #include <string.h>
 
 #include "base/assert.h"
+#include "node/disk/crash_list.h"
 #include "raft-glue/base/report.h"
 #include "raft-glue/log/offer.h"
 #include "raft-glue/net/frame.h"
@@ -64,6 +66,25 @@ static void try_row(const uint8_t *data, size_t size)
     QH_ASSERT(report_equal(&report, &report_again));
 }
 
+/* Whatever the file says, each quarantine ends in time. */
+static void try_crashes(struct bytes bytes)
+{
+    static struct crash_list list;
+    const uint64_t now_unix_s = 1800000000u;
+    unsigned others;
+
+    crash_list_decode(bytes, &list);
+    QH_ASSERT(list.count <= bytes.size / CRASH_LIST_ENTRY_SIZE);
+    if (list.count > 0) {
+        const struct crash again = list.entries[0].crash;
+
+        QH_ASSERT(crash_list_add(&list, &again, now_unix_s)->crash.count > 0);
+    }
+    (void)crash_list_expire(&list, now_unix_s, false);
+    (void)crash_list_expire(&list, now_unix_s + CRASH_LIST_KEEP_S, false);
+    QH_ASSERT(crash_list_worst(&list, &others).quarantine_ends_unix_s == 0);
+}
+
 static void try_offer(struct bytes body)
 {
     uint8_t again[OFFER_HEAD_SIZE];
@@ -115,6 +136,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     try_condition(data, size);
     try_row(data, size);
     try_offer((struct bytes){.base = data, .size = size});
+    try_crashes((struct bytes){.base = data, .size = size});
     try_frames(data, size);
     return 0;
 }

@@ -5,6 +5,7 @@ INTEGRATION = \
 	tests/integration/run-backup-copies.sh \
 	tests/integration/run-client.sh \
 	tests/integration/run-clocks.sh \
+	tests/integration/run-crash-note.sh \
 	tests/integration/run-cures.sh \
 	tests/integration/run-damage.sh \
 	tests/integration/run-dates.sh \
@@ -64,7 +65,7 @@ EXTRA_DIST += tests/lib/cluster.sh tests/lib/released-build.sh
 
 check_PROGRAMS += tests/integration/qh-client tests/integration/qh-grep-memory \
 	tests/integration/qh-keys tests/integration/qh-levels tests/integration/quadhsmd-next \
-	tests/integration/quadhsmd-renewing
+	tests/integration/quadhsmd-renewing tests/integration/quadhsmd-faulty
 tests_integration_qh_client_SOURCES = tests/integration/client.c
 tests_integration_qh_client_LDADD = $(CLIENT_LIBS)
 tests_integration_qh_grep_memory_SOURCES = tests/integration/grep_memory.c
@@ -77,6 +78,11 @@ tests_integration_qh_levels_LDADD = $(CLIENT_LIBS)
 tests_integration_quadhsmd_next_SOURCES = src/node/main.c src/hsm/formats.c
 tests_integration_quadhsmd_next_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_AHEAD=1u
 tests_integration_quadhsmd_next_LDADD = $(quadhsmd_LDADD)
+# The daemon with requests that crash it.
+tests_integration_quadhsmd_faulty_SOURCES = src/node/main.c tests/integration/faulty.c
+tests_integration_quadhsmd_faulty_LDADD = $(quadhsmd_LDADD)
+tests_integration_quadhsmd_faulty_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=use_batch_add -Wl,--wrap=descriptor_check -Wl,--wrap=usage_event_describe
 # The daemon renews its certificate 5 seconds after it was issued, which is an hour after it begins.
 tests_integration_quadhsmd_renewing_SOURCES = src/node/main.c src/node/jobs/certificates.c \
 	src/node/disk/tls_cert.c

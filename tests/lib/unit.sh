@@ -59,7 +59,8 @@ machine_answers() { # NAME
 }
 
 machine_boot() { # NAME
-    local -a options=(--machine="$1" --bind-ro=/usr --bind-ro="$QH_HOSTS:/etc/hosts" --bind-ro="$bin/quadhsmd:/opt/quadhsmd")
+    local -a options=(--machine="$1" --bind-ro=/usr --bind-ro="$QH_HOSTS:/etc/hosts"
+        --bind-ro="${node_daemon[$1]:-$bin/quadhsmd}:/opt/quadhsmd")
     local folder
 
     for folder in /usr/lib/systemd/system/{sysinit,sockets,timers,multi-user}.target.wants; do

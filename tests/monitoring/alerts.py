@@ -233,6 +233,9 @@ JUDGED = [
      "Keys, PINs or credentials that a stolen node had are still in use"),
     ("a key near the limit of AES-GCM", "KeyWorn", finding("a", "worn_key"), "A key has used half of the AES-GCM encryptions "
      "that are safe with random IVs"),
+    ("a crash", "NodeCrashed", finding("a", "crashed", "beta"), "Node beta has crashed"),
+    ("a quarantine", "NodeCrashed", finding("a", "quarantine", "beta"),
+     "Node beta has crashed repeatedly, and refuses the requests of one caller"),
     ("a failed self-test", "ComputesWrongly", finding("a", "self_test", "beta"), "Node beta has failed a self-test"),
     ("a credential that ends", "CredentialNeedsCare", finding("a", "credential_ends"),
      "A program's credential has the finding credential_ends"),
@@ -356,7 +359,7 @@ def with_summary(test, rule, summary):
 # The labels that say where the fault is.
 LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "member", "peer"),
           "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"), "RefusesRequests": ("member",),
-          "PeerRefused": ("finding", "member"),
+          "PeerRefused": ("finding", "member"), "NodeCrashed": ("finding", "member"),
           "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
           **{name: ("member",) for name in ("DiskStalled", "DiskFault", "DiskLow", "MemberCatchingUp", "MemberBehind", "NoProgress",
                                            "NodeLocked")}}

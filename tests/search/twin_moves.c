@@ -168,6 +168,7 @@ static const struct exception left_out[] = {
     {OP(NODE_INIT), no_client},
     {OP(NODE_JOIN), no_client},
     {OP(NODE_KEY), no_client},
+    {OP(NODE_CLEAR_CRASHES), no_client},
     {OP(NODE_REKEY), no_client},
     {OP(NODE_RENEW), no_client},
     {OP(NODE_STATUS), no_client},

@@ -741,6 +741,7 @@ tests_unit_node_control_unit_LDFLAGS = $(AM_LDFLAGS) \
 UNIT_TESTS += tests/unit/node/disk/unit
 tests_unit_node_disk_unit_SOURCES = \
 	tests/unit/node/disk/test_boot.c \
+	tests/unit/node/disk/test_crash_list.c \
 	tests/unit/node/disk/test_key_file.c \
 	tests/unit/node/disk/test_place.c \
 	tests/unit/node/disk/test_pulse.c \
@@ -857,6 +858,7 @@ tests_unit_node_request_unit_SOURCES = \
 	tests/unit/node/request/test_inbox.c \
 	tests/unit/node/request/test_rates.c \
 	tests/unit/node/request/test_shape.c \
+	tests/unit/node/request/test_running.c \
 	tests/unit/node/request/test_shape_access.c \
 	tests/unit/node/request/test_streams.c \
 	tests/unit/node/request/test_workers.c \

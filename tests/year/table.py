@@ -162,6 +162,7 @@ EXEMPT = {
     "dev": "it makes another cluster",
     "completion": "it only prints a script",
     "login": "it only keeps a ticket in a file, which gives no more than its password",
+    "node clear-crashes": "no node of the year crashes by its own fault",
     "logout": "it only removes a file",
     "deploy relay": "it only carries the requests of `deploy apply`",
     **dict.fromkeys([

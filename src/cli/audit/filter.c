@@ -97,9 +97,9 @@ int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter)
 bool audit_filter_wants_usage(const struct audit_filter *filter)
 {
     static const char *const uses[] = {
-        "sign",       "verify",           "encrypt",          "decrypt",     "read_value",
-        "uses_gap",   "credential_login", "partition_delete", "backup_read", "node_key",
-        "node_rekey", "node_unlock",      "node_unlock_share"};
+        "sign",       "verify",           "encrypt",           "decrypt",           "read_value",
+        "uses_gap",   "credential_login", "partition_delete",  "backup_read",       "node_key",
+        "node_rekey", "node_unlock",      "node_unlock_share", "node_clear_crashes"};
     bool wants = filter->operation == NULL || filter->refused;
 
     for (size_t i = 0; !wants && i < sizeof uses / sizeof uses[0]; i++) {

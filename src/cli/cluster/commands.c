@@ -89,8 +89,15 @@ const struct command node_commands[] = {
      "the node refuses to serve the partition.\n\n"
      "Further lines say if its disk or that of a peer has stalled, how far it has caught\n"
      "up, which host names it cannot resolve, which nodes it does not hear, and which of\n"
-     "its connections the network has lately forgotten.",
+     "its connections the network has lately forgotten. A crash of the last day is named\n"
+     "with its request.",
      "quadhsm node status", node_status_options, node_socket_options, node_run_status},
+    {"node", "clear-crashes", "", 0, 0, "Lift this node's quarantine of requests that crashed it.",
+     "After its second crash for the same client, user and operation, a node refuses such\n"
+     "requests for a while. This command ends all such refusals, and takes the crashes out\n"
+     "of the status. They stay in the audit trail.\n\n"
+     "Stop or correct the program first, or it will crash the node twice more.",
+     "quadhsm node clear-crashes", NULL, node_socket_options, node_run_clear_crashes},
     {"node", "list", "", 0, 0, "List the cluster's nodes.", NULL, "quadhsm node list --json", NULL,
      cli_client_options, cluster_run_nodes},
     {"node", "remove", "NAME", 1, 1, "Remove a node from the cluster, dead or alive.",

@@ -13,6 +13,7 @@ int node_run_join(struct cli *cli);
 int node_run_show_admin(struct cli *cli);
 int node_run_status(struct cli *cli);
 int node_run_check(struct cli *cli);
+int node_run_clear_crashes(struct cli *cli);
 int node_run_rekey(struct cli *cli);
 int node_run_unlock(struct cli *cli);
 

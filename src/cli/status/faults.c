@@ -125,6 +125,25 @@ static json_t *disk_json(const struct disk_state *disk)
                      faults[disk->fault], "doubt", doubts[disk->doubt]);
 }
 
+static json_t *name_or_null(const char *name)
+{
+    return name[0] != '\0' ? cli_json_text(name) : json_null();
+}
+
+static json_t *crash_json(const struct facts_crash *crash)
+{
+    if (crash->count == 0) {
+        return json_null();
+    }
+    return json_pack("{s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:I}", "count",
+                     (json_int_t)crash->count, "last_unix_s", (json_int_t)crash->unix_s,
+                     "quarantine_ends_unix_s", cli_json_nonzero(crash->quarantine_ends_unix_s),
+                     "operation", name_or_null(crash->operation), "client",
+                     name_or_null(crash->client), "partition", name_or_null(crash->partition),
+                     "role", name_or_null(crash->role), "user", name_or_null(crash->user),
+                     "other_causes", (json_int_t)crash->others);
+}
+
 json_t *faults_condition_json(const struct facts *facts, const struct facts_node *node)
 {
     const struct facts_condition *condition = &node->condition;
@@ -133,7 +152,7 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         return json_null();
     }
     return json_pack(
-        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o}", "disk_wait_ms",
+        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o, s:o}", "disk_wait_ms",
         cli_json_nonzero(condition->disk_wait_ms), "catching_up", (int)condition->catching_up,
         "catch_up_percent",
         condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
@@ -142,7 +161,8 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         "forgotten", names_json(facts, condition->forgotten), "failed_tests",
         families_json(condition->failed_tests), "wrong_results",
         (json_int_t)condition->wrong_results, "overloaded", (int)condition->overloaded,
-        "peer_faults", peer_faults_json(facts, condition), "disk", disk_json(&condition->disk));
+        "peer_faults", peer_faults_json(facts, condition), "disk", disk_json(&condition->disk),
+        "crash", crash_json(&condition->crash));
 }
 
 /* ---- one node ---- */

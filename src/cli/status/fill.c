@@ -127,6 +127,19 @@ static uint64_t find_all(const struct facts *facts, char *const *names, size_t c
     return nodes;
 }
 
+static void fill_crash(const Quadhsm__NodeCrash *from, struct facts_crash *crash)
+{
+    *crash = (struct facts_crash){.count = from->count,
+                                  .others = from->others,
+                                  .unix_s = from->unix_s,
+                                  .quarantine_ends_unix_s = from->quarantine_ends_unix_s};
+    copy(crash->operation, sizeof crash->operation, from->operation);
+    copy(crash->client, sizeof crash->client, from->client);
+    copy(crash->partition, sizeof crash->partition, from->partition);
+    copy(crash->role, sizeof crash->role, from->role);
+    copy(crash->user, sizeof crash->user, from->user);
+}
+
 void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int index)
 {
     struct facts_node *node = &facts->nodes[index];
@@ -149,6 +162,9 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
     };
     (void)snprintf(node->condition.congested_by, sizeof node->condition.congested_by, "%s",
                    from->congested_by);
+    if (from->crash != NULL) {
+        fill_crash(from->crash, &node->condition.crash);
+    }
     facts_set_disk(&node->condition,
                    disk_state_of(from->disk_space, from->disk_free_mib, from->disk_needed_mib,
                                  from->disk_fault, from->disk_doubt));

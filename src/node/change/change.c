@@ -90,6 +90,7 @@ static void answer(struct change *change, enum qh_err err, const char *detail)
  * for a wrong PIN, the change only counts the failure. */
 static void answer_response(struct change *change)
 {
+    RUNNING_SCOPED(change->request->cause);
     struct request *request = change->request;
     void (*then)(struct request * request) = change->then;
 
@@ -332,6 +333,8 @@ static bool waits_for_turn(struct change *change)
 
 static void take_result(struct change *change, const struct propose_result *result)
 {
+    RUNNING_SCOPED(change->request->cause);
+
     if (result->outcome != PROPOSE_FAILED) {
         change->request->basis = QUADHSM__BASIS__BASIS_CONFIRMED;
     }
@@ -530,6 +533,7 @@ static void hand_back(struct change *change)
  * that refused this one. Built again, the change would be refused for its own effect. */
 static void attempt(struct change *change)
 {
+    RUNNING_SCOPED(change->request->cause);
     struct request *request = change->request;
     struct change_list list = {.err = QH_OK};
     const char *detail = NULL;

@@ -164,6 +164,19 @@ static void name_congestion(const struct request *request, const struct director
     }
 }
 
+/* The owner of an application learns that its own request is blamed. */
+static void name_crash(const struct request *request, const struct directory *directory,
+                       const struct replica_status *status, Quadhsm__ClusterNode *node)
+{
+    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
+
+    if (peer != NULL) {
+        bool own = memcmp(peer->condition.crash.cause.client, request->client, CLIENT_ID_SIZE) == 0;
+
+        node_state_add_crash(directory, peer, own || sees_all(request, directory), node->condition);
+    }
+}
+
 static QH_RESULT fill_lists(const struct request *request, const struct directory *directory,
                             const struct replica_status *status, Quadhsm__ClusterState *state)
 {
@@ -175,6 +188,7 @@ static QH_RESULT fill_lists(const struct request *request, const struct director
             return QH_ENOMEM;
         }
         name_congestion(request, directory, status, node);
+        name_crash(request, directory, status, node);
     }
     if (add_leaving(request->node->control, directory, status, state) != QH_OK) {
         return QH_ENOMEM;

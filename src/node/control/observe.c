@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "hsm/formats.h"
+#include "node/control/crash_names.h"
 #include "node/disk/quorum_contact.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -158,6 +159,8 @@ static void add_member(const struct node *node, const struct sample *sample,
     if (peer->condition_known) {
         add_condition(status, &peer->condition, member);
         name_congestion(directory, &peer->condition.load, &member->condition);
+        member->condition.crash =
+            crash_names_describe(directory, &peer->condition.crash, peer->condition.crash_others);
     }
     add_record(directory, peer->id, member);
     if (self) {

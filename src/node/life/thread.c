@@ -38,6 +38,7 @@
 #include "node/jobs/soundness.h"
 #include "node/jobs/sweep.h"
 #include "node/jobs/tombstones.h"
+#include "node/jobs/crashes.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
 #include "node/control/wear.h"
@@ -69,8 +70,16 @@ static const struct job_type *const jobs[] = {
     &zero_iv_job,        &credentials_job,     &concerns_job,
     &founding_job,       &successors_job,      &overload_job,
     &login_clear_job,    &former_keys_job,     &control_socket_job,
-    &returns_job,
+    &returns_job,        &crashes_job,         &crashes_trail_job,
 };
+
+static void open_own_files(struct control *control)
+{
+    quorum_contact_started(control);
+    if (node_kind_serves(control->node->config->kind)) {
+        crashes_start(control->node);
+    }
+}
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */
 static void note_founded(struct control *control)
@@ -85,7 +94,7 @@ static void note_founded(struct control *control)
             log_error("cannot remove %s/boot: remove it by hand, or the node will not start again",
                       control->node->config->data);
         }
-        quorum_contact_started(control);
+        open_own_files(control);
     }
 }
 
@@ -174,7 +183,7 @@ static void on_posted(void *data, struct request *posted)
         if (control->state == CONTROL_STOPPING && !request->answered) {
             request_answer(request, QH_ECANCELED, "the node is stopping: ask another one");
         } else {
-            request->run(request);
+            request_step(request);
         }
     }
 }
@@ -343,8 +352,8 @@ static QH_RESULT open_cluster(struct control *control)
             replica_set_key(control->replica, keyring_history_key(control->keyring));
         }
         control->state = CONTROL_STARTED;
-        if (!control->founding) { /* Its file would keep boot_tidy() from removing a failed init. */
-            quorum_contact_started(control);
+        if (!control->founding) { /* They would keep boot_tidy() from removing a failed init. */
+            open_own_files(control);
         }
         load_view(control);
         readiness_publish(control);

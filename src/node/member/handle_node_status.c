@@ -9,6 +9,7 @@
 #include "crypto/core/seal.h"
 #include "hsm/former.h"
 #include "node/admin/admin.h"
+#include "node/control/crash_names.h"
 #include "node/control/freeze.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/soundness.h"
@@ -119,6 +120,32 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     return to;
 }
 
+void node_state_add_crash(const struct directory *directory, const struct replica_peer_status *peer,
+                          bool with_names, Quadhsm__NodeCondition *condition)
+{
+    struct facts_crash from;
+    Quadhsm__NodeCrash *to = condition != NULL && peer->condition.crash.count > 0
+                                 ? wire_message_new(&quadhsm__node_crash__descriptor)
+                                 : NULL;
+
+    if (to == NULL) {
+        return;
+    }
+    from = crash_names_describe(directory, &peer->condition.crash, peer->condition.crash_others);
+    to->count = from.count;
+    to->unix_s = from.unix_s;
+    to->quarantine_ends_unix_s = from.quarantine_ends_unix_s;
+    to->others = from.others;
+    to->operation = wire_string(from.operation);
+    if (with_names) {
+        to->client = wire_string(from.client);
+        to->partition = wire_string(from.partition);
+        to->role = wire_string(from.role);
+        to->user = wire_string(from.user);
+    }
+    condition->crash = to;
+}
+
 /* If memory runs out, the answer omits links. */
 static void fill_links(const struct replica_status *status, Quadhsm__NodeState *state)
 {
@@ -194,6 +221,9 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     VIEW_SCOPED;
     directory = view_directory(node->view);
     self = directory_node(directory, status.id);
+    if (own != NULL) {
+        node_state_add_crash(directory, own, true, state->condition);
+    }
     state->drained = self != NULL && self->drained;
     state->freeze_revision = freeze_revision(control_store(node->control));
     state->reseals = former_reseals(directory->former);

@@ -15,5 +15,9 @@ char *node_state_name(const struct directory *directory, uint64_t raft_id);
  * memory. Owns: wire_message_free(). */
 Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status,
                                              const struct replica_peer_status *peer);
+/* Add the crash of @peer to its @condition, which may be NULL. Without @with_names, the crash has
+ * only its operation. Without memory nothing is added. Inside view_enter(). */
+void node_state_add_crash(const struct directory *directory, const struct replica_peer_status *peer,
+                          bool with_names, Quadhsm__NodeCondition *condition);
 
 #endif

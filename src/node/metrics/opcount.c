@@ -33,8 +33,7 @@ struct counter {
 static struct counter *_Atomic counters;
 static _Thread_local struct counter *counter_of_thread;
 
-static const char *const use_names[] = {"sign", "verify", "encrypt", "decrypt"};
-#define USES (sizeof use_names / sizeof use_names[0])
+#define USES OPERATION_USES
 
 /* ---- Names. */
 
@@ -43,7 +42,7 @@ const char *opcount_kind(unsigned kind)
     const struct operation *operation = operation_find(kind);
 
     if (kind >= FIRST_USE && kind < FIRST_USE + USES) {
-        return use_names[kind - FIRST_USE];
+        return operation_use_name(kind - FIRST_USE);
     }
     return kind == 0 ? "unknown" : operation != NULL ? operation->name : NULL;
 }

@@ -21,11 +21,13 @@ static _Thread_local struct {
     struct mech_batch *batch; /* NULL: none yet */
     bool failed;              /* creating the batch failed */
     unsigned left;            /* gathered requests that have not come to add_rsa() */
+    struct running_batch blamed;
 } mine;
 
 static _Thread_local struct {
     struct mech_p256 *batch; /* NULL: none yet */
     bool failed;             /* creating the batch failed */
+    struct running_batch blamed;
 } signatures;
 
 bool use_batch_used(const struct node_config *config)
@@ -67,6 +69,8 @@ static void log_failure(const char *what, enum qh_err err)
 /* The answers of a batch are also posted together. */
 static void run_batch(const struct node *node)
 {
+    RUNNING_SCOPED(running_batch_take(&mine.blamed));
+
     if (node->gather != NULL) {
         node->gather(true);
     }
@@ -137,6 +141,7 @@ void use_batch_close(void)
 
 static void run_signatures(const struct node *node)
 {
+    RUNNING_SCOPED(running_batch_take(&signatures.blamed));
     enum qh_err err;
 
     (void)node;
@@ -170,6 +175,7 @@ static bool add_signature(const struct request *request, struct key *key,
         !mech_p256_add(signatures.batch, key, params, job)) {
         return false;
     }
+    running_batch_add(&signatures.blamed, &request->cause);
     if (mech_p256_is_full(signatures.batch)) {
         run_signatures(request->node);
     }
@@ -203,5 +209,9 @@ bool use_batch_add(struct request *request, struct key *key, const struct mech_p
         return use->kind == QUADHSM__USE_KIND__USE_SIGN &&
                add_signature(request, key, params, &job);
     }
-    return add_rsa(key, params, &job);
+    if (!add_rsa(key, params, &job)) {
+        return false;
+    }
+    running_batch_add(&mine.blamed, &request->cause);
+    return true;
 }

@@ -43,6 +43,8 @@ struct principal {
  * them. All zero at first. */
 struct caller_cache {
     bool enrolled; /* at the last request */
+    bool identified;
+    uint8_t client[CLIENT_ID_SIZE]; /* if @identified: the id that its certificate has had */
     /* The ticket that was opened last, and the directory that it was checked against. @revision is
      * needed too, because a new directory can have the same address. */
     const struct directory *directory;

@@ -62,11 +62,18 @@ void request_submit(struct request *request)
     (void)key_memory_use(before);
 }
 
+void request_step(struct request *request)
+{
+    RUNNING_SCOPED(request->cause);
+
+    request->run(request);
+}
+
 void request_run(struct request *request)
 {
     bool before = key_memory_use(!request->answered);
 
-    request->run(request);
+    request_step(request);
     (void)key_memory_use(before);
 }
 
@@ -104,6 +111,7 @@ QH_RESULT request_rewind(struct request *request)
                             .message = request->message,
                             .deadline_ms = request->deadline_ms,
                             .began_ns = request->began_ns,
+                            .cause = request->cause,
                             .rate_counted = request->rate_counted,
                             .basis = request->basis,
                             .whole = request->whole,
@@ -203,6 +211,7 @@ static void set_error(struct request *request, enum qh_err err)
 
 void request_answer(struct request *request, enum qh_err err, const char *detail)
 {
+    RUNNING_SCOPED(request->cause);
     /* The client asks other nodes for this revision, so it must cover all that the answer shows. */
     uint64_t revision = request->node->view != NULL ? view_revision_max(request->node->view) : 0;
     bool locked;

@@ -21,6 +21,7 @@
 #include "node/request/admission.h"
 #include "node/request/caller.h"
 #include "node/request/request_place.h"
+#include "node/request/running.h"
 #include "proto/quadhsm.pb-c.h"
 
 /* The state of a request that waits for a worker. It belongs to lanes.c and backlog.c. */
@@ -46,6 +47,9 @@ struct request {
     enum request_origin origin;
     uint8_t fingerprint[FINGERPRINT_SIZE];
     uint8_t client[CLIENT_ID_SIZE];
+
+    /* What a crash blames. dispatch.c sets it, and completes it after authorization. */
+    struct crash_cause cause;
 
     /* Set by authorization. */
     char client_name[CLIENT_NAME_LENGTH_MAX + 1];
@@ -117,7 +121,9 @@ struct request *request_new(struct caller *caller, Quadhsm__Request *message);
  * Thread: the caller's. */
 void request_submit(struct request *request);
 
-/* Call request->run, on a service thread that the request was posted to. */
+/* Call request->run, on the thread that the request was posted to. A service thread calls
+ * request_run(), which also chooses the memory for keys. */
+void request_step(struct request *request);
 void request_run(struct request *request);
 
 /* Only for the caller's deliver(), and for a request that was never submitted. */

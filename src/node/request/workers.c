@@ -208,7 +208,7 @@ static void worker_run(struct request *request)
         request_answer(request, QH_ETIMEOUT, "the node was too busy: ask another one");
         return;
     }
-    request->run(request);
+    request_step(request);
 }
 
 /* Clients that have given up or were restarted must not delay those that still wait. */
@@ -236,7 +236,7 @@ static void worker_run_list(const struct workers *workers, struct request *list,
         list = request->next;
         request->next = NULL;
         request->must_run = false;
-        request->run(request);
+        request_step(request);
     }
     if (gathers) {
         workers->hooks.gather(workers->node, 0);

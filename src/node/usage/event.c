@@ -59,10 +59,9 @@ static bool may_be_mac(uint64_t mechanism)
 static void describe_use(const struct request *request, const Quadhsm__Use *message,
                          struct use *use)
 {
-    static const char *const names[] = {"sign", "verify", "encrypt", "decrypt"};
     const Quadhsm__Response *response = request->response;
 
-    use->operation = names[message->kind];
+    use->operation = operation_use_name(message->kind);
     use->key = message->ref;
     use->mechanism = message->mechanism->type;
     if (message->kind == QUADHSM__USE_KIND__USE_DECRYPT ||

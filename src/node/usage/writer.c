@@ -120,6 +120,7 @@ static QH_RESULT pack_body(const struct usage_entry *entry, const struct usage_h
 static void usage_receipt_add(const struct usage_entry *entry, const struct usage_head *head,
                               struct bytes event)
 {
+    RUNNING_SCOPED(entry->request->cause);
     Quadhsm__Response *response = entry->request->response;
     uint8_t signature[AUDIT_SIGNATURE_SIZE];
     const struct keyring *keyring;

@@ -62,6 +62,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_NODE_ANNOUNCE, &quadhsm__node_announce__descriptor},
     {QUADHSM__REQUEST__OP_ANNOUNCE, &quadhsm__announce__descriptor},
     {QUADHSM__REQUEST__OP_CLIENT_ACCESS, &quadhsm__client_access__descriptor},
+    {QUADHSM__REQUEST__OP_NODE_CLEAR_CRASHES, &quadhsm__node_clear_crashes__descriptor},
     {QUADHSM__REQUEST__OP_NODE_REKEY, &quadhsm__node_rekey__descriptor},
     {QUADHSM__REQUEST__OP_PASSWORD_RESET, &quadhsm__password_reset__descriptor},
     {QUADHSM__REQUEST__OP_KEY_ROTATE_DUE, &quadhsm__key_rotate__descriptor},

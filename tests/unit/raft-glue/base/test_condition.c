@@ -90,8 +90,8 @@ END_TEST
 START_TEST(the_fields_at_the_end_of_a_report_are_optional)
 {
     struct report report = {.condition_known = true, .confirmed = 9}, read;
-    uint8_t
-        bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX - REPORT_DISK_SIZE - REPORT_LOAD_SIZE];
+    uint8_t bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX - REPORT_DISK_SIZE -
+                  REPORT_LOAD_SIZE - REPORT_CRASH_SIZE];
     struct bytes_writer writer;
 
     report.condition = (struct replica_condition){.unheard.count = NODES_MAX,
@@ -188,6 +188,29 @@ START_TEST(a_report_ends_with_the_load_if_there_is_one)
 }
 END_TEST
 
+START_TEST(a_report_ends_with_the_crash_if_there_is_one)
+{
+    struct report report = {.condition_known = true, .condition.crash_others = 3}, read;
+    uint8_t bytes[REPORT_SIZE_MAX];
+    struct bytes_writer writer;
+
+    report.condition.crash =
+        (struct crash){.cause = {.source = CRASH_OF_CLIENT, .client = {7}, .operation = 30},
+                       .count = 2,
+                       .quarantine_ends_unix_s = 9};
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    report_encode(&report, &writer);
+    ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
+    ck_assert(crash_cause_equal(&read.condition.crash.cause, &report.condition.crash.cause));
+    ck_assert_uint_eq(read.condition.crash.count, 2);
+    ck_assert_uint_eq(read.condition.crash.quarantine_ends_unix_s, 9);
+    ck_assert_uint_eq(read.condition.crash_others, 3);
+    ck_assert(!read.condition.load.congested && read.condition.disk.fault == DISK_FAULT_NONE);
+    ck_assert(report_decode((struct bytes){bytes, writer.size - 1}, &read));
+    ck_assert_uint_eq(read.condition.crash.count, 0);
+}
+END_TEST
+
 START_TEST(a_report_says_that_its_sender_is_held_back)
 {
     struct report report = {.condition_known = true, .condition.held_back = true}, read;
@@ -214,6 +237,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_report_says_that_its_sender_is_held_back);
     tcase_add_test(tcase, a_report_has_the_faults_of_all_peers);
     tcase_add_test(tcase, a_report_ends_with_the_load_if_there_is_one);
+    tcase_add_test(tcase, a_report_ends_with_the_crash_if_there_is_one);
     tcase_add_test(tcase, a_report_ends_with_the_disk_unless_that_is_sound);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
