@@ -42,12 +42,14 @@ struct change {
     uint64_t barrier; /* the barrier that retry_after_barrier() began, or 0 */
     void (*otherwise)(struct request *request); /* from change_run_optional(), or NULL */
     uint64_t until_ms;                          /* only with @otherwise */
+    struct terms_place place;
 };
 
 struct delayed {
     struct change *parked;        /* the same request is already in progress */
     struct change *after_barrier; /* this node would answer them, but may be behind */
     struct turns turns;           /* of the changes of change_run_before() */
+    struct terms_places places;
 };
 
 static struct delayed *delayed_of(const struct change *change)
@@ -373,6 +375,7 @@ static void on_result(void *data, const struct propose_result *result)
     struct turn_line line = STAILQ_HEAD_INITIALIZER(line);
     struct turns *turns;
 
+    terms_end(&change->place);
     if (!change->before) {
         take_result(change, result);
         return;
@@ -407,7 +410,8 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     if (err != QH_OK) {
         return err;
     }
-    terms = terms_of(request, (unsigned)(deadline_of(change) - now_ms));
+    terms = terms_begin(&delayed_of(change)->places, &change->place, request,
+                        (unsigned)(deadline_of(change) - now_ms));
     return replica_propose(control_replica(control), buffer_bytes(encoded), &terms, on_result,
                            change);
 }
@@ -428,6 +432,9 @@ static void propose_or_park(struct change *change, const struct change_list *lis
 {
     enum qh_err err = propose_list(change, list);
 
+    if (err != QH_OK) {
+        terms_end(&change->place);
+    }
     if (err == QH_EEXIST) {
         park(change);
     } else if (err == QH_ETIMEOUT) {

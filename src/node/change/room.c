@@ -152,9 +152,14 @@ static enum need need_of(const struct request *request, const struct change_list
 
 bool room_is_way_out(const Quadhsm__Request *message)
 {
+    return need_of_operation(message) == WAY_OUT;
+}
+
+bool room_is_small_upkeep(const Quadhsm__Request *message)
+{
     enum need need = need_of_operation(message);
 
-    return need == WAY_OUT || need == FOLLOWS ||
+    return need == FOLLOWS ||
            (need == UPKEEP && message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES);
 }
 

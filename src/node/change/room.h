@@ -37,8 +37,11 @@ bool room_is_lacking(const struct request *request);
 QH_RESULT room_precheck(const struct request *request, const char **ret_detail);
 
 /* Returns true if the operation restricts, removes or administers, or if officers need it for that.
- * Attributes of a fixed size count, because the dates and the permitted uses are among them. */
+ */
 bool room_is_way_out(const Quadhsm__Request *message);
+/* Returns true for a login, and for attributes of a fixed size, such as the dates and the permitted
+ * uses. */
+bool room_is_small_upkeep(const Quadhsm__Request *message);
 
 /* Check that the cluster may have another partition, and make this a condition of the change.
  * Errors: QH_ELIMIT, with a detail. */

@@ -7,16 +7,51 @@
 #include "node/change/room.h"
 #include "wire/operation.h"
 
-struct propose_terms terms_of(const struct request *request, unsigned timeout_ms)
+/* A change that records a refusal counts a wrong PIN, unless it proposes an approval. Neither load
+ * nor a closed connection may spare a guesser that count. login/login_pending.h limits them. */
+static bool is_always_urgent(const struct request *request)
+{
+    uint32_t error = request->response->error;
+
+    return request->wrong_pin || (error != QH_OK && error != QH_EAPPROVAL) ||
+           room_is_way_out(request->message) ||
+           operation_find((unsigned)request->message->op_case)->restricts;
+}
+
+/* Returns false if the client has no place left. */
+static bool take_place(struct terms_places *places, struct terms_place *place,
+                       const struct request *request)
+{
+    unsigned taken = 0;
+
+    for (const struct terms_place *other = LIST_FIRST(places); other != NULL;
+         other = LIST_NEXT(other, in_places)) {
+        taken += memcmp(other->request->client, request->client, sizeof request->client) == 0;
+    }
+    if (taken >= TERMS_PLACES_MAX) {
+        return false;
+    }
+    place->request = request;
+    LIST_INSERT_HEAD(places, place, in_places);
+    return true;
+}
+
+void terms_end(struct terms_place *place)
+{
+    if (place->request != NULL) {
+        LIST_REMOVE(place, in_places);
+        place->request = NULL;
+    }
+}
+
+struct propose_terms terms_begin(struct terms_places *places, struct terms_place *place,
+                                 const struct request *request, unsigned timeout_ms)
 {
     const Quadhsm__Request *message = request->message;
-    /* A change that records a refusal counts a wrong PIN, or proposes an approval. Neither load nor
-     * a closed connection may spare a guesser that count. */
-    bool records_refusal = request->wrong_pin || request->response->error != QH_OK;
+    bool repeatable = request->response->error == QH_EAPPROVAL || room_is_small_upkeep(message);
     struct propose_terms terms = {
         .timeout_ms = timeout_ms,
-        .urgent = records_refusal || room_is_way_out(message) ||
-                  operation_find((unsigned)message->op_case)->restricts,
+        .urgent = is_always_urgent(request) || (repeatable && take_place(places, place, request)),
     };
 
     if (!terms.urgent) {

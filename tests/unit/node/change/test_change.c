@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/thread.h"
+#include "node/change/terms.h"
 #include "node/change/turns.h"
 #include "node/control/control_private.h"
 #include "node/descriptors.h"
@@ -550,6 +551,59 @@ START_TEST(removals_and_wrong_pins_are_urgent_and_busy_names_the_wait)
 }
 END_TEST
 
+/* ---- places for urgent changes ---- */
+
+static struct request *new_login(uint64_t number)
+{
+    struct request *request = new_use(number);
+
+    wire_message_free(&request->message->destroy->base);
+    request->message->login = wire_message_new(&quadhsm__login__descriptor);
+    request->message->op_case = QUADHSM__REQUEST__OP_LOGIN;
+    return request;
+}
+
+START_TEST(a_flood_of_logins_loses_its_urgency_but_wrong_pins_and_removals_do_not)
+{
+    struct terms_place taken[TERMS_PLACES_MAX + 1] = {0}, place = {0};
+    struct request *login = new_login(1), *removal = new_use(2), *stranger = new_login(3);
+    struct terms_places places = {0};
+
+    for (unsigned i = 0; i <= TERMS_PLACES_MAX; i++) {
+        ck_assert(terms_begin(&places, &taken[i], login, 1).urgent == (i < TERMS_PLACES_MAX));
+    }
+    ck_assert(terms_begin(&places, &place, removal, 1).urgent);
+    login->response->error = QH_EAPPROVAL;
+    ck_assert(!terms_begin(&places, &place, login, 1).urgent);
+    login->response->error = QH_EPIN;
+    ck_assert(terms_begin(&places, &place, login, 1).urgent);
+    ck_assert_ptr_null(terms_begin(&places, &place, login, 1).gone);
+    login->response->error = QH_OK;
+    stranger->client[0] = 1;
+    ck_assert(terms_begin(&places, &place, stranger, 1).urgent);
+    terms_end(&taken[0]);
+    ck_assert(terms_begin(&places, &taken[0], login, 1).urgent);
+    request_free(login);
+    request_free(removal);
+    request_free(stranger);
+}
+END_TEST
+
+START_TEST(a_login_gives_its_place_back_when_its_proposal_ends_or_fails)
+{
+    for (unsigned i = 0; i <= TERMS_PLACES_MAX; i++) {
+        change_run(new_login(i), build_use);
+        ck_assert(proposal.terms.urgent);
+        change_run(new_login(i), build_use); /* the log does not take this copy */
+        end_proposal((struct propose_result){.outcome = PROPOSE_FAILED, .err = QH_EBUSY});
+        tick();
+        ck_assert(proposal.terms.urgent);
+        end_proposal((struct propose_result){.outcome = PROPOSE_FAILED, .err = QH_EBUSY});
+    }
+    ck_assert_uint_eq(refusals, 2 * (TERMS_PLACES_MAX + 1));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("change");
@@ -571,6 +625,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_use_that_loses_against_other_nodes_keeps_its_turn);
     tcase_add_test(tcase, a_waiting_copy_spends_no_second_use);
     tcase_add_loop_test(tcase, removals_and_wrong_pins_are_urgent_and_busy_names_the_wait, 0, 3);
+    tcase_add_test(tcase, a_flood_of_logins_loses_its_urgency_but_wrong_pins_and_removals_do_not);
+    tcase_add_test(tcase, a_login_gives_its_place_back_when_its_proposal_ends_or_fails);
     tcase_add_test(tcase, no_use_is_spent_for_a_client_that_is_gone);
     tcase_add_loop_test(tcase, no_use_is_spent_without_time_for_its_commit, 0, 2);
     tcase_add_loop_test(tcase, a_node_that_cannot_commit_sends_waiting_uses_away, 0, 3);
