@@ -415,7 +415,7 @@ groups:
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: Node {{ $labels.member }} is overloaded and refuses requests
+          summary: Node {{ $labels.member }} is overloaded and delays or refuses requests
           action: Add nodes or processors, or send less. The metric quadhsm_operations_total shows the load of each partition.
 
       - alert: QuadhsmCongested

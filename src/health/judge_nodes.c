@@ -378,7 +378,7 @@ static void judge_overload(const struct facts_node *node, int index, struct find
 {
     struct finding *finding = findings_add(
         findings, FINDING_OVERLOADED, FINDING_WARNING, index,
-        "%s is overloaded, and refuses requests that it cannot finish in time", node->name);
+        "%s is overloaded, and delays or refuses the requests of its busiest users", node->name);
 
     findings_advise(finding, "add nodes or processors, or send less; the metric "
                              "quadhsm_operations_total shows the load of each partition");

@@ -243,6 +243,7 @@ libqh_node_a_SOURCES = \
 	src/node/request/running.c src/node/request/running.h \
 	src/node/request/request_place.h \
 	src/node/request/request_result.c \
+	src/node/request/service_queue.c src/node/request/service_queue.h \
 	src/node/request/shape.c src/node/request/shape.h \
 	src/node/request/streams.c src/node/request/streams.h \
 	src/node/request/successor.c src/node/request/successor.h \

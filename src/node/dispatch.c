@@ -8,6 +8,7 @@
 #include "node/confirmation.h"
 #include "node/jobs/crashes.h"
 #include "node/request/descriptor.h"
+#include "node/request/service_queue.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -124,7 +125,9 @@ static struct crash_cause complete_cause(struct request *request)
     return *cause;
 }
 
-static void run(struct request *request)
+static void run_in_turn(struct request *request);
+
+static void authorize_and_handle(struct request *request, bool may_wait)
 {
     const char *detail = NULL;
     enum qh_err err =
@@ -139,9 +142,20 @@ static void run(struct request *request)
     }
     if (err != QH_OK) {
         request_answer(request, err, detail);
-        return;
+    } else if (!may_wait || !service_queue_add(request, run_in_turn)) {
+        dispatch_handle(request);
     }
-    dispatch_handle(request);
+}
+
+/* The caller may have lost its rights while the request waited. */
+static void run_in_turn(struct request *request)
+{
+    authorize_and_handle(request, false);
+}
+
+static void run(struct request *request)
+{
+    authorize_and_handle(request, true);
 }
 
 static bool hold_back(struct request *request, enum qh_err err)

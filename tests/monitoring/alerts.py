@@ -273,7 +273,7 @@ JUDGED = [
     ("two clusters with one label", "ClustersMixed", {'quadhsm_cluster_info{instance="x",id="2"}': "1"},
      "Prometheus takes 2 clusters for one, so a healthy one hides the faults of another"),
     ("a control thread that hangs", "NodeHangs", finding("b", "hangs", "beta"), "Node beta hangs"),
-    ("overload", "RefusesRequests", finding("a", "overloaded", "beta"), "Node beta is overloaded and refuses requests"),
+    ("overload", "RefusesRequests", finding("a", "overloaded", "beta"), "Node beta is overloaded and delays or refuses requests"),
     ("an import over a thin line", "Congested", finding("a", "congested", "alpha"),
      "More changes arrive than the line between the nodes or their disks carry"),
     ("a frozen cluster", "Frozen", finding("a", "frozen"), "The cluster is frozen, and refuses changes"),

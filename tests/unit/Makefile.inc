@@ -857,6 +857,7 @@ tests_unit_node_request_unit_SOURCES = \
 	tests/unit/node/request/test_descriptors.c \
 	tests/unit/node/request/test_inbox.c \
 	tests/unit/node/request/test_rates.c \
+	tests/unit/node/request/test_service_queue.c \
 	tests/unit/node/request/test_shape.c \
 	tests/unit/node/request/test_running.c \
 	tests/unit/node/request/test_shape_access.c \

@@ -17,8 +17,9 @@ static void run(struct job *job)
     }
     load = workers_load(job->node->workers);
     if (load.overloaded && !*logged) {
-        log_warning("the node is overloaded, and refuses requests that it cannot finish in time: "
-                    "add nodes or processors, or send less; pending=%" PRIu32 " wait_ms=%" PRIu32,
+        log_warning("the node is overloaded, and delays or refuses the requests of its busiest "
+                    "users: add nodes or processors, or send less; workers_pending=%" PRIu32
+                    " workers_wait_ms=%" PRIu32,
                     load.pending, load.wait_ms);
     } else if (!load.overloaded && *logged) {
         log_info("the node is no longer overloaded: refusals_since_start=%" PRIu64, load.refusals);

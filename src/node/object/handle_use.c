@@ -23,6 +23,7 @@
 #include "node/request/node.h"
 #include "node/request/rates.h"
 #include "node/request/request.h"
+#include "node/request/service_queue.h"
 #include "node/request/workers.h"
 #include "node/view/view_named.h"
 #include "wire/frame.h"
@@ -38,6 +39,7 @@ static void give_load(const struct node *node, Quadhsm__Pong *pong)
     struct workers *workers = node->workers;
     struct backlog_load load = workers_load(workers);
 
+    service_queue_add_load(&load);
     pong->queued = workers_queued(workers);
     pong->workers = workers_threads(workers);
     pong->load = wire_message_new(&quadhsm__load__descriptor);

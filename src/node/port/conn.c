@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "node/port/conn_private.h"
 #include "node/port/connection_quota.h"
+#include "node/request/service_queue.h"
 #include "node/request/successor.h"
 #include "node/request/workers.h"
 
@@ -111,6 +112,14 @@ static void on_again(uv_idle_t *idle)
     conn_resume_all(service);
     (void)workers_later_run(service->node); /* the loop may sleep before its next check */
     conn_flush_all(service);
+    conn_stay_awake(service);
+}
+
+void conn_stay_awake(struct service *service)
+{
+    if (!service_queue_is_empty()) {
+        (void)uv_idle_start(&service->again, on_again);
+    }
 }
 
 void conn_mark_resume(struct conn *conn)

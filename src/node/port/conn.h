@@ -72,6 +72,9 @@ void conn_answered(struct request *request);
 /* Write the output of all connections in service->dirty. Call this at the end of each callback. */
 void conn_flush_all(struct service *service);
 
+/* Keep the loop from sleeping if requests wait in this thread's queue. */
+void conn_stay_awake(struct service *service);
+
 /* Continue to read the connections in service->resume. */
 void conn_resume_all(struct service *service);
 

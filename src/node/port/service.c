@@ -22,6 +22,7 @@
 #include "node/port/conn.h"
 #include "node/port/connection_quota.h"
 #include "node/port/service_thread.h"
+#include "node/request/service_queue.h"
 #include "node/request/workers.h"
 #include "node/view/key_memory.h"
 #include "node/view/keycache.h"
@@ -166,9 +167,11 @@ static void run_posted(struct service *service, struct request *list)
 static void on_read(uv_check_t *check)
 {
     struct service *service = check->data;
+    bool was_busy = service_queue_run(service->node);
 
-    if (workers_later_run(service->node)) {
+    if (workers_later_run(service->node) || was_busy) {
         conn_flush_all(service);
+        conn_stay_awake(service);
     }
 }
 
@@ -267,7 +270,9 @@ static void *service_main(void *data)
     view_thread_begin();
     key_memory_thread_begin();
     workers_later_begin();
+    service_queue_begin(service->backlog);
     run_loop(service);
+    service_queue_end(service->node);
     workers_later_end(service->node);
     keycache_close();
     key_memory_thread_end();
@@ -282,6 +287,10 @@ static QH_RESULT service_init(struct service *service, struct services *services
     service->node = services->node;
     TAILQ_INIT(&service->strangers);
     TAILQ_INIT(&service->resume);
+    service->backlog = backlog_new_for_service(services->count);
+    if (service->backlog == NULL) {
+        return QH_ENOMEM;
+    }
     if (uv_loop_init(&service->loop) != 0) {
         return QH_ESYSTEM;
     }
@@ -309,6 +318,7 @@ static void services_free(struct services *services)
 {
     for (unsigned i = 0; i < services->count; i++) {
         fd_close(&services->threads[i].listener);
+        backlog_free(services->threads[i].backlog);
     }
     SSL_CTX_free(services->tls);
     connection_quota_free(services->quota);

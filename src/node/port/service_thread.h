@@ -36,6 +36,7 @@ struct service {
     uv_idle_t again;
     uv_check_t read; /* runs after all available data was read */
     struct busy_poll busy_poll;
+    struct backlog *backlog; /* for request/service_queue.h */
 
     LIST_HEAD(, conn) conns;      /* all that are not closed */
     TAILQ_HEAD(, conn) strangers; /* those in their handshake, oldest first */

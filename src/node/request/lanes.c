@@ -7,6 +7,7 @@
 struct lane {
     uint64_t owner;
     unsigned count;
+    unsigned left; /* requests of its long turn */
     TAILQ_HEAD(, request) requests;
     TAILQ_ENTRY(lane) in_ring;
     LIST_ENTRY(lane) in_bucket;
@@ -73,10 +74,16 @@ void lanes_remove(struct lanes *lanes, struct request *request)
     struct lane *lane = request->queued.lane;
 
     TAILQ_REMOVE(&lane->requests, request, queued.in_lane);
-    TAILQ_REMOVE(&lanes->ring, lane, in_ring);
     request->queued.lane = NULL;
     lane->count--;
     lanes->count--;
+    if (lanes->long_turns) {
+        lane->left = lane->left > 0 ? lane->left - 1 : lane->count;
+    }
+    if (lane->left > 0) {
+        return;
+    }
+    TAILQ_REMOVE(&lanes->ring, lane, in_ring);
     if (lane->count > 0) {
         TAILQ_INSERT_TAIL(&lanes->ring, lane, in_ring);
     } else {

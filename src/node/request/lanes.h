@@ -16,6 +16,8 @@
 /* An empty queue owns no memory. */
 struct lanes {
     unsigned count; /* requests */
+    /* If the owner sets this, a turn lasts for all requests that the lane has when it begins. */
+    bool long_turns;
     TAILQ_HEAD(, lane) ring;
     LIST_HEAD(, lane) buckets[LANES_BUCKETS];
 };
@@ -26,7 +28,7 @@ unsigned lanes_count_of(const struct lanes *lanes, uint64_t owner);
 bool lanes_add(struct lanes *lanes, uint64_t owner, struct request *request);
 /* The request whose turn it is, or NULL. */
 struct request *lanes_next(const struct lanes *lanes);
-/* Remove any waiting request. This uses up the turn of its lane. */
+/* Remove any waiting request. This uses up the turn of its lane, or a part of a long one. */
 void lanes_remove(struct lanes *lanes, struct request *request);
 
 #endif

@@ -42,6 +42,8 @@ struct workers {
     unsigned started; /* threads, of all kinds */
     unsigned fast_threads;
     _Atomic uint64_t slow_began_ms; /* when the slow worker began its request; 0: it has none */
+    _Atomic uint64_t service_refusals;
+    atomic_int services_overloaded;
     struct worker threads[NODE_THREADS_MAX + WORKERS_KINDS - 1];
 };
 
@@ -184,7 +186,16 @@ static void answer_closed(struct request *request)
     request_answer(request, QH_ECANCELED, "the connection was closed");
 }
 
-static void answer_dropped(struct request *list)
+void workers_answer_refused(struct request *request)
+{
+    /* Retries must not use up the operations that the partition's rules allow. */
+    if (request->has_partition && descriptor_of(request)->rated) {
+        rates_take_back(request->message->partition.data, clock_monotonic_ms());
+    }
+    answer_overloaded(request);
+}
+
+void workers_answer_dropped(struct request *list)
 {
     while (list != NULL) {
         struct request *request = list;
@@ -272,7 +283,7 @@ static void *worker_main(void *data)
     while (worker_wait(worker->queue, &batch)) {
         bool idle = batch.run == NULL;
 
-        answer_dropped(batch.dropped);
+        workers_answer_dropped(batch.dropped);
         if (!idle && worker->queue->kind == WORKERS_FAST) {
             worker_run_fast(worker, &batch);
         } else if (!idle && worker->queue->kind == WORKERS_SLOW) {
@@ -329,11 +340,7 @@ static bool post(struct request *request, enum request_place place)
     if (request->queued.retry_after_ms == 0) {
         return false;
     }
-    /* Retries must not use up the operations that the partition's rules allow. */
-    if (request->has_partition && descriptor_of(request)->rated) {
-        rates_take_back(request->message->partition.data, clock_monotonic_ms());
-    }
-    answer_overloaded(request);
+    workers_answer_refused(request);
     return true;
 }
 
@@ -504,8 +511,18 @@ struct backlog_load workers_load(struct workers *workers)
 {
     struct queue *queue = &workers->queues[WORKERS_FAST];
     LOCK_SCOPED(&queue->mutex);
+    struct backlog_load load = backlog_load(queue->backlog, clock_monotonic_ms());
 
-    return backlog_load(queue->backlog, clock_monotonic_ms());
+    load.refusals += atomic_load(&workers->service_refusals);
+    load.overloaded = load.overloaded || atomic_load(&workers->services_overloaded) > 0;
+    return load;
+}
+
+void workers_note_service(struct workers *workers, const struct backlog_load *before,
+                          const struct backlog_load *now)
+{
+    atomic_fetch_add(&workers->service_refusals, now->refusals - before->refusals);
+    atomic_fetch_add(&workers->services_overloaded, now->overloaded - before->overloaded);
 }
 
 bool workers_slow_moves(const struct workers *workers, uint64_t now_ms)

@@ -2,7 +2,7 @@
  * queues. Argon2id and the generation of RSA keys have one thread each, at a lower priority. They
  * therefore cannot starve signing, and key generation that takes minutes cannot delay logins.
  *
- * The queue of the fast workers is fair between partitions, and refuses requests that it cannot
+ * The queue of the fast workers is fair between partitions and users, and refuses what it cannot
  * finish in time (backlog.h). Clients take turns in the queue of Argon2id, and users in that of RSA
  * keys.
  *
@@ -65,7 +65,14 @@ void workers_later_end(const struct node *node);
 /* Returns false if the queue refuses the request. */
 bool workers_post(struct workers *workers, struct request *request, enum workers_kind kind);
 unsigned workers_queued(const struct workers *workers);
-struct backlog_load workers_load(struct workers *workers); /* of WORKERS_FAST */
+/* The load of WORKERS_FAST. Its refusals and overload include those of the service threads. */
+struct backlog_load workers_load(struct workers *workers);
+/* A service thread reports how its load has changed since its last report. */
+void workers_note_service(struct workers *workers, const struct backlog_load *before,
+                          const struct backlog_load *now);
+/* Answer a request that backlog_add() has refused, and the list backlog_batch.dropped. */
+void workers_answer_refused(struct request *request);
+void workers_answer_dropped(struct request *list);
 /* Does the queue of Argon2id move? @now_ms is clock_monotonic_ms(). */
 bool workers_slow_moves(const struct workers *workers, uint64_t now_ms);
 unsigned workers_threads(const struct workers *workers);

@@ -23,7 +23,8 @@ static uint64_t now_ms;
 static struct tally {
     unsigned done, dropped;
     uint64_t work_ms, longest_ms;
-} tallies[3]; /* by partition */
+} tallies[3];                    /* by partition */
+static uint64_t user_work_ms[3]; /* of the first users */
 
 static struct job *job_new(uint8_t partition, uint32_t cost_ms)
 {
@@ -86,6 +87,7 @@ static void work(void)
         now_ms += cost_ms;
         tally->done++;
         tally->work_ms += cost_ms;
+        user_work_ms[number_min(batch.run->ticket.user[0], 2)] += cost_ms;
         tally->longest_ms = number_max(tally->longest_ms, now_ms - batch.run->queued.since_ms);
         backlog_finish(backlog, &batch, 1000u * cost_ms, now_ms);
         free(batch.run);
@@ -102,6 +104,7 @@ static void begin(void)
         work();
     }
     memset(tallies, 0, sizeof tallies);
+    memset(user_work_ms, 0, sizeof user_work_ms);
 }
 
 static void end(void)
@@ -312,6 +315,176 @@ START_TEST(overload_begins_when_refusals_last_and_ends_after_them)
 }
 END_TEST
 
+/* ---- The users of one partition. */
+
+static struct job *job_of_user(uint16_t user, uint32_t cost_ms)
+{
+    struct job *job = job_new(1, cost_ms);
+
+    job->request.ticket.user[0] = (uint8_t)user;
+    job->request.ticket.user[1] = (uint8_t)(user >> 8);
+    return job;
+}
+
+static unsigned flood_as(uint16_t user, uint32_t cost_ms)
+{
+    unsigned count = 0;
+
+    while (offer(job_of_user(user, cost_ms)) == 0) {
+        count++;
+    }
+    return count;
+}
+
+START_TEST(a_flood_delays_no_other_user_client_or_role_of_its_partition)
+{
+    struct job *job = job_of_user(_i == 0, 1);
+
+    (void)flood(1, 10);
+    job->request.client[0] = _i == 1;
+    job->request.ticket.role = _i == 2 ? HSM_ROLE_CO : HSM_ROLE_NONE;
+    ck_assert_uint_eq(offer(job), 0);
+    work();
+    work();
+    ck_assert_uint_eq(tallies[1].work_ms, 11);
+}
+END_TEST
+
+START_TEST(flooding_users_divide_the_share_of_their_partition_and_end_in_time)
+{
+    for (unsigned i = 0; i < 30000; i++) {
+        (void)flood_as(1, 10);
+        (void)flood_as(2, 1);
+        (void)flood(2, 10);
+        work();
+        if (i == 15000) {
+            memset(tallies, 0, sizeof tallies); /* the shares have settled */
+            memset(user_work_ms, 0, sizeof user_work_ms);
+        }
+    }
+    ck_assert_int_le(llabs((long long)tallies[1].work_ms - (long long)tallies[2].work_ms), 20);
+    ck_assert_int_le(llabs((long long)user_work_ms[1] - (long long)user_work_ms[2]), 20);
+    ck_assert_uint_eq(tallies[1].dropped + tallies[2].dropped, 0);
+}
+END_TEST
+
+START_TEST(a_quiet_user_takes_only_its_own_work_from_the_room_of_a_flood)
+{
+    ck_assert_uint_eq(offer(job_of_user(2, 10)), 0);
+    ck_assert_uint_eq(flood_as(1, 10), 299);
+}
+END_TEST
+
+START_TEST(users_beyond_the_limit_share_a_queue_until_others_have_left)
+{
+    const uint16_t first_beyond = BACKLOG_USERS_MAX + 1;
+
+    for (uint16_t user = 1; user < BACKLOG_USERS_MAX; user++) {
+        ck_assert_uint_eq(offer(job_of_user(user, 1)), 0);
+    }
+    ck_assert_uint_gt(flood_as(BACKLOG_USERS_MAX, 10), 0);
+    ck_assert_uint_gt(flood_as(first_beyond, 10), 0);
+    ck_assert_uint_eq(flood_as(first_beyond + 1, 10), 0);
+    for (unsigned i = 0; i < BACKLOG_USERS_MAX; i++) {
+        work();
+    }
+    ck_assert_uint_gt(flood_as(first_beyond + 1, 10), 0);
+}
+END_TEST
+
+/* ---- The queue of a service thread. */
+
+static void become_service(unsigned count)
+{
+    backlog_free(backlog);
+    backlog = backlog_new_for_service(count);
+    ck_assert_ptr_nonnull(backlog);
+}
+
+START_TEST(service_threads_divide_the_bytes)
+{
+    become_service(2);
+    for (unsigned i = 0; i < 3; i++) {
+        struct job *job = job_new(1, 1);
+
+        job->request.size = BACKLOG_SIZE_MAX / 8;
+        ck_assert((offer(job) == 0) == (i < 2));
+    }
+}
+END_TEST
+
+START_TEST(the_turn_of_a_connection_lasts_for_the_requests_that_it_had)
+{
+    static const unsigned arrivals[] = {0, 1, 0, 1}, turns[] = {0, 0, 1, 1, 0, 0};
+
+    become_service(1);
+    for (unsigned i = 0; i < 4; i++) {
+        struct job *job = job_new(1, 1);
+
+        job->request.caller = &callers[arrivals[i]];
+        ck_assert_uint_eq(offer(job), 0);
+    }
+    for (unsigned i = 0; i < 6; i++) {
+        struct backlog_batch batch;
+
+        backlog_take(backlog, now_ms, &batch);
+        ck_assert_ptr_eq(batch.run->caller, &callers[turns[i]]);
+        backlog_finish(backlog, &batch, 1, now_ms);
+        free(batch.run);
+        ck_assert_uint_eq(offer(job_new(1, 1)), 0);
+    }
+}
+END_TEST
+
+/* Keep @count bulk requests of @items waiting for two time spans. Each takes a millisecond. */
+static bool overloads(unsigned count, size_t items)
+{
+    static Quadhsm__UseMany many;
+
+    many.n_items = items;
+    become_service(1);
+    while (tallies[1].done <= 2 * BACKLOG_OVERLOAD_BEGIN_MS) {
+        while (backlog_waiting(backlog) <= count) {
+            struct job *job = job_new(1, 1);
+
+            job->message.op_case = QUADHSM__REQUEST__OP_USE_MANY;
+            job->message.use_many = &many;
+            ck_assert_uint_eq(offer(job), 0);
+        }
+        work();
+    }
+    return backlog_load(backlog, now_ms).overloaded;
+}
+
+START_TEST(a_standing_queue_overloads_a_service_thread_without_a_refusal)
+{
+    static const struct {
+        unsigned count, items;
+        bool overloaded;
+    } rows[] = {{BACKLOG_DELAY_MS, USE_ITEMS_MAX, true},
+                {BACKLOG_DELAY_MS - 1, USE_ITEMS_MAX, false},
+                {BACKLOG_DELAY_COUNT, 1, true},
+                {BACKLOG_DELAY_COUNT - 1, 1, false}};
+
+    ck_assert(overloads(rows[_i].count, rows[_i].items) == rows[_i].overloaded);
+    ck_assert_uint_eq(backlog_load(backlog, now_ms).refusals, 0);
+    ck_assert(!backlog_load(backlog, now_ms + BACKLOG_OVERLOAD_END_MS).overloaded);
+}
+END_TEST
+
+START_TEST(a_pause_of_the_machine_is_no_overload)
+{
+    become_service(1);
+    for (unsigned i = 0; i < 2 * BACKLOG_DELAY_COUNT; i++) {
+        ck_assert_uint_eq(offer(job_new(1, 1)), 0);
+    }
+    work();
+    now_ms += 2 * BACKLOG_OVERLOAD_BEGIN_MS;
+    work();
+    ck_assert(!backlog_load(backlog, now_ms).overloaded);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("backlog");
@@ -331,6 +504,14 @@ TEST_MAIN()
                         2);
     tcase_add_test(group, the_load_tells_a_queue_that_moves_from_one_that_stands);
     tcase_add_test(group, overload_begins_when_refusals_last_and_ends_after_them);
+    tcase_add_loop_test(group, a_flood_delays_no_other_user_client_or_role_of_its_partition, 0, 3);
+    tcase_add_test(group, flooding_users_divide_the_share_of_their_partition_and_end_in_time);
+    tcase_add_test(group, a_quiet_user_takes_only_its_own_work_from_the_room_of_a_flood);
+    tcase_add_test(group, users_beyond_the_limit_share_a_queue_until_others_have_left);
+    tcase_add_test(group, service_threads_divide_the_bytes);
+    tcase_add_test(group, the_turn_of_a_connection_lasts_for_the_requests_that_it_had);
+    tcase_add_loop_test(group, a_standing_queue_overloads_a_service_thread_without_a_refusal, 0, 4);
+    tcase_add_test(group, a_pause_of_the_machine_is_no_overload);
     suite_add_tcase(suite, group);
     return test_main(suite);
 }
