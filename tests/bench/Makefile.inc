@@ -67,6 +67,16 @@ bench-bulk: all tests/bench/qh-bench-bulk
 		$(srcdir)/tests/bench/run-bulk.sh $(BENCH_BULK_FLAGS)
 .PHONY: bench-bulk
 
+# Quiet callers beside a flood of cheap operations.
+EXTRA_PROGRAMS += tests/bench/qh-bench-flood
+tests_bench_qh_bench_flood_SOURCES = tests/bench/flood_bench.c
+tests_bench_qh_bench_flood_LDADD = $(CLIENT_LIBS)
+dist_check_SCRIPTS += tests/bench/run-flood.sh
+bench-flood: all tests/bench/qh-bench-flood
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-flood.sh $(BENCH_FLOOD_FLAGS)
+.PHONY: bench-flood
+
 # One thread that does not block, at a distance, beside many threads at none.
 EXTRA_PROGRAMS += tests/bench/qh-bench-queue
 tests_bench_qh_bench_queue_SOURCES = tests/bench/queue_bench.c
