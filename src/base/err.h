@@ -69,6 +69,7 @@
     X(QH_ECLOCK, 62, "the clocks of the nodes differ")                             \
     X(QH_EAPPROVAL, 63, "officers must approve it first")                          \
     X(QH_EUNRECORDED, 64, "the use of the key cannot be recorded")                 \
+    X(QH_ECRASHED, 65, "the request seems to crash nodes, and is not repeated")    \
     X(QH_EWRAPTEMPLATE, 61, "the key does not match the wrapping key's CKA_WRAP_TEMPLATE")
 
 enum qh_err {

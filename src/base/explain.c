@@ -54,6 +54,7 @@ bool explain_code_suffices(enum qh_err err)
     case QH_EAPPROVAL:
     case QH_ESIGNATURE:
     case QH_EUNRECORDED:
+    case QH_ECRASHED:
         return true;
     default:
         return false;

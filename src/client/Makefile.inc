@@ -77,6 +77,7 @@ libqh_client_la_SOURCES = \
 	src/client/policy/failover_next.c \
 	src/client/policy/failover_outcome.c \
 	src/client/policy/failover_private.h \
+	src/client/policy/failover_strike.c \
 	src/client/policy/failover_time.c \
 	src/client/policy/focus.c src/client/policy/focus.h \
 	src/client/policy/health.c src/client/policy/health.h \
@@ -85,6 +86,7 @@ libqh_client_la_SOURCES = \
 	src/client/policy/rank.c src/client/policy/rank.h \
 	src/client/policy/refusal.c src/client/policy/refusal.h \
 	src/client/policy/report.c src/client/policy/report.h \
+	src/client/policy/strike.c src/client/policy/strike.h \
 	src/client/policy/watermark.c src/client/policy/watermark.h \
 	src/client/policy/window.c src/client/policy/window.h \
 	src/client/queue/batch.c src/client/queue/batch.h \

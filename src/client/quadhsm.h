@@ -16,7 +16,7 @@
  * Every call that talks to the cluster can also fail with these errors:
  *
  *   any call         ECONN, ETIMEOUT, EBUSY, ELOCKED, ENOTENROLLED, ESTALE, ETLS, EPERM,
- *                    EUNSUPPORTED, ENOMEM, ESYSTEM
+ *                    EUNSUPPORTED, ENOMEM, ESYSTEM, ECRASHED (EUNKNOWN for a change)
  *   with a login     ETICKET; the token is then logged out
  *   changes          EUNKNOWN, ENOQUORUM, ECONFLICT
  *
@@ -98,8 +98,9 @@ enum quadhsm_error {
     QUADHSM_EWRAPPEDSIZE = 59,
     QUADHSM_EPOLICY = 60, /* see quadhsm partition rules */
     QUADHSM_EWRAPTEMPLATE = 61,
-    QUADHSM_EAPPROVAL = 63,  /* officers must approve it first; see quadhsm approval list */
-    QUADHSM_EUNRECORDED = 64 /* the required audit record of the use cannot be written */
+    QUADHSM_EAPPROVAL = 63,   /* officers must approve it first; see quadhsm approval list */
+    QUADHSM_EUNRECORDED = 64, /* the required audit record of the use cannot be written */
+    QUADHSM_ECRASHED = 65     /* two nodes ended while they had the request; do not repeat it */
 };
 
 /* The meaning of @error in English, without a full stop, as a static string. */

@@ -37,6 +37,7 @@ static bool is_of_node(enum qh_err err)
     case QH_EUNINITIALIZED:
     case QH_ECLOCK:
     case QH_EUNRECORDED:
+    case QH_ECRASHED:
         return true;
     default:
         return false;

@@ -37,7 +37,8 @@ struct call {
         struct line *line; /* NULL: the slot is free */
         uint64_t id, receives;
     } links[FAILOVER_ATTEMPTS_MAX];
-    client_done done;
+    client_done done, innocent_done;
+    bool faulty;
     uint64_t begun_us, timer_us, stepped_us;
     unsigned steps; /* at @stepped_us */
     struct call *next;
@@ -204,8 +205,10 @@ static void release(struct link *link, bool drop)
 
 static void end_attempt(struct call *call, size_t slot, const struct message *message)
 {
-    const struct failover_failure reset = {.err = QH_ECONN, .text = "", .sent = true};
+    const struct failover_failure reset = {
+        .err = QH_ECONN, .text = "", .sent = !message->connection->refused};
     struct health *node = call->policy.attempts[slot].node;
+    Quadhsm__Pong pong = {.start = message->pong.start};
     Quadhsm__Response response;
 
     quadhsm__response__init(&response);
@@ -213,6 +216,10 @@ static void end_attempt(struct call *call, size_t slot, const struct message *me
     response.reason = DETAIL_REASON_NONE;
     response.revision = message->pong.revision;
     response.retry_after_ms = message->retry_after_ms;
+    if (message->kind == MESSAGE_CHECK) {
+        response.result_case = QUADHSM__RESPONSE__RESULT_PONG;
+        response.pong = &pong;
+    }
     if (message->error == QH_ECONN) {
         health_failed(node, events_clock_ms(), (uint32_t)events_draw(UINT32_MAX));
         failover_failed(&call->policy, slot, node->listing.name, &reset, events_clock_ms());
@@ -273,6 +280,7 @@ static void send_message(struct call *call, const struct link *link, enum messag
                                    .sender = call,
                                    .id = link->id,
                                    .kind = kind,
+                                   .faulty = call->faulty,
                                    .quiet = call->client->quiet,
                                    .waits_in_queue = call->request.waits_in_queue,
                                    .timeout_ms = call->request.timeout_ms,
@@ -296,7 +304,9 @@ static void send_request(struct call *call, size_t slot)
     call->links[slot] = (struct link){line, ++call->client->next_id, line->receives};
     failover_prepare(&call->policy, slot, connection, &call->request, events_clock_ms());
     send_message(call, &call->links[slot],
-                 call->policy.terms.traits.changes ? MESSAGE_CHANGE : MESSAGE_USE);
+                 attempt->check                      ? MESSAGE_CHECK
+                 : call->policy.terms.traits.changes ? MESSAGE_CHANGE
+                                                     : MESSAGE_USE);
 }
 
 static void wake(void *data)
@@ -312,6 +322,28 @@ static void wake(void *data)
     } else {
         observe(call);
         drive(call);
+    }
+}
+
+static void begin_call(struct client *client, const struct call *wanted,
+                       const struct strikes *strikes);
+
+/* The items of a batch that is split are repeated at once, as calls of their own. */
+static void end_call(struct call *call)
+{
+    bool is_batch = call->request.op_case == QUADHSM__REQUEST__OP_USE_MANY;
+    size_t count = is_batch ? call->request.use_many->n_items : 1;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct call item = {.faulty = i == count / 2u,
+                                  .done = i == count / 2u ? call->done : call->innocent_done,
+                                  .begun_us = call->begun_us};
+
+        if (call->policy.strikes.split) {
+            begin_call(call->client, &item, &call->policy.strikes);
+        } else {
+            item.done(call->client, call->policy.result, call->begun_us);
+        }
     }
 }
 
@@ -340,7 +372,7 @@ static bool act(struct call *call, struct failover_action action)
         return false;
     case FAILOVER_RETURN:
         call->timer_us = 0;
-        call->done(call->client, call->policy.result, call->begun_us);
+        end_call(call);
         call->next = call->client->unused;
         call->client->unused = call;
         return false;
@@ -360,33 +392,73 @@ static void drive(struct call *call)
     }
 }
 
-void client_start(struct client *client, client_done done)
+static void fill_request(struct call *call)
 {
     static Quadhsm__Mechanism mechanism = QUADHSM__MECHANISM__INIT;
-    static Quadhsm__Use use = QUADHSM__USE__INIT;
+    static Quadhsm__Use uses[2] = {QUADHSM__USE__INIT, QUADHSM__USE__INIT};
+    static Quadhsm__UseItem item = QUADHSM__USE_ITEM__INIT, *items[SCENARIO_ITEMS_MAX];
+    static Quadhsm__UseMany many = QUADHSM__USE_MANY__INIT;
     static Quadhsm__Destroy destroy = QUADHSM__DESTROY__INIT;
+    const struct scenario *scenario = call->client->scenario;
+    Quadhsm__Request *request = &call->request;
+
+    quadhsm__request__init(request);
+    request->level = QUADHSM__LEVEL__LEVEL_SESSION;
+    if (scenario->changes && !call->client->quiet) {
+        request->op_case = QUADHSM__REQUEST__OP_DESTROY;
+        request->destroy = &destroy;
+        return;
+    }
+    mechanism.type = CKM_RSA_PKCS;
+    uses[0].mechanism = uses[1].mechanism = &mechanism;
+    uses[1].receipt = true;
+    request->min_revision = 1;
+    request->op_case = QUADHSM__REQUEST__OP_USE;
+    request->use = &uses[call->faulty && !scenario->faulty.familiar];
+    if (call->innocent_done != NULL) {
+        item.use = request->use;
+        for (many.n_items = 0; many.n_items < scenario->faulty.items; many.n_items++) {
+            items[many.n_items] = &item;
+        }
+        many.items = items;
+        request->op_case = QUADHSM__REQUEST__OP_USE_MANY;
+        request->use_many = &many;
+    }
+}
+
+static void begin_call(struct client *client, const struct call *wanted,
+                       const struct strikes *strikes)
+{
     const struct failover_options options = {.timeout_ms = SCENARIO_TIMEOUT_MS,
                                              .deadline_ms = client->scenario->deadline_ms,
                                              .random = (uint32_t)events_draw(UINT32_MAX),
+                                             .strikes = strikes,
+                                             .splits = true,
                                              .fail_fast_without_quorum = true};
     struct call *call = client->unused != NULL ? client->unused : events_allocate(sizeof *call);
 
     client->unused = call->next;
-    *call = (struct call){.client = client, .done = done, .begun_us = events_now_us()};
-    quadhsm__request__init(&call->request);
-    call->request.level = QUADHSM__LEVEL__LEVEL_SESSION;
-    if (client->scenario->changes && !client->quiet) {
-        call->request.op_case = QUADHSM__REQUEST__OP_DESTROY;
-        call->request.destroy = &destroy;
-    } else {
-        mechanism.type = CKM_RSA_PKCS;
-        use.mechanism = &mechanism;
-        call->request.op_case = QUADHSM__REQUEST__OP_USE;
-        call->request.use = &use;
-        call->request.min_revision = 1;
-    }
+    *call = *wanted;
+    call->client = client;
+    fill_request(call);
     failover_begin(&call->policy, &client->balancer, &call->request, &options, events_clock_ms());
     drive(call);
+}
+
+void client_start(struct client *client, client_done done)
+{
+    begin_call(client, &(struct call){.done = done, .begun_us = events_now_us()}, NULL);
+}
+
+void client_start_faulty(struct client *client, client_done done, client_done innocent_done)
+{
+    const struct call wanted = {.done = done,
+                                .innocent_done =
+                                    client->scenario->faulty.items > 1 ? innocent_done : NULL,
+                                .faulty = true,
+                                .begun_us = events_now_us()};
+
+    begin_call(client, &wanted, NULL);
 }
 
 struct client *client_new(const struct scenario *scenario, unsigned region, bool quiet)
@@ -415,7 +487,7 @@ struct client *client_new(const struct scenario *scenario, unsigned region, bool
 bool client_is_idle(const struct client *client)
 {
     for (size_t i = 0; i < client->balancer.count; i++) {
-        if (client->peers[i].health.in_flight != 0) {
+        if (client->peers[i].health.in_flight != 0 || client->peers[i].health.suspected != 0) {
             return false;
         }
     }

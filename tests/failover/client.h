@@ -14,6 +14,8 @@ typedef void (*client_done)(struct client *client, enum qh_err result, uint64_t 
 struct client *client_new(const struct scenario *scenario, unsigned region, bool quiet);
 /* Begin a call. */
 void client_start(struct client *client, client_done done);
+/* Begin the scenario's faulty call. Each other item of its batch ends with @innocent_done. */
+void client_start_faulty(struct client *client, client_done done, client_done innocent_done);
 /* Returns true if the policy counts no attempt as open. */
 bool client_is_idle(const struct client *client);
 

@@ -25,6 +25,8 @@ struct node {
     struct message *running; /* NULL: the worker is idle */
     uint64_t moved_us;
     unsigned turn;
+    struct fault dying, dead; /* of its last crash */
+    unsigned crashes;
 };
 
 static struct model {
@@ -36,7 +38,35 @@ static struct model {
 
 static const struct fault *fault_now(enum fault_kind kind, unsigned node)
 {
+    const struct fault *crash =
+        kind == FAULT_DEAD ? &model.nodes[node].dead : &model.nodes[node].dying;
+    uint64_t now_ms = events_now_us() / EVENTS_MS;
+
+    if (crash->kind == kind && now_ms >= crash->from_ms && now_ms < crash->until_ms) {
+        return crash;
+    }
     return scenario_fault(model.scenario, kind, node, events_now_us());
+}
+
+/* Each death gives the node another process. */
+static uint64_t start_of(unsigned node)
+{
+    uint64_t start = 1u + model.nodes[node].crashes;
+
+    for (size_t i = 0; i < SCENARIO_FAULTS_MAX; i++) {
+        const struct fault *fault = &model.scenario->faults[i];
+
+        start += fault->kind == FAULT_DEAD && (fault->nodes >> node & 1u) != 0 &&
+                 events_now_us() >= fault->from_ms * EVENTS_MS;
+    }
+    return start;
+}
+
+static bool is_broken(const struct connection *connection)
+{
+    return connection->refused || connection->reset ||
+           connection->start != start_of(connection->node) ||
+           fault_now(FAULT_DEAD, connection->node) != NULL;
 }
 
 /* ---- the network ---- */
@@ -79,7 +109,11 @@ void cluster_connect(struct connection *connection, unsigned region, unsigned no
 {
     const struct fault *frozen = fault_now(FAULT_FROZEN, node);
 
-    *connection = (struct connection){.node = node, .far = region != node / 2u};
+    *connection = (struct connection){.node = node,
+                                      .far = region != node / 2u,
+                                      .start = start_of(node),
+                                      .refused = fault_now(FAULT_DEAD, node) != NULL ||
+                                                 frozen == &model.nodes[node].dying};
     connection->open_us = frozen != NULL ? frozen->until_ms * EVENTS_MS : events_now_us();
     for (unsigned flight = 0; flight < 4 && fault_now(FAULT_DEAD, node) == NULL; flight++) {
         connection->open_us = cross(connection, connection->open_us);
@@ -105,6 +139,7 @@ static struct health_pong state_of(unsigned node)
         .leader_age_ms = alone != NULL ? ALONE_MS + now_ms - alone->from_ms : 0,
         .revision = 1u + (behind != NULL ? behind->from_ms : now_ms) / CHANGE_EVERY_MS,
         .generation = fault_now(FAULT_LEFT_OUT, node) != NULL ? 1 : 2,
+        .start = start_of(node),
     };
 }
 
@@ -113,6 +148,9 @@ static void send_answer(void *data)
     struct message *message = data;
     const struct node *node = &model.nodes[message->connection->node];
 
+    if (is_broken(message->connection)) {
+        message->error = QH_ECONN;
+    }
     message->pong = state_of(node->index);
     message->load.pending = pending(node);
     message->load.wait_ms = pending(node) * SCENARIO_COST_US / EVENTS_MS;
@@ -143,7 +181,7 @@ static void begin_next(struct node *node)
         }
         queue->first = message->next;
         queue->count--;
-        if (message->connection->closed || fault_now(FAULT_DEAD, node->index) != NULL) {
+        if (message->connection->closed || is_broken(message->connection)) {
             answer(message, QH_ECONN, 0);
         } else if (events_now_us() >= message->deadline_us) {
             answer(message, QH_ETIMEOUT, 0);
@@ -161,11 +199,27 @@ static const struct fault *stoppage_of(unsigned node)
     return frozen != NULL ? frozen : fault_now(FAULT_STALLED, node);
 }
 
+/* Returns the time in which the node dies. */
+static const struct fault *crash(struct node *node)
+{
+    unsigned now_ms = (unsigned)(events_now_us() / EVENTS_MS);
+    unsigned dead_ms = now_ms + 1u + model.scenario->faulty.dying_ms;
+
+    node->dying = (struct fault){FAULT_FROZEN, 0, now_ms, dead_ms};
+    node->dead = (struct fault){FAULT_DEAD, 0, dead_ms, dead_ms + SCENARIO_RESTART_MS};
+    node->crashes++;
+    model.totals.crashes++;
+    return &node->dying;
+}
+
 static void finish(void *data)
 {
     struct node *node = data;
     const struct fault *stoppage = stoppage_of(node->index);
 
+    if (stoppage == NULL && node->running->faulty && !is_broken(node->running->connection)) {
+        stoppage = crash(node);
+    }
     if (stoppage != NULL) {
         events_add(stoppage->until_ms * EVENTS_MS, finish, node);
         return;
@@ -208,13 +262,18 @@ static void take_request(void *data)
     unsigned node = message->connection->node;
     const struct fault *frozen = fault_now(FAULT_FROZEN, node);
     struct health_pong state = state_of(node);
+    bool is_ping = message->kind == MESSAGE_PING || message->kind == MESSAGE_CHECK;
 
-    model.totals.left_out += message->kind != MESSAGE_PING && state.generation == 1;
+    model.totals.left_out += !is_ping && state.generation == 1;
+    if (message->kind == MESSAGE_USE && model.scenario->reset_percent > 0 &&
+        events_draw(100) < model.scenario->reset_percent) {
+        message->connection->reset = true;
+    }
     if (frozen != NULL) {
         events_add(frozen->until_ms * EVENTS_MS, take_request, message);
-    } else if (fault_now(FAULT_DEAD, node) != NULL) {
+    } else if (is_broken(message->connection)) {
         answer(message, QH_ECONN, 0);
-    } else if (message->kind == MESSAGE_PING) {
+    } else if (is_ping) {
         answer(message, QH_OK, 0);
     } else if (message->min_revision > state.revision) {
         answer(message, QH_ESTALE, message->timeout_ms * EVENTS_MS);

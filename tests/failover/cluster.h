@@ -13,11 +13,18 @@ struct connection {
     unsigned node;
     bool far;
     bool closed;
+    bool refused, reset;
+    uint64_t start;         /* of the node's process */
     uint64_t open_us;       /* when its handshake ends */
     uint64_t arrival_us[2]; /* of its last request, and of its last answer */
 };
 
-enum message_kind { MESSAGE_PING, MESSAGE_USE, MESSAGE_CHANGE };
+enum message_kind {
+    MESSAGE_PING,
+    MESSAGE_CHECK /* a ping as an attempt */,
+    MESSAGE_USE,
+    MESSAGE_CHANGE
+};
 
 /* A request, which returns as its answer. */
 struct message {
@@ -27,7 +34,8 @@ struct message {
     uint64_t id;
 
     enum message_kind kind;
-    bool quiet; /* It belongs to the second partition. */
+    bool quiet;  /* It belongs to the second partition. */
+    bool faulty; /* It crashes the node. */
     bool waits_in_queue;
     uint32_t timeout_ms;
     uint64_t min_revision;
@@ -45,6 +53,7 @@ struct cluster_totals {
     uint64_t computed;
     uint64_t left_out; /* calls that have reached a node of an older generation */
     unsigned queue_max;
+    unsigned crashes;
 };
 
 void cluster_begin(const struct scenario *scenario);

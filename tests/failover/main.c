@@ -23,6 +23,7 @@
                      */
 #define LAST_CALL_US (END_US + TIMEOUT_US + 2u * SETTLE_US)
 #define TICK_US (200u * EVENTS_MS) /* between two calls of the quiet partition */
+#define FAULTY_US (12u * EVENTS_S) /* between two faulty calls */
 #define LIGHT_LOAD 0.05
 #define NORMAL_MS (SCENARIO_FAR_MS + 40u) /* a light call may still prefer the other region */
 
@@ -32,6 +33,7 @@ static struct run {
     unsigned open, open_loaded; /* all calls, and those of the load */
     uint64_t loaded_until_us;   /* when the last call of the load has ended */
     uint64_t succeeded, failed, quiet_failed;
+    unsigned faulty, blamed; /* calls that crash nodes, and those that have ended as such */
     uint64_t useful;
     double capacity;
     uint64_t longest_us, quiet_longest_us, after_longest_us;
@@ -129,6 +131,30 @@ static void tick(void *unused)
     }
 }
 
+static void end_faulty_call(struct client *client, enum qh_err result, uint64_t begun_us)
+{
+    (void)client;
+    (void)begun_us;
+    run.blamed += result == QH_ECRASHED;
+}
+
+static void end_innocent_item(struct client *client, enum qh_err result, uint64_t begun_us)
+{
+    (void)client;
+    (void)begun_us;
+    run.succeeded += result == QH_OK;
+    run.failed += result != QH_OK;
+}
+
+static void start_faulty_call(void *unused)
+{
+    run.faulty++;
+    client_start_faulty(run.clients[0], end_faulty_call, end_innocent_item);
+    if (is_loaded(events_now_us() + FAULTY_US)) {
+        events_add(events_now_us() + FAULTY_US, start_faulty_call, unused);
+    }
+}
+
 static void simulate(void)
 {
     const struct scenario *scenario = &run.scenario;
@@ -143,6 +169,9 @@ static void simulate(void)
     for (unsigned i = 0; i < scenario->callers; i++) {
         events_add(BEGIN_US + events_draw(100u * EVENTS_MS), start_call,
                    run.clients[i % scenario->clients]);
+    }
+    if (scenario->faulty.made) {
+        events_add(BEGIN_US + EVENTS_S + events_draw(EVENTS_S), start_faulty_call, NULL);
     }
     events_add(EVENTS_S, offer, NULL);
     events_add(EVENTS_S, tick, NULL);
@@ -166,7 +195,8 @@ static const char *find_breach(double useful, double work)
 {
     const struct scenario *scenario = &run.scenario;
     const struct bounds *bounds = &scenario->bounds;
-    bool sound = scenario->faults[0].kind == FAULT_NONE && !scenario->drawn;
+    bool sound = scenario->faults[0].kind == FAULT_NONE && !scenario->drawn &&
+                 !scenario->faulty.made && scenario->reset_percent == 0;
     uint64_t longest_us =
         bounds->longest_ms != 0 ? bounds->longest_ms * EVENTS_MS : TIMEOUT_US + EVENTS_MS;
     const struct {
@@ -174,6 +204,8 @@ static const char *find_breach(double useful, double work)
         const char *text;
     } checks[] = {
         {!all_have_ended(), "a call or an attempt has not ended"},
+        {cluster_totals().crashes > 2u * run.faulty, "a faulty call has crashed a third node"},
+        {run.blamed != run.faulty, "a faulty call has ended with another error"},
         {run.failed > 0 && !bounds->may_fail, "calls have failed"},
         {useful < bounds->useful, "the useful rate is too low"},
         {bounds->work > 0.0 && work > bounds->work, "too much was computed in vain"},

@@ -12,6 +12,8 @@
 #define BAD_LINE_MS (SCENARIO_FAR_MS + 250u + 20u)
 
 /* clang-format off */
+#define ROLLING {FAULT_DEAD, 0x1, 10000, 10100}, {FAULT_DEAD, 0x2, 12500, 12600}, \
+                {FAULT_DEAD, 0x4, 15000, 15100}, {FAULT_DEAD, 0x8, 17500, 17600}
 #define HOLDS {.useful = 0.9, .work = 1.02}
 #define SHEDS {.may_fail = true, .useful = 0.9, .work = 1.02}
 
@@ -49,6 +51,21 @@ const struct scenario scenarios[] = {
      .faults = {{FAULT_STALLED, 0x5, MIDWAY}}, .bounds = {.longest_ms = 500}},
     {"all-are-slow", 2, .clients = 1, .load = 0.4,
      .faults = {{FAULT_SLOW, ALL, MIDWAY}}, .bounds = {.work = 1.2}},
+
+    /* scenario_vary() moves each fault by itself, so nodes that die together share one. */
+    {"two-die-together", 4, .clients = 4, .callers = 64,
+     .faults = {{FAULT_DEAD, FIRST, MIDWAY}}},
+    {"two-die-with-deadline", 4, .clients = 10, .deadline_ms = 250, .load = 0.2,
+     .faults = {{FAULT_DEAD, FIRST, MIDWAY}}},
+    {"rolling-restart", 4, .clients = 4, .callers = 64, .faults = {ROLLING}},
+    {"rolling-restart-of-queues", 4, .clients = 4, .callers = 2400, .faults = {ROLLING}},
+    {"firewall-resets", 4, .clients = 10, .load = 0.1, .reset_percent = 20},
+
+    {"faulty-call", 4, .clients = 1, .load = 0.02, .faulty = {true}},
+    {"faulty-shares-connection", 4, .clients = 1, .callers = 16, .faulty = {true, .familiar = true}},
+    {"faulty-shares-batch", 4, .clients = 1, .load = 0.02, .faulty = {true, .items = 16}},
+    {"faulty-shares-node", 4, .clients = 16, .callers = 16, .faulty = {true, .dying_ms = 5}},
+    {"faulty-dies-slowly", 4, .clients = 4, .callers = 8, .faulty = {true, .dying_ms = 1500}},
 
     {"line-flaps", 4, .clients = 10, .remote = true, .load = 0.03,
      .faults = {{FAULT_FLAPPING, ALL, MIDWAY}, {FAULT_LAGGING, SECOND, THROUGHOUT}},

@@ -17,7 +17,9 @@
 #define SCENARIO_END_S 35u
 #define SCENARIO_TIMEOUT_MS 10000u
 #define SCENARIO_COST_US 4000u /* of a use; about RSA-4096 on two processors */
-#define SCENARIO_NEAR_MS 1u    /* the round trip within a region */
+#define SCENARIO_ITEMS_MAX 16u
+#define SCENARIO_RESTART_MS 2000u /* after a crash */
+#define SCENARIO_NEAR_MS 1u       /* the round trip within a region */
 #define SCENARIO_FAR_MS 70u
 
 enum fault_kind {
@@ -63,6 +65,15 @@ struct scenario {
     bool changes;     /* The calls are changes with fail_fast_without_quorum, and not uses. */
     double load;      /* offered calls, as a part of what all nodes can serve */
     unsigned callers; /* In place of @load, so many threads make one call after the other. */
+
+    /* From time to time, the first client makes a call that crashes the node which computes it. */
+    struct {
+        bool made;
+        bool familiar;     /* It has the shape of the other calls. */
+        unsigned items;    /* It is a batch of so many, of which one is faulty. */
+        unsigned dying_ms; /* The node is silent for this time before its connections close. */
+    } faulty;
+    unsigned reset_percent; /* of the uses; a firewall resets their connections */
 
     bool drawn; /* The faults are random, but spare the last node. */
     struct fault faults[SCENARIO_FAULTS_MAX];

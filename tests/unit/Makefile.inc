@@ -302,6 +302,7 @@ tests_unit_client_policy_unit_LDADD = $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/client/queue/unit
 tests_unit_client_queue_unit_SOURCES = \
+	tests/unit/client/queue/test_crash.c \
 	tests/unit/client/queue/test_queue.c \
 	tests/unit/fixture/item_peers.c tests/unit/fixture/item_peers.h \
 	$(CLIENT_FIXTURE)

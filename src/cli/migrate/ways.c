@@ -54,7 +54,7 @@ bool ways_is_fatal(int error)
     case EXIT_NO_QUORUM:
         return true;
     default:
-        return error == QUADHSM_ENOMEM || error == QUADHSM_EUNKNOWN;
+        return error == QUADHSM_ENOMEM || error == QUADHSM_EUNKNOWN || error == QUADHSM_ECRASHED;
     }
 }
 

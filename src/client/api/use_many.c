@@ -6,6 +6,9 @@
  * failed, and call.c asks another node. An item keeps its request id in all requests, so it spends
  * an approval only once. A node hands back the items that need one, and they then go one by one.
  *
+ * If a node ends while it has a portion, the items go one by one for a while, so that an item which
+ * crashes nodes fails alone (policy/failover_strike.c). A second such item ends the call.
+ *
  * A portion with only symmetric mechanisms costs the client half as much as the node. So the next
  * such portion is sent ahead, and the node works on one while the client works on the other. */
 #include "client/api/use_many.h"
@@ -15,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "client/api/functions.h"
 #include "client/call/latest.h"
 #include "client/api/token.h"
@@ -52,6 +56,7 @@ struct load {
     uint64_t revision;              /* that its items need */
     bool light;                     /* it may be sent ahead */
     bool singly;                    /* a node has handed back some of its items */
+    struct strikes strikes;
     Quadhsm__UseMany message;
     struct token_ahead ahead;
 };
@@ -65,6 +70,7 @@ struct many {
     struct client_ticket context; /* for the first item */
     bool one_by_one;              /* a node does not know UseMany */
     bool no_majority;             /* the call has waited for one in vain, and does not wait again */
+    struct strikes suspicion;     /* the first strike of an item that has crashed nodes */
 
     const struct quadhsm_item *failed; /* the failed item with the lowest index, or NULL */
     char detail[ERROR_DETAIL_ROOM];    /* of that item */
@@ -158,6 +164,7 @@ static QH_RESULT send_one(struct many *many, struct load *load, Quadhsm__Request
 {
     struct slot *slot = slot_of(load->open.items[0]);
     Quadhsm__Response *response = NULL;
+    struct strikes strikes = load->strikes;
     struct borrowed before;
     enum qh_err err;
 
@@ -166,8 +173,15 @@ static QH_RESULT send_one(struct many *many, struct load *load, Quadhsm__Request
     request->request_id = slot->wire.request_id;
     borrow_reference(slot->item, &before);
     (void)latest_take_doubt();
+    client_call_carry(&strikes);
     err = token_call(many->token, request, &response);
+    client_call_carry(NULL);
     return_reference(&before);
+    if (err == QH_ECRASHED) {
+        strikes.count = 1;
+        strikes.split = true;
+        many->suspicion = load->strikes = strikes;
+    }
     /* A "no" that is withheld concerns only this item. */
     if (portion_is_open(err) && err != QH_EVERSION && !latest_take_doubt()) {
         return err;
@@ -199,10 +213,13 @@ static Quadhsm__Request request_for(const struct load *load)
 /* Returns true if the portion is on its way to a node. */
 static bool send_ahead(struct many *many, struct load *load)
 {
-    if (load->ahead.call == NULL && load->light && !many->one_by_one) {
+    if (load->ahead.call == NULL && load->light && !many->one_by_one &&
+        many->suspicion.count == 0) {
         load->ahead.request = request_for(load);
         ask_for_all(load, &load->ahead.request);
+        client_call_carry(&load->strikes);
         token_call_ahead(many->token, &load->ahead);
+        client_call_carry(NULL);
     }
     return load->ahead.call != NULL && client_call_is_sent(load->ahead.call);
 }
@@ -216,7 +233,13 @@ static QH_RESULT send_all(struct many *many, struct load *load, Quadhsm__Request
         err = token_call_collect(many->token, &load->ahead, &response);
     } else {
         ask_for_all(load, request);
+        load->strikes.split = false;
+        client_call_carry(&load->strikes);
         err = token_call(many->token, request, &response);
+        client_call_carry(NULL);
+    }
+    if (load->strikes.split) {
+        return QH_OK;
     }
     if (err != QH_OK) {
         many->one_by_one = err == QH_EUNSUPPORTED;
@@ -260,8 +283,9 @@ static QH_RESULT send_open(struct many *many, struct load *load)
 
     while (err == QH_OK && load->open.count > 0) {
         Quadhsm__Request request = request_for(load);
-        bool singly =
-            load->ahead.call == NULL && (load->open.count == 1 || load->singly || many->one_by_one);
+        bool apart = load->strikes.split && clock_monotonic_ms() < load->strikes.apart_ms;
+        bool singly = load->ahead.call == NULL &&
+                      (load->open.count == 1 || load->singly || many->one_by_one || apart);
 
         err = singly ? send_one(many, load, &request) : send_all(many, load, &request);
     }
@@ -273,9 +297,16 @@ static QH_RESULT send_open(struct many *many, struct load *load)
 static QH_RESULT run_portion(struct many *many, struct load *load)
 {
     size_t count = load->open.count;
-    enum qh_err err = send_open(many, load);
-    bool ends = load->open.count == count && err != QH_EVERSION;
+    enum qh_err err;
+    bool ends;
 
+    /* A request that was sent ahead would fail over without knowing of the crash. */
+    if (many->suspicion.count > 0) {
+        token_call_cancel(many->token, &load->ahead);
+        load->strikes = many->suspicion;
+    }
+    err = send_open(many, load);
+    ends = (load->open.count == count && err != QH_EVERSION) || err == QH_ECRASHED;
     many->no_majority = many->no_majority || err == QH_ENOQUORUM;
     settle_all(many, &load->open, err);
     return ends || err == QH_ETICKET ? err : QH_OK;
@@ -307,7 +338,8 @@ static QH_RESULT run_long(struct many *many, struct quadhsm_item *item)
                                        use->data_size, item->out, item->room, &item->used.size);
     return_reference(&before);
     settle(many, item, error);
-    return portion_is_open((enum qh_err)error) ? (enum qh_err)error : QH_OK;
+    return portion_is_open((enum qh_err)error) || error == QUADHSM_ECRASHED ? (enum qh_err)error
+                                                                            : QH_OK;
 }
 
 static bool is_long(const struct quadhsm_item *item)
@@ -355,6 +387,7 @@ static void fill(struct many *many, struct load *load)
 
     load->revision = 0;
     load->singly = false;
+    load->strikes = (struct strikes){0};
     for (; many->next < many->count && load->long_item == NULL; many->next++) {
         struct quadhsm_item *item = &many->items[many->next];
         enum qh_err err = use_item_check(item);

@@ -37,6 +37,7 @@ struct stream {
     char node[NODE_NAME_LENGTH_MAX + 1]; /* the node that has the use; "": none yet */
     unsigned pass;
     size_t offset;
+    struct strikes strikes; /* of all parts and beginnings */
 };
 
 /* ---- a part ---- */
@@ -102,7 +103,9 @@ static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response
     message.offset = call->offset;
     message.size = call->use->data.len;
     message.use = &part;
+    client_call_carry(&call->strikes);
     err = first ? ask_any(call, &request, ret_response) : ask_node(call, &request, ret_response);
+    client_call_carry(NULL);
     *ret_again = !first && (kind_verdict(&request, err) != KIND_FINAL || err == QH_ETICKET ||
                             err == QH_ENOTFOUND);
     return err;

@@ -41,7 +41,7 @@ static bool says_nothing(int error)
 {
     return error == QUADHSM_ETICKET || error == QUADHSM_ENOLOGIN || error == QUADHSM_EPERM ||
            error == QUADHSM_ENOTENROLLED || error == QUADHSM_ENOMEM || error == QUADHSM_ESYSTEM ||
-           error == QUADHSM_EUNRECORDED;
+           error == QUADHSM_EUNRECORDED || error == QUADHSM_ECRASHED;
 }
 
 int verdict_ask(struct verdict *verdict, struct quadhsm_token *token,

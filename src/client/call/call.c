@@ -86,6 +86,13 @@ static void run(struct call *call)
 
 /* ---- the beginning and the end ---- */
 
+static _Thread_local struct strikes *carried;
+
+void client_call_carry(struct strikes *strikes)
+{
+    carried = strikes;
+}
+
 static struct call_limits usual_limits(struct quadhsm *handle)
 {
     return (struct call_limits){
@@ -93,6 +100,7 @@ static struct call_limits usual_limits(struct quadhsm *handle)
         .timeout_given = atomic_load(&handle->timeout_given),
         .deadline_ms = atomic_load(&handle->deadline_ms),
         .thread = call_options_of_thread(),
+        .strikes = carried,
     };
 }
 
@@ -111,6 +119,7 @@ static struct failover_options options_of(struct quadhsm *handle, const char *on
         .shares_threads = call_options_shares_threads(),
         .believes_wrong_pin = handle->believes_wrong_pin,
         .fail_fast_without_quorum = handle->config->fail_fast_without_quorum,
+        .strikes = limits.strikes,
     };
 }
 
@@ -145,6 +154,7 @@ void call_open(struct call *call, struct quadhsm *handle, const char *only,
 
     *call = (struct call){.handle = handle,
                           .request = request,
+                          .strikes = limits.strikes,
                           .given_id = request->request_id,
                           .given_level = request->level};
     request->reference = wire_lend(reference_of_thread());
@@ -162,6 +172,8 @@ void call_open(struct call *call, struct quadhsm *handle, const char *only,
         request->request_id = (ProtobufCBinaryData){.data = call->id, .len = sizeof call->id};
     }
     options = options_of(handle, only, limits, now_ns);
+    /* A question to a majority is latest.c's, which cannot split it. */
+    options.splits = limits.strikes != NULL && call->level != QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
     failover_begin(&call->policy, &handle->balancer, request, &options, now_ns / 1000000u);
     wait_for_probes(call);
     handle->calls++;
@@ -172,6 +184,9 @@ void call_open(struct call *call, struct quadhsm *handle, const char *only,
 static void call_close(struct call *call)
 {
     run(call);
+    if (call->strikes != NULL) {
+        *call->strikes = call->policy.strikes;
+    }
     call->handle->calls--;
     handle_unlock(call->handle);
     if (call->certificate != NULL) {
@@ -266,13 +281,19 @@ static void resume(struct call *call)
 struct call *client_call_ahead(struct quadhsm *handle, Quadhsm__Request *request)
 {
     struct call *call = handle_is_broken(handle) ? NULL : malloc(sizeof *call);
+    struct failover_action action;
 
     QH_ASSERT(kind_uses_keys(request));
     if (call == NULL) {
         return NULL;
     }
     call_open(call, handle, NULL, request, usual_limits(handle));
-    (void)call_advance(call);
+    /* It must not fail over, because an earlier request of its caller may have crashed the node. */
+    handle_update_balancer(handle);
+    action = failover_step(&call->policy, clock_monotonic_ms());
+    if (action.verb == FAILOVER_SEND) {
+        call_send(call, action.slot);
+    }
     call->away_since_ms = call->policy.time.seen_ms;
     handle_unlock(handle);
     if (call->links[0].endpoint == NULL) {
@@ -284,7 +305,12 @@ struct call *client_call_ahead(struct quadhsm *handle, Quadhsm__Request *request
 
 bool client_call_is_sent(const struct call *call)
 {
-    return shared_channel_sent(&call->links[0].exchange);
+    bool is_down;
+
+    handle_lock(call->handle);
+    is_down = call->links[0].endpoint->health.state == HEALTH_DOWN;
+    handle_unlock(call->handle);
+    return !is_down && shared_channel_sent(&call->links[0].exchange);
 }
 
 QH_RESULT client_call_collect(struct call *call, Quadhsm__Response **ret_response)

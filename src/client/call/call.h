@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "base/err.h"
+#include "client/policy/strike.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -17,7 +18,8 @@
  * A majority confirms a "no" (latest.h).
  *
  * An error that a node answers is returned as the result. Its detail is in quadhsm_error_detail().
- * Errors: the response's, QH_ECONN, QH_ETIMEOUT, QH_EUNKNOWN, QH_ETLS, QH_EMALFORMED, QH_ENOMEM.
+ * Errors: the response's, QH_ECONN, QH_ETIMEOUT, QH_EUNKNOWN, QH_ETLS, QH_EMALFORMED, QH_ENOMEM,
+ *   QH_ECRASHED.
  * Owns: the caller keeps @request, and releases *ret_response with wire_message_free().
  * Thread: any. */
 QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
@@ -25,6 +27,11 @@ QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
 /* Ask only the node @node, for example for its status. */
 QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Request *request,
                            Quadhsm__Response **ret_response);
+
+/* This thread's next calls serve the same work, so they count their strikes together in *strikes.
+ * NULL ends this. The caller must send the items of a UseMany one by one if it has failed with
+ * strikes->split. Owns: @strikes must outlive the calls that begin meanwhile. */
+void client_call_carry(struct strikes *strikes);
 
 /* client_call() in two halves, for the use of keys. The node works between them, while this thread
  * does something else. The timeout does not run meanwhile, and nothing fails over. */
@@ -34,7 +41,7 @@ struct call;
  * Owns: @request stays unchanged until client_call_collect() or client_call_cancel(), which the
  *   same thread calls, and which release the call. */
 struct call *client_call_ahead(struct quadhsm *handle, Quadhsm__Request *request);
-/* Returns false if the request still waits for a connection. */
+/* Returns false if the request still waits for a connection, or if its node has failed. */
 bool client_call_is_sent(const struct call *call);
 QH_RESULT client_call_collect(struct call *call, Quadhsm__Response **ret_response);
 /* The node may do the request nevertheless. */

@@ -29,6 +29,7 @@ struct call {
     Quadhsm__Request *request;
     Quadhsm__Level level; /* of the call; a single attempt may ask for less */
     struct failover policy;
+    struct strikes *strikes; /* where the caller wants those of the policy, or NULL */
     struct call_link links[FAILOVER_ATTEMPTS_MAX]; /* by the slots of the attempts */
     Quadhsm__Response *response;                   /* the final answer, or NULL */
     double round_trip_ms;                          /* to its node, without any queue */
@@ -64,6 +65,7 @@ struct call_limits {
     bool timeout_given;
     unsigned deadline_ms;
     struct call_options thread;
+    struct strikes *strikes; /* as for client_call_carry() */
 };
 
 /* ---- call.c ---- */

@@ -92,12 +92,23 @@ static void explain_certificate(const struct call *call)
     }
 }
 
+static void explain_strikes(const struct failover *policy)
+{
+    error_set_detail(
+        "nodes %s and %s " ERROR_CRASH_CLAUSE " while they had this request or one like "
+        "it%s; do not repeat it, and run `quadhsm cluster status`",
+        policy->strikes.list[0].name, policy->strikes.list[1].name,
+        policy->terms.traits.changes ? ", and whether it was carried out is not known" : "");
+}
+
 static void explain_failure(const struct call *call)
 {
     const struct failover *policy = &call->policy;
     const Quadhsm__Response *response = call->response;
 
-    if (response != NULL) {
+    if (policy->blamed) {
+        explain_strikes(policy);
+    } else if (response != NULL) {
         error_set_reason(detail_reason_of(response->error, response->reason, response->detail));
         error_set_detail("%s", response->detail);
         handle_name_client(call->handle, policy->result);
@@ -127,6 +138,9 @@ void call_explain(const struct call *call)
         notice_trace("request %s: %s%s%s in %llu us", kind_name(call->request), err_name(result),
                      node[0] != '\0' ? " from " : "", node,
                      (unsigned long long)(clock_monotonic_ns() - call->traced_ns) / 1000u);
+    }
+    if (call->policy.strikes.split) {
+        return; /* The items have not failed. */
     }
     if (result != QH_OK) {
         explain_failure(call);

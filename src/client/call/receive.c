@@ -119,6 +119,7 @@ void call_take_broken(struct call *call, size_t slot)
                       (struct failover_failure){.err = channel_error(channel),
                                                 .text = channel_error_text(channel),
                                                 .sent = sent,
+                                                .timed_out = channel_timed_out(channel),
                                                 .accepted = channel_was_accepted(channel)});
 }
 
@@ -151,9 +152,9 @@ static void log_answer(struct call *call, const struct endpoint *endpoint,
                        "changes; run `quadhsm cluster status`",
                        policy->freshness.wanted, endpoint->health.revision, endpoint->seen);
     }
-    if (!policy->answered) {
+    if (!policy->answered && news->err != QH_OK) {
         trace_failure(call, endpoint->seen, news->err, response->detail);
-    } else if (policy->terms.traits.quick && policy->options.only == NULL) {
+    } else if (policy->answered && policy->terms.traits.quick && policy->options.only == NULL) {
         region_log_answer(&call->handle->region_log, &call->handle->balancer, endpoint,
                           policy->terms.traits.kind, policy->time.seen_ms);
     }

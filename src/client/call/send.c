@@ -9,6 +9,7 @@
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
 #include "client/core/error.h"
+#include "client/core/message.h"
 #include "wire/frame.h"
 
 #define LOOKUP_ROUNDS 4u /* an open attempt gets so many before a lookup may hang again */
@@ -155,8 +156,12 @@ static void take_no_channel(struct call *call, size_t slot, enum qh_err err)
 
 /* ---- the request ---- */
 
-static QH_RESULT submit(struct call *call, struct call_link *link)
+static QH_RESULT submit(struct call *call, size_t slot)
 {
+    Quadhsm__Ping ping = QUADHSM__PING__INIT;
+    Quadhsm__Request check = MESSAGE_REQUEST(PING, ping, &ping);
+    Quadhsm__Request *request = call->policy.attempts[slot].check ? &check : call->request;
+    struct call_link *link = &call->links[slot];
     struct buffer frame;
     enum qh_err err;
 
@@ -166,13 +171,12 @@ static QH_RESULT submit(struct call *call, struct call_link *link)
             (X509 *)(uintptr_t)channel_certificate(shared_channel_channel(link->shared));
         (void)X509_up_ref(call->certificate);
     }
-    call->request->id = atomic_fetch_add(&call->handle->next_id, 1) + 1;
-    err = wire_pack(&call->request->base, &frame);
+    request->id = atomic_fetch_add(&call->handle->next_id, 1) + 1;
+    err = wire_pack(&request->base, &frame);
     if (err != QH_OK) {
         return err;
     }
-    err = shared_channel_begin(link->shared, &link->exchange, frame.base, frame.size,
-                               call->request->id);
+    err = shared_channel_begin(link->shared, &link->exchange, frame.base, frame.size, request->id);
     wire_frame_free(&frame);
     return err;
 }
@@ -205,7 +209,7 @@ void call_send(struct call *call, size_t slot)
         take_no_channel(call, slot, err);
         return;
     }
-    err = submit(call, link);
+    err = submit(call, slot);
     if (err != QH_OK) {
         take_unsendable(call, slot, err);
     } else if (atomic_load(&link->exchange.state) == EXCHANGE_FAILED) {

@@ -19,7 +19,8 @@ QH_RESULT stepwise_begin(struct quadhsm *handle, Quadhsm__Request *request,
     struct call_limits given = {
         .timeout_ms =
             (unsigned)(number_max(limits.end_ms, now_ms + CALL_OPTIONS_LEAST_MS) - now_ms),
-        .timeout_given = true};
+        .timeout_given = true,
+        .strikes = limits.strikes};
     struct call *call = malloc(sizeof *call);
 
     QH_ASSERT(kind_uses_keys(request));
@@ -89,6 +90,11 @@ bool stepwise_step(struct call *call, uint64_t now_ms)
 enum qh_err stepwise_obstacle(const struct call *call)
 {
     return failover_give_up_result(&call->policy, QH_ETIMEOUT);
+}
+
+bool stepwise_finds_no_node(const struct call *call)
+{
+    return failover_finds_no_node(&call->policy);
 }
 
 enum qh_err stepwise_explain_delay(const struct call *call)

@@ -21,8 +21,9 @@ struct call;
 
 /* These replace the timeout and the deadline of the handle. */
 struct stepwise_limits {
-    uint64_t end_ms;      /* by clock_monotonic_ms() */
-    unsigned deadline_ms; /* Further nodes are asked early enough for this time; 0: as usual. */
+    uint64_t end_ms;         /* by clock_monotonic_ms() */
+    unsigned deadline_ms;    /* Further nodes are asked early enough for this time; 0: as usual. */
+    struct strikes *strikes; /* as for client_call_carry() */
 };
 
 /* Prepare a call, which the first step sends. The request keeps its own reference. This waits only
@@ -45,6 +46,9 @@ bool stepwise_is_sent(struct call *call);
 
 /* Returns the error that sums up the call's failed attempts, or QH_ETIMEOUT if none has failed. */
 enum qh_err stepwise_obstacle(const struct call *call);
+
+/* Returns true if the call has asked all nodes, and none of them answers. */
+bool stepwise_finds_no_node(const struct call *call);
 
 /* Returns the error that the call would have if its time were over now. Appends the errors of the
  * nodes to this thread's detail. */

@@ -64,6 +64,7 @@ SAME(EPOLICY);
 SAME(EWRAPTEMPLATE);
 SAME(EAPPROVAL);
 SAME(EUNRECORDED);
+SAME(ECRASHED);
 
 /* These need no destructors, which matters because a module may be unloaded while threads live. */
 static _Thread_local char detail[ERROR_DETAIL_ROOM];
@@ -141,6 +142,12 @@ size_t error_length_without_client(const char *text)
     const char *clause = strstr(text, "; " ERROR_CLIENT_CLAUSE);
 
     return clause != NULL ? (size_t)(clause - text) : strlen(text);
+}
+
+bool error_tells_of_crash(int error, const char *text)
+{
+    return error == QUADHSM_ECRASHED ||
+           (error == QUADHSM_EUNKNOWN && strstr(text, ERROR_CRASH_CLAUSE) != NULL);
 }
 
 void error_drop_client(void)

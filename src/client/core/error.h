@@ -17,7 +17,13 @@ void error_set_detail(const char *format, ...) __attribute__((format(printf, 1, 
 void error_add_detail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Begins the last clause of a refusal that depends on the client, which names its configuration. */
 #define ERROR_CLIENT_CLAUSE "this is client "
-void error_drop_client(void); /* Remove that clause. */
+void error_drop_client(void);
+
+/* Returns true if a call was stopped because it seems to crash nodes. A change then fails with
+ * QUADHSM_EUNKNOWN, and its detail @text has this clause. */
+#define ERROR_CRASH_CLAUSE "have ended one after the other"
+bool error_tells_of_crash(int error, const char *text);
+/* Remove that clause. */
 /* The length of @text, which is a detail, without that clause. */
 size_t error_length_without_client(const char *text);
 

@@ -13,6 +13,7 @@
 #include "client/policy/budget.h"
 #include "client/policy/health.h"
 #include "client/policy/hedge.h"
+#include "client/policy/strike.h"
 #include "client/policy/watermark.h"
 #include "config/client_config.h"
 
@@ -33,6 +34,7 @@ struct balancer {
     struct hedge hedge;
     struct watermark watermark;
     struct budget budget;
+    struct strike_memory strike_memory;
     atomic_uint_least64_t counters[BALANCER_COUNTERS];
 };
 

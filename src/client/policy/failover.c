@@ -36,6 +36,10 @@ void failover_begin(struct failover *call, struct balancer *balancer,
         .terms = {.balancer = balancer, .traits = kind_traits(request)},
         .fallback_ms = ATTEMPT_NEVER,
     };
+    if (options->strikes != NULL) {
+        call->strikes = *options->strikes;
+        call->strikes.split = false;
+    }
     failover_time_begin(call, now_ms);
     balancer_count(balancer, QUADHSM_COUNT_CALLS);
 }
@@ -56,6 +60,19 @@ bool failover_has(const struct failover *call, enum attempt_state state)
         }
     }
     return false;
+}
+
+bool failover_finds_no_node(const struct failover *call)
+{
+    const enum qh_err worst = call->report.worst;
+
+    for (size_t i = 0; i < FAILOVER_ATTEMPTS_MAX; i++) {
+        if (call->attempts[i].node != NULL && call->attempts[i].state != ATTEMPT_SILENT) {
+            return false;
+        }
+    }
+    return call->state == FAILOVER_BACKOFF &&
+           (worst == QH_OK || worst == QH_ECONN || worst == QH_ETIMEOUT || worst == QH_ECANCELED);
 }
 
 /* ---- attempts ---- */
@@ -80,11 +97,18 @@ static struct failover_action open_attempt(struct failover *call, const struct f
         .cause = next->cause,
         .concurrent = call->open > 0,
         .report_ms = next->has_fallback ? REPORT_MS : 0,
-        .size = sized ? quadhsm__request__get_packed_size(call->request) : 0,
+        .size = sized && !next->check ? quadhsm__request__get_packed_size(call->request) : 0,
+        .check = next->check,
+        .verdict = next->verdict,
+        .repeated = next->repeated,
+        .start =
+            next->repeated && call->checked_start != 0 ? call->checked_start : next->node->start,
     };
     call->open++;
+    call->checked_start = 0;
     next->node->in_flight++;
-    if (next->cause != ATTEMPT_FIRST && next->cause != ATTEMPT_REDIAL) {
+    next->node->suspected += next->repeated;
+    if (!next->check && next->cause != ATTEMPT_FIRST && next->cause != ATTEMPT_REDIAL) {
         balancer_count(call->terms.balancer, counters[next->cause]);
     }
     return (struct failover_action){.verb = FAILOVER_SEND, .slot = slot};
@@ -97,6 +121,7 @@ struct attempt failover_close_attempt(struct failover *call, size_t slot, uint64
     failover_time_enter(call, now_ms);
     attempt = call->attempts[slot];
     attempt.node->in_flight--;
+    attempt.node->suspected -= attempt.repeated;
     call->attempts[slot].node = NULL;
     call->open--;
     if (call->state == FAILOVER_BACKOFF) {
@@ -176,8 +201,10 @@ static bool serve_attempts(struct failover *call, struct failover_action *ret_ac
         *ret_action = (struct failover_action){.verb = FAILOVER_PING, .slot = slot};
     } else if (call->open < FAILOVER_ATTEMPTS_MAX &&
                (slot = take_need(call, ATTEMPT_NEEDS_REDIAL)) < FAILOVER_ATTEMPTS_MAX) {
-        *ret_action = open_attempt(call, &(struct failover_next){.node = call->attempts[slot].node,
-                                                                 .cause = ATTEMPT_REDIAL});
+        *ret_action =
+            open_attempt(call, &(struct failover_next){.node = call->attempts[slot].node,
+                                                       .cause = ATTEMPT_REDIAL,
+                                                       .check = call->attempts[slot].check});
     }
     return slot < FAILOVER_ATTEMPTS_MAX;
 }
@@ -328,7 +355,8 @@ struct failover_action failover_step(struct failover *call, uint64_t now_ms)
     if (call->open == FAILOVER_ATTEMPTS_MAX) {
         return plan_wait(call, ATTEMPT_NEVER, now_ms);
     }
-    next = failover_next(call, now_ms);
+    next = call->strikes.count == STRIKES_MAX ? failover_strike_judge(call, now_ms)
+                                              : failover_next(call, now_ms);
     if (next.node != NULL) {
         if (call->state == FAILOVER_BACKOFF) {
             move(call, FAILOVER_ACTIVE);

@@ -27,6 +27,7 @@
  *   - An attempt on a live connection is not abandoned for being late.
  *   - A hedge, and a new round after overload, need the budget. Leaving a node that is down, silent
  *     or stalled does not.
+ *   - A request that crashes nodes is not sent to a third one (failover_strike.c).
  *   - Time in which the process stood still counts neither against the call nor against a node.
  *
  * Thread: all functions need the lock of the balancer. Times must not go backwards. */
@@ -43,6 +44,7 @@
 #include "client/policy/balancer.h"
 #include "client/policy/refusal.h"
 #include "client/policy/report.h"
+#include "client/policy/strike.h"
 #include "proto/quadhsm.pb-c.h"
 
 #define FAILOVER_ATTEMPTS_MAX 6u /* at the same time */
@@ -59,6 +61,10 @@
 #define FAILOVER_NO_QUORUM_MS 60000u    /* see failover_options.fail_fast_without_quorum */
 #define FAILOVER_ABSENT_MS 1000u        /* see failover_options.interactive */
 #define FAILOVER_LOGIN_QUEUE_MS 600000u /* the longest wait in queues for Argon2id */
+/* After a strike, calls are repeated apart from each other for this time at most. */
+#define FAILOVER_APART_MS 1500u
+/* So long at most, two nodes that have fallen silent over a request may be dying of it. */
+#define FAILOVER_HOLD_MS 2000u
 
 /* All settings that influence a call, besides its request. */
 struct failover_options {
@@ -75,6 +81,8 @@ struct failover_options {
     /* The call does not wait for a majority that all nodes have lacked for FAILOVER_NO_QUORUM_MS.
      */
     bool fail_fast_without_quorum;
+    const struct strikes *strikes; /* of earlier calls for the same work, or NULL */
+    bool splits; /* The caller can send the items of a UseMany one by one; see strikes.split. */
 };
 
 enum failover_state {
@@ -131,6 +139,12 @@ struct failover {
         uint64_t check_ms; /* when @needed may fall next, or ATTEMPT_NEVER */
     } freshness;
 
+    /* failover_strike.c */
+    struct strikes strikes;
+    const struct health *checked; /* It has just answered a check; only for comparisons. */
+    uint64_t checked_start;
+    bool blamed; /* The call has ended because of its strikes. */
+
     /* failover_outcome.c: what the nodes have said. */
     struct report report;
     struct refusal refusal;  /* of the ticket that came with the request */
@@ -144,7 +158,8 @@ struct failover {
 };
 
 enum failover_verb {
-    /* Get a connection to the node of the attempt, call failover_prepare(), and send. */
+    /* Get a connection to the node of the attempt, call failover_prepare(), and send the request,
+     * or a Ping if the attempt is a check. */
     FAILOVER_SEND,
     /* Ping on the connection of the attempt, unless a ping is outstanding there. */
     FAILOVER_PING,
@@ -174,6 +189,9 @@ struct failover_action failover_step(struct failover *call, uint64_t now_ms);
 void failover_cancel(struct failover *call, enum qh_err result);
 /* The result of a call that has ended with @err and without a final answer. */
 enum qh_err failover_give_up_result(const struct failover *call, enum qh_err err);
+
+/* Returns true if the call has asked all nodes, and none of them answers. */
+bool failover_finds_no_node(const struct failover *call);
 
 /* Start the attempt on a @connection, and fill the fields of @request that differ between attempts.
  * The driver calls this again if it has to take another connection. */
@@ -205,6 +223,7 @@ struct failover_failure {
     const char *text; /* may be "" */
     bool sent;        /* The node may have the request. */
     bool accepted;    /* Something has listened at the address. */
+    bool timed_out;   /* TCP has given up, so the node has not closed the connection. */
     bool resolving;   /* A lookup may still bring an address. */
 };
 

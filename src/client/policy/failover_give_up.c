@@ -163,6 +163,10 @@ static enum qh_err explain_timeout(const struct failover *call)
 
 enum qh_err failover_give_up_result(const struct failover *call, enum qh_err err)
 {
+    /* Programs rely on it that no other error leaves open whether a change was made. */
+    if (err == QH_ECRASHED && call->terms.traits.changes) {
+        return QH_EUNKNOWN;
+    }
     if (err == QH_ETIMEOUT) {
         err = explain_timeout(call);
     }

@@ -228,18 +228,40 @@ bool failover_next_pay(struct failover *call, uint64_t now_ms)
     return false;
 }
 
+/* A node that has just answered a check must not lose its place to an equal one. */
+static void prefer_checked(const struct failover *call, struct ranking *ranking)
+{
+    for (size_t i = 1; i < ranking->count; i++) {
+        const struct rank_entry entry = ranking->entries[i];
+
+        if (entry.node == call->checked) {
+            memmove(&ranking->entries[1], &ranking->entries[0], i * sizeof entry);
+            ranking->entries[0] = entry;
+        }
+    }
+}
+
+/* The result has no node if the call must wait, or has ended. */
 static struct failover_next choose(struct failover *call, const struct ranking *ranking,
-                                   const struct rank_entry *entry, enum attempt_cause cause)
+                                   const struct rank_entry *entry, struct failover_next next,
+                                   uint64_t now_ms)
 {
     struct balancer *balancer = call->terms.balancer;
-    struct failover_next next = {.node = entry->node, .cause = cause};
+    const bool checked = call->checked == entry->node; /* The check has paid. */
 
+    next.node = entry->node;
+    if (!failover_strike_admit(call, &next, now_ms)) {
+        return (struct failover_next){.due_ms = next.due_ms};
+    }
+    if (next.pays && !checked && !failover_next_pay(call, now_ms)) {
+        return (struct failover_next){.due_ms = next.due_ms};
+    }
     if (entry->node == call->round.behind) {
         call->round.behind = NULL;
     } else if (call->round.tried_count < BALANCER_NODES_MAX) {
         call->round.tried[call->round.tried_count++] = entry->node;
     }
-    if (cause == ATTEMPT_FIRST && call->options.only == NULL) {
+    if (next.cause == ATTEMPT_FIRST && call->options.only == NULL) {
         balancer->turn++;
         if (call->terms.traits.quick && entry->state == RANK_READY) {
             balancer->current = entry->node;
@@ -268,23 +290,28 @@ struct failover_next failover_next(struct failover *call, uint64_t now_ms)
     struct ranking ranking;
 
     if (!falls_back && !in_turn && !pressed) {
+        call->checked = NULL;
         return next;
     }
     rank_nodes(terms->balancer, &query, now_ms, &ranking);
+    prefer_checked(call, &ranking);
     if (falls_back && (entry = find_fallback(call, &ranking, now_ms)) != NULL) {
-        return choose(call, &ranking, entry, ATTEMPT_FALLBACK);
+        next.cause = ATTEMPT_FALLBACK;
+        return choose(call, &ranking, entry, next, now_ms);
     }
     if (in_turn) {
-        enum attempt_cause cause = cause_of_next(call);
-
-        entry = find_in_turn(call, &ranking, cause, now_ms);
-        if (entry != NULL && (cause != ATTEMPT_HEDGE || failover_next_pay(call, now_ms))) {
-            return choose(call, &ranking, entry, cause);
+        next.cause = cause_of_next(call);
+        next.pays = next.cause == ATTEMPT_HEDGE;
+        entry = find_in_turn(call, &ranking, next.cause, now_ms);
+        if (entry != NULL) {
+            return choose(call, &ranking, entry, next, now_ms);
         }
-        next.exhausted = entry == NULL && call->state == FAILOVER_ACTIVE;
+        next.exhausted = call->state == FAILOVER_ACTIVE;
     } else if (pressed &&
                (entry = find_last_chance(call, &ranking, now_ms, &next.due_ms)) != NULL) {
-        return choose(call, &ranking, entry, ATTEMPT_HEDGE);
+        next.cause = ATTEMPT_HEDGE;
+        next.due_ms = ATTEMPT_NEVER;
+        return choose(call, &ranking, entry, next, now_ms);
     }
     return next;
 }

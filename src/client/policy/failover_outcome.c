@@ -62,6 +62,9 @@ static void accept_answer(struct failover *call, const struct attempt *attempt,
     }
     health_bound_base(attempt->node, (double)(now_ms - attempt->begun_ms + 1u));
     budget_deposit(&balancer->budget);
+    if (err == QH_OK) {
+        strike_note_served(&balancer->strike_memory, call->request);
+    }
     failover_cancel(call, err);
     call->answered = true;
 }
@@ -132,12 +135,29 @@ static void take_refusal(struct failover *call, const struct attempt *attempt, c
     }
 }
 
+/* Any answer shows that the node is alive. If it refuses this client, the request finds that out.
+ */
+static void take_check(struct failover *call, const struct attempt *attempt,
+                       const Quadhsm__Response *response)
+{
+    const bool has_pong = response->result_case == QUADHSM__RESPONSE__RESULT_PONG;
+
+    forget_try(&call->round, attempt->node);
+    failover_strike_checked(call, attempt, FAILOVER_CHECK_ANSWERED,
+                            has_pong ? response->pong->start : 0);
+}
+
 struct failover_news failover_answered(struct failover *call, size_t slot, const char *node,
                                        Quadhsm__Response *response, uint64_t now_ms)
 {
     struct attempt attempt = failover_close_attempt(call, slot, now_ms);
-    struct failover_news news = {.err = failover_freshness_read(call, &attempt, response)};
+    struct failover_news news = {0};
 
+    if (attempt.check) {
+        take_check(call, &attempt, response);
+        return news;
+    }
+    news.err = failover_freshness_read(call, &attempt, response);
     health_answered(attempt.node, response->revision, now_ms);
     attempt.node->calls++;
     if (is_final(call, news.err)) {
@@ -155,10 +175,17 @@ void failover_failed(struct failover *call, size_t slot, const char *node,
                      const struct failover_failure *failure, uint64_t now_ms)
 {
     struct attempt attempt = failover_close_attempt(call, slot, now_ms);
+    struct failover_failure noted = *failure;
 
+    if (attempt.check) {
+        noted.sent = false;
+        failover_strike_checked(call, &attempt, FAILOVER_CHECK_FAILED, 0);
+    } else if (failure->sent && failure->err == QH_ECONN && !failure->timed_out) {
+        failover_strike_add(call, &attempt, node, now_ms);
+    }
     attempt.node->failed_calls++;
     call->round.restarted |= attempt.connection != ATTEMPT_NEW;
-    note_failure(call, node, failure, DETAIL_REASON_NONE);
+    note_failure(call, node, &noted, DETAIL_REASON_NONE);
 }
 
 /* Returns true if the attempt has had the time that the call could give it. After a slow period its
@@ -214,7 +241,9 @@ bool failover_abandoned(struct failover *call, size_t slot, const char *node, bo
     const struct failover_failure failure = {.err = sent || lost ? QH_ETIMEOUT : QH_ECONN,
                                              .text = text_for_silence(&attempt)};
 
-    if (sent) {
+    if (attempt.check) {
+        failover_strike_checked(call, &attempt, FAILOVER_CHECK_SILENT, 0);
+    } else if (sent) {
         note_no_result(call, node, &failure);
     }
     if (expired || lost) {

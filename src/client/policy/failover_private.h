@@ -17,9 +17,11 @@ struct attempt failover_close_attempt(struct failover *call, size_t slot, uint64
 struct failover_next {
     struct health *node; /* NULL: none now */
     enum attempt_cause cause;
-    bool has_fallback; /* A nearer node could stand in for @node. */
-    bool exhausted;    /* The call needs another node, and this round has none. */
-    uint64_t due_ms;   /* when the distance of a node makes it due, or ATTEMPT_NEVER */
+    bool has_fallback;             /* A nearer node could stand in for @node. */
+    bool pays;                     /* It needs a token of the budget. */
+    bool exhausted;                /* The call needs another node, and this round has none. */
+    uint64_t due_ms;               /* when a node is due, or ATTEMPT_NEVER */
+    bool check, verdict, repeated; /* as in struct attempt */
 };
 
 /* A hedge that this returns has been paid for. */
@@ -28,6 +30,22 @@ struct failover_next failover_next(struct failover *call, uint64_t now_ms);
 bool failover_next_pay(struct failover *call, uint64_t now_ms);
 /* Keep call->fallback_ms up to date after @attempt has begun, or was checked. */
 void failover_next_plan(struct failover *call, const struct attempt *attempt);
+
+/* ---- failover_strike.c: Does the request crash nodes? ---- */
+
+/* Returns true if next->node may be asked now, and says in @next how. Otherwise the call has ended,
+ * or next->due_ms is set. */
+bool failover_strike_admit(struct failover *call, struct failover_next *next, uint64_t now_ms);
+/* The connection of @attempt has broken after the request was sent. */
+void failover_strike_add(struct failover *call, const struct attempt *attempt, const char *node,
+                         uint64_t now_ms);
+/* This replaces failover_next() while the call has STRIKES_MAX strikes. It may end the call. */
+struct failover_next failover_strike_judge(struct failover *call, uint64_t now_ms);
+
+enum failover_check { FAILOVER_CHECK_ANSWERED, FAILOVER_CHECK_FAILED, FAILOVER_CHECK_SILENT };
+/* A check has ended. @start is that of its Pong, or 0. */
+void failover_strike_checked(struct failover *call, const struct attempt *attempt,
+                             enum failover_check outcome, uint64_t start);
 
 /* ---- failover_time.c: How long may the call take? ---- */
 

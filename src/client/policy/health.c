@@ -27,6 +27,7 @@ void health_reset(struct health *health, uint64_t now_ms)
     health_init(health, now_ms);
     health->listing = before.listing;
     health->in_flight = before.in_flight;
+    health->suspected = before.suspected;
 }
 
 /* ---- observations ---- */

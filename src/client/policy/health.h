@@ -101,6 +101,7 @@ struct health {
     uint64_t full_flow;      /* and only for the flow of the refused request (classify.h) */
     unsigned in_flight;      /* the handle's attempts at this node */
     unsigned load_in_flight; /* their number when @load came */
+    unsigned suspected;      /* those that repeat a request which may crash nodes */
 
     /* How current it is. */
     uint64_t generation;

@@ -182,6 +182,24 @@ static void cancel_request(struct batch *batch)
     end_request(batch);
 }
 
+static void inherit_strikes(struct batch *batch)
+{
+    for (const struct pending *each = batch->calls.first; each != NULL; each = each->next) {
+        if (each->strikes.count > batch->strikes.count) {
+            batch->strikes = each->strikes;
+        }
+    }
+}
+
+static void leave_as(struct batch *batch, enum pending_kind kind, struct pending_list *leaving)
+{
+    while (batch->calls.first != NULL) {
+        batch->calls.first->kind = kind;
+        batch->calls.first->strikes = batch->strikes;
+        pending_push(leaving, pending_pop(&batch->calls));
+    }
+}
+
 static void begin_request(struct batch *batch)
 {
     struct stepwise_limits limits;
@@ -194,6 +212,8 @@ static void begin_request(struct batch *batch)
         fail_all(batch, QH_ENOQUORUM);
         return;
     }
+    inherit_strikes(batch);
+    limits.strikes = &batch->strikes;
     fill_request(batch);
     enter_window(batch);
     if (stepwise_begin(token_handle(batch->token), &batch->request, limits, &batch->call) !=
@@ -288,7 +308,9 @@ static void take_result(struct batch *batch, struct pending_list *leaving)
         batch->history->answered_ms = clock_monotonic_ms();
         batch->history->pause_ms = 0;
     }
-    if (!result.answered) {
+    if (batch->strikes.split) {
+        leave_as(batch, PENDING_STRUCK, leaving);
+    } else if (!result.answered) {
         take_failure(batch, result.err);
     } else if (result.err == QH_OK && is_many(batch)) {
         take_items(batch, result.response->use_results, leaving);
@@ -320,6 +342,9 @@ bool batch_step(struct batch *batch, uint64_t now_ms, struct pending_list *leavi
         } else if (stepwise_step(batch->call, now_ms)) {
             take_result(batch, leaving);
         } else {
+            if (stepwise_finds_no_node(batch->call)) {
+                batch->history->outage_ms = now_ms;
+            }
             return true;
         }
     }
@@ -336,10 +361,7 @@ bool batch_make_room(struct batch *batch, uint64_t now_ms, struct pending_list *
     }
     cancel_request(batch);
     batch->history->window.failing = false; /* Nodes have answered. */
-    while (batch->calls.first != NULL) {
-        batch->calls.first->kind = PENDING_DECLINED;
-        pending_push(leaving, pending_pop(&batch->calls));
-    }
+    leave_as(batch, PENDING_DECLINED, leaving);
     return true;
 }
 

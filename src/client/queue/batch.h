@@ -5,6 +5,7 @@
  *   it needs an approval, or the node   The call leaves as PENDING_SINGLE.
  *     does not know UseMany
  *   an unconfirmed "no"                 The call leaves as PENDING_DOUBTED.
+ *   none, because the node has ended    The call leaves as PENDING_STRUCK.
  *
  * A batch takes no new calls when it is sent again. An answer without any result counts as a failed
  * attempt (policy/portion.h), so the remaining calls then go to another node.
@@ -25,6 +26,7 @@
 struct batch_history {
     struct window window;
     uint64_t answered_ms; /* when a request last got a result, or only lacked room */
+    uint64_t outage_ms;   /* when a request last found that no node answers */
     uint64_t pause_ms;    /* After a wait in vain, no majority is asked before this time. */
 };
 
@@ -39,6 +41,7 @@ struct batch {
     struct call *call; /* NULL: no request is under way */
     struct window_sample sample;
     uint64_t sent_ms;
+    struct strikes strikes;
     struct client_ticket ticket;
     Quadhsm__Request request;
     Quadhsm__UseMany many;

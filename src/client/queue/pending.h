@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 #include "base/limits.h"
+#include "client/policy/strike.h"
 #include "client/quadhsm_queue.h"
 #include "client/queue/result.h"
 #include "proto/quadhsm.pb-c.h"
@@ -21,6 +22,7 @@ enum pending_kind {
     PENDING_SINGLE,   /* A node has handed it back for a request of its own. */
     PENDING_DOUBTED,  /* A majority must confirm a node's "no". */
     PENDING_DECLINED, /* It waits for a majority or a fresher node, and has made room. */
+    PENDING_STRUCK,   /* A node has ended while it had the call's batch. */
     PENDING_KINDS
 };
 
@@ -35,8 +37,9 @@ struct pending {
     uint64_t end_ms;
     uint64_t queued_ms, waited_ms; /* when it entered its lane, and its time in all lanes */
     enum pending_kind kind;
-    bool single;           /* It has been in PENDING_SINGLE. */
-    struct result refusal; /* in PENDING_DOUBTED: the result if no majority answers */
+    bool single;            /* It has been in PENDING_SINGLE. */
+    struct strikes strikes; /* of a batch that it has left */
+    struct result refusal;  /* in PENDING_DOUBTED: the result if no majority answers */
 };
 
 /* Check and copy @call, with this thread's ticket of quadhsm_login_context().

@@ -29,6 +29,7 @@ static const struct lane_limits {
     [PENDING_SINGLE] = {1, 16, false},
     [PENDING_DOUBTED] = {PORTION_HEAVY_MAX, 8, false},
     [PENDING_DECLINED] = {PORTION_URGENT_HEAVY_MAX, 64, false},
+    [PENDING_STRUCK] = {PORTION_URGENT_HEAVY_MAX, LANE_BATCHES_MAX, false},
 };
 
 struct lane {
@@ -112,16 +113,20 @@ static bool is_over(const struct sender *sender, const struct pending *pending)
     return left_ms(sender, pending) == 0 || !mailbox_awaits(sender->mailbox, pending->id);
 }
 
-/* End and release a waiting call that is canceled or lacks the time. */
-static void drop(struct sender *sender, const struct window *window, struct pending *pending)
+/* End and release a waiting call that is canceled or lacks the time. If it has waited in an outage,
+ * the caller is not to blame, even if the nodes are back now. */
+static void drop(struct sender *sender, const struct batch_history *history,
+                 struct pending *pending)
 {
-    const bool is_shed = !is_over(sender, pending) && !window->failing;
+    const struct window *window = &history->window;
+    const bool outage = window->failing || history->outage_ms >= pending->queued_ms;
+    const bool is_shed = !is_over(sender, pending) && !outage;
 
     error_clear();
     error_set_detail("the call has waited for %u of its %u ms behind earlier calls of its queue%s",
                      pending->limit_ms - (unsigned)left_ms(sender, pending), pending->limit_ms,
-                     window->failing ? ", which get no answer; run `quadhsm cluster status`"
-                                     : "; submit fewer calls at once, or give them more time");
+                     outage ? ", which no node has answered; run `quadhsm cluster status`"
+                            : "; submit fewer calls at once, or give them more time");
     error_set_retry_after((unsigned)window->latency_ms);
     mailbox_deliver(sender->mailbox, pending->id,
                     result_of_error(is_shed ? QH_EBUSY : QH_ETIMEOUT));
@@ -134,7 +139,7 @@ static void sweep_lane(struct sender *sender, struct lane *lane)
         struct pending *pending = pending_pop(&lane->waiting);
 
         if (is_over(sender, pending)) {
-            drop(sender, &lane->history.window, pending);
+            drop(sender, &lane->history, pending);
         } else {
             pending_push(&lane->waiting, pending);
             watch(sender, pending->end_ms);
@@ -217,7 +222,7 @@ static struct pending_list take_calls(struct sender *sender, struct lane *lane, 
         if (is_over(sender, pending) ||
             window_is_too_late(&lane->history.window, left_ms(sender, pending),
                                pending->limit_ms)) {
-            drop(sender, &lane->history.window, pending);
+            drop(sender, &lane->history, pending);
         } else {
             pending->waited_ms += sender->now_ms - pending->queued_ms;
             pending_push(&calls, pending);
@@ -263,12 +268,36 @@ static void make_room(struct sender *sender, struct lane *lane)
     }
 }
 
+/* Returns true if the calls go one by one, so that one which crashes nodes fails alone. */
+static bool keeps_apart(const struct sender *sender, const struct lane *lane)
+{
+    for (const struct pending *each = lane->waiting.first; each != NULL; each = each->next) {
+        if (each->kind != PENDING_STRUCK || sender->now_ms >= each->strikes.apart_ms) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The batch would otherwise be split again, for the sake of its more patient calls. */
+static void end_apart(struct pending_list *calls)
+{
+    for (struct pending *each = calls->first; each != NULL; each = each->next) {
+        each->strikes.apart_ms = number_min(each->strikes.apart_ms, each->strikes.pause_ms);
+    }
+}
+
 static void send_waiting(struct sender *sender, struct lane *lane, const struct lane_limits *limits)
 {
-    while (lane->waiting.count > 0 && lane->batch_count < limits->batches &&
+    const bool apart = keeps_apart(sender, lane);
+
+    if (!apart && lane == &sender->lanes[PENDING_STRUCK]) {
+        end_apart(&lane->waiting);
+    }
+    while (lane->waiting.count > 0 && lane->batch_count < (apart ? 1 : limits->batches) &&
            window_is_open(&lane->history.window)) {
         read_clock(sender, sender->now_ms);
-        send_batch(sender, lane, take_calls(sender, lane, limits->calls));
+        send_batch(sender, lane, take_calls(sender, lane, apart ? 1 : limits->calls));
     }
     if (lane->waiting.count > 0 && limits->makes_room) {
         make_room(sender, lane);

@@ -69,6 +69,7 @@ const struct proxy_cloud azure_cloud = {
             [PROXY_CIPHERTEXT] = {400, "InvalidCiphertext"},
             [PROXY_THROTTLED] = {429, "TooManyRequests"},
             [PROXY_UNAVAILABLE] = {503, "ServiceUnavailable"},
+            [PROXY_CRASHES] = {400, "BadParameter"},
             [PROXY_INTERNAL] = {500, "InternalError"},
         },
     .name_member = "code",

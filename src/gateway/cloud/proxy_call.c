@@ -71,7 +71,7 @@ bool proxy_call_fail(struct proxy_call *call, enum proxy_fault fault, const char
 static bool fail_for(struct proxy_call *call, int err, enum detail_reason reason,
                      const char *detail)
 {
-    enum proxy_fault fault = fault_of(err);
+    enum proxy_fault fault = error_tells_of_crash(err, detail) ? PROXY_CRASHES : fault_of(err);
     int length = (int)error_length_without_client(detail);
 
     if (call->fault != PROXY_NO_FAULT) {

@@ -29,6 +29,7 @@ enum proxy_fault {
     PROXY_CIPHERTEXT,
     PROXY_THROTTLED,
     PROXY_UNAVAILABLE,
+    PROXY_CRASHES, /* The request seems to crash nodes, so the cloud must not repeat it. */
     PROXY_INTERNAL,
     PROXY_FAULTS
 };

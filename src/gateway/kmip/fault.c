@@ -39,6 +39,7 @@ static const struct {
     {QUADHSM_ECIPHERTEXTSIZE, FAULT_CRYPTOGRAPHIC, "send all that Encrypt has returned"},
     {QUADHSM_EUNSUPPORTED, FAULT_FEATURE_NOT_SUPPORTED, "upgrade all nodes"},
     {QUADHSM_EUNKNOWN, FAULT_GENERAL, "look whether the change has happened before you repeat it"},
+    {QUADHSM_ECRASHED, FAULT_GENERAL, NULL},
 };
 
 static const struct {
@@ -99,6 +100,9 @@ static bool fail_for(struct fault *fault, int err, enum detail_reason err_reason
             reason = errors[i].reason;
             advice = errors[i].advice;
         }
+    }
+    if (error_tells_of_crash(err, detail)) {
+        advice = NULL;
     }
     if (err_reason == DETAIL_REASON_FROZEN) {
         reason = FAULT_GENERAL; /* the caller lacks no permission */

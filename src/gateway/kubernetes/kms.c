@@ -104,6 +104,7 @@ static enum grpc_status status_of(int error)
     case QUADHSM_EKEYUSE:
     case QUADHSM_EKEYTYPE:
     case QUADHSM_EUNSUPPORTED:
+    case QUADHSM_ECRASHED:
         return GRPC_FAILED_PRECONDITION;
     case QUADHSM_ENOMEM:
     case QUADHSM_ELIMIT:

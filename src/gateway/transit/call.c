@@ -24,7 +24,7 @@ static const struct {
     {QUADHSM_ECONN, 503},      {QUADHSM_ETLS, 503},        {QUADHSM_ENOTENROLLED, 503},
     {QUADHSM_ELOCKED, 503},    {QUADHSM_ESTALE, 503},      {QUADHSM_ENOQUORUM, 503},
     {QUADHSM_ETIMEOUT, 503},   {QUADHSM_EUNRECORDED, 503}, {QUADHSM_EUNKNOWN, 504},
-    {QUADHSM_EMECHANISM, 403},
+    {QUADHSM_EMECHANISM, 403}, {QUADHSM_ECRASHED, 424},
 };
 
 static unsigned status_of(int err)
@@ -66,6 +66,10 @@ bool call_fail_for(struct call *call, int err, enum detail_reason reason, const 
         return call_fail(call, 403, "permission denied: " ABSENCE_OF_PARTITION);
     }
     call->err = err;
+    /* Vault's clients repeat a request after 504. The message says that the outcome is unknown. */
+    if (error_tells_of_crash(err, detail)) {
+        status = status_of(QUADHSM_ECRASHED);
+    }
     /* Vault answers overload with 503, and keeps 429 for the limits of one caller. */
     if (err == QUADHSM_EBUSY && quadhsm_error_retry_after_ms() != 0) {
         call->retry_after_ms = quadhsm_error_retry_after_ms();

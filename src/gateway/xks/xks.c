@@ -43,6 +43,7 @@ const struct proxy_cloud xks_cloud = {
             [PROXY_CIPHERTEXT] = {400, "InvalidCiphertextException"},
             [PROXY_THROTTLED] = {429, "ThrottlingException"},
             [PROXY_UNAVAILABLE] = {503, "DependencyTimeoutException"},
+            [PROXY_CRASHES] = {400, "ValidationException"},
             [PROXY_INTERNAL] = {500, "InternalException"},
         },
     .name_member = "errorName",

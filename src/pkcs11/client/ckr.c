@@ -62,6 +62,7 @@ static const struct {
     {QUADHSM_EWRAPTEMPLATE, CKR_KEY_HANDLE_INVALID},
     {QUADHSM_EAPPROVAL, CKR_FUNCTION_REJECTED},
     {QUADHSM_EUNRECORDED, CKR_FUNCTION_FAILED},
+    {QUADHSM_ECRASHED, CKR_FUNCTION_FAILED}, /* Programs reconnect after CKR_DEVICE_ERROR. */
 };
 
 bool ckr_is_network(int error)

@@ -18,9 +18,15 @@ END_TEST
 
 START_TEST(a_repetition_that_is_harmful_or_useless_is_not_advised)
 {
-    static const int errors[] = {
-        QUADHSM_OK,      QUADHSM_EUNKNOWN,  QUADHSM_EPIN, QUADHSM_ECONFLICT,
-        QUADHSM_ETICKET, QUADHSM_EAPPROVAL, -1,           1000};
+    static const int errors[] = {QUADHSM_OK,
+                                 QUADHSM_EUNKNOWN,
+                                 QUADHSM_EPIN,
+                                 QUADHSM_ECONFLICT,
+                                 QUADHSM_ETICKET,
+                                 QUADHSM_EAPPROVAL,
+                                 QUADHSM_ECRASHED,
+                                 -1,
+                                 1000};
 
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         ck_assert(!quadhsm_error_is_retryable(errors[i]));

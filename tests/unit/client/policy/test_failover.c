@@ -131,8 +131,15 @@ START_TEST(a_node_that_stops_is_left_without_the_budget)
     NODES_AT(1.0, 2.0);
     spend_budget(TIMEOUT_MS);
     ck_assert_int_eq(begin_use(), 0);
+    strike_note_served(&balancer.strike_memory, &request);
     ck_assert_int_eq(run(QUEUES, 3000), NOBODY);
     ck_assert_int_eq(run((enum manner)_i, ATTEMPT_QUEUE_SILENT_MS), 1);
+    if (_i == SILENT) {
+        ck_assert(call.attempts[newest].check);
+        answer(QH_OK, 0);
+        ck_assert_int_eq(run(SILENT, 0), 1);
+    }
+    ck_assert(!call.attempts[newest].check);
     ck_assert_uint_eq(count(QUADHSM_COUNT_FAILOVERS), 1);
 }
 END_TEST
