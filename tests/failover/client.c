@@ -287,6 +287,13 @@ static void send_message(struct call *call, const struct link *link, enum messag
                                    .min_revision = call->request.min_revision});
 }
 
+/* The library looks at an idle connection before it sends. */
+static bool is_seen_closed(const struct line *line)
+{
+    return line->calls == 0 && events_clock_ms() >= line->heard_ms + POOL_FRESH_MS &&
+           cluster_is_broken(&line->connection);
+}
+
 static void send_request(struct call *call, size_t slot)
 {
     const struct attempt *attempt = &call->policy.attempts[slot];
@@ -296,7 +303,7 @@ static void send_request(struct call *call, size_t slot)
         line != NULL && events_now_us() >= line->connection.open_us + POOL_AGED_MS * EVENTS_MS;
     enum attempt_connection connection = aged ? ATTEMPT_AGED : ATTEMPT_REUSED;
 
-    if (line == NULL || (aged && attempt->cause == ATTEMPT_REDIAL)) {
+    if (line == NULL || is_seen_closed(line) || (aged && attempt->cause == ATTEMPT_REDIAL)) {
         line = connect_line(peer);
         connection = ATTEMPT_NEW;
     }

@@ -62,7 +62,7 @@ static uint64_t start_of(unsigned node)
     return start;
 }
 
-static bool is_broken(const struct connection *connection)
+bool cluster_is_broken(const struct connection *connection)
 {
     return connection->refused || connection->reset ||
            connection->start != start_of(connection->node) ||
@@ -148,7 +148,7 @@ static void send_answer(void *data)
     struct message *message = data;
     const struct node *node = &model.nodes[message->connection->node];
 
-    if (is_broken(message->connection)) {
+    if (cluster_is_broken(message->connection)) {
         message->error = QH_ECONN;
     }
     message->pong = state_of(node->index);
@@ -181,7 +181,7 @@ static void begin_next(struct node *node)
         }
         queue->first = message->next;
         queue->count--;
-        if (message->connection->closed || is_broken(message->connection)) {
+        if (message->connection->closed || cluster_is_broken(message->connection)) {
             answer(message, QH_ECONN, 0);
         } else if (events_now_us() >= message->deadline_us) {
             answer(message, QH_ETIMEOUT, 0);
@@ -217,7 +217,8 @@ static void finish(void *data)
     struct node *node = data;
     const struct fault *stoppage = stoppage_of(node->index);
 
-    if (stoppage == NULL && node->running->faulty && !is_broken(node->running->connection)) {
+    if (stoppage == NULL && node->running->faulty &&
+        !cluster_is_broken(node->running->connection)) {
         stoppage = crash(node);
     }
     if (stoppage != NULL) {
@@ -271,7 +272,7 @@ static void take_request(void *data)
     }
     if (frozen != NULL) {
         events_add(frozen->until_ms * EVENTS_MS, take_request, message);
-    } else if (is_broken(message->connection)) {
+    } else if (cluster_is_broken(message->connection)) {
         answer(message, QH_ECONN, 0);
     } else if (is_ping) {
         answer(message, QH_OK, 0);

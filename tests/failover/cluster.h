@@ -58,6 +58,8 @@ struct cluster_totals {
 
 void cluster_begin(const struct scenario *scenario);
 void cluster_connect(struct connection *connection, unsigned region, unsigned node);
+/* Returns true if the connection is refused or reset, or if its node's process has ended. */
+bool cluster_is_broken(const struct connection *connection);
 /* Send a copy of @request. */
 void cluster_send(const struct message *request);
 void cluster_release(struct message *message);

@@ -34,6 +34,7 @@ static struct run {
     uint64_t loaded_until_us;   /* when the last call of the load has ended */
     uint64_t succeeded, failed, quiet_failed;
     unsigned faulty, blamed; /* calls that crash nodes, and those that have ended as such */
+    unsigned wronged;        /* other calls that have ended as such */
     uint64_t useful;
     double capacity;
     uint64_t longest_us, quiet_longest_us, after_longest_us;
@@ -68,6 +69,7 @@ static void end_call(struct client *client, enum qh_err result, uint64_t begun_u
     run.open--;
     run.succeeded += result == QH_OK;
     run.failed += result != QH_OK;
+    run.wronged += result == QH_ECRASHED;
     run.useful += result == QH_OK && is_measured();
     if (is_loaded(begun_us)) {
         run.open_loaded--;
@@ -206,6 +208,7 @@ static const char *find_breach(double useful, double work)
         {!all_have_ended(), "a call or an attempt has not ended"},
         {cluster_totals().crashes > 2u * run.faulty, "a faulty call has crashed a third node"},
         {run.blamed != run.faulty, "a faulty call has ended with another error"},
+        {run.wronged > 0, "a sound call was blamed for crashes"},
         {run.failed > 0 && !bounds->may_fail, "calls have failed"},
         {useful < bounds->useful, "the useful rate is too low"},
         {bounds->work > 0.0 && work > bounds->work, "too much was computed in vain"},

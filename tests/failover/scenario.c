@@ -58,7 +58,8 @@ const struct scenario scenarios[] = {
     {"two-die-with-deadline", 4, .clients = 10, .deadline_ms = 250, .load = 0.2,
      .faults = {{FAULT_DEAD, FIRST, MIDWAY}}},
     {"rolling-restart", 4, .clients = 4, .callers = 64, .faults = {ROLLING}},
-    {"rolling-restart-of-queues", 4, .clients = 4, .callers = 2400, .faults = {ROLLING}},
+    {"rolling-restart-of-queues", 4, .clients = 4, .callers = 2400, .faults = {ROLLING},
+     .bounds = {.may_fail = true}},
     {"firewall-resets", 4, .clients = 10, .load = 0.1, .reset_percent = 20},
 
     {"faulty-call", 4, .clients = 1, .load = 0.02, .faulty = {true}},

@@ -131,7 +131,10 @@ static uint64_t wait_until_ms(const struct failover *call, const struct failover
     const struct strikes *strikes = &call->strikes;
     uint64_t until_ms = number_max(strikes->pause_ms, hold_until_ms(call, next));
 
-    if (next->node->suspected > 0 && now_ms < strikes->apart_ms) {
+    /* Behind a long queue, the turn would not come in time. */
+    if (next->node->suspected > 0 && now_ms < strikes->apart_ms &&
+        balancer_queue_ms(call->terms.balancer, next->node, call->terms.traits.kind) <=
+            RANK_BUSY_MS) {
         until_ms = number_max(until_ms, now_ms + 1u + call->options.random % TURN_POLL_MS);
     }
     return until_ms;
@@ -185,6 +188,15 @@ bool failover_strike_admit(struct failover *call, struct failover_next *next, ui
 
 /* ---- strikes ---- */
 
+static bool has_outlived(const struct strikes *strikes, const struct attempt *attempt)
+{
+    const struct health *node = attempt->node;
+    uint64_t since_ms = strikes->repeat_node == node ? strikes->repeat_ms : attempt->begun_ms;
+    uint64_t heard_ms = number_max(health_heard_ms(node), node->load.received_ms);
+
+    return heard_ms >= since_ms + OUTLIVED_MS || node->load.wait_ms >= OUTLIVED_MS;
+}
+
 void failover_strike_add(struct failover *call, const struct attempt *attempt, const char *node,
                          uint64_t now_ms)
 {
@@ -206,9 +218,7 @@ void failover_strike_add(struct failover *call, const struct attempt *attempt, c
         .node = health,
         .start = attempt->start,
         .repeated = attempt->repeated,
-        .outlived = strikes->repeat_node == health &&
-                    number_max(health_heard_ms(health), health->load.received_ms) >=
-                        strikes->repeat_ms + OUTLIVED_MS,
+        .outlived = has_outlived(strikes, attempt),
     };
     (void)snprintf(strike->name, sizeof strike->name, "%s", node);
     strikes->repeat_node = NULL;
@@ -251,7 +261,7 @@ void failover_strike_checked(struct failover *call, const struct attempt *attemp
         return;
     }
     if (outcome == FAILOVER_CHECK_FAILED) {
-        strike->dead = true;
+        strike->dead = attempt->connection == ATTEMPT_NEW; /* Otherwise the check is repeated. */
         return;
     }
     /* In a rolling restart, one node is back before the next one ends. */

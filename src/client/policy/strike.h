@@ -27,7 +27,7 @@ struct strike {
     uint64_t start;            /* of the node's process */
     char name[NODE_NAME_LENGTH_MAX + 1];
     bool repeated; /* The node was alive after another one had failed, and then got the request. */
-    bool outlived; /* It went on answering for some time after that. */
+    bool outlived; /* It went on answering for some time, or had a long queue. */
     bool dead;     /* A ping has shown that the process is gone. */
 };
 
