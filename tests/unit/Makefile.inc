@@ -1025,6 +1025,7 @@ tests_unit_gateway_core_unit_LDFLAGS = $(AM_LDFLAGS) \
 UNIT_TESTS += tests/unit/gateway/transit/unit
 tests_unit_gateway_transit_unit_SOURCES = \
 	tests/unit/gateway/transit/test_batch.c \
+	tests/unit/gateway/transit/test_crash.c \
 	tests/unit/gateway/transit/test_keys.c
 tests_unit_gateway_transit_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 tests_unit_gateway_transit_unit_LDFLAGS = $(AM_LDFLAGS) \

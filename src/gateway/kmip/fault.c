@@ -39,7 +39,6 @@ static const struct {
     {QUADHSM_ECIPHERTEXTSIZE, FAULT_CRYPTOGRAPHIC, "send all that Encrypt has returned"},
     {QUADHSM_EUNSUPPORTED, FAULT_FEATURE_NOT_SUPPORTED, "upgrade all nodes"},
     {QUADHSM_EUNKNOWN, FAULT_GENERAL, "look whether the change has happened before you repeat it"},
-    {QUADHSM_ECRASHED, FAULT_GENERAL, NULL},
 };
 
 static const struct {

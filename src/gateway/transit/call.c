@@ -103,7 +103,8 @@ bool call_fail_login(struct call *call, int err, enum detail_reason reason, cons
                          certificate ? "certificate" : "token", detail[0] != '\0' ? ": " : "",
                          detail);
     }
-    return call_fail_for(call, err, reason, status_of(err) < 500 ? detail : "");
+    return call_fail_for(call, err, reason,
+                         status_of(err) < 500 && err != QUADHSM_ECRASHED ? detail : "");
 }
 
 bool call_check(struct call *call, int err)

@@ -75,6 +75,7 @@ START_TEST(an_unreachable_cluster_is_a_device_error_for_calls_and_a_removed_devi
     }
     ck_assert(!ckr_is_network(QUADHSM_ENOQUORUM));
     ck_assert(!ckr_is_network(QUADHSM_EPIN));
+    ck_assert_uint_eq(ckr_from_error(QUADHSM_ECRASHED, ABOUT_TOKEN), CKR_FUNCTION_FAILED);
 }
 END_TEST
 
