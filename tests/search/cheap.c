@@ -2,6 +2,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method() covers all library contexts */
 #include "tests/search/cheap.h"
 
+#include <inttypes.h>
 #include <openssl/rand.h>
 #include <sodium.h>
 #include <string.h>
@@ -31,12 +32,17 @@ uint64_t cheap_random(uint64_t *state)
     return number ^ number >> 31;
 }
 
+static uint64_t random_state;
+
+void cheap_seed(uint64_t seed)
+{
+    random_state = seed;
+}
+
 static void fill_random(void *const base, const size_t size)
 {
-    static uint64_t state;
-
-    for (size_t i = 0; i < size; i += sizeof state) {
-        uint64_t number = cheap_random(&state);
+    for (size_t i = 0; i < size; i += sizeof random_state) {
+        uint64_t number = cheap_random(&random_state);
 
         memcpy((uint8_t *)base + i, &number, size - i < sizeof number ? size - i : sizeof number);
     }
@@ -101,13 +107,20 @@ bool cheap_verifies(const char *verifier, const char *password)
     return strcmp(verifier, password) == 0;
 }
 
+/* A verifier is a short text, so other passwords get their hash. */
 WRAPS(password_make);
 QH_RESULT __wrap_password_make(const struct secret *password,
                                char ret_verifier[PASSWORD_VERIFIER_SIZE])
 {
-    QH_ASSERT(secret_size(password) < PASSWORD_VERIFIER_SIZE);
+    size_t size = secret_size(password);
+
     memset(ret_verifier, 0, PASSWORD_VERIFIER_SIZE);
-    memcpy(ret_verifier, secret_view(password), secret_size(password));
+    if (size < PASSWORD_VERIFIER_SIZE && memchr(secret_view(password), 0, size) == NULL) {
+        memcpy(ret_verifier, secret_view(password), size);
+    } else {
+        (void)snprintf(ret_verifier, PASSWORD_VERIFIER_SIZE, "$%" PRIx64,
+                       cheap_hash(0, secret_view(password), size));
+    }
     return QH_OK;
 }
 

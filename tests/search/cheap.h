@@ -9,6 +9,8 @@
 
 /* Make the random bytes of libsodium and OpenSSL the same in each run. Call this first. */
 void cheap_open(void);
+/* Begin another sequence of the random bytes that the node gets. */
+void cheap_seed(uint64_t seed);
 
 /* The next number of the generator with this state (SplitMix64). */
 uint64_t cheap_random(uint64_t *state);

@@ -126,7 +126,9 @@ void known_open(void)
     }
     add_request("first");
     add_request("second");
-    secret_free(add_recovery("owner"));
+    key = add_recovery("owner");
+    add("secret/", "owner", (struct bytes){secret_view(key), RECOVERY_SECRET_SIZE});
+    secret_free(key);
     annas_recovery = add_recovery("anna");
     add("secret/", "anna", (struct bytes){secret_view(annas_recovery), RECOVERY_SECRET_SIZE});
     MUST(pki_request_new("anna", &key, &data));

@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "crypto/mech/mech.h"
 #include "tests/search/cheap.h"
 #include "tests/search/must.h"
 #include "wire/frame.h"
 #include "wire/key_rights.h"
 
 #define TEXT_ROOM 768u
-#define REPEATS_MAX 16u
+#define REPEATS_MAX 24u
 
 struct making {
     message_look_up look_up;
@@ -29,52 +30,63 @@ static const struct {
     uint64_t number;
 } constants[] = {
     NAMED(CKA_ALLOWED_MECHANISMS),
+    NAMED(CKA_ALWAYS_AUTHENTICATE),
+    NAMED(CKA_CERTIFICATE_TYPE),
     NAMED(CKA_CLASS),
+    NAMED(CKA_COPYABLE),
     NAMED(CKA_DECRYPT),
     NAMED(CKA_DERIVE),
+    NAMED(CKA_DERIVE_TEMPLATE),
+    NAMED(CKA_DESTROYABLE),
     NAMED(CKA_EC_PARAMS),
+    NAMED(CKA_EC_POINT),
     NAMED(CKA_ENCRYPT),
     NAMED(CKA_END_DATE),
     NAMED(CKA_EXTRACTABLE),
+    NAMED(CKA_ID),
     NAMED(CKA_KEY_TYPE),
     NAMED(CKA_LABEL),
+    NAMED(CKA_MODIFIABLE),
+    NAMED(CKA_MODULUS_BITS),
     NAMED(CKA_PRIVATE),
     NAMED(CKA_QUADHSM_APPROVAL),
     NAMED(CKA_QUADHSM_DISABLED),
     NAMED(CKA_QUADHSM_FOLDER),
     NAMED(CKA_QUADHSM_HAND_OUT),
+    NAMED(CKA_QUADHSM_IF_REVISION),
     NAMED(CKA_QUADHSM_MIN_DECRYPT_VERSION),
     NAMED(CKA_QUADHSM_MIN_ENCRYPT_VERSION),
     NAMED(CKA_QUADHSM_NAME),
     NAMED(CKA_QUADHSM_PURPOSE),
+    NAMED(CKA_QUADHSM_ROTATE_EVERY),
     NAMED(CKA_QUADHSM_STATE),
+    NAMED(CKA_QUADHSM_TAGS),
     NAMED(CKA_QUADHSM_VERSION),
     NAMED(CKA_QUADHSM_WITH_HMAC),
     NAMED(CKA_SENSITIVE),
     NAMED(CKA_SIGN),
     NAMED(CKA_START_DATE),
+    NAMED(CKA_SUBJECT),
     NAMED(CKA_TOKEN),
     NAMED(CKA_UNWRAP),
+    NAMED(CKA_UNWRAP_TEMPLATE),
     NAMED(CKA_VALUE),
     NAMED(CKA_VALUE_LEN),
     NAMED(CKA_VERIFY),
     NAMED(CKA_WRAP),
+    NAMED(CKA_WRAP_TEMPLATE),
     NAMED(CKA_WRAP_WITH_TRUSTED),
+    NAMED(CKD_NULL),
+    NAMED(CKD_SHA256_KDF),
+    NAMED(CKG_MGF1_SHA256),
     NAMED(CKK_AES),
+    NAMED(CKK_DES3),
+    NAMED(CKK_EC),
     NAMED(CKK_GENERIC_SECRET),
-    NAMED(CKM_AES_ECB_ENCRYPT_DATA),
-    NAMED(CKM_AES_GCM),
-    NAMED(CKM_AES_KEY_GEN),
-    NAMED(CKM_AES_KEY_WRAP),
-    NAMED(CKM_CONCATENATE_BASE_AND_KEY),
-    NAMED(CKM_EC_EDWARDS_KEY_PAIR_GEN),
-    NAMED(CKM_EDDSA),
-    NAMED(CKM_EXTRACT_KEY_FROM_KEY),
-    NAMED(CKM_HKDF_DERIVE),
-    NAMED(CKM_ML_KEM),
-    NAMED(CKM_SHA256),
-    NAMED(CKM_SHA256_HMAC),
-    NAMED(CKM_XOR_BASE_AND_DATA),
+    NAMED(CKO_CERTIFICATE),
+    NAMED(CKO_DATA),
+    NAMED(CKO_PRIVATE_KEY),
+    NAMED(CKO_PUBLIC_KEY),
     NAMED(CKO_SECRET_KEY),
 };
 
@@ -99,6 +111,7 @@ static uint64_t number_of(struct making *making, const char *value)
 {
     struct bytes found = bytes_of(making, value);
     uint64_t number = 0;
+    CK_MECHANISM_TYPE mechanism;
     const char *why;
     unsigned uses;
 
@@ -111,6 +124,9 @@ static uint64_t number_of(struct making *making, const char *value)
     }
     if (value[0] >= 'a' && key_rights_read_uses(value, &uses, &why) == QH_OK) {
         return uses;
+    }
+    if (mech_by_name(value, &mechanism)) {
+        return mechanism;
     }
     for (size_t i = 0; i < COUNT(constants); i++) {
         if (strcmp(constants[i].name, value) == 0) {

@@ -426,6 +426,17 @@ Quadhsm__Request *person_request(const struct person *person, const struct surve
     return make_request(person, survey, move, &unused);
 }
 
+bool person_look_up(const struct person *person, const struct survey *survey, const char *name,
+                    struct bytes *ret_value)
+{
+    static struct naming naming; /* *ret_value may point into it */
+    static struct outcome unused;
+
+    unused.named_count = 0;
+    naming = (struct naming){.person = person, .survey = survey, .outcome = &unused};
+    return look_up(&naming, name, ret_value);
+}
+
 bool person_move(struct person *person, const struct survey *survey, const struct move *move,
                  bool insists, struct outcome *ret_outcome)
 {

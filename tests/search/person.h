@@ -89,6 +89,10 @@ bool person_move(struct person *person, const struct survey *survey, const struc
 Quadhsm__Request *person_request(const struct person *person, const struct survey *survey,
                                  const struct move *move);
 
+/* The value of $@name in a move. It is valid until the next call. */
+bool person_look_up(const struct person *person, const struct survey *survey, const char *name,
+                    struct bytes *ret_value);
+
 /* Log in with everything that she knows. */
 void person_log_in(struct person *person);
 

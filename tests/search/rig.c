@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/number.h"
 #include "node/approval/expire.h"
 #include "node/audit/blocks.h"
 #include "node/audit/retention.h"
@@ -19,6 +20,7 @@
 #include "node/jobs/tombstones.h"
 #include "node/life/zeroize.h"
 #include "node/login/login_pending.h"
+#include "node/login/pincache.h"
 #include "node/recovery/backup.h"
 #include "node/request/streams.h"
 #include "node/usage/queue.h"
@@ -31,7 +33,8 @@
 
 #define FIRST_UNIX_S 1800000000u
 #define TASKS_MAX 8192u /* A view that is replaced releases each tombstone in a task. */
-#define HELD_MAX 8u
+#define HELD_MAX (RIG_CALLS_MAX * USE_ITEMS_MAX)
+#define UNDO_MAX 16u
 #define TICKS_MAX 12u
 #define SLOW_MS 4000u
 
@@ -45,6 +48,11 @@ struct task {
     void (*release)(struct rcu_head *head);
 };
 
+struct connection {
+    struct caller caller; /* first, so that request->caller points to the whole */
+    struct rig_answer *answer;
+};
+
 static struct {
     struct node node;
     struct control control;
@@ -55,7 +63,7 @@ static struct {
     struct task tasks[TASKS_MAX];
     unsigned task_first, task_end;
     struct rig_log log;
-    struct rig_answer answer;
+    Quadhsm__Response *response; /* of the last rig_ask() */
     uint64_t now_ms;
     /* The node uses @view, or @old_view while it lags. No transaction is applied to @old_view. */
     struct view *view, *old_view;
@@ -65,6 +73,11 @@ static struct {
     bool follows;
     struct task held[HELD_MAX]; /* proposals that are slow, or lost and without a transaction */
     unsigned held_count;
+    bool concurrent; /* several requests are under way */
+    /* The transactions since the view showed @undo_version. 0: the view must be loaded again. */
+    uint64_t undo_version;
+    struct buffer undo[UNDO_MAX];
+    unsigned undo_count;
 } rig = {.now_ms = 1000000};
 
 /* ---- in place of threads ---- */
@@ -121,16 +134,12 @@ static struct buffer copy_of(struct bytes bytes)
 
 static void deliver(struct request *request)
 {
-    Quadhsm__Response *response = request->response;
+    struct rig_answer *answer = ((struct connection *)request->caller)->answer;
 
-    QH_ASSERT(rig.answer.response == NULL);
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_USE_RESULTS) {
-        response->error = response->use_results->results[0]->error; /* a move has one item */
-        response->basis = response->use_results->results[0]->basis;
-    }
-    rig.answer = (struct rig_answer){.response = response,
-                                     .logged_in = request->ticket.role != HSM_ROLE_NONE,
-                                     .uses_before = rig.log.use_count};
+    QH_ASSERT(answer->response == NULL);
+    *answer = (struct rig_answer){.response = request->response,
+                                  .logged_in = request->ticket.role != HSM_ROLE_NONE,
+                                  .uses_before = rig.log.use_count};
     if (request->state_free != NULL) {
         request->state_free(request->state); /* which may read the response */
         request->state_free = NULL;
@@ -257,6 +266,7 @@ static void note_writes(struct bytes transaction)
     for (unsigned i = 0; i < txn.write_count; i++) {
         struct bytes key = txn.writes[i].key;
 
+        rig.log.written |= RIG_LETTER(key.base[0]);
         if (key.base[0] == 'e' && txn.writes[i].kind == TXN_PUT) {
             QH_ASSERT(rig.log.event_count < RIG_EVENTS_MAX);
             memcpy(rig.log.events[rig.log.event_count].base, key.base, key.size);
@@ -275,15 +285,25 @@ static void catch_up(void)
     rig.node.has_leader = true;
 }
 
-/* Nothing happens concurrently, so the store refuses only a transaction of a node that lags. */
+static void note_undo(struct bytes transaction)
+{
+    if (rig.undo_version != 0 && rig.undo_count < UNDO_MAX) {
+        rig.undo[rig.undo_count++] = copy_of(transaction);
+    } else {
+        rig.undo_version = 0;
+    }
+}
+
+/* The store refuses only a transaction of a node that lags, or one of concurrent requests. */
 static struct store_answer apply(struct bytes transaction)
 {
     struct store_answer answer = store_apply(rig.store, transaction);
 
-    QH_ASSERT(answer.status == STORE_APPLIED || rig.follows);
+    QH_ASSERT(answer.status == STORE_APPLIED || rig.follows || rig.concurrent);
     catch_up();
     if (answer.status == STORE_APPLIED) {
         note_writes(transaction);
+        note_undo(transaction);
         view_applied(rig.view, rig.store, transaction, answer.revision);
     }
     return answer;
@@ -366,7 +386,7 @@ void rig_open(void)
     log_set_level(LOG_LEVEL_ERROR);
     log_set_sink(drop_line, NULL);
     rig.config = (struct node_config){.node = "one", .request_timeout_ms = 60000};
-    rig.config.data = wire_borrow("/nonexistent");
+    rig.config.data = rig.config.state = wire_borrow("/nonexistent");
     rig.node = (struct node){.config = &rig.config,
                              .control = &rig.control,
                              .readiness = QUADHSM__READINESS__READINESS_READY,
@@ -400,6 +420,7 @@ void rig_open(void)
 /* A view that lacked objects would refuse moves, and so hide what they can do. */
 static void load_view(void)
 {
+    rig.undo_version = 0;
     MUST(view_load(rig.node.view, rig.control.keyring, rig.store));
     for (unsigned i = 0; i < rig_directory()->partition_count; i++) {
         const uint8_t *id = rig_directory()->partitions[i].id;
@@ -468,12 +489,14 @@ static void wait_for_sweep(const Quadhsm__Request *message)
 {
     struct record_key marks = record_prefix("u");
     bool changed = rig.log.changed;
+    unsigned written = rig.log.written;
 
     if (message->op_case == QUADHSM__REQUEST__OP_RECORD_RESTORE ||
         store_count_prefix(rig.store, record_key_bytes(&marks)) > 0) {
         job_run_now(job_find(&rig.control, &sweep_job));
         run_tasks();
         rig.log.changed = changed;
+        rig.log.written = written;
     }
 }
 
@@ -520,38 +543,77 @@ static void end_lag(void)
     tick(passed_ms);
 }
 
+void rig_send(struct rig_call *calls, unsigned count)
+{
+    struct connection connections[RIG_CALLS_MAX];
+    unsigned ticks = 0;
+
+    QH_ASSERT(count > 0 && count <= RIG_CALLS_MAX);
+    if (rig.lag == RIG_CURRENT) {
+        wait_for_sweep(calls[0].message);
+    }
+    rig.concurrent = count > 1 || calls[0].message->op_case == QUADHSM__REQUEST__OP_USE_MANY;
+    for (unsigned i = 0; i < count; i++) {
+        struct request *request;
+
+        calls[i].answer.response = NULL;
+        connections[i] = (struct connection){.caller = {.node = &rig.node,
+                                                        .principal = calls[i].principal,
+                                                        .resume = resume,
+                                                        .deliver = deliver},
+                                             .answer = &calls[i].answer};
+        request = request_new(&connections[i].caller, calls[i].message);
+        QH_ASSERT(request != NULL);
+        request_submit(request);
+    }
+    run_tasks();
+    for (unsigned i = 0; i < count; i++) {
+        for (; calls[i].answer.response == NULL; ticks++) {
+            if (ticks == TICKS_MAX) {
+                DIE("a request gets no answer");
+            }
+            tick((UINT64_C(1) << 2 * ticks) - 1);
+        }
+    }
+    if (rig.follows) {
+        end_lag();
+    }
+    rig.concurrent = false;
+}
+
 struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint)
 {
-    struct caller caller = {.node = &rig.node, .resume = resume, .deliver = deliver};
-    struct request *request;
+    struct rig_call call = {.message = message, .principal.origin = REQUEST_FROM_JOINER};
+    bool follows = rig.follows;
     uint8_t id[ONCE_ID_SIZE];
 
-    wire_message_free(rig.answer.response != NULL ? &rig.answer.response->base : NULL);
-    rig.answer.response = NULL;
-    if (rig.lag == RIG_CURRENT) {
-        wait_for_sweep(message);
-    }
-    caller.principal.origin = fingerprint != NULL ? REQUEST_FROM_CLIENT : REQUEST_FROM_JOINER;
+    wire_message_free(rig.response != NULL ? &rig.response->base : NULL);
     if (fingerprint != NULL) {
-        memcpy(caller.principal.fingerprint, fingerprint, FINGERPRINT_SIZE);
+        call.principal.origin = REQUEST_FROM_CLIENT;
+        memcpy(call.principal.fingerprint, fingerprint, FINGERPRINT_SIZE);
     }
     randombytes_buf(id, sizeof id);
     message->id = 1;
     message->request_id = wire_bytes((struct bytes){id, sizeof id});
-    request = request_new(&caller, message);
-    QH_ASSERT(request != NULL);
-    request_submit(request);
+    rig_send(&call, 1);
+    rig.response = call.answer.response;
+    if (rig.response->result_case == QUADHSM__RESPONSE__RESULT_USE_RESULTS) {
+        rig.response->error = rig.response->use_results->results[0]->error; /* a move has one */
+        rig.response->basis = rig.response->use_results->results[0]->basis;
+    }
+    if (!follows && rig.response->error == QH_EBUSY) {
+        DIE("an earlier request has left something in the node: %s", rig.response->detail);
+    }
+    return call.answer;
+}
+
+void rig_settle(void)
+{
+    tick(number_max(STREAMS_IDLE_MS, BACKUP_IDLE_MS) + 1);
+    pincache_clear();
+    streams_expire(rig.node.streams, rig.now_ms);
+    job_run_now(job_find(&rig.control, &backup_job));
     run_tasks();
-    for (unsigned i = 0; rig.answer.response == NULL; i++) {
-        QH_ASSERT(i < TICKS_MAX);
-        tick((UINT64_C(1) << 2 * i) - 1);
-    }
-    if (rig.follows) {
-        end_lag();
-    } else if (rig.answer.response->error == QH_EBUSY) {
-        DIE("an earlier request has left something in the node: %s", rig.answer.response->detail);
-    }
-    return rig.answer;
 }
 
 void rig_wait(uint64_t seconds)
@@ -574,8 +636,13 @@ void rig_forget(void)
     while (rig.log.use_count > 0) {
         buffer_free(&rig.log.uses[--rig.log.use_count]);
     }
-    rig.log.event_count = 0;
+    rig.log.event_count = rig.log.written = 0;
     rig.log.changed = rig.log.proposed = false;
+}
+
+struct node *rig_node(void)
+{
+    return &rig.node;
 }
 
 const struct store *rig_store(void)
@@ -632,6 +699,43 @@ void rig_restore(const struct rig_saved *saved)
         load_view();
     }
     show_revision(rig.view, rig.store);
+}
+
+static bool writes_partition(struct bytes transaction)
+{
+    struct txn txn;
+
+    MUST(txn_decode(transaction, &txn));
+    for (unsigned i = 0; i < txn.write_count; i++) {
+        if (txn.writes[i].key.base[0] == 'p') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The view takes only the keys from a transaction, and reads their records from the store. So the
+ * same transactions lead it back. A partition that comes or goes takes its objects with it. */
+void rig_undo(const struct rig_saved *saved)
+{
+    bool undoes = rig.undo_version == saved->version && rig.version != saved->version;
+
+    for (unsigned i = 0; i < rig.undo_count; i++) {
+        undoes = undoes && !writes_partition(buffer_bytes(rig.undo[i]));
+    }
+    for (; rig.undo_count > 0; buffer_free(&rig.undo[--rig.undo_count])) {
+        if (undoes) {
+            view_applied(rig.view, saved->store, buffer_bytes(rig.undo[rig.undo_count - 1]),
+                         store_revision(saved->store));
+        }
+    }
+    if (undoes) {
+        run_tasks();
+        keycache_clear(keycache_mine());
+        rig.version = saved->version;
+    }
+    rig_restore(saved);
+    rig.undo_version = saved->version;
 }
 
 void rig_saved_close(struct rig_saved *saved)

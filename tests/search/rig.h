@@ -11,12 +11,15 @@
 #include "node/request/request.h"
 
 #define RIG_SILENT_NODE "three"
-#define RIG_EVENTS_MAX 64u
+#define RIG_CALLS_MAX 4u
+#define RIG_EVENTS_MAX (4u * RIG_CALLS_MAX * USE_ITEMS_MAX)
+#define RIG_LETTER(letter) (1u << ((letter) - 'a'))
 
 /* What the node has done since rig_forget(). */
 struct rig_log {
-    bool changed;  /* a record was written that is not an event, an answer or an approval */
-    bool proposed; /* a change or a barrier */
+    bool changed;     /* a record was written that is not an event, an answer or an approval */
+    bool proposed;    /* a change or a barrier */
+    unsigned written; /* the kinds of all written records: RIG_LETTER() of their keys */
     unsigned event_count, use_count;
     struct record_key events[RIG_EVENTS_MAX]; /* of the audit trail, in the store */
     struct buffer uses[RIG_EVENTS_MAX];       /* packed events of the usage log */
@@ -39,6 +42,19 @@ void rig_put_plain(struct record_key key, struct bytes value);
 /* Send @message as the client with this certificate, or with NULL as a joining node whose TLS
  * exporter is all zero. Owns: takes @message. */
 struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint);
+
+struct rig_call {
+    Quadhsm__Request *message;
+    struct principal principal;
+    struct rig_answer answer;
+};
+
+/* Submit all messages as they are, each on a connection of its own, and then run them side by side
+ * until each has exactly one answer.
+ * Owns: takes the messages. Release each response with wire_message_free(). */
+void rig_send(struct rig_call *calls, unsigned count);
+/* Let so much time pass that the node forgets open streams, backups and PINs. */
+void rig_settle(void);
 /* Advance the clock, and run the leader's periodic work on the records. */
 void rig_wait(uint64_t seconds);
 /* Let the leader examine all tombstones, from the first one on. */
@@ -46,6 +62,8 @@ void rig_prune(void);
 
 const struct rig_log *rig_log(void);
 void rig_forget(void);
+/* For a caller that puts the node into another state. */
+struct node *rig_node(void);
 
 /* The results are valid until the next change of the store. */
 const struct store *rig_store(void);
@@ -62,6 +80,8 @@ struct rig_saved {
 };
 struct rig_saved rig_save(void);
 void rig_restore(const struct rig_saved *saved);
+/* The same, but faster if @saved was also the last state that this function restored. */
+void rig_undo(const struct rig_saved *saved);
 void rig_saved_close(struct rig_saved *saved);
 
 enum rig_lag {
