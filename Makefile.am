@@ -83,6 +83,7 @@ include tests/reseal/Makefile.inc
 include tests/year/Makefile.inc
 include tests/security/Makefile.inc
 include tests/search/Makefile.inc
+include tests/dispatch/Makefile.inc
 include tests/monitoring/Makefile.inc
 include tests/gateway/Makefile.inc
 include tests/rights/Makefile.inc

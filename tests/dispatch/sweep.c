@@ -1,0 +1,435 @@
+/* qh-sweep: sends a fixed set of generated requests to the real dispatcher (doc/testing.md).
+ *
+ *   qh-sweep [WORD]    only the rows that contain WORD, and with figures for each
+ *
+ * Each row goes through these stages:
+ *
+ *   1. The row as it is, in each context: as each user in each world, and in each state and manner.
+ *   2. Each value in each field. For each field, the first value with a new kind of answer is
+ *      picked, and so is the largest one.
+ *   3. Each pick in each context.
+ *   4. Each pair of picks.
+ *   5. Random stories with several picks, contexts and rows.
+ *
+ * A stage ends when it has done SWEEP_WORK units of work. It takes its cases in a scattered order,
+ * so a part of a stage is a sample of the whole. QH_SEED chooses another sample. */
+#include <inttypes.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "node/request/descriptor.h"
+#include "tests/dispatch/story.h"
+#include "tests/search/cheap.h"
+#include "tests/search/must.h"
+#include "wire/operation.h"
+
+#if defined(__has_feature)
+#if __has_feature(address_sanitizer)
+#define __SANITIZE_ADDRESS__ 1 /* NOLINT: gcc's name */
+#endif
+#endif
+
+#ifdef __SANITIZE_ADDRESS__
+#define WORK_DEFAULT 20u
+#else
+#define WORK_DEFAULT 150u
+#endif
+#define PICKS_MAX 1024u
+#define CONTEXTS_MAX 128u
+#define FAULTS_MAX 20u
+#define PRIME 1000003u /* above the number of cases in any stage */
+#define KEPT_INPUT "fuzz_dispatch-failed-input"
+
+/* The parent reads this when the child that runs the stories has ended. */
+static struct progress {
+    unsigned row;
+    struct story story;
+    uint64_t story_count;
+    bool authorized[DESCRIPTORS_MAX], succeeded[DESCRIPTORS_MAX];
+} * progress;
+
+/* All of a story except for its edits. */
+struct context {
+    enum world world;
+    unsigned user, state;
+    enum manner manner;
+    bool after_row; /* the row is first sent as it is */
+};
+
+static struct {
+    const struct row *row;
+    unsigned place_count; /* that are swept */
+    struct context usual, contexts[CONTEXTS_MAX];
+    unsigned context_count;
+    struct ending plain;
+    struct edit picks[PICKS_MAX];
+    uint64_t pick_kinds[PICKS_MAX];
+    unsigned pick_count;
+    uint64_t work_left;
+} sweep;
+
+static uint64_t stage_work, seed, random_state;
+static const char *only;
+
+static unsigned random_below(unsigned bound)
+{
+    return (unsigned)(cheap_random(&random_state) % bound);
+}
+
+/* ---- stories ---- */
+
+static struct ending run(const struct story *story)
+{
+    unsigned operation = rows[story->steps[story->step_count - 1].row].operation;
+    struct ending ending;
+
+    progress->story = *story;
+    progress->story_count++;
+    ending = story_run(story);
+    progress->authorized[operation] |= ending.authorized;
+    progress->succeeded[operation] |= ending.err == QH_OK;
+    sweep.work_left -= ending.work < sweep.work_left ? ending.work + 0u : sweep.work_left;
+    return ending;
+}
+
+static struct story story_of(struct context context, const struct edit *edits, unsigned edit_count)
+{
+    const struct step plain = {.row = progress->row, .user = sweep.row->user};
+    struct story story = {context.world, 1u + context.after_row, {plain, plain}};
+    struct step *step = &story.steps[story.step_count - 1];
+
+    *step = (struct step){progress->row,  context.user, context.state,
+                          context.manner, edit_count,   {{0}}};
+    for (unsigned i = 0; i < edit_count; i++) {
+        step->edits[i] = edits[i];
+    }
+    return story;
+}
+
+static struct ending run_in(struct context context, const struct edit *edits, unsigned edit_count)
+{
+    struct story story = story_of(context, edits, edit_count);
+
+    return run(&story);
+}
+
+/* Run the cases from 0 to @count in a scattered order, until the stage's work is done. */
+static void run_stage(void (*run_case)(unsigned index), unsigned count, unsigned weight)
+{
+    unsigned first = count > 0 ? random_below(count) : 0, done = 0;
+
+    QH_ASSERT(count < PRIME);
+    sweep.work_left = stage_work * weight;
+    for (; done < count && sweep.work_left > 0; done++) {
+        run_case((unsigned)((first + (uint64_t)done * PRIME) % count));
+    }
+    if (only != NULL) {
+        printf("    %u of %u\n", done, count);
+    }
+}
+
+/* ---- 1: contexts ---- */
+
+static void add_context(struct context context)
+{
+    QH_ASSERT(sweep.context_count < CONTEXTS_MAX);
+    sweep.contexts[sweep.context_count++] = context;
+}
+
+/* Later stages leave out the users who do not get beyond their login. */
+static void run_user(unsigned index)
+{
+    struct context context = {(enum world)(index / world_user_count),
+                              .user = index % world_user_count};
+    bool is_home = context.world == sweep.usual.world, is_usual = context.user == sweep.usual.user;
+
+    if (run_in(context, NULL, 0).authorized && is_home != is_usual) {
+        add_context(context);
+    }
+}
+
+static void run_context(unsigned index)
+{
+    (void)run_in(sweep.contexts[index], NULL, 0);
+}
+
+static void sweep_contexts(void)
+{
+    struct context context = sweep.usual;
+
+    for (context.state = 1; context.state < STORY_STATES; context.state++) {
+        add_context(context);
+    }
+    context.state = 0;
+    for (context.manner = MANNER_ONCE; context.manner < MANNERS; context.manner++) {
+        context.world = context.manner == MANNER_APPROVED ? WORLD_APPROVALS : sweep.usual.world;
+        context.after_row = context.manner == MANNER_ONCE || context.manner == MANNER_SAME_ID;
+        if (context.manner != MANNER_BESIDE_NEXT) {
+            add_context(context);
+        }
+    }
+    run_stage(run_context, sweep.context_count, 2);
+    sweep.work_left = 4 * stage_work + 4000;
+    for (unsigned i = 0; i < WORLDS * world_user_count && sweep.work_left > 0; i++) {
+        run_user(i);
+    }
+}
+
+/* ---- 2: single fields ---- */
+
+static void pick(struct edit edit, struct ending ending)
+{
+    const struct place *place = &sweep.row->places[edit.place];
+    struct value value = values_at(place->pools, edit.value);
+    uint64_t kind = ending.kind;
+
+    if (!ending.well_formed || ending.request == sweep.plain.request ||
+        sweep.pick_count == PICKS_MAX) {
+        return;
+    }
+    /* An attribute that the node accepts counts as a field. */
+    if (place->kind == PLACE_TEMPLATE && ending.err == sweep.plain.err) {
+        kind += value.number * 2 + (value.bytes.size == 1 && value.bytes.base[0] != 0);
+    }
+    kind += value.kind == VALUE_LARGEST;
+    /* A session object takes other paths than a stored one. */
+    kind += (place->pools & 1u << POOL_OBJECTS) != 0 && value.bytes.size > OBJECT_ID_SIZE ? 2 : 0;
+    for (unsigned i = 0; i < sweep.pick_count; i++) {
+        if (sweep.picks[i].place == edit.place && sweep.pick_kinds[i] == kind) {
+            return;
+        }
+    }
+    sweep.picks[sweep.pick_count] = edit;
+    sweep.pick_kinds[sweep.pick_count++] = kind;
+}
+
+static void run_edit(unsigned place, unsigned value)
+{
+    struct edit edit = {.place = (uint8_t)place, .value = (uint16_t)value};
+
+    pick(edit, run_in(sweep.usual, &edit, 1));
+}
+
+static void run_first_value(unsigned place)
+{
+    run_edit(place, 0);
+}
+
+/* The general values that are no constants come last in their pools. */
+static void run_largest_value(unsigned place)
+{
+    unsigned pools = sweep.row->places[place].pools, value = values_count(pools) - 2;
+
+    run_edit(place, values_at(pools, value).kind == VALUE_LARGEST ? value : 1);
+}
+
+static void run_any_value(unsigned index)
+{
+    unsigned place = 0;
+
+    for (; index >= values_count(sweep.row->places[place].pools); place++) {
+        index -= values_count(sweep.row->places[place].pools);
+    }
+    run_edit(place, index);
+}
+
+static void sweep_fields(void)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < sweep.place_count; i++) {
+        count += values_count(sweep.row->places[i].pools);
+    }
+    run_stage(run_first_value, sweep.place_count, 8);
+    run_stage(run_largest_value, sweep.place_count, 8);
+    run_stage(run_any_value, count, 4);
+}
+
+/* ---- 3 to 5: crossing ---- */
+
+static void run_pick_in_context(unsigned index)
+{
+    (void)run_in(sweep.contexts[index / sweep.pick_count], &sweep.picks[index % sweep.pick_count],
+                 1);
+}
+
+static void run_pair(unsigned index)
+{
+    const struct edit pair[] = {sweep.picks[index / sweep.pick_count],
+                                sweep.picks[index % sweep.pick_count]};
+
+    if (index / sweep.pick_count < index % sweep.pick_count &&
+        (pair[0].place != pair[1].place ||
+         sweep.row->places[pair[0].place].kind == PLACE_TEMPLATE)) {
+        (void)run_in(sweep.usual, pair, COUNT(pair));
+    }
+}
+
+static void run_random(unsigned index)
+{
+    struct context context = sweep.contexts[random_below(sweep.context_count)];
+    unsigned count = sweep.pick_count > 0 ? 2 + random_below(3) : 0;
+    struct edit edits[STORY_EDITS_MAX];
+    struct story story;
+
+    for (unsigned i = 0; i < count; i++) {
+        edits[i] = sweep.picks[random_below(sweep.pick_count)];
+    }
+    story = story_of(index % 3 == 0 ? sweep.usual : context, edits, count);
+    if (index % 4 == 0 && story.step_count == 1) {
+        unsigned other = random_below(row_count);
+
+        story.steps[story.step_count++] = story.steps[0];
+        story.steps[0] = (struct step){.row = other, .user = rows[other].user};
+        story.steps[0].manner = index % 8 == 0 ? MANNER_BESIDE_NEXT : MANNER_ONCE;
+        story.steps[1].edit_count /= 2;
+        if (rows[other].slowness > 100) {
+            return;
+        }
+    }
+    (void)run(&story);
+}
+
+/* The fields that all requests have are swept with the first row of each operation. */
+static unsigned count_places(const struct row *row)
+{
+    unsigned count = 0;
+
+    for (const struct row *other = rows; other < row; other++) {
+        while (other->operation == row->operation && row->places[count].depth > 1) {
+            count++;
+        }
+        if (other->operation == row->operation) {
+            return count;
+        }
+    }
+    return row->place_count;
+}
+
+static void sweep_row(const struct row *row)
+{
+    sweep.row = row;
+    sweep.place_count = count_places(row);
+    sweep.usual = (struct context){.world = row->world, .user = row->user};
+    sweep.context_count = sweep.pick_count = 0;
+    random_state = cheap_hash(seed, row->request, strlen(row->request));
+    sweep.plain = run_in(sweep.usual, NULL, 0);
+    if (only != NULL) {
+        printf("%s: %s for %s\n", row->request, err_name(sweep.plain.err),
+               world_users[row->user].name);
+    }
+    sweep_contexts();
+    sweep_fields();
+    run_stage(run_pick_in_context, sweep.pick_count * sweep.context_count, 2);
+    run_stage(run_pair, sweep.pick_count * sweep.pick_count, 3);
+    run_stage(run_random, PRIME - 1, 1);
+}
+
+/* ---- the program ---- */
+
+/* Returns false if @work has ended the child. */
+static bool in_child(void (*work)(void))
+{
+    int status;
+    pid_t child;
+
+    child = fork();
+    QH_ASSERT(child >= 0);
+    if (child == 0) {
+        work();
+        exit(0);
+    }
+    QH_ASSERT(waitpid(child, &status, 0) == child);
+    if (WIFSIGNALED(status)) {
+        printf("signal %d (%s)\n", WTERMSIG(status), strsignal(WTERMSIG(status)));
+    }
+    return status == 0;
+}
+
+static void sweep_rest(void)
+{
+    for (; progress->row < row_count; progress->row++) {
+        if (only == NULL || strstr(rows[progress->row].request, only) != NULL) {
+            sweep_row(&rows[progress->row]);
+        }
+    }
+}
+
+static void narrate_last(void)
+{
+    story_narrate();
+    (void)story_run(&progress->story);
+}
+
+static void report_fault(void)
+{
+    uint8_t bytes[STORY_SIZE_MAX];
+    size_t size = story_encode(&progress->story, bytes);
+    FILE *file = fopen(KEPT_INPUT, "wb");
+
+    printf("FAILED: this story, which fuzz_dispatch replays from " KEPT_INPUT ":\n");
+    if (file == NULL || fwrite(bytes, 1, size, file) != size || fclose(file) != 0) {
+        perror(KEPT_INPUT);
+    }
+    if (in_child(narrate_last)) {
+        printf("It passes by itself, so an earlier story has a part in the fault.\n");
+    }
+}
+
+/* Returns the number of operations that no request got far enough with. */
+static unsigned check_operations(void)
+{
+    unsigned missing = 0;
+
+    for (unsigned id = 0; id < DESCRIPTORS_MAX; id++) {
+        const struct operation *operation = operation_find(id);
+
+        if (operation == NULL || progress->succeeded[id] ||
+            (rows_never(id) != NULL &&
+             (progress->authorized[id] || operation->from == OPERATION_FROM_CONTROL))) {
+            continue;
+        }
+        printf("FAILED: no request %s %s: give it a row in tests/dispatch/rows.c\n",
+               operation->name,
+               progress->authorized[id] ? "succeeds" : "gets beyond its shape and its login");
+        missing++;
+    }
+    return missing;
+}
+
+static uint64_t number_from_env(const char *name, uint64_t otherwise)
+{
+    const char *text = getenv(name);
+
+    return text != NULL && text[0] != '\0' ? strtoull(text, NULL, 10) : otherwise;
+}
+
+int main(int argc, char **argv)
+{
+    unsigned faults = 0;
+
+    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    only = argc > 1 ? argv[1] : NULL;
+    stage_work = number_from_env("SWEEP_WORK", WORK_DEFAULT);
+    seed = number_from_env("QH_SEED", 1);
+    progress =
+        mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    QH_ASSERT(progress != MAP_FAILED);
+    story_open();
+    while (faults < FAULTS_MAX && !in_child(sweep_rest)) {
+        faults++;
+        if (progress->row == row_count) {
+            printf("FAILED: the sanitizer's report above is about all stories together\n");
+            break;
+        }
+        report_fault();
+        progress->row++;
+    }
+    faults += only == NULL && faults == 0 ? check_operations() : 0;
+    printf("sweep: %u rows, %" PRIu64 " stories, seed %" PRIu64 "\n", row_count,
+           progress->story_count, seed);
+    printf("%u passed, %u failed\n", faults == 0 ? 1u : 0u, faults);
+    return faults == 0 ? 0 : 1;
+}
