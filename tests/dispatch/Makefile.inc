@@ -18,7 +18,7 @@ tests_dispatch_qh_sweep_LDFLAGS = $(tests_search_qh_search_LDFLAGS) \
 	-Wl,--wrap=replica_ask_confirmation,--wrap=replica_ask_transfer,--wrap=replica_transfer \
 	-Wl,--wrap=replica_disk,--wrap=replica_has_member \
 	-Wl,--wrap=replica_has_pin,--wrap=replica_heir,--wrap=replica_is_fit,--wrap=replica_lag \
-	-Wl,--wrap=replica_set_address
+	-Wl,--wrap=replica_set_address,--wrap=EVP_PKEY_generate
 
 FUZZ_TESTS += tests/dispatch/fuzz_dispatch
 tests_dispatch_fuzz_dispatch_SOURCES = $(dispatch_sources) tests/dispatch/fuzz_dispatch.c

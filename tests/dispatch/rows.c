@@ -66,7 +66,7 @@ static const struct row own[] = {
     APPS("generate CKA_VALUE_LEN:32" STORED TYPE("AES_KEY_GEN")),
     APPS("generate CKA_VALUE_LEN:32 +CKA_TOKEN CKA_QUADHSM_NAME:fresh" TYPE("AES_KEY_GEN")),
     SLOW(4, "generate" TYPE("EC_KEY_PAIR_GEN") " CKA_EC_PARAMS:$p256" STORED " /" STORED),
-    SLOW(3000, "generate" TYPE("RSA_PKCS_KEY_PAIR_GEN") " CKA_MODULUS_BITS:2048" STORED " /" STORED),
+    SLOW(200, "generate" TYPE("RSA_PKCS_KEY_PAIR_GEN") " CKA_MODULUS_BITS:2048" STORED " /" STORED),
     APPS("copy ref=$aes" STORED), APPS("copy ref=$own" STORED), APPS("copy ref=$data-2 -CKA_TOKEN"),
     APPS("unwrap unwrapping=$aes wrapped=$wrapped " AES STORED TYPE("AES_KEY_WRAP")),
     SLOW(4, "unwrap unwrapping=$aes wrapped=$wrapped-ec CKA_CLASS:CKO_PRIVATE_KEY CKA_KEY_TYPE:CKK_EC" TYPE("AES_KEY_WRAP_KWP")),

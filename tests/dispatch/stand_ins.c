@@ -1,6 +1,8 @@
 /* The linker puts these functions in place of the real ones. */
 #include "tests/dispatch/stand_ins.h"
 
+#include <openssl/evp.h>
+
 #include "base/os/thread.h"
 #include "node/authorize.h"
 #include "node/control/client_seen.h"
@@ -87,6 +89,20 @@ bool __wrap_condition_wait_until(struct condition *condition, struct mutex *mute
     (void)mutex;
     (void)until_ms;
     return false;
+}
+
+/* The search for primes would take longer than all other requests together. */
+WRAPS(EVP_PKEY_generate);
+int __wrap_EVP_PKEY_generate(EVP_PKEY_CTX *context, EVP_PKEY **ret_key)
+{
+    static EVP_PKEY *rsa;
+
+    if (EVP_PKEY_CTX_is_a(context, "RSA") != 1) {
+        return __real_EVP_PKEY_generate(context, ret_key);
+    }
+    QH_ASSERT(rsa != NULL || __real_EVP_PKEY_generate(context, &rsa) == 1);
+    *ret_key = rsa;
+    return EVP_PKEY_up_ref(rsa);
 }
 
 /* The node has no data directory. */

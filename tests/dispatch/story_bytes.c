@@ -65,7 +65,19 @@ void story_decode(struct bytes bytes, struct story *ret_story)
     ret_story->world = world < WORLDS ? (enum world)world : rows[ret_story->steps[0].row].world;
 }
 
-/* The sweep makes no literals. */
+static void write_edit(struct bytes_writer *writer, const struct row *row, const struct edit *edit)
+{
+    unsigned count = values_count(row->places[edit->place].pools);
+    unsigned bits = edit->value < count ? edit->value : OF_OTHER_POOLS + (edit->value - count);
+
+    bytes_write_u8(writer, edit->place);
+    bytes_write_u16(writer, (uint16_t)(bits | (edit->literal.size > 0 ? HAS_LITERAL : 0)));
+    if (edit->literal.size > 0) {
+        bytes_write_u8(writer, (uint8_t)edit->literal.size);
+        bytes_write_span(writer, edit->literal.base, edit->literal.size);
+    }
+}
+
 size_t story_encode(const struct story *story, uint8_t ret_bytes[STORY_SIZE_MAX])
 {
     struct bytes_writer writer;
@@ -78,13 +90,8 @@ size_t story_encode(const struct story *story, uint8_t ret_bytes[STORY_SIZE_MAX]
         bytes_write_u8(&writer, (uint8_t)(UNUSUAL + step->state));
         bytes_write_u8(&writer, (uint8_t)(UNUSUAL + step->manner));
         bytes_write_u8(&writer, (uint8_t)step->edit_count);
-        for (const struct edit *edit = step->edits; edit < step->edits + step->edit_count; edit++) {
-            unsigned count = values_count(rows[step->row].places[edit->place].pools);
-
-            bytes_write_u8(&writer, edit->place);
-            bytes_write_u16(&writer, (uint16_t)(edit->value < count
-                                                    ? edit->value
-                                                    : OF_OTHER_POOLS + (edit->value - count)));
+        for (unsigned i = 0; i < step->edit_count; i++) {
+            write_edit(&writer, &rows[step->row], &step->edits[i]);
         }
     }
     QH_ASSERT(!writer.failed);
