@@ -11,6 +11,7 @@ OPERATE = \
 	tests/operate/run-certificates.sh \
 	tests/operate/run-check.sh \
 	tests/operate/run-crash-loop.sh \
+	tests/operate/run-crash-quad.sh \
 	tests/operate/run-disasters.sh \
 	tests/operate/run-deploy-logins.sh \
 	tests/operate/run-dev.sh \
