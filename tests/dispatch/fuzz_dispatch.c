@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "node/view/keycache.h"
 #include "tests/dispatch/story.h"
 #include "tests/search/cheap.h"
 #include "tests/search/must.h"
@@ -28,6 +29,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     story_decode((struct bytes){data, size}, &story);
     (void)story_run(&story);
+    /* libFuzzer searches for leaks after each input that keeps memory, and that is slow. */
+    world_enter(story.world);
+    keycache_clear(keycache_mine());
     return 0;
 }
 

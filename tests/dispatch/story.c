@@ -11,8 +11,9 @@
 
 #define ANSWERS_MAX (8u * STORY_STEPS_MAX)
 #define DAYS_S (3u * 86400u)
-#define WORK_OF_PROPOSAL 3u
-#define WORK_SIZE 1024u /* bytes that take as long as a reading request */
+#define WORK_OF_OBJECTS 4u
+#define WORK_OF_DIRECTORY 12u /* The view builds it again. */
+#define WORK_SIZE 1024u       /* bytes that take as long as a reading request */
 
 /* The records that a request may write although it is refused, or only reads: events, stored
  * answers, failed logins, approvals and their votes, and the wear of keys. */
@@ -221,7 +222,10 @@ static void send_all(const struct sending *sendings, unsigned count, unsigned st
     }
     rig_send(calls, call_count);
     stand_ins_trouble(TROUBLE_NONE);
-    now.ending.work += rig_log()->proposed ? WORK_OF_PROPOSAL : 0;
+    if (rig_log()->written != 0) {
+        now.ending.work +=
+            (rig_log()->written & RIG_LETTER('o')) != 0 ? WORK_OF_OBJECTS : WORK_OF_DIRECTORY;
+    }
     now.ending.authorized = stand_ins_authorized();
     for (unsigned i = 0; i < call_count; i++) {
         may_change |= may_have_changed(sent[i], judge_answer(sent[i], calls[i].answer.response));
@@ -254,7 +258,7 @@ static void send_waiting(const struct step *step)
     changed = now.ending.err == QH_OK && has_changed();
     if (step->manner == MANNER_APPROVED && now.ending.err == QH_EAPPROVAL) {
         world_approve();
-        now.ending.work += 8 * WORK_OF_PROPOSAL;
+        now.ending.work += 2 * WORK_OF_DIRECTORY;
         send_all(waiting, waiting_count, 0);
     } else if (step->manner == MANNER_REPEATED) {
         send_all(waiting, waiting_count, 0);

@@ -8,7 +8,7 @@
  *   2. Each value in each field. For each field, the first value with a new kind of answer is
  *      picked, and so is the largest one.
  *   3. Each pick in each context.
- *   4. Each pair of picks.
+ *   4. Each pair of picks, and each pick with each value of another field.
  *   5. Random stories with several picks, contexts and rows.
  *
  * A stage ends when it has done SWEEP_WORK units of work. It takes its cases in a scattered order,
@@ -36,15 +36,16 @@
 #else
 #define WORK_DEFAULT 150u
 #endif
-#define PICKS_MAX 1024u
+#define EDITS_MAX 2048u
 #define CONTEXTS_MAX 128u
 #define FAULTS_MAX 20u
-#define PRIME 1000003u /* above the number of cases in any stage */
+#define PRIME 4194319u /* above the number of cases in any stage */
 #define KEPT_INPUT "fuzz_dispatch-failed-input"
 
 /* The parent reads this when the child that runs the stories has ended. */
 static struct progress {
     unsigned row;
+    bool ended; /* all rows are done */
     struct story story;
     uint64_t story_count;
     bool authorized[DESCRIPTORS_MAX], succeeded[DESCRIPTORS_MAX];
@@ -58,15 +59,22 @@ struct context {
     bool after_row; /* the row is first sent as it is */
 };
 
+struct edits {
+    struct edit list[EDITS_MAX];
+    uint64_t kinds[EDITS_MAX];
+    unsigned count;
+};
+
 static struct {
     const struct row *row;
-    unsigned place_count; /* that are swept */
+    unsigned own_places, places; /* of the operation, and all that are swept */
     struct context usual, contexts[CONTEXTS_MAX];
     unsigned context_count;
     struct ending plain;
-    struct edit picks[PICKS_MAX];
-    uint64_t pick_kinds[PICKS_MAX];
-    unsigned pick_count;
+    struct edits own, common;         /* picks for the operation's fields, and for the others */
+    struct edits fitting;             /* the operation's further values that fit the shape */
+    const struct edits *left, *right; /* that the present stage crosses */
+    unsigned first_place;             /* of the present stage */
     uint64_t work_left;
 } sweep;
 
@@ -179,14 +187,22 @@ static void sweep_contexts(void)
 
 /* ---- 2: single fields ---- */
 
+static void add_edit(struct edits *edits, struct edit edit, uint64_t kind)
+{
+    if (edits->count < EDITS_MAX) {
+        edits->list[edits->count] = edit;
+        edits->kinds[edits->count++] = kind;
+    }
+}
+
 static void pick(struct edit edit, struct ending ending)
 {
     const struct place *place = &sweep.row->places[edit.place];
+    struct edits *picks = place->depth > 1 ? &sweep.own : &sweep.common;
     struct value value = values_at(place->pools, edit.value);
     uint64_t kind = ending.kind;
 
-    if (!ending.well_formed || ending.request == sweep.plain.request ||
-        sweep.pick_count == PICKS_MAX) {
+    if (!ending.well_formed || ending.request == sweep.plain.request) {
         return;
     }
     /* An attribute that the node accepts counts as a field. */
@@ -196,13 +212,15 @@ static void pick(struct edit edit, struct ending ending)
     kind += value.kind == VALUE_LARGEST;
     /* A session object takes other paths than a stored one. */
     kind += (place->pools & 1u << POOL_OBJECTS) != 0 && value.bytes.size > OBJECT_ID_SIZE ? 2 : 0;
-    for (unsigned i = 0; i < sweep.pick_count; i++) {
-        if (sweep.picks[i].place == edit.place && sweep.pick_kinds[i] == kind) {
+    for (unsigned i = 0; i < picks->count; i++) {
+        if (picks->list[i].place == edit.place && picks->kinds[i] == kind) {
+            if (place->depth > 1) {
+                add_edit(&sweep.fitting, edit, kind);
+            }
             return;
         }
     }
-    sweep.picks[sweep.pick_count] = edit;
-    sweep.pick_kinds[sweep.pick_count++] = kind;
+    add_edit(picks, edit, kind);
 }
 
 static void run_edit(unsigned place, unsigned value)
@@ -212,22 +230,9 @@ static void run_edit(unsigned place, unsigned value)
     pick(edit, run_in(sweep.usual, &edit, 1));
 }
 
-static void run_first_value(unsigned place)
-{
-    run_edit(place, 0);
-}
-
-/* The general values that are no constants come last in their pools. */
-static void run_largest_value(unsigned place)
-{
-    unsigned pools = sweep.row->places[place].pools, value = values_count(pools) - 2;
-
-    run_edit(place, values_at(pools, value).kind == VALUE_LARGEST ? value : 1);
-}
-
 static void run_any_value(unsigned index)
 {
-    unsigned place = 0;
+    unsigned place = sweep.first_place;
 
     for (; index >= values_count(sweep.row->places[place].pools); place++) {
         index -= values_count(sweep.row->places[place].pools);
@@ -235,47 +240,84 @@ static void run_any_value(unsigned index)
     run_edit(place, index);
 }
 
-static void sweep_fields(void)
+static void sweep_values(unsigned first_place, unsigned end_place, unsigned weight)
 {
     unsigned count = 0;
 
-    for (unsigned i = 0; i < sweep.place_count; i++) {
+    for (unsigned i = first_place; i < end_place; i++) {
         count += values_count(sweep.row->places[i].pools);
     }
-    run_stage(run_first_value, sweep.place_count, 8);
-    run_stage(run_largest_value, sweep.place_count, 8);
-    run_stage(run_any_value, count, 4);
+    sweep.first_place = first_place;
+    run_stage(run_any_value, count, weight);
+}
+
+/* Each field gets two values however little work is allowed. */
+static void sweep_fields(void)
+{
+    for (unsigned place = 0; place < sweep.places; place++) {
+        unsigned pools = sweep.row->places[place].pools, largest = values_count(pools) - 2;
+
+        run_edit(place, 0);
+        run_edit(place, values_at(pools, largest).kind == VALUE_LARGEST ? largest : 1);
+    }
+    sweep_values(0, sweep.own_places, 12);
+    sweep_values(sweep.own_places, sweep.places, 1);
 }
 
 /* ---- 3 to 5: crossing ---- */
 
 static void run_pick_in_context(unsigned index)
 {
-    (void)run_in(sweep.contexts[index / sweep.pick_count], &sweep.picks[index % sweep.pick_count],
-                 1);
+    (void)run_in(sweep.contexts[index / sweep.left->count],
+                 &sweep.left->list[index % sweep.left->count], 1);
+}
+
+static void sweep_in_contexts(const struct edits *picks, unsigned weight)
+{
+    sweep.left = picks;
+    run_stage(run_pick_in_context, picks->count * sweep.context_count, weight);
 }
 
 static void run_pair(unsigned index)
 {
-    const struct edit pair[] = {sweep.picks[index / sweep.pick_count],
-                                sweep.picks[index % sweep.pick_count]};
+    unsigned left = index / sweep.right->count, right = index % sweep.right->count;
+    const struct edit pair[] = {sweep.left->list[left], sweep.right->list[right]};
 
-    if (index / sweep.pick_count < index % sweep.pick_count &&
+    if ((sweep.left != sweep.right || left < right) &&
         (pair[0].place != pair[1].place ||
          sweep.row->places[pair[0].place].kind == PLACE_TEMPLATE)) {
         (void)run_in(sweep.usual, pair, COUNT(pair));
     }
 }
 
+static void sweep_pairs(const struct edits *left, const struct edits *right, unsigned weight)
+{
+    sweep.left = left;
+    sweep.right = right;
+    run_stage(run_pair, left->count * right->count, weight);
+}
+
+static struct edit any_pick(void)
+{
+    const struct edits *picks = &sweep.own;
+
+    if (sweep.fitting.count > 0 && random_below(4) == 0) {
+        picks = &sweep.fitting;
+    } else if (sweep.common.count > 0 && random_below(8) == 0) {
+        picks = &sweep.common;
+    }
+    return picks->list[random_below(picks->count)];
+}
+
 static void run_random(unsigned index)
 {
     struct context context = sweep.contexts[random_below(sweep.context_count)];
-    unsigned count = sweep.pick_count > 0 ? 2 + random_below(3) : 0;
+    unsigned count = sweep.own.count > 0 ? 2 + random_below(3) : 0;
     struct edit edits[STORY_EDITS_MAX];
     struct story story;
 
     for (unsigned i = 0; i < count; i++) {
-        edits[i] = sweep.picks[random_below(sweep.pick_count)];
+        edits[i] = any_pick();
     }
     story = story_of(index % 3 == 0 ? sweep.usual : context, edits, count);
     if (index % 4 == 0 && story.step_count == 1) {
@@ -285,35 +327,30 @@ static void run_random(unsigned index)
         story.steps[0] = (struct step){.row = other, .user = rows[other].user};
         story.steps[0].manner = index % 8 == 0 ? MANNER_BESIDE_NEXT : MANNER_ONCE;
         story.steps[1].edit_count /= 2;
-        if (rows[other].slowness > 100) {
-            return;
-        }
     }
     (void)run(&story);
 }
 
 /* The fields that all requests have are swept with the first row of each operation. */
-static unsigned count_places(const struct row *row)
+static void count_places(const struct row *row)
 {
-    unsigned count = 0;
+    const struct row *first = rows;
 
-    for (const struct row *other = rows; other < row; other++) {
-        while (other->operation == row->operation && row->places[count].depth > 1) {
-            count++;
-        }
-        if (other->operation == row->operation) {
-            return count;
-        }
+    while (first->operation != row->operation) {
+        first++;
     }
-    return row->place_count;
+    for (sweep.own_places = 0; row->places[sweep.own_places].depth > 1;) {
+        sweep.own_places++;
+    }
+    sweep.places = first == row ? row->place_count : sweep.own_places;
 }
 
 static void sweep_row(const struct row *row)
 {
     sweep.row = row;
-    sweep.place_count = count_places(row);
+    count_places(row);
     sweep.usual = (struct context){.world = row->world, .user = row->user};
-    sweep.context_count = sweep.pick_count = 0;
+    sweep.context_count = sweep.own.count = sweep.common.count = sweep.fitting.count = 0;
     random_state = cheap_hash(seed, row->request, strlen(row->request));
     sweep.plain = run_in(sweep.usual, NULL, 0);
     if (only != NULL) {
@@ -322,9 +359,12 @@ static void sweep_row(const struct row *row)
     }
     sweep_contexts();
     sweep_fields();
-    run_stage(run_pick_in_context, sweep.pick_count * sweep.context_count, 2);
-    run_stage(run_pair, sweep.pick_count * sweep.pick_count, 3);
-    run_stage(run_random, PRIME - 1, 1);
+    sweep_in_contexts(&sweep.own, 8);
+    sweep_in_contexts(&sweep.common, 1);
+    sweep_pairs(&sweep.own, &sweep.own, 12);
+    sweep_pairs(&sweep.own, &sweep.fitting, 3);
+    sweep_pairs(&sweep.own, &sweep.common, 1);
+    run_stage(run_random, sweep.own.count * sweep.own.count + 8, 3);
 }
 
 /* ---- the program ---- */
@@ -338,6 +378,7 @@ static bool in_child(void (*work)(void))
     child = fork();
     QH_ASSERT(child >= 0);
     if (child == 0) {
+        story_open(); /* After a fork, the secrets that wait for reuse would count as leaks. */
         work();
         exit(0);
     }
@@ -355,15 +396,10 @@ static void sweep_rest(void)
             sweep_row(&rows[progress->row]);
         }
     }
+    progress->ended = true;
 }
 
-static void narrate_last(void)
-{
-    story_narrate();
-    (void)story_run(&progress->story);
-}
-
-static void report_fault(void)
+static void tell_last_story(void)
 {
     uint8_t bytes[STORY_SIZE_MAX];
     size_t size = story_encode(&progress->story, bytes);
@@ -373,9 +409,9 @@ static void report_fault(void)
     if (file == NULL || fwrite(bytes, 1, size, file) != size || fclose(file) != 0) {
         perror(KEPT_INPUT);
     }
-    if (in_child(narrate_last)) {
-        printf("It passes by itself, so an earlier story has a part in the fault.\n");
-    }
+    story_narrate();
+    (void)story_run(&progress->story);
+    printf("It passes by itself, so an earlier story has a part in the fault.\n");
 }
 
 /* Returns the number of operations that no request got far enough with. */
@@ -417,18 +453,18 @@ int main(int argc, char **argv)
     progress =
         mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     QH_ASSERT(progress != MAP_FAILED);
-    story_open();
     while (faults < FAULTS_MAX && !in_child(sweep_rest)) {
         faults++;
-        if (progress->row == row_count) {
-            printf("FAILED: the sanitizer's report above is about all stories together\n");
+        if (progress->ended || progress->story_count == 0) {
+            printf("FAILED: %s\n", progress->ended ? "the stories have leaked memory"
+                                                   : "a world, or a row as it is");
             break;
         }
-        report_fault();
+        (void)in_child(tell_last_story);
         progress->row++;
     }
     faults += only == NULL && faults == 0 ? check_operations() : 0;
-    printf("sweep: %u rows, %" PRIu64 " stories, seed %" PRIu64 "\n", row_count,
+    printf("sweep: %u rows, %" PRIu64 " stories, seed %" PRIu64 "\n", progress->row,
            progress->story_count, seed);
     printf("%u passed, %u failed\n", faults == 0 ? 1u : 0u, faults);
     return faults == 0 ? 0 : 1;
