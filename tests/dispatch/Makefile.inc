@@ -16,9 +16,9 @@ tests_dispatch_qh_sweep_LDADD = libqh-client.la $(NODE_LIBS)
 tests_dispatch_qh_sweep_LDFLAGS = $(tests_search_qh_search_LDFLAGS) \
 	-Wl,--wrap=authorize_request,--wrap=boot_file_opens,--wrap=condition_wait_until \
 	-Wl,--wrap=replica_ask_confirmation,--wrap=replica_ask_transfer,--wrap=replica_transfer \
-	-Wl,--wrap=replica_disk,--wrap=replica_has_member \
+	-Wl,--wrap=replica_abandon,--wrap=replica_disk,--wrap=replica_has_member \
 	-Wl,--wrap=replica_has_pin,--wrap=replica_heir,--wrap=replica_is_fit,--wrap=replica_lag \
-	-Wl,--wrap=replica_set_address,--wrap=EVP_PKEY_generate
+	-Wl,--wrap=replica_set_address,--wrap=EVP_PKEY_generate,--wrap=workers_put_off
 
 FUZZ_TESTS += tests/dispatch/fuzz_dispatch
 tests_dispatch_fuzz_dispatch_SOURCES = $(dispatch_sources) tests/dispatch/fuzz_dispatch.c

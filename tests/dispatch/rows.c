@@ -22,6 +22,8 @@
 #define STORED " +CKA_TOKEN CKA_LABEL:made"
 #define PART " CKA_VALUE_LEN:16 " AES
 #define ITEM(more) " items.request_id=$random items.use.data=$zeros " more
+#define BY_RSA ITEM("items.use.ref=$rsa/1 items.use.mechanism.type=CKM_SHA256_RSA_PKCS")
+#define BY_EC ITEM("items.use.ref=$ec/1 items.use.mechanism.type=CKM_ECDSA_SHA256")
 #define LONG(more) "use_long id=$zeros size=1048592 " more
 #define LONG_HMAC " use.ref=$hmac use.mechanism.type=CKM_SHA256_HMAC"
 #define LONG_GCM " use.kind=ENCRYPT use.ref=$aes " WORLD_GCM("use.")
@@ -48,6 +50,7 @@ static const struct row own[] = {
     SLOW(10, "use kind=DECRYPT ref=$rsa/1 data=$rsa-sealed " WORLD_OAEP TYPE("RSA_PKCS_OAEP")),
     APPS("use_many" ITEM("items.use.ref=$hmac items.use.mechanism.type=CKM_SHA256_HMAC")
          ITEM("items.use.kind=ENCRYPT items.use.name=data " WORLD_GCM("items.use."))),
+    SLOW(4, "use_many" BY_RSA BY_RSA BY_RSA), APPS("use_many" BY_EC BY_EC BY_EC),
     APPS("use_long id=$zeros size=16 use.data=$zeros" LONG_GCM),
     APPS("use_long id=$zeros size=32 use.kind=DECRYPT use.data=$sealed use.ref=$aes " WORLD_GCM("use.")),
     THEN("apps", "use_long id=$zeros size=32 pass=1 use.kind=DECRYPT use.data=$sealed use.ref=$aes " WORLD_GCM("use.")),
@@ -83,7 +86,7 @@ static const struct row own[] = {
     APPS("set_attributes ref=$aes CKA_LABEL:other"), APPS("set_attributes ref=$own CKA_LABEL:other"),
     APPS("set_attributes ref=$data-2 CKA_QUADHSM_STATE:3"),
     APPS("set_attributes ref=$data-name CKA_QUADHSM_MIN_DECRYPT_VERSION:2"),
-    APPS("key_name name=fresh key=$newest"), APPS("key_name name=fresh key=$ec/1 public_key=$ec"),
+    APPS("key_name name=fresh key=$aes"), APPS("key_name name=fresh key=$ec/1 public_key=$ec"),
     APPS("key_rotate name=data"), SLOW(3, "key_rotate name=pair"), APPS("key_rotate_due name=due if_revision=$revision/due-name"),
     APPS("destroy id=$aes"), APPS("destroy id=$data-2 if_revision=$revision/data-2"),
     APPS("zeroize key=$aes"), APPS("zeroize pair=$ec pair=$ec/1"), CLUSTER("zeroize key=$vault"), CLUSTER("zeroize cluster=1"),
@@ -91,13 +94,15 @@ static const struct row own[] = {
     /* The trash and backups */
     APPS("kept_list"), CLUSTER("kept_list"),
     APPS(TRASH("destroyed")), APPS(TRASH("data-1")), APPS(TRASH("gone-1") " discard=1"), CLUSTER(TRASH("old")),
-    CLUSTER("record_restore" RECORD("destroyed")), CLUSTER("record_restore begins=1" RECORD("old")), THEN(NULL, "record_restore ends=1" RECORD("deleted")),
+    CLUSTER("record_restore" RECORD("destroyed")),
+    CLUSTER(TRASH("old") " discard=1"), THEN(NULL, "record_restore begins=1" RECORD("old")),
+    THEN(NULL, "record_restore ends=1" RECORD("old") RECORD("deleted")),
     CLUSTER("backup_read backup=$zeros"), THEN(NULL, "backup_read backup=$zeros page=1"),
 
     /* Logins and users */
     APPS("login role=CO pin=" PIN), APPS("login role=CO"), CLUSTER("login role=SO pin=" PIN), APPS("login role=CO pin=wrong-pin"),
     APPS("user_login role=CO name=shop password=" PIN),
-    CLUSTER("user_login role=SO name=ben challenge=$challenge signature=$wrong-signature"),
+    CLUSTER("user_login role=SO name=ben challenge=$challenge signature=$challenge/1"),
     APPS("role_passwd role=CO old_pin=" PIN " new_pin=" START_OWN_PIN),
     APPS("user_passwd role=CO name=shop old_password=" PIN " new_password=" START_OWN_PIN),
     {.partition = "vault", .request = "partition_init pin=" PIN}, {.partition = "empty", .request = "partition_init label=claimed pin=" PIN},
@@ -108,12 +113,13 @@ static const struct row own[] = {
     APPS("program_set role=CO name=robot gateways=gate"), APPS("program_set role=CO name=service change=1 gateways=gate"),
     APPS(CREDENTIAL "kind=TOKEN token=qht_" TOKEN_DIGITS), APPS(CREDENTIAL "kind=KEY token=qhak" TOKEN_DIGITS),
     APPS(CREDENTIAL "kind=CLIENT client=www"),
-    SLOW(5, CREDENTIAL "kind=CERTIFICATE certificate=$certificate"),
+    SLOW(5, CREDENTIAL "kind=CERTIFICATE certificate=$spare"),
     SLOW(5, CREDENTIAL "kind=AUTHORITY certificate=$certificate/1 common_name=gate"),
     SLOW(3, CREDENTIAL "kind=JWT issuer=other audience=hsm subject=pod keys=$key/anna"),
     APPS("credential_remove id=$credential"), APPS("credential_list"), APPS("gateway_reassign gateways=former"),
     CLUSTER("credential_login token=" WORLD_TOKEN), CLUSTER("credential_login partition=apps user=job"),
-    SLOW(5, "credential_login chain=$certificate"),
+    SLOW(5, "credential_login chain=$certificate"), SLOW(3, "credential_login jwt=$jwt"),
+    CLUSTER("credential_login access_key_id=$access/1 region=here day=20833"),
     APPS("issuer_list"), APPS("issuer_remove name=idp"), SLOW(3, "issuer_refresh id=$issuer keys=$key/annas-second"),
     CLUSTER("approval_sign id=$approval officer=ben signature=$approval/1"), CLUSTER("approval_sign id=$approval cancel=1"),
 

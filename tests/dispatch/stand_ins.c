@@ -3,6 +3,7 @@
 
 #include <openssl/evp.h>
 
+#include "base/number.h"
 #include "base/os/thread.h"
 #include "node/authorize.h"
 #include "node/control/client_seen.h"
@@ -18,7 +19,9 @@
 #include "node/life/watchdog.h"
 #include "node/life/zeroize.h"
 #include "node/metrics/opcount.h"
+#include "node/object/use_batch.h"
 #include "node/request/node.h"
+#include "node/request/workers.h"
 #include "node/usage/usage.h"
 #include "raft-glue/replica.h"
 #include "tests/search/must.h"
@@ -28,10 +31,61 @@ static bool (*post_in_rig)(struct request *request, enum request_place place);
 static enum trouble present;
 static bool authorized;
 
+/* ---- batches ---- */
+
+static struct request *gathered[RIG_CALLS_MAX * USE_ITEMS_MAX];
+static unsigned gathered_count;
+static const struct workers_later *put_off;
+
+/* As a worker does with the RSA operations that wait. */
+static void run_gathered(void)
+{
+    while (gathered_count > 0) {
+        unsigned count = (unsigned)number_min(gathered_count, BACKLOG_BATCH_MAX);
+
+        use_batch_gather(rig_node(), count);
+        while (count-- > 0) {
+            request_run(gathered[--gathered_count]);
+        }
+        use_batch_gather(rig_node(), 0);
+    }
+}
+
+/* As a service thread does with the P-256 signatures that it has read. */
+static void run_put_off(void)
+{
+    const struct workers_later *later = put_off;
+
+    put_off = NULL;
+    later->run(rig_node());
+}
+
+WRAPS(workers_put_off);
+bool __wrap_workers_put_off(const struct workers_later *later)
+{
+    if (put_off == NULL) {
+        rig_later(run_put_off);
+    }
+    put_off = later;
+    return true;
+}
+
+/* ---- the node ---- */
+
 static bool post(struct request *request, enum request_place place)
 {
-    return present != (place == REQUEST_CONTROL ? TROUBLE_CONTROL : TROUBLE_WORKERS) &&
-           post_in_rig(request, place);
+    if (present == (place == REQUEST_CONTROL ? TROUBLE_CONTROL : TROUBLE_WORKERS)) {
+        return false;
+    }
+    if (place != REQUEST_WORKER || !request->gathers) {
+        return post_in_rig(request, place);
+    }
+    if (gathered_count == 0) {
+        rig_later(run_gathered);
+    }
+    QH_ASSERT(gathered_count < COUNT(gathered));
+    gathered[gathered_count++] = request;
+    return true;
 }
 
 void stand_ins_open(void)
@@ -42,11 +96,15 @@ void stand_ins_open(void)
         &left_out_job,   &member_key_ask_job, &member_key_record_job,
         &membership_job, &quorum_contact_job, &unlock_shares_job,
         &watch_job,      &watchdog_job,       &zeroize_job};
+    static struct node_config config;
     struct node *node = rig_node();
 
     for (size_t i = 0; i < COUNT(jobs); i++) {
         MUST(job_add(node->control, jobs[i]));
     }
+    config = *node->config;
+    config.rsa_batches = true;
+    node->config = &config;
     node->count = opcount_note;
     post_in_rig = node->post[REQUEST_CONTROL];
     for (unsigned i = 0; i < REQUEST_PLACES; i++) {
@@ -176,6 +234,15 @@ void __wrap_replica_ask_confirmation(struct replica *replica, uint64_t revision)
 {
     (void)replica;
     (void)revision;
+}
+
+/* The rig ends lost proposals by itself, a few seconds later. */
+WRAPS(replica_abandon);
+void __wrap_replica_abandon(struct replica *replica, propose_cb cb, bool (*which)(const void *data))
+{
+    (void)replica;
+    (void)cb;
+    (void)which;
 }
 
 WRAPS(replica_set_address);

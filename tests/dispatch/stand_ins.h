@@ -1,5 +1,5 @@
-/* What the rig lacks for requests of all operations: the rest of the replica, and a node in
- * trouble. It also notes how far requests get. */
+/* What the rig lacks for requests of all operations: the rest of the replica, batches, and a node
+ * in trouble. It also notes how far requests get. */
 #ifndef QH_TESTS_DISPATCH_STAND_INS_H
 #define QH_TESTS_DISPATCH_STAND_INS_H
 

@@ -13,7 +13,7 @@
 #define DAYS_S (3u * 86400u)
 #define WORK_OF_OBJECTS 4u
 #define WORK_OF_DIRECTORY 12u /* The view builds it again. */
-#define WORK_SIZE 1024u       /* bytes that take as long as a reading request */
+#define WORK_SIZE 8192u       /* bytes that take as long as a reading request */
 
 /* The records that a request may write although it is refused, or only reads: events, stored
  * answers, failed logins, approvals and their votes, and the wear of keys. */
@@ -207,8 +207,9 @@ static void send_all(const struct sending *sendings, unsigned count, unsigned st
     for (unsigned i = 0; i < count; i++) {
         sent[call_count] = &sendings[i];
         call_count += unpack(&sendings[i], &calls[call_count]);
-        now.ending.work += 1 + rows[sendings[i].step->row].slowness +
-                           (unsigned)(sendings[i].frame.size / WORK_SIZE);
+        now.ending.work +=
+            (1 + rows[sendings[i].step->row].slowness) * (1 + (unsigned)sendings[i].item_count) +
+            (unsigned)(sendings[i].frame.size / WORK_SIZE);
     }
     if (call_count == 0) {
         return;
@@ -274,11 +275,14 @@ static void send_waiting(const struct step *step)
 
 static void run_step(const struct step *step, bool is_last)
 {
-    if (rows[step->row].follows && waiting_count == 0) {
-        const struct step first = {.row = step->row - 1, .user = step->user};
+    struct step before = {.row = step->row, .user = step->user};
 
-        add_waiting(&first);
-        send_waiting(&first);
+    while (rows[before.row].follows && waiting_count == 0) {
+        before.row--;
+    }
+    for (; before.row < step->row; before.row++) {
+        add_waiting(&before);
+        send_waiting(&before);
     }
     if (step->manner == MANNER_DAYS_LATER) {
         rig_wait(DAYS_S);

@@ -6,7 +6,7 @@
  *
  *   1. The row as it is, in each context: as each user in each world, and in each state and manner.
  *   2. Each value in each field. For each field, the first value with a new kind of answer is
- *      picked, and so is the largest one.
+ *      picked, and so is a large one.
  *   3. Each pick in each context.
  *   4. Each pair of picks, and each pick with each value of another field.
  *   5. Random stories with several picks, contexts and rows.
@@ -34,10 +34,11 @@
 #ifdef __SANITIZE_ADDRESS__
 #define WORK_DEFAULT 20u
 #else
-#define WORK_DEFAULT 150u
+#define WORK_DEFAULT 200u
 #endif
 #define EDITS_MAX 2048u
-#define CONTEXTS_MAX 128u
+#define PICK_WORK_MAX 32u
+#define CONTEXTS_MAX 64u
 #define FAULTS_MAX 20u
 #define PRIME 4194319u /* above the number of cases in any stage */
 #define KEPT_INPUT "fuzz_dispatch-failed-input"
@@ -202,14 +203,17 @@ static void pick(struct edit edit, struct ending ending)
     struct value value = values_at(place->pools, edit.value);
     uint64_t kind = ending.kind;
 
-    if (!ending.well_formed || ending.request == sweep.plain.request) {
+    /* A megabyte of data would use up the later stages. */
+    if (!ending.well_formed || ending.request == sweep.plain.request ||
+        ending.work > 4 * sweep.plain.work + PICK_WORK_MAX) {
         return;
     }
     /* An attribute that the node accepts counts as a field. */
     if (place->kind == PLACE_TEMPLATE && ending.err == sweep.plain.err) {
         kind += value.number * 2 + (value.bytes.size == 1 && value.bytes.base[0] != 0);
     }
-    kind += value.kind == VALUE_LARGEST;
+    kind += value.kind == VALUE_LARGEST ||
+            (value.bytes.size == VALUES_LONG && place->kind == PLACE_VALUE);
     /* A session object takes other paths than a stored one. */
     kind += (place->pools & 1u << POOL_OBJECTS) != 0 && value.bytes.size > OBJECT_ID_SIZE ? 2 : 0;
     for (unsigned i = 0; i < picks->count; i++) {

@@ -233,7 +233,7 @@ void values_open(void)
     static const uint64_t numbers[] = {1,    0,         2,          3,         8,
                                        16,   32,        128,        1000,      86400,
                                        4096, INT32_MAX, UINT32_MAX, INT64_MAX, UINT64_MAX};
-    static const size_t sizes[] = {16, 0, 1, 12, 32, 33, 65, 255, 1025};
+    static const size_t sizes[] = {16, 0, 1, 12, 32, 33, 65, 255, VALUES_LONG};
     static const uint8_t zeros[32], odd[] = "\xc3\xa4 \"%s%n\\\n\x1b\xff";
 
     for (size_t i = 0; i < COUNT(numbers); i++) {

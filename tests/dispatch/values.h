@@ -75,6 +75,8 @@ unsigned values_count(unsigned pools);
 /* Indexes from values_count() on select from the earlier answers, and then from all pools. */
 struct value values_at(unsigned pools, unsigned index);
 
+#define VALUES_LONG 1025u /* the largest constant size in POOL_BYTES */
+
 /* @size printable bytes without an end. */
 #define VALUES_FILLER_MAX (1u << 20 | 1u)
 struct bytes values_filler(size_t size);

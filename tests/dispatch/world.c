@@ -1,8 +1,10 @@
 /* Builds the worlds with ordinary requests, on top of the cluster of tests/search/start.c. */
 #include "tests/dispatch/world.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/tags.h"
 #include "base/text.h"
 #include "crypto/audit/approval.h"
@@ -17,12 +19,14 @@
 #include "tests/search/must.h"
 #include "tests/search/start.h"
 #include "wire/frame.h"
+#include "wire/login_text.h"
 
 #define KNOWN_MAX 256u
+#define OLDER_FORMAT 11u
 #define PIN START_OTHERS_PIN
 #define AES WORLD_AES
 
-const char *const world_names[WORLDS] = {"open", "approvals", "strict", "frozen"};
+const char *const world_names[WORLDS] = {"open", "approvals", "strict", "frozen", "older"};
 const char world_joiner[] = "a joining node", world_root[] = "the control socket";
 
 #define NAMED(role, name) "user_login role=" role " name=" name " password=" PIN
@@ -76,12 +80,14 @@ static const struct line people[] = {
     {SO, NULL, "user_set role=MONITOR name=mona password=" PIN},
     {SO, NULL, "monitor_enroll name=watch csr=$csr/first"},
     {SO, "certificate", "gateway_enroll name=gate csr=$csr/first"},
-    {SO, NULL, "gateway_enroll name=former csr=$csr/first"},
+    {SO, "spare", "gateway_enroll name=former csr=$csr/first"},
     {PO, NULL, "program_set role=CO name=service gateways=gate gateways=former"},
     {PO, NULL, "limited_program_add role=CO name=job gateways=gate" RIGHTS},
     {PO, "credential", "credential_add role=CO user=service kind=TOKEN token=" WORLD_TOKEN},
     {PO, NULL, "credential_add role=CO user=job kind=CLIENT client=www"},
     {PO, NULL, "issuer_set name=idp url=idp keys=$key/anna refresher=bens jwt_lifetime_s=600 late_after_s=600"},
+    {PO, NULL, "credential_add role=CO user=service kind=CERTIFICATE certificate=$certificate"},
+    {PO, "access", "credential_add role=CO user=service kind=KEY token=qhakBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBA"},
     {PO, "issuer", "issuer_list"},
     {PO, NULL, "credential_add role=CO user=service kind=JWT issuer_name=idp audience=hsm subject=pod"},
     {SO, NULL, "client_revoke name=former"},
@@ -144,7 +150,7 @@ static const struct line last_changes[] = {
     {CO, "wrapped-ec", "wrap wrapping=$aes key=$ec/1 mechanism.type=CKM_AES_KEY_WRAP_KWP"},
     {CO, "rsa-wrapped", "wrap wrapping=$rsa key=$aes mechanism.type=CKM_RSA_AES_KEY_WRAP mechanism.key_bits=256 " WORLD_OAEP},
     {CO, "context", "login role=CO pin=" PIN " ^ticket=$ticket/co"},
-    {CO, "challenge", "user_challenge"},
+    {SO, "challenge", "user_challenge"},
     {CO, "receipt", "ping"},
 };
 
@@ -318,6 +324,7 @@ static void keep_answer(const char *name, const Quadhsm__Response *response)
         id = response->credentials->credentials[0]->id;
         (void)keep(name, 0, (struct bytes){(const uint8_t *)id, strlen(id) + 1});
         values_add(POOL_CREDENTIALS, text_bytes(id));
+        (void)keep(name, 1, text_bytes(response->credentials->credentials[0]->access_key_id));
         break;
     case QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE:
         values_add(POOL_BLOBS, keep(name, 0, wire_span(response->client_certificate->certificate)));
@@ -433,6 +440,37 @@ static void keep_constants(void)
     (void)keep("part", 0, values_filler(USE_DATA_SIZE_MAX));
 }
 
+static void append_base64(char *text, size_t room, struct bytes data)
+{
+    QH_ASSERT(strlen(text) + BASE64_TEXT_ROOM(data.size) + 1 < room);
+    base64_encode(data, BASE64_URL, text + strlen(text));
+}
+
+/* Ben's answer to the challenge, and a JWT of the issuer that has Anna's key. */
+static void keep_signed(void)
+{
+    struct login_text login = {SIGNER_LOGIN, principals[SO].fingerprint, NULL, HSM_ROLE_SO, "ben",
+                               {0}};
+    char text[LOGIN_TEXT_ROOM], claims[128];
+    uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
+    size_t size;
+
+    QH_ASSERT(look_up_fixed("challenge", &login.challenge));
+    MUST(login_text_make(&login, text));
+    MUST(signer_sign(known_officer_key("ben"), text_bytes(text), signature, &size));
+    (void)keep("challenge", 1, (struct bytes){signature, size});
+    (void)snprintf(claims, sizeof claims,
+                   "{\"iss\":\"idp\",\"aud\":\"hsm\",\"sub\":\"pod\",\"iat\":%" PRIu64
+                   ",\"exp\":%" PRIu64 "}",
+                   rig_unix_s(), rig_unix_s() + 60);
+    (void)snprintf(text, sizeof text, "eyJhbGciOiJFZERTQSJ9."); /* {"alg":"EdDSA"} */
+    append_base64(text, sizeof text, text_bytes(claims));
+    MUST(signer_sign(known_officer_key("anna"), text_bytes(text), signature, &size));
+    QH_ASSERT(text_append(text, sizeof text, "."));
+    append_base64(text, sizeof text, (struct bytes){signature, size});
+    (void)keep("jwt", 0, text_bytes(text));
+}
+
 static bool add_record(void *data, const struct store_record *record)
 {
     struct bytes key = record->key;
@@ -496,6 +534,9 @@ static void save(enum world world)
 
 void world_open(void)
 {
+    Qhrec__Format format = QHREC__FORMAT__INIT;
+
+    format.writable = OLDER_FORMAT;
     cheap_open();
     rig_open();
     known_open();
@@ -519,6 +560,9 @@ void world_open(void)
     save(WORLD_STRICT);
     run_lines(&frozen, 1);
     save(WORLD_FROZEN);
+    rig_put(record_key_format(), &format.base);
+    save(WORLD_OLDER);
+    keep_signed();
     add_names();
     values_open();
 }

@@ -10,6 +10,7 @@ enum world {
     WORLD_APPROVALS, /* all kinds need approvals, some keys are marked, and apps counts uses */
     WORLD_STRICT,    /* apps has the rules for FIPS and fixed keys, and no room for objects */
     WORLD_FROZEN,
+    WORLD_OLDER, /* the format version lacks the newer features */
     WORLDS
 };
 

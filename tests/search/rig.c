@@ -46,6 +46,7 @@ struct task {
     void *data;
     struct rcu_head *garbage; /* or this to release */
     void (*release)(struct rcu_head *head);
+    void (*call)(void); /* or this to call */
 };
 
 struct connection {
@@ -86,6 +87,11 @@ static void later(struct task task)
 {
     QH_ASSERT(rig.task_end - rig.task_first < TASKS_MAX);
     rig.tasks[rig.task_end++ % TASKS_MAX] = task;
+}
+
+void rig_later(void (*call)(void))
+{
+    later((struct task){.call = call});
 }
 
 static bool resume(struct request *request)
@@ -330,6 +336,8 @@ static void run_tasks(void)
             task.request->run(task.request);
         } else if (task.garbage != NULL) {
             task.release(task.garbage);
+        } else if (task.call != NULL) {
+            task.call();
         } else {
             end_proposal(&task);
         }

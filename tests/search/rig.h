@@ -64,6 +64,8 @@ const struct rig_log *rig_log(void);
 void rig_forget(void);
 /* For a caller that puts the node into another state. */
 struct node *rig_node(void);
+/* Run @call after the work that already waits, as another thread would. */
+void rig_later(void (*call)(void));
 
 /* The results are valid until the next change of the store. */
 const struct store *rig_store(void);
