@@ -1,6 +1,7 @@
 /* Compares and classifies hosts. */
 #include "base/host.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/os/socket.h"
@@ -54,4 +55,48 @@ bool host_equal(const char *left, const char *right)
         return strcmp(left, right) == 0 || ipv6_equal(left, right);
     }
     return names_equal(left, right);
+}
+
+/* Read one to four numbers of C, of which the last fills the remaining bytes. */
+static bool parse_ipv4(const char *text, uint8_t ret_ip[4])
+{
+    for (unsigned at = 0; at < 4 && text[0] >= '0' && text[0] <= '9'; at++) {
+        char *end;
+        unsigned long long number = strtoull(text, &end, 0);
+
+        if (end[0] == '\0' || strcmp(end, ".") == 0) {
+            for (unsigned i = 4; i-- > at; number >>= 8) {
+                ret_ip[i] = (uint8_t)number;
+            }
+            return number == 0;
+        }
+        if (end[0] != '.' || number > UINT8_MAX) {
+            return false;
+        }
+        ret_ip[at] = (uint8_t)number;
+        text = end + 1;
+    }
+    return false;
+}
+
+/* An IPv4 address becomes ::ffff:a.b.c.d. */
+static bool parse_as_ipv6(const char *text, uint8_t ret_ip[16])
+{
+    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+
+    if (socket_parse_ip(text, ret_ip) == 16) {
+        return true;
+    }
+    memcpy(ret_ip, mapped, sizeof mapped);
+    return parse_ipv4(text, ret_ip + sizeof mapped);
+}
+
+bool host_is_alias(const char *left, const char *right)
+{
+    uint8_t left_ip[16], right_ip[16];
+
+    if (parse_as_ipv6(left, left_ip) && parse_as_ipv6(right, right_ip)) {
+        return memcmp(left_ip, right_ip, 16) == 0;
+    }
+    return left[0] != '\0' && host_equal(left, right);
 }

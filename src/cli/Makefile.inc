@@ -48,12 +48,14 @@ libqh_cli_a_SOURCES = \
 	src/cli/backup/make.c src/cli/backup/make.h \
 	src/cli/backup/part.c \
 	src/cli/backup/plan.c src/cli/backup/plan.h \
+	src/cli/backup/custody.c src/cli/backup/custody.h \
 	src/cli/backup/record.c src/cli/backup/record.h \
 	src/cli/backup/reseal.c \
 	src/cli/backup/reseal_folder.c src/cli/backup/reseal_folder.h \
 	src/cli/backup/reseal_job.c src/cli/backup/reseal_job.h \
 	src/cli/backup/reseal_plan.c src/cli/backup/reseal_plan.h \
 	src/cli/backup/restore.c \
+	src/cli/backup/stolen_text.c src/cli/backup/stolen_text.h \
 	src/cli/backup/verify.c \
 	src/cli/bench/bench.c \
 	src/cli/bench/kind.c src/cli/bench/kind.h \
@@ -80,6 +82,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/preview.c src/cli/cluster/preview.h \
 	src/cli/cluster/recover.c \
 	src/cli/cluster/rekey.c \
+	src/cli/cluster/removals.c src/cli/cluster/removals.h \
+	src/cli/cluster/stolen.c src/cli/cluster/stolen.h \
 	src/cli/cluster/roll.c \
 	src/cli/cluster/unlock_shares.c \
 	src/cli/cluster/zeroize.c \

@@ -73,18 +73,20 @@ struct facts_node {
     uint64_t raft_id;  /* 0: not known */
     enum node_kind kind;
     bool voter, leader;
-    bool standby;     /* It is in the membership without a vote, so all voters dial it. */
-    bool relayed;     /* It and the node that gave the facts are replicas, which have no link. */
-    bool self;        /* This node gave the facts. */
-    bool connected;   /* The node that gave the facts hears it, or is this node. */
-    bool silent;      /* It is not heard, although its connections are open. */
-    bool hangs;       /* Its control thread does not answer. */
-    bool disk_blocks; /* Its control thread waits for the disk, so it cannot report. */
-    bool drained;     /* Clients use the other nodes. */
-    bool vote_moved;  /* It has no vote until the drain ends. */
-    bool disk_full;   /* or almost full */
-    bool leaving;     /* It was removed, and counts until it has left the membership. */
-    bool left_out;    /* The cluster was recovered without it. */
+    bool standby;      /* It is in the membership without a vote, so all voters dial it. */
+    bool relayed;      /* It and the node that gave the facts are replicas, which have no link. */
+    bool self;         /* This node gave the facts. */
+    bool connected;    /* The node that gave the facts hears it, or is this node. */
+    bool silent;       /* It is not heard, although its connections are open. */
+    bool hangs;        /* Its control thread does not answer. */
+    bool disk_blocks;  /* Its control thread waits for the disk, so it cannot report. */
+    bool drained;      /* Clients use the other nodes. */
+    bool vote_moved;   /* It has no vote until the drain ends. */
+    uint64_t drain_id; /* NodeDrain.id; only the command knows it */
+    bool stolen;       /* Its name or address is that of a stolen host. */
+    bool disk_full;    /* or almost full */
+    bool leaving;      /* It was removed, and counts until it has left the membership. */
+    bool left_out;     /* The cluster was recovered without it. */
     bool history_damaged; /* Its log or its records disagree with the leader's. */
     bool refuses_leader;  /* for this reason, so it has stopped voting */
     bool unheard_known;   /* @unheard is current. */
@@ -188,6 +190,7 @@ struct facts_master_key {
     uint64_t exposed_objects;
     unsigned exposed_pins, exposed_credentials;
     bool acknowledged;
+    bool recovery_pending, shares_pending; /* The secret is not handed out. */
 };
 
 /* The missing gateways come first, so the limit hides none of them for one that works. */

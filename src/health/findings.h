@@ -56,6 +56,8 @@
     X(OVERLOADED, "overloaded", true)              \
     X(CONGESTED, "congested", true)                \
     X(FROZEN, "frozen", true)                      \
+    X(SECRETS_PENDING, "secrets_pending", true)    \
+    X(STOLEN, "stolen", true)                      \
     X(CRASHED, "crashed", false)                   \
     X(QUARANTINE, "quarantine", false)             \
     X(FORGOTTEN, "forgotten", false)               \
@@ -92,9 +94,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also 25 for each node, one for each partition and gateway, and 51 for the cluster. */
+/* Also 25 for each node, one for each partition and gateway, and 53 for the cluster. */
 #define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 25u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 51u)
+    (FINDINGS_LINKS_MAX + 25u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 53u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

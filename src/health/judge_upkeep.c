@@ -406,8 +406,55 @@ static void judge_exposure(const struct judge *judge)
     }
 }
 
+static bool is_stolen(const struct facts_node *node)
+{
+    return node->stolen;
+}
+
+static void judge_stolen(const struct judge *judge)
+{
+    uint64_t nodes = facts_select(judge->facts, is_stolen);
+    char names[FACTS_TEXT_ROOM];
+    struct finding *finding;
+
+    if (nodes == 0) {
+        return;
+    }
+    facts_names(judge->facts, nodes, names);
+    finding = ADD(judge, FINDING_STOLEN, FINDING_CRITICAL, "a stolen host is a member: %s", names);
+    findings_advise(finding, "run `quadhsm node remove` for it, and reseal the cluster. If it is "
+                             "not stolen, run `quadhsm cluster stolen --forgive NAME`");
+    findings_brief(finding, "a stolen member");
+}
+
+static void judge_custody(const struct judge *judge)
+{
+    const struct facts_master_key *key = &judge->facts->master_key;
+    bool both = key->recovery_pending && key->shares_pending;
+    struct finding *finding;
+
+    if (!key->recovery_pending && !key->shares_pending) {
+        return;
+    }
+    finding = ADD(judge, FINDING_SECRETS_PENDING, FINDING_WARNING,
+                  "the new %s%s%s not handed out, so perhaps nobody can %s%s%s",
+                  key->recovery_pending ? "recovery secret " : "", both ? "and " : "",
+                  key->shares_pending ? "unlock shares are" : "is",
+                  key->recovery_pending ? "open a backup" : "", both ? " or " : "",
+                  key->shares_pending ? "unlock the nodes" : "");
+    findings_advise(finding,
+                    "finish the `quadhsm deploy` command that has begun. Or, if the keepers have "
+                    "the sheets, run `quadhsm backup handed-out ID`, and otherwise %s%s%s",
+                    key->recovery_pending ? "`quadhsm backup secret --replace`" : "",
+                    both ? " and " : "",
+                    key->shares_pending ? "`quadhsm cluster unlock-shares --replace`" : "");
+    findings_brief(finding, "secrets not handed out");
+}
+
 void judge_upkeep(const struct judge *judge)
 {
+    judge_stolen(judge);
+    judge_custody(judge);
     judge_exposure(judge);
     for (unsigned i = 0; i < judge->facts->gateways.count; i++) {
         if (judge->facts->gateways.all[i].missing) {

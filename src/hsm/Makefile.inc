@@ -48,10 +48,13 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/record.c src/hsm/record.h \
 	src/hsm/record_kinds.c src/hsm/record_kinds.h \
 	src/hsm/reseal/opener.c src/hsm/reseal/opener.h \
+	src/hsm/reseal/custody.h \
+	src/hsm/reseal/removals.c src/hsm/reseal/removals.h \
 	src/hsm/reseal/renew.c \
 	src/hsm/reseal/reseal.c src/hsm/reseal/reseal.h \
 	src/hsm/reseal/reseal_file.c \
 	src/hsm/reseal/reseal_private.h \
+	src/hsm/reseal/stolen.c src/hsm/reseal/stolen.h \
 	src/hsm/reseal/survey.c \
 	src/hsm/reseal/trail.c src/hsm/reseal/trail.h \
 	src/hsm/reseal/trail_event.c src/hsm/reseal/trail_event.h \

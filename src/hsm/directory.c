@@ -82,6 +82,8 @@ static bool read_settings(const Qhrec__Settings *message, struct directory *dire
     directory->approvals_needed = message->approvals_needed;
     directory->approval_kinds = message->approval_kinds;
     directory->exposure_acknowledged = message->exposure_acknowledged;
+    directory->recovery_custody = message->recovery_custody;
+    directory->shares_custody = message->shares_custody;
     directory->monitor_off = message->monitor_off;
     directory->unlock_by_member = message->unlock_by_member;
     directory->repair_after_s = message->repair_after_s;
@@ -275,6 +277,7 @@ static enum qh_err add_node(struct build *build, const struct store_record *reco
     node.raft_id = message->raft_id;
     node.kind = wire_kind(&message->base);
     node.drained = message->drained;
+    node.drain_id = message->drain_id;
     /* An older build keeps the mark when it promotes the node. */
     node.vote_moved = message->vote_moved && !node_kind_votes(wire_kind(&message->base));
     node.peer_port = (uint16_t)message->peer_port;

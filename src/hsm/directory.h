@@ -106,8 +106,9 @@ struct directory_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char region[REGION_NAME_LENGTH_MAX + 1];
     enum node_kind kind;
-    bool drained;    /* clients use the other nodes */
-    bool vote_moved; /* it has no vote until the drain ends */
+    bool drained;      /* clients use the other nodes */
+    bool vote_moved;   /* it has no vote until the drain ends */
+    uint64_t drain_id; /* NodeDrain.id */
     char peer_host[256], client_host[256];
     uint16_t peer_port, client_port;
     unsigned format;                  /* the newest format version that it reads (formats.h) */
@@ -142,6 +143,7 @@ struct directory {
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */
     bool exposure_acknowledged;
+    Qhrec__Custody recovery_custody, shares_custody; /* 0: the secret is handed out */
     bool frozen;
     struct former *former; /* NULL: the master key was never replaced */
     struct directory_role so;

@@ -107,6 +107,19 @@ static const struct {
     [FEATURE_FIXED_KEYS] = {15, UPGRADE_BEFORE("keys can be fixed")},
     /* An older node would let a limited user use all keys. */
     [FEATURE_RIGHTS] = {15, UPGRADE_BEFORE("there can be rights or folders")},
+
+    /* An older node would let the host join. */
+    [FEATURE_STOLEN_HOSTS] = {16, UPGRADE_BEFORE("the cluster can refuse stolen hosts")},
+    /* An older node would keep the flag when it replaces the secret. */
+    [FEATURE_CUSTODY] = {16, NULL},
+    /* An older build would not reseal a backup with the record. */
+    [FEATURE_REMOVALS] = {16, UPGRADE_BEFORE("the cluster can list what was removed")},
+    /* An older node would keep the id when an operator drains the node. */
+    [FEATURE_DRAIN_IDS] = {16, NULL},
+    /* An older node would enroll the client with every role. */
+    [FEATURE_ENROLL_ROLES] = {16, UPGRADE_BEFORE("a client can be enrolled with roles")},
+    /* The later recovery of an older node could never outrank such a generation. */
+    [FEATURE_CLOCK_GENERATIONS] = {16, NULL},
 };
 
 unsigned formats_version(enum feature feature)

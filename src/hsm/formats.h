@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (15u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (16u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -68,6 +68,12 @@ enum feature {
     FEATURE_ISSUERS,           /* issuers of JWTs, and credentials that name them */
     FEATURE_FIXED_KEYS,        /* keys with a purpose, and the rule fixed-keys */
     FEATURE_RIGHTS,            /* limited users, and the folders of objects */
+    FEATURE_STOLEN_HOSTS,      /* the list of hosts that may not join */
+    FEATURE_CUSTODY,           /* secrets that are not handed out yet */
+    FEATURE_REMOVALS,          /* the list of what officers have removed */
+    FEATURE_DRAIN_IDS,         /* a program knows its own drain */
+    FEATURE_ENROLL_ROLES,      /* a client is limited to roles when it is enrolled */
+    FEATURE_CLOCK_GENERATIONS, /* a recovery draws its generation from the clock */
     FEATURE_COUNT
 };
 

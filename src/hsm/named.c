@@ -149,8 +149,29 @@ uint64_t named_highest(const struct object *head)
     return highest > named_version(head) ? highest : named_version(head);
 }
 
+/* Two restores of one backup differ only in their generations. The first generation follows none.
+ */
+static uint64_t draw_skip(uint64_t generation, uint64_t choices)
+{
+    uint8_t number[sizeof generation], hash[crypto_generichash_BYTES_MIN];
+    struct bytes_writer writer;
+    uint64_t drawn = 0;
+
+    if (generation <= 1 || choices == 0) {
+        return 0;
+    }
+    bytes_writer_init(&writer, number, sizeof number);
+    bytes_write_u64(&writer, generation);
+    (void)crypto_generichash(hash, sizeof hash, number, sizeof number, NULL, 0);
+    for (size_t i = 0; i < sizeof drawn; i++) {
+        drawn = drawn << 8 | hash[i];
+    }
+    return drawn % choices;
+}
+
 /* A name object of an older build states no generation, and is trusted only in the first one. The
- * gap takes at most half of the numbers that are left, because a short period misses millions. */
+ * gap takes at most half of the numbers that are left, because a short period misses millions.
+ * The drawn skip comes after this limit, so that it always counts. */
 uint64_t named_next_number(const struct object *head, uint64_t generation, uint64_t now_unix_s)
 {
     uint64_t every_s = object_ulong(head, CKA_QUADHSM_ROTATE_EVERY, 0);
@@ -165,7 +186,8 @@ uint64_t named_next_number(const struct object *head, uint64_t generation, uint6
     if (every_s > 0 && now_unix_s > last) {
         gap += (now_unix_s - last) / every_s;
     }
-    return highest + 1 + (gap < left / 2 ? gap : left / 2);
+    return highest + 1 + (gap < left / 2 ? gap : left / 2) +
+           draw_skip(generation, left / NAMED_SKIP_DIVISOR);
 }
 
 /* ---- judging ---- */

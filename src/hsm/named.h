@@ -57,7 +57,10 @@ struct bytes named_place_bytes(struct named_place place, uint8_t room[NAMED_PLAC
 
 /* The highest number that @head is known to have given. */
 uint64_t named_highest(const struct object *head);
-/* The number for the next rotation in a cluster of this generation. */
+/* The number for the next rotation in a cluster of this generation. The first one of a generation
+ * skips the numbers that lost versions may have. It also skips a drawn part of the remaining
+ * numbers, so that the versions of two restores differ. */
+#define NAMED_SKIP_DIVISOR 8u /* the largest part is an eighth */
 uint64_t named_next_number(const struct object *head, uint64_t generation, uint64_t now_unix_s);
 
 /* May @key, a part of @head, do this? With @was_newest the caller has asked for the newest version,

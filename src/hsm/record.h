@@ -6,6 +6,8 @@
  *   c/format                           the format version that may be written: signed, not sealed
  *   c/former                           what is kept of replaced master keys (former.h)
  *   c/freeze                           exists while the cluster is frozen
+ *   c/stolen                           hosts that may not join (reseal/stolen.h)
+ *   c/removed                          what officers have removed (reseal/removals.h)
  *   c/audit                            the end of the audit trail
  *   c/retention                        what has left the audit trail (node/audit/retention.h)
  *   c/exported                         how far the audit trail was exported
@@ -105,6 +107,8 @@ struct record_key record_key_authority(void);
 struct record_key record_key_format(void);
 struct record_key record_key_former(void);
 struct record_key record_key_freeze(void);
+struct record_key record_key_stolen(void);
+struct record_key record_key_removals(void);
 struct record_key record_key_backup(void);
 struct record_key record_key_copy(void);
 struct record_key record_key_token(const uint8_t id[16]);

@@ -33,6 +33,8 @@ const struct record_kind record_kinds[] = {
     {"c/unlock",    RECORD_SIGNED, RESTORE_KEEPS,          RESEAL_RENEWS,          FREEZE_STOPS,  false},
     {"c/format",    RECORD_SIGNED, RESTORE_KEEPS,          RESEAL_DROPS,           FREEZE_ALLOWS, false},
     {"c/freeze",    RECORD_SEALED, RESTORE_KEEPS_RESEALED, RESEAL_DROPS,           FREEZE_ALLOWS, false},
+    {"c/stolen",    RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           FREEZE_STOPS,  false},
+    {"c/removed",   RECORD_SEALED, RESTORE_KEEPS,          RESEAL_KEEPS,           FREEZE_ALLOWS, false},
     {"c/backup",    RECORD_SEALED, RESTORE_KEEPS,          RESEAL_DROPS,           FREEZE_ALLOWS, false},
     {"c/copy",      RECORD_SEALED, RESTORE_DROPS,          RESEAL_DROPS,           FREEZE_ALLOWS, false},
 

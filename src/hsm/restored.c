@@ -17,9 +17,6 @@
 
 /* ---- the rank ---- */
 
-/* Ranks count milliseconds from 2026-01-01. Then a generation stays exact in JSON, where numbers
- * have 53 bits, for more than two centuries. */
-#define RANK_EPOCH_UNIX_MS UINT64_C(1767225600000)
 /* Without a useful clock, this leaves room for 1,000,000,000 changes after the backup. */
 #define RANK_MARGIN_MS 10000000u
 
@@ -29,7 +26,7 @@ struct restored_rank restored_rank(const struct backup_file_head *head, uint64_t
     uint64_t by_revision = head->revision / RESTORED_REVISIONS_PER_MS;
     uint64_t reached_ms = by_generation > by_revision ? by_generation : by_revision;
     uint64_t made_unix_ms = head->made_unix_s * 1000;
-    uint64_t rank_ms = now_unix_ms > RANK_EPOCH_UNIX_MS ? now_unix_ms - RANK_EPOCH_UNIX_MS : 0;
+    uint64_t rank_ms = generation_at(now_unix_ms) / RESTORED_GENERATIONS;
 
     if (rank_ms <= reached_ms || rank_ms < RANK_MARGIN_MS) {
         /* This clock is behind, or the clock of an earlier restore was ahead. */
@@ -283,6 +280,19 @@ static QH_RESULT end_change(struct restored *restored, struct txn_builder *build
     return err;
 }
 
+Qhrec__RemovedNode restored_removed_node(const struct directory_node *node)
+{
+    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
+
+    removed.raft_id = node->raft_id;
+    removed.name = wire_borrow(node->name);
+    removed.peer_host = wire_borrow(node->peer_host);
+    removed.peer_port = node->peer_port;
+    removed.client_host = wire_borrow(node->client_host);
+    removed.client_port = node->client_port;
+    return removed;
+}
+
 /* Mark a node of the old cluster as removed, so that it can never rejoin. Each node has its own
  * transaction, because the writes for NODES_MAX nodes do not fit into one. */
 static QH_RESULT remove_node(struct restored *restored, const struct directory_node *node)
@@ -290,11 +300,8 @@ static QH_RESULT remove_node(struct restored *restored, const struct directory_n
     struct record_key old = record_key_node(node->raft_id);
     struct record_key key = record_key_removed(node->raft_id);
     struct txn_builder builder;
-    Qhrec__RemovedNode removed;
+    Qhrec__RemovedNode removed = restored_removed_node(node);
 
-    qhrec__removed_node__init(&removed);
-    removed.raft_id = node->raft_id;
-    removed.name = wire_borrow(node->name);
     begin_change(&builder);
     txn_build_delete(&builder, record_key_bytes(&old));
     return end_change(restored, &builder, put(restored, &builder, &key, &removed.base));

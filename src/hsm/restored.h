@@ -17,6 +17,7 @@
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/backup_file.h"
 #include "hsm/directory.h"
+#include "hsm/generation.h"
 
 /* Tells whether a backup comes from the owner's cluster. The maker of a backup is named by an audit
  * key: the key of its signature, or the key that is derived from the master key in the file.
@@ -43,9 +44,8 @@ bool backup_origin_is_proved(enum backup_origin origin);
  * Owns: static storage. */
 const char *backup_origin_check_head(const struct backup_file_head *head);
 
-/* The generation of a restored cluster is a multiple of this number. `quadhsm cluster recover` adds
- * at most 128, so the old cluster may have been recovered several times and is still outranked. */
-#define RESTORED_GENERATIONS 1000u
+/* The generation of a restored cluster is a multiple of this number. */
+#define RESTORED_GENERATIONS GENERATIONS_PER_MS
 /* A restore assumes that no cluster makes more changes than this in a millisecond, on average. */
 #define RESTORED_REVISIONS_PER_MS 100u
 
@@ -106,6 +106,9 @@ QH_RESULT restored_judge(struct restored *restored, const uint8_t *trusted,
  *         those of pki_issue_node(). */
 QH_RESULT restored_found(struct restored *restored, const struct directory_node *self,
                          uint64_t now_unix_s);
+
+/* The record that marks @node as removed, without its kind. It borrows the texts of @node. */
+Qhrec__RemovedNode restored_removed_node(const struct directory_node *node);
 
 void restored_close(struct restored *restored);
 

@@ -41,6 +41,7 @@ libqh_node_a_SOURCES = \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
 	src/node/change/gates.c src/node/change/gates.h \
 	src/node/change/limited_gate.c src/node/change/limited_gate.h \
+	src/node/change/removals_gate.c src/node/change/removals_gate.h \
 	src/node/change/rights.c src/node/change/rights.h \
 	src/node/change/room.c src/node/change/room.h \
 	src/node/change/sources.c src/node/change/sources.h \
@@ -53,6 +54,8 @@ libqh_node_a_SOURCES = \
 	src/node/cluster/handle_endpoints.c \
 	src/node/cluster/handle_freeze.c \
 	src/node/cluster/handle_exposure.c \
+	src/node/cluster/handle_removals.c \
+	src/node/cluster/handle_stolen.c \
 	src/node/cluster/handle_limits.c \
 	src/node/cluster/handle_members.c \
 	src/node/cluster/handle_placement.c \

@@ -187,6 +187,18 @@ OP(EXPOSURE_ACKNOWLEDGE) = {"exposure_acknowledge", CLIENT, NONE, SO, CHANGES, C
     .harmless = "It only ends the warning about exposed keys, and is itself an event."},
 OP(GRACE_END)        = {"grace_end",        CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
     .harmless = "Nobody gains access, and no stored key is lost. The period would end within a week anyway."},
+OP(STOLEN_LIST)      = {"stolen_list",      CLIENT,  NONE, 0,       READS,   QUICK,  DRAINED(ADMINS), .admin = true},
+OP(STOLEN_ADD)       = {"stolen_add",       CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
+    .harmless = "Members stay as they are. It only stops joins, and the officers who approve a join "
+                "can forgive the host."},
+OP(STOLEN_FORGIVE)   = {"stolen_forgive",   CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
+    LEADS_TO(ALL, NODES)},
+OP(SECRETS_HANDED_OUT) = {"secrets_handed_out", CLIENT, NONE, SO,   CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
+    .harmless = "It ends a warning, and the exceptions from the freeze and the rule so-reset. It is "
+                "itself an event."},
+OP(REMOVAL_LIST)     = {"removal_list",     CLIENT,  NONE, 0,       READS,   QUICK,  DRAINED(ADMINS), .admin = true},
+OP(REMOVAL_ADD)      = {"removal_add",      CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
+    .harmless = "It removes nothing, and only keeps `quadhsm deploy` from adding the name."},
 OP(AUDIT_READ)       = {"audit_read",       CLIENT | LOCAL, NONE, SO | AUDITOR, READS, QUICK, DRAINED(ADMINS), .local_without_login = true},
 OP(USES_READ)        = {"uses_read",        CLIENT | LOCAL, NONE, SO | AUDITOR, READS, QUICK, NEVER, DRAINED(ALWAYS), .local_without_login = true},
 OP(AUDIT_EXPORTED)   = {"audit_exported",   CLIENT,  NONE, SO | AUDITOR, CHANGES, COMMIT, DRAINED(ADMINS),

@@ -7,6 +7,7 @@
 #include "cli/checkup/checkup.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/reach/unreached.h"
 #include "health/verdict.h"
 
@@ -51,9 +52,23 @@ static int ask_addresses(struct cli *cli, struct addresses *ret_addresses)
                              "asking for the nodes' addresses");
 }
 
-static int send_enroll(struct cli *cli, const struct credentials *credentials, bool gateway,
-                       Quadhsm__Response **ret_answer)
+/* An older node would give the client every role. The request may go to a control socket. */
+static int require_roles(struct cli *cli)
 {
+    static const char doing[] = "enrolling a client with roles";
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__ClusterStatus ask = {0};
+    int status = cli_ask(cli, CLI_OP(cluster_status, &ask), CLI_RESULT(CLUSTER), doing, &answer);
+
+    return status == EXIT_DONE ? cluster_state_check_format(cli, answer->cluster->format,
+                                                            FEATURE_ENROLL_ROLES, doing)
+                               : status;
+}
+
+static int send_enroll(struct cli *cli, const struct credentials *credentials, bool gateway,
+                       uint32_t limit, Quadhsm__Response **ret_answer)
+{
+    uint32_t roles[OPTIONS_VALUES_MAX] = {limit};
     char *partitions[OPTIONS_VALUES_MAX];
     Quadhsm__ClientEnroll enroll = {.name = wire_borrow(options_argument(&cli->options, 0)),
                                     .partitions = partitions,
@@ -68,6 +83,11 @@ static int send_enroll(struct cli *cli, const struct credentials *credentials, b
 
     for (unsigned i = 0; (name = options_many(&cli->options, "partition", i)) != NULL; i++) {
         partitions[enroll.n_partitions++] = wire_borrow(name);
+        roles[i] = limit;
+    }
+    if (limit != 0) {
+        enroll.roles = roles;
+        enroll.n_roles = enroll.n_partitions > 0 ? enroll.n_partitions : 1;
     }
     return cli_ask(cli, request, CLI_RESULT(CLIENT_CERTIFICATE), "enrolling the client",
                    ret_answer);
@@ -88,8 +108,13 @@ int client_enroll(struct cli *cli, bool gateway)
     const char *name = options_argument(&cli->options, 0);
     const char *out = options_text(&cli->options, "out");
     const char *csr = options_text(&cli->options, "csr");
-    int status;
+    uint32_t roles = 0;
+    int status =
+        options_maybe_given(&cli->options, "role") ? access_read_roles(cli, &roles) : EXIT_DONE;
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     if (gateway && (options_maybe_given(&cli->options, "monitor") ||
                     options_maybe_given(&cli->options, "admin"))) {
         return output_misuse(&cli->output, "give only one of --gateway, --admin and --monitor");
@@ -99,6 +124,9 @@ int client_enroll(struct cli *cli, bool gateway)
     if (status == EXIT_DONE) {
         status = node_socket_open_or_client(cli);
     }
+    if (status == EXIT_DONE && roles != 0) {
+        status = require_roles(cli);
+    }
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
@@ -107,7 +135,7 @@ int client_enroll(struct cli *cli, bool gateway)
     }
     if (status == EXIT_DONE) {
         cli->advice = advice;
-        status = send_enroll(cli, &credentials, gateway, &response);
+        status = send_enroll(cli, &credentials, gateway, roles, &response);
     }
     if (status == EXIT_DONE) {
         status = credentials_finish(cli, &credentials, response->client_certificate, addresses.list,
@@ -325,6 +353,7 @@ static int run_revoke(struct cli *cli)
 
 static const struct option_spec enroll_options[] = {
     OPT_MANY("partition", "P", "a partition that the client may use (default: all)"),
+    OPT_MANY("role", "po|co|cu", "a role that it may log in as there (default: every role)"),
     OPT_FLAG("admin", "let the client log in as security officer"),
     OPT_FLAG("monitor", "let the client see only the health of the cluster"),
     OPT_FLAG("gateway", "let the client act for the users that name it"),

@@ -11,6 +11,9 @@ int access_run_deny(struct cli *cli);
 int renewal_run_request(struct cli *cli);
 int renewal_run_renew(struct cli *cli);
 
+/* Read the options --role as bits 1 << Role. Returns an exit status. */
+int access_read_roles(struct cli *cli, uint32_t *ret_roles);
+
 /* "web: cu; mail: po, co, cu", "all", "all: cu", or "none"; cut to fit. If @every_role is false,
  * partitions where the client may have every role appear without roles: "web, mail: cu". */
 void access_text(const Quadhsm__ClientInfo *info, bool every_role, char *ret_text, size_t room);

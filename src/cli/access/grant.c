@@ -174,7 +174,7 @@ static unsigned roles_in(const Quadhsm__ClientInfo *info, const char *partition)
     return info->n_partitions == 0 ? roles_at(info, 0) : 0;
 }
 
-static int read_roles(struct cli *cli, uint32_t *ret_roles)
+int access_read_roles(struct cli *cli, uint32_t *ret_roles)
 {
     const char *name;
 
@@ -280,7 +280,7 @@ static int run_change(struct cli *cli, Quadhsm__ClientAccessChange kind)
     ANSWER_SCOPED Quadhsm__Response *done = NULL;
     Quadhsm__ClientList list = {0};
     bool changes = false;
-    int status = read_roles(cli, &access.roles);
+    int status = access_read_roles(cli, &access.roles);
 
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);

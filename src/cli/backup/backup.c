@@ -5,6 +5,7 @@
 #include "base/duration.h"
 #include "cli/backup/ask.h"
 #include "cli/backup/commands.h"
+#include "cli/backup/custody.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/shares/share_input.h"
 #include "cli/shares/share_sheets.h"
@@ -331,6 +332,11 @@ const struct command backup_commands[] = {
      "backup. After an approval by officers or an interruption, run the command a second\n"
      "time with --again.",
      "quadhsm backup secret --out recovery.txt", key_options, cli_so_options, run_key},
+    {"backup", "handed-out", "ID...", 1, 2, "Confirm that the keepers have new secrets.",
+     "`quadhsm deploy` marks a recovery secret and unlock shares that it makes as not handed out,\n"
+     "and the status warns until they are confirmed. Take each ID from the first line of a\n"
+     "keeper's sheet. If a secret is lost, replace it instead, which also ends the warning.",
+     "quadhsm backup handed-out 7YQ2-M0FJ", NULL, cli_so_options, custody_run_handed_out},
     {"backup", "show", "", 0, 0,
      "Show the recovery secret's name, the last backup and the time to undelete.", NULL,
      "quadhsm backup show", NULL, cli_client_options, run_show},
@@ -366,7 +372,9 @@ const struct command backup_commands[] = {
      "clients stay. Reads everything back, and touches no node. A cluster that is restored from\n"
      "the result begins frozen. FILE is as in `quadhsm backup verify`.\n\n"
      "--stolen marks all keys, PINs and credentials as exposed. Without it, --grace is 7d. The\n"
-     "grace counts from this command. The new recovery secret is split like the old one.\n\n"
+     "grace counts from this command. The new recovery secret is split like the old one.\n"
+     "--stolen-host bans a host as `quadhsm cluster stolen --add` does, and needs nodes that\n"
+     "read format version 16. Without it, the result bans only the hosts that FILE bans.\n\n"
      "With --like, an older backup gets the secrets of a present one, so that `quadhsm backup\n"
      "restore-key` and `restore-partition` take it. The folder then has only the backup.",
      "quadhsm backup reseal last.qhbackup --recovery recovery.txt --out new", backup_reseal_options,

@@ -2,15 +2,18 @@
 #include "cli/backup/commands.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "cli/backup/reseal_folder.h"
 #include "cli/backup/reseal_plan.h"
+#include "cli/backup/stolen_text.h"
 #include "cli/core/outfile.h"
 
 struct resealing {
     struct cli *cli;
     struct reseal_job job;
     struct backup_input input, like;
+    struct stolen_list *hosts;
     json_t *result;
 };
 
@@ -19,6 +22,7 @@ static void close_all(struct resealing *resealing)
     reseal_job_close(&resealing->job);
     backup_input_close(&resealing->input);
     backup_input_close(&resealing->like);
+    free(resealing->hosts);
     json_decref(resealing->result);
 }
 
@@ -62,6 +66,20 @@ static int load_like(struct resealing *resealing)
     return status == EXIT_DONE ? backup_input_load_own(cli, &resealing->like) : status;
 }
 
+static int read_hosts(struct resealing *resealing)
+{
+    struct cli *cli = resealing->cli;
+    int status = stolen_text_read_option(cli, "stolen-host", &resealing->hosts);
+
+    if (status == EXIT_DONE && resealing->hosts->count > 0 && !resealing->job.wish.stolen) {
+        return output_misuse(&cli->output,
+                             "--stolen-host needs --stolen. To ban a host that had no master key, "
+                             "run `quadhsm cluster stolen --add`");
+    }
+    resealing->job.wish.hosts = resealing->hosts;
+    return status;
+}
+
 static int prepare(struct resealing *resealing)
 {
     struct cli *cli = resealing->cli;
@@ -70,6 +88,9 @@ static int prepare(struct resealing *resealing)
     if (status == EXIT_DONE) {
         status =
             reseal_job_read_options(cli, options_flag(&cli->options, "stolen"), &resealing->job);
+    }
+    if (status == EXIT_DONE) {
+        status = read_hosts(resealing);
     }
     if (status == EXIT_DONE) {
         status = outfile_check_name(cli, "nothing is overwritten: name a new folder with --out");
@@ -109,6 +130,7 @@ static json_t *result_json(const struct resealing *resealing, const char *folder
                        cli_json_hex(old->audit_key, AUDIT_PUBLIC_SIZE), "kept",
                        reseal_plan_rows(&resealing->job, old));
     (void)json_object_set_new(result, "was_frozen", json_boolean(old->was_frozen));
+    (void)json_object_set_new(result, "stolen_hosts", stolen_json(made->hosts));
     backup_input_add_origin(result, &resealing->input);
     return result;
 }
@@ -215,6 +237,7 @@ const struct option_spec backup_reseal_options[] = {
     BACKUP_INPUT_RECOVERY,
     OPT_REQUIRED("out", "DIR", "a new folder for the backup and its secrets"),
     OPT_FLAG("stolen", "a thief has the old master key; needs --grace"),
+    OPT_MANY("stolen-host", "NAME[=ADDRESS,...]", "never let the host of this node join again"),
     RESEAL_JOB_OPTIONS,
     OPT_TEXT("like", "FILE", "take the secrets of this backup instead of making new ones"),
     OPT_MANY("like-recovery", "FILE", "the recovery secret of that backup, or each share of it"),

@@ -7,6 +7,7 @@
 
 #include "base/duration.h"
 #include "base/text.h"
+#include "cli/backup/stolen_text.h"
 #include "hsm/directory_credential.h"
 
 #define CLOCK_SLACK_S 300u /* by which this machine may be behind the node that made the backup */
@@ -340,6 +341,7 @@ void reseal_plan_show(const struct output *output, const struct reseal_job *job,
                    "all rows, because ordinary work also writes users and settings");
     }
     say_findings(output, job);
+    stolen_text_say(output, reseal_made(job->reseal)->hosts);
     if (job->wish.like == NULL) {
         reseal_plan_warn(output, backup->directory, &job->wish);
         say_clock(output, backup, job->wish.grace_s);

@@ -47,11 +47,18 @@ static void say_grace(const struct output *output, const struct restored *backup
     }
 }
 
+static uint64_t clock_behind_s(const struct restored *backup)
+{
+    return generation_clock_behind_s(backup->head.generation, backup->head.made_unix_s,
+                                     backup->now_unix_ms);
+}
+
 static int restore_cluster(struct cli *cli, struct backup_input *input)
 {
     static const char doing[] = "restoring the cluster";
     JSON_SCOPED json_t *left_out = backup_input_left_out(input);
     bool frozen = input->restored.directory->frozen; /* The hand-over frees the records. */
+    uint64_t behind_s = clock_behind_s(&input->restored);
     SECRET_SCOPED struct secret *text = NULL;
     char path[BACKUP_INPUT_PATH_ROOM];
     struct arguments options = {.list = {"--restore-cluster", path}};
@@ -72,6 +79,7 @@ static int restore_cluster(struct cli *cli, struct backup_input *input)
     }
     (void)json_object_set(done, "left_out", left_out);
     (void)json_object_set_new(done, "frozen", json_boolean(frozen));
+    (void)json_object_set_new(done, "clock_behind_s", json_integer((json_int_t)behind_s));
     backup_input_add_origin(done, input);
     say_what_follows(cli, input, done);
     (void)json_object_set_new(done, "cluster",
@@ -97,6 +105,7 @@ int backup_restore_cluster(struct cli *cli)
 
         backup_input_say_origin(&cli->output, &input);
         say_grace(&cli->output, &input.restored);
+        offline_warn_of_clock(cli, clock_behind_s(&input.restored));
         (void)backup_reader_partitions(input.reader, &count);
         output_say(&cli->output,
                    "this machine's node becomes cluster %s as of revision %" PRIu64

@@ -30,6 +30,11 @@ static void judge_recovery(const struct needs_facts *facts, struct need_result *
     if (facts->recovery_unknown != NULL) {
         say(result, NEED_UNKNOWN, "cannot tell whether there is a recovery secret: %s",
             facts->recovery_unknown);
+    } else if (facts->cluster.master_key.recovery_pending) {
+        say(result, NEED_LACKING,
+            "the recovery secret is not handed out, so perhaps nobody can open a backup");
+        cure(result, "finish the `quadhsm deploy` command that has begun, or make a new secret",
+             "quadhsm backup secret --replace --out recovery.txt", NULL);
     } else if (facts->has_recovery) {
         say(result, NEED_MET, "there is a recovery secret");
     } else {

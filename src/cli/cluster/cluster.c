@@ -11,7 +11,6 @@
 #include "cli/status/gather.h"
 #include "cli/status/view.h"
 #include "cli/term/progress.h"
-#include "wire/kind.h"
 
 #define WATCH_S 2u
 
@@ -120,15 +119,16 @@ int cluster_run_nodes(struct cli *cli)
 
 int cluster_run_token(struct cli *cli)
 {
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    SECRET_SCOPED struct secret *text = NULL;
     enum node_kind kind = node_kind_of(!options_flag(&cli->options, "witness"),
                                        !options_flag(&cli->options, "replica"));
     const char *node = options_text(&cli->options, "node");
-    Quadhsm__TokenCreate create = {
-        .node = wire_borrow(node != NULL ? node : ""),
+    const struct join_token_order order = {
+        .kind = kind,
+        .node = node,
         .lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S),
     };
-    struct cli_request request = CLI_OP(token_create, &create);
+    enum qh_err err;
     int status = node_kind_joining(kind) == kind
                      ? join_token_check(cli)
                      : output_misuse(&cli->output, "give --witness or --replica, not both");
@@ -137,7 +137,6 @@ int cluster_run_token(struct cli *cli)
     if (status == EXIT_DONE && !node_kind_votes(kind)) {
         status = cluster_state_require(cli, FEATURE_REPLICAS, "making a token for a replica");
     }
-    wire_kind_set(&create.base, kind);
     if (status == EXIT_DONE && node != NULL) {
         status = node[0] != '\0' ? cluster_state_require(cli, FEATURE_BOUND_APPROVALS,
                                                          "making a token for one node")
@@ -146,13 +145,13 @@ int cluster_run_token(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    if (status == EXIT_DONE) {
-        status = cli_ask(cli, request, CLI_RESULT(TOKEN), "making a token", &answer);
-    }
     if (status != EXIT_DONE) {
         return status;
     }
-    return join_token_hand_out(cli, answer->token->text, kind, create.lifetime_s);
+    err = join_token_ask(cli, &order, &text);
+    return err == QH_OK
+               ? join_token_hand_out(cli, (const char *)secret_view(text), kind, order.lifetime_s)
+               : cli_fail(cli, (int)err, "making a token");
 }
 
 /* ---- monitor ---- */

@@ -244,6 +244,11 @@ static const struct option_spec exposure_options[] = {
     OPT_FLAG("end-grace", "end the grace period of the last reseals now"),
     OPT_END,
 };
+static const struct option_spec stolen_options[] = {
+    OPT_MANY("add", "NAME[=ADDRESS,...]", "ban the host of this node"),
+    OPT_TEXT("forgive", "NAME", "let this host join again"),
+    OPT_END,
+};
 
 static const struct option_spec limits_options[] = {
     OPT_NUMBER("partitions", "N", 1, PARTITIONS_MAX,
@@ -334,8 +339,9 @@ const struct command cluster_commands[] = {
      "usable. Logins, approvals, backups, the audit trail and the commands for nodes go on.\n\n"
      "Each security officer can lift the freeze, without an approval. So that this stays\n"
      "possible, you can still enroll an administrator, renew one at a control socket, and reset\n"
-     "an officer's password. `cluster exposure` also works in full. Make a new backup after any\n"
-     "of these changes.\n\n"
+     "an officer's password. `cluster exposure` and `cluster stolen` also work in full, and a\n"
+     "secret that is not handed out can be replaced. Make a new backup after any of these "
+     "changes.\n\n"
      "The freeze outlasts restarts. A restored cluster is frozen only if its backup was resealed.",
      "quadhsm cluster freeze", freeze_options, cli_so_options, cluster_run_freeze},
     {"cluster", "recover", "", 0, 0,
@@ -345,7 +351,9 @@ const struct command cluster_commands[] = {
      "other nodes, and shows them as left out. They stop serving clients when they reach\n"
      "the recovered node, and can join again with empty data directories. Changes that\n"
      "only they had are lost. The earlier log stays in the data directory, as\n"
-     "raft.before-recover-GENERATION, until something is zeroized or leaves the trash.",
+     "raft.before-recover-GENERATION, until something is zeroized or leaves the trash.\n\n"
+     "The new generation comes from this machine's clock, so that it outranks each earlier\n"
+     "recovery or restore. The command warns if the clock is behind the node's data.",
      "quadhsm cluster recover --show", recover_options, NULL, cluster_run_recover},
     {"cluster", "unlock-shares", "", 0, 0, "Let several people together unlock nodes.",
      "Makes N shares, any M of which unlock any node that belongs to the cluster now or later. "
@@ -388,6 +396,20 @@ const struct command cluster_commands[] = {
      "ends all session keys from before the reseal. After a theft it also ends the logins\n"
      "and the access keys from before it.",
      "quadhsm cluster exposure", exposure_options, cli_so_options, cluster_run_exposure},
+    {"cluster", "stolen", "", 0, 0, "List, add or forgive the hosts that may not join.",
+     "The cluster refuses tokens and joins for the name of a stolen node, and joins from its\n"
+     "addresses under any name. Backups, restores and reseals keep the list. After a restore from\n"
+     "a backup that is older than the theft, add the host again.\n\n"
+     "The cluster knows the addresses of its present and removed nodes. Add any other name or IP\n"
+     "address of the machine, because no name is resolved. If a sound member has the same host,\n"
+     "only the stolen node's ports are banned. Adding a member does not remove it.\n\n"
+     "Both options need a security officer, and --forgive needs the approval of a join.",
+     "quadhsm cluster stolen --add gamma=192.0.2.3", stolen_options, cli_so_options,
+     cluster_run_stolen},
+    {"cluster", "removed", "", 0, 0, "List what officers have removed.",
+     "`quadhsm deploy apply` does not add these nodes, officers, partitions, clients and grants\n"
+     "again. The list has the last 600 entries, the oldest first.",
+     "quadhsm cluster removed", NULL, cli_client_options, cluster_run_removed},
     {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
      "Only a change needs the security officer's login. A lower limit of the audit trail drops its "
      "oldest events. The other limits cannot be lowered below their use.\n"

@@ -40,6 +40,8 @@ int cluster_run_unlock_shares(struct cli *cli);
 int cluster_run_unlock_policy(struct cli *cli);
 int cluster_run_monitor(struct cli *cli);
 int cluster_run_exposure(struct cli *cli);
+int cluster_run_stolen(struct cli *cli);
+int cluster_run_removed(struct cli *cli);
 int cluster_run_limits(struct cli *cli);
 int cluster_run_freeze(struct cli *cli);
 

@@ -22,6 +22,11 @@ int cluster_run_freeze(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
+    if (freeze.off && (view.master_key.recovery_pending || view.master_key.shares_pending)) {
+        (void)fputs("quadhsm: warning: new secrets are not handed out, so new keys may get lost: "
+                    "see `quadhsm status`\n",
+                    cli->output.err);
+    }
     return output_result(&cli->output, json_pack("{s:b}", "frozen", !freeze.off), "%s",
                          freeze.off ? "the cluster is not frozen: changes work"
                                     : "the cluster is frozen: keys stay usable, and changes are "

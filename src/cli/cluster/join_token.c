@@ -10,9 +10,30 @@
 #include "base/number.h"
 #include "base/os/fd.h"
 #include "base/os/stream.h"
+#include "cli/core/ask.h"
 #include "cli/core/outfile.h"
 #include "cli/term/typed.h"
 #include "crypto/recovery/pasted.h"
+#include "wire/kind.h"
+
+QH_RESULT join_token_ask(struct cli *cli, const struct join_token_order *order,
+                         struct secret **ret_text)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__TokenCreate create = QUADHSM__TOKEN_CREATE__INIT;
+    Quadhsm__NodeReplace replace = QUADHSM__NODE_REPLACE__INIT;
+    enum qh_err err;
+
+    create.node = replace.node = wire_borrow(order->node != NULL ? order->node : "");
+    create.lifetime_s = replace.lifetime_s = order->lifetime_s;
+    wire_kind_set(&create.base, order->kind);
+    err = cli_try(cli,
+                  order->replaces ? CLI_OP(node_replace, &replace) : CLI_OP(token_create, &create),
+                  CLI_RESULT(TOKEN), &answer);
+    return err == QH_OK
+               ? secret_from(answer->token->text, strlen(answer->token->text) + 1, ret_text)
+               : err;
+}
 
 /* Returns NULL for standard output. */
 static const char *file_of(const struct cli *cli)

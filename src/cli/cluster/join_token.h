@@ -13,7 +13,19 @@
         OPT_NUMBER("lifetime", "SECONDS", 1, 86400,                            \
                    "how long the token is valid: 600 or 10m (default: 1h)")
 
-/* All functions return an exit status. If it is not EXIT_DONE, the error was reported. */
+struct join_token_order {
+    enum node_kind kind;
+    const char *node;    /* the only name that may use the token; NULL: any */
+    bool replaces;       /* The cluster first removes @node, and gives the token its kind. */
+    unsigned lifetime_s; /* 0: an hour */
+};
+/* Ask for a token after cli_login_so(), and report nothing. An older node would ignore a replica's
+ * kind and the name, so the caller checks FEATURE_REPLICAS and FEATURE_BOUND_APPROVALS first.
+ * Errors: those of cli_try(), QH_ENOMEM. Owns: secret_free() of the string. */
+QH_RESULT join_token_ask(struct cli *cli, const struct join_token_order *order,
+                         struct secret **ret_text);
+
+/* The other functions return an exit status. If it is not EXIT_DONE, the error was reported. */
 
 /* Check that the token can be written, before the cluster makes it. */
 int join_token_check(const struct cli *cli);

@@ -79,6 +79,7 @@ int cluster_run_recover(struct cli *cli)
         return status;
     }
     say_found(cli, found);
+    offline_warn_of_clock(cli, (uint64_t)cli_json_field(found, "clock_behind_s"));
     if (!options_flag(&cli->options, "show")) {
         status = confirm(cli, found);
         status = status == EXIT_DONE ? recover(cli, found) : status;

@@ -1,6 +1,7 @@
 /* Runs quadhsmd on a stopped node's data. See offline.h. */
 #include "cli/local/offline.h"
 
+#include "base/duration.h"
 #include "base/key_name.h"
 #include "base/os/memory.h"
 #include "base/os/process_run.h"
@@ -90,11 +91,27 @@ int offline_ask(const struct cli *cli, const char *const *options, struct bytes 
     return offline_run(cli, all.list, input, doing, ret_answer);
 }
 
+void offline_warn_of_clock(const struct cli *cli, uint64_t behind_s)
+{
+    char period[DURATION_TEXT_ROOM];
+
+    if (behind_s == 0) {
+        return;
+    }
+    duration_text(behind_s - behind_s % 60, period);
+    (void)fprintf(cli->output.err,
+                  "quadhsm: warning: this machine's clock is %s behind the data, so an earlier "
+                  "recovery or restore may outrank this one: correct the clock first, unless it "
+                  "was ahead before\n",
+                  period);
+}
+
 void offline_say_skips(const struct cli *cli)
 {
-    output_say(&cli->output,
-               "the next rotation of each key with a name skips %u version numbers, and one more "
-               "for each period that its schedule has missed, because lost versions may have them. "
-               "`quadhsm backup restore-key` brings such versions back from a newer backup",
-               KEY_NAME_MARGIN);
+    output_say(
+        &cli->output,
+        "the next rotation of each key with a name skips at least %u version numbers, and one more "
+        "for each period that its schedule has missed, because lost versions may have them. "
+        "`quadhsm backup restore-key` brings such versions back from a newer backup",
+        KEY_NAME_MARGIN);
 }

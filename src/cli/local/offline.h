@@ -13,6 +13,10 @@
 #define OFFLINE_DAEMON_OPTION \
     OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not in PATH or an sbin folder")
 
+/* Before a recovery or restore, warn of the result of generation_clock_behind_s(), also with
+ * --json. */
+void offline_warn_of_clock(const struct cli *cli, uint64_t behind_s);
+
 /* Do without locked memory where the node of --config does. */
 void offline_share_memory_rule(const struct cli *cli);
 

@@ -44,13 +44,14 @@ json_t *faults_master_key_json(const struct facts_master_key *key)
     if (!key->known) {
         return json_null();
     }
-    return json_pack("{s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:b}", "reseals",
-                     (json_int_t)key->reseals, "made_unix_s", cli_json_nonzero(key->made_unix_s),
-                     "may_be_older", (int)key->made_earlier, "grace_ends_unix_s",
-                     cli_json_nonzero(key->grace_ends_unix_s), "exposed_keys",
-                     (json_int_t)key->exposed_objects, "exposed_pins",
-                     (json_int_t)key->exposed_pins, "exposed_credentials",
-                     (json_int_t)key->exposed_credentials, "acknowledged", (int)key->acknowledged);
+    return json_pack(
+        "{s:I, s:o, s:b, s:o, s:I, s:I, s:I, s:b, s:b, s:b}", "reseals", (json_int_t)key->reseals,
+        "made_unix_s", cli_json_nonzero(key->made_unix_s), "may_be_older", (int)key->made_earlier,
+        "grace_ends_unix_s", cli_json_nonzero(key->grace_ends_unix_s), "exposed_keys",
+        (json_int_t)key->exposed_objects, "exposed_pins", (json_int_t)key->exposed_pins,
+        "exposed_credentials", (json_int_t)key->exposed_credentials, "acknowledged",
+        (int)key->acknowledged, "recovery_pending", (int)key->recovery_pending, "shares_pending",
+        (int)key->shares_pending);
 }
 
 json_t *faults_gateways_json(const struct facts *facts)

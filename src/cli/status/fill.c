@@ -38,6 +38,8 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
         .leaving = from->leaving,
         .drained = from->drained,
         .vote_moved = from->vote_moved,
+        .drain_id = from->drain_id,
+        .stolen = from->stolen,
         .left_out = from->left_out,
         .disk_full = from->disk_full,
         .post_quantum = (from->abilities & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0,
@@ -370,7 +372,9 @@ struct facts_master_key fill_master_key(const Quadhsm__MasterKeyState *state)
                                      .exposed_objects = state->exposed_objects,
                                      .exposed_pins = state->exposed_pins,
                                      .exposed_credentials = state->exposed_credentials,
-                                     .acknowledged = state->acknowledged};
+                                     .acknowledged = state->acknowledged,
+                                     .recovery_pending = state->recovery_pending,
+                                     .shares_pending = state->shares_pending};
 }
 
 static void fill_partitions(const Quadhsm__ClusterState *state, struct facts *facts)

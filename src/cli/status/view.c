@@ -432,7 +432,7 @@ static json_t *node_json(const struct facts *facts, const struct facts_node *nod
 
     return json_pack(
         "{s:o, s:o, s:o, s:s, s:b, s:b, s:b, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, "
-        "s:o, s:o, s:o, s:b, s:o, s:b}",
+        "s:o, s:o, s:o, s:b, s:o, s:b, s:b}",
         "node", cli_json_text(node->name), "version", cli_json_maybe_text(node->version), "region",
         cli_json_text(node->region), "role", node_kind_name(node->kind), "voter", node->voter,
         "leader", node->leader, "connected", node->connected, "state", readiness_text(facts, node),
@@ -446,7 +446,8 @@ static json_t *node_json(const struct facts *facts, const struct facts_node *nod
         cli_json_nonzero(node->certificate_ends_unix_s), "post_quantum",
         node_kind_serves(node->kind) ? json_boolean(node->post_quantum) : json_null(), "condition",
         faults_condition_json(facts, node), "spare", (int)(node->kind == NODE_KIND_SPARE),
-        "raft_id", cli_json_nonzero(node->raft_id), "vote_moved", (int)node->vote_moved);
+        "raft_id", cli_json_nonzero(node->raft_id), "vote_moved", (int)node->vote_moved, "stolen",
+        (int)node->stolen);
 }
 
 json_t *status_view_nodes_json(const struct facts *facts)

@@ -155,20 +155,19 @@ bool paper_next(struct bytes *text, struct bytes *ret_line)
     return false;
 }
 
-bool paper_read(const uint8_t place[PAPER_PLACE_SIZE], struct bytes text,
-                uint8_t ret_line[PAPER_LINE_SIZE])
+/* Returns false unless @text has exactly the symbols of @size bytes. */
+static bool read_symbols(struct bytes text, size_t size, uint8_t *ret_line)
 {
-    uint8_t check[CHECK_SIZE];
     unsigned count = 0;
 
-    memset(ret_line, 0, PAPER_LINE_SIZE);
+    memset(ret_line, 0, size);
     for (size_t i = 0; i < text.size; i++) {
         int value = value_of((char)text.base[i]);
 
         if (value == -1) {
             continue;
         }
-        if (value < 0 || count == LINE_SYMBOLS) {
+        if (value < 0 || count == size * 8 / SYMBOL_BITS) {
             return false;
         }
         for (unsigned bit = 0; bit < SYMBOL_BITS; bit++) {
@@ -179,7 +178,22 @@ bool paper_read(const uint8_t place[PAPER_PLACE_SIZE], struct bytes text,
         }
         count++;
     }
+    return count == size * 8 / SYMBOL_BITS;
+}
+
+bool paper_id_read(const char *text, uint8_t ret_id[PAPER_ID_SIZE])
+{
+    return read_symbols((struct bytes){(const uint8_t *)text, strlen(text)}, PAPER_ID_SIZE, ret_id);
+}
+
+bool paper_read(const uint8_t place[PAPER_PLACE_SIZE], struct bytes text,
+                uint8_t ret_line[PAPER_LINE_SIZE])
+{
+    uint8_t check[CHECK_SIZE];
+
+    if (!read_symbols(text, PAPER_LINE_SIZE, ret_line)) {
+        return false;
+    }
     check_line(place, ret_line, check);
-    return count == LINE_SYMBOLS &&
-           sodium_memcmp(check, ret_line + PAPER_DATA_SIZE, CHECK_SIZE) == 0;
+    return sodium_memcmp(check, ret_line + PAPER_DATA_SIZE, CHECK_SIZE) == 0;
 }

@@ -39,5 +39,7 @@ bool paper_read(const uint8_t place[PAPER_PLACE_SIZE], struct bytes text,
 #define PAPER_ID_SIZE 5u
 #define PAPER_ID_ROOM 10u
 void paper_id_text(const uint8_t id[PAPER_ID_SIZE], char ret_text[PAPER_ID_ROOM]);
+/* The reverse, which reads the characters as paper_read() does. */
+bool paper_id_read(const char *text, uint8_t ret_id[PAPER_ID_SIZE]);
 
 #endif

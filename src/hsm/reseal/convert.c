@@ -38,7 +38,7 @@ static QH_RESULT edit_settings(struct reseal *reseal, ProtobufCMessage *message,
     if (reseal->made.exposes) {
         exposure_mark_settings(&settings);
     }
-    if (reseal->made.so_password != NULL) {
+    if (reseal->so_verifier[0] != '\0') {
         qhrec__role_auth__init(&so);
         so.role = HSM_ROLE_SO;
         so.verifier = reseal->so_verifier;
@@ -47,6 +47,8 @@ static QH_RESULT edit_settings(struct reseal *reseal, ProtobufCMessage *message,
     }
     settings.backup_key = (ProtobufCBinaryData){RECOVERY_PUBLIC_SIZE, reseal->made.backup_key};
     settings.unlock_by_member = reseal->made.unlock_by_member;
+    settings.recovery_custody = reseal->recovery_custody;
+    settings.shares_custody = reseal->shares_custody;
     settings.audit_released = 0; /* This is a position in the old trail. */
     return repack(reseal, &settings.base, opened);
 }

@@ -2,9 +2,12 @@
 #include <sodium.h>
 
 #include "base/explain.h"
+#include "base/number.h"
 #include "crypto/pki/rollover.h"
 #include "hsm/former.h"
 #include "hsm/invariants.h"
+#include "hsm/reseal/custody.h"
+#include "hsm/reseal/removals.h"
 #include "hsm/reseal/reseal_private.h"
 #include "hsm/reseal/trail.h"
 #include "hsm/succession.h"
@@ -151,6 +154,11 @@ static QH_RESULT renew_unlock(struct reseal *reseal)
     return put(reseal->old, record_key_unlock(), &shares.base);
 }
 
+static void raise_format(struct reseal *reseal, enum feature feature)
+{
+    reseal->format = (unsigned)number_max(reseal->format, formats_version(feature));
+}
+
 static QH_RESULT renew_secrets(struct reseal *reseal, const struct reseal_wish *wish,
                                const char **ret_detail)
 {
@@ -159,7 +167,16 @@ static QH_RESULT renew_secrets(struct reseal *reseal, const struct reseal_wish *
     if (err == QH_OK) {
         err = renew_former(reseal, wish);
     }
-    return err == QH_OK ? renew_unlock(reseal) : err;
+    if (err == QH_OK) {
+        err = renew_unlock(reseal);
+    }
+    if (wish->pending) {
+        raise_format(reseal, FEATURE_CUSTODY);
+        reseal->recovery_custody = CUSTODY(RESEALED);
+        reseal->shares_custody =
+            reseal->made.unlock != NULL ? CUSTODY(RESEALED) : CUSTODY(HANDED_OUT);
+    }
+    return err;
 }
 
 static QH_RESULT copy_secrets(struct reseal *reseal, const struct restored *like)
@@ -269,6 +286,59 @@ static QH_RESULT revoke_client(struct restored *old, const char *name, const cha
     return err == QH_OK ? drop(old, record_key_client(client->id)) : err;
 }
 
+static QH_RESULT note_revocations(struct reseal *reseal, const struct reseal_wish *wish)
+{
+    struct restored *old = reseal->old;
+    SCOPED(removals_close) struct removals removals = {.message = NULL};
+    enum qh_err err = removals_load(old->keyring, old->store, &removals);
+
+    for (size_t i = 0; err == QH_OK && i < wish->revoked_count; i++) {
+        err = removals_add_losses(&removals, old->directory,
+                                  directory_client_by_name(old->directory, wish->revoked[i]), NULL);
+    }
+    return err == QH_OK && removals.changed
+               ? put(old, record_key_removals(), &removals.message->base)
+               : err;
+}
+
+/* ---- stolen hosts ---- */
+
+static QH_RESULT take_hosts(struct stolen_list *hosts, const struct restored *like)
+{
+    MEMORY_SCOPED struct stolen_list *others = NULL;
+    enum qh_err err = stolen_load(like->keyring, like->store, &others);
+
+    for (unsigned i = 0; err == QH_OK && i < others->count; i++) {
+        err = stolen_merge(hosts, &others->hosts[i]);
+    }
+    return err;
+}
+
+static QH_RESULT renew_hosts(struct reseal *reseal, const struct reseal_wish *wish,
+                             const char **ret_detail)
+{
+    struct restored *old = reseal->old;
+    const struct stolen_cluster cluster = {old->keyring, old->store, old->directory,
+                                           old->now_unix_ms / 1000};
+    MESSAGE_SCOPED Quadhsm__StolenHosts *message = NULL;
+    enum qh_err err = stolen_load(old->keyring, old->store, &reseal->made.hosts);
+
+    if (err == QH_OK && wish->like != NULL) {
+        err = take_hosts(reseal->made.hosts, wish->like);
+    }
+    for (unsigned i = 0; err == QH_OK && wish->hosts != NULL && i < wish->hosts->count; i++) {
+        if (!wish->hosts->hosts[i].forgiven) {
+            err = stolen_note(reseal->made.hosts, &wish->hosts->hosts[i], &cluster, ret_detail);
+        }
+    }
+    if (err != QH_OK || reseal->made.hosts->count == 0) {
+        return err;
+    }
+    raise_format(reseal, FEATURE_STOLEN_HOSTS);
+    err = stolen_write(reseal->made.hosts, &message);
+    return err == QH_OK ? put(old, record_key_stolen(), &message->base) : err;
+}
+
 /* ---- the other records ---- */
 
 static enum qh_err put_trail(void *old, const struct store_record *record)
@@ -315,6 +385,12 @@ QH_RESULT renew_records(struct reseal *reseal, const struct reseal_wish *wish,
     }
     for (size_t i = 0; err == QH_OK && i < wish->revoked_count; i++) {
         err = revoke_client(reseal->old, wish->revoked[i], ret_detail);
+    }
+    if (err == QH_OK) {
+        err = renew_hosts(reseal, wish, ret_detail);
+    }
+    if (err == QH_OK && reseal->format >= formats_version(FEATURE_REMOVALS)) {
+        err = note_revocations(reseal, wish);
     }
     if (err == QH_OK) {
         err = begin_trail(reseal, wish);

@@ -24,11 +24,17 @@ static QH_RESULT derive_keys(struct reseal *reseal)
                         : err;
 }
 
-static QH_RESULT make_password(struct reseal *reseal)
+static QH_RESULT make_password(struct reseal *reseal, const struct secret *given)
 {
     static const uint8_t digits[] = "0123456789abcdef";
-    enum qh_err err = secret_new(SO_PASSWORD_LENGTH, &reseal->made.so_password);
+    enum qh_err err;
 
+    if (given != NULL) {
+        return secret_size(given) >= PASSWORD_SIZE_MIN && secret_size(given) <= PIN_SIZE_MAX
+                   ? password_make(given, reseal->so_verifier)
+                   : QH_EPINRANGE;
+    }
+    err = secret_new(SO_PASSWORD_LENGTH, &reseal->made.so_password);
     if (err != QH_OK) {
         return err;
     }
@@ -38,7 +44,7 @@ static QH_RESULT make_password(struct reseal *reseal)
     return password_make(reseal->made.so_password, reseal->so_verifier);
 }
 
-static QH_RESULT make_secrets(struct reseal *reseal, bool stolen)
+static QH_RESULT make_secrets(struct reseal *reseal, const struct reseal_wish *wish)
 {
     enum qh_err err = secret_new(KEYRING_CMK_SIZE, &reseal->master_key);
 
@@ -54,8 +60,9 @@ static QH_RESULT make_secrets(struct reseal *reseal, bool stolen)
     }
     recovery_public(reseal->made.recovery, reseal->made.backup_key);
     reseal->made.reseals = former_reseals(reseal->old->directory->former) + 1;
-    reseal->made.exposes = stolen;
-    return reseal->old->directory->so.verifier[0] != '\0' ? make_password(reseal) : QH_OK;
+    reseal->made.exposes = wish->stolen;
+    return reseal->old->directory->so.verifier[0] != '\0' ? make_password(reseal, wish->so_password)
+                                                          : QH_OK;
 }
 
 /* Returns why @like cannot give its secrets to @old, or NULL. */
@@ -114,6 +121,8 @@ static QH_RESULT take_secrets(struct reseal *reseal, const struct restored *like
     }
     memcpy(reseal->made.backup_key, like->directory->backup_key, RECOVERY_PUBLIC_SIZE);
     reseal->format = like->head.format;
+    reseal->recovery_custody = like->directory->recovery_custody;
+    reseal->shares_custody = like->directory->shares_custody;
     reseal->made.reseals = former_reseals(like->directory->former);
     reseal->made.exposes = theft_of(former) != 0 && theft_of(former) != theft_of(reseal->former);
     return derive_keys(reseal);
@@ -167,7 +176,7 @@ static QH_RESULT prepare_keys(struct reseal *reseal, const struct reseal_wish *w
     }
     if (err == QH_OK) {
         err = wish->like != NULL ? take_secrets(reseal, wish->like, ret_detail)
-                                 : make_secrets(reseal, wish->stolen);
+                                 : make_secrets(reseal, wish);
     }
     return err == QH_OK ? derive_partition_keys(reseal, wish->like) : err;
 }
@@ -231,6 +240,7 @@ void reseal_free(struct reseal *reseal)
     secret_free(reseal->made.recovery);
     secret_free(reseal->made.unlock);
     secret_free(reseal->made.so_password);
+    free(reseal->made.hosts);
     buffer_free(&reseal->made.ca_cert);
     free(reseal);
 }

@@ -12,6 +12,7 @@
 #ifndef QH_HSM_RESEAL_RESEAL_H
 #define QH_HSM_RESEAL_RESEAL_H
 
+#include "hsm/reseal/stolen.h"
 #include "hsm/restored.h"
 
 enum reseal_members { RESEAL_MEMBERS_AS_BEFORE, RESEAL_MEMBERS_ALLOW, RESEAL_MEMBERS_DENY };
@@ -23,8 +24,12 @@ struct reseal_wish {
     enum reseal_members members; /* whether members give the master key to restarted nodes */
     const char *const *revoked;  /* the different names of clients */
     size_t revoked_count;
-    struct bytes ca_cert;        /* DER */
-    const struct secret *ca_key; /* of the owner's authority; NULL: one is generated */
+    struct bytes ca_cert;             /* DER */
+    const struct secret *ca_key;      /* of the owner's authority; NULL: one is generated */
+    const struct secret *so_password; /* the new shared password; NULL: one is generated */
+    /* Each of these two raises the result to the format version of its feature. */
+    const struct stolen_list *hosts; /* for stolen_note(); may be NULL */
+    bool pending;                    /* The new secrets are not handed out (custody.h). */
     /* If this is set, nothing is made: the result gets the secrets of this other backup of the
      * cluster. Its keys are exposed unless both backups come after the same theft. */
     const struct restored *like;
@@ -34,7 +39,8 @@ struct reseal_wish {
 struct reseal_made {
     struct secret *recovery;
     struct secret *unlock;      /* NULL: the cluster has no unlock shares */
-    struct secret *so_password; /* NULL: the role has no shared password */
+    struct secret *so_password; /* NULL: the role has no shared password, or the wish has it */
+    struct stolen_list *hosts;  /* all that the result bans or has forgiven */
     unsigned unlock_needed, unlock_count;
     bool unlock_by_member;
     struct buffer ca_cert; /* DER */
@@ -52,7 +58,8 @@ struct reseal;
 /* @old is as restored_read() has left it. Its store is changed, also after an error, and serves
  * only this reseal from then on.
  * Errors: QH_EVERSION (a record of an unknown kind), QH_ECORRUPT (a damaged record), QH_ENOTFOUND
- *         (a client to revoke), QH_EREFUSED (it would break an invariant, or @wish->like does not
+ *         (a client to revoke, a host), QH_ELIMIT (hosts), QH_EPINRANGE (the password),
+ *         QH_EREFUSED (it would break an invariant, or @wish->like does not
  *         fit), QH_EINVAL (the owner's authority), QH_ENOMEM, QH_ESYSTEM. *ret_detail may say what
  *         to do (base/explain.h).
  * Owns:   reseal_free(). @old must stay until reseal_write() has returned. */

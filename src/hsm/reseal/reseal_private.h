@@ -26,8 +26,9 @@ struct reseal {
     struct reseal_made made;
     struct secret *master_key;
     struct keyring *keyring;
-    struct reseal_partition *partitions; /* in the order of the opener's */
-    char so_verifier[PASSWORD_VERIFIER_SIZE];
+    struct reseal_partition *partitions;      /* in the order of the opener's */
+    char so_verifier[PASSWORD_VERIFIER_SIZE]; /* empty: the password stays */
+    Qhrec__Custody recovery_custody, shares_custody;
     unsigned format;
     uint8_t hash[RESEAL_HASH_SIZE]; /* of all that reseal_write() has sealed */
 };

@@ -26,4 +26,8 @@ QH_RESULT access_put_certificate(const struct node *node, Qhrec__Client client,
                                  const Quadhsm__ClientCertificate *answer,
                                  struct change_list *list);
 
+/* Add "co+cu" or "none" to a sentence, for bits 1 << enum hsm_role. */
+struct draft;
+void access_say_roles(struct draft *draft, unsigned roles);
+
 #endif

@@ -356,7 +356,7 @@ static enum qh_err build_access(struct request *request, const struct store *sto
     return err == QH_OK ? answer(request, &plan) : err;
 }
 
-static void say_roles(struct draft *draft, unsigned roles)
+void access_say_roles(struct draft *draft, unsigned roles)
 {
     const char *between = "";
 
@@ -394,9 +394,9 @@ static void sentence_client_access(struct draft *draft)
     SAY(draft, " in ");
     phrase_partition_named(draft, access->partition);
     SAY(draft, " from ");
-    say_roles(draft, roles_in(before, access->partition));
+    access_say_roles(draft, roles_in(before, access->partition));
     SAY(draft, " to ");
-    say_roles(draft, roles_in(after, access->partition));
+    access_say_roles(draft, roles_in(after, access->partition));
     if (before->n_partitions == 0 && after->n_partitions > 0) {
         SAY(draft, ", and end its access to partitions that are made later");
     }

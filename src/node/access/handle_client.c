@@ -77,6 +77,20 @@ QH_RESULT access_put_certificate(const struct node *node, Qhrec__Client client,
     return change_update_record(list, node->control, &key, &issued.base);
 }
 
+/* A gateway may have a limit from its predecessor already, and keeps the roles that both allow. */
+static void limit_roles(const Quadhsm__ClientEnroll *enroll, Qhrec__Client *client)
+{
+    size_t count = client->n_partitions > 0 ? client->n_partitions : 1;
+
+    for (size_t i = 0; i < count; i++) {
+        uint32_t wanted = enroll->roles[enroll->n_partitions > 0 ? i : 0];
+        uint32_t had = i < client->n_roles ? client->roles[i] : 0;
+
+        client->roles[i] = wanted == 0 ? had : (had & wanted) != 0 ? had & wanted : wanted;
+    }
+    client->n_roles = count;
+}
+
 static QH_RESULT put_client(const struct request *request, ProtobufCBinaryData *partitions,
                             const Quadhsm__ClientCertificate *answer, struct change_list *list)
 {
@@ -93,9 +107,12 @@ static QH_RESULT put_client(const struct request *request, ProtobufCBinaryData *
     client.monitor = is_monitor(request);
     client.gateway = is_gateway(request);
     client.enrolled_unix_s = clock_unix_ms() / 1000;
+    client.roles = roles;
     if (client.gateway) {
-        client.roles = roles;
         revoked_limit_successor(view_directory(request->node->view), &client);
+    }
+    if (enroll->n_roles > 0) {
+        limit_roles(enroll, &client);
     }
     return access_put_certificate(request->node, client, answer, list);
 }
@@ -118,6 +135,10 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
     }
     if (is_gateway(request) &&
         formats_require(directory, FEATURE_CREDENTIALS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (enroll->n_roles > 0 &&
+        formats_require(directory, FEATURE_ENROLL_ROLES, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     if (directory_client_by_name(directory, enroll->name) != NULL) {
@@ -157,7 +178,8 @@ static void handle_client_enroll(struct request *request)
         request_answer(request, QH_EINVAL,
                        "a client's name has 1 to 57 letters, digits, '-', '.' and '_', with a "
                        "letter or digit at both ends");
-    } else if (is_monitor(request) && (enroll->admin || enroll->n_partitions > 0)) {
+    } else if (is_monitor(request) &&
+               (enroll->admin || enroll->n_partitions > 0 || enroll->n_roles > 0)) {
         request_answer(
             request, QH_EINVAL,
             "a client that monitors the cluster cannot be an administrator or use a partition");
@@ -236,6 +258,14 @@ static enum qh_err fill_list(struct request *request)
 
 /* ---- the descriptors ---- */
 
+static void say_limit(struct draft *draft, const Quadhsm__ClientEnroll *enroll, size_t index)
+{
+    if (index < enroll->n_roles && enroll->roles[index] != 0) {
+        SAY(draft, " as ");
+        access_say_roles(draft, enroll->roles[index]);
+    }
+}
+
 /* The handler refuses a gateway or monitor that is an administrator, and a monitor with partitions.
  */
 static void sentence_enroll(struct draft *draft)
@@ -259,9 +289,13 @@ static void sentence_enroll(struct draft *draft)
         return;
     }
     SAY(draft, enroll->n_partitions == 0 ? ", for all present and future partitions" : ", for ");
+    if (enroll->n_partitions == 0) {
+        say_limit(draft, enroll, 0);
+    }
     for (size_t i = 0; i < enroll->n_partitions; i++) {
         phrase_clause(draft);
         phrase_partition_named(draft, enroll->partitions[i]);
+        say_limit(draft, enroll, i);
     }
 }
 
@@ -286,6 +320,19 @@ static struct judgment judge_client_revoke(const struct trial *trial)
     return judge_harmless_if(trial, client != NULL && !client->admin);
 }
 
+static bool has_roles_of_partitions(const void *message)
+{
+    const Quadhsm__ClientEnroll *enroll = message;
+
+    for (size_t i = 0; i < enroll->n_roles; i++) {
+        if ((enroll->roles[i] & ~DIRECTORY_ROLES) != 0) {
+            return false;
+        }
+    }
+    return enroll->n_roles == 0 ||
+           enroll->n_roles == (enroll->n_partitions > 0 ? enroll->n_partitions : 1);
+}
+
 static const struct shape_row enroll_shape[] = {
     FIELD(ClientEnroll, name, LIMIT_NAME),
     FIELD(ClientEnroll, csr, LIMIT_CSR),
@@ -293,6 +340,9 @@ static const struct shape_row enroll_shape[] = {
         ClientEnroll, partitions,
         AT_MOST(PARTITIONS_MAX, QH_ELIMIT, "a client is enrolled for at most %u partitions")),
     SHAPE_EACH(ClientEnroll, partitions, LIMIT_NAME),
+    SHAPE_COUNT(ClientEnroll, roles, LIMIT_FRAME),
+    SHAPE_RULE(has_roles_of_partitions,
+               "a client has one set of the roles po, co and cu for each of its partitions"),
     {.kind = SHAPE_KIND_END},
 };
 
@@ -300,19 +350,22 @@ const struct descriptor descriptor_client_enroll = {
     .shape = enroll_shape,
     .handle = handle_client_enroll,
     .judge = judge_client_enroll,
-    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr", .varying = "csr"},
+    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr roles",
+                 .varying = "csr"},
 };
 
 const struct descriptor descriptor_monitor_enroll = {
     .shape = enroll_shape,
     .handle = handle_client_enroll,
-    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr", .varying = "csr"},
+    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr roles",
+                 .varying = "csr"},
 };
 
 const struct descriptor descriptor_gateway_enroll = {
     .shape = enroll_shape,
     .handle = handle_client_enroll,
-    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr", .varying = "csr"},
+    .sentence = {sentence_enroll, .fields = "name partitions admin fixed_csr roles",
+                 .varying = "csr"},
 };
 
 const struct descriptor descriptor_client_revoke = {

@@ -10,6 +10,7 @@
 #include "hsm/named.h"
 #include "node/control/control.h"
 #include "node/disk/boot_watch.h"
+#include "hsm/restored.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -238,18 +239,15 @@ QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *s
     struct record_key key = record_key_node(node->raft_id);
     struct record_key seen_key = record_key_seen(node->raft_id);
     struct record_key removed_key = record_key_removed(node->raft_id);
-    Qhrec__RemovedNode removed;
+    Qhrec__RemovedNode removed = restored_removed_node(node);
     struct store_record record;
 
-    qhrec__removed_node__init(&removed);
     if (!store_get(store, record_key_bytes(&key), &record)) {
         return QH_ENOTFOUND;
     }
     change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
     change_delete(list, record_key_bytes(&key));
     change_delete(list, record_key_bytes(&seen_key)); /* it may not exist */
-    removed.raft_id = node->raft_id;
-    removed.name = wire_borrow(node->name);
     wire_kind_set(&removed.base, node->kind);
     return change_put_record(list, keyring, &removed_key, NULL, &removed.base);
 }

@@ -5,6 +5,7 @@
 
 #include "crypto/recovery/recovery.h"
 #include "hsm/formats.h"
+#include "hsm/reseal/custody.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -244,7 +245,9 @@ static QH_RESULT judge_settings(const struct judging *judging, const struct chan
 {
     const struct directory *directory = judging->directory;
     struct bytes before = {directory->backup_key, sizeof directory->backup_key};
-    const char *why = directory->has_backup_key ? why_secret_stays(judging) : NULL;
+    const char *why = directory->has_backup_key && directory->recovery_custody != CUSTODY(RESEALED)
+                          ? why_secret_stays(judging)
+                          : NULL;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err;
 

@@ -4,7 +4,8 @@
  *
  *   - change a PIN of the partition, or add, change or remove one of its users,
  *   - lift the rule,
- *   - replace the recovery secret, also while the partition is in the trash,
+ *   - replace the recovery secret, also while the partition is in the trash, unless the secret
+ *     of a reseal is not handed out yet (hsm/reseal/custody.h),
  *   - bring the partition back from older records after it was removed for good. The record
  *     y/<partition id> remembers that it had the rule.
  *

@@ -7,6 +7,7 @@
 #include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
 #include "node/change/limited_gate.h"
+#include "node/change/removals_gate.h"
 #include "node/change/room.h"
 #include "node/control/change_list_private.h"
 #include "node/control/control.h"
@@ -30,6 +31,9 @@ QH_RESULT gates_pass(struct request *request, struct change_list *list, const ch
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
         err = duties_gate(request, store, list, ret_detail);
+    }
+    if (err == QH_OK && list->err == QH_OK && list->count > 0) {
+        err = removals_gate(request, store, list);
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
         err = invariants_gate(control_keyring(control), store, list, ret_detail);

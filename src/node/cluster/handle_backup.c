@@ -1,5 +1,6 @@
 /* Makes backups, records the last one, and changes their settings. */
 #include "crypto/recovery/recovery.h"
+#include "hsm/reseal/custody.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/control/control.h"
@@ -78,15 +79,20 @@ static enum qh_err build_done(struct request *request, const struct store *store
 
 /* ---- settings ---- */
 
-static QH_RESULT change_key(const Quadhsm__BackupSettings *message, Qhrec__Settings *settings,
+static QH_RESULT change_key(const struct request *request, Qhrec__Settings *settings,
                             const char **ret_detail)
 {
+    const Quadhsm__BackupSettings *message = request->message->backup_settings;
     struct bytes key = wire_span(message->key), old = wire_span(settings->backup_key);
 
     if (old.size > 0 && !message->replace && bytes_compare(key, old) != 0) {
         *ret_detail = "the cluster has a recovery secret already. With --replace, new backups open "
                       "only with the new secret, and older ones still need the older secret";
         return QH_EEXIST;
+    }
+    if (bytes_compare(key, old) != 0) {
+        settings->recovery_custody = custody_of_new(view_directory(request->node->view),
+                                                    settings->recovery_custody, message->pending);
     }
     wire_allocator.free(wire_allocator.allocator_data, settings->backup_key.data);
     settings->backup_key = wire_bytes(key);
@@ -106,8 +112,70 @@ static enum qh_err change_settings(struct request *request, Qhrec__Settings *set
     if (keeps) {
         settings->keep_s = message->keep_s;
     }
-    return message->key.len > 0 ? change_key(message, settings, ret_detail) : QH_OK;
+    return message->key.len > 0 ? change_key(request, settings, ret_detail) : QH_OK;
 }
+
+/* ---- secrets that are handed out ---- */
+
+static bool is_id_of(ProtobufCBinaryData id, ProtobufCBinaryData public)
+{
+    uint8_t own[RECOVERY_ID_SIZE];
+
+    if (public.len != RECOVERY_PUBLIC_SIZE) {
+        return false;
+    }
+    recovery_id(public.data, own);
+    return bytes_compare(wire_span(id), (struct bytes){own, sizeof own}) == 0;
+}
+
+/* The ids keep a caller from confirming a secret that somebody else has made meanwhile. A change of
+ * the shares also writes the settings, so it cannot overtake this one. */
+static enum qh_err hand_out(struct request *request, Qhrec__Settings *settings,
+                            const char **ret_detail)
+{
+    const Quadhsm__SecretsHandedOut *message = request->message->secrets_handed_out;
+    struct record_key key = record_key_unlock();
+    MESSAGE_SCOPED Quadhsm__UnlockShares *shares = NULL;
+    enum qh_err err = control_load_record(request->node->control, &key,
+                                          &quadhsm__unlock_shares__descriptor, &shares);
+
+    if (err != QH_OK && err != QH_ENOTFOUND) {
+        return err;
+    }
+    for (size_t i = 0; i < message->n_ids; i++) {
+        if (is_id_of(message->ids[i], settings->backup_key)) {
+            settings->recovery_custody = CUSTODY(HANDED_OUT);
+        } else if (shares != NULL && is_id_of(message->ids[i], shares->share_key)) {
+            settings->shares_custody = CUSTODY(HANDED_OUT);
+        } else {
+            *ret_detail = "this is neither the cluster's present recovery secret nor its present "
+                          "set of shares: ask who has replaced it, or make a new one";
+            return QH_ECONFLICT;
+        }
+    }
+    return QH_OK;
+}
+
+static void sentence_handed_out(struct draft *draft)
+{
+    const Quadhsm__SecretsHandedOut *message = draft->message->secrets_handed_out;
+
+    for (size_t i = 0; i < message->n_ids; i++) {
+        char id[RECOVERY_ID_ROOM];
+
+        recovery_id_text(message->ids[i].data, id);
+        phrase_clause(draft);
+        SAY(draft, "confirm that the secret %s is handed out", id);
+    }
+}
+
+const struct descriptor descriptor_secrets_handed_out = {
+    .shape = SHAPE(
+        SHAPE_COUNT(SecretsHandedOut, ids, BETWEEN(1, 2, QH_EINVAL, "name one or two secrets")),
+        SHAPE_EACH(SecretsHandedOut, ids, EXACTLY(RECOVERY_ID_SIZE, "a secret's id has %u bytes"))),
+    .setting = hand_out,
+    .sentence = {sentence_handed_out, .fields = "ids"},
+};
 
 /* ---- the descriptors ---- */
 
@@ -134,6 +202,7 @@ static void sentence_backup_settings(struct draft *draft)
         }
         SAY(draft, " to ");
         phrase_key_id(draft, settings->key.data);
+        SAY(draft, "%s", settings->pending ? ", which is not handed out yet" : "");
     }
     if (settings->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S) {
         phrase_clause(draft);
@@ -181,5 +250,5 @@ const struct descriptor descriptor_backup_settings = {
         SHAPE_RULE(names_setting, "the request names nothing to change")),
     .setting = change_settings,
     .judge = judge_backup_settings,
-    .sentence = {sentence_backup_settings, .fields = "key replace keep_s"},
+    .sentence = {sentence_backup_settings, .fields = "key replace keep_s pending"},
 };

@@ -52,6 +52,7 @@ static Quadhsm__ClusterNode *add_node(const struct control *control,
     wire_kind_set(&state->base, node->kind);
     state->drained = node->drained;
     state->vote_moved = node->vote_moved;
+    state->drain_id = node->drain_id;
     state->raft_id = node->raft_id;
     state->format = node->format;
     state->abilities = node->abilities;
@@ -180,6 +181,8 @@ static void name_crash(const struct request *request, const struct directory *di
 static QH_RESULT fill_lists(const struct request *request, const struct directory *directory,
                             const struct replica_status *status, Quadhsm__ClusterState *state)
 {
+    uint64_t stolen = sees_all(request, directory) ? master_key_stolen_nodes(request->node) : 0;
+
     for (unsigned i = 0; i < directory->node_count; i++) {
         Quadhsm__ClusterNode *node =
             add_node(request->node->control, &directory->nodes[i], status, state);
@@ -187,6 +190,7 @@ static QH_RESULT fill_lists(const struct request *request, const struct director
         if (node == NULL) {
             return QH_ENOMEM;
         }
+        node->stolen = i < NODES_MAX && (stolen & FACTS_BIT(i)) != 0;
         name_congestion(request, directory, status, node);
         name_crash(request, directory, status, node);
     }

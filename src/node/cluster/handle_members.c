@@ -134,6 +134,13 @@ static QH_RESULT change_vote(const struct request *request, const struct directo
     return err;
 }
 
+/* The id of the drain that the request is about. 0 stands for any drain. */
+static uint64_t drain_id_of(const struct request *request)
+{
+    return view_allows(request->node->view, FEATURE_DRAIN_IDS) ? request->message->node_drain->id
+                                                               : 0;
+}
+
 static enum qh_err build_drain(struct request *request, const struct store *store,
                                struct change_list *list, const char **ret_detail)
 {
@@ -142,10 +149,11 @@ static enum qh_err build_drain(struct request *request, const struct store *stor
     const struct directory_node *node =
         directory_node_by_name(view_directory(request->node->view), drain->node);
     enum qh_err err = check_drain(request, node, ret_detail);
+    uint64_t id = drain_id_of(request);
     MESSAGE_SCOPED Qhrec__Node *record = NULL;
     struct record_key key;
 
-    if (err != QH_OK) {
+    if (err != QH_OK || (id != 0 && node->drained && node->drain_id != id)) {
         return err;
     }
     key = record_key_node(node->raft_id);
@@ -155,6 +163,7 @@ static enum qh_err build_drain(struct request *request, const struct store *stor
     }
     if (err == QH_OK) {
         record->drained = !drain->undo;
+        record->drain_id = drain->undo ? 0 : id;
         err = change_update_record(list, control, &key, &record->base);
     }
     /* Of two concurrent drains, one is computed again, so that a node is left to serve. */
@@ -289,7 +298,7 @@ const struct descriptor descriptor_node_drain = {
     .shape = SHAPE(FIELD(NodeDrain, node, LIMIT_NAME)),
     .build = build_drain,
     .judge = judge_drain,
-    .sentence = {sentence_node_drain, .fields = "node undo move_vote"},
+    .sentence = {sentence_node_drain, .fields = "node undo move_vote", .varying = "id"},
 };
 
 const struct descriptor descriptor_leader_transfer = {

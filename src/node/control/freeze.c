@@ -2,6 +2,7 @@
 #include "node/control/freeze.h"
 
 #include "hsm/record_kinds.h"
+#include "hsm/reseal/custody.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "wire/detail.h"
@@ -26,6 +27,22 @@ static bool is_lasting(const struct change_list *list)
     return false;
 }
 
+/* A secret that is not handed out may be lost, and new keys must not depend on it. */
+static bool replaces_pending(const struct directory *directory, const Quadhsm__Request *message)
+{
+    const Quadhsm__UnlockPolicy *policy;
+
+    if (message->op_case == QUADHSM__REQUEST__OP_BACKUP_SETTINGS) {
+        return directory->recovery_custody != CUSTODY(HANDED_OUT) &&
+               message->backup_settings->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP__NOT_SET;
+    }
+    policy = message->unlock_policy;
+    return directory->shares_custody != CUSTODY(HANDED_OUT) && policy->share_key.len > 0 &&
+           policy->members != (directory->unlock_by_member
+                                   ? QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_DENY
+                                   : QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW);
+}
+
 /* To lift the freeze, an officer needs a password and an administrator's client. The answer to a
  * theft must not wait either. */
 static bool cannot_wait(const struct request *request)
@@ -37,7 +54,13 @@ static bool cannot_wait(const struct request *request)
     case QUADHSM__REQUEST__OP_PASSWORD_RESET:
     case QUADHSM__REQUEST__OP_GRACE_END:
     case QUADHSM__REQUEST__OP_EXPOSURE_ACKNOWLEDGE:
+    case QUADHSM__REQUEST__OP_STOLEN_ADD:
+    case QUADHSM__REQUEST__OP_STOLEN_FORGIVE:
+    case QUADHSM__REQUEST__OP_SECRETS_HANDED_OUT:
         return true;
+    case QUADHSM__REQUEST__OP_BACKUP_SETTINGS:
+    case QUADHSM__REQUEST__OP_UNLOCK_POLICY:
+        return replaces_pending(view_directory(request->node->view), message);
     case QUADHSM__REQUEST__OP_CLIENT_ENROLL:
         return message->client_enroll->admin;
     case QUADHSM__REQUEST__OP_CLIENT_REISSUE:

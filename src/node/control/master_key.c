@@ -3,6 +3,8 @@
 
 #include "crypto/pki/pki.h"
 #include "hsm/former.h"
+#include "hsm/reseal/custody.h"
+#include "hsm/reseal/stolen.h"
 #include "hsm/ticket.h"
 #include "node/control/control.h"
 #include "wire/frame.h"
@@ -93,6 +95,21 @@ static void count_exposed(const struct node *node, struct facts_master_key *fact
     facts->acknowledged = directory->exposure_acknowledged;
 }
 
+uint64_t master_key_stolen_nodes(const struct node *node)
+{
+    const struct directory *directory = view_directory(node->view);
+    MEMORY_SCOPED struct stolen_list *list = NULL;
+    uint64_t nodes = 0;
+
+    if (stolen_load(control_keyring(node->control), control_store(node->control), &list) != QH_OK) {
+        return 0;
+    }
+    for (unsigned i = 0; i < directory->node_count && i < NODES_MAX; i++) {
+        nodes |= stolen_find_node(list, &directory->nodes[i]) != NULL ? FACTS_BIT(i) : 0;
+    }
+    return nodes;
+}
+
 /* ---- the age ---- */
 
 /* The first master key was made together with the authority, whose renewals keep the start of its
@@ -122,7 +139,8 @@ static void date_first_key(const struct node *node, struct facts_master_key *fac
 struct facts_master_key master_key_facts(const struct node *node)
 {
     struct facts_master_key facts = {.known = control_keyring(node->control) != NULL};
-    const struct former *former = view_directory(node->view)->former;
+    const struct directory *directory = view_directory(node->view);
+    const struct former *former = directory->former;
     uint64_t now_unix_s = node_unix_ms(node) / 1000;
 
     if (!facts.known) {
@@ -140,6 +158,8 @@ struct facts_master_key master_key_facts(const struct node *node)
         facts.age_s = now_unix_s - facts.made_unix_s;
     }
     count_exposed(node, &facts);
+    facts.recovery_pending = directory->recovery_custody != CUSTODY(HANDED_OUT);
+    facts.shares_pending = directory->shares_custody != CUSTODY(HANDED_OUT);
     return facts;
 }
 
@@ -161,6 +181,8 @@ Quadhsm__MasterKeyState *master_key_state(const struct node *node, bool with_exp
         state->exposed_pins = facts.exposed_pins;
         state->exposed_credentials = facts.exposed_credentials;
         state->acknowledged = facts.acknowledged;
+        state->recovery_pending = facts.recovery_pending;
+        state->shares_pending = facts.shares_pending;
     }
     return state;
 }

@@ -13,6 +13,9 @@ struct facts_master_key master_key_facts(const struct node *node);
 /* The same as a message, or NULL without memory. Owns: wire_message_free(). */
 Quadhsm__MasterKeyState *master_key_state(const struct node *node, bool with_exposure);
 
+/* The members that are on stolen hosts, as a FACTS_BIT() for each index in directory.nodes. */
+uint64_t master_key_stolen_nodes(const struct node *node);
+
 /* An exposed PIN, password or credential that has not ended. */
 struct exposed_login {
     Quadhsm__ExposedKind kind;

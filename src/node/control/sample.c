@@ -15,9 +15,10 @@
 #include "node/control/trail.h"
 #include "node/control/wear.h"
 
-static void find_left_out(const struct node *node, struct sample *sample)
+static void find_marked(const struct node *node, struct sample *sample)
 {
     const struct directory *directory = view_directory(node->view);
+    uint64_t stolen = master_key_stolen_nodes(node);
 
     for (unsigned i = 0; i < directory->node_count && i < NODES_MAX; i++) {
         uint64_t id = directory->nodes[i].raft_id;
@@ -26,6 +27,9 @@ static void find_left_out(const struct node *node, struct sample *sample)
                 ? left_out_is(node->control)
                 : left_out_seems(node->control, id, sample->status.generation)) {
             sample->left_out.ids[sample->left_out.count++] = id;
+        }
+        if ((stolen & FACTS_BIT(i)) != 0) {
+            sample->stolen.ids[sample->stolen.count++] = id;
         }
     }
 }
@@ -47,7 +51,7 @@ void sample_fill(const struct node *node, struct sample *sample)
     replica_status(replica, &sample->status);
     replica_disk(replica, &sample->disk);
     view_enter();
-    find_left_out(node, sample);
+    find_marked(node, sample);
     concerns_list(node, &sample->concerns);
     sample->copy = last_copy_facts(node);
     client_seen_gateways(node, &sample->gateways);

@@ -19,6 +19,7 @@ struct sample {
     bool locked[NODES_MAX];            /* does it answer, and report that it is locked? */
     uint8_t cluster[16];               /* the cluster's id */
     struct condition_members left_out; /* the nodes without which the cluster was recovered */
+    struct condition_members stolen;   /* the members on stolen hosts */
     uint64_t lost_revision;
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or the node has no key */
     struct facts_copy copy;

@@ -9,6 +9,8 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/explain.h"
+#include "base/host.h"
+#include "config/address.h"
 #include "crypto/core/seal.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
@@ -296,10 +298,11 @@ static QH_RESULT change_records(struct request *request, const struct store *sto
 
         err = member_key_put(request->node, join->raft_id, wire_span(*certificate), list);
     }
-    if (err == QH_OK) { /* the format must stay one that the new node can read */
-        struct record_key key = record_key_format();
+    if (err == QH_OK) { /* The new node must still read the format, and still not be stolen. */
+        struct record_key format = record_key_format(), stolen = record_key_stolen();
 
-        change_compare_unchanged(list, store, &key);
+        change_compare_unchanged(list, store, &format);
+        change_compare_unchanged(list, store, &stolen);
     }
     /* If two concurrent joins compete for a name or for the last place, one is computed again. */
     return err == QH_OK ? role_record_touch_settings(control_keyring(control), store, list) : err;
@@ -315,6 +318,42 @@ static QH_RESULT check_place(const Qhrec__JoinToken *token, const Quadhsm__Join 
     *ret_detail = "the token is for another node: give this one the name that the token was made "
                   "for, or get another token with `quadhsm cluster token`";
     return QH_EINVAL;
+}
+
+/* A stolen host can claim any address, so the source of its connection also counts. A loopback
+ * source is a tunnel, or stands for each address of this machine. */
+static const struct stolen_host *find_stolen(const struct request *request,
+                                             const struct stolen_list *list)
+{
+    const Quadhsm__Join *join = request->message->join;
+    const char *from = request->caller->address;
+    const struct stolen_host *found =
+        stolen_find(list, join->node, join->peer_host, (uint16_t)join->peer_port);
+    struct config_address source;
+
+    if (found == NULL) {
+        found = stolen_find(list, "", join->client_host, (uint16_t)join->client_port);
+    }
+    if (found == NULL && from != NULL && config_address_parse(from, &source) == QH_OK &&
+        !config_host_is_loopback(source.host) && !host_is_alias(source.host, "127.0.0.1")) {
+        found = stolen_find(list, "", source.host, 0);
+    }
+    return found;
+}
+
+/* Joiners of all releases take QH_EPERM as final. */
+static QH_RESULT check_stolen(const struct request *request, const struct store *store,
+                              const char **ret_detail)
+{
+    MEMORY_SCOPED struct stolen_list *list = NULL;
+    enum qh_err err = stolen_load(control_keyring(request->node->control), store, &list);
+    const struct stolen_host *stolen = err == QH_OK ? find_stolen(request, list) : NULL;
+
+    if (stolen != NULL) {
+        *ret_detail = handle_token_explain_stolen(stolen);
+        return QH_EPERM;
+    }
+    return err;
 }
 
 static enum qh_err build_join(struct request *request, const struct store *store,
@@ -335,6 +374,9 @@ static enum qh_err build_join(struct request *request, const struct store *store
                 "the token is unknown, used up, expired or of the other kind, or its maker's "
                 "login has ended: get a new one with quadhsm cluster token";
         }
+    }
+    if (err == QH_OK) {
+        err = check_stolen(request, store, ret_detail);
     }
     if (err == QH_OK) {
         QH_ASSERT(token != NULL);

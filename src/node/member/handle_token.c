@@ -156,6 +156,29 @@ static QH_RESULT answer_token(struct request *request, const struct join_token *
     return answer->text != NULL ? QH_OK : QH_ENOMEM;
 }
 
+const char *handle_token_explain_stolen(const struct stolen_host *stolen)
+{
+    return explain_text("the host of %s was stolen, and may not join under any name: use a new "
+                        "name and address or, if the machine is sound again, first run `quadhsm "
+                        "cluster stolen --forgive %s`",
+                        stolen->name, stolen->name);
+}
+
+/* The join checks this again, together with the addresses. */
+static QH_RESULT check_stolen(const struct keyring *keyring, const struct store *store,
+                              const char *node, const char **ret_detail)
+{
+    MEMORY_SCOPED struct stolen_list *list = NULL;
+    enum qh_err err = stolen_load(keyring, store, &list);
+    const struct stolen_host *stolen = err == QH_OK ? stolen_find(list, node, "", 0) : NULL;
+
+    if (stolen != NULL) {
+        *ret_detail = handle_token_explain_stolen(stolen);
+        return QH_EREFUSED;
+    }
+    return err;
+}
+
 QH_RESULT handle_token_add(struct request *request, const struct store *store, const char *node,
                            enum node_kind kind, uint32_t lifetime_s, struct change_list *list,
                            const char **ret_detail)
@@ -166,8 +189,11 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     SCOPED(join_token_close) struct join_token token = {.secret = NULL};
     uint64_t expires_unix_ms =
         expired.now_unix_ms + (lifetime_s > 0 ? lifetime_s : JOIN_TOKEN_LIFETIME_S) * 1000ull;
-    enum qh_err err;
+    enum qh_err err = check_stolen(keyring, store, node, ret_detail);
 
+    if (err != QH_OK) {
+        return err;
+    }
     expired.is_shared = shared_time_now(request->node, &expired.now_unix_ms);
     record_scan(store, prefix, visit_token, &expired);
     if (expired.waiting >= TOKENS_MAX) {

@@ -3,11 +3,13 @@
 #define QH_NODE_HANDLE_TOKEN_H
 
 #include "hsm/join_token.h"
+#include "hsm/reseal/stolen.h"
 #include "node/change/change.h"
 
 /* Put a new token into @list, and its text into the answer. Only a node with the name @node can use
  * the token; "" allows any name.
- * Errors: QH_ELIMIT, and those of loading, sealing and answering. Thread: control. */
+ * Errors: QH_EREFUSED (the node was stolen), QH_ELIMIT, and those of loading, sealing and
+ *         answering. Thread: control. */
 QH_RESULT handle_token_add(struct request *request, const struct store *store, const char *node,
                            enum node_kind kind, uint32_t lifetime_s, struct change_list *list,
                            const char **ret_detail);
@@ -21,6 +23,8 @@ QH_RESULT handle_token_put(const struct request *request, const uint8_t client[C
 QH_RESULT handle_token_check_room(const struct directory *directory, enum node_kind kind,
                                   const struct directory_node *replaced, const char **ret_detail);
 QH_RESULT handle_token_check_lifetime(uint32_t lifetime_s, const char **ret_detail); /* QH_EINVAL */
+/* The detail of a refusal for this host (base/explain.h). */
+const char *handle_token_explain_stolen(const struct stolen_host *stolen);
 /* Has the token not expired yet? */
 bool handle_token_lasts(const Qhrec__JoinToken *token, uint64_t now_unix_ms);
 /* Is the token still valid? It becomes invalid when the password, user or client that it was made

@@ -1,14 +1,17 @@
 /* Recovers a node that has lost the majority for good. */
 #include "node/recovery/force_new_cluster.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/number.h"
 #include "base/os/fd.h"
+#include "base/os/folder.h"
 #include "base/text.h"
 #include "hsm/generation.h"
 #include "node/control/left_out.h"
@@ -68,15 +71,39 @@ static QH_RESULT open_stopped(const struct node_config *config, struct identity 
     return err == QH_OK ? identity_load(config->data, ret_identity) : err;
 }
 
+static enum qh_err note_written(void *data, int dir_fd, const char *name)
+{
+    uint64_t *written_unix_s = data;
+    struct stat file;
+
+    if (fstatat(dir_fd, name, &file, AT_SYMLINK_NOFOLLOW) == 0 && file.st_mtime > 0) {
+        *written_unix_s = number_max(*written_unix_s, (uint64_t)file.st_mtime);
+    }
+    return QH_OK;
+}
+
+/* Find the time at which the log was last written. */
+static QH_RESULT date_log(const char *dir, uint64_t *written_unix_s)
+{
+    FD_SCOPED int fd = -1;
+    enum qh_err err = folder_open(dir, "raft", &fd);
+
+    return err == QH_OK ? folder_walk(fd, note_written, written_unix_s) : err;
+}
+
 QH_RESULT force_new_cluster_show(const struct node_config *config)
 {
     struct datadir_summary summary;
     struct identity identity;
+    uint64_t written_unix_s = 0;
     FD_SCOPED int lock = -1;
     enum qh_err err = open_stopped(config, &identity, &lock);
 
     if (err == QH_OK) {
         err = datadir_summarize(config->data, &summary);
+    }
+    if (err == QH_OK) {
+        err = date_log(config->data, &written_unix_s);
     }
     if (err != QH_OK) {
         return err;
@@ -87,6 +114,9 @@ QH_RESULT force_new_cluster_show(const struct node_config *config)
                  (unsigned long long)identity.generation, (unsigned long long)summary.last_term,
                  (unsigned long long)summary.last_index,
                  config->unlock == CONFIG_UNLOCK_MEMBER ? "true" : "false");
+    (void)printf("\"clock_behind_s\": %llu, ",
+                 (unsigned long long)generation_clock_behind_s(identity.generation, written_unix_s,
+                                                               clock_unix_ms()));
     err = print_members(config);
     (void)puts("}");
     return err;
@@ -96,7 +126,8 @@ static QH_RESULT choose_generation(const struct node_config *config,
                                    const struct identity *identity, uint64_t above,
                                    uint64_t *ret_generation)
 {
-    struct generation_survivor survivor = {.generation = number_max(identity->generation, above),
+    struct generation_survivor survivor = {.now_unix_ms = clock_unix_ms(),
+                                           .generation = number_max(identity->generation, above),
                                            .format = identity->format,
                                            .left_out = left_out_is_marked(config->data)};
     struct directory_node nodes[NODES_MAX];

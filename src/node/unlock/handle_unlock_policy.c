@@ -6,6 +6,7 @@
 
 #include "crypto/recovery/recovery.h"
 #include "crypto/recovery/shamir.h"
+#include "hsm/reseal/custody.h"
 #include "node/approval/phrase.h"
 #include "node/change/change.h"
 #include "node/control/control.h"
@@ -110,6 +111,11 @@ static enum qh_err build_policy(struct request *request, const struct store *sto
         policy.settings->unlock_by_member =
             message->members == QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW;
     }
+    if (message->share_key.len > 0 || message->drop_shares) {
+        policy.settings->shares_custody =
+            custody_of_new(view_directory(request->node->view), policy.settings->shares_custody,
+                           message->pending && !message->drop_shares);
+    }
     err = change_update_record(list, control, &settings, &policy.settings->base);
     if (err != QH_OK) {
         return err;
@@ -193,6 +199,8 @@ static void sentence_unlock_policy(struct draft *draft)
         say_old_shares(draft);
         SAY(draft, " to ");
         say_shares(draft, policy->share_key, policy->needed, policy->shares);
+        SAY(draft, "%s",
+            policy->pending && !policy->drop_shares ? ", which is not handed out yet" : "");
     }
     if (policy->members != QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_KEEP) {
         phrase_clause(draft);
@@ -229,5 +237,5 @@ const struct descriptor descriptor_unlock_policy = {
                    SHAPE_CHECK(check_shares)),
     .handle = handle_unlock_policy,
     .sentence = {sentence_unlock_policy,
-                 .fields = "share_key needed shares drop_shares members replace"},
+                 .fields = "share_key needed shares drop_shares members replace pending"},
 };
