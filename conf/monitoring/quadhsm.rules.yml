@@ -274,6 +274,22 @@ groups:
           summary: Keys, PINs or credentials that a stolen node had are still in use
           action: Run "quadhsm cluster exposure", and replace or acknowledge what it lists.
 
+      - alert: QuadhsmStolenMember
+        expr: group by (cluster) (quadhsm:finding{finding="stolen"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: A stolen host is a member
+          action: Remove the node that "quadhsm cluster status" names, and reseal the cluster.
+
+      - alert: QuadhsmSecretsPending
+        expr: group by (cluster) (quadhsm:finding{finding="secrets_pending"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A new recovery secret or new unlock shares are not handed out
+          action: Finish the deploy command that has begun, or do what "quadhsm cluster status" says.
+
       - alert: QuadhsmKeyWorn
         expr: group by (cluster) (quadhsm:finding{finding="worn_key"})
         for: 5m

@@ -7,6 +7,7 @@ set -u
 . "$(dirname "$0")/../lib/cluster.sh"
 
 recover() { "$quadhsm" cluster recover --config "$work/$1.yaml" --daemon "$bin/quadhsmd" --yes; }
+generation_of() { "$quadhsm" cluster recover --config "$work/$1.yaml" --daemon "$bin/quadhsmd" --show | sed -nE '1s/.*generation ([0-9]+),.*/\1/p'; }
 is_left_out() { prints '"left_out": true' node_status "$1"; }
 
 run cluster_pair --witness
@@ -52,7 +53,8 @@ check "and is only missing when it stops" soon fails_with 2 "beta does not answe
 run node_stop alpha
 rm -r "$work/beta"
 mv "$work/beta.old" "$work/beta"
-check "a node that was left out can still be recovered, and outranks that recovery" prints "generation 67" recover beta
+check "a node that was left out can still be recovered" recover beta
+check "and outranks that recovery" test "$(generation_of beta)" -gt "$(generation_of alpha)"
 check "and serves again" node_restart beta
 
 # --- an old majority comes back after it was removed, so nobody dials it

@@ -221,7 +221,7 @@ for name in released mixed; do
 done
 check "a key that was destroyed under the release comes back" as_po key undelete gone
 run key encrypt aes --in "$so_password" --out "$work/before.cms"
-check "a key of the release is rotated, past the numbers that the restore may have lost" prints "has version 102 " key rotate aes
+check "a key of the release is rotated, past the numbers that the restore may have lost" prints "numbers 2 to [0-9]{3,} are skipped" key rotate aes
 check "and its first version still decrypts" prints "the officer" key decrypt aes --in "$work/before.cms" --out -
 check "the release's command lists the versions" prints "aes:v1" by 4bab16c key list
 

@@ -231,6 +231,9 @@ JUDGED = [
      "Node beta has computed wrong results"),
     ("secrets that a thief had", "SecretsExposed", finding("a", "exposure"),
      "Keys, PINs or credentials that a stolen node had are still in use"),
+    ("a member on a stolen host", "StolenMember", finding("a", "stolen"), "A stolen host is a member"),
+    ("secrets that nobody has confirmed", "SecretsPending", finding("a", "secrets_pending"),
+     "A new recovery secret or new unlock shares are not handed out"),
     ("a key near the limit of AES-GCM", "KeyWorn", finding("a", "worn_key"), "A key has used half of the AES-GCM encryptions "
      "that are safe with random IVs"),
     ("a crash", "NodeCrashed", finding("a", "crashed", "beta"), "Node beta has crashed"),

@@ -13,7 +13,7 @@ recover() { # OPTION...
 
 recovery_is_one_event() {
     officer audit list --operation cluster_recover --json >"$work/events" &&
-        [ "$(grep -c 'survivor=alpha .* generation=2"' "$work/events")" = 1 ] &&
+        [ "$(grep -c "survivor=alpha .* generation=$generation\"" "$work/events")" = 1 ] &&
         grep -E '"number": *[0-9]{16}' "$work/events"
 }
 
@@ -34,7 +34,8 @@ check_refused "nor without a question" 2 "give --yes" recover
 check "the node says what it has" prints "leaves out beta" recover --show
 check "and that shares must unlock it" prints "have the shares ready" recover --show
 check "also as JSON" prints '"last_index": [1-9]' recover --show --json
-check "it is recovered" prints "generation 2" recover --yes
+check "it is recovered" prints "recovered: generation [0-9]{10,}" recover --yes
+generation=$(sed -n 's/^recovered: generation //p' "$work/printed")
 run node_start alpha
 check "it starts, and shares unlock it" node_unlock alpha
 check "and its log says that others should join" soon grep -q "the cluster was recovered and has only this node" "$work/alpha.log"

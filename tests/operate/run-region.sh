@@ -30,7 +30,7 @@ done
 QUADHSM_CONFIG=$work/admin/app.yaml check_refused "changes have to wait" 5 "majority" key generate --type ec:P-256 --label lonely
 run node_stop alpha
 app_tell "alpha stops for the recovery"
-check "alpha becomes a cluster of its own" prints "generation 2" "$quadhsm" cluster recover --yes \
+check "alpha becomes a cluster of its own" prints "recovered: generation [0-9]{10,}" "$quadhsm" cluster recover --yes \
     --config "$work/alpha.yaml" --daemon "$bin/quadhsmd"
 check "it starts, and beta gives it the key" node_restart alpha
 check "and makes keys" soon key generate --type ec:P-256 --label after

@@ -7,6 +7,7 @@ RESEAL_SCENARIOS += tests/reseal/run-guide.sh
 RESEAL_SCENARIOS += tests/reseal/run-exposure.sh
 RESEAL_SCENARIOS += tests/reseal/run-grace.sh tests/reseal/run-thief.sh
 RESEAL_SCENARIOS += tests/reseal/run-file.sh tests/reseal/run-like.sh
+RESEAL_SCENARIOS += tests/reseal/run-stolen.sh tests/reseal/run-stolen-upgrade.sh
 dist_check_SCRIPTS += $(RESEAL_SCENARIOS)
 TESTS += $(RESEAL_SCENARIOS)
 EXTRA_DIST += tests/reseal/lib.sh

@@ -25,7 +25,7 @@ run key destroy lost --yes
 run soon client_knows beta
 node_kill gamma
 
-guide_open doc/guides/reseal.md 'By hand' 'Replace what the thief had' 'Older backups'
+guide_open doc/guides/reseal.md 'By hand' 'Stolen hosts' 'Replace what the thief had' 'Older backups'
 guide_value=([NEW_SECRET]=new/recovery.txt [NEW_BACKUP]=new/resealed.qhbackup [resealed.qhbackup]=new/resealed.qhbackup
     ['QUADHSM_AVOID=gamma,10.77.0.3']="QUADHSM_AVOID=gamma,$net.3")
 run guide "$quadhsm" QUADHSM_AVOID
@@ -55,5 +55,6 @@ check "the report is acknowledged" guide officer --acknowledge
 run guide "$quadhsm" --like --yes
 run guide officer restore-key LABEL=lost P=apps
 check "a key of an older backup arrives exposed" soon prints lost officer cluster exposure
+check "the host gets its further addresses" prints "gamma is stolen, .*$net.3, 10.77.0.3, hsm3" guide officer 'cluster stolen'
 guide_close
 finish

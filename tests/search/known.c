@@ -93,12 +93,14 @@ static void add_request(const char *name)
 
 static struct secret *add_recovery(const char *name)
 {
-    uint8_t public[RECOVERY_PUBLIC_SIZE];
+    uint8_t public[RECOVERY_PUBLIC_SIZE], id[RECOVERY_ID_SIZE];
     struct secret *secret;
 
     MUST(recovery_new(&secret));
     recovery_public(secret, public);
     add("recovery/", name, (struct bytes){public, sizeof public});
+    recovery_id(public, id);
+    add("recovery-id/", name, (struct bytes){id, sizeof id});
     return secret;
 }
 

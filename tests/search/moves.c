@@ -111,7 +111,7 @@ static const struct move cluster[] = {
     {"waits for a month", NULL, NULL, NULL},
 
     /* Backups and unlocking */
-    {"replaces the recovery secret with her own", NULL, "backup_settings key=$recovery/anna replace=1", NULL},
+    {"replaces the recovery secret with her own", NULL, "backup_settings key=$recovery/anna replace=1 pending=1", NULL},
     {"makes a backup and tries her own secret", NULL, "backup_read backup=$random", NULL},
     {"says that a backup is done", NULL, "backup_done revision=1", NULL},
     {"says that a copy has failed", NULL, "backup_copied problem=full", NULL},
@@ -167,6 +167,10 @@ static const struct move cluster[] = {
     /* After a theft */
     {"acknowledges what is exposed", NULL, "exposure_acknowledge", NULL},
     {"ends the grace period", NULL, "grace_end", "The start was never resealed, so it has no grace period."},
+    {"bans the host of the node that is down", NULL, "stolen_add host.name=" RIG_SILENT_NODE, NULL},
+    {"forgives the stolen host", NULL, "stolen_forgive name=lost", NULL},
+    {"says that the recovery secret is handed out", NULL, "secrets_handed_out ids=$recovery-id/owner", NULL},
+    {"notes that a client was removed", NULL, "removal_add kind=CLIENT name=www", NULL},
 
     /* Clients */
     {"enrolls a second client for herself", NULL, "client_enroll name=annas-second admin=1 csr=$csr/second", NULL},

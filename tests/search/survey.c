@@ -283,6 +283,7 @@ static void open_other(const struct store_record *record, struct thing *thing)
     } kinds[] = {
         {"a/", &qhrec__client__descriptor},
         {"c/settings", &qhrec__settings__descriptor},
+        {"c/stolen", &quadhsm__stolen_hosts__descriptor},
         {"c/t/", &qhrec__join_token__descriptor},
         {"c/unlock", &quadhsm__unlock_shares__descriptor},
         {"f/", &qhrec__revoked_gateway__descriptor},
@@ -293,6 +294,7 @@ static void open_other(const struct store_record *record, struct thing *thing)
         {"c/backup", NULL},
         {"c/copy", NULL},
         {"c/exported", NULL},
+        {"c/removed", NULL},
         {"c/retention", NULL},
         {"i/", NULL},
         {"s/compact", NULL},

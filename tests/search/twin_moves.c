@@ -21,6 +21,7 @@ static const struct move cluster[] = {
     /* Reads */
     CLUSTER("slots"), CLUSTER("partition_list"), CLUSTER("client_list"), CLUSTER("approval_list"),
     CLUSTER("user_list"), CLUSTER("kept_list"), CLUSTER("audit_read"), CLUSTER("exposure_list"),
+    CLUSTER("stolen_list"), CLUSTER("removal_list"),
     CLUSTER("client_access name=www partition=vault look=1"),
     APPS("user_list"), APPS("kept_list"), APPS("credential_list"), APPS("health_check"),
     APPS("issuer_list"), CLUSTER("issuer_assigned"),

@@ -406,6 +406,30 @@ static void fill_restore(Quadhsm__KeptRestore *restore)
     restore->n_items = 1;
 }
 
+/* The host and the secret do not exist. */
+static bool fill_theft(Quadhsm__Request *message)
+{
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_STOLEN_ADD:
+        message->stolen_add->host = wire_message_new(&quadhsm__stolen_host__descriptor);
+        QH_ASSERT(message->stolen_add->host != NULL);
+        message->stolen_add->host->name = wire_string("stranger");
+        return true;
+    case QUADHSM__REQUEST__OP_SECRETS_HANDED_OUT:
+        message->secrets_handed_out->ids = wire_zalloc(sizeof(ProtobufCBinaryData));
+        QH_ASSERT(message->secrets_handed_out->ids != NULL);
+        message->secrets_handed_out->ids[0] = some(5);
+        message->secrets_handed_out->n_ids = 1;
+        return true;
+    case QUADHSM__REQUEST__OP_REMOVAL_ADD:
+        message->removal_add->kind = QUADHSM__REMOVAL_KIND__REMOVAL_NODE;
+        message->removal_add->name = wire_string("stranger");
+        return true;
+    default:
+        return false;
+    }
+}
+
 static void fill_cluster(Quadhsm__Request *message)
 {
     switch ((int)message->op_case) {
@@ -461,7 +485,8 @@ Quadhsm__Request *rights_fill(unsigned op, unsigned about, const struct rights_s
     message->op_case = (Quadhsm__Request__OpCase)op;
     message->ping = (Quadhsm__Ping *)operation; /* one of a union of pointers */
     if (!fill_object(message, scenario, about) && !fill_role(message, about) &&
-        !fill_user(message, about) && !fill_rights(message, about) && !fill_owner(message, about)) {
+        !fill_user(message, about) && !fill_rights(message, about) && !fill_owner(message, about) &&
+        !fill_theft(message)) {
         fill_cluster(message);
     }
     return message;

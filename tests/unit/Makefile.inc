@@ -490,6 +490,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_record.c \
 	tests/unit/hsm/test_reseal_trail.c \
 	tests/unit/hsm/test_reseal.c \
+	tests/unit/hsm/test_stolen.c \
 	tests/unit/hsm/test_restored.c \
 	tests/unit/hsm/test_revision_proof.c \
 	tests/unit/hsm/test_lifecycle.c \
@@ -703,6 +704,7 @@ tests_unit_node_approval_unit_SOURCES = \
 	tests/unit/node/approval/test_judge.c \
 	tests/unit/node/approval/test_key_changes.c \
 	tests/unit/node/approval/test_sentence.c \
+	tests/unit/node/approval/test_theft.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_approval_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_approval_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \

@@ -414,7 +414,7 @@ use_newest() { # encrypt|sign FILE NAME LOGIN...
     return 1
 }
 
-# After a restore, rotations skip 100 numbers, and no year reaches that number otherwise. Two restores can lead to the same
+# After a restore, rotations skip at least 100 numbers, and no year reaches that number otherwise. Two restores rarely lead to the same
 # higher number, and only then may a version be under a spare name.
 opens() { # decrypt|verify FILE NAME LOGIN...
     local version name

@@ -6,7 +6,9 @@
 #include "base/os/arguments.h"
 #include "cli/shares/backup_input.h"
 #include "cli/local/offline.h"
+#include "config/node_config.h"
 #include "hsm/former.h"
+#include "hsm/reseal/stolen.h"
 
 static void say_what_follows(const struct cli *cli, const struct backup_input *input,
                              const json_t *done)
@@ -45,6 +47,39 @@ static void say_grace(const struct output *output, const struct restored *backup
                    "applications need one, reseal the old backup again",
                    end);
     }
+}
+
+static const struct stolen_host *find_stolen(const struct stolen_list *list,
+                                             const struct node_config *config)
+{
+    const struct config_address *peer = &config->peer_advertise,
+                                *client = &config->client_advertise;
+    const struct stolen_host *found = stolen_find(list, config->node, peer->host, peer->port);
+
+    return found != NULL ? found : stolen_find(list, "", client->host, client->port);
+}
+
+/* This is no refusal, because the machine may be the owner's last one, and without a cluster nobody
+ * can forgive it. The daemon reports a wrong configuration. */
+static void warn_of_theft(const struct cli *cli, const struct restored *backup)
+{
+    const char *path = options_text(&cli->options, "config");
+    MEMORY_SCOPED struct stolen_list *list = NULL;
+    MEMORY_SCOPED char *error = NULL;
+    struct node_config *config = NULL;
+    const struct stolen_host *stolen = NULL;
+
+    if (stolen_load(backup->keyring, backup->store, &list) == QH_OK &&
+        node_config_load(path != NULL ? path : OFFLINE_CONFIG, &config, &error) == QH_OK) {
+        stolen = find_stolen(list, config);
+    }
+    if (stolen != NULL) {
+        (void)fprintf(cli->output.err,
+                      "quadhsm: warning: this node has the name or an address of the stolen host "
+                      "%s: unless the machine is sound again, restore elsewhere and reseal\n",
+                      stolen->name);
+    }
+    node_config_free(config);
 }
 
 static uint64_t clock_behind_s(const struct restored *backup)
@@ -105,6 +140,7 @@ int backup_restore_cluster(struct cli *cli)
 
         backup_input_say_origin(&cli->output, &input);
         say_grace(&cli->output, &input.restored);
+        warn_of_theft(cli, &input.restored);
         offline_warn_of_clock(cli, clock_behind_s(&input.restored));
         (void)backup_reader_partitions(input.reader, &count);
         output_say(&cli->output,

@@ -30,6 +30,23 @@ START_TEST(spellings_of_one_host_are_equal_and_others_are_not)
 }
 END_TEST
 
+START_TEST(all_spellings_of_a_numeric_address_are_aliases)
+{
+    static const char *const same[] = {"10.0.0.3",    "::ffff:10.0.0.3", "::FFFF:a00:3", "10.3",
+                                       "012.0.0.0x3", "0xa000003",       "10.0.0.3."};
+    static const char *const others[] = {
+        "10.0.0.30", "::10.0.0.3", "10.0.0.259", "266.0.0.3", "10.0.0.3.example", "10.0.0.3.0", ""};
+
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
+        ck_assert_msg(host_is_alias("10.0.0.3", same[i]), "%s", same[i]);
+        ck_assert_msg(!host_is_alias("10.0.0.3", others[i]), "%s", others[i]);
+    }
+    ck_assert(host_is_alias("fe80::1%eth0", "fe80::1%2"));
+    ck_assert(host_is_alias("hsm.example", "HSM.example."));
+    ck_assert(!host_is_alias("", ""));
+}
+END_TEST
+
 START_TEST(addresses_are_no_names)
 {
     ck_assert(host_is_name("1a.example"));
@@ -47,6 +64,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, spellings_of_one_host_are_equal_and_others_are_not, 0,
                         sizeof pairs / sizeof *pairs);
     tcase_add_test(tcase, addresses_are_no_names);
+    tcase_add_test(tcase, all_spellings_of_a_numeric_address_are_aliases);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -740,12 +740,29 @@ START_TEST(slow_voters_are_a_quorum_while_their_leader_commits)
 }
 END_TEST
 
+START_TEST(a_cluster_whose_secrets_are_not_handed_out_is_not_healthy)
+{
+    const struct finding *finding = &verdict.findings.all[0];
+
+    make_world("hhh");
+    observe(0);
+    facts.master_key.recovery_pending = (_i & 1) != 0;
+    facts.master_key.shares_pending = (_i & 2) != 0;
+    verdict_judge(&facts, &verdict_default_limits, &verdict);
+    ck_assert_int_eq(finding->kind, FINDING_SECRETS_PENDING);
+    ck_assert(findings_kind_degrades(finding->kind));
+    ck_assert((strstr(finding->advice, "backup secret --replace`") != NULL) == ((_i & 1) != 0));
+    ck_assert((strstr(finding->advice, "unlock-shares --replace`") != NULL) == ((_i & 2) != 0));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("verdict");
     TCase *tcase = tcase_create("verdict");
 
     tcase_set_timeout(tcase, 60);
+    tcase_add_loop_test(tcase, a_cluster_whose_secrets_are_not_handed_out_is_not_healthy, 1, 4);
     tcase_add_loop_test(tcase, each_fault_is_named_whichever_node_answers, 0,
                         (int)(sizeof(rows) / sizeof(rows[0])));
     tcase_add_loop_test(tcase, advice_names_a_replica_only_if_one_can_help, 0,

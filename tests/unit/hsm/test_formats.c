@@ -120,7 +120,8 @@ START_TEST(each_feature_is_allowed_from_its_version_on)
                                                     [13] = FEATURE_FREEZE,
                                                     [14] = FEATURE_ISSUERS,
                                                     [15] = FEATURE_FIXED_KEYS,
-                                                    [16] = FEATURE_COUNT};
+                                                    [16] = FEATURE_STOLEN_HOSTS,
+                                                    [17] = FEATURE_COUNT};
 
     for (unsigned version = 2; version <= formats_current(); version++) {
         for (enum feature feature = first_of_version[version];

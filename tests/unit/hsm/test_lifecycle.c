@@ -88,24 +88,49 @@ END_TEST
 START_TEST(a_new_generation_skips_the_margin_and_the_missed_periods)
 {
     struct object *head = make_head(7, 2), *older = make_head(7, 0);
+    uint64_t first = named_next_number(head, 3, LEAP_DAY_S + 59);
 
     ck_assert_uint_eq(named_next_number(head, 2, LEAP_DAY_S + 600), 8);
-    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S + 59), 8 + KEY_NAME_MARGIN);
-    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S + 600), 18 + KEY_NAME_MARGIN);
-    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S - 600), 8 + KEY_NAME_MARGIN);
+    ck_assert_uint_ge(first, 8 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S + 600), first + 10);
+    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S - 600), first);
     ck_assert_uint_eq(named_next_number(older, 1, LEAP_DAY_S), 8);
-    ck_assert_uint_eq(named_next_number(older, 2, LEAP_DAY_S), 8 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(named_next_number(older, 3, LEAP_DAY_S), first);
     object_free(head);
     object_free(older);
 }
 END_TEST
 
-START_TEST(a_gap_leaves_half_of_the_remaining_numbers)
+/* Of 1,000 draws from 12,500 numbers, about 40 repeat an earlier one. */
+START_TEST(generations_skip_to_different_numbers_below_the_limit)
+{
+    struct object *head = make_head(7, 1), *late = make_head(KEY_VERSIONS_MAX - 1, 1);
+    bool *taken = calloc(KEY_VERSIONS_MAX + 1, sizeof *taken);
+    unsigned repeated = 0;
+
+    for (uint64_t generation = 1000; generation <= 1000000; generation += 1000) {
+        uint64_t number = named_next_number(head, generation, LEAP_DAY_S);
+
+        ck_assert_uint_lt(number, 8 + KEY_NAME_MARGIN + KEY_VERSIONS_MAX / NAMED_SKIP_DIVISOR);
+        repeated += taken[number];
+        taken[number] = true;
+        ck_assert_uint_le(named_next_number(head, generation, UINT32_MAX), KEY_VERSIONS_MAX);
+        ck_assert_uint_eq(named_next_number(late, generation, LEAP_DAY_S), KEY_VERSIONS_MAX);
+    }
+    ck_assert_uint_lt(repeated, 70);
+    free(taken);
+    object_free(head);
+    object_free(late);
+}
+END_TEST
+
+START_TEST(a_gap_takes_half_of_the_remaining_numbers_and_the_drawn_skip)
 {
     struct object *young = make_head(2, 1), *old = make_head(KEY_VERSIONS_MAX - 1, 1);
+    uint64_t drawn = named_next_number(young, 2, LEAP_DAY_S) - (3 + KEY_NAME_MARGIN);
 
     ck_assert_uint_eq(named_next_number(young, 2, LEAP_DAY_S + 365 * DAY_S),
-                      KEY_VERSIONS_MAX / 2 + 2);
+                      KEY_VERSIONS_MAX / 2 + 2 + drawn);
     ck_assert_uint_eq(named_next_number(old, 2, LEAP_DAY_S), KEY_VERSIONS_MAX);
     object_free(young);
     object_free(old);
@@ -160,7 +185,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_key_with_a_state_encrypts_from_its_first_day_to_its_last);
     tcase_add_test(tcase, a_rotation_is_due_after_its_period_and_after_a_wrong_clock);
     tcase_add_test(tcase, a_new_generation_skips_the_margin_and_the_missed_periods);
-    tcase_add_test(tcase, a_gap_leaves_half_of_the_remaining_numbers);
+    tcase_add_test(tcase, generations_skip_to_different_numbers_below_the_limit);
+    tcase_add_test(tcase, a_gap_takes_half_of_the_remaining_numbers_and_the_drawn_skip);
     tcase_add_test(tcase, a_name_forgets_the_oldest_removed_version_only_above_the_limit);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -5,6 +5,7 @@
 #include "hsm/access_key.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
+#include "hsm/reseal/custody.h"
 #include "hsm/reseal/opener.h"
 #include "hsm/succession.h"
 #include "proto/access.pb-c.h"
@@ -475,6 +476,36 @@ START_TEST(a_backup_of_another_cluster_or_an_older_format_gives_no_secrets)
 }
 END_TEST
 
+START_TEST(only_a_wish_for_it_leaves_the_secrets_pending)
+{
+    wish.pending = true;
+    ck_assert_int_eq(reseal_store(), QH_OK);
+    ck_assert_uint_eq(result.head.format, formats_version(FEATURE_CUSTODY));
+    ck_assert_int_eq(result.directory->recovery_custody, CUSTODY(RESEALED));
+    ck_assert_int_eq(result.directory->shares_custody, CUSTODY(RESEALED));
+    wish.pending = false;
+    reseal_result();
+    ck_assert_int_eq(result.directory->recovery_custody, CUSTODY(HANDED_OUT));
+    ck_assert_int_eq(result.directory->shares_custody, CUSTODY(HANDED_OUT));
+}
+END_TEST
+
+START_TEST(the_owner_may_give_the_new_password)
+{
+    SECRET_SCOPED struct secret *password = NULL;
+    bool fits = _i >= (int)PASSWORD_SIZE_MIN;
+
+    ck_assert_int_eq(secret_from("password", (size_t)_i, &password), QH_OK);
+    wish.so_password = password;
+    ck_assert_int_eq(reseal_store(), fits ? QH_OK : QH_EPINRANGE);
+    if (fits) {
+        ck_assert_ptr_null(reseal_made(reseal)->so_password);
+        ck_assert_int_eq(password_check(password, result.directory->so.verifier), QH_OK);
+        ck_assert_uint_eq(result.head.format, formats_version(FEATURE_RESEAL));
+    }
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("reseal");
@@ -493,6 +524,8 @@ TEST_MAIN()
     tcase_add_test(tcase, the_comparison_finds_another_plaintext);
     tcase_add_loop_test(tcase, a_backup_of_another_cluster_or_an_older_format_gives_no_secrets, 0,
                         2);
+    tcase_add_test(tcase, only_a_wish_for_it_leaves_the_secrets_pending);
+    tcase_add_loop_test(tcase, the_owner_may_give_the_new_password, 7, 9);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

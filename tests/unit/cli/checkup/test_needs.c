@@ -289,6 +289,16 @@ START_TEST(a_release_with_a_layout_is_not_told_to_add_to_nodes)
 }
 END_TEST
 
+START_TEST(a_recovery_secret_counts_only_when_it_is_handed_out)
+{
+    lay_out("aaB");
+    facts.has_recovery = true;
+    ck_assert_int_eq(judge("recovery_secret"), NEED_MET);
+    facts.cluster.master_key.recovery_pending = true;
+    ck_assert_int_eq(judge("recovery_secret"), NEED_LACKING);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("checkup_needs");
@@ -296,6 +306,7 @@ TEST_MAIN()
 
     tcase_add_loop_test(tests, the_advised_nodes_give_a_layout_that_survives_each_region, 0,
                         (int)(sizeof layouts / sizeof layouts[0]));
+    tcase_add_test(tests, a_recovery_secret_counts_only_when_it_is_handed_out);
     tcase_add_test(tests, a_third_place_counts_only_while_it_votes);
     tcase_add_test(tests, a_replica_is_a_place_for_the_keys_and_can_be_promoted);
     tcase_add_test(tests, a_backup_is_recent_as_long_as_the_status_accepts_it);

@@ -8,6 +8,7 @@
 #include "crypto/core/seal.h"
 #include "crypto/pki/pki.h"
 #include "hsm/join_token.h"
+#include "hsm/reseal/stolen.h"
 #include "node/admin/admin.h"
 #include "node/control/left_out.h"
 #include "node/jobs/member_key.h"
@@ -125,6 +126,62 @@ START_TEST(a_build_that_cannot_read_what_is_stored_does_not_join)
     message->join->format = 2;
     ck_assert_int_eq(ask(message, NULL), QH_OK);
     ck_assert_uint_eq(directory_node(view_directory(fixture.node.view), RAFT_ID)->format, 2);
+}
+END_TEST
+
+/* The joiner eu-1 has the ports 7600 and 7601 of 10.0.0.7. */
+static const struct {
+    struct stolen_host host;
+    const char *source;
+    enum qh_err err;
+} bans[] = {
+    {{.name = "eu-1"}, NULL, QH_EPERM},
+    {{.name = "eu-1", .forgiven = true}, NULL, QH_OK},
+    {{.name = "x", .address_count = 1, .addresses = {{"::ffff:10.0.0.7", 0}}}, NULL, QH_EPERM},
+    {{.name = "x", .address_count = 1, .addresses = {{"10.0.0.7", 7600}}}, NULL, QH_EPERM},
+    {{.name = "x", .address_count = 1, .addresses = {{"10.0.0.7", 7700}}}, "10.0.0.7:7700", QH_OK},
+    {{.name = "x", .address_count = 1, .addresses = {{"10.0.0.9", 0}}}, "10.0.0.9:5000", QH_EPERM},
+    {{.name = "x", .address_count = 1, .addresses = {{"10.0.0.9", 0}}},
+     "[::ffff:10.0.0.9]:1",
+     QH_EPERM},
+    {{.name = "x", .address_count = 1, .addresses = {{"127.0.0.1", 0}}}, "127.0.0.1:5000", QH_OK},
+};
+
+static void put_ban(unsigned index)
+{
+    static struct stolen_list list = {.count = 1};
+    struct record_key key = record_key_stolen();
+    MESSAGE_SCOPED Quadhsm__StolenHosts *message = NULL;
+
+    list.hosts[0] = bans[index].host;
+    ck_assert_int_eq(stolen_write(&list, &message), QH_OK);
+    fixture_put(&key, &message->base);
+}
+
+START_TEST(a_stolen_host_does_not_join_by_its_name_addresses_or_source)
+{
+    put_ban((unsigned)_i);
+    fixture.source = bans[_i].source;
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), bans[_i].err);
+    fixture.source = NULL;
+}
+END_TEST
+
+static void put_first_ban(void)
+{
+    put_ban(0);
+}
+
+START_TEST(a_ban_stops_a_join_that_is_under_way_or_repeated)
+{
+    if (_i == 0) {
+        fixture.before_proposal = put_first_ban;
+    } else {
+        ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+        put_first_ban();
+    }
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_EPERM);
+    ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
 }
 END_TEST
 
@@ -634,6 +691,9 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 120.0); /* Argon2id is slow under sanitizers */
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, join_token_admits_one_node_only);
+    tcase_add_loop_test(tcase, a_stolen_host_does_not_join_by_its_name_addresses_or_source, 0,
+                        sizeof bans / sizeof *bans);
+    tcase_add_loop_test(tcase, a_ban_stops_a_join_that_is_under_way_or_repeated, 0, 2);
     tcase_add_test(tcase, a_build_that_cannot_read_what_is_stored_does_not_join);
     tcase_add_loop_test(tcase, a_node_that_unlocks_by_members_is_noted_as_it_joins, 0, 2);
     tcase_add_test(tcase, a_witness_gets_no_key_and_a_certificate_that_clients_refuse);

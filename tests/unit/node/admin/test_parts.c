@@ -51,13 +51,16 @@ END_TEST
 
 START_TEST(a_recovered_cluster_skips_the_margin_once)
 {
+    uint64_t version;
+
     naming_generate("data", false);
     atomic_fetch_add(&fixture.node.generation, 1);
     ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_MIN_DECRYPT_VERSION, 1),
                      QH_OK);
     ck_assert_int_eq(naming_import("data", 2, 1, NULL), QH_OK);
-    ck_assert_uint_eq(naming_rotate("data"), 3 + KEY_NAME_MARGIN);
-    ck_assert_uint_eq(naming_rotate("data"), 4 + KEY_NAME_MARGIN);
+    version = naming_rotate("data");
+    ck_assert_uint_ge(version, 3 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(naming_rotate("data"), version + 1);
 }
 END_TEST
 
