@@ -11,6 +11,7 @@
 #include "node/admin/admin.h"
 #include "node/approval/phrase.h"
 #include "node/change/room.h"
+#include "node/control/freeze.h"
 #include "node/control/trash.h"
 #include "node/login/credential_return.h"
 #include "node/trash/bring_back.h"
@@ -91,6 +92,10 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
         return err;
     }
     if (has_remains(restoring, key->base + 2)) {
+        /* The sweep waits for the end of a freeze, so trying again would not help. */
+        if (freeze_check(restoring->store, restoring->ret_detail) != QH_OK) {
+            return QH_EREFUSED;
+        }
         *restoring->ret_detail = "the cluster is still removing the keys and users of the deleted "
                                  "partition: try again in a minute";
         return QH_EBUSY;

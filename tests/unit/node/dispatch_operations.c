@@ -202,6 +202,24 @@ static void add_item(Quadhsm__UseMany *many)
     many->items[0]->use = wire_message_new(&quadhsm__use__descriptor);
 }
 
+static void fill_theft(Quadhsm__Request *message)
+{
+    if (message->op_case == QUADHSM__REQUEST__OP_STOLEN_ADD) {
+        message->stolen_add->host = wire_message_new(&quadhsm__stolen_host__descriptor);
+        ck_assert_ptr_nonnull(message->stolen_add->host);
+        message->stolen_add->host->name = wire_string("name");
+    } else if (message->op_case == QUADHSM__REQUEST__OP_SECRETS_HANDED_OUT) {
+        message->secrets_handed_out->ids = wire_zalloc(sizeof(ProtobufCBinaryData));
+        ck_assert_ptr_nonnull(message->secrets_handed_out->ids);
+        message->secrets_handed_out->ids[0] =
+            wire_bytes((struct bytes){(const uint8_t *)"an id", 5});
+        message->secrets_handed_out->n_ids = 1;
+    } else if (message->op_case == QUADHSM__REQUEST__OP_REMOVAL_ADD) {
+        message->removal_add->kind = QUADHSM__REMOVAL_KIND__REMOVAL_NODE;
+        message->removal_add->name = wire_string("name");
+    }
+}
+
 Quadhsm__Request *operation_message_new(unsigned index)
 {
     Quadhsm__Request *message = wire_zalloc(sizeof *message);
@@ -214,6 +232,7 @@ Quadhsm__Request *operation_message_new(unsigned index)
     message->ping = (Quadhsm__Ping *)operation; /* one of a union of pointers */
     fill(message);
     fill_control(message);
+    fill_theft(message);
     if (message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES) {
         message->set_attributes->ref = new_ref();
     } else if (message->op_case == QUADHSM__REQUEST__OP_COPY) {
