@@ -15,7 +15,7 @@ bool host_is_name(const char *host);
 bool host_equal(const char *left, const char *right);
 
 /* The same, but also true for each other spelling that leads to the same numeric address: an IPv4
- * address within an IPv6 address, the forms of inet_aton() such as 0x7f.1, and any zone. */
+ * address within an IPv6 address, short and hexadecimal forms such as 0x7f.1, and any zone. */
 bool host_is_alias(const char *left, const char *right);
 
 #endif

@@ -11,7 +11,7 @@
 #include "hsm/reseal/opener.h"
 #include "wire/frame.h"
 
-#define RECORD_SIZE_MAX (STORE_VALUE_SIZE_MAX - 1024u) /* leaves room for the seal */
+#define STOLEN_SIZE_MAX (STORE_VALUE_SIZE_MAX - 1024u) /* leaves room for the seal */
 
 /* ---- searching ---- */
 
@@ -99,7 +99,8 @@ QH_RESULT stolen_add_address(struct stolen_host *stolen, const char *host, uint1
         }
     }
     if (kept == STOLEN_ADDRESSES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a stolen host has at most %u addresses: give fewer",
+                             STOLEN_ADDRESSES_MAX);
     }
     stolen->addresses[kept] = address;
     stolen->address_count = kept + 1;
@@ -122,7 +123,13 @@ static QH_RESULT append(struct stolen_list *list, const struct stolen_host *host
     if (oldest != NULL) {
         *oldest = *host;
     }
-    return oldest != NULL || host->forgiven ? QH_OK : QH_ELIMIT;
+    if (oldest != NULL || host->forgiven) {
+        return QH_OK;
+    }
+    return explain_limit(NULL,
+                         "the list has at most %u stolen hosts: make room with `quadhsm cluster "
+                         "stolen --forgive NAME`",
+                         STOLEN_HOSTS_MAX);
 }
 
 static QH_RESULT unite(struct stolen_host *old, const struct stolen_host *host)
@@ -130,9 +137,11 @@ static QH_RESULT unite(struct stolen_host *old, const struct stolen_host *host)
     struct stolen_host united = *old;
 
     for (unsigned i = 0; i < host->address_count; i++) {
-        if (stolen_add_address(&united, host->addresses[i].host, host->addresses[i].port) !=
-            QH_OK) {
-            return QH_ELIMIT;
+        enum qh_err err =
+            stolen_add_address(&united, host->addresses[i].host, host->addresses[i].port);
+
+        if (err != QH_OK) {
+            return err;
         }
     }
     united.since_unix_s = number_max(old->since_unix_s, host->since_unix_s);
@@ -235,9 +244,11 @@ static QH_RESULT complete(const struct stolen_list *list, const struct stolen_ho
             is_given ? &given->addresses[i] : &last->addresses[i - given->address_count];
         bool shared = is_shared(list, given, directory, address->host);
         uint16_t port = is_given || shared ? address->port : 0;
+        enum qh_err err =
+            port != 0 || !shared ? stolen_add_address(host, address->host, port) : QH_OK;
 
-        if ((port != 0 || !shared) && stolen_add_address(host, address->host, port) == QH_ELIMIT) {
-            return QH_ELIMIT;
+        if (err != QH_OK && err != QH_EINVAL) {
+            return err;
         }
     }
     return QH_OK;
@@ -257,6 +268,7 @@ QH_RESULT stolen_note(struct stolen_list *list, const struct stolen_host *host,
     const struct stolen_host *old = stolen_named(list, host->name, host->gateway);
     struct last_node last = {.keyring = cluster->keyring, .name = host->name};
     struct stolen_host whole = *host;
+    enum qh_err err;
 
     if (!host->gateway) {
         find_last(cluster, &last);
@@ -275,14 +287,14 @@ QH_RESULT stolen_note(struct stolen_list *list, const struct stolen_host *host,
         whole.since_unix_s = date_theft(old, cluster->now_unix_s);
     }
     whole.address_count = 0;
-    if (complete(list, host, &last, cluster->directory, &whole) != QH_OK ||
-        stolen_merge(list, &whole) != QH_OK) {
-        return explain_limit(ret_detail,
-                             "the list has at most %u stolen hosts, each with %u addresses: make "
-                             "room with `quadhsm cluster stolen --forgive NAME`",
-                             STOLEN_HOSTS_MAX, STOLEN_ADDRESSES_MAX);
+    err = complete(list, host, &last, cluster->directory, &whole);
+    if (err == QH_OK) {
+        err = stolen_merge(list, &whole);
     }
-    return QH_OK;
+    if (err != QH_OK) {
+        *ret_detail = explain_take_limit();
+    }
+    return err;
 }
 
 /* ---- messages ---- */
@@ -385,11 +397,11 @@ QH_RESULT stolen_write(const struct stolen_list *list, Quadhsm__StolenHosts **re
     for (unsigned i = 0; i < list->count; i++) {
         message.hosts[message.n_hosts++] = borrow(&list->hosts[i], &room->hosts[i]);
     }
-    if (protobuf_c_message_get_packed_size(&message.base) > RECORD_SIZE_MAX) {
+    if (protobuf_c_message_get_packed_size(&message.base) > STOLEN_SIZE_MAX) {
         return explain_limit(NULL,
                              "the list of stolen hosts has at most %u bytes: give fewer or shorter "
                              "addresses",
-                             RECORD_SIZE_MAX);
+                             STOLEN_SIZE_MAX);
     }
     if (list->count == 0) { /* An empty message cannot be packed into a frame. */
         copy = wire_message_new(message.base.descriptor);
