@@ -62,9 +62,20 @@ static uint64_t start_of(unsigned node)
     return start;
 }
 
+/* Has the firewall rejected at any time from @since_us until now? It does so only during the load.
+ */
+static bool has_rejected(uint64_t since_us)
+{
+    uint64_t second_us = events_now_us() / EVENTS_S * EVENTS_S;
+
+    return model.scenario->rejecting_ms > 0 && second_us >= SCENARIO_BEGIN_S * EVENTS_S &&
+           second_us < SCENARIO_END_S * EVENTS_S &&
+           since_us < second_us + model.scenario->rejecting_ms * EVENTS_MS;
+}
+
 bool cluster_is_broken(const struct connection *connection)
 {
-    return connection->refused || connection->reset ||
+    return connection->refused || connection->reset || has_rejected(connection->begun_us) ||
            connection->start != start_of(connection->node) ||
            fault_now(FAULT_DEAD, connection->node) != NULL;
 }
@@ -112,7 +123,9 @@ void cluster_connect(struct connection *connection, unsigned region, unsigned no
     *connection = (struct connection){.node = node,
                                       .far = region != node / 2u,
                                       .start = start_of(node),
-                                      .refused = fault_now(FAULT_DEAD, node) != NULL ||
+                                      .begun_us = events_now_us(),
+                                      .refused = has_rejected(events_now_us()) ||
+                                                 fault_now(FAULT_DEAD, node) != NULL ||
                                                  frozen == &model.nodes[node].dying};
     connection->open_us = frozen != NULL ? frozen->until_ms * EVENTS_MS : events_now_us();
     for (unsigned flight = 0; flight < 4 && fault_now(FAULT_DEAD, node) == NULL; flight++) {

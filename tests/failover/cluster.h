@@ -14,7 +14,8 @@ struct connection {
     bool far;
     bool closed;
     bool refused, reset;
-    uint64_t start;         /* of the node's process */
+    uint64_t start; /* of the node's process */
+    uint64_t begun_us;
     uint64_t open_us;       /* when its handshake ends */
     uint64_t arrival_us[2]; /* of its last request, and of its last answer */
 };

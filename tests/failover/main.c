@@ -198,7 +198,8 @@ static const char *find_breach(double useful, double work)
     const struct scenario *scenario = &run.scenario;
     const struct bounds *bounds = &scenario->bounds;
     bool sound = scenario->faults[0].kind == FAULT_NONE && !scenario->drawn &&
-                 !scenario->faulty.made && scenario->reset_percent == 0;
+                 !scenario->faulty.made && scenario->reset_percent == 0 &&
+                 scenario->rejecting_ms == 0;
     uint64_t longest_us =
         bounds->longest_ms != 0 ? bounds->longest_ms * EVENTS_MS : TIMEOUT_US + EVENTS_MS;
     const struct {

@@ -61,11 +61,14 @@ const struct scenario scenarios[] = {
     {"rolling-restart-of-queues", 4, .clients = 4, .callers = 2400, .faults = {ROLLING},
      .bounds = {.may_fail = true}},
     {"firewall-resets", 4, .clients = 10, .load = 0.1, .reset_percent = 20},
+    {"firewall-rejects", 2, .clients = 1, .callers = 64, .rejecting_ms = 700},
 
     {"faulty-call", 4, .clients = 1, .load = 0.02, .faulty = {true}},
     {"faulty-shares-connection", 4, .clients = 1, .callers = 16, .faulty = {true, .familiar = true}},
     {"faulty-shares-batch", 4, .clients = 1, .load = 0.02, .faulty = {true, .items = 16}},
     {"faulty-shares-node", 4, .clients = 16, .callers = 16, .faulty = {true, .dying_ms = 5}},
+    {"faulty-with-deadline", 4, .clients = 1, .deadline_ms = 250, .load = 0.02, .faulty = {true},
+     .faults = {{FAULT_DEAD, 0x2, THROUGHOUT}}, .bounds = {.may_fail = true}},
     {"faulty-dies-slowly", 4, .clients = 4, .callers = 8, .faulty = {true, .dying_ms = 1500}},
 
     {"line-flaps", 4, .clients = 10, .remote = true, .load = 0.03,

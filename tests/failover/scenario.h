@@ -73,6 +73,7 @@ struct scenario {
         unsigned items;    /* It is a batch of so many, of which one is faulty. */
         unsigned dying_ms; /* The node is silent for this time before its connections close. */
     } faulty;
+    unsigned rejecting_ms;  /* For this part of each second, a firewall resets and refuses all. */
     unsigned reset_percent; /* of the uses; a firewall resets their connections */
 
     bool drawn; /* The faults are random, but spare the last node. */

@@ -7,7 +7,8 @@
  * an approval only once. A node hands back the items that need one, and they then go one by one.
  *
  * If a node ends while it has a portion, the items go one by one for a while, so that an item which
- * crashes nodes fails alone (policy/failover_strike.c). A second such item ends the call.
+ * crashes nodes fails alone (policy/failover_strike.c). If that takes too long, the rest of its
+ * portion fails with it. A second such portion ends the call.
  *
  * A portion with only symmetric mechanisms costs the client half as much as the node. So the next
  * such portion is sent ahead, and the node works on one while the client works on the other. */
@@ -159,6 +160,15 @@ static void return_reference(const struct borrowed *before)
     reference_set((struct bytes){before->text, before->size});
 }
 
+/* The later portions get the first of the @strikes, so that a similar request ends no third node.
+ */
+static void suspect(struct many *many, struct load *load, struct strikes strikes)
+{
+    strikes.count = 1;
+    strikes.split = true;
+    many->suspicion = load->strikes = strikes;
+}
+
 /* Send the first open item as a Use, which every node knows. */
 static QH_RESULT send_one(struct many *many, struct load *load, Quadhsm__Request *request)
 {
@@ -178,9 +188,7 @@ static QH_RESULT send_one(struct many *many, struct load *load, Quadhsm__Request
     client_call_carry(NULL);
     return_reference(&before);
     if (err == QH_ECRASHED) {
-        strikes.count = 1;
-        strikes.split = true;
-        many->suspicion = load->strikes = strikes;
+        suspect(many, load, strikes);
     }
     /* A "no" that is withheld concerns only this item. */
     if (portion_is_open(err) && err != QH_EVERSION && !latest_take_doubt()) {
@@ -306,7 +314,11 @@ static QH_RESULT run_portion(struct many *many, struct load *load)
         load->strikes = many->suspicion;
     }
     err = send_open(many, load);
-    ends = (load->open.count == count && err != QH_EVERSION) || err == QH_ECRASHED;
+    ends = err == QH_ECRASHED ? many->suspicion.count > 0
+                              : load->open.count == count && err != QH_EVERSION;
+    if (err == QH_ECRASHED) {
+        suspect(many, load, load->strikes);
+    }
     many->no_majority = many->no_majority || err == QH_ENOQUORUM;
     settle_all(many, &load->open, err);
     return ends || err == QH_ETICKET ? err : QH_OK;

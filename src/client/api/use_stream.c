@@ -37,7 +37,11 @@ struct stream {
     char node[NODE_NAME_LENGTH_MAX + 1]; /* the node that has the use; "": none yet */
     unsigned pass;
     size_t offset;
-    struct strikes strikes; /* of all parts and beginnings */
+    /* A part that crashes nodes does so after each beginning. Other parts do not share its strikes.
+     */
+    struct strikes strikes;
+    unsigned struck_pass;
+    size_t struck_offset;
 };
 
 /* ---- a part ---- */
@@ -91,6 +95,7 @@ static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response
     Quadhsm__Request request = MESSAGE_REQUEST(USE_LONG, use_long, &message);
     Quadhsm__Use part = *call->use;
     bool first = call->node[0] == '\0';
+    struct strikes strikes = {0};
     enum qh_err err;
 
     part.data = read_part(call);
@@ -103,9 +108,17 @@ static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response
     message.offset = call->offset;
     message.size = call->use->data.len;
     message.use = &part;
-    client_call_carry(&call->strikes);
+    if (call->struck_pass == call->pass && call->struck_offset == call->offset) {
+        strikes = call->strikes;
+    }
+    client_call_carry(&strikes);
     err = first ? ask_any(call, &request, ret_response) : ask_node(call, &request, ret_response);
     client_call_carry(NULL);
+    if (strikes.count > 0 && err != QH_OK) {
+        call->strikes = strikes;
+        call->struck_pass = call->pass;
+        call->struck_offset = call->offset;
+    }
     *ret_again = !first && (kind_verdict(&request, err) != KIND_FINAL || err == QH_ETICKET ||
                             err == QH_ENOTFOUND);
     return err;

@@ -94,11 +94,15 @@ static void explain_certificate(const struct call *call)
 
 static void explain_strikes(const struct failover *policy)
 {
-    error_set_detail(
-        "nodes %s and %s " ERROR_CRASH_CLAUSE " while they had this request or one like "
-        "it%s; do not repeat it, and run `quadhsm cluster status`",
-        policy->strikes.list[0].name, policy->strikes.list[1].name,
-        policy->terms.traits.changes ? ", and whether it was carried out is not known" : "");
+    const struct strike *list = policy->strikes.list;
+    const bool same = list[0].node == list[1].node;
+
+    error_set_detail("%s %s%s%s " ERROR_CRASH_CLAUSE " while they had this request or one like "
+                     "it%s; do not repeat it, and run `quadhsm cluster status`",
+                     same ? "two processes of node" : "nodes", list[0].name, same ? "" : " and ",
+                     same ? "" : list[1].name,
+                     policy->terms.traits.changes ? ", and whether it was carried out is not known"
+                                                  : "");
 }
 
 static void explain_failure(const struct call *call)

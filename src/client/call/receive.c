@@ -119,7 +119,8 @@ void call_take_broken(struct call *call, size_t slot)
                       (struct failover_failure){.err = channel_error(channel),
                                                 .text = channel_error_text(channel),
                                                 .sent = sent,
-                                                .timed_out = channel_timed_out(channel),
+                                                .explained = channel_timed_out(channel) ||
+                                                             channel_was_closed(channel),
                                                 .accepted = channel_was_accepted(channel)});
 }
 

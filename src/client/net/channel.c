@@ -32,7 +32,7 @@ struct channel {
     char node[NODE_NAME_LENGTH_MAX + 1];
     struct wire_buffer out, in; /* frames */
     bool accepted;              /* the TCP connection was established */
-    bool may_wait, timed_out;
+    bool may_wait, timed_out, closed;
     uint64_t progress_ms;
     enum qh_err error;
     char text[CLIENT_TLS_TEXT_ROOM];
@@ -172,6 +172,7 @@ static bool must_wait(struct channel *channel, int result)
                      errnum != 0 ? strerror(errnum) : "the connection was closed");
     } else if (code == SSL_ERROR_ZERO_RETURN ||
                ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_UNEXPECTED_EOF_WHILE_READING) {
+        channel->closed = code == SSL_ERROR_ZERO_RETURN;
         ERR_clear_error();
         channel_fail(channel, QH_ECONN, "the connection was closed");
     } else {
@@ -486,6 +487,11 @@ bool channel_was_accepted(const struct channel *channel)
 bool channel_timed_out(const struct channel *channel)
 {
     return channel->timed_out;
+}
+
+bool channel_was_closed(const struct channel *channel)
+{
+    return channel->closed;
 }
 
 enum qh_err channel_error(const struct channel *channel)

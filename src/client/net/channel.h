@@ -105,6 +105,8 @@ const char *channel_error_text(const struct channel *channel);
 bool channel_was_accepted(const struct channel *channel);
 /* Returns true if the kernel gave up, because the node acknowledged nothing. */
 bool channel_timed_out(const struct channel *channel);
+/* Returns true if the node has sent TLS's close_notify, so it has not crashed. */
+bool channel_was_closed(const struct channel *channel);
 /* When the node last reported progress, by clock_monotonic_ms(); 0 if it never did. */
 uint64_t channel_progress_ms(const struct channel *channel);
 /* The node's name in its certificate, or "" before the end of the handshake. */

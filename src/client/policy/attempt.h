@@ -114,6 +114,7 @@ struct attempt {
     bool check;     /* The driver sends a Ping in place of the request. */
     bool verdict;   /* That Ping follows the second strike. */
     bool repeated;  /* The request is suspected, and has the turn at this node. */
+    bool unchecked; /* It had no time for a check before that. */
     uint64_t start; /* of the node's process when the attempt began */
 
     /* The result of the last check. */

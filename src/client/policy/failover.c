@@ -101,6 +101,7 @@ static struct failover_action open_attempt(struct failover *call, const struct f
         .check = next->check,
         .verdict = next->verdict,
         .repeated = next->repeated,
+        .unchecked = next->unchecked,
         .start =
             next->repeated && call->checked_start != 0 ? call->checked_start : next->node->start,
     };
@@ -287,6 +288,7 @@ static void tick(struct failover *call, uint64_t now_ms)
     if (err != QH_OK) {
         failover_cancel(call, err);
     } else if (now_ms >= failover_time_end_ms(call, now_ms)) {
+        failover_strike_expire(call, now_ms);
         failover_cancel(call, QH_ETIMEOUT);
     } else if (now_ms >= call->freshness.check_ms && failover_freshness_relax(call, now_ms)) {
         begin_round(call, now_ms); /* the nodes that were too far behind can answer now */

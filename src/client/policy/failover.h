@@ -65,6 +65,8 @@
 #define FAILOVER_APART_MS 1500u
 /* So long at most, two nodes that have fallen silent over a request may be dying of it. */
 #define FAILOVER_HOLD_MS 2000u
+/* So long at most, two nodes that refuse connections after a request may turn out to be alive. */
+#define FAILOVER_DOUBT_MS 5000u
 
 /* All settings that influence a call, besides its request. */
 struct failover_options {
@@ -143,7 +145,8 @@ struct failover {
     struct strikes strikes;
     const struct health *checked; /* It has just answered a check; only for comparisons. */
     uint64_t checked_start;
-    bool blamed; /* The call has ended because of its strikes. */
+    uint64_t doubt_ms; /* until when it waits for its verdict; 0: not both nodes refuse */
+    bool blamed;       /* The call has ended because of its strikes. */
 
     /* failover_outcome.c: what the nodes have said. */
     struct report report;
@@ -223,7 +226,7 @@ struct failover_failure {
     const char *text; /* may be "" */
     bool sent;        /* The node may have the request. */
     bool accepted;    /* Something has listened at the address. */
-    bool timed_out;   /* TCP has given up, so the node has not closed the connection. */
+    bool explained;   /* TCP has given up, or the node has closed the connection in good order. */
     bool resolving;   /* A lookup may still bring an address. */
 };
 

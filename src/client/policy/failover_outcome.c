@@ -180,7 +180,7 @@ void failover_failed(struct failover *call, size_t slot, const char *node,
     if (attempt.check) {
         noted.sent = false;
         failover_strike_checked(call, &attempt, FAILOVER_CHECK_FAILED, 0);
-    } else if (failure->sent && failure->err == QH_ECONN && !failure->timed_out) {
+    } else if (failure->sent && failure->err == QH_ECONN && !failure->explained) {
         failover_strike_add(call, &attempt, node, now_ms);
     }
     attempt.node->failed_calls++;

@@ -17,11 +17,11 @@ struct attempt failover_close_attempt(struct failover *call, size_t slot, uint64
 struct failover_next {
     struct health *node; /* NULL: none now */
     enum attempt_cause cause;
-    bool has_fallback;             /* A nearer node could stand in for @node. */
-    bool pays;                     /* It needs a token of the budget. */
-    bool exhausted;                /* The call needs another node, and this round has none. */
-    uint64_t due_ms;               /* when a node is due, or ATTEMPT_NEVER */
-    bool check, verdict, repeated; /* as in struct attempt */
+    bool has_fallback; /* A nearer node could stand in for @node. */
+    bool pays;         /* It needs a token of the budget. */
+    bool exhausted;    /* The call needs another node, and this round has none. */
+    uint64_t due_ms;   /* when a node is due, or ATTEMPT_NEVER */
+    bool check, verdict, repeated, unchecked; /* as in struct attempt */
 };
 
 /* A hedge that this returns has been paid for. */
@@ -41,6 +41,9 @@ void failover_strike_add(struct failover *call, const struct attempt *attempt, c
                          uint64_t now_ms);
 /* This replaces failover_next() while the call has STRIKES_MAX strikes. It may end the call. */
 struct failover_next failover_strike_judge(struct failover *call, uint64_t now_ms);
+
+/* The time of the call is over. This ends it if the verdict has gone against it so far. */
+void failover_strike_expire(struct failover *call, uint64_t now_ms);
 
 enum failover_check { FAILOVER_CHECK_ANSWERED, FAILOVER_CHECK_FAILED, FAILOVER_CHECK_SILENT };
 /* A check has ended. @start is that of its Pong, or 0. */

@@ -8,13 +8,17 @@
  *             moments. Familiar requests go before the others.
  *   turn      A node has one suspected request of the handle at a time. Batches are split.
  *   check     A ping shows that the node is alive. A node that has died with the first one
- *             therefore never gets the request.
+ *             therefore never gets the request. Without time for the ping, a death counts only
+ *             if the request had time to cause it.
  *   hold      If that node falls silent too, no third one is asked for some time.
- *   verdict   After the second strike, both nodes get a ping. The call fails if both processes are
- *             gone. Otherwise a connection was reset or a line is down, and the call goes on.
+ *   verdict   After the second strike, both nodes get pings. The call goes on if one is silent or
+ *             has its old process, because a connection was reset or a line is down. A firewall
+ *             refuses connections as a host without the process does. The call therefore waits for
+ *             a new process before it fails, but not for long.
  *
  * The loss of a node must not fail a call, so each wait takes only a part of the call's time. */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/number.h"
 #include "client/policy/failover_private.h"
@@ -27,6 +31,7 @@
 #define SPARE_MS 30.0    /* for the work of the node */
 #define OUTLIVED_MS 250u /* A faulty request that need not wait crashes a node sooner. */
 #define VERDICT_MS 1000u /* A host whose process is gone refuses a connection sooner. */
+#define VERDICT_POLL_MS 100u
 
 /* ---- suspicion ---- */
 
@@ -65,12 +70,6 @@ static void plan_repeat(struct failover *call, uint64_t now_ms)
     strikes->pause_ms = now_ms + unit_ms * parts / 100u;
     strikes->apart_ms =
         strikes->pause_ms + (struck ? number_min(FAILOVER_APART_MS, left_ms / 6u) : unit_ms / 2u);
-}
-
-static void blame(struct failover *call)
-{
-    call->blamed = true;
-    failover_cancel(call, QH_ECRASHED);
 }
 
 /* ---- the repetition ---- */
@@ -162,15 +161,13 @@ bool failover_strike_admit(struct failover *call, struct failover_next *next, ui
         return false;
     }
     if (strikes->count > 0 && strike_is_like_blamed(memory, call->request, now_ms)) {
-        strikes->list[strikes->count++] = memory->blamed;
-        blame(call);
+        memcpy(strikes->list, memory->blamed, sizeof strikes->list);
+        strikes->count = STRIKES_MAX;
+        next->due_ms = now_ms;
         return false;
     }
-    if (!checked && lacks_time_for_check(call, next->node, now_ms)) {
-        next->repeated = health_heard_ms(next->node) > strikes->pause_ms;
-        return true;
-    }
-    until_ms = strikes->count == 0 && rank_is_nearer(next->node, dying->node)
+    next->unchecked = !checked && lacks_time_for_check(call, next->node, now_ms);
+    until_ms = next->unchecked || (strikes->count == 0 && rank_is_nearer(next->node, dying->node))
                    ? hold_until_ms(call, next)
                    : wait_until_ms(call, next, now_ms);
     if (now_ms < until_ms) {
@@ -178,7 +175,7 @@ bool failover_strike_admit(struct failover *call, struct failover_next *next, ui
         return false;
     }
     next->repeated = true;
-    next->check = !checked;
+    next->check = !checked && !next->unchecked;
     if (checked && strikes->repeat_node != next->node) {
         strikes->repeat_node = next->node;
         strikes->repeat_ms = now_ms;
@@ -197,19 +194,27 @@ static bool has_outlived(const struct strikes *strikes, const struct attempt *at
     return heard_ms >= since_ms + OUTLIVED_MS || node->load.wait_ms >= OUTLIVED_MS;
 }
 
+/* A connection that breaks within the round trip was closed before the request arrived. */
+static bool was_alive(const struct attempt *attempt, uint64_t now_ms)
+{
+    return attempt->repeated && (!attempt->unchecked || (double)(now_ms - attempt->begun_ms) >=
+                                                            0.75 * health_base_ms(attempt->node));
+}
+
 void failover_strike_add(struct failover *call, const struct attempt *attempt, const char *node,
                          uint64_t now_ms)
 {
     struct strikes *strikes = &call->strikes;
     const struct strike *first = &strikes->list[0];
     const struct health *health = attempt->node;
+    const bool repeated = was_alive(attempt, now_ms);
     struct strike *strike;
 
     if (strikes->count == STRIKES_MAX) {
         return;
     }
     /* Two nodes that have had the request side by side may have died together. */
-    if (strikes->count > 0 && !attempt->repeated &&
+    if (strikes->count > 0 && !repeated &&
         !(first->repeated && first->node != health && attempt->state == ATTEMPT_SILENT)) {
         return;
     }
@@ -217,7 +222,7 @@ void failover_strike_add(struct failover *call, const struct attempt *attempt, c
     *strike = (struct strike){
         .node = health,
         .start = attempt->start,
-        .repeated = attempt->repeated,
+        .repeated = repeated,
         .outlived = has_outlived(strikes, attempt),
     };
     (void)snprintf(strike->name, sizeof strike->name, "%s", node);
@@ -227,87 +232,149 @@ void failover_strike_add(struct failover *call, const struct attempt *attempt, c
 
 /* ---- the verdict ---- */
 
-/* The second strike comes first, because its node has had no time to restart. */
-static struct strike *find_doubted(struct strikes *strikes)
-{
-    for (unsigned i = strikes->count; i-- > 0;) {
-        if (!strikes->list[i].dead) {
-            return &strikes->list[i];
-        }
-    }
-    return NULL;
-}
-
-static void forgive(struct strikes *strikes, const struct strike *strike)
-{
-    if (strike == &strikes->list[0]) {
-        strikes->list[0] = strikes->list[1];
-    }
-    strikes->count--;
-    strikes->list[0].dead = false; /* The node may be back by the next verdict. */
-}
-
-void failover_strike_checked(struct failover *call, const struct attempt *attempt,
-                             enum failover_check outcome, uint64_t start)
-{
-    struct strikes *strikes = &call->strikes;
-    struct strike *strike = find_doubted(strikes);
-
-    if (!attempt->verdict) {
-        if (outcome == FAILOVER_CHECK_ANSWERED) {
-            call->checked = attempt->node;
-            call->checked_start = start;
-        }
-        return;
-    }
-    if (outcome == FAILOVER_CHECK_FAILED) {
-        strike->dead = attempt->connection == ATTEMPT_NEW; /* Otherwise the check is repeated. */
-        return;
-    }
-    /* In a rolling restart, one node is back before the next one ends. */
-    if (outcome == FAILOVER_CHECK_SILENT || start == strike->start ||
-        (strike == &strikes->list[0] && strikes->list[1].outlived)) {
-        forgive(strikes, strike);
-    } else {
-        strike->dead = true;
-    }
-}
-
-static struct attempt *find_verdict(struct failover *call)
+static struct attempt *find_verdict(struct failover *call, const struct health *node)
 {
     for (size_t i = 0; i < FAILOVER_ATTEMPTS_MAX; i++) {
-        if (call->attempts[i].node != NULL && call->attempts[i].verdict) {
+        if (call->attempts[i].node == node && call->attempts[i].verdict) {
             return &call->attempts[i];
         }
     }
     return NULL;
 }
 
+static void forgive(struct failover *call, const struct strike *strike)
+{
+    struct strikes *strikes = &call->strikes;
+
+    if (strike == &strikes->list[0]) {
+        strikes->list[0] = strikes->list[1];
+    }
+    strikes->count--;
+    strikes->list[0].fate = STRIKE_OPEN; /* The node may be back by the next verdict. */
+    strikes->list[0].check_ms = 0;
+    call->doubt_ms = 0;
+    strike_forget_blamed(&call->terms.balancer->strike_memory);
+    for (size_t i = 0; i < FAILOVER_ATTEMPTS_MAX; i++) {
+        if (call->attempts[i].verdict) {
+            call->attempts[i].need = ATTEMPT_NEEDS_END;
+        }
+    }
+}
+
+/* A node that has refused connections may be silent while it starts. In a rolling restart, one node
+ * is back before the next one ends. */
+static bool is_acquitted(const struct strikes *strikes, const struct strike *strike,
+                         enum failover_check outcome, uint64_t start)
+{
+    if (outcome == FAILOVER_CHECK_ANSWERED && start == strike->start) {
+        return true;
+    }
+    if (outcome == FAILOVER_CHECK_FAILED || strike->fate != STRIKE_OPEN) {
+        return false;
+    }
+    return outcome == FAILOVER_CHECK_SILENT ||
+           (strike == &strikes->list[0] && strikes->list[1].outlived);
+}
+
+void failover_strike_checked(struct failover *call, const struct attempt *attempt,
+                             enum failover_check outcome, uint64_t start)
+{
+    struct strikes *strikes = &call->strikes;
+
+    if (!attempt->verdict && outcome == FAILOVER_CHECK_ANSWERED) {
+        call->checked = attempt->node;
+        call->checked_start = start;
+    }
+    if (!attempt->verdict || call->state >= FAILOVER_CLOSING) {
+        return;
+    }
+    for (unsigned i = STRIKES_MAX; i-- > 0 && strikes->count == STRIKES_MAX;) {
+        struct strike *strike = &strikes->list[i];
+
+        if (strike->node != attempt->node || strike->fate == STRIKE_ENDED) {
+            continue;
+        }
+        if (is_acquitted(strikes, strike, outcome, start)) {
+            forgive(call, strike);
+        } else if (outcome == FAILOVER_CHECK_ANSWERED) {
+            strike->fate = STRIKE_ENDED;
+        } else if (attempt->connection == ATTEMPT_NEW) { /* An old one says nothing of now. */
+            strike->fate = STRIKE_REFUSES;
+            strike->check_ms = call->time.seen_ms + VERDICT_POLL_MS;
+        }
+    }
+}
+
+static unsigned count_fates(const struct strikes *strikes, enum strike_fate fate)
+{
+    return (unsigned)(strikes->list[0].fate == fate) + (unsigned)(strikes->list[1].fate == fate);
+}
+
+static void blame(struct failover *call, uint64_t now_ms)
+{
+    call->strikes.list[0].fate = call->strikes.list[1].fate = STRIKE_ENDED;
+    strike_note_blamed(&call->terms.balancer->strike_memory, call->request, &call->strikes, now_ms);
+    call->blamed = true;
+    failover_cancel(call, QH_ECRASHED);
+}
+
+void failover_strike_expire(struct failover *call, uint64_t now_ms)
+{
+    if (call->strikes.count == STRIKES_MAX &&
+        count_fates(&call->strikes, STRIKE_OPEN) < STRIKES_MAX) {
+        blame(call, now_ms);
+    }
+}
+
+/* Put the next ping of the node of @strike into @next, or the time at which it needs attention. */
+static void plan_verdict(struct failover *call, struct strike *strike, struct failover_next *next,
+                         uint64_t now_ms)
+{
+    const struct balancer *balancer = call->terms.balancer;
+    struct attempt *open = find_verdict(call, strike->node);
+    uint64_t due_ms =
+        open == NULL ? strike->check_ms
+                     : open->since_ms + VERDICT_MS + (uint64_t)(4.0 * open->node->round_trip_ms);
+
+    next->due_ms = number_min(next->due_ms, due_ms);
+    if (now_ms < due_ms) {
+        return;
+    }
+    if (open != NULL) {
+        open->need = ATTEMPT_NEEDS_END;
+        return;
+    }
+    for (size_t i = 0; i < balancer->count; i++) {
+        if (balancer->nodes[i] == strike->node) {
+            next->node = balancer->nodes[i];
+            next->check = next->verdict = true;
+            return;
+        }
+    }
+    strike->fate = STRIKE_ENDED; /* The node has left the list. */
+}
+
 struct failover_next failover_strike_judge(struct failover *call, uint64_t now_ms)
 {
-    struct balancer *balancer = call->terms.balancer;
-    struct attempt *open = find_verdict(call);
+    struct strikes *strikes = &call->strikes;
     struct failover_next next = {.due_ms = ATTEMPT_NEVER};
-    struct strike *strike;
 
-    if (open != NULL) {
-        next.due_ms = open->since_ms + VERDICT_MS + (uint64_t)(4.0 * open->node->round_trip_ms);
-        if (now_ms >= next.due_ms) {
-            open->need = ATTEMPT_NEEDS_END;
+    if (count_fates(strikes, STRIKE_OPEN) == 0) {
+        if (call->doubt_ms == 0) { /* Similar calls must not go on meanwhile. */
+            call->doubt_ms = now_ms + FAILOVER_DOUBT_MS;
+            strike_note_blamed(&call->terms.balancer->strike_memory, call->request, strikes,
+                               now_ms);
         }
-        return next;
-    }
-    while ((strike = find_doubted(&call->strikes)) != NULL) {
-        for (size_t i = 0; i < balancer->count; i++) {
-            if (balancer->nodes[i] == strike->node) {
-                next.node = balancer->nodes[i];
-                next.check = next.verdict = true;
-                return next;
-            }
+        if (count_fates(strikes, STRIKE_ENDED) > 0 || now_ms >= call->doubt_ms) {
+            blame(call, now_ms);
+            return next;
         }
-        strike->dead = true; /* The node has left the list. */
+        next.due_ms = call->doubt_ms;
     }
-    strike_note_blamed(&balancer->strike_memory, call->request, &call->strikes.list[1], now_ms);
-    blame(call);
+    for (unsigned i = STRIKES_MAX; i-- > 0 && next.node == NULL;) {
+        if (strikes->list[i].fate != STRIKE_ENDED) {
+            plan_verdict(call, &strikes->list[i], &next, now_ms);
+        }
+    }
     return next;
 }

@@ -2,6 +2,7 @@
 #include "client/policy/strike.h"
 
 #include <stddef.h>
+#include <string.h>
 
 static uint64_t mix(uint64_t hash, uint64_t value)
 {
@@ -79,14 +80,19 @@ static bool has_blamed(const struct strike_memory *memory, uint64_t now_ms)
 }
 
 void strike_note_blamed(struct strike_memory *memory, const Quadhsm__Request *request,
-                        const struct strike *second, uint64_t now_ms)
+                        const struct strikes *strikes, uint64_t now_ms)
 {
-    memory->several =
-        has_blamed(memory, now_ms) && (memory->several || memory->blamed.node != second->node);
-    memory->blamed = *second;
+    memory->several = has_blamed(memory, now_ms) &&
+                      (memory->several || memory->blamed[1].node != strikes->list[1].node);
+    memcpy(memory->blamed, strikes->list, sizeof memory->blamed);
     memory->blamed_ms = now_ms;
     memory->blamed_shape = shape_of(request, 0);
     memory->blamed_data = data_of(request, 0);
+}
+
+void strike_forget_blamed(struct strike_memory *memory)
+{
+    memory->blamed_ms = 0;
 }
 
 bool strike_is_like_blamed(const struct strike_memory *memory, const Quadhsm__Request *request,

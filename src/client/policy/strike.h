@@ -22,13 +22,17 @@
 #define STRIKE_SHAPES 4096u     /* Further shapes share a bit. */
 #define STRIKE_MEMORY_MS 10000u /* how long a blamed request counts against similar ones */
 
+/* What pings have shown of the node's process. */
+enum strike_fate { STRIKE_OPEN, STRIKE_REFUSES, STRIKE_ENDED };
+
 struct strike {
     const struct health *node; /* only for comparisons, as it may dangle */
     uint64_t start;            /* of the node's process */
     char name[NODE_NAME_LENGTH_MAX + 1];
     bool repeated; /* The node was alive after another one had failed, and then got the request. */
     bool outlived; /* It went on answering for some time, or had a long queue. */
-    bool dead;     /* A ping has shown that the process is gone. */
+    enum strike_fate fate;
+    uint64_t check_ms; /* of the next ping */
 };
 
 /* It begins with all zeros. */
@@ -45,7 +49,7 @@ struct strikes {
 /* What the calls of a handle have learnt about requests. It begins with all zeros. */
 struct strike_memory {
     uint64_t served[STRIKE_SHAPES / 64u]; /* a bit for each shape */
-    struct strike blamed;                 /* the second strike of the last blamed request */
+    struct strike blamed[STRIKES_MAX]; /* of the last request that was blamed, or is about to be */
     uint64_t blamed_ms;
     uint64_t blamed_shape, blamed_data;
     bool several; /* Just before, another request has crashed another node. */
@@ -56,7 +60,8 @@ void strike_note_served(struct strike_memory *memory, const Quadhsm__Request *re
 bool strike_is_familiar(const struct strike_memory *memory, const Quadhsm__Request *request);
 
 void strike_note_blamed(struct strike_memory *memory, const Quadhsm__Request *request,
-                        const struct strike *second, uint64_t now_ms);
+                        const struct strikes *strikes, uint64_t now_ms);
+void strike_forget_blamed(struct strike_memory *memory);
 /* Returns true if @request, which has a strike, would probably crash one more node. It has the data
  * of the blamed request or its unfamiliar shape, or several requests were blamed. */
 bool strike_is_like_blamed(const struct strike_memory *memory, const Quadhsm__Request *request,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/core/error.h"
+#include "client/policy/failover.h"
 #include "client/quadhsm_queue.h"
 #include "tests/unit/fixture/item_peers.h"
 #include "wire/frame.h"
@@ -73,6 +74,15 @@ static uint32_t dies_of_one(unsigned asked, const Quadhsm__Request *request,
         }
     }
     return does_all(asked, request, response);
+}
+
+static uint32_t dies_of_one_after_delays(unsigned asked, const Quadhsm__Request *request,
+                                         Quadhsm__Response *response)
+{
+    if (request->op_case == QUADHSM__REQUEST__OP_USE && !is_faulty(request->use)) {
+        nap(FAILOVER_APART_MS / (FAULTY - 1));
+    }
+    return dies_of_one(asked, request, response);
 }
 
 static uint32_t dies_of_second_part(unsigned asked, const Quadhsm__Request *request,
@@ -231,6 +241,19 @@ START_TEST(only_the_faulty_item_of_a_bulk_call_fails)
 }
 END_TEST
 
+/* The time for single items is over before the faulty one has its turn. */
+START_TEST(a_faulty_portion_does_not_fail_the_next_one)
+{
+    set_nodes(dies_of_one_after_delays, dies_of_one_after_delays);
+    ck_assert_int_eq(quadhsm_use_many(token, items, ITEMS), QUADHSM_ECRASHED);
+    ck_assert_int_eq(items[FAULTY].error, QUADHSM_ECRASHED);
+    for (uint32_t i = USE_ITEMS_MAX; i < ITEMS; i++) {
+        ck_assert_int_eq(items[i].error, QUADHSM_OK);
+    }
+    expect_survivor();
+}
+END_TEST
+
 /* The second time, nodes have served the shape before, and the items have the same data. */
 START_TEST(a_bulk_call_of_faulty_items_ends_two_nodes)
 {
@@ -327,6 +350,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(group, other_threads_of_the_handle_are_not_blamed);
     tcase_add_test(group, long_data_is_not_begun_at_a_third_node);
     tcase_add_test(group, only_the_faulty_item_of_a_bulk_call_fails);
+    tcase_add_test(group, a_faulty_portion_does_not_fail_the_next_one);
     tcase_add_loop_test(group, a_bulk_call_of_faulty_items_ends_two_nodes, 0, 2);
     tcase_add_test(group, only_the_faulty_call_of_a_queue_fails);
     tcase_add_test(group, a_queue_does_not_blame_its_caller_for_an_outage);
