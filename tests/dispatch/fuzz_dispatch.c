@@ -136,6 +136,10 @@ static void mutate(struct story *story)
         change_steps(story, step);
     } else if (choice <= 11 && step->edit_count > 0) {
         change_edit(step);
+    } else if (choice == 12) {
+        for (unsigned count = 2 + below(4); count > 0; count--) {
+            add_edit(step);
+        }
     } else {
         add_edit(step);
     }

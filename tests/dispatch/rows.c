@@ -29,6 +29,7 @@
 #define LONG_GCM " use.kind=ENCRYPT use.ref=$aes " WORLD_GCM("use.")
 #define TRASH(name) "kept_restore items.id=$" name " items.until_unix_s=$until/" name
 #define RECORD(name) " records.key=$backup-key/" name " records.value=$backup-value/" name
+#define OLD(name) " records.key=$old-key/" name " records.value=$old-value/" name
 #define CREDENTIAL "credential_add role=CO user=service "
 #define TOKEN_DIGITS "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 
@@ -97,6 +98,9 @@ static const struct row own[] = {
     CLUSTER("record_restore" RECORD("destroyed")),
     CLUSTER(TRASH("old") " discard=1"), THEN(NULL, "record_restore begins=1" RECORD("old")),
     THEN(NULL, "record_restore ends=1" RECORD("old") RECORD("deleted")),
+    CLUSTER("record_restore" OLD("data-1") OLD("data-name")),
+    APPS("zeroize key=$gone-1"), THEN("apps", "destroy id=$gone-name"), THEN(NULL, "record_restore" OLD("gone-1") OLD("gone-name")),
+    APPS("user_remove role=CO name=service"), THEN(NULL, "record_restore" OLD("apps") OLD("issuer") OLD("service")),
     CLUSTER("backup_read backup=$zeros"), THEN(NULL, "backup_read backup=$zeros page=1"),
 
     /* Logins and users */
@@ -108,7 +112,7 @@ static const struct row own[] = {
     {.partition = "vault", .request = "partition_init pin=" PIN}, {.partition = "empty", .request = "partition_init label=claimed pin=" PIN},
     APPS("user_list"), CLUSTER("user_list"),
     APPS("rights_set role=CO name=tina" START_RIGHT("use", "team/*") " rights.folder=team"), APPS("rights_set role=CO name=tina unlimited=1"),
-    APPS("rights_list key=data"), APPS("rights_explain role=CO name=tina use=encrypt key=data"),
+    APPS("rights_list"), APPS("rights_list key=data"), APPS("rights_explain role=CO name=tina use=encrypt key=data"),
     APPS("rights_explain role=CO name=shop use=sign key=ec mechanism=CKM_ECDSA"),
     APPS("program_set role=CO name=robot gateways=gate"), APPS("program_set role=CO name=service change=1 gateways=gate"),
     APPS(CREDENTIAL "kind=TOKEN token=qht_" TOKEN_DIGITS), APPS(CREDENTIAL "kind=KEY token=qhak" TOKEN_DIGITS),

@@ -275,12 +275,13 @@ static void send_waiting(const struct step *step)
 
 static void run_step(const struct step *step, bool is_last)
 {
-    struct step before = {.row = step->row, .user = step->user};
+    struct step before = {.row = step->row};
 
     while (rows[before.row].follows && waiting_count == 0) {
         before.row--;
     }
     for (; before.row < step->row; before.row++) {
+        before.user = rows[before.row].user;
         add_waiting(&before);
         send_waiting(&before);
     }

@@ -8,8 +8,8 @@
 #include "tests/dispatch/stand_ins.h"
 
 #define STORY_STEPS_MAX 4u
-#define STORY_EDITS_MAX 6u
-#define STORY_SIZE_MAX 8192u
+#define STORY_EDITS_MAX 40u
+#define STORY_SIZE_MAX 65536u
 
 /* The state of the node: 0 is well, then follow the lags of the rig, and then the troubles. */
 #define STORY_STATES (RIG_LAGS + TROUBLES - 1)

@@ -4,8 +4,8 @@
  *   step    u16 row, u8 user, u8 state, u8 manner, u8 number of edits, edits
  *   edit    u8 place, u16 value, and if its highest bit is set: u8 size, literal
  *
- * Most random bytes select the row's usual user and world, a node that is well, and a value of the
- * field's own pools. Otherwise few requests would get far. */
+ * Most random bytes select the row's usual user and world, a node that is well, and one value of
+ * the field's own pools. Otherwise few requests would get far. */
 #include "tests/dispatch/story.h"
 
 #include "base/number.h"
@@ -56,7 +56,7 @@ void story_decode(struct bytes bytes, struct story *ret_story)
         step->user = read_choice(&reader, rows[step->row].user, world_user_count);
         step->state = read_choice(&reader, 0, STORY_STATES);
         step->manner = (enum manner)read_choice(&reader, MANNER_ONCE, MANNERS);
-        step->edit_count = bytes_read_u8(&reader) % (STORY_EDITS_MAX + 1);
+        step->edit_count = read_choice(&reader, 1, STORY_EDITS_MAX + 1);
         for (unsigned i = 0; i < step->edit_count; i++) {
             step->edit_count = reader.left > 0 ? step->edit_count : i;
             read_edit(&reader, &rows[step->row], &step->edits[i]);
@@ -89,7 +89,7 @@ size_t story_encode(const struct story *story, uint8_t ret_bytes[STORY_SIZE_MAX]
         bytes_write_u8(&writer, (uint8_t)(UNUSUAL + step->user));
         bytes_write_u8(&writer, (uint8_t)(UNUSUAL + step->state));
         bytes_write_u8(&writer, (uint8_t)(UNUSUAL + step->manner));
-        bytes_write_u8(&writer, (uint8_t)step->edit_count);
+        bytes_write_u8(&writer, (uint8_t)(UNUSUAL + step->edit_count));
         for (unsigned i = 0; i < step->edit_count; i++) {
             write_edit(&writer, &rows[step->row], &step->edits[i]);
         }

@@ -9,7 +9,7 @@
  *      picked, and so is a large one.
  *   3. Each pick in each context.
  *   4. Each pair of picks, and each pick with each value of another field.
- *   5. Random stories with several picks, contexts and rows.
+ *   5. Random mixtures of many values and contexts, some of them after another row.
  *
  * A stage ends when it has done SWEEP_WORK units of work. It takes its cases in a scattered order,
  * so a part of a stage is a sample of the whole. QH_SEED chooses another sample. */
@@ -34,13 +34,16 @@
 #ifdef __SANITIZE_ADDRESS__
 #define WORK_DEFAULT 20u
 #else
-#define WORK_DEFAULT 200u
+#define WORK_DEFAULT 180u
 #endif
 #define EDITS_MAX 2048u
 #define PICK_WORK_MAX 32u
+#define BREAKING_MAX 3u    /* picks of any kind in a mixture */
+#define TEMPLATE_TRIES 12u /* to add an attribute to a mixture */
+#define MIXTURES_PER_PAIR 4u
 #define CONTEXTS_MAX 64u
 #define FAULTS_MAX 20u
-#define PRIME 4194319u /* above the number of cases in any stage */
+#define PRIME 16777259u /* above the number of cases in any stage */
 #define KEPT_INPUT "fuzz_dispatch-failed-input"
 
 /* The parent reads this when the child that runs the stories has ended. */
@@ -63,12 +66,13 @@ struct context {
 struct edits {
     struct edit list[EDITS_MAX];
     uint64_t kinds[EDITS_MAX];
+    bool harmless[EDITS_MAX]; /* The answer has the same error as without the edit. */
     unsigned count;
 };
 
 static struct {
     const struct row *row;
-    unsigned own_places, places; /* of the operation, and all that are swept */
+    unsigned own_places, places; /* of the operation, and all */
     struct context usual, contexts[CONTEXTS_MAX];
     unsigned context_count;
     struct ending plain;
@@ -188,10 +192,11 @@ static void sweep_contexts(void)
 
 /* ---- 2: single fields ---- */
 
-static void add_edit(struct edits *edits, struct edit edit, uint64_t kind)
+static void add_edit(struct edits *edits, struct edit edit, uint64_t kind, enum qh_err err)
 {
     if (edits->count < EDITS_MAX) {
         edits->list[edits->count] = edit;
+        edits->harmless[edits->count] = err == sweep.plain.err;
         edits->kinds[edits->count++] = kind;
     }
 }
@@ -219,12 +224,12 @@ static void pick(struct edit edit, struct ending ending)
     for (unsigned i = 0; i < picks->count; i++) {
         if (picks->list[i].place == edit.place && picks->kinds[i] == kind) {
             if (place->depth > 1) {
-                add_edit(&sweep.fitting, edit, kind);
+                add_edit(&sweep.fitting, edit, kind, ending.err);
             }
             return;
         }
     }
-    add_edit(picks, edit, kind);
+    add_edit(picks, edit, kind, ending.err);
 }
 
 static void run_edit(unsigned place, unsigned value)
@@ -265,7 +270,9 @@ static void sweep_fields(void)
         run_edit(place, values_at(pools, largest).kind == VALUE_LARGEST ? largest : 1);
     }
     sweep_values(0, sweep.own_places, 12);
-    sweep_values(sweep.own_places, sweep.places, 1);
+    if (sweep.row == rows || sweep.row[-1].operation != sweep.row->operation) {
+        sweep_values(sweep.own_places, sweep.places, 1);
+    }
 }
 
 /* ---- 3 to 5: crossing ---- */
@@ -301,58 +308,89 @@ static void sweep_pairs(const struct edits *left, const struct edits *right, uns
     run_stage(run_pair, left->count * right->count, weight);
 }
 
-static struct edit any_pick(void)
+/* Returns false if @edits has no such value of @place. */
+static bool choose(const struct edits *edits, unsigned place, bool harmless, struct edit *ret_edit)
 {
-    const struct edits *picks = &sweep.own;
+    unsigned seen = 0;
 
-    if (sweep.fitting.count > 0 && random_below(4) == 0) {
-        picks = &sweep.fitting;
-    } else if (sweep.common.count > 0 && random_below(8) == 0) {
-        picks = &sweep.common;
+    for (unsigned i = 0; i < edits->count; i++) {
+        if (edits->list[i].place == place && (edits->harmless[i] || !harmless) &&
+            random_below(++seen) == 0) {
+            *ret_edit = edits->list[i];
+        }
     }
-    return picks->list[random_below(picks->count)];
+    return seen > 0;
 }
 
-static void run_random(unsigned index)
+static void add_value(struct step *step, unsigned place, bool harmless)
 {
-    struct context context = sweep.contexts[random_below(sweep.context_count)];
-    unsigned count = sweep.own.count > 0 ? 2 + random_below(3) : 0;
-    struct edit edits[STORY_EDITS_MAX];
-    struct story story;
+    const struct edits *picks = place < sweep.own_places ? &sweep.own : &sweep.common;
+    struct edit *edit = &step->edits[step->edit_count];
 
-    for (unsigned i = 0; i < count; i++) {
-        edits[i] = any_pick();
+    if (step->edit_count < STORY_EDITS_MAX - BREAKING_MAX) {
+        step->edit_count +=
+            (random_below(3) == 0 && choose(&sweep.fitting, place, harmless, edit)) ||
+            choose(picks, place, harmless, edit);
     }
-    story = story_of(index % 3 == 0 ? sweep.usual : context, edits, count);
-    if (index % 4 == 0 && story.step_count == 1) {
+}
+
+/* Each part of the context comes from another one, or is the usual one. */
+static struct context mix_contexts(void)
+{
+    struct context mixed = sweep.usual;
+
+    for (unsigned count = random_below(4); count > 0; count--) {
+        const struct context *other = &sweep.contexts[random_below(sweep.context_count)];
+
+        mixed.world = other->world != sweep.usual.world ? other->world : mixed.world;
+        mixed.user = other->user != sweep.usual.user ? other->user : mixed.user;
+        mixed.state = other->state != 0 ? other->state : mixed.state;
+        mixed.manner = other->manner != MANNER_ONCE ? other->manner : mixed.manner;
+        mixed.after_row |= other->after_row;
+    }
+    return mixed;
+}
+
+/* A request with many harmless values still gets far, and has many triples of fields at once. A
+ * few other picks then lead it into the paths of refusals. Each fourth mixture takes any values,
+ * because some are only accepted together. */
+static void run_mixture(unsigned index)
+{
+    struct story story = story_of(mix_contexts(), NULL, 0);
+    struct step *step = &story.steps[story.step_count - 1];
+    unsigned rarity = index % 2 == 0 ? 2 : 2 + random_below(6), first = random_below(sweep.places);
+
+    for (unsigned i = 0; i < sweep.places; i++) {
+        unsigned place = (first + i) % sweep.places;
+        bool is_template = sweep.row->places[place].kind == PLACE_TEMPLATE;
+
+        for (unsigned tries = is_template ? TEMPLATE_TRIES : 1; tries > 0; tries--) {
+            if (random_below(place < sweep.own_places ? rarity : 2 * rarity) == 0) {
+                add_value(step, place, index % 4 != 0 || place >= sweep.own_places);
+            }
+        }
+    }
+    for (unsigned count = random_below(BREAKING_MAX + 1); count > 0 && sweep.own.count > 0;
+         count--) {
+        step->edits[step->edit_count++] = sweep.own.list[random_below(sweep.own.count)];
+    }
+    if (index % 8 == 1 && story.step_count == 1) {
         unsigned other = random_below(row_count);
 
-        story.steps[story.step_count++] = story.steps[0];
-        story.steps[0] = (struct step){.row = other, .user = rows[other].user};
-        story.steps[0].manner = index % 8 == 0 ? MANNER_BESIDE_NEXT : MANNER_ONCE;
-        story.steps[1].edit_count /= 2;
+        story.steps[story.step_count++] = *step;
+        *step = (struct step){.row = other, .user = rows[other].user};
+        step->manner = index % 16 == 1 ? MANNER_BESIDE_NEXT : MANNER_ONCE;
     }
     (void)run(&story);
-}
-
-/* The fields that all requests have are swept with the first row of each operation. */
-static void count_places(const struct row *row)
-{
-    const struct row *first = rows;
-
-    while (first->operation != row->operation) {
-        first++;
-    }
-    for (sweep.own_places = 0; row->places[sweep.own_places].depth > 1;) {
-        sweep.own_places++;
-    }
-    sweep.places = first == row ? row->place_count : sweep.own_places;
 }
 
 static void sweep_row(const struct row *row)
 {
     sweep.row = row;
-    count_places(row);
+    sweep.places = row->place_count;
+    for (sweep.own_places = 0; row->places[sweep.own_places].depth > 1;) {
+        sweep.own_places++;
+    }
     sweep.usual = (struct context){.world = row->world, .user = row->user};
     sweep.context_count = sweep.own.count = sweep.common.count = sweep.fitting.count = 0;
     random_state = cheap_hash(seed, row->request, strlen(row->request));
@@ -363,12 +401,10 @@ static void sweep_row(const struct row *row)
     }
     sweep_contexts();
     sweep_fields();
-    sweep_in_contexts(&sweep.own, 8);
-    sweep_in_contexts(&sweep.common, 1);
-    sweep_pairs(&sweep.own, &sweep.own, 12);
-    sweep_pairs(&sweep.own, &sweep.fitting, 3);
-    sweep_pairs(&sweep.own, &sweep.common, 1);
-    run_stage(run_random, sweep.own.count * sweep.own.count + 8, 3);
+    sweep_in_contexts(&sweep.own, 5);
+    sweep_pairs(&sweep.own, &sweep.own, 6);
+    sweep_pairs(&sweep.own, &sweep.fitting, 2);
+    run_stage(run_mixture, MIXTURES_PER_PAIR * sweep.own.count * sweep.own.count + 32, 12);
 }
 
 /* ---- the program ---- */

@@ -156,7 +156,7 @@ static const struct line last_changes[] = {
 
 static const struct line approvals[] = {
     {SO, NULL, RULES "rules.uses=COUNTS rules.hand_out=1"},
-    {SO, NULL, "approval_policy needed=2 all=1"},
+    {SO, NULL, "approval_policy needed=2 kinds=0x17e"},
     {CO, NULL, "set_attributes ref=$guarded +CKA_QUADHSM_APPROVAL -CKA_EXTRACTABLE"},
     {CO, NULL, "set_attributes ref=$hmac +CKA_QUADHSM_APPROVAL -CKA_EXTRACTABLE"},
     {CO, NULL, "set_attributes ref=$ec/1 +CKA_QUADHSM_APPROVAL -CKA_EXTRACTABLE"},
@@ -204,41 +204,49 @@ static bool look_up_fixed(const char *name, struct bytes *ret_value)
 
 struct finding {
     struct bytes id;
-    uint64_t revision, until_unix_s;
+    struct store_record record;
+    uint64_t until_unix_s;
 };
 
-/* The key of an object or a partition ends with its id, also in the trash. */
+/* The key of an object, a partition, a user or an issuer ends with its id, also in the trash. */
 static bool find_record(void *data, const struct store_record *record)
 {
     struct finding *finding = data;
     struct bytes key = record->key;
     struct record_trash trash;
 
-    if (strchr("opkd", key.base[0]) == NULL ||
+    if (strchr("opkdwt", key.base[0]) == NULL ||
         memcmp(key.base + key.size - OBJECT_ID_SIZE, finding->id.base, OBJECT_ID_SIZE) != 0) {
         return true;
     }
-    finding->revision = record->mod_revision;
+    finding->record = *record;
     finding->until_unix_s = record_key_is_trash(key, &trash) ? trash.until_unix_s : 0;
     return false;
 }
 
+/* revision/ and until/ are of the present store, and old-key/ and old-value/ of world_before(). */
 static bool look_up(void *data, const char *name, struct bytes *ret_value)
 {
     static struct finding finding;
-    bool is_revision = text_begins(text_bytes(name), "revision/");
+    struct bytes text = text_bytes(name);
+    bool is_old = text_begins(text, "old-key/") || text_begins(text, "old-value/");
 
     (void)data;
-    if (!is_revision && !text_begins(text_bytes(name), "until/")) {
+    if (!is_old && !text_begins(text, "revision/") && !text_begins(text, "until/")) {
         return look_up_fixed(name, ret_value);
     }
     if (!look_up_fixed(strchr(name, '/') + 1, &finding.id)) {
         return false;
     }
-    store_scan(rig_store(), (struct bytes){0}, (struct bytes){0}, find_record, &finding);
-    *ret_value =
-        (struct bytes){(const uint8_t *)(is_revision ? &finding.revision : &finding.until_unix_s),
-                       sizeof(uint64_t)};
+    store_scan(is_old ? before.store : rig_store(), (struct bytes){0}, (struct bytes){0},
+               find_record, &finding);
+    if (is_old) {
+        *ret_value = text_begins(text, "old-key/") ? finding.record.key : finding.record.value;
+    } else {
+        ret_value->base = (const uint8_t *)(name[0] == 'r' ? &finding.record.mod_revision
+                                                           : &finding.until_unix_s);
+        ret_value->size = sizeof(uint64_t);
+    }
     return true;
 }
 
@@ -507,6 +515,13 @@ static void add_words(enum pool pool, const char *words)
 
 static void add_names(void)
 {
+    for (unsigned i = 0; i < rig_directory()->user_count; i++) {
+        const struct directory_user *user = &rig_directory()->users[i];
+
+        if (strcmp(user->name, "service") == 0) {
+            (void)keep("service", 0, (struct bytes){user->id, sizeof user->id});
+        }
+    }
     add_words(POOL_OBJECTS, "$own $early $erased");
     add_words(POOL_KEY_NAMES, "fresh data pair gone off due aes ec team team/teams team/* *");
     add_words(POOL_PARTITION_NAMES, "apps vault claims emptied empty old");
@@ -517,7 +532,9 @@ static void add_names(void)
     add_words(POOL_PINS, START_OWN_PIN " " PIN " " WORLD_TOKEN);
     add_words(POOL_BLOBS, "$csr/second $key/anna $key/annas-second $recovery/anna $secret/anna");
     add_words(POOL_RECORDS, "$backup-value/guarded $backup-value/destroyed $backup-value/apps");
-    add_words(POOL_USES, "sign verify encrypt decrypt wrap unwrap derive export create destroy");
+    add_words(
+        POOL_USES,
+        "sign verify encrypt decrypt wrap unwrap derive export create import manage hand-out");
     values_add_number(POOL_TIMES, rig_unix_s());
     values_add_number(POOL_TIMES, rig_unix_s() * 1000);
 }

@@ -42,6 +42,7 @@
 struct task {
     struct request *request;   /* to continue, or to deliver if it is answered */
     struct buffer transaction; /* or this one to apply */
+    uint8_t id[ONCE_ID_SIZE];  /* of the transaction */
     propose_cb applied;
     void *data;
     struct rcu_head *garbage; /* or this to release */
@@ -177,14 +178,33 @@ const struct store *__wrap_replica_store(const struct replica *replica)
     return rig.lag == RIG_CURRENT ? rig.store : rig.old_store;
 }
 
+static bool is_pending(const uint8_t id[ONCE_ID_SIZE])
+{
+    for (unsigned i = rig.task_first; i != rig.task_end + rig.held_count; i++) {
+        const struct task *task =
+            i < rig.task_end ? &rig.tasks[i % TASKS_MAX] : &rig.held[i - rig.task_end];
+
+        if (task->applied != NULL && memcmp(task->id, id, ONCE_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 WRAPS(replica_propose);
 QH_RESULT __wrap_replica_propose(struct replica *replica, struct bytes transaction,
                                  const struct propose_terms *terms, propose_cb cb, void *data)
 {
     struct task task = {.applied = cb, .data = data};
+    struct txn txn;
 
     (void)replica;
     (void)terms;
+    MUST(txn_decode(transaction, &txn));
+    if (is_pending(txn.id)) {
+        return QH_EEXIST;
+    }
+    memcpy(task.id, txn.id, sizeof task.id);
     rig.log.proposed = true;
     if (rig.lag < RIG_UNANSWERED) {
         task.transaction = copy_of(transaction);
