@@ -208,7 +208,6 @@ static void list_message(struct listing *listing, const ProtobufCMessage *messag
                          const struct place *place);
 
 /* An attribute gets its types and its usual values from the place of its template. */
-/* NOLINTNEXTLINE(misc-no-recursion): EDIT_DEPTH_MAX limits it */
 static void list_value(struct listing *listing, const ProtobufCMessage *inner, struct place place)
 {
     const ProtobufCFieldDescriptor *field = place.path[place.depth - 1].field;
@@ -224,7 +223,6 @@ static void list_value(struct listing *listing, const ProtobufCMessage *inner, s
     }
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion) */
 static void list_field(struct listing *listing, struct slot slot, struct place place)
 {
     bool has_messages = slot.field->type == PROTOBUF_C_TYPE_MESSAGE;
@@ -252,7 +250,6 @@ static void list_field(struct listing *listing, struct slot slot, struct place p
     }
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion) */
 static void list_message(struct listing *listing, const ProtobufCMessage *message,
                          const struct place *place)
 {

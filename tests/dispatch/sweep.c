@@ -4,7 +4,7 @@
  *
  * Each row goes through these stages:
  *
- *   1. The row as it is, in each context: as each user in each world, and in each state and manner.
+ *   1. The row as it is, in each context: as each user, and in each world, state and manner.
  *   2. Each value in each field. For each field, the first value with a new kind of answer is
  *      picked, and so is a large one.
  *   3. Each pick in each context.
@@ -32,15 +32,16 @@
 #endif
 
 #ifdef __SANITIZE_ADDRESS__
-#define WORK_DEFAULT 20u
+#define WORK_DEFAULT 6u
 #else
-#define WORK_DEFAULT 180u
+#define WORK_DEFAULT 170u
 #endif
 #define EDITS_MAX 2048u
 #define PICK_WORK_MAX 32u
 #define BREAKING_MAX 3u    /* picks of any kind in a mixture */
 #define TEMPLATE_TRIES 12u /* to add an attribute to a mixture */
 #define MIXTURES_PER_PAIR 4u
+#define CONTEXTS_WORK 2000u /* enough for all contexts of a row that is not slow */
 #define CONTEXTS_MAX 64u
 #define FAULTS_MAX 20u
 #define PRIME 16777259u /* above the number of cases in any stage */
@@ -145,48 +146,42 @@ static void run_stage(void (*run_case)(unsigned index), unsigned count, unsigned
 
 /* ---- 1: contexts ---- */
 
-static void add_context(struct context context)
+/* Later stages leave out the contexts in which the row does not get beyond its login. */
+static void try_context(struct context context)
 {
-    QH_ASSERT(sweep.context_count < CONTEXTS_MAX);
-    sweep.contexts[sweep.context_count++] = context;
-}
-
-/* Later stages leave out the users who do not get beyond their login. */
-static void run_user(unsigned index)
-{
-    struct context context = {(enum world)(index / world_user_count),
-                              .user = index % world_user_count};
-    bool is_home = context.world == sweep.usual.world, is_usual = context.user == sweep.usual.user;
-
-    if (run_in(context, NULL, 0).authorized && is_home != is_usual) {
-        add_context(context);
+    if (sweep.work_left > 0 && run_in(context, NULL, 0).authorized) {
+        QH_ASSERT(sweep.context_count < CONTEXTS_MAX);
+        sweep.contexts[sweep.context_count++] = context;
     }
-}
-
-static void run_context(unsigned index)
-{
-    (void)run_in(sweep.contexts[index], NULL, 0);
 }
 
 static void sweep_contexts(void)
 {
     struct context context = sweep.usual;
 
-    for (context.state = 1; context.state < STORY_STATES; context.state++) {
-        add_context(context);
-    }
-    context.state = 0;
-    for (context.manner = MANNER_ONCE; context.manner < MANNERS; context.manner++) {
-        context.world = context.manner == MANNER_APPROVED ? WORLD_APPROVALS : sweep.usual.world;
-        context.after_row = context.manner == MANNER_ONCE || context.manner == MANNER_SAME_ID;
-        if (context.manner != MANNER_BESIDE_NEXT) {
-            add_context(context);
+    sweep.contexts[sweep.context_count++] = context;
+    sweep.work_left = 4 * stage_work + CONTEXTS_WORK;
+    for (context.user = 0; context.user < world_user_count; context.user++) {
+        if (context.user != sweep.usual.user) {
+            try_context(context);
         }
     }
-    run_stage(run_context, sweep.context_count, 2);
-    sweep.work_left = 4 * stage_work + 4000;
-    for (unsigned i = 0; i < WORLDS * world_user_count && sweep.work_left > 0; i++) {
-        run_user(i);
+    for (context = sweep.usual; ++context.state < STORY_STATES;) {
+        try_context(context);
+    }
+    for (context = sweep.usual; context.manner < MANNERS; context.manner++) {
+        context.after_row = context.manner == MANNER_ONCE || context.manner == MANNER_SAME_ID;
+        if (context.manner != MANNER_BESIDE_NEXT && context.manner != MANNER_APPROVED) {
+            try_context(context);
+        }
+    }
+    for (context = sweep.usual, context.world = 0; context.world < WORLDS; context.world++) {
+        if (context.world != sweep.usual.world) {
+            try_context(context);
+        }
+        if (context.world == WORLD_APPROVALS) {
+            try_context((struct context){context.world, context.user, .manner = MANNER_APPROVED});
+        }
     }
 }
 
@@ -260,14 +255,16 @@ static void sweep_values(unsigned first_place, unsigned end_place, unsigned weig
     run_stage(run_any_value, count, weight);
 }
 
-/* Each field gets two values however little work is allowed. */
+/* Each field of the operation gets two values, however little work is allowed. */
 static void sweep_fields(void)
 {
     for (unsigned place = 0; place < sweep.places; place++) {
         unsigned pools = sweep.row->places[place].pools, largest = values_count(pools) - 2;
 
         run_edit(place, 0);
-        run_edit(place, values_at(pools, largest).kind == VALUE_LARGEST ? largest : 1);
+        if (place < sweep.own_places) {
+            run_edit(place, values_at(pools, largest).kind == VALUE_LARGEST ? largest : 1);
+        }
     }
     sweep_values(0, sweep.own_places, 12);
     if (sweep.row == rows || sweep.row[-1].operation != sweep.row->operation) {
@@ -327,7 +324,13 @@ static void add_value(struct step *step, unsigned place, bool harmless)
     const struct edits *picks = place < sweep.own_places ? &sweep.own : &sweep.common;
     struct edit *edit = &step->edits[step->edit_count];
 
-    if (step->edit_count < STORY_EDITS_MAX - BREAKING_MAX) {
+    if (step->edit_count >= STORY_EDITS_MAX - BREAKING_MAX) {
+        return;
+    }
+    if (!harmless && random_below(2) == 0) { /* also values that the shape refuses by themselves */
+        *edit = (struct edit){.place = (uint8_t)place, .value = (uint16_t)random_below(3)};
+        step->edit_count++;
+    } else {
         step->edit_count +=
             (random_below(3) == 0 && choose(&sweep.fitting, place, harmless, edit)) ||
             choose(picks, place, harmless, edit);

@@ -275,7 +275,6 @@ static void learn(struct value value)
     }
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion): the protocol has no recursive message */
 static void learn_member(const ProtobufCFieldDescriptor *field, const void *member, size_t index)
 {
     if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
@@ -291,7 +290,6 @@ static void learn_member(const ProtobufCFieldDescriptor *field, const void *memb
     }
 }
 
-/* NOLINTNEXTLINE(misc-no-recursion) */
 void values_learn(const ProtobufCMessage *answer)
 {
     if (answer == NULL || answer->descriptor == &quadhsm__attribute__descriptor) {

@@ -729,28 +729,35 @@ void rig_restore(const struct rig_saved *saved)
     show_revision(rig.view, rig.store);
 }
 
-static bool writes_partition(struct bytes transaction)
+/* A partition that comes, goes or gets another key takes its objects with it. */
+static bool can_undo(const struct store *store)
 {
+    bool partitions = false, objects = false;
+    struct store_record record;
     struct txn txn;
 
-    MUST(txn_decode(transaction, &txn));
-    for (unsigned i = 0; i < txn.write_count; i++) {
-        if (txn.writes[i].key.base[0] == 'p') {
-            return true;
+    for (unsigned at = 0; at < rig.undo_count; at++) {
+        MUST(txn_decode(buffer_bytes(rig.undo[at]), &txn));
+        for (const struct txn_write *write = txn.writes; write < txn.writes + txn.write_count;
+             write++) {
+            if (write->key.base[0] == 'p' &&
+                (write->kind != TXN_PUT || !store_get(store, write->key, &record))) {
+                return false;
+            }
+            partitions = partitions || write->key.base[0] == 'p';
+            objects = objects || write->key.base[0] == 'o';
         }
     }
-    return false;
+    return !partitions || !objects;
 }
 
 /* The view takes only the keys from a transaction, and reads their records from the store. So the
- * same transactions lead it back. A partition that comes or goes takes its objects with it. */
+ * same transactions lead it back. */
 void rig_undo(const struct rig_saved *saved)
 {
-    bool undoes = rig.undo_version == saved->version && rig.version != saved->version;
+    bool undoes = rig.undo_version == saved->version && rig.version != saved->version &&
+                  can_undo(saved->store);
 
-    for (unsigned i = 0; i < rig.undo_count; i++) {
-        undoes = undoes && !writes_partition(buffer_bytes(rig.undo[i]));
-    }
     for (; rig.undo_count > 0; buffer_free(&rig.undo[--rig.undo_count])) {
         if (undoes) {
             view_applied(rig.view, saved->store, buffer_bytes(rig.undo[rig.undo_count - 1]),
