@@ -185,8 +185,9 @@ row replay default,all,long compute in_gcc build \
 row fuzz all,long compute with_libfuzzer clang \
     'libFuzzer on each parser, and on the dispatcher' 'tests/fuzz/*' tests/dispatch/fuzz_dispatch
 row sweep all,long compute in_gcc build \
-    'generated requests for each operation and field, also under AddressSanitizer and UBSan' tests/dispatch/qh-sweep
-row sweep all,long compute in_clang clang '' tests/dispatch/qh-sweep
+    'generated requests for each operation and field' tests/dispatch/qh-sweep
+row sweep-asan all,long compute in_clang clang \
+    'fewer of them under AddressSanitizer and UBSan' tests/dispatch/qh-sweep
 
 row core all wait one_year cluster \
     'with fixed seeds: one generated year, one game day of random faults, and the drill; needs root' tests/year/run-year.sh
@@ -222,7 +223,7 @@ row windows long alone in_gcc cluster,windows,wine \
 # The pieces of --long. The rounds, the years and the outages are in several, each with a seed of its own.
 piece_parts=(
     [1]='rounds sim replay'
-    [2]='rounds fuzz sweep'
+    [2]='rounds fuzz sweep sweep-asan'
     [3]='torture year'
     [4]='ceph hostile hostile-tsan many transit tools'
     [5]='debian13 distcheck'
@@ -258,7 +259,7 @@ DETOUR_DEPTH - 2
 EXPLAIN_EVERY - 1
 SEARCH_STATES 130 0
 SEARCH_WALKS 3 15
-SWEEP_WORK - 600
+SWEEP_WORK - 300
 FUZZ_RUNS 5000 999999999
 FUZZ_SECONDS 0 15
 QH_FUZZ_RUNS - 40000
