@@ -9,6 +9,7 @@
 #include "tests/search/cheap.h"
 #include "tests/search/must.h"
 
+#define USUAL_WORK 20u
 #define OTHER_VALUES 1024u /* that an edit can take from pools which are not its field's */
 
 /* libFuzzer defines the first function, and calls the second one. */
@@ -16,6 +17,13 @@ __attribute__((weak)) size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsigned seed);
 
 static uint64_t random_state;
+
+static unsigned *work_of(const uint8_t *data, size_t size)
+{
+    static unsigned works[1u << 16];
+
+    return &works[cheap_hash(0, data, size) % COUNT(works)];
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -28,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     }
     story_decode((struct bytes){data, size}, &story);
-    (void)story_run(&story);
+    *work_of(data, size) = story_run(&story).work;
     /* libFuzzer searches for leaks after each input that keeps memory, and that is slow. */
     world_enter(story.world);
     keycache_clear(keycache_mine());
@@ -47,6 +55,12 @@ static struct step any_step(void)
     unsigned row = below(row_count);
 
     return (struct step){.row = row, .user = rows[row].user};
+}
+
+static void begin_anew(struct story *story)
+{
+    *story = (struct story){.step_count = 1, .steps = {any_step()}};
+    story->world = rows[story->steps[0].row].world;
 }
 
 static void choose_value(const struct step *step, struct edit *edit)
@@ -130,8 +144,7 @@ static void mutate(struct story *story)
     } else if (choice == 3) {
         step->manner = (enum manner)below(MANNERS);
     } else if (choice == 4) {
-        *story = (struct story){.step_count = 1, .steps = {any_step()}};
-        story->world = rows[story->steps[0].row].world;
+        begin_anew(story);
     } else if (choice <= 6) {
         change_steps(story, step);
     } else if (choice <= 11 && step->edit_count > 0) {
@@ -153,6 +166,10 @@ size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t size_max, unsi
 
     random_state = seed;
     story_decode((struct bytes){data, size}, &story);
+    /* libFuzzer would give a slow input as many turns as a fast one. */
+    if (below(*work_of(data, size) + 1) >= USUAL_WORK) {
+        begin_anew(&story);
+    }
     mutate(&story);
     new_size = story_encode(&story, bytes);
     if (new_size > size_max) {

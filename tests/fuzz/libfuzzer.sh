@@ -6,6 +6,8 @@ set -eu
 name=${1##*/fuzz_}
 found=$2/found/$name
 corpus=$(dirname "$0")/corpus/$name
+# An input of this target is several whole requests, and the sweep sends far more of them in the same time.
+[ "$name" != dispatch ] || FUZZ_RUNS=$((FUZZ_RUNS / 5))
 
 # Each run begins with the corpus of the tree, so that the seed decides what libFuzzer tries.
 rm -rf "$found"
