@@ -91,6 +91,8 @@ check "it is a cause of its own" crash_has count=1 user='"eve"' other_causes=1
 
 check "the first user's request fails an assertion" crash shop bob ": assert" 134
 check_refused "now the node refuses that user's signatures" 1 "alpha has crashed repeatedly in sign" sign_as shop bob "crash this node"
+sign_as shop bob text >"$work/refusal" 2>&1
+check "the command gives no hint about locked memory" not grep -q ulimit "$work/refusal"
 check "the status says so" soon cluster_has quarantine "2 times in sign of client shop as user bob.*refuses such"
 check "and how to lift that" prints "clear-crashes. on alpha lifts" "$quadhsm" cluster status
 check "the user's other operations work" encrypt_as shop bob text

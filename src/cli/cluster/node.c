@@ -317,19 +317,20 @@ int node_run_clear_crashes(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__NodeClearCrashes empty = {0};
-    struct cli_request request = CLI_OP(node_clear_crashes, &empty);
     int status = cli_ask_node_state(cli, &answer);
     bool had_crashes;
 
     if (status != EXIT_DONE) {
         return status;
     }
-    request.if_unsupported = "the node runs an older version, which has no quarantine";
-    status = cli_ask(cli, request, CLI_ANY_RESULT, "clearing the crashes", NULL);
+    had_crashes = answer->node->condition != NULL && answer->node->condition->crash != NULL;
+    if (had_crashes) { /* An older node has none, and does not know the operation. */
+        status = cli_ask(cli, CLI_OP(node_clear_crashes, &empty), CLI_ANY_RESULT,
+                         "clearing the crashes", NULL);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    had_crashes = answer->node->condition != NULL && answer->node->condition->crash != NULL;
     return output_result(
         &cli->output,
         json_pack("{s:o, s:b}", "node", cli_json_text(answer->node->node), "cleared", had_crashes),

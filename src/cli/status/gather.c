@@ -98,8 +98,19 @@ static void ask_node(void *data, unsigned index)
     }
 }
 
-/* Ask the nodes whose reports did not come with the state: those behind a cut link, and those of
- * older builds. */
+/* Returns true if the node that gave the facts may have dropped a part of the report of @node. */
+static bool is_newer(const struct facts *facts, const struct facts_node *node)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].self) {
+            return node->format > facts->nodes[i].format;
+        }
+    }
+    return false;
+}
+
+/* Ask the nodes whose whole reports did not come with the state: those behind a cut link, and those
+ * of other builds. */
 static void ask_unreported(struct gathering *gathering)
 {
     struct client_timeout timeout = client_timeout(gathering->handle);
@@ -110,7 +121,8 @@ static void ask_unreported(struct gathering *gathering)
     for (unsigned i = 0; i < gathering->facts->node_count; i++) {
         const struct facts_node *node = &gathering->facts->nodes[i];
 
-        if (!node->self && !node->unheard_known && !node->left_out && facts_answered(node)) {
+        if (!node->self && (!node->unheard_known || is_newer(gathering->facts, node)) &&
+            !node->left_out && facts_answered(node)) {
             nodes |= FACTS_BIT(i);
             longest_ms = node->round_trip_ms > longest_ms ? node->round_trip_ms : longest_ms;
         }

@@ -242,7 +242,10 @@ static const char *hint_for(enum qh_err err, const char *detail)
             return "";
         }
     }
-    return error_has_reason(DETAIL_REASON_SELF_TEST_FAILED) ? "" : output_hint(err);
+    return error_has_reason(DETAIL_REASON_SELF_TEST_FAILED) ||
+                   error_has_reason(DETAIL_REASON_QUARANTINE)
+               ? ""
+               : output_hint(err);
 }
 
 /* A detail from the cluster replaces the generic hint, except for errors such as failed

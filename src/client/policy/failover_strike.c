@@ -74,6 +74,16 @@ static void plan_repeat(struct failover *call, uint64_t now_ms)
 
 /* ---- the repetition ---- */
 
+/* However little time the call has, the news of a death needs a round trip. */
+static uint64_t hold_end_ms(const struct failover *call, const struct attempt *attempt)
+{
+    uint64_t left_ms = failover_time_left_ms(call, attempt->begun_ms);
+    uint64_t news_ms = (uint64_t)(attempt->node->round_trip_ms + SPARE_MS);
+
+    return number_max(attempt->begun_ms + number_min(FAILOVER_HOLD_MS, left_ms / 3u),
+                      attempt->sent_ms + news_ms);
+}
+
 /* Returns until when @node is not asked, because the request may be crashing its second node. A bad
  * line explains the silence of a farther node better. */
 static uint64_t hold_until_ms(const struct failover *call, const struct failover_next *next)
@@ -96,10 +106,7 @@ static uint64_t hold_until_ms(const struct failover *call, const struct failover
             second = may_be_dying(attempt) && find_dying(call, attempt->node) != NULL;
         }
         if (second) {
-            uint64_t left_ms = failover_time_left_ms(call, attempt->begun_ms);
-
-            until_ms = number_max(until_ms,
-                                  attempt->begun_ms + number_min(FAILOVER_HOLD_MS, left_ms / 3u));
+            until_ms = number_max(until_ms, hold_end_ms(call, attempt));
         }
     }
     return until_ms;
