@@ -102,55 +102,52 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/target.c src/cli/core/target.h \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
-	src/cli/deploy/approvals.c src/cli/deploy/approvals.h \
-	src/cli/deploy/backups.c src/cli/deploy/backups.h \
-	src/cli/deploy/clients.c src/cli/deploy/clients.h \
-	src/cli/deploy/controls.c src/cli/deploy/controls.h \
+	src/cli/deploy/backups.c \
+	src/cli/deploy/controls.c \
+	src/cli/deploy/deploy.h \
 	src/cli/deploy/edits.c src/cli/deploy/edits.h \
 	src/cli/deploy/endpoints.c src/cli/deploy/endpoints.h \
-	src/cli/deploy/deploy.h \
-	src/cli/deploy/gateway.c src/cli/deploy/gateway.h \
-	src/cli/deploy/gateway_client.c src/cli/deploy/gateway_client.h \
-	src/cli/deploy/gateway_plan.c src/cli/deploy/gateway_plan.h \
-	src/cli/deploy/gateway_users.c src/cli/deploy/gateway_users.h \
-	src/cli/deploy/host.c src/cli/deploy/host.h \
-	src/cli/deploy/members.c src/cli/deploy/members.h \
-	src/cli/deploy/node_plan.c src/cli/deploy/node_plan.h \
-	src/cli/deploy/node_steps.c \
-	src/cli/deploy/old_data.c src/cli/deploy/old_data.h \
-	src/cli/deploy/packages.c src/cli/deploy/packages.h \
-	src/cli/deploy/partitions.c src/cli/deploy/partitions.h \
-	src/cli/deploy/placement.c src/cli/deploy/placement.h \
-	src/cli/deploy/plan.c src/cli/deploy/plan.h \
-	src/cli/deploy/planner.c src/cli/deploy/planner.h \
-	src/cli/deploy/recover.c src/cli/deploy/recover.h \
-	src/cli/deploy/relay.c \
-	src/cli/deploy/replace.c \
-	src/cli/deploy/restore.c \
-	src/cli/deploy/restart.c \
+	src/cli/deploy/gateway.c \
+	src/cli/deploy/gateway_client.c \
+	src/cli/deploy/gateway_plan.c \
+	src/cli/deploy/gateway_users.c \
+	src/cli/deploy/guard.c \
+	src/cli/deploy/job.c src/cli/deploy/job.h \
 	src/cli/deploy/kept.c src/cli/deploy/kept.h \
-	src/cli/deploy/removed.c src/cli/deploy/removed.h \
-	src/cli/deploy/rights.c src/cli/deploy/rights.h \
+	src/cli/deploy/legacy.c \
+	src/cli/deploy/link.c \
+	src/cli/deploy/look.c \
+	src/cli/deploy/node_plan.c \
+	src/cli/deploy/node_steps.c \
+	src/cli/deploy/observe.c \
+	src/cli/deploy/old_data.c \
+	src/cli/deploy/packages.c src/cli/deploy/packages.h \
+	src/cli/deploy/partitions.c \
+	src/cli/deploy/placement.c \
+	src/cli/deploy/plan.c src/cli/deploy/plan.h \
+	src/cli/deploy/planner.c \
+	src/cli/deploy/recover.c \
+	src/cli/deploy/relay.c \
+	src/cli/deploy/removed.c \
+	src/cli/deploy/reseal.c \
+	src/cli/deploy/reseal_new.c \
+	src/cli/deploy/reseal_old.c \
+	src/cli/deploy/reseal_plan.c \
+	src/cli/deploy/restore.c \
+	src/cli/deploy/restore_plan.c \
+	src/cli/deploy/rights.c \
 	src/cli/deploy/rules.c src/cli/deploy/rules.h \
-	src/cli/deploy/rolling.c src/cli/deploy/rolling.h \
-	src/cli/deploy/runner.c src/cli/deploy/runner.h \
+	src/cli/deploy/run.c \
 	src/cli/deploy/scripts.h \
 	src/cli/deploy/session.c src/cli/deploy/session.h \
 	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
 	src/cli/deploy/status.c \
-	src/cli/deploy/steps.c src/cli/deploy/steps.h \
-	src/cli/deploy/stolen.c src/cli/deploy/stolen.h \
-	src/cli/deploy/turns.c src/cli/deploy/turns.h \
-	src/cli/deploy/survey.c src/cli/deploy/survey.h \
-	src/cli/deploy/survivors.c src/cli/deploy/survivors.h \
-	src/cli/deploy/upgrade.c \
-	src/cli/resealing/checks.c src/cli/resealing/checks.h \
-	src/cli/resealing/command.c src/cli/resealing/command.h \
-	src/cli/resealing/hosts.c src/cli/resealing/hosts.h \
-	src/cli/resealing/journal.c src/cli/resealing/journal.h \
-	src/cli/resealing/new_cluster.c src/cli/resealing/new_cluster.h \
-	src/cli/resealing/old_cluster.c src/cli/resealing/old_cluster.h \
-	src/cli/resealing/state.c src/cli/resealing/state.h \
+	src/cli/deploy/stolen.c \
+	src/cli/deploy/survivors.c \
+	src/cli/deploy/turn.c \
+	src/cli/deploy/turns.c \
+	src/cli/deploy/turns_plan.c \
+	src/cli/deploy/world.c src/cli/deploy/world.h \
 	src/cli/dev/children.c \
 	src/cli/dev/cluster.c \
 	src/cli/dev/dev.c src/cli/dev/dev.h \

@@ -1,8 +1,11 @@
 # `quadhsm deploy` after disasters, with hosts on loopback.
 DEPLOY_SCENARIOS = \
 	tests/deploy/run-backups.sh \
+	tests/deploy/run-colleague.sh \
 	tests/deploy/run-file.sh \
 	tests/deploy/run-gateways.sh \
+	tests/deploy/run-interface.sh \
+	tests/deploy/run-killed-colleague.sh \
 	tests/deploy/run-killed-pair.sh \
 	tests/deploy/run-killed-region.sh \
 	tests/deploy/run-killed-reseal-loss.sh \
@@ -23,4 +26,4 @@ DEPLOY_SCENARIOS = \
 dist_check_SCRIPTS += $(DEPLOY_SCENARIOS)
 TESTS += $(DEPLOY_SCENARIOS)
 EXTRA_DIST += tests/deploy/host tests/deploy/hosts.sh tests/deploy/killing-ssh.sh tests/deploy/kills.sh tests/deploy/operator.sh \
-	tests/deploy/application.py tests/deploy/reseals.sh tests/deploy/watching-ssh.sh
+	tests/deploy/colleague.sh tests/deploy/interface.txt tests/deploy/application.py tests/deploy/reseals.sh tests/deploy/watching-ssh.sh

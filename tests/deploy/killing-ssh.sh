@@ -1,7 +1,8 @@
 #!/bin/bash
-# Calls $QH_SSH for kills.sh. It kills the process group $QH_GROUP before the first call with these arguments, and after the
-# second one. The arguments differ from step to step, because they contain the host and the size of the script.
-call=$QH_POINTS/$(cksum <<<"$*")
+# Calls $QH_SSH for kills.sh. It kills the process group $QH_GROUP before the first call with this host and command, and after the
+# second one. The command differs from step to step, because it contains the size of the script.
+[[ " $* " != *" -O "* ]] || exec "$QH_SSH" "$@"
+call=$QH_POINTS/$(cksum <<<"${*: -2}")
 
 kill_once() { # before|after
     mkdir "$call $1" 2>/dev/null || return 0

@@ -32,7 +32,8 @@ killed_until() { # CONDITION ACTION [ARGUMENT...]
     done
 }
 
-# Succeeds if the command does so in the end, and no run has failed except for want of approvals.
+# Succeeds if the command does so in the end, and no run has failed except for want of approvals. Each run finds only the
+# credentials and results of the one before. The function in $after_kill may take these away too.
 survives_kills() { # ACTION [ARGUMENT...]
     local kills status
 
@@ -42,6 +43,7 @@ survives_kills() { # ACTION [ARGUMENT...]
         with_officers run_to_next_point "$@" >>"$work/kills.log"
         status=$?
         [ "$status" -eq 137 ] || break
+        rm -f "$work/stolen-hosts" && "${after_kill:-true}" || return
     done
     (output_restore && echo "    deploy $1 was killed $kills times")
     cat "$work/asked"

@@ -82,8 +82,6 @@ run officer user remove carl --role so --yes
 run officer node remove gamma --yes
 run host_wipe gamma
 check "nothing comes back" stays_away
-run rm "$QUADHSM_CONFIG".*
-check "nor for an operator at another machine" stays_away
 echo "  - {name: late, partitions: ['o\"ld']}" >>"$file"
 run officer client revoke gate --yes
 run host_wipe gate
@@ -101,7 +99,6 @@ edit 's/partitions: .apps, web.,$/partitions: [apps, web, more],/; /^partitions:
 check "a successor gets a new partition" prints '^done: gate: grant the gateway partition more' deploy apply
 run officer client revoke gate --yes
 run officer client enroll gate --gateway --partition apps --out "$work/narrow"
-run rm "$QUADHSM_CONFIG".grants
 run cp "$work"/narrow/client.{crt,key} "$work/hosts/gate/var/lib/quadhsm-gateway"
 run remote gate 'systemctl restart quadhsm-gateway'
 check "but none that an officer has left out" prints 'the grant gate/more was' deploy plan

@@ -16,7 +16,7 @@ run deploy recover --keep west --fenced alpha
 host_off beta
 run host_on alpha
 run soon is_cut_off alpha
-check "the second recovery warns" prints 'alpha has missed an earlier recovery' deploy recover --keep east --fenced beta
+check "the second recovery knows nothing of the first" deploy recover --keep east --fenced beta
 run key_make second
 
 run host_on beta

@@ -23,4 +23,12 @@ run host_wipe "${nodes[@]}"
 check_refused "a restore waits" 1 'must approve' deploy restore "$work/all.qhbackup" "${recovery[@]}" --yes
 check "apply leaves the only node its key file" prints 'no other node is there to unlock it' deploy apply
 check "so the programs work" programs_work
+check "each command knows of the restore" fails_with 1 '^note: the restore that anna.*--continue' deploy status
+
+# Release 3531b0ce has kept the job on the operator's machine.
+run rm "$work"/hosts/*/etc/quadhsm/deploy.job
+echo "{\"source\": \"$work/all.qhbackup\", \"generation\": 1}" >"$work/restored-by-deploy"
+check "a restore of that release is finished" with_officers deploy restore "$work/all.qhbackup" --yes
+check "its file is gone" test ! -e "$work/restored-by-deploy"
+check "all nodes vote" soon voters 3
 finish

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "cli/deploy/edits.h"
 #include "cli/deploy/endpoints.h"
-#include "cli/deploy/packages.h"
+#include "cli/deploy/session.h"
 #include "cli/deploy/rules.h"
 #include "config/node_config.h"
 #include "config/rclone_config.h"
@@ -170,11 +170,34 @@ static void fuzz_package(const uint8_t *data, size_t size)
     }
 }
 
+/* A broken host may print anything, also as its job. */
+static void fuzz_look(const uint8_t *data, size_t size)
+{
+    static const struct deploy_packages packages;
+    static const struct deploy_host host;
+    static struct deploy_seen seen;
+    static struct stolen_list stolen;
+    MEMORY_SCOPED char *text = strndup(size > 0 ? (const char *)data : "", size);
+    SCOPED(deploy_job_close) struct deploy_job job = {.counter = 0};
+    struct deploy_copy copy;
+
+    QH_ASSERT(text != NULL);
+    deploy_look_read(&host, text, "node: a\n", &packages, &seen, &copy);
+    QH_ASSERT(deploy_job_read(copy.job, &job) || job.counter == 0);
+    QH_ASSERT(job.kind < DEPLOY_KIND_COUNT && job.stage <= STAGE_ENDED);
+    stolen.count = 0;
+    (void)deploy_stolen_read(copy.stolen, &stolen);
+    json_decref(copy.job);
+    json_decref(copy.stolen);
+    buffer_free(&copy.authority);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     fuzz_description(data, size);
     fuzz_client(data, size);
     fuzz_rclone(data, size);
     fuzz_package(data, size);
+    fuzz_look(data, size);
     return 0;
 }

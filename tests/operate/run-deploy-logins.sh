@@ -115,7 +115,7 @@ run start_server
 write_file wrapped
 run node_start alpha
 run node_start beta
-check_refused "a login that prints text is named when the cluster is made" 1 'alpha: the login shell prints' \
+check_refused "a login that prints text does not garble the node's answer" 1 'no other node could give the first one its key' \
     "$quadhsm" deploy apply "$file" --password-file "$so_password"
 node_stop alpha
 run cluster_make alpha

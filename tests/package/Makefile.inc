@@ -3,6 +3,7 @@ PACKAGE_SCENARIOS = \
 	tests/package/run-package.sh tests/package/run-quickstart.sh \
 	tests/package/run-deploy-production.sh \
 	tests/package/run-deploy-disasters.sh \
+	tests/package/run-deploy-reseal.sh \
 	tests/package/run-deploy.sh \
 	tests/package/run-deploy-interrupted.sh \
 	tests/package/run-deploy-mixed.sh \

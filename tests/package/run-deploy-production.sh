@@ -221,7 +221,7 @@ check "the doctor's lines for the file have the same effect" is_cured
 
 run write 'timing: region'
 process_start again "$quadhsm" deploy apply pair.yaml --password-file "$so_password"
-check "an apply restarts one node after the other" apply_reaches again grep -qs gamma example/drained-by-deploy
+check "an apply restarts one node after the other" apply_reaches again prints 'gamma.*drained' "$quadhsm" cluster status
 process_stop again KILL
 check "after it is killed, the doctor finds the difference" soon fails_with 1 '^lacking .*differ in timing' "$quadhsm" doctor
 doctor_finds >/dev/null
@@ -271,10 +271,10 @@ check_refused "the removal of an officer waits for an approval" 1 'needs 2 more'
 run approve
 run officer user remove cy --role so --yes
 check "that officer is not added again" prints '^note: the officer cy was removed' deploy_officer apply
-check "the list that outlasts the trail has the name" grep -q '"cy"' "$QUADHSM_CONFIG.officers"
-run sed -i.kept 's/]//' "$QUADHSM_CONFIG.officers"
-check_refused "a damaged list does not count as empty" 1 'officers is damaged' deploy_officer apply
-run mv "$QUADHSM_CONFIG.officers"{.kept,}
+check "the list that outlasts the trail has the name" prints cy "$quadhsm" cluster removed
+echo '["cy"' >"$QUADHSM_CONFIG.officers"
+check_refused "a damaged list of an earlier release does not count as empty" 1 'officers is damaged' deploy_officer apply
+run rm "$QUADHSM_CONFIG.officers"
 check "the doctor misses a spare officer" soon doctor_finds second_officer=lacking
 run certificate_make dan
 run write_cure second_officer 's/NAME/dan/; s/KEY/dan.crt/'

@@ -28,7 +28,6 @@ run deploy restore "$work/new/resealed.qhbackup" --recovery "$work/new/recovery.
 run officer cluster freeze --off
 run officer partition delete old --yes
 
-run rm "$QUADHSM_CONFIG".*
 check "nothing comes back" prints '^nothing was changed' deploy apply
 for thing in 'client www' 'client taken' 'grant shop/web' 'officer carl' 'partition old'; do
     check "the $thing is noted" grep "the $thing was" "$work/printed"

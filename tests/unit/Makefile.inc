@@ -150,14 +150,13 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_deploy_plan.c \
 	tests/unit/cli/deploy/test_deploy_rules.c \
 	tests/unit/cli/deploy/test_edits.c \
-	tests/unit/cli/deploy/test_resealing.c \
-	tests/unit/cli/deploy/test_rolling.c \
+	tests/unit/cli/deploy/test_guard.c \
+	tests/unit/cli/deploy/test_model.c \
 	tests/unit/cli/deploy/test_ssh.c \
 	tests/unit/cli/deploy/test_survivors.c \
 	tests/unit/fixture/name_server.c
 tests_unit_cli_deploy_unit_LDADD = $(CLI_TEST_LIBS)
-tests_unit_cli_deploy_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up \
-	-Wl,--wrap=clock_monotonic_ms -Wl,--wrap=thread_sleep_us -Wl,--wrap=process_run_all
+tests_unit_cli_deploy_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 
 UNIT_TESTS += tests/unit/cli/keyfile/unit
 tests_unit_cli_keyfile_unit_SOURCES = \

@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -19,7 +18,6 @@
 
 #define CHUNK_SIZE 65536u
 #define END_POLL_MS 50
-#define CONNECTIONS_MAX 16u /* of a listener in one call */
 
 enum { IN, OUT, ERR, PIPES };
 
@@ -232,50 +230,25 @@ QH_RESULT process_run(struct process_run *run, unsigned timeout_ms)
 
 /* ---- several programs ---- */
 
-/* Start a program for one connection. The program exits when the connection closes. */
-static void admit(const struct process_listener *listener, struct process *servers, unsigned *count)
+static QH_RESULT serve_all(struct child *children, unsigned count, struct pollfd *polled)
 {
-    int fd = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC);
-
-    if (fd >= 0 && *count < CONNECTIONS_MAX &&
-        process_start(listener->arguments, (const int[]){fd, fd, -1}, 0, &servers[*count]) ==
-            QH_OK) {
-        *count += 1;
-    }
-    fd_reset(&fd);
-}
-
-static QH_RESULT serve_all(struct child *children, unsigned count, struct pollfd *polled,
-                           const struct process_listener *listener)
-{
-    struct pollfd *listening = &polled[(size_t)PIPES * count];
-    struct process servers[CONNECTIONS_MAX];
-    unsigned server_count = 0;
     enum qh_err err = QH_OK;
 
     while (err == QH_OK && watch(children, count, polled)) {
-        *listening = (struct pollfd){.fd = listener != NULL ? listener->fd : -1, .events = POLLIN};
-        if (poll(polled, PIPES * count + 1, -1) < 0 && errno != EINTR) {
+        if (poll(polled, (nfds_t)PIPES * count, -1) < 0 && errno != EINTR) {
             err = QH_ESYSTEM;
-        }
-        if (listener != NULL && listening->revents != 0) {
-            admit(listener, servers, &server_count);
         }
         for (unsigned i = 0; i < count; i++) {
             serve(&children[i], &polled[(size_t)PIPES * i]);
         }
     }
-    for (unsigned i = 0; i < server_count; i++) {
-        (void)process_wait(&servers[i], PROCESS_FOREVER);
-    }
     return err;
 }
 
-QH_RESULT process_run_all(struct process_run *runs, unsigned count,
-                          const struct process_listener *listener)
+QH_RESULT process_run_all(struct process_run *runs, unsigned count)
 {
     MEMORY_SCOPED struct child *children = calloc(count, sizeof(*children));
-    MEMORY_SCOPED struct pollfd *polled = calloc((size_t)PIPES * count + 1, sizeof(*polled));
+    MEMORY_SCOPED struct pollfd *polled = calloc((size_t)PIPES * count, sizeof(*polled));
     enum qh_err err = children != NULL && polled != NULL ? QH_OK : QH_ENOMEM;
     unsigned started = 0;
 
@@ -284,7 +257,7 @@ QH_RESULT process_run_all(struct process_run *runs, unsigned count,
         err = err == QH_ENOTFOUND || err == QH_EPERM ? QH_OK : err;
     }
     if (err == QH_OK) {
-        err = serve_all(children, count, polled, listener);
+        err = serve_all(children, count, polled);
     }
     for (unsigned i = 0; i < started; i++) {
         if (err != QH_OK) {

@@ -52,18 +52,11 @@ struct process_run {
  * Owns:   process_run_close(), also after an error. */
 QH_RESULT process_run(struct process_run *run, unsigned timeout_ms);
 
-/* A listening socket. Each connection becomes standard input and output of a new program. */
-struct process_listener {
-    int fd;
-    const char *const *arguments; /* ends with NULL */
-};
-
-/* Run programs at the same time, and serve @listener until they have ended. @listener may be NULL.
+/* Run programs at the same time.
  * A program that is missing or not executable has the status PROCESS_NOT_STARTED.
  * Errors: QH_ESYSTEM, QH_ENOMEM; no program is left running.
  * Owns:   process_run_close() of each run, also after an error. */
-QH_RESULT process_run_all(struct process_run *runs, unsigned count,
-                          const struct process_listener *listener);
+QH_RESULT process_run_all(struct process_run *runs, unsigned count);
 
 /* Wipe and free the output, which can hold a token. */
 void process_run_close(struct process_run *run);

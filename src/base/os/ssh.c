@@ -68,6 +68,9 @@ QH_RESULT ssh_command(const struct ssh_target *target, const char *const *words,
     if (target->alive_s != 0) {
         arguments_add_format(ret_arguments, "-o", "ServerAliveInterval=%u", target->alive_s);
     }
+    if (target->options != NULL) {
+        arguments_add_all(ret_arguments, target->options);
+    }
     add_setting(ret_arguments, "-F", target->config);
     add_setting(ret_arguments, "-i", target->identity);
     add_setting(ret_arguments, "-l", target->user);

@@ -15,6 +15,7 @@ struct ssh_target {
     unsigned port;
     const char *identity, *config; /* paths */
     unsigned alive_s;              /* ssh gives up after three such intervals of silence */
+    const char *const *options;    /* further arguments of ssh, up to a NULL; may be NULL */
     bool sudo;                     /* run the program as root */
 };
 

@@ -65,35 +65,8 @@ static int require_roles(struct cli *cli)
                                : status;
 }
 
-static int send_enroll(struct cli *cli, const struct credentials *credentials, bool gateway,
-                       uint32_t limit, Quadhsm__Response **ret_answer)
-{
-    uint32_t roles[OPTIONS_VALUES_MAX] = {limit};
-    char *partitions[OPTIONS_VALUES_MAX];
-    Quadhsm__ClientEnroll enroll = {.name = wire_borrow(options_argument(&cli->options, 0)),
-                                    .partitions = partitions,
-                                    .admin = options_maybe_given(&cli->options, "admin"),
-                                    .fixed_csr = cli_given(cli, "csr"),
-                                    .csr = {credentials->csr.size, credentials->csr.base}};
-    struct cli_request request = options_maybe_given(&cli->options, "monitor")
-                                     ? CLI_OP(monitor_enroll, &enroll)
-                                 : gateway ? CLI_OP(gateway_enroll, &enroll)
-                                           : CLI_OP(client_enroll, &enroll);
-    const char *name;
-
-    for (unsigned i = 0; (name = options_many(&cli->options, "partition", i)) != NULL; i++) {
-        partitions[enroll.n_partitions++] = wire_borrow(name);
-        roles[i] = limit;
-    }
-    if (limit != 0) {
-        enroll.roles = roles;
-        enroll.n_roles = enroll.n_partitions > 0 ? enroll.n_partitions : 1;
-    }
-    return cli_ask(cli, request, CLI_RESULT(CLIENT_CERTIFICATE), "enrolling the client",
-                   ret_answer);
-}
-
-int client_enroll(struct cli *cli, bool gateway)
+int client_enroll_into(struct cli *cli, const struct cli_request *request,
+                       Quadhsm__ClientEnroll *enroll, const char *out, const char *csr)
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
@@ -105,26 +78,13 @@ int client_enroll(struct cli *cli, bool gateway)
     struct credentials credentials = {0};
     struct addresses addresses = {.count = 0};
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    const char *name = options_argument(&cli->options, 0);
-    const char *out = options_text(&cli->options, "out");
-    const char *csr = options_text(&cli->options, "csr");
-    uint32_t roles = 0;
-    int status =
-        options_maybe_given(&cli->options, "role") ? access_read_roles(cli, &roles) : EXIT_DONE;
+    int status = csr != NULL ? credentials_begin_request(cli, out, enroll->name, csr, &credentials)
+                             : credentials_begin(cli, out, enroll->name, &credentials);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (gateway && (options_maybe_given(&cli->options, "monitor") ||
-                    options_maybe_given(&cli->options, "admin"))) {
-        return output_misuse(&cli->output, "give only one of --gateway, --admin and --monitor");
-    }
-    status = csr != NULL ? credentials_begin_request(cli, out, name, csr, &credentials)
-                         : credentials_begin(cli, out, name, &credentials);
-    if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && cli->person == NULL) {
         status = node_socket_open_or_client(cli);
     }
-    if (status == EXIT_DONE && roles != 0) {
+    if (status == EXIT_DONE && enroll->n_roles > 0) {
         status = require_roles(cli);
     }
     if (status == EXIT_DONE) {
@@ -135,15 +95,52 @@ int client_enroll(struct cli *cli, bool gateway)
     }
     if (status == EXIT_DONE) {
         cli->advice = advice;
-        status = send_enroll(cli, &credentials, gateway, roles, &response);
+        enroll->fixed_csr = csr != NULL;
+        enroll->csr = (ProtobufCBinaryData){credentials.csr.size, credentials.csr.base};
+        status = cli_ask(cli, *request, CLI_RESULT(CLIENT_CERTIFICATE), "enrolling the client",
+                         &response);
     }
     if (status == EXIT_DONE) {
         status = credentials_finish(cli, &credentials, response->client_certificate, addresses.list,
                                     addresses.count);
     }
     credentials_close(&credentials, response != NULL || cli->unsure);
+    return status;
+}
+
+int client_enroll(struct cli *cli, bool gateway)
+{
+    uint32_t roles[OPTIONS_VALUES_MAX] = {0};
+    char *partitions[OPTIONS_VALUES_MAX];
+    Quadhsm__ClientEnroll enroll = {.name = wire_borrow(options_argument(&cli->options, 0)),
+                                    .partitions = partitions,
+                                    .roles = roles,
+                                    .admin = options_maybe_given(&cli->options, "admin")};
+    bool monitor = options_maybe_given(&cli->options, "monitor");
+    struct cli_request request = monitor   ? CLI_OP(monitor_enroll, &enroll)
+                                 : gateway ? CLI_OP(gateway_enroll, &enroll)
+                                           : CLI_OP(client_enroll, &enroll);
+    int status =
+        options_maybe_given(&cli->options, "role") ? access_read_roles(cli, roles) : EXIT_DONE;
+    const char *name;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (gateway && (monitor || enroll.admin)) {
+        return output_misuse(&cli->output, "give only one of --gateway, --admin and --monitor");
+    }
+    for (unsigned i = 0; (name = options_many(&cli->options, "partition", i)) != NULL; i++) {
+        partitions[enroll.n_partitions++] = wire_borrow(name);
+        roles[i] = roles[0];
+    }
+    if (roles[0] != 0) {
+        enroll.n_roles = enroll.n_partitions > 0 ? enroll.n_partitions : 1;
+    }
+    status = client_enroll_into(cli, &request, &enroll, options_text(&cli->options, "out"),
+                                options_text(&cli->options, "csr"));
     if (status == EXIT_DONE && gateway) {
-        reassign_after_enroll(cli, name);
+        reassign_after_enroll(cli, enroll.name);
     }
     return status;
 }

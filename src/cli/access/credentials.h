@@ -52,6 +52,11 @@ void credentials_close(struct credentials *credentials, bool keep);
 /* Enroll the client that the command's argument names, into the folder of --out (client.c). Returns
  * an exit status. */
 int client_enroll(struct cli *cli, bool gateway);
+/* The same without options. @request is one of the operations with a ClientEnroll, and @enroll is
+ * its body, which gets the request of the file @csr or, if that is NULL, of a new key. */
+struct cli_request;
+int client_enroll_into(struct cli *cli, const struct cli_request *request,
+                       Quadhsm__ClientEnroll *enroll, const char *out, const char *csr);
 
 /* HOST:PORT, with brackets around IPv6. */
 void credentials_endpoint(const char *host, unsigned port, char *ret_text, size_t room);

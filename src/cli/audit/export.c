@@ -234,7 +234,7 @@ int audit_export_verify(struct cli *cli, int fd, const char *path,
     return status;
 }
 
-static int export_all(struct cli *cli, const char *local, struct staged *file)
+static int export_all(struct cli *cli, const char *local, struct staged *file, bool tells)
 {
     struct export export = {.cli = cli, .file = file};
     int status = write_all(&export, local);
@@ -245,11 +245,16 @@ static int export_all(struct cli *cli, const char *local, struct staged *file)
     if (status == EXIT_DONE && local == NULL) {
         audit_kept_exported(cli, &export.chains.trail);
     }
-    if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && tells) {
         tell_export(&export, local);
     }
     audit_chains_close(&export.chains);
     return status;
+}
+
+int audit_export_commit(struct cli *cli, struct staged *file)
+{
+    return export_all(cli, NULL, file, false);
 }
 
 /* Without a majority, the command reads the node's own state, and ends with a warning. */
@@ -279,7 +284,7 @@ static int export_local(struct cli *cli, const struct audit_filter *filter, stru
         return status;
     }
     try_majority(cli);
-    return export_all(cli, answer->node->node, file);
+    return export_all(cli, answer->node->node, file, true);
 }
 
 int audit_export_run(struct cli *cli)
@@ -297,5 +302,5 @@ int audit_export_run(struct cli *cli)
     if (cli_given(cli, "control")) {
         return export_local(cli, &filter, &file);
     }
-    return filter.chooses ? export_lines(cli, &filter, &file) : export_all(cli, NULL, &file);
+    return filter.chooses ? export_lines(cli, &filter, &file) : export_all(cli, NULL, &file, true);
 }

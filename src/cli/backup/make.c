@@ -484,8 +484,10 @@ int backup_make_run(struct cli *cli)
 
 int backup_make_into(struct cli *cli, const struct staged *file, struct backup_made *ret_made)
 {
-    struct making making = {
-        .cli = cli, .control = options_text(&cli->options, "control"), .file = *file, .stream = -1};
+    struct making making = {.cli = cli,
+                            .control = options_maybe_text(&cli->options, "control"),
+                            .file = *file,
+                            .stream = -1};
     int status = survey_cluster(&making);
 
     if (status != EXIT_DONE) {

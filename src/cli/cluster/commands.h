@@ -24,6 +24,16 @@ int members_run_drain(struct cli *cli);
 int members_run_undrain(struct cli *cli);
 int members_run_transfer(struct cli *cli);
 
+/* Their changes, without questions and results. Each returns when the change is complete. */
+int members_remove(struct cli *cli, const char *name);
+int members_drain(struct cli *cli, const char *name, uint64_t id);
+int members_await_removal(struct cli *cli, const char *name);
+int placement_vote(struct cli *cli, const char *name, bool votes);
+
+/* Make a cluster at the open control socket, with its first client in the folder @out. */
+int node_init(struct cli *cli, const char *cluster, const char *admin, const char *out,
+              struct secret *password);
+
 /* These commands decide which nodes vote, and where the leader is. */
 int placement_run_promote(struct cli *cli);
 int placement_run_demote(struct cli *cli);

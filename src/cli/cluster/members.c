@@ -148,6 +148,26 @@ int members_run_remove(struct cli *cli)
     return status == EXIT_DONE ? show_removed(cli, name, &before, &after) : status;
 }
 
+int members_await_removal(struct cli *cli, const char *name)
+{
+    static struct facts now;
+
+    return await_removal(cli, name, &now);
+}
+
+int members_remove(struct cli *cli, const char *name)
+{
+    static struct facts before, after;
+    Quadhsm__NodeRemove remove = {.node = wire_borrow(name)};
+    int status = plan_removal(cli, "removing", name, PREVIEW_NO_NODE, &before, &after);
+
+    if (status == EXIT_DONE) {
+        status =
+            change(cli, CLI_OP(node_remove, &remove), CLI_ANY_RESULT, "removing the node", NULL);
+    }
+    return status == EXIT_DONE ? await_removal(cli, name, &after) : status;
+}
+
 /* ---- replace ---- */
 
 /* Hand out the token before waiting for the removal, because the token is issued only once. */
@@ -339,33 +359,48 @@ static int await_moved_vote(struct cli *cli, const char *name, struct facts *vie
     return EXIT_DONE;
 }
 
+static int drain_node(struct cli *cli, Quadhsm__NodeDrain drain, struct facts *view)
+{
+    const char *name = drain.node;
+    int status = preview_ask(cli, view);
+    const struct facts_node *node;
+
+    if (status == EXIT_DONE && drain.move_vote) {
+        status = preview_await_disks(cli, view);
+    }
+    node = status == EXIT_DONE ? preview_find(view, name) : NULL;
+    if (node != NULL && drain.move_vote) {
+        status = placement_plan_vote(cli, "draining", view, node, false);
+    } else if (node != NULL) {
+        tell_stopped(cli, view, node);
+    }
+    if (status == EXIT_DONE) {
+        status = change(cli, CLI_OP(node_drain, &drain), CLI_ANY_RESULT, "draining the node", NULL);
+    }
+    if (status == EXIT_DONE && drain.move_vote) {
+        status = await_moved_vote(cli, name, view);
+    }
+    if (status == EXIT_DONE && (has_heir(view, name) || strcmp(find_leader(view), name) != 0)) {
+        status = await_leader(cli, name, view);
+    }
+    return status;
+}
+
+int members_drain(struct cli *cli, const char *name, uint64_t id)
+{
+    static struct facts view;
+
+    return drain_node(cli, (Quadhsm__NodeDrain){.node = wire_borrow(name), .id = id}, &view);
+}
+
 int members_run_drain(struct cli *cli)
 {
     static struct facts view;
     const char *name = options_argument(&cli->options, 0);
     Quadhsm__NodeDrain drain = {.node = wire_borrow(name),
                                 .move_vote = options_flag(&cli->options, "move-vote")};
-    int status = preview_ask(cli, &view);
-    const struct facts_node *node;
+    int status = drain_node(cli, drain, &view);
 
-    if (status == EXIT_DONE && drain.move_vote) {
-        status = preview_await_disks(cli, &view);
-    }
-    node = status == EXIT_DONE ? preview_find(&view, name) : NULL;
-    if (node != NULL && drain.move_vote) {
-        status = placement_plan_vote(cli, "draining", &view, node, false);
-    } else if (node != NULL) {
-        tell_stopped(cli, &view, node);
-    }
-    if (status == EXIT_DONE) {
-        status = change(cli, CLI_OP(node_drain, &drain), CLI_ANY_RESULT, "draining the node", NULL);
-    }
-    if (status == EXIT_DONE && drain.move_vote) {
-        status = await_moved_vote(cli, name, &view);
-    }
-    if (status == EXIT_DONE && (has_heir(&view, name) || strcmp(find_leader(&view), name) != 0)) {
-        status = await_leader(cli, name, &view);
-    }
     return status == EXIT_DONE ? show_drained(cli, name, &view) : status;
 }
 

@@ -380,8 +380,9 @@ static int ask_secrets(struct cli *cli, const Quadhsm__NodeState *state,
     return status == EXIT_DONE ? ask_passphrase(cli, state, &answers->passphrase) : status;
 }
 
-static int send_init(struct cli *cli, const struct credentials *credentials,
-                     struct init_answers *answers, Quadhsm__Response **ret_response)
+static int send_init(struct cli *cli, const char *cluster, const char *admin,
+                     const struct credentials *credentials, struct init_answers *answers,
+                     Quadhsm__Response **ret_response)
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
@@ -390,8 +391,8 @@ static int send_init(struct cli *cli, const struct credentials *credentials,
         {QH_OK, NULL},
     };
     Quadhsm__NodeInit init = {
-        .cluster_name = wire_borrow(options_text(&cli->options, "cluster")),
-        .admin_name = wire_borrow(options_text(&cli->options, "admin")),
+        .cluster_name = wire_borrow(cluster),
+        .admin_name = wire_borrow(admin),
         .admin_csr = {.data = credentials->csr.base, .len = credentials->csr.size},
         .so_password = cli_borrow(answers->password),
         .passphrase = cli_borrow(answers->passphrase),
@@ -441,7 +442,8 @@ static int init_node(struct cli *cli, const Quadhsm__NodeState *state)
         status = ask_secrets(cli, state, &answers);
     }
     if (status == EXIT_DONE) {
-        status = send_init(cli, &credentials, &answers, &response);
+        status = send_init(cli, options_text(&cli->options, "cluster"),
+                           options_text(&cli->options, "admin"), &credentials, &answers, &response);
     }
     init_answers_close(&answers);
     if (status == EXIT_DONE) {
@@ -495,7 +497,8 @@ static int init_for_request(struct cli *cli, const Quadhsm__NodeState *state)
         status = pemfile_read_request(cli, options_text(&cli->options, "csr"), &request.csr);
     }
     if (status == EXIT_DONE) {
-        status = send_init(cli, &request, &answers, &response);
+        status = send_init(cli, options_text(&cli->options, "cluster"),
+                           options_text(&cli->options, "admin"), &request, &answers, &response);
     }
     init_answers_close(&answers);
     credentials_close(&request, true);
@@ -546,6 +549,30 @@ static bool was_interrupted(const struct cli *cli, const Quadhsm__NodeState *sta
            credentials_are_unfinished(options_text(&cli->options, "out")) &&
            (state->cluster_name[0] == '\0' ||
             strcmp(state->cluster_name, options_text(&cli->options, "cluster")) == 0);
+}
+
+int node_init(struct cli *cli, const char *cluster, const char *admin, const char *out,
+              struct secret *password)
+{
+    ANSWER_SCOPED Quadhsm__Response *state = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    struct credentials credentials = {0};
+    int status = cli_ask_node_state(cli, &state);
+
+    if (status == EXIT_DONE) {
+        status = credentials_begin(cli, out, admin, &credentials);
+    }
+    if (status == EXIT_DONE) {
+        status = send_init(cli, cluster, admin, &credentials,
+                           &(struct init_answers){.password = password}, &response);
+    }
+    if (status == EXIT_DONE) {
+        const char *address = state->node->client_address;
+
+        status = credentials_finish(cli, &credentials, response->client_certificate, &address, 1);
+    }
+    credentials_close(&credentials, response != NULL || cli->unsure);
+    return status;
 }
 
 int node_run_init(struct cli *cli)

@@ -128,10 +128,12 @@ static int show_vote(const struct cli *cli, const char *name, const struct facts
                          changed ? "" : " already", text);
 }
 
-static int change_vote(struct cli *cli, const char *name, bool votes)
+static int change_vote(struct cli *cli, const char *name, bool votes, bool asks)
 {
     Quadhsm__NodeRole role = {.node = wire_borrow(name)};
-    int status = cli_confirm(cli, votes ? "give node %s a vote" : "take the vote of node %s", name);
+    int status =
+        asks ? cli_confirm(cli, votes ? "give node %s a vote" : "take the vote of node %s", name)
+             : EXIT_DONE;
 
     if (status != EXIT_DONE) {
         return status;
@@ -183,10 +185,9 @@ int placement_follow_drain(struct cli *cli, const char *doing, const char *name,
 }
 
 /* A command that was interrupted finds the record changed, and only waits. */
-static int run_vote(struct cli *cli, bool votes)
+static int move_vote(struct cli *cli, const char *name, bool votes, bool talks)
 {
     static struct facts before, now;
-    const char *name = options_argument(&cli->options, 0);
     const char *doing = votes ? "promoting" : "demoting";
     const struct facts_node *node;
     int status = preview_ask(cli, &before);
@@ -212,23 +213,28 @@ static int run_vote(struct cli *cli, bool votes)
     if (node_kind_votes(node->kind) != votes || node->vote_moved) {
         status = placement_plan_vote(cli, doing, &before, node, votes);
         if (status == EXIT_DONE) {
-            status = change_vote(cli, name, votes);
+            status = change_vote(cli, name, votes, talks);
         }
     }
     if (status == EXIT_DONE) {
         status = await_vote(cli, doing, name, votes, &now);
     }
-    return status == EXIT_DONE ? show_vote(cli, name, &before, &now) : status;
+    return status == EXIT_DONE && talks ? show_vote(cli, name, &before, &now) : status;
+}
+
+int placement_vote(struct cli *cli, const char *name, bool votes)
+{
+    return move_vote(cli, name, votes, false);
 }
 
 int placement_run_promote(struct cli *cli)
 {
-    return run_vote(cli, true);
+    return move_vote(cli, options_argument(&cli->options, 0), true, true);
 }
 
 int placement_run_demote(struct cli *cli)
 {
-    return run_vote(cli, false);
+    return move_vote(cli, options_argument(&cli->options, 0), false, true);
 }
 
 /* ---- repair ---- */

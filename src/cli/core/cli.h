@@ -32,6 +32,7 @@ struct cli {
     uint8_t so_ticket[CLIENT_TICKET_ROOM];
     size_t so_ticket_size; /* 0: not logged in */
     uint64_t so_ticket_left_ms;
+    const struct login_person *person; /* who logs in (login.h); NULL: the options say it */
     struct secret *recovery; /* sent with the changes of the security officer; may be NULL */
     const struct cli_advice *advice; /* for the errors of the next requests; NULL: none */
     bool unsure;                     /* the outcome of a request is not known */

@@ -1,5 +1,4 @@
 /* The steps that set up the backups of a deploy file. */
-#include "cli/deploy/backups.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -9,7 +8,7 @@
 #include "base/base64.h"
 #include "base/explain.h"
 #include "base/os/file.h"
-#include "cli/deploy/scripts.h"
+#include "cli/deploy/session.h"
 #include "config/rclone_config.h"
 
 #define HOME_THERE "/etc/quadhsm-backup/"
@@ -132,37 +131,35 @@ static const char *delivery_new(const struct deploy_backups *backups,
     return NULL;
 }
 
-void deploy_backups_read(const struct deploy_config *config, struct deploy_cluster *cluster)
+void deploy_backups_observe(struct deploy *deploy)
 {
     SCOPED(delivery_free) struct delivery *delivery = NULL;
-    const char *problem;
+    const char *problem = deploy->config->backups.to != NULL
+                              ? delivery_new(&deploy->config->backups, &delivery)
+                              : NULL;
 
-    if (config->backups.to == NULL) {
-        return;
-    }
-    problem = delivery_new(&config->backups, &delivery);
-    if (problem != NULL) {
-        (void)snprintf(cluster->copies.problem, sizeof cluster->copies.problem, "%s", problem);
-    }
+    (void)snprintf(deploy->world.local.stamp_problem, DEPLOY_NOTE_ROOM, "%s",
+                   problem != NULL ? problem : "");
     if (delivery != NULL) {
-        memcpy(cluster->copies.stamp, delivery->stamp, sizeof delivery->stamp);
+        memcpy(deploy->world.local.stamp, delivery->stamp, sizeof delivery->stamp);
     }
 }
 
 /* ---- planning ---- */
 
-static bool backs_up(const struct deploy_view *view, unsigned host)
+static bool backs_up(const struct deploy_plan *plan, unsigned host)
 {
-    return node_kind_has_master_key(view->config->hosts[host].kind) && !view->seen[host].absent;
+    return node_kind_has_master_key(plan->config->hosts[host].kind) &&
+           !DEPLOY_HAS(plan->absent, host);
 }
 
-void deploy_backups_plan(const struct deploy_view *view, struct deploy_plan *plan)
+void deploy_plan_timers(struct deploy_plan *plan)
 {
-    const struct deploy_config *config = view->config;
+    const struct deploy_config *config = plan->config;
 
     for (unsigned i = 0; config->has_timer && i < config->host_count; i++) {
-        if (backs_up(view, i) &&
-            (view->seen[i].has_timer != config->backup_timer || view->seen[i].half_timer)) {
+        if (backs_up(plan, i) && (plan->world->nodes[i].has_timer != config->backup_timer ||
+                                  plan->world->nodes[i].half_timer)) {
             deploy_plan_add(plan, STEP_TIMER, i);
         }
     }
@@ -184,15 +181,15 @@ static unsigned choose_count(const char *key, unsigned in_file, unsigned present
     return present;
 }
 
-static void plan_retention(const struct deploy_view *view, struct deploy_plan *plan)
+static void plan_retention(struct deploy_plan *plan)
 {
     static const struct deploy_retention preset = {DEPLOY_BACKUPS_DAILY, DEPLOY_BACKUPS_MONTHLY};
-    const struct deploy_backups *file = &view->config->backups;
+    const struct deploy_backups *file = &plan->config->backups;
     struct deploy_retention most = {0, 0}, present, *wanted = &plan->retention;
 
-    for (unsigned i = 0; i < view->config->host_count; i++) {
-        most.daily = MAX(most.daily, view->seen[i].retention.daily);
-        most.monthly = MAX(most.monthly, view->seen[i].retention.monthly);
+    for (unsigned i = 0; i < plan->config->host_count; i++) {
+        most.daily = MAX(most.daily, plan->world->nodes[i].retention.daily);
+        most.monthly = MAX(most.monthly, plan->world->nodes[i].retention.monthly);
     }
     present = most.daily != 0 ? most : preset;
     wanted->daily = choose_count("daily", file->daily, present.daily, preset.daily, plan);
@@ -212,17 +209,17 @@ static void show_count(const char *key, unsigned had, unsigned gets, struct depl
 }
 
 /* An operator who lacks the credentials can go on as long as no host needs them. */
-static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan)
+static void plan_copies(struct deploy_plan *plan)
 {
-    const char *wanted = view->cluster->copies.stamp, *problem = view->cluster->copies.problem;
+    const char *wanted = plan->world->local.stamp, *problem = plan->world->local.stamp_problem;
 
-    for (unsigned i = 0; i < view->config->host_count; i++) {
-        const char *present = view->seen[i].copies;
-        struct deploy_retention had = view->seen[i].retention, gets = plan->retention;
+    for (unsigned i = 0; i < plan->config->host_count; i++) {
+        const char *present = plan->world->nodes[i].copies;
+        struct deploy_retention had = plan->world->nodes[i].retention, gets = plan->retention;
         bool settled = present[0] != '\0' && text_begins(text_bytes(present), wanted) &&
                        had.daily == gets.daily && had.monthly == gets.monthly;
 
-        if (!backs_up(view, i) || settled) {
+        if (!backs_up(plan, i) || settled) {
             continue;
         }
         if (problem[0] != '\0') {
@@ -241,46 +238,47 @@ static void plan_copies(const struct deploy_view *view, struct deploy_plan *plan
 }
 
 /* This is no conflict, so that an operator without the credentials can rebuild a node. */
-static void note_left_out(const struct deploy_view *view, struct deploy_plan *plan)
+static void note_left_out(struct deploy_plan *plan)
 {
     bool copies = false;
 
-    for (unsigned i = 0; i < view->config->host_count; i++) {
-        copies = copies || view->seen[i].copies[0] != '\0';
+    for (unsigned i = 0; i < plan->config->host_count; i++) {
+        copies = copies || plan->world->nodes[i].copies[0] != '\0';
     }
     if (!copies) {
         return;
     }
     NOTE(plan, "the hosts keep their destination of backups, which the file leaves out: write "
                "backups: in the file, so that a new or rebuilt host gets it");
-    for (unsigned i = 0; i < view->config->host_count; i++) {
-        if (backs_up(view, i) && view->seen[i].retention.daily == 0) {
+    for (unsigned i = 0; i < plan->config->host_count; i++) {
+        if (backs_up(plan, i) && plan->world->nodes[i].retention.daily == 0) {
             NOTE(plan,
                  "%s copies neither backups nor its uses of keys until you apply a file with "
                  "backups:",
-                 view->config->hosts[i].name);
+                 plan->config->hosts[i].name);
         }
     }
 }
 
-void deploy_backups_plan_last(const struct deploy_view *view, struct deploy_plan *plan)
+void deploy_plan_copies(struct deploy_plan *plan)
 {
-    const struct deploy_config *config = view->config;
-    const char *last = config->backups.to != NULL ? "last_copy_unix_s" : "last_backup_unix_s";
+    const struct deploy_config *config = plan->config;
+    const struct facts *facts = &plan->world->cluster.facts;
     unsigned count = plan->count;
 
     if (config->backups.to != NULL) {
-        plan_retention(view, plan);
-        plan_copies(view, plan);
+        plan_retention(plan);
+        plan_copies(plan);
     } else {
-        note_left_out(view, plan);
+        note_left_out(plan);
     }
-    if (!config->backup_timer || cli_json_field(view->cluster->backups, last) != 0) {
+    if (!config->backup_timer ||
+        (config->backups.to != NULL ? facts->copy.unix_s : facts->backup_unix_s) != 0) {
         return;
     }
     /* One step that makes a backup is enough. */
     for (unsigned i = 0; i < config->host_count && plan->count == count; i++) {
-        if (backs_up(view, i) && node_kind_may_lead(config->hosts[i].kind)) {
+        if (backs_up(plan, i) && node_kind_may_lead(config->hosts[i].kind)) {
             deploy_plan_add(plan, STEP_BACKUP, i);
         }
     }
@@ -295,11 +293,18 @@ static void describe_timer(const struct deploy_plan *plan, const struct deploy_s
     text_add(text, "%s quadhsm-backup.timer", plan->config->backup_timer ? "enable" : "disable");
 }
 
+static int systemctl(struct deploy *deploy, unsigned index, const char *words)
+{
+    return deploy_script(deploy, &deploy->config->hosts[index], deploy_script_systemctl,
+                         DEPLOY_VARIABLES({"words", words}), DEPLOY_NO_INPUT,
+                         "setting up the backups", NULL);
+}
+
 static int set_timer(struct deploy *deploy, const struct deploy_step *step)
 {
-    return deploy_systemctl(deploy, step->index,
-                            deploy->config->backup_timer ? "enable --now quadhsm-backup.timer"
-                                                         : "disable --now quadhsm-backup.timer");
+    return systemctl(deploy, step->index,
+                     deploy->config->backup_timer ? "enable --now quadhsm-backup.timer"
+                                                  : "disable --now quadhsm-backup.timer");
 }
 
 static void describe_copies(const struct deploy_plan *plan, const struct deploy_step *step,
@@ -322,9 +327,9 @@ static int deliver(struct deploy *deploy, unsigned host, const struct delivery *
                                                 {NULL, NULL}};
 
     (void)snprintf(retention, sizeof retention, "--daily %u --monthly %u",
-                   deploy->plan->retention.daily, deploy->plan->retention.monthly);
+                   deploy->plan.retention.daily, deploy->plan.retention.monthly);
     return deploy_script(deploy, &deploy->config->hosts[host], deploy_script_copies, variables,
-                         delivery->input, "copying a backup", NULL);
+                         text_bytes(delivery->input), "copying a backup", NULL);
 }
 
 static int set_copies(struct deploy *deploy, const struct deploy_step *step)
@@ -347,25 +352,12 @@ static void describe_backup(const struct deploy_plan *plan, const struct deploy_
 
 static int back_up(struct deploy *deploy, const struct deploy_step *step)
 {
-    return deploy_systemctl(deploy, step->index, "start quadhsm-backup.service");
+    return systemctl(deploy, step->index, "start quadhsm-backup.service");
 }
 
-const struct deploy_step_type deploy_step_timer = {
-    .place = AT_NODE,
-    .describe = describe_timer,
-    .run = set_timer,
-};
-
-const struct deploy_step_type deploy_step_copies = {
-    .place = AT_NODE,
-    .ordered = true,
-    .describe = describe_copies,
-    .run = set_copies,
-};
-
-const struct deploy_step_type deploy_step_backup = {
-    .place = AT_NODE,
-    .ordered = true,
-    .describe = describe_backup,
-    .run = back_up,
-};
+const struct deploy_step_type deploy_step_timer = {AT_NODE, 0, set_timer,
+                                                   .describe = describe_timer};
+const struct deploy_step_type deploy_step_copies = {AT_NODE, RUNS_ORDERED, set_copies,
+                                                    .describe = describe_copies};
+const struct deploy_step_type deploy_step_backup = {AT_NODE, RUNS_ORDERED, back_up,
+                                                    .describe = describe_backup};

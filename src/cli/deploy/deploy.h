@@ -9,6 +9,7 @@ int deploy_run_apply(struct cli *cli);
 int deploy_run_replace(struct cli *cli);
 int deploy_run_recover(struct cli *cli);
 int deploy_run_restore(struct cli *cli);
+int deploy_run_reseal(struct cli *cli);
 int deploy_run_upgrade(struct cli *cli);
 int deploy_run_restart(struct cli *cli);
 int deploy_run_status(struct cli *cli);

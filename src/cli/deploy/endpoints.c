@@ -3,10 +3,12 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/os/file.h"
 #include "base/text.h"
 #include "cli/access/credentials.h"
+#include "cli/deploy/session.h"
 #include "config/client_config.h"
 
 #define FILE_SIZE_MAX 65536u
@@ -157,7 +159,7 @@ static QH_RESULT update_file(const struct deploy_config *config, const char *pat
     return file_rewrite(path, text_bytes(longer));
 }
 
-int deploy_endpoints_update(const struct deploy *deploy, const char *client_yaml)
+int deploy_endpoints_update_file(const struct deploy *deploy, const char *client_yaml)
 {
     enum qh_err err = update_file(deploy->config, client_yaml);
 
@@ -167,4 +169,20 @@ int deploy_endpoints_update(const struct deploy *deploy, const char *client_yaml
                            "adding the hosts to %s", client_yaml);
     }
     return EXIT_DONE;
+}
+
+int deploy_endpoints_update(const struct deploy *deploy, bool all)
+{
+    const struct deploy_config *config = deploy->config;
+    int status = file_exists(deploy->client) ? deploy_endpoints_update_file(deploy, deploy->client)
+                                             : EXIT_DONE;
+
+    for (unsigned i = 0; status == EXIT_DONE && all && i < config->client_count; i++) {
+        char path[PATH_MAX];
+
+        (void)snprintf(path, sizeof path, "%s/%s/client.yaml", config->output,
+                       config->clients[i].name);
+        status = access(path, W_OK) == 0 ? deploy_endpoints_update_file(deploy, path) : EXIT_DONE;
+    }
+    return status;
 }

@@ -3,7 +3,7 @@
 #ifndef QH_CLI_DEPLOY_ENDPOINTS_H
 #define QH_CLI_DEPLOY_ENDPOINTS_H
 
-#include "cli/deploy/session.h"
+#include "config/deploy_config.h"
 
 /* Insert the hosts that @yaml lacks before its endpoints, and keep all its text. If they do not all
  * fit, voters come first. *ret_yaml is NULL if there is nothing to add.
@@ -11,8 +11,5 @@
  *         QH_ENOMEM. Owns: free(). */
 QH_RESULT deploy_endpoints_add(const struct deploy_config *config, const char *yaml,
                                char **ret_yaml);
-
-/* Do that to the file @client_yaml of this machine. Returns an exit status, and reports errors. */
-int deploy_endpoints_update(const struct deploy *deploy, const char *client_yaml);
 
 #endif

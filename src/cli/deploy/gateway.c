@@ -1,28 +1,9 @@
-/* Inspects and starts gateways over ssh. See gateway.h. */
-#include "cli/deploy/gateway.h"
-
+/* Inspects and starts gateways over ssh. See session.h. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/os/file.h"
 #include "cli/access/certfile.h"
-#include "cli/deploy/plan.h"
-#include "cli/deploy/scripts.h"
-
-int deploy_gateway_read_text(const struct deploy *deploy, const char *path, char **ret_text)
-{
-    SCOPED(buffer_free) struct buffer file = {NULL, 0};
-    enum qh_err err = path != NULL ? file_read(path, DEPLOY_GATEWAY_FILE_SIZE_MAX, &file) : QH_OK;
-
-    *ret_text = strndup(file.base != NULL ? (const char *)file.base : "", file.size);
-    if (file.base != NULL) {
-        explicit_bzero(file.base, file.size);
-    }
-    err = err == QH_OK && *ret_text == NULL ? QH_ENOMEM : err;
-    return err == QH_OK ? EXIT_DONE
-                        : output_fail(&deploy->cli->output, err, NULL, "reading %s",
-                                      path != NULL ? path : "a file");
-}
+#include "cli/deploy/session.h"
 
 static void free_secret(char *text)
 {
@@ -36,7 +17,7 @@ static void free_secret(char *text)
 static int append_file(const struct deploy *deploy, const char *stem, const char *path, char **all)
 {
     char *text = NULL, *longer = NULL;
-    int status = deploy_gateway_read_text(deploy, path, &text);
+    int status = deploy_read_text(deploy, path, &text);
 
     if (status == EXIT_DONE && *all != NULL) {
         size_t length = strlen(text), room = strlen(*all) + strlen(stem) + length + 32;
@@ -87,34 +68,39 @@ static int read_wanted(const struct deploy *deploy, const struct deploy_gateway 
                : output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "configuring a gateway");
 }
 
-int deploy_gateway_look(const struct deploy *deploy, bool needed,
-                        struct deploy_seen ret_seen[DEPLOY_GATEWAYS_MAX])
+int deploy_gateways_observe(struct deploy *deploy)
 {
     int status = EXIT_DONE;
 
     for (unsigned i = 0; i < deploy->config->gateway_count && status == EXIT_DONE; i++) {
         const struct deploy_gateway *gateway = &deploy->config->gateways[i];
+        SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = &deploy->pool};
+        struct deploy_seen *seen = &deploy->world.gateways[i];
         MEMORY_SCOPED char *wanted = NULL;
         MEMORY_SCOPED char *certificate = NULL;
 
         status = read_wanted(deploy, gateway, &wanted, &certificate);
-        if (status == EXIT_DONE) {
-            const struct deploy_variable variables[] = {
-                {"version", deploy->packages.version}, {"certificate", certificate}, {NULL, NULL}};
-
-            status = deploy_look_with(deploy, &gateway->host, deploy_script_gateway_look, variables,
-                                      wanted, &ret_seen[i]);
+        if (status != EXIT_DONE || DEPLOY_HAS(deploy->unreached_gateways, i)) {
+            continue;
         }
-        if (status == EXIT_DONE && needed && !ret_seen[i].reached) {
-            status = deploy_fail(deploy, EXIT_UNREACHABLE, ret_seen[i].error,
-                                 "%s: looking at the host failed", gateway->host.name);
+        deploy_calls_add(
+            &calls, &gateway->host, deploy_script_gateway_look,
+            DEPLOY_VARIABLES({"version", deploy->packages.version}, {"certificate", certificate}));
+        *seen = (struct deploy_seen){.state = HOST_UNREACHED};
+        if (deploy_calls_run(&calls) != QH_OK) {
+            status = output_fail(&deploy->cli->output, QH_ESYSTEM, NULL, "looking at the hosts");
+        } else if (calls.runs[0].status != 0) {
+            deploy_calls_explain(&calls.runs[0], seen->error, sizeof seen->error);
+            deploy->unreached_gateways |= DEPLOY_HOST(i);
+        } else {
+            deploy_look_read(&gateway->host, calls.runs[0].out, wanted, &deploy->packages, seen,
+                             NULL);
         }
     }
     return status;
 }
 
-int deploy_gateway_start(const struct deploy *deploy, unsigned index,
-                         enum deploy_gateway_change change)
+int deploy_gateway_start(struct deploy *deploy, unsigned index, enum deploy_gateway_change change)
 {
     const struct deploy_gateway *gateway = &deploy->config->gateways[index];
     MEMORY_SCOPED char *wanted = NULL;
@@ -124,12 +110,12 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
     int status = read_wanted(deploy, gateway, &wanted, &certificate);
 
     if (status == EXIT_DONE && change == GATEWAY_CONFIGURE &&
-        deploy_kept_add(&deploy->plan->edits[NODES_MAX + index].kept, &wanted) != QH_OK) {
+        deploy_kept_add(&deploy->world.gateways[index].edits.kept, &wanted) != QH_OK) {
         status = output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "configuring a gateway");
     }
     if (status == EXIT_DONE) {
-        status = writes ? read_ports(deploy, gateway, true, &key)
-                        : deploy_gateway_read_text(deploy, NULL, &key);
+        status =
+            writes ? read_ports(deploy, gateway, true, &key) : deploy_read_text(deploy, NULL, &key);
     }
     if (status == EXIT_DONE) {
         const struct deploy_variable variables[] = {
@@ -138,8 +124,8 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
             {"action", change == GATEWAY_RELOAD ? "reload-or-restart" : "restart"},
             {NULL, NULL}};
 
-        status = deploy_script(deploy, &gateway->host, deploy_script_gateway_start, variables, key,
-                               "starting the gateway", NULL);
+        status = deploy_script(deploy, &gateway->host, deploy_script_gateway_start, variables,
+                               text_bytes(key), "starting the gateway", NULL);
     }
     free_secret(key);
     return status;

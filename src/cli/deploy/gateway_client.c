@@ -1,8 +1,5 @@
-/* Examines, revokes and enrolls the clients of gateways. See gateway_client.h. */
-#include "cli/deploy/gateway_client.h"
-
+/* Examines, revokes and enrolls the clients of gateways. */
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,11 +7,7 @@
 #include "base/os/folder.h"
 #include "base/os/staged.h"
 #include "cli/deploy/endpoints.h"
-#include "cli/deploy/gateway.h"
-#include "cli/deploy/gateway_users.h"
-#include "cli/deploy/rights.h"
-#include "cli/deploy/scripts.h"
-#include "crypto/pki/pki.h"
+#include "cli/deploy/session.h"
 
 static const struct deploy_host *host_of(const struct deploy *deploy, unsigned index)
 {
@@ -45,11 +38,11 @@ static void identity_close(struct identity *identity)
     free(identity->longer);
 }
 
-static int identity_read(const struct deploy *deploy, unsigned index, struct identity *identity)
+static int identity_read(struct deploy *deploy, unsigned index, struct identity *identity)
 {
-    static const struct deploy_variable none[] = {{NULL, NULL}};
-    int status = deploy_script(deploy, host_of(deploy, index), deploy_script_gateway_identity, none,
-                               "", "reading the gateway's client", &identity->output);
+
+    int status = deploy_script(deploy, host_of(deploy, index), deploy_script_gateway_identity, NULL,
+                               DEPLOY_NO_INPUT, "reading the gateway's client", &identity->output);
     char *rest = identity->output;
 
     if (status != EXIT_DONE) {
@@ -65,8 +58,7 @@ static int identity_read(const struct deploy *deploy, unsigned index, struct ide
 }
 
 /* Only errors that a new client would cure count. A firewall must not cost a gateway its users. */
-static int probe(const struct deploy *deploy, unsigned index, const char *yaml,
-                 struct deploy_gateway_client *client)
+static int probe(struct deploy *deploy, unsigned index, const char *yaml, struct deploy_seen *seen)
 {
     static const enum qh_err faults[] = {QH_ENOTENROLLED, QH_ETLS, QH_ECONFIG};
     const struct deploy_variable variables[] = {{"client", yaml}, {NULL, NULL}};
@@ -74,51 +66,38 @@ static int probe(const struct deploy *deploy, unsigned index, const char *yaml,
     JSON_SCOPED json_t *answer = NULL;
     const json_t *error;
     int status = deploy_script(deploy, host_of(deploy, index), deploy_script_gateway_probe,
-                               variables, "", "trying the gateway's client", &output);
+                               variables, DEPLOY_NO_INPUT, "trying the gateway's client", &output);
 
     if (status != EXIT_DONE) {
         return status;
     }
     answer = json_loads(output, JSON_DISABLE_EOF_CHECK, NULL);
     error = json_object_get(answer, "error");
-    client->unreached = answer == NULL || error != NULL;
+    seen->client_unreached = answer == NULL || error != NULL;
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
         if (strcmp(cli_json_field_text(error, "code"), err_name(faults[i])) == 0) {
-            client->refused = true;
-            client->unreached = false;
+            seen->client_refused = true;
+            seen->client_unreached = false;
         }
     }
     return EXIT_DONE;
 }
 
-static bool has_fingerprint(const char *path, const char *fingerprint)
-{
-    SCOPED(buffer_free) struct buffer pem = {NULL, 0};
-    SCOPED(buffer_free) struct buffer der = {NULL, 0};
-    uint8_t hash[FINGERPRINT_SIZE];
-
-    return file_read(path, DEPLOY_GATEWAY_FILE_SIZE_MAX, &pem) == QH_OK &&
-           pki_cert_from_pem(buffer_bytes(pem), &der) == QH_OK &&
-           pki_fingerprint(buffer_bytes(der), hash) == QH_OK &&
-           cli_is_hex_of(fingerprint, (ProtobufCBinaryData){sizeof hash, hash});
-}
-
 /* After a renewal or a restore, the cluster also accepts certificates that it does not list, so
  * only a call from the host can tell. */
-static int examine(const struct deploy *deploy, unsigned index, struct deploy_cluster *cluster)
+static int examine(struct deploy *deploy, unsigned index)
 {
-    const struct deploy_seen *seen = &cluster->gateways[index];
-    const json_t *found = deploy_json_find(cluster->clients, "name", host_of(deploy, index)->name);
-    const char *fingerprint = cli_json_field_text(found, "fingerprint");
-    struct deploy_gateway_client *client = &cluster->gateway_clients[index];
+    struct deploy_seen *seen = &deploy->world.gateways[index];
+    const Quadhsm__ClientInfo *found =
+        deploy_world_client(&deploy->world, host_of(deploy, index)->name, false);
     SCOPED(identity_close) struct identity identity = {.output = NULL};
-    char path[PATH_MAX];
+    char path[PATH_MAX], local[DEPLOY_FINGERPRINT_ROOM];
     int status;
 
-    client->has_folder = file_exists(local_path(deploy, index, "/client.yaml", path));
-    client->deliverable =
-        client->has_folder &&
-        has_fingerprint(local_path(deploy, index, "/client.crt", path), fingerprint);
+    deploy_fingerprint(local_path(deploy, index, "/client.crt", path), local);
+    seen->has_folder = file_exists(local_path(deploy, index, "/client.yaml", path));
+    seen->deliverable =
+        seen->has_folder && found != NULL && cli_is_hex_of(local, found->fingerprint);
     if (found == NULL || !seen->has_data || seen->version[0] == '\0') {
         return EXIT_DONE;
     }
@@ -126,25 +105,25 @@ static int examine(const struct deploy *deploy, unsigned index, struct deploy_cl
     if (status != EXIT_DONE) {
         return status;
     }
-    client->lacks_endpoints = identity.longer != NULL;
-    if (!seen->replace && strcmp(identity.fingerprint, fingerprint) == 0) {
+    seen->lacks_endpoints = identity.longer != NULL;
+    if (!DEPLOY_HAS(deploy->plan.rebuilt_gateways, index) &&
+        cli_is_hex_of(identity.fingerprint, found->fingerprint)) {
         return EXIT_DONE;
     }
-    return probe(deploy, index, identity.yaml, client);
+    return probe(deploy, index, identity.yaml, seen);
 }
 
-int deploy_gateway_client_ask(struct deploy *deploy, struct deploy_cluster *cluster)
+int deploy_gateway_clients_observe(struct deploy *deploy)
 {
-    int status;
+    uint64_t wanted =
+        deploy->goal.kind == DEPLOY_APPLY ? UINT64_MAX : deploy->plan.rebuilt_gateways;
+    int status = EXIT_DONE;
 
-    if (cluster->clients == NULL || deploy->config->gateway_count == 0) {
-        return EXIT_DONE;
-    }
-    cluster->has_consent = deploy_gateway_users_can_ask(deploy);
-    status = deploy_gateway_users_list(deploy, &cluster->revoked_gateways);
+    deploy->world.local.has_consent =
+        options_maybe_given(&deploy->cli->options, "pin-file") || deploy_is_interactive(deploy);
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
-        if (!cluster->gateways[i].absent) {
-            status = examine(deploy, i, cluster);
+        if (DEPLOY_HAS(wanted, i) && deploy_seen_reached(&deploy->world.gateways[i])) {
+            status = examine(deploy, i);
         }
     }
     return status;
@@ -152,14 +131,14 @@ int deploy_gateway_client_ask(struct deploy *deploy, struct deploy_cluster *clus
 
 /* ---- revoking and enrolling ---- */
 
-int deploy_gateway_client_revoke(struct deploy *deploy, const struct deploy_step *step)
+static int revoke_client(struct deploy *deploy, const struct deploy_step *step)
 {
     const char *name = host_of(deploy, step->index)->name;
-    const char *const arguments[] = {"client", "revoke", "--json", "--yes", "--", name, NULL};
-    JSON_SCOPED json_t *answer = NULL;
-    int status = deploy_command(deploy, true, arguments, "revoking the gateway", &answer);
+    Quadhsm__ClientRevoke revoke = {.name = wire_borrow(name)};
+    int status = deploy_change(deploy, CLI_OP(client_revoke, &revoke), "revoking the gateway");
 
-    if (status == EXIT_DONE && json_is_null(json_object_get(answer, "waiting"))) {
+    status = status == EXIT_DONE ? deploy_observe_clients(deploy) : status;
+    if (status == EXIT_DONE && deploy_world_client(&deploy->world, name, true) == NULL) {
         return deploy_fail(
             deploy, EXIT_FAILED,
             "run this command again, then see `quadhsm user list`, and run `quadhsm user gateways` "
@@ -169,13 +148,13 @@ int deploy_gateway_client_revoke(struct deploy *deploy, const struct deploy_step
     return status;
 }
 
-static int fetch_request(const struct deploy *deploy, unsigned index, char ret_path[PATH_MAX])
+static int fetch_request(struct deploy *deploy, unsigned index, char ret_path[PATH_MAX])
 {
     const struct deploy_host *host = host_of(deploy, index);
     const struct deploy_variable variables[] = {{"name", host->name}, {NULL, NULL}};
     MEMORY_SCOPED char *request = NULL;
-    int status = deploy_script(deploy, host, deploy_script_gateway_request, variables, "",
-                               "making a certificate request", &request);
+    int status = deploy_script(deploy, host, deploy_script_gateway_request, variables,
+                               DEPLOY_NO_INPUT, "making a certificate request", &request);
     enum qh_err err;
 
     if (status != EXIT_DONE) {
@@ -187,43 +166,6 @@ static int fetch_request(const struct deploy *deploy, unsigned index, char ret_p
                          text_bytes(request));
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&deploy->cli->output, err, NULL, "writing %s", ret_path);
-}
-
-/* The other arguments and the login have at most 23 words. */
-_Static_assert(2 * PARTITIONS_MAX + 23 <= ARGUMENTS_COUNT_MAX, "a gateway of all partitions fits");
-
-/* Without a @predecessor that had any access, the file names the partitions. The cluster itself
- * carries the predecessor's roles over. */
-static int enroll(struct deploy *deploy, const struct deploy_step *step, const json_t *predecessor)
-{
-    unsigned index = step->index;
-    const struct deploy_config *config = deploy->config;
-    const struct deploy_gateway *gateway = &config->gateways[index];
-    const json_t *inherited = json_object_get(predecessor, "partitions");
-    char folder[PATH_MAX], request[PATH_MAX];
-    struct arguments arguments = {.list = {"client", "enroll", "--json", "--gateway", "--csr",
-                                           request, "--out",
-                                           local_path(deploy, index, "", folder)}};
-    int status = fetch_request(deploy, index, request);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    if (json_array_size(json_object_get(predecessor, "access")) > 0) {
-        for (size_t i = 0; i < json_array_size(inherited) && i < PARTITIONS_MAX; i++) {
-            arguments_add_option(&arguments, "--partition",
-                                 json_string_value(json_array_get(inherited, i)));
-        }
-    } else {
-        deploy_rights_add_options(config, step, &arguments);
-    }
-    arguments_add_option(&arguments, "--", gateway->host.name);
-    return deploy_command(deploy, true, arguments.list, "enrolling the gateway", NULL);
-}
-
-int deploy_gateway_client_enroll(struct deploy *deploy, const struct deploy_step *step)
-{
-    return enroll(deploy, step, NULL);
 }
 
 /* The folder itself stays, because the deploy file may name a server's certificate in it. */
@@ -248,41 +190,44 @@ static int set_aside(const struct deploy *deploy, unsigned index)
     return EXIT_DONE;
 }
 
-int deploy_gateway_client_succeed(struct deploy *deploy, const struct deploy_step *step)
+static int enroll(struct deploy *deploy, const struct deploy_step *step)
 {
-    JSON_SCOPED json_t *revoked = NULL;
-    int status = deploy_gateway_users_list(deploy, &revoked);
+    bool succeeds = step->kind == STEP_GATEWAY_SUCCEED;
+    char folder[PATH_MAX], request[PATH_MAX];
+    int status = succeeds ? set_aside(deploy, step->index) : EXIT_DONE;
 
     if (status == EXIT_DONE) {
-        status = set_aside(deploy, step->index);
+        status = fetch_request(deploy, step->index, request);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    return enroll(deploy, step,
-                  deploy_json_find(revoked, "name", host_of(deploy, step->index)->name));
+    return deploy_enroll(
+        deploy, step, local_path(deploy, step->index, "", folder), request,
+        succeeds ? deploy_world_client(&deploy->world, host_of(deploy, step->index)->name, true)
+                 : NULL);
 }
 
 /* ---- the files on the host ---- */
 
-int deploy_gateway_client_deliver(struct deploy *deploy, const struct deploy_step *step)
+static int deliver(struct deploy *deploy, const struct deploy_step *step)
 {
     static const char *const names[] = {"/ca.crt", "/client.crt", "/client.yaml"};
     char *texts[] = {NULL, NULL, NULL};
     char path[PATH_MAX];
     int status =
-        deploy_endpoints_update(deploy, local_path(deploy, step->index, "/client.yaml", path));
+        deploy_endpoints_update_file(deploy, local_path(deploy, step->index, "/client.yaml", path));
 
     for (size_t i = 0; i < sizeof names / sizeof names[0] && status == EXIT_DONE; i++) {
-        status = deploy_gateway_read_text(deploy, local_path(deploy, step->index, names[i], path),
-                                          &texts[i]);
+        status =
+            deploy_read_text(deploy, local_path(deploy, step->index, names[i], path), &texts[i]);
     }
     if (status == EXIT_DONE) {
         const struct deploy_variable variables[] = {
             {"ca", texts[0]}, {"certificate", texts[1]}, {"client", texts[2]}, {NULL, NULL}};
 
         status = deploy_script(deploy, host_of(deploy, step->index), deploy_script_gateway_client,
-                               variables, "", "copying the client", NULL);
+                               variables, DEPLOY_NO_INPUT, "copying the client", NULL);
     }
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         free(texts[i]);
@@ -290,7 +235,7 @@ int deploy_gateway_client_deliver(struct deploy *deploy, const struct deploy_ste
     return status;
 }
 
-int deploy_gateway_client_add_endpoints(struct deploy *deploy, const struct deploy_step *step)
+static int add_endpoints(struct deploy *deploy, const struct deploy_step *step)
 {
     SCOPED(identity_close) struct identity identity = {.output = NULL};
     int status = identity_read(deploy, step->index, &identity);
@@ -303,5 +248,23 @@ int deploy_gateway_client_add_endpoints(struct deploy *deploy, const struct depl
         return status;
     }
     return deploy_script(deploy, host_of(deploy, step->index), deploy_script_gateway_endpoints,
-                         variables, "", "adding the nodes' addresses", NULL);
+                         variables, DEPLOY_NO_INPUT, "adding the nodes' addresses", NULL);
 }
+
+const struct deploy_step_type deploy_step_gateway_revoke = {
+    AT_GATEWAY, RUNS_LOGGED_IN, revoke_client,
+    .text =
+        "revoke the gateway's old certificate; its users then wait for their partition's officer"};
+const struct deploy_step_type deploy_step_gateway_succeed = {
+    AT_GATEWAY, RUNS_LOGGED_IN, enroll,
+    .text = "move the old client's files aside, enroll a successor with a new key"};
+const struct deploy_step_type deploy_step_gateway_enroll = {
+    AT_GATEWAY, RUNS_LOGGED_IN, enroll,
+    .text = "enroll the gateway's client, with a key that stays on its host"};
+const struct deploy_step_type deploy_step_gateway_deliver = {
+    AT_GATEWAY, 0, deliver, .text = "copy the client's certificate to the host"};
+const struct deploy_step_type deploy_step_gateway_endpoints = {
+    AT_GATEWAY, 0, add_endpoints, .text = "add the nodes' addresses to its client.yaml"};
+const struct deploy_step_type deploy_step_gateway_reconnect = {
+    AT_GATEWAY, 0, add_endpoints,
+    .text = "add the nodes' addresses to its client.yaml, restart the gateway"};

@@ -1,76 +1,59 @@
-/* Runs `gateway reassign` for each partition whose users wait. See gateway_users.h. */
-#include "cli/deploy/gateway_users.h"
-
+/* Gives replaced gateways their users back, in each partition whose officer logs in. */
 #include <string.h>
 #include <unistd.h>
 
 #include "base/os/ssh.h"
+#include "cli/deploy/session.h"
 #include "cli/term/password.h"
 
 #define PROMPT_ROOM 200u
 
 /* ---- who waits ---- */
 
-int deploy_gateway_users_list(struct deploy *deploy, json_t **ret_revoked)
+/* The enrolled gateways of a set whose users wait in one partition. */
+struct waits {
+    const char *partition;
+    size_t count;
+    char *names[DEPLOY_GATEWAYS_MAX];
+    const char *users[DEPLOY_GATEWAYS_MAX];
+};
+
+/* Each partition is reported for its first entry in the cluster's list. Returns false if the entry
+ * @index is another one, or if none of @gateways waits there. */
+static bool waits_at(const struct deploy_world *world, size_t index, uint64_t gateways,
+                     struct waits *ret_waits)
 {
-    static const char *const arguments[] = {"gateway", "revoked", "--json", NULL};
+    const Quadhsm__ClientInfoList *list = &world->cluster.clients;
 
-    return deploy_command(deploy, false, arguments, "listing the revoked gateways", ret_revoked);
-}
-
-bool deploy_gateway_users_wait(const json_t *revoked, const char *name)
-{
-    return json_array_size(json_object_get(deploy_json_find(revoked, "name", name), "waiting")) > 0;
-}
-
-/* Make an object that lists, for each partition, the waits for the enrolled ones of the set
- * @gateways. Owns: json_decref(). */
-static int list_waits(struct deploy *deploy, uint64_t gateways, json_t **ret_partitions)
-{
-    JSON_SCOPED json_t *revoked = NULL;
-    int status = deploy_gateway_users_list(deploy, &revoked);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    *ret_partitions = json_object();
-    for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
-        const json_t *one =
-            deploy_json_find(revoked, "name", deploy->config->gateways[i].host.name);
-        const json_t *waits = json_object_get(one, "waiting");
-
-        if ((gateways & DEPLOY_HOST(i)) == 0 ||
-            !json_is_true(json_object_get(one, "has_successor"))) {
-            continue;
+    *ret_waits = (struct waits){.partition = list->waits[index]->partition};
+    for (size_t i = 0; i < index; i++) {
+        if (strcmp(list->waits[i]->partition, ret_waits->partition) == 0) {
+            return false;
         }
-        for (size_t k = 0; k < json_array_size(waits); k++) {
-            json_t *wait = json_array_get(waits, k);
-            const char *partition = cli_json_field_text(wait, "partition");
+    }
+    for (unsigned k = 0; k < world->config->gateway_count; k++) {
+        const Quadhsm__ClientInfo *successor =
+            deploy_world_client(world, world->config->gateways[k].host.name, false);
 
-            if (json_object_get(*ret_partitions, partition) == NULL) {
-                (void)json_object_set_new(*ret_partitions, partition, json_array());
+        for (size_t i = index; DEPLOY_HAS(gateways, k) && successor != NULL && successor->gateway &&
+                               i < list->n_waits;
+             i++) {
+            if (strcmp(list->waits[i]->partition, ret_waits->partition) == 0 &&
+                strcmp(list->waits[i]->gateway, successor->name) == 0) {
+                ret_waits->users[ret_waits->count] = list->waits[i]->users;
+                ret_waits->names[ret_waits->count++] = successor->name;
+                break;
             }
-            (void)json_array_append(json_object_get(*ret_partitions, partition), wait);
         }
     }
-    return EXIT_DONE;
-}
-
-static const char *field_at(const json_t *waits, size_t index, const char *name)
-{
-    return cli_json_field_text(json_array_get(waits, index), name);
+    return ret_waits->count > 0;
 }
 
 /* ---- the officer's login ---- */
 
-static bool is_interactive(const struct deploy *deploy)
+bool deploy_is_interactive(const struct deploy *deploy)
 {
     return !deploy->cli->output.json && isatty(STDIN_FILENO);
-}
-
-bool deploy_gateway_users_can_ask(const struct deploy *deploy)
-{
-    return options_maybe_given(&deploy->cli->options, "pin-file") || is_interactive(deploy);
 }
 
 /* Find the value of the option that is given as "@partition=VALUE", or else one for all partitions.
@@ -112,7 +95,7 @@ static int read_pin(const struct deploy *deploy, struct deploy_pin *pin)
 
 /* The step runs again after an approval, but a person or a pipe is asked only once. *ret_pin is
  * NULL if there is no PIN. */
-static int get_pin(struct deploy *deploy, const char *partition, const struct secret **ret_pin)
+static int get_pin(struct deploy *deploy, const char *partition, struct secret **ret_pin)
 {
     const char *file = option_for(deploy, "pin-file", partition);
     struct deploy_pin *pin;
@@ -125,7 +108,7 @@ static int get_pin(struct deploy *deploy, const char *partition, const struct se
             return EXIT_DONE;
         }
     }
-    if ((file == NULL && !is_interactive(deploy)) || deploy->pin_count == PARTITIONS_MAX) {
+    if ((file == NULL && !deploy_is_interactive(deploy)) || deploy->pin_count == PARTITIONS_MAX) {
         return EXIT_DONE;
     }
     deploy->pin_count++;
@@ -138,42 +121,51 @@ static int get_pin(struct deploy *deploy, const char *partition, const struct se
 
 /* ---- the step ---- */
 
-static int reassign(struct deploy *deploy, const char *partition, const json_t *waits)
+static int reassign(struct deploy *deploy, struct waits *waits)
 {
-    SCOPED(process_run_close)
-    struct process_run job = {.arguments.list = {"/proc/self/exe", "gateway", "reassign", "--json",
-                                                 "--config", deploy->client, "--partition",
-                                                 partition}};
-    const struct secret *pin;
-    enum qh_err err;
+    static const char doing[] = "giving the users back";
+    struct cli *link = &deploy->link;
+    struct login_person officer = {.name = option_for(deploy, "po-user", waits->partition)};
+    Quadhsm__GatewayReassign reassign = {.n_gateways = waits->count, .gateways = waits->names};
+    struct cli_request request = CLI_OP(gateway_reassign, &reassign);
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status;
 
-    for (size_t i = 0; i < json_array_size(waits); i++) {
-        arguments_add_option(&job.arguments, "--gateway", field_at(waits, i, "gateway"));
-        output_say(&deploy->cli->output, "%s had %s of partition %s", field_at(waits, i, "gateway"),
-                   field_at(waits, i, "summary"), partition);
+    for (size_t i = 0; i < waits->count; i++) {
+        SAY(deploy, "%s had %s of partition %s", waits->names[i], waits->users[i],
+            waits->partition);
     }
-    status = get_pin(deploy, partition, &pin);
-    if (status != EXIT_DONE || pin == NULL) {
+    status = get_pin(deploy, waits->partition, &officer.password);
+    if (status != EXIT_DONE || officer.password == NULL) {
         return status;
     }
-    arguments_add_option(&job.arguments, "--user", option_for(deploy, "po-user", partition));
-    deploy_job_secret(&job, "--pin-file", pin);
-    err = process_run_all(&job, 1, NULL);
-    return deploy_job_status(deploy, err, &job, partition, "giving the users back");
+    status = deploy_link_open(deploy, false);
+    if (status == EXIT_DONE) {
+        int err = quadhsm_token_open_name(link->handle, waits->partition, &token);
+
+        status = err == QUADHSM_OK ? EXIT_DONE : cli_fail(link, err, "opening the partition");
+    }
+    link->person = &officer;
+    if (status == EXIT_DONE) {
+        status = cli_login_token(link, token, QUADHSM_PO);
+    }
+    link->person = &deploy->officer;
+    request.token = token;
+    if (status == EXIT_DONE) {
+        status = cli_ask(link, request, CLI_RESULT(CLIENTS), doing, NULL);
+    }
+    return deploy_link_end(deploy, status, waits->partition, doing);
 }
 
 /* A wrong PIN ends the step, so that it uses up no tries in further partitions. */
 static int run(struct deploy *deploy, const struct deploy_step *step)
 {
-    JSON_SCOPED json_t *partitions = NULL;
-    int status = list_waits(deploy, step->gateways, &partitions);
-    const char *partition;
-    json_t *waits;
+    int status = deploy_observe_clients(deploy);
+    struct waits waits;
 
-    json_object_foreach(partitions, partition, waits)
-    {
-        int one = reassign(deploy, partition, waits);
+    for (size_t i = 0; i < deploy->world.cluster.clients.n_waits; i++) {
+        int one =
+            waits_at(&deploy->world, i, step->hosts, &waits) ? reassign(deploy, &waits) : EXIT_DONE;
 
         if (one == DEPLOY_WAITS) {
             status = one;
@@ -191,7 +183,7 @@ static void describe(const struct deploy_plan *plan, const struct deploy_step *s
 
     text_add(text, "give the users back to ");
     for (unsigned i = 0; i < plan->config->gateway_count; i++) {
-        if ((step->gateways & DEPLOY_HOST(i)) != 0) {
+        if ((step->hosts & DEPLOY_HOST(i)) != 0) {
             text_add(text, "%s%s", between, plan->config->gateways[i].host.name);
             between = " and ";
         }
@@ -199,28 +191,22 @@ static void describe(const struct deploy_plan *plan, const struct deploy_step *s
     text_add(text, ", in each partition whose officer logs in");
 }
 
-const struct deploy_step_type deploy_step_gateway_users = {
-    .place = AT_GATEWAY,
-    .prompts = true,
-    .describe = describe,
-    .run = run,
-};
-
+const struct deploy_step_type deploy_step_gateway_users = {AT_GATEWAY, RUNS_PROMPTING, run,
+                                                           .describe = describe};
 /* ---- what is left ---- */
 
 /* The command may be pasted, so names are quoted. Returns NULL if memory is short. */
-static json_t *command_for(const struct deploy *deploy, const char *partition, const json_t *waits)
+static json_t *command_for(const struct deploy *deploy, const struct waits *waits)
 {
     MEMORY_SCOPED char *client = ssh_quote(deploy->client);
-    MEMORY_SCOPED char *quoted = ssh_quote(partition);
+    MEMORY_SCOPED char *quoted = ssh_quote(waits->partition);
     char gateways[DEPLOY_GATEWAYS_MAX * (CLIENT_NAME_LENGTH_MAX + sizeof " --gateway ")] = "";
 
     if (client == NULL || quoted == NULL) {
         return NULL;
     }
-    for (size_t i = 0; i < json_array_size(waits); i++) {
-        (void)text_append(gateways, sizeof gateways, " --gateway %s",
-                          field_at(waits, i, "gateway"));
+    for (size_t i = 0; i < waits->count; i++) {
+        (void)text_append(gateways, sizeof gateways, " --gateway %s", waits->names[i]);
     }
     return json_sprintf("quadhsm gateway reassign --config %s --partition %s%s", client, quoted,
                         gateways);
@@ -228,22 +214,18 @@ static json_t *command_for(const struct deploy *deploy, const char *partition, c
 
 int deploy_gateway_users_say_left(struct deploy *deploy)
 {
-    JSON_SCOPED json_t *partitions = NULL;
     JSON_SCOPED json_t *commands = json_array();
-    int status =
-        deploy->config->gateway_count > 0 ? list_waits(deploy, UINT64_MAX, &partitions) : EXIT_DONE;
-    const char *partition;
-    json_t *waits;
+    int status = deploy->config->gateway_count > 0 ? deploy_observe_clients(deploy) : EXIT_DONE;
+    struct waits waits;
 
-    json_object_foreach(partitions, partition, waits)
-    {
-        json_t *command = command_for(deploy, partition, waits);
+    for (size_t i = 0; i < deploy->world.cluster.clients.n_waits; i++) {
+        json_t *command =
+            waits_at(&deploy->world, i, UINT64_MAX, &waits) ? command_for(deploy, &waits) : NULL;
 
-        output_say(&deploy->cli->output,
-                   "note: users of partition %s are refused until its officer gives them back",
-                   partition);
         if (json_array_append_new(commands, command) == 0) {
-            output_say(&deploy->cli->output, "next: %s", json_string_value(command));
+            SAY(deploy, "note: users of partition %s are refused until its officer gives them back",
+                waits.partition);
+            SAY(deploy, "next: %s", json_string_value(command));
         }
     }
     (void)json_object_set(deploy->result, "next", commands);

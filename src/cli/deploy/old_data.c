@@ -1,14 +1,10 @@
-/* Sets the data of a former node aside. See old_data.h. */
-#include "cli/deploy/old_data.h"
-
+/* Sets the data of a former node aside, and reports what it has that the cluster lacks. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/number.h"
 #include "base/os/thread.h"
-#include "base/text.h"
-#include "cli/deploy/rolling.h"
-#include "cli/deploy/scripts.h"
+#include "cli/deploy/session.h"
 #include "hsm/audit_jump.h"
 
 #define DOING "setting the old data aside"
@@ -19,110 +15,74 @@
 /* How the old data relates to the cluster. Without @fork and @unknown, both have one history. */
 struct lineage {
     char fork[48];       /* where the histories part (node/recovery/divergence.h), or "" */
+    uint64_t generation; /* of the old data */
     const char *unknown; /* why they cannot be compared, or NULL */
 };
 
 /* ---- where the histories part ---- */
 
 /* Read the number after @label, such as " revision=", in the details of an audit event. */
-static bool read_detail(const json_t *event, const char *label, uint64_t *ret_number)
+static bool read_detail(const Quadhsm__AuditEvent *event, const char *label, uint64_t *ret_number)
 {
-    const char *found = strstr(cli_json_field_text(event, "details"), label);
+    const char *found = strstr(event->details, label);
     struct bytes rest = text_bytes(found != NULL ? found + strlen(label) : "");
 
     return number_take(&rest, UINT64_MAX, ret_number);
 }
 
-/* Look for an event of @operation that has ended @generation. The list counts even if the command
- * fails, because it also fails while nodes are missing. */
-static bool find_fork(const struct deploy *deploy, const char *operation, uint64_t generation,
-                      struct lineage *lineage)
+/* Look for the event that has ended the generation of the old data. */
+static void see_jump(const Quadhsm__AuditEvent *event, void *data)
 {
-    const char *const arguments[] = {"audit", "list", "--json", "--operation", operation, NULL};
-    SCOPED(process_run_close) struct process_run job = {.out = NULL};
-    JSON_SCOPED json_t *events = NULL;
+    struct lineage *lineage = data;
+    uint64_t ended, term, index, revision;
 
-    if (deploy_command_run(deploy, true, arguments, &job) == QH_OK) {
-        events = json_loads(job.out, 0, NULL);
+    if (lineage->fork[0] != '\0' || !read_detail(event, " old_generation=", &ended) ||
+        ended != lineage->generation) {
+        return;
     }
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
-        uint64_t ended, term, index, revision;
-
-        if (!read_detail(event, " old_generation=", &ended) || ended != generation) {
-            continue;
-        }
-        if (read_detail(event, " last_term=", &term) &&
-            read_detail(event, " last_index=", &index)) {
-            return text_append(lineage->fork, sizeof lineage->fork, "%" PRIu64 ":%" PRIu64, term,
-                               index);
-        }
-        if (read_detail(event, " revision=", &revision)) {
-            return text_append(lineage->fork, sizeof lineage->fork, "%" PRIu64, revision);
-        }
+    if (read_detail(event, " last_term=", &term) && read_detail(event, " last_index=", &index)) {
+        (void)text_append(lineage->fork, sizeof lineage->fork, "%" PRIu64 ":%" PRIu64, term, index);
+    } else if (read_detail(event, " revision=", &revision)) {
+        (void)text_append(lineage->fork, sizeof lineage->fork, "%" PRIu64, revision);
     }
-    return false;
 }
 
-static int search_trail(struct deploy *deploy, uint64_t generation, struct lineage *lineage)
+static int search_trail(struct deploy *deploy, struct lineage *lineage)
 {
-    static const char *const login[] = {"user", "list", "--json", NULL};
-    /* The search ignores failures, and repeating a wrong password would lock the officer out. */
-    int status = deploy_command(deploy, true, login, "logging in", NULL);
+    for (unsigned i = 0; i < 2 * TRAIL_TRIES; i++) {
+        int status = deploy_read_trail(deploy, i % 2 == 0 ? AUDIT_JUMP_RECOVER : AUDIT_JUMP_RESTORE,
+                                       see_jump, lineage);
 
-    for (unsigned i = 0; status == EXIT_DONE && i < TRAIL_TRIES; i++) {
-        if (find_fork(deploy, AUDIT_JUMP_RECOVER, generation, lineage) ||
-            find_fork(deploy, AUDIT_JUMP_RESTORE, generation, lineage)) {
-            return EXIT_DONE;
+        if (status != EXIT_DONE || lineage->fork[0] != '\0') {
+            return status;
         }
-        thread_sleep_us(TRAIL_AGAIN_US);
+        thread_sleep_us(i % 2 * TRAIL_AGAIN_US);
     }
     lineage->unknown = "the audit trail shows no recovery or restore from its generation";
-    return status;
+    return EXIT_DONE;
 }
 
-/* Return the newest generation that a host other than @index has of the same cluster, or
- * 0 if no member is among them. Hosts are asked, because the cluster's state may come from a node
- * that was left out. */
-static uint64_t present_generation(const struct deploy_config *config,
-                                   const struct deploy_seen *seen, unsigned index)
-{
-    uint64_t generation = 0;
-    bool related = false;
-
-    for (unsigned i = 0; i < config->host_count; i++) {
-        if (i != index && seen[i].origin == seen[index].origin) {
-            generation = number_max(generation, seen[i].generation);
-            related = related || !seen[i].superseded;
-        }
-    }
-    return related ? generation : 0;
-}
-
+/* The other hosts count, because the cluster's state may come from a node that was left out. */
 static int find_lineage(struct deploy *deploy, unsigned index, struct lineage *lineage)
 {
-    struct deploy_seen seen[NODES_MAX];
-    const struct deploy_seen *old = &seen[index];
-    JSON_SCOPED json_t *state = deploy_peek_cluster(deploy);
-    uint64_t present;
-    int status = deploy_look(deploy, seen);
+    const struct deploy_seen *seen = deploy->world.nodes;
+    uint64_t present = 0;
+    bool related = false;
 
-    if (status != EXIT_DONE) {
-        return status;
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        if (i != index && seen[i].origin == seen[index].origin) {
+            present = number_max(present, seen[i].generation);
+            related = related || !seen[i].former;
+        }
     }
-    if (!old->reached) {
-        return deploy_fail(deploy, EXIT_UNREACHABLE, old->error, "%s is not reached",
-                           deploy->config->hosts[index].name);
-    }
-    deploy_mark_superseded(deploy->config, state, seen);
-    present = present_generation(deploy->config, seen, index);
-    if (old->generation == 0) {
+    lineage->generation = seen[index].generation;
+    if (lineage->generation == 0) {
         lineage->unknown = "it never finished joining, or its file identity is lost or damaged";
-    } else if (present == 0) {
+    } else if (!related || present == 0) {
         lineage->unknown = "it belongs to another cluster, or ssh reaches no member of this one";
-    } else if (old->generation != present ||
-               present != (uint64_t)cli_json_field(state, "generation")) {
-        return search_trail(deploy, old->generation, lineage);
+    } else if (lineage->generation != present ||
+               present != deploy->world.cluster.facts.generation) {
+        return search_trail(deploy, lineage);
     }
     return EXIT_DONE;
 }
@@ -240,38 +200,37 @@ static json_t *make_report(const struct deploy_host *host, const struct lineage 
                      lacking, "text", words);
 }
 
-static int finish(const struct deploy *deploy, const struct deploy_host *host, const json_t *report)
+int deploy_set_aside(struct deploy *deploy, const struct deploy_step *step)
 {
-    const struct deploy_variable variables[] = {{"report", cli_json_field_text(report, "text")},
-                                                {NULL, NULL}};
-
-    if (report == NULL) {
-        return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, DOING);
-    }
-    return deploy_script(deploy, host, deploy_script_old_data_finish, variables, "", DOING, NULL);
-}
-
-int deploy_old_data_set_aside(struct deploy *deploy, unsigned index, json_t **ret_report)
-{
-    const struct deploy_host *host = &deploy->config->hosts[index];
+    const struct deploy_host *host = &deploy->config->hosts[step->index];
     struct lineage lineage = {.unknown = NULL};
-    const struct deploy_variable variables[] = {{"fork", lineage.fork}, {NULL, NULL}};
     MEMORY_SCOPED char *printed = NULL;
     JSON_SCOPED json_t *report = NULL;
-    int status = find_lineage(deploy, index, &lineage);
+    int status = find_lineage(deploy, step->index, &lineage);
+    const char *line;
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = deploy_script(deploy, host, deploy_script_old_data_move,
+                               DEPLOY_VARIABLES({"fork", lineage.fork}), DEPLOY_NO_INPUT, DOING,
+                               &printed);
     }
-    status =
-        deploy_script(deploy, host, deploy_script_old_data_move, variables, "", DOING, &printed);
     if (status != EXIT_DONE) {
         return status;
     }
     report = make_report(host, &lineage, printed);
-    status = finish(deploy, host, report);
-    if (status == EXIT_DONE) {
-        *ret_report = json_incref(report);
+    line = cli_json_field_text(report, "text");
+    status = report != NULL
+                 ? deploy_script(deploy, host, deploy_script_old_data_finish,
+                                 DEPLOY_VARIABLES({"report", line}), DEPLOY_NO_INPUT, DOING, NULL)
+                 : output_fail(&deploy->cli->output, QH_ENOMEM, NULL, DOING);
+    for (; status == EXIT_DONE && *line != '\0'; line += strspn(line, "\n")) {
+        SAY(deploy, "%.*s", (int)strcspn(line, "\n"), line);
+        line += strcspn(line, "\n");
     }
+    (void)json_array_append(json_object_get(deploy->result, "old_data"), report);
     return status;
 }
+
+const struct deploy_step_type deploy_step_set_aside = {
+    AT_NODE, DOES_DISCARD | RUNS_LOGGED_IN | RUNS_FRESH | RUNS_LAST, deploy_set_aside,
+    .text = "stop the node, move its data aside, and look for changes that the cluster lacks"};

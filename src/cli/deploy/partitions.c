@@ -1,10 +1,9 @@
 /* Plans, makes and changes partitions. */
-#include "cli/deploy/partitions.h"
-
 #include <string.h>
 
-#include "cli/deploy/removed.h"
 #include "cli/deploy/rules.h"
+#include "cli/deploy/session.h"
+#include "cli/partition/rules.h"
 
 _Static_assert(RULE_COUNT <= 32, "a step has a bit for each rule");
 
@@ -21,11 +20,14 @@ static bool differs(const struct rule *rule, const struct comparison *rules)
            rule_is_loosened(rule, &rules->wanted, &rules->present);
 }
 
-static bool has_officer(const json_t *found)
+static bool has_officer(const Quadhsm__PartitionInfo *found)
 {
-    const json_t *po = deploy_json_find(json_object_get(found, "roles"), "role", "po");
-
-    return json_is_true(json_object_get(po, "has_pin"));
+    for (size_t i = 0; found != NULL && i < found->n_roles; i++) {
+        if (found->roles[i]->role == QUADHSM__ROLE__ROLE_PO) {
+            return found->roles[i]->ready;
+        }
+    }
+    return false;
 }
 
 /* A rule that binds the security officer needs a partition officer, who alone lifts it. */
@@ -71,8 +73,7 @@ static void add_change(const struct comparison *rules, uint32_t changed, struct 
     char key[DEPLOY_RULES_KEY_ROOM], before[DEPLOY_RULES_VALUE_ROOM],
         after[DEPLOY_RULES_VALUE_ROOM];
 
-    deploy_plan_add(plan, STEP_POLICY, rules->index);
-    plan->steps[plan->count - 1].parts = changed;
+    deploy_plan_add(plan, STEP_POLICY, rules->index)->parts = changed;
     for (unsigned i = 0; i < RULE_COUNT; i++) {
         const struct rule *rule = &rule_table[i];
 
@@ -85,12 +86,16 @@ static void add_change(const struct comparison *rules, uint32_t changed, struct 
 }
 
 /* `partition create` takes only the rules that are not nested. */
-static void plan_partition(const struct deploy_config *config, unsigned index, const json_t *found,
-                           struct deploy_plan *plan)
+static void plan_partition(struct deploy_plan *plan, unsigned index,
+                           const Quadhsm__PartitionInfo *found)
 {
+    const struct deploy_config *config = plan->config;
     const struct rules_given *given = &config->rules[index];
     const struct comparison rules = {index, config->partitions[index].name,
-                                     deploy_rules_present(found), deploy_rules_wanted(given)};
+                                     found != NULL
+                                         ? partition_rules_of(found)
+                                         : deploy_rules_wanted(&(struct rules_given){.any = false}),
+                                     deploy_rules_wanted(given)};
     uint32_t kept = 0, initial = 0, changed = 0;
 
     for (unsigned i = 0; i < RULE_COUNT; i++) {
@@ -108,8 +113,7 @@ static void plan_partition(const struct deploy_config *config, unsigned index, c
         }
     }
     if (found == NULL) {
-        deploy_plan_add(plan, STEP_PARTITION, index);
-        plan->steps[plan->count - 1].parts = initial;
+        deploy_plan_add(plan, STEP_PARTITION, index)->parts = initial;
     }
     if (changed != 0) {
         add_change(&rules, changed, plan);
@@ -119,19 +123,19 @@ static void plan_partition(const struct deploy_config *config, unsigned index, c
     }
 }
 
-void deploy_partitions_plan(const struct deploy_view *view, struct deploy_plan *plan)
+void deploy_plan_partitions(struct deploy_plan *plan)
 {
-    size_t count = json_array_size(view->cluster->partitions);
+    size_t count = plan->world->cluster.partitions.n_partitions;
 
-    for (unsigned i = 0; i < view->config->partition_count; i++) {
-        const struct deploy_partition *partition = &view->config->partitions[i];
-        const json_t *found = deploy_json_find(view->cluster->partitions, "name", partition->name);
+    for (unsigned i = 0; i < plan->config->partition_count; i++) {
+        const struct deploy_partition *partition = &plan->config->partitions[i];
+        const Quadhsm__PartitionInfo *found = deploy_world_partition(plan->world, partition->name);
 
-        if (deploy_removed(view->cluster, THING_PARTITION, partition->name, plan)) {
+        if (deploy_plan_removed(plan, THING_PARTITION, partition->name, true)) {
             continue;
         }
         if (found != NULL && !has_officer(found) &&
-            json_is_true(json_object_get(found, "claimable")) != partition->claimable) {
+            (bool)found->claimable != partition->claimable) {
             NOTE(plan, "partition %s stays %sclaimable: set the PIN of po with `quadhsm role init`",
                  partition->name, partition->claimable ? "un" : "");
         }
@@ -141,7 +145,7 @@ void deploy_partitions_plan(const struct deploy_view *view, struct deploy_plan *
                  "cluster limits --partitions N`, and apply again",
                  PARTITIONS_DEFAULT, partition->name);
         }
-        plan_partition(view->config, i, found, plan);
+        plan_partition(plan, i, found);
     }
 }
 
@@ -165,44 +169,59 @@ static void describe_partition(const struct deploy_plan *plan, const struct depl
     }
 }
 
-static int make_partition(struct deploy *deploy, const struct deploy_step *step)
+static struct rules_given rules_of(const struct deploy *deploy, const struct deploy_step *step)
 {
-    const struct deploy_partition *partition = &deploy->config->partitions[step->index];
-    const struct rules wanted = deploy_rules_wanted(&deploy->config->rules[step->index]);
-    bool change = step->kind == STEP_POLICY;
-    char options[RULE_COUNT][DEPLOY_RULES_KEY_ROOM], values[RULE_COUNT][DEPLOY_RULES_VALUE_ROOM];
-    struct arguments arguments = {.list = {"partition", change ? "rules" : "create", "--json"}};
+    struct rules_given given = deploy->config->rules[step->index];
 
     for (unsigned i = 0; i < RULE_COUNT; i++) {
-        const struct rule *rule = &rule_table[i];
-
-        if ((step->parts & (1u << i)) == 0) {
-            continue;
-        }
-        (void)snprintf(options[i], sizeof options[i], "--%s", rule->option);
-        arguments_add(&arguments, options[i]);
-        if (change || rule->kind != RULE_SWITCH) { /* `partition create` has flags for these. */
-            arguments_add(&arguments, deploy_rules_value(rule, &wanted, values[i]));
-        }
+        given.has[i] = (step->parts & (1u << i)) != 0;
     }
-    if (partition->claimable && !change) {
-        arguments_add(&arguments, "--claimable");
-    }
-    arguments_add_option(&arguments, "--", partition->name);
-    return deploy_command(deploy, true, arguments.list,
-                          change ? "changing the partition" : "making the partition", NULL);
+    return given;
 }
 
-const struct deploy_step_type deploy_step_partition = {
-    .place = AT_CLUSTER,
-    .officer = true,
-    .describe = describe_partition,
-    .run = make_partition,
-};
+static int make_partition(struct deploy *deploy, const struct deploy_step *step)
+{
+    static const char doing[] = "making the partition";
+    const struct deploy_partition *partition = &deploy->config->partitions[step->index];
+    Quadhsm__PartitionCreate create = {.name = wire_borrow(partition->name),
+                                       .claimable = partition->claimable};
+    struct cli_request request = CLI_OP(partition_create, &create);
+    struct rules_given given = rules_of(deploy, step);
+    ANSWER_SCOPED Quadhsm__Response *made = NULL;
+    int status = deploy_link_open(deploy, true);
 
-const struct deploy_step_type deploy_step_policy = {
-    .place = AT_CLUSTER,
-    .officer = true,
-    .describe = describe_partition,
-    .run = make_partition,
-};
+    (void)partition_rules_put(&given, &create.base);
+    if (status == EXIT_DONE) {
+        status = partition_rules_ask(&deploy->link, request, doing, &made);
+    }
+    if (status == EXIT_DONE) {
+        status = partition_rules_check_applied(&deploy->link, made->partitions->partitions[0],
+                                               create.max_staleness_s, create.legacy);
+    }
+    return deploy_link_end(deploy, status, NULL, doing);
+}
+
+static int change_partition(struct deploy *deploy, const struct deploy_step *step)
+{
+    static const char doing[] = "changing the partition";
+    Quadhsm__PartitionList list = {.name =
+                                       wire_borrow(deploy->config->partitions[step->index].name)};
+    struct rules_given given = rules_of(deploy, step);
+    ANSWER_SCOPED Quadhsm__Response *before = NULL;
+    ANSWER_SCOPED Quadhsm__Response *after = NULL;
+    int status = deploy_link_open(deploy, true);
+
+    if (status == EXIT_DONE) {
+        status = partition_rules_ask(&deploy->link, CLI_OP(partition_list, &list), doing, &before);
+    }
+    if (status == EXIT_DONE) {
+        status = partition_rules_change(&deploy->link, NULL, before->partitions->partitions[0],
+                                        &given, &after);
+    }
+    return deploy_link_end(deploy, status, NULL, doing);
+}
+
+const struct deploy_step_type deploy_step_partition = {AT_CLUSTER, RUNS_LOGGED_IN, make_partition,
+                                                       .describe = describe_partition};
+const struct deploy_step_type deploy_step_policy = {AT_CLUSTER, RUNS_LOGGED_IN, change_partition,
+                                                    .describe = describe_partition};

@@ -1,23 +1,21 @@
 /* Plans and sets `cluster prefer` and `cluster repair`. */
-#include "cli/deploy/placement.h"
-
 #include <string.h>
 
 #include "base/duration.h"
+#include "cli/deploy/session.h"
 
 #define REGIONS_ROOM (PREFERRED_REGIONS_MAX * (REGION_NAME_LENGTH_MAX + 2u))
 
-static void plan_preference(const struct deploy_view *view, struct deploy_plan *plan)
+static void plan_preference(struct deploy_plan *plan)
 {
-    const json_t *regions = json_object_get(view->cluster->status, "preferred");
+    const struct facts *facts = &plan->world->cluster.facts;
     char before[REGIONS_ROOM] = "", after[REGIONS_ROOM] = "";
 
-    for (size_t i = 0; i < json_array_size(regions); i++) {
-        (void)text_join(before, sizeof before, ", ", "%s",
-                        json_string_value(json_array_get(regions, i)));
+    for (unsigned i = 0; i < facts->preferred_count; i++) {
+        (void)text_join(before, sizeof before, ", ", "%s", facts->preferred[i]);
     }
-    for (unsigned i = 0; i < view->config->preferred_count; i++) {
-        (void)text_join(after, sizeof after, ", ", "%s", view->config->preferred[i]);
+    for (unsigned i = 0; i < plan->config->preferred_count; i++) {
+        (void)text_join(after, sizeof after, ", ", "%s", plan->config->preferred[i]);
     }
     if (strcmp(before, after) != 0) {
         deploy_plan_add(plan, STEP_PREFER, 0);
@@ -26,13 +24,13 @@ static void plan_preference(const struct deploy_view *view, struct deploy_plan *
     }
 }
 
-void deploy_placement_plan(const struct deploy_view *view, struct deploy_plan *plan)
+void deploy_plan_placement(struct deploy_plan *plan)
 {
-    const struct deploy_config *config = view->config;
-    uint64_t repair_after_s = (uint64_t)cli_json_field(view->cluster->status, "repair_after_s");
+    const struct deploy_config *config = plan->config;
+    uint64_t repair_after_s = plan->world->cluster.facts.repair_after_s;
 
     if (config->has_prefer) {
-        plan_preference(view, plan);
+        plan_preference(plan);
     }
     if (config->has_repair && repair_after_s != config->repair_after_s) {
         deploy_plan_add(plan, config->repair_after_s > 0 ? STEP_REPAIR : STEP_REPAIR_OFF, 0);
@@ -73,49 +71,28 @@ static void describe_repair(const struct deploy_plan *plan, const struct deploy_
 
 static int set_preference(struct deploy *deploy, const struct deploy_step *step)
 {
-    const struct deploy_config *config = deploy->config;
-    struct arguments arguments = {
-        .list = {"cluster", "prefer", "--json", config->preferred_count > 0 ? "--" : "--none"}};
+    char *regions[PREFERRED_REGIONS_MAX];
+    Quadhsm__ClusterPrefer prefer = {.n_regions = deploy->config->preferred_count,
+                                     .regions = regions};
 
     (void)step;
-    for (unsigned i = 0; i < config->preferred_count; i++) {
-        arguments_add(&arguments, config->preferred[i]);
+    for (unsigned i = 0; i < prefer.n_regions; i++) {
+        regions[i] = wire_borrow(deploy->config->preferred[i]);
     }
-    return deploy_command(deploy, true, arguments.list, "setting the preferred regions", NULL);
+    return deploy_change(deploy, CLI_OP(cluster_prefer, &prefer), "setting the preferred regions");
 }
 
 static int set_repair(struct deploy *deploy, const struct deploy_step *step)
 {
-    char after[32];
-    const char *const on[] = {"cluster", "repair", "--json", "--yes", "--after", after, NULL};
-    const char *const off[] = {"cluster", "repair", "--json", "--off", NULL};
+    Quadhsm__ClusterRepair repair = {.after_s = deploy->config->repair_after_s};
 
     (void)step;
-    (void)snprintf(after, sizeof(after), "%us", deploy->config->repair_after_s);
-    return deploy_command(deploy, true, deploy->config->repair_after_s > 0 ? on : off,
-                          "setting the time for repairs", NULL);
+    return deploy_change(deploy, CLI_OP(cluster_repair, &repair), "setting the time for repairs");
 }
 
 const struct deploy_step_type deploy_step_prefer = {
-    .place = AT_CLUSTER,
-    .officer = true,
-    .ordered = true,
-    .describe = describe_preference,
-    .run = set_preference,
-};
-
-const struct deploy_step_type deploy_step_repair = {
-    .place = AT_CLUSTER,
-    .officer = true,
-    .ordered = true,
-    .describe = describe_repair,
-    .run = set_repair,
-};
-
-const struct deploy_step_type deploy_step_repair_off = {
-    .place = AT_CLUSTER,
-    .officer = true,
-    .blocks = true,
-    .text = "switch repair off",
-    .run = set_repair,
-};
+    AT_CLUSTER, RUNS_LOGGED_IN | RUNS_ORDERED, set_preference, .describe = describe_preference};
+const struct deploy_step_type deploy_step_repair = {AT_CLUSTER, RUNS_LOGGED_IN | RUNS_ORDERED,
+                                                    set_repair, .describe = describe_repair};
+const struct deploy_step_type deploy_step_repair_off = {AT_CLUSTER, RUNS_LOGGED_IN | RUNS_GATE,
+                                                        set_repair, .text = "switch repair off"};

@@ -1,17 +1,24 @@
-/* Finds and remembers what a cluster has had. See removed.h. */
-#include "cli/deploy/removed.h"
-
-#include <limits.h>
+/* Finds what the file names and an officer has removed, so that no command brings it back.
+ *
+ * The cluster records removals from format 16 on. Older ones are in its audit trail, and in lists
+ * beside the operator's client.yaml. They are carried over to the cluster. */
 #include <string.h>
-#include <unistd.h>
 
 #include "base/os/file.h"
+#include "cli/audit/live.h"
+#include "cli/cluster/removals.h"
+#include "cli/deploy/session.h"
+#include "hsm/reseal/removals.h"
 #include "hsm/reseal/trail_event.h"
 
 #define NAME_ROOM 256u
 
+static const Quadhsm__RemovalKind kinds[THING_COUNT] = {
+    REMOVAL_KIND(NODE),   REMOVAL_KIND(OFFICER), REMOVAL_KIND(PARTITION),
+    REMOVAL_KIND(CLIENT), REMOVAL_KIND(CLIENT),  REMOVAL_KIND(GRANT)};
+
 static const struct {
-    const char *list; /* ends the file's name, and is the key in cluster->removed */
+    const char *list; /* ends the name of the file that release 3531b0ce has kept */
     const char *noun, *fate, *cure;
 } things[THING_COUNT] = {
     [THING_NODE] = {"nodes", "node", "removed", "`quadhsm deploy replace` with its name"},
@@ -43,355 +50,259 @@ static const char *grant_name(const char *client, const char *partition, char re
     return ret_name;
 }
 
-static void add_name(json_t *list, const char *name)
-{
-    if (!deploy_json_has(list, name)) {
-        (void)json_array_append_new(list, json_string(name));
-    }
-}
+/* ---- what the cluster lacks ---- */
 
-/* ---- the files on this machine ---- */
-
-/* Returns NULL if the file is damaged. Owns: json_decref(). */
-static json_t *load(const struct deploy *deploy, enum deploy_thing thing, char ret_path[PATH_MAX])
-{
-    JSON_SCOPED json_t *known = NULL;
-
-    (void)snprintf(ret_path, PATH_MAX, "%s.%s", deploy->client, things[thing].list);
-    known = access(ret_path, F_OK) == 0 ? json_load_file(ret_path, 0, NULL) : json_array();
-    return json_is_array(known) ? json_incref(known) : NULL;
-}
-
-static bool save(const char *path, const json_t *known)
-{
-    MEMORY_SCOPED char *text = json_dumps(known, 0);
-
-    return text != NULL && file_replace(path, text_bytes(text)) == QH_OK;
-}
-
-/* The next plan reports a file that cannot be read or written. */
-static void remember(const struct deploy *deploy, enum deploy_thing thing, const char *name)
-{
-    char path[PATH_MAX];
-    JSON_SCOPED json_t *known = load(deploy, thing, path);
-
-    if (known != NULL) {
-        add_name(known, name);
-        (void)save(path, known);
-    }
-}
-
-static void remember_client(const struct deploy *deploy, enum deploy_thing thing, const char *name,
-                            uint64_t partitions)
-{
-    char grant[NAME_ROOM];
-
-    remember(deploy, thing, name);
-    for (unsigned i = 0; i < deploy->config->partition_count; i++) {
-        if ((partitions & DEPLOY_PARTITION(i)) != 0) {
-            remember(deploy, THING_GRANT,
-                     grant_name(name, deploy->config->partitions[i].name, grant));
-        }
-    }
-}
-
-void deploy_removed_remember(const struct deploy *deploy, const struct deploy_step *step)
-{
-    const struct deploy_config *config = deploy->config;
-    enum deploy_step_kind kind = step->kind;
-
-    if (kind == STEP_INIT || kind == STEP_JOIN || kind == STEP_REJOIN) {
-        remember(deploy, THING_NODE, config->hosts[step->index].name);
-    } else if (kind == STEP_OFFICER) {
-        remember(deploy, THING_OFFICER, config->officers[step->index].name);
-    } else if (kind == STEP_PARTITION) {
-        remember(deploy, THING_PARTITION, config->partitions[step->index].name);
-    } else if (kind == STEP_CLIENT || kind == STEP_GRANT) {
-        remember_client(deploy, THING_CLIENT, config->clients[step->index].name, step->partitions);
-    } else if (kind == STEP_GATEWAY_ENROLL || kind == STEP_GATEWAY_GRANT) {
-        remember_client(deploy, THING_GATEWAY, config->gateways[step->index].host.name,
-                        step->partitions);
-    }
-}
-
-/* ---- what the file names ---- */
-
-/* Lists of names, for each kind of thing. */
 struct census {
-    json_t *known[THING_COUNT];   /* The cluster has them, or has had them. */
-    json_t *missing[THING_COUNT]; /* The file names them, and the cluster lacks them. */
-    size_t saved[THING_COUNT];    /* the number of known ones in the file on this machine */
-    char paths[THING_COUNT][PATH_MAX];
+    struct deploy *deploy;
+    json_t *unknown[THING_COUNT]; /* The cluster lacks them, and is not known to have had them. */
 };
 
 static void census_close(struct census *census)
 {
     for (unsigned i = 0; i < THING_COUNT; i++) {
-        json_decref(census->known[i]);
-        json_decref(census->missing[i]);
+        json_decref(census->unknown[i]);
     }
 }
 
-static void count(struct census *census, enum deploy_thing thing, const char *name, bool present)
+static void count_client(struct census *census, enum deploy_thing thing, const char *name,
+                         uint64_t partitions)
 {
-    add_name(present ? census->known[thing] : census->missing[thing], name);
-}
-
-static void count_client(const struct deploy_config *config, const struct deploy_cluster *cluster,
-                         enum deploy_thing thing, const char *name, uint64_t partitions,
-                         struct census *census)
-{
-    const json_t *found = deploy_json_find(cluster->clients, "name", name);
+    const struct deploy_config *config = census->deploy->config;
+    const Quadhsm__ClientInfo *found = deploy_world_client(&census->deploy->world, name, false);
     char grant[NAME_ROOM];
 
-    count(census, thing, name, found != NULL);
+    deploy_names_set(census->unknown[thing], name, found == NULL);
     for (unsigned i = 0; found != NULL && i < config->partition_count; i++) {
         const char *partition = config->partitions[i].name;
 
-        if ((partitions & DEPLOY_PARTITION(i)) != 0) {
-            count(census, THING_GRANT, grant_name(name, partition, grant),
-                  deploy_json_roles(found, partition) != 0);
-        }
+        deploy_names_set(census->unknown[THING_GRANT], grant_name(name, partition, grant),
+                         DEPLOY_HAS(partitions, i) && deploy_client_roles(found, partition) == 0);
     }
 }
 
-static void count_all(const struct deploy_config *config, const struct deploy_cluster *cluster,
-                      struct census *census)
+static void count_all(struct census *census)
 {
-    const json_t *nodes = json_object_get(cluster->status, "nodes");
+    const struct deploy_world *world = &census->deploy->world;
+    const struct deploy_config *config = world->config;
 
     for (unsigned i = 0; i < config->host_count; i++) {
-        const char *name = config->hosts[i].name;
-
-        count(census, THING_NODE, name, deploy_json_find(nodes, "node", name) != NULL);
+        deploy_names_set(census->unknown[THING_NODE], config->hosts[i].name,
+                         deploy_world_node(world, i) == NULL);
     }
-    for (unsigned i = 0; cluster->users != NULL && i < config->officer_count; i++) {
-        const char *name = config->officers[i].name;
-
-        count(census, THING_OFFICER, name, deploy_json_officer(cluster->users, name) != NULL);
+    for (unsigned i = 0; i < config->officer_count; i++) {
+        deploy_names_set(census->unknown[THING_OFFICER], config->officers[i].name,
+                         deploy_world_officer(world, config->officers[i].name) == NULL);
     }
     for (unsigned i = 0; i < config->partition_count; i++) {
-        const char *name = config->partitions[i].name;
-
-        count(census, THING_PARTITION, name,
-              deploy_json_find(cluster->partitions, "name", name) != NULL);
+        deploy_names_set(census->unknown[THING_PARTITION], config->partitions[i].name,
+                         deploy_world_partition(world, config->partitions[i].name) == NULL);
     }
     for (unsigned i = 0; i < config->client_count; i++) {
-        count_client(config, cluster, THING_CLIENT, config->clients[i].name,
-                     config->clients[i].rights.partitions, census);
+        count_client(census, THING_CLIENT, config->clients[i].name,
+                     config->clients[i].rights.partitions);
     }
     for (unsigned i = 0; i < config->gateway_count; i++) {
-        count_client(config, cluster, THING_GATEWAY, config->gateways[i].host.name,
-                     config->gateways[i].rights.partitions, census);
+        count_client(census, THING_GATEWAY, config->gateways[i].host.name,
+                     config->gateways[i].rights.partitions);
     }
 }
 
-static const char *missing_at(const struct census *census, enum deploy_thing thing, size_t index)
-{
-    return json_string_value(json_array_get(census->missing[thing], index));
-}
+/* ---- the sources ---- */
 
-static bool has_unknown(const struct census *census, enum deploy_thing thing)
+static void mark(struct census *census, enum deploy_thing thing, const char *name, bool recorded)
 {
-    const char *name;
-
-    for (size_t i = 0; (name = missing_at(census, thing, i)) != NULL; i++) {
-        if (!deploy_json_has(census->known[thing], name)) {
-            return true;
+    if (deploy_names_has(census->unknown[thing], name)) {
+        if (!recorded) {
+            (void)json_array_append_new(census->deploy->uncarried,
+                                        json_pack("[i, s]", (int)thing, name));
         }
+        deploy_names_set(census->deploy->world.cluster.removed[thing], name, true);
+        deploy_names_set(census->unknown[thing], name, false);
     }
-    return false;
 }
 
-/* ---- asking the cluster ---- */
-
-/* An older cluster may have no such list. A trail with a flaw is listed whole although the command
- * fails, and must not stop every later run. */
-static int ask_list(const struct deploy *deploy, bool officer, const char *const *arguments,
-                    json_t **ret_list)
+static void read_record(struct census *census)
 {
-    SCOPED(process_run_close) struct process_run job = {.out = NULL};
-    enum qh_err err = deploy_command_run(deploy, officer, arguments, &job);
-
-    *ret_list = err == QH_OK ? json_loads(job.out, 0, NULL) : NULL;
-    if (json_is_array(*ret_list) || deploy_job_has_error(&job, QH_EUNSUPPORTED)) {
-        return EXIT_DONE;
-    }
-    return deploy_job_status(deploy, err == QH_OK && job.status == 0 ? QH_EMALFORMED : err, &job,
-                             NULL, "asking what officers have removed");
-}
-
-/* A revocation takes all grants, and the officer may have enrolled the client again with fewer. But
- * if the cluster remembers a revoked gateway, only the grants that it had count. */
-static bool is_about(const struct deploy_cluster *cluster, enum deploy_thing thing,
-                     const char *subject, const char *partition, const char *name)
-{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     char grant[NAME_ROOM];
-    const json_t *revoked;
 
-    if (thing != THING_GRANT) {
-        return strcmp(name, subject) == 0;
-    }
-    (void)grant_name(subject, partition, grant);
-    if (partition[0] != '\0') {
-        return strcmp(name, grant) == 0;
-    }
-    revoked = deploy_json_find(cluster->revoked_gateways, "name", subject);
-    return text_begins(text_bytes(name), grant) &&
-           (revoked == NULL || deploy_json_roles(revoked, name + strlen(grant)) != 0);
-}
-
-static void see_event(const struct deploy_cluster *cluster, const json_t *event,
-                      struct census *census)
-{
-    const char *partition = cli_json_field_text(event, "partition"), *name;
-    struct trail_trace trace;
-
-    if (strcmp(cli_json_field_text(event, "result"), "done") != 0 ||
-        !trail_event_read_trace(cli_json_field_text(event, "operation"),
-                                cli_json_field_text(event, "details"), &trace)) {
+    if (!deploy_world_allows(&census->deploy->world, FEATURE_REMOVALS) ||
+        removals_ask(&census->deploy->link, &answer) != QH_OK) {
         return;
     }
-    for (const struct source *source = sources; source < sources + SOURCE_COUNT; source++) {
-        for (size_t i = 0; (name = missing_at(census, source->thing, i)) != NULL; i++) {
-            if (source->trace == trace.kind &&
-                is_about(cluster, source->thing, trace.name, partition, name)) {
-                add_name(census->known[source->thing], name);
+    for (size_t i = 0; i < answer->removals->n_removals; i++) {
+        const Quadhsm__Removal *removal = answer->removals->removals[i];
+
+        for (enum deploy_thing thing = 0; thing < THING_COUNT; thing++) {
+            if (kinds[thing] == removal->kind) {
+                mark(census, thing,
+                     thing == THING_GRANT ? grant_name(removal->name, removal->partition, grant)
+                                          : removal->name,
+                     true);
             }
         }
     }
 }
 
-static int ask_trail(struct deploy *deploy, const struct deploy_cluster *cluster,
-                     const char *operation, struct census *census)
+/* A list has all that the cluster has ever had. A restore loses nodes without removing them. */
+static int read_list(struct census *census, enum deploy_thing thing)
 {
-    const char *const arguments[] = {"audit", "list", "--json", "--operation", operation, NULL};
-    JSON_SCOPED json_t *events = NULL;
-    int status = deploy_ask_password(deploy, false);
+    JSON_SCOPED json_t *known = NULL;
+    char path[PATH_MAX];
 
-    if (status == EXIT_DONE) {
-        status = ask_list(deploy, true, arguments, &events);
-    }
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        see_event(cluster, json_array_get(events, i), census);
-    }
-    return status;
-}
-
-static int ask_deleted(struct deploy *deploy, struct census *census)
-{
-    static const char *const arguments[] = {"partition", "deleted", "--json", NULL};
-    JSON_SCOPED json_t *deleted = NULL;
-    int status = ask_list(deploy, false, arguments, &deleted);
-
-    for (size_t i = 0; i < json_array_size(deleted); i++) {
-        add_name(census->known[THING_PARTITION],
-                 cli_json_field_text(json_array_get(deleted, i), "partition"));
-    }
-    return status;
-}
-
-static bool was_resealed(const struct deploy_cluster *cluster)
-{
-    return cli_json_field(json_object_get(cluster->status, "master_key"), "reseals") > 0;
-}
-
-static int ask_cluster(struct deploy *deploy, struct census *census, struct deploy_cluster *cluster)
-{
-    bool may_log_in = !deploy->only_plans || deploy->asked || deploy_has_user(deploy) ||
-                      cli_given(deploy->cli, "password-file");
-    bool asked = false;
-    int status = has_unknown(census, THING_PARTITION) ? ask_deleted(deploy, census) : EXIT_DONE;
-
-    for (size_t i = 0; status == EXIT_DONE && i < SOURCE_COUNT; i++) {
-        if (!has_unknown(census, sources[i].thing)) {
-            continue;
-        }
-        if (!may_log_in) {
-            cluster->trail_unread = true;
-            break;
-        }
-        status = ask_trail(deploy, cluster, trail_event_operation(sources[i].trace), census);
-        asked = true;
-    }
-    if (status == EXIT_DONE && asked && was_resealed(cluster)) {
-        status = ask_trail(deploy, cluster, TRAIL_EVENT_CARRIED, census);
-    }
-    return status;
-}
-
-static json_t *list_removed(const struct census *census, enum deploy_thing thing)
-{
-    json_t *removed = json_array();
-    const char *name;
-
-    for (size_t i = 0; (name = missing_at(census, thing, i)) != NULL; i++) {
-        if (deploy_json_has(census->known[thing], name)) {
-            add_name(removed, name);
-        }
-    }
-    return removed;
-}
-
-int deploy_removed_ask(struct deploy *deploy, struct deploy_cluster *cluster)
-{
-    SCOPED(census_close) struct census census = {.known = {NULL}};
-    bool saved = true;
-    int status;
-
-    if (cluster->status == NULL) {
+    (void)snprintf(path, sizeof path, "%s.%s", census->deploy->client, things[thing].list);
+    if (!file_exists(path) ||
+        (thing == THING_NODE && census->deploy->world.job.kind >= DEPLOY_RESTORE)) {
         return EXIT_DONE;
     }
-    for (enum deploy_thing thing = 0; thing < THING_COUNT; thing++) {
-        census.missing[thing] = json_array();
-        census.known[thing] = load(deploy, thing, census.paths[thing]);
-        census.saved[thing] = json_array_size(census.known[thing]);
-        if (census.known[thing] == NULL) {
-            return deploy_fail(deploy, EXIT_FAILED,
-                               "take what officers have removed out of the deploy file, and delete "
-                               "the damaged file",
-                               "%s is damaged, or cannot be read", census.paths[thing]);
+    known = json_load_file(path, 0, NULL);
+    for (size_t i = 0; deploy_names_at(known, i) != NULL; i++) {
+        mark(census, thing, deploy_names_at(known, i), false);
+    }
+    return json_is_array(known) ? EXIT_DONE
+                                : deploy_fail(census->deploy, EXIT_FAILED,
+                                              "take what officers have removed out of the deploy "
+                                              "file, and delete the damaged file",
+                                              "%s is damaged, or cannot be read", path);
+}
+
+int deploy_read_trail(struct deploy *deploy, const char *operation,
+                      void (*see)(const Quadhsm__AuditEvent *event, void *data), void *data)
+{
+    struct audit_filter filter = {
+        .operation = operation, .role = -1, .until_unix_ms = UINT64_MAX, .chooses = true};
+    int status = deploy_link_open(deploy, true);
+
+    if (status == EXIT_DONE) {
+        SCOPED(audit_live_close) struct audit_live live;
+
+        status = audit_live_open(&live, &deploy->link, &filter);
+        while (status == EXIT_DONE && !live.ended) {
+            const Quadhsm__AuditEvent *event;
+
+            status = audit_live_next(&live, &event);
+            if (event != NULL && event->error == 0) {
+                see(event, data);
+            }
+        }
+        status = live.ended || deploy->fault.err == QH_EUNSUPPORTED ? EXIT_DONE : status;
+    }
+    return deploy_link_end(deploy, status, NULL, "reading the audit trail");
+}
+
+/* A revocation takes all grants, and the officer may have enrolled the client again with fewer. But
+ * if the cluster remembers a revoked gateway, only the grants that it had count. */
+static void see_event(const Quadhsm__AuditEvent *event, void *data)
+{
+    struct census *census = data;
+    const struct deploy_world *world = &census->deploy->world;
+    struct trail_trace trace;
+    char grant[NAME_ROOM];
+
+    if (!trail_event_read_trace(event->operation, event->details, &trace)) {
+        return;
+    }
+    for (const struct source *source = sources; source < sources + SOURCE_COUNT; source++) {
+        const Quadhsm__ClientInfo *revoked = deploy_world_client(world, trace.name, true);
+
+        if (source->trace == trace.kind && source->thing != THING_GRANT) {
+            mark(census, source->thing, trace.name, false);
+        }
+        for (unsigned i = 0; source->trace == trace.kind && source->thing == THING_GRANT &&
+                             i < world->config->partition_count;
+             i++) {
+            const char *partition = world->config->partitions[i].name;
+
+            if (event->partition_name[0] != '\0'
+                    ? strcmp(event->partition_name, partition) == 0
+                    : revoked == NULL || deploy_client_roles(revoked, partition) != 0) {
+                mark(census, THING_GRANT, grant_name(trace.name, partition, grant), false);
+            }
         }
     }
-    count_all(deploy->config, cluster, &census);
-    status = ask_cluster(deploy, &census, cluster);
-    cluster->removed = json_object();
-    for (enum deploy_thing thing = 0; thing < THING_COUNT; thing++) {
-        (void)json_object_set_new(cluster->removed, things[thing].list,
-                                  list_removed(&census, thing));
-        if (json_array_size(census.known[thing]) > census.saved[thing]) {
-            saved = save(census.paths[thing], census.known[thing]) && saved;
+}
+
+static int read_trail(struct census *census)
+{
+    struct deploy *deploy = census->deploy;
+    bool may_log_in = !deploy->only_looks || deploy->has_officer || deploy_has_user(deploy) ||
+                      cli_given(deploy->cli, "password-file");
+    bool asked = false;
+    int status = EXIT_DONE;
+
+    for (size_t i = 0; status == EXIT_DONE && i < SOURCE_COUNT; i++) {
+        if (json_array_size(census->unknown[sources[i].thing]) > 0) {
+            deploy->world.cluster.trail_unread = !may_log_in;
+            status = may_log_in ? deploy_read_trail(deploy, trail_event_operation(sources[i].trace),
+                                                    see_event, census)
+                                : EXIT_DONE;
+            asked = may_log_in;
         }
     }
-    if (!saved) {
-        output_say(&deploy->cli->output,
-                   "note: no file can be written beside %s: take what officers remove out of the "
-                   "deploy file",
-                   deploy->client);
+    if (status == EXIT_DONE && asked && deploy->world.cluster.facts.master_key.reseals > 0) {
+        status = deploy_read_trail(deploy, TRAIL_EVENT_CARRIED, see_event, census);
     }
     return status;
 }
 
-/* ---- planning ---- */
-
-bool deploy_removed(const struct deploy_cluster *cluster, enum deploy_thing thing, const char *name,
-                    struct deploy_plan *plan)
+int deploy_removed_observe(struct deploy *deploy)
 {
-    bool removed = deploy_json_has(json_object_get(cluster->removed, things[thing].list), name);
+    const Quadhsm__KeptInfoList *deleted = &deploy->world.cluster.kept;
+    SCOPED(census_close) struct census census = {.deploy = deploy};
+    int status = EXIT_DONE;
 
-    if (removed && plan != NULL) {
+    (void)json_array_clear(deploy->uncarried);
+    for (enum deploy_thing thing = 0; thing < THING_COUNT; thing++) {
+        census.unknown[thing] = json_array();
+        deploy->world.cluster.removed[thing] = json_array();
+    }
+    count_all(&census);
+    read_record(&census);
+    for (unsigned i = 0; i < deploy->config->client_count; i++) { /* It may be lost in a restore. */
+        char path[PATH_MAX];
+
+        (void)snprintf(path, sizeof path, "%s/%s/client.crt", deploy->config->output,
+                       deploy->config->clients[i].name);
+        mark(&census, THING_CLIENT, file_exists(path) ? deploy->config->clients[i].name : "", true);
+    }
+    for (size_t i = 0; i < deleted->n_kept; i++) {
+        mark(&census, THING_PARTITION, deleted->kept[i]->name, false);
+    }
+    for (enum deploy_thing thing = 0; status == EXIT_DONE && thing < THING_COUNT; thing++) {
+        status = read_list(&census, thing);
+    }
+    return status == EXIT_DONE ? read_trail(&census) : status;
+}
+
+/* This asks for no login, and after a failure the next run tries again. */
+void deploy_removed_carry_over(struct deploy *deploy)
+{
+    bool may = (deploy->has_officer || cli_given(deploy->cli, "password-file")) &&
+               deploy_world_allows(&deploy->world, FEATURE_REMOVALS);
+
+    for (size_t i = 0; may && i < json_array_size(deploy->uncarried); i++) {
+        const json_t *entry = json_array_get(deploy->uncarried, i);
+        json_int_t thing = json_integer_value(json_array_get(entry, 0));
+        char name[NAME_ROOM], *partition = name;
+
+        (void)snprintf(name, sizeof name, "%s", deploy_names_at(entry, 1));
+        (void)strsep(&partition, thing == THING_GRANT ? "/" : "");
+        may = deploy_link_open(deploy, true) == EXIT_DONE &&
+              removals_send(&deploy->link, kinds[thing], name,
+                            partition != NULL ? partition : "") == QH_OK;
+    }
+}
+
+bool deploy_plan_removed(struct deploy_plan *plan, enum deploy_thing thing, const char *name,
+                         bool notes)
+{
+    bool removed = deploy_names_has(plan->world->cluster.removed[thing], name);
+
+    if (removed && notes) {
         NOTE(plan,
              "the %s %s was %s, or lost in a recovery or restore, and is not added again: take the "
              "name out of the file, or run %s",
              things[thing].noun, name, things[thing].fate, things[thing].cure);
     }
     return removed;
-}
-
-bool deploy_removed_grant(const struct deploy_cluster *cluster, const char *client,
-                          const char *partition, struct deploy_plan *plan)
-{
-    char grant[NAME_ROOM];
-
-    return deploy_removed(cluster, THING_GRANT, grant_name(client, partition, grant), plan);
 }

@@ -7,7 +7,6 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "config/values.h"
-#include "crypto/mech/mech.h"
 
 const char *deploy_rules_key(const struct rule *rule, char ret_key[DEPLOY_RULES_KEY_ROOM])
 {
@@ -117,40 +116,6 @@ QH_RESULT deploy_rules_read(const char *path, struct deploy_config *config, char
 static void set_value(const struct rule *rule, uint32_t value, struct rules *rules)
 {
     memcpy((uint8_t *)rules + rule->offset, &value, sizeof value);
-}
-
-/* A mechanism of a later version has only a number. */
-static uint32_t mechanisms_of(const json_t *list, uint64_t ret_list[RULES_MECHANISMS_MAX])
-{
-    uint32_t count;
-
-    for (count = 0; count < json_array_size(list) && count < RULES_MECHANISMS_MAX; count++) {
-        const char *name = json_string_value(json_array_get(list, count));
-        CK_MECHANISM_TYPE type;
-
-        ret_list[count] = mech_by_name(name, &type) ? type : strtoull(name, NULL, 16);
-    }
-    return count;
-}
-
-struct rules deploy_rules_present(const json_t *partition)
-{
-    struct rules rules = {0};
-
-    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
-        const json_t *json = json_object_get(
-            rule_is_nested(rule) ? json_object_get(partition, "rules") : partition, rule->json);
-        uint32_t value = json_is_true(json) ? 1 : (uint32_t)json_integer_value(json);
-
-        if (json_is_array(json)) {
-            value = mechanisms_of(json, rules.mechanisms);
-        } else if (json_is_string(json) &&
-                   !partition_rules_parse(rule, json_string_value(json), &value)) {
-            value = INT32_MAX; /* a choice of a later version */
-        }
-        set_value(rule, value, &rules);
-    }
-    return rules;
 }
 
 struct rules deploy_rules_wanted(const struct rules_given *given)

@@ -12,8 +12,6 @@ QH_RESULT deploy_rules_read(const char *path, struct deploy_config *config, char
 #define DEPLOY_RULES_KEY_ROOM (DOCUMENT_KEY_LENGTH_MAX + 1u)
 const char *deploy_rules_key(const struct rule *rule, char ret_key[DEPLOY_RULES_KEY_ROOM]);
 
-/* The rules of a partition of `partition list --json`. NULL gives those of a new partition. */
-struct rules deploy_rules_present(const json_t *partition);
 /* The rules that the file names, and those of a new partition for the others. */
 struct rules deploy_rules_wanted(const struct rules_given *given);
 

@@ -1,23 +1,17 @@
-/* Provides the helpers that the `quadhsm deploy` commands share. See session.h. */
+/* Begins and ends a run, and reports its errors. See session.h. */
 #include "cli/deploy/session.h"
 
-#include <inttypes.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/os/file.h"
 #include "base/resolver.h"
-#include "base/text.h"
 #include "cli/deploy/rules.h"
-#include "cli/deploy/stolen.h"
+#include "config/client_config.h"
 
-#define WHAT_ROOM 600u
-
-/* ---- the file ---- */
+#define WHAT_ROOM DEPLOY_NOTE_ROOM
+#define SEPARATORS ", \t"
 
 /* A loopback address says nothing about how other machines reach the host. */
 static bool has_only_ipv4(const char *name)
@@ -57,64 +51,196 @@ void deploy_listen_choose(struct deploy_config *config)
     }
 }
 
-int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
+void deploy_split_names(const char *text, json_t *names)
 {
-    const char *client = options_text(&cli->options, "config");
-    struct deploy deploy = {.cli = cli, .result = json_pack("{s:[]}", "old_data")};
-    MEMORY_SCOPED char *error = NULL;
-    enum qh_err err =
-        deploy_config_load(options_argument(&cli->options, 0), &deploy.config, &error);
-    int status;
+    for (text += strspn(text, SEPARATORS); *text != '\0'; text += strspn(text, SEPARATORS)) {
+        size_t length = strcspn(text, SEPARATORS);
 
-    cli->output.local = true; /* for the hints of errors */
-    if (err == QH_OK) {
-        err = deploy_rules_read(options_argument(&cli->options, 0), deploy.config, &error);
+        (void)json_array_append_new(names, json_stringn_nocheck(text, length));
+        text += length;
     }
-    if (err == QH_OK) {
-        deploy_listen_choose(deploy.config);
-        deploy.folder = cli_path(deploy.config->output, deploy.config->admin);
-        deploy.client = client != NULL ? strdup(client) : cli_path(deploy.folder, "client.yaml");
-        deploy.mark = cli_path(deploy.config->output, "drained-by-deploy");
-        if (deploy.folder == NULL || deploy.client == NULL || deploy.mark == NULL) {
-            err = QH_ENOMEM;
+}
+
+json_t *deploy_option_names(const struct cli *cli, const char *option, bool splits)
+{
+    json_t *names = json_array();
+    const char *text;
+
+    for (unsigned i = 0; options_maybe_given(&cli->options, option) &&
+                         (text = options_many(&cli->options, option, i)) != NULL;
+         i++) {
+        if (splits) {
+            deploy_split_names(text, names);
+        } else {
+            deploy_names_set(names, text, true);
         }
     }
-    status = err == QH_OK
-                 ? deploy_stolen_load(cli, deploy.config, &deploy.stolen)
-                 : output_fail(&cli->output, err, error, "reading the cluster's description");
+    return names;
+}
+
+static int read_goal(struct deploy *deploy, enum deploy_kind kind)
+{
+    const struct options *options = &deploy->cli->options;
+    const char *members = options_maybe_text(options, "members");
+    struct deploy_goal *goal = &deploy->goal;
+
+    *goal = (struct deploy_goal){
+        .kind = kind,
+        .file = options_argument(options, 0),
+        .names = deploy_option_names(deploy->cli, kind == DEPLOY_RESEAL ? "stolen" : "keep",
+                                     kind != DEPLOY_RESEAL),
+        .revoked = deploy_option_names(deploy->cli, "revoke", false),
+        .source = kind == DEPLOY_RESTORE ? options_argument(options, 1)
+                                         : options_maybe_text(options, "backup"),
+        .aborts = options_maybe_given(options, "abort"),
+        .continues = options_maybe_given(options, "continue"),
+        .back = options_maybe_given(options, "back"),
+        .theft = options_maybe_given(options, "stolen") || options_maybe_given(options, "exposed"),
+        .own_authority = options_maybe_given(options, "ca-cert"),
+        .names_client = options_maybe_given(options, "config"),
+        .members = members == NULL                 ? MEMBERS_UNKNOWN
+                   : strcmp(members, "allow") == 0 ? MEMBERS_ALLOWED
+                                                   : MEMBERS_DENIED,
+    };
+    for (unsigned i = 1; kind != DEPLOY_RESTORE && i < options->argument_count; i++) {
+        deploy_names_set(goal->names, options_argument(options, i), true);
+    }
+    return goal->members != MEMBERS_DENIED ||
+                   (kind == DEPLOY_RESEAL && strcmp(members, "deny") == 0)
+               ? EXIT_DONE
+               : output_misuse(&deploy->cli->output, "--members is allow%s",
+                               kind == DEPLOY_RESEAL ? " or deny" : ", or is left out");
+}
+
+static int open_session(struct deploy *deploy)
+{
+    struct cli *cli = deploy->cli;
+    const char *avoided = getenv(CLIENT_CONFIG_AVOID);
+    MEMORY_SCOPED char *error = NULL;
+    enum qh_err err = deploy_config_load(deploy->goal.file, &deploy->config, &error);
+
+    if (err == QH_OK) {
+        err = deploy_rules_read(deploy->goal.file, deploy->config, &error);
+    }
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, error, "reading the cluster's description");
+    }
+    deploy_listen_choose(deploy->config);
+    deploy->world.config = deploy->config;
+    deploy->world.version = deploy->packages.version;
+    deploy->avoided = strdup(avoided != NULL ? avoided : "");
+    deploy->folder = cli_path(deploy->config->output, deploy->config->admin);
+    deploy->client = deploy->goal.names_client ? strdup(options_text(&cli->options, "config"))
+                                               : cli_path(deploy->folder, "client.yaml");
+    if (deploy->client == NULL || deploy->folder == NULL || deploy->avoided == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "starting");
+    }
+    deploy->link = (struct cli){
+        .options = cli->options,
+        .output = {
+            .out = cli->output.out, .err = cli->output.err, .json = true, .fault = &deploy->fault}};
+    options_supply(&deploy->link.options, "config", deploy->client);
+    return deploy_stolen_load(deploy, !options_maybe_given(&cli->options, "offline"));
+}
+
+static void close_session(struct deploy *deploy)
+{
+    json_t *const lists[] = {deploy->goal.names, deploy->goal.revoked, deploy->approvals,
+                             deploy->left_out,   deploy->uncarried,    deploy->steps,
+                             deploy->notes,      deploy->result};
+
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        json_decref(lists[i]);
+    }
+    for (unsigned i = 0; i < deploy->pin_count; i++) {
+        secret_free(deploy->pins[i].secret);
+    }
+    deploy_observe_close(deploy);
+    deploy_link_close(deploy, true);
+    deploy_ssh_pool_close(&deploy->pool);
+    deploy_job_close(&deploy->world.job);
+    deploy_packages_close(&deploy->packages);
+    deploy_config_free(deploy->config);
+    login_person_close(&deploy->officer);
+    backup_input_close(&deploy->backup);
+    reseal_job_close(&deploy->reseal);
+    buffer_free(&deploy->authority);
+    secret_free(deploy->shares);
+    secret_free(deploy->recovery);
+    secret_free(deploy->password);
+    free(deploy->avoided);
+    free(deploy->folder);
+    free(deploy->client);
+}
+
+int deploy_session(struct cli *cli, enum deploy_kind kind, int (*run)(struct deploy *deploy))
+{
+    MEMORY_SCOPED struct deploy *deploy = calloc(1, sizeof *deploy);
+    int status;
+
+    if (deploy == NULL) {
+        return output_fail(&cli->output, QH_ENOMEM, NULL, "starting");
+    }
+    cli->output.local = true; /* for the hints of errors */
+    deploy->cli = cli;
+    deploy->world.job = deploy_job_empty();
+    deploy->backup.fd = deploy->backup.copy = -1;
+    deploy->approvals = json_array();
+    deploy->left_out = json_array();
+    deploy->uncarried = json_array();
+    deploy->steps = json_array();
+    deploy->notes = json_array();
+    deploy->result = json_pack("{s:[]}", "old_data");
+    status = read_goal(deploy, kind);
     if (status == EXIT_DONE) {
-        status = run(&deploy);
+        status = open_session(deploy);
     }
-    json_decref(deploy.stolen);
-    deploy_packages_close(&deploy.packages);
-    deploy_config_free(deploy.config);
-    secret_free(deploy.password);
-    for (unsigned i = 0; i < deploy.pin_count; i++) {
-        secret_free(deploy.pins[i].secret);
+    if (status == EXIT_DONE) {
+        status = run(deploy);
     }
-    json_decref(deploy.result);
-    free(deploy.folder);
-    free(deploy.client);
-    free(deploy.mark);
+    close_session(deploy);
     return status;
 }
 
-const char *deploy_packages_folder(const struct deploy *deploy)
+const char *deploy_unknown_name(const struct deploy *deploy, bool regions, bool gateways)
 {
-    const char *folder = options_text(&deploy->cli->options, deploy->back ? "back" : "packages");
+    const char *name;
 
-    return folder != NULL ? folder : deploy->config->packages;
+    for (size_t i = 0; (name = deploy_names_at(deploy->goal.names, i)) != NULL; i++) {
+        JSON_SCOPED json_t *one = json_pack("[o]", cli_json_text(name));
+
+        if (deploy_world_nodes(deploy->config, one, regions) == 0 &&
+            (!gateways || deploy_world_gateways(deploy->config, one) == 0)) {
+            break;
+        }
+    }
+    return name;
+}
+
+int deploy_refuse_name(const struct deploy *deploy, const char *name, const char *lacks)
+{
+    if (deploy_names_has(deploy->left_out, name)) {
+        return deploy_fail(deploy, EXIT_FAILED, "give its successor a new name and address",
+                           "%s is stolen, and is never contacted", name);
+    }
+    return output_misuse(&deploy->cli->output, "%s %s %s", deploy->goal.file, lacks, name);
 }
 
 int deploy_open_packages(struct deploy *deploy)
 {
-    const char *folder = deploy_packages_folder(deploy);
+    const char *given =
+        options_maybe_text(&deploy->cli->options, deploy->goal.back ? "back" : "packages");
+    const char *folder = given != NULL || deploy->goal.kind == DEPLOY_RESTART || deploy->goal.aborts
+                             ? given
+                             : deploy->config->packages;
     char error[DEPLOY_PACKAGES_ERROR_ROOM];
     /* An older build has quadhsm-chaos in the package quadhsm, so --back does not need the file. */
-    bool chaos = deploy->config->chaos && !deploy->back;
     enum qh_err err =
-        folder != NULL ? deploy_packages_open(folder, chaos, &deploy->packages, error) : QH_OK;
+        folder != NULL ? deploy_packages_open(folder, deploy->config->chaos && !deploy->goal.back,
+                                              &deploy->packages, error)
+                       : QH_OK;
 
+    deploy->goal.has_chaos = deploy_packages_has(&deploy->packages, "quadhsm-chaos");
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&deploy->cli->output, err, error, "opening the packages");
 }
@@ -124,14 +250,9 @@ bool deploy_has_user(const struct deploy *deploy)
     return cli_given(deploy->cli, "user") || cli_given(deploy->cli, "user-key");
 }
 
-bool deploy_has_client(const struct deploy *deploy)
-{
-    return access(deploy->client, F_OK) == 0;
-}
-
 int deploy_need_client(const struct deploy *deploy)
 {
-    if (deploy_has_client(deploy)) {
+    if (file_exists(deploy->client)) {
         return EXIT_DONE;
     }
     return deploy_fail(deploy, EXIT_FAILED,
@@ -139,91 +260,39 @@ int deploy_need_client(const struct deploy *deploy)
                        deploy->client);
 }
 
-int deploy_ask_password(struct deploy *deploy, bool fresh)
+int deploy_read_text(const struct deploy *deploy, const char *path, char **ret_text)
 {
-    struct cli *cli = deploy->cli;
-    int status;
+    SCOPED(buffer_free) struct buffer file = {NULL, 0};
+    enum qh_err err = path != NULL ? file_read(path, DEPLOY_FILE_SIZE_MAX, &file) : QH_OK;
 
-    if (deploy->asked) {
-        return EXIT_DONE;
+    *ret_text = strndup(file.base != NULL ? (const char *)file.base : "", file.size);
+    if (file.base != NULL) {
+        explicit_bzero(file.base, file.size);
     }
-    if (fresh && deploy_has_user(deploy)) {
-        return output_misuse(&cli->output,
-                             "a new cluster has no users yet: leave --user and --user-key out, and "
-                             "name the officers in the file");
+    err = err == QH_OK && *ret_text == NULL ? QH_ENOMEM : err;
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&deploy->cli->output, err, NULL, "reading %s",
+                                      path != NULL ? path : "a file");
+}
+
+void deploy_fingerprint_der(struct bytes der, char ret_text[DEPLOY_FINGERPRINT_ROOM])
+{
+    uint8_t hash[FINGERPRINT_SIZE];
+
+    cli_hex(hash, pki_fingerprint(der, hash) == QH_OK ? sizeof hash : 0, ret_text,
+            DEPLOY_FINGERPRINT_ROOM);
+}
+
+void deploy_fingerprint(const char *path, char ret_text[DEPLOY_FINGERPRINT_ROOM])
+{
+    SCOPED(buffer_free) struct buffer pem = {NULL, 0};
+    SCOPED(buffer_free) struct buffer der = {NULL, 0};
+
+    ret_text[0] = '\0';
+    if (file_read(path, DEPLOY_FILE_SIZE_MAX, &pem) == QH_OK &&
+        pki_cert_from_pem(buffer_bytes(pem), &der) == QH_OK) {
+        deploy_fingerprint_der(buffer_bytes(der), ret_text);
     }
-    status = fresh ? cli_password(cli, "password-file", "new password of the security officer",
-                                  true, PASSWORD_SIZE_MIN, &deploy->password)
-                   : cli_login_secret(cli, &deploy->password);
-    deploy->asked = status == EXIT_DONE;
-    return status;
-}
-
-static const char *generation_path(const struct deploy *deploy, char ret_path[PATH_MAX])
-{
-    (void)snprintf(ret_path, PATH_MAX, "%s.generation", deploy->client);
-    return ret_path;
-}
-
-uint64_t deploy_known_generation(const struct deploy *deploy)
-{
-    char path[PATH_MAX], line[32];
-
-    return file_read_line(generation_path(deploy, path), line, sizeof line)
-               ? strtoull(line, NULL, 10)
-               : 0;
-}
-
-void deploy_note_generation(const struct deploy *deploy, uint64_t generation)
-{
-    char path[PATH_MAX], line[32];
-
-    (void)snprintf(line, sizeof line, "%" PRIu64 "\n", generation);
-    if (generation > 1 && generation > deploy_known_generation(deploy) &&
-        file_replace(generation_path(deploy, path), text_bytes(line)) != QH_OK) {
-        output_say(&deploy->cli->output, "note: %s cannot be written", path);
-    }
-}
-
-void deploy_remove_leftover(const char *folder)
-{
-    MEMORY_SCOPED char *key = cli_path(folder, "client.key");
-    MEMORY_SCOPED char *certificate = cli_path(folder, "client.crt");
-
-    if (key != NULL && certificate != NULL && access(certificate, F_OK) != 0) {
-        (void)unlink(key);
-    }
-}
-
-/* ---- errors ---- */
-
-/* Warnings may surround the object. Owns: json_decref(). */
-static json_t *error_of(const struct process_run *job)
-{
-    const char *start = job->err[0] == '{' ? job->err : strstr(job->err, "\n{");
-    JSON_SCOPED json_t *object =
-        start != NULL ? json_loads(start, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
-
-    return json_incref(json_object_get(object, "error"));
-}
-
-bool deploy_job_has_error(const struct process_run *job, enum qh_err err)
-{
-    JSON_SCOPED json_t *error = error_of(job);
-
-    return strcmp(cli_json_field_text(error, "code"), err_name(err)) == 0;
-}
-
-bool deploy_job_has_reason(const struct process_run *job, enum detail_reason reason)
-{
-    JSON_SCOPED json_t *error = error_of(job);
-
-    return strcmp(cli_json_field_text(error, "reason"), detail_reason_name(reason)) == 0;
-}
-
-static enum qh_err code_of(int status)
-{
-    return status == EXIT_UNREACHABLE ? QH_ECONN : QH_EREFUSED;
 }
 
 int deploy_report(const struct deploy *deploy, int status, enum qh_err code, const char *detail,
@@ -251,181 +320,6 @@ int deploy_fail(const struct deploy *deploy, int status, const char *detail, con
     char what[WHAT_ROOM];
 
     TEXT_FORMAT(what, sizeof(what), format);
-    return deploy_report(deploy, status, code_of(status), detail, what);
-}
-
-enum node_kind deploy_json_kind(const json_t *node)
-{
-    return json_is_true(json_object_get(node, "spare"))
-               ? NODE_KIND_SPARE
-               : node_kind_from_name(cli_json_field_text(node, "role"));
-}
-
-bool deploy_json_has(const json_t *list, const char *text)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *item = json_string_value(json_array_get(list, i));
-
-        if (item != NULL && strcmp(item, text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-const json_t *deploy_json_find(const json_t *list, const char *key, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *item = json_array_get(list, i);
-
-        if (strcmp(cli_json_field_text(item, key), name) == 0) {
-            return item;
-        }
-    }
-    return NULL;
-}
-
-/* ssh ends its own lines with \r\n. */
-static void remove_returns(char *text)
-{
-    size_t at = 0;
-
-    for (size_t i = 0; text[i] != '\0'; i++) {
-        if (text[i] != '\r') {
-            text[at++] = text[i];
-        }
-    }
-    text[at] = '\0';
-}
-
-void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM])
-{
-    JSON_SCOPED json_t *object = json_loads(job->err, 0, NULL);
-    const json_t *error = json_object_get(object, "error");
-    const char *detail = cli_json_field_text(error, "detail");
-    const char *text = job->err;
-
-    if (error != NULL) {
-        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "%s: %s\n%s",
-                       cli_json_field_text(error, "what"), cli_json_field_text(error, "message"),
-                       detail[0] != '\0' ? detail : cli_json_field_text(error, "hint"));
-    } else {
-        text += strncmp(text, "quadhsm: ", 9) == 0 ? 9 : 0;
-        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "%s", text);
-    }
-    remove_returns(ret_text);
-    if (ret_text[0] == '\0') {
-        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "it ended with exit status %d", job->status);
-    }
-}
-
-int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,
-                      const char *host, const char *doing)
-{
-    char detail[DEPLOY_DETAIL_ROOM], what[WHAT_ROOM];
-
-    if (err != QH_OK) {
-        return output_fail(&deploy->cli->output, err, NULL, "%s", doing);
-    }
-    if (job->status == EXIT_DONE) {
-        return EXIT_DONE;
-    }
-    deploy_job_detail(job, detail);
-    (void)snprintf(what, sizeof(what), "%s%s%s failed", host != NULL ? host : "",
-                   host != NULL ? ": " : "", doing);
-    err = deploy_job_has_error(job, QH_EAPPROVAL) ? QH_EAPPROVAL : code_of(job->status);
-    if (err == QH_EAPPROVAL && deploy->approvals != NULL &&
-        json_array_append_new(deploy->approvals, error_of(job)) == 0) {
-        return DEPLOY_WAITS;
-    }
-    return deploy_report(deploy, job->status, err, detail, what);
-}
-
-/* ---- this program's own commands ---- */
-
-void deploy_job_secret(struct process_run *job, const char *option, const struct secret *secret)
-{
-    arguments_add_option(&job->arguments, option, "/dev/stdin");
-    job->inputs[0] =
-        (struct process_input){.base = secret_view(secret), .size = secret_size(secret)};
-    /* A newline at the end does not count, and the password may end with one. */
-    job->inputs[1] = (struct process_input){.base = "\n", .size = 1};
-    job->input_count = 2;
-}
-
-void deploy_job_login(const struct deploy *deploy, struct process_run *job)
-{
-    static const char *const names[] = {"--user", "--user-key", "--user-module"};
-
-    QH_ASSERT(deploy->asked);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *value = options_text(&deploy->cli->options, names[i] + strlen("--"));
-
-        arguments_add_option(&job->arguments, names[i], value);
-    }
-    if (deploy->password != NULL) {
-        deploy_job_secret(job, "--password-file", deploy->password);
-    }
-}
-
-QH_RESULT deploy_command_run(const struct deploy *deploy, bool officer,
-                             const char *const *arguments, struct process_run *ret_job)
-{
-    *ret_job = (struct process_run){.arguments.list = {"/proc/self/exe", arguments[0], arguments[1],
-                                                       "--config", deploy->client}};
-    if (officer) {
-        deploy_job_login(deploy, ret_job);
-    }
-    arguments_add_all(&ret_job->arguments, arguments + 2);
-    return process_run_all(ret_job, 1, NULL);
-}
-
-int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
-                   const char *doing, json_t **ret_answer)
-{
-    SCOPED(process_run_close) struct process_run job = {.out = NULL};
-    enum qh_err err = deploy_command_run(deploy, officer, arguments, &job);
-    int status = deploy_job_status(deploy, err, &job, NULL, doing);
-
-    if (status == EXIT_DONE && ret_answer != NULL) {
-        *ret_answer = json_loads(job.out, 0, NULL);
-        if (*ret_answer == NULL) {
-            status = deploy_fail(deploy, EXIT_FAILED, "its answer is not JSON", "%s failed", doing);
-        }
-    }
-    return status;
-}
-
-const json_t *deploy_json_officer(const json_t *users, const char *name)
-{
-    for (size_t i = 0; i < json_array_size(users); i++) {
-        const json_t *user = json_array_get(users, i);
-
-        if (strcmp(cli_json_field_text(user, "name"), name) == 0 &&
-            strcmp(cli_json_field_text(user, "role"), "so") == 0) {
-            return user;
-        }
-    }
-    return NULL;
-}
-
-/* Access to all partitions is one entry without a name. */
-static const json_t *find_access(const json_t *client, const char *partition)
-{
-    const json_t *list = json_object_get(client, "access"), *first = json_array_get(list, 0);
-
-    return json_is_null(json_object_get(first, "partition"))
-               ? first
-               : deploy_json_find(list, "partition", partition);
-}
-
-unsigned deploy_json_roles(const json_t *client, const char *partition)
-{
-    const json_t *names = json_object_get(find_access(client, partition), "roles");
-    unsigned roles = 0;
-
-    for (unsigned i = 0; i < DEPLOY_ROLES; i++) {
-        roles |= deploy_json_has(names, deploy_role_names[i]) ? 1u << i : 0;
-    }
-    return roles;
+    return deploy_report(deploy, status, status == EXIT_UNREACHABLE ? QH_ECONN : QH_EREFUSED,
+                         detail, what);
 }

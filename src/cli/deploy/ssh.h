@@ -1,40 +1,69 @@
-/* Runs scripts on the hosts of a described cluster with the system's ssh. The remote command line
- * is always the same: it starts a shell that reads the script from standard input. Texts from the
- * user reach the script as quoted variables, and data follows the script on standard input. They
- * are therefore never executed as code or visible in the process list. ssh checks the host's key
- * according to its configuration, and never asks questions. Thread: one. */
+/* Runs scripts on hosts with the system's ssh. The remote command line starts a shell that reads
+ * the script from standard input. Texts from the user reach the script as quoted variables, so they
+ * are never executed as code or visible in the process list.
+ *
+ * Data follows the script on standard input. sudo may record its own input, so it gets only the
+ * script, and the login user passes the data on through a FIFO.
+ *
+ * All calls of a run share one connection to each host. ssh checks the host's key according to its
+ * configuration, and never asks questions. Thread: one. */
 #ifndef QH_CLI_DEPLOY_SSH_H
 #define QH_CLI_DEPLOY_SSH_H
 
 #include "base/os/process_run.h"
 #include "config/deploy_config.h"
 
-/* A script for one host. The job points into it. */
-struct deploy_remote {
-    char *script;
-    char *line; /* for the remote shell */
+#define DEPLOY_SSH_PARALLEL_MAX 6u /* sshd drops logins while ten others are unfinished. */
+#define DEPLOY_SSH_FAILED 255
+#define DEPLOY_SSH_MARK "quadhsm-script-begins" /* ends the output of the login shell */
+
+/* The shared connections. It begins as zeros. */
+struct deploy_ssh_pool {
+    char folder[32];        /* of their sockets */
+    struct process cleaner; /* It closes them when @lifeline is closed, also after a kill. */
+    int lifeline;
+    unsigned own_count; /* of the hosts for which the user keeps a connection open */
+    uint64_t own[NODES_MAX + DEPLOY_GATEWAYS_MAX];
 };
 
-/* A variable of the script. A table of variables ends with name NULL. */
+void deploy_ssh_pool_close(struct deploy_ssh_pool *pool);
+
+/* A variable of a script. A table of variables ends with name NULL. */
 struct deploy_variable {
     const char *name;
     const char *value;
 };
 
-/* Prepare a job for process_run_all(). The caller may add more inputs to it. The output must be
- * text. Errors: QH_ENOMEM. Owns: deploy_remote_free(), after an error or the end of the job. */
-QH_RESULT deploy_remote_prepare(const struct deploy_host *host, const char *script,
-                                const struct deploy_variable *variables,
-                                struct deploy_remote *remote, struct process_run *ret_job);
-void deploy_remote_free(struct deploy_remote *remote);
-/* Leave only the script's own output in an ended job. Returns true if text came before it. */
-bool deploy_remote_trim(struct process_run *job);
+/* Scripts for several hosts. After an error, the functions below do nothing more. */
+struct deploy_calls {
+    struct deploy_ssh_pool *pool; /* NULL: no connection is shared */
+    enum qh_err err;
+    unsigned count;
+    struct process_run runs[NODES_MAX];
+    struct deploy_call {
+        const struct deploy_host *host;
+        char *script, *line;
+        char socket[64];
+        bool streams; /* The caller sets it for a script whose output must not be held back. */
+    } all[NODES_MAX];
+};
 
-/* Build the arguments that run @words on @host. Errors: QH_ENOMEM. Owns: deploy_remote_free(). */
-QH_RESULT deploy_remote_command(const struct deploy_host *host, const char *const *words,
-                                struct deploy_remote *remote, struct arguments *ret_arguments);
+void deploy_calls_add(struct deploy_calls *calls, const struct deploy_host *host,
+                      const char *script, const struct deploy_variable *variables);
+void deploy_calls_close(struct deploy_calls *calls);
 
-/* What the user can do about an error of ssh itself. "" if the error is not known. */
-const char *deploy_remote_hint(const char *ssh_error);
+/* Append to the data of the last script. */
+void deploy_calls_feed(struct deploy_calls *calls, struct process_input input);
+
+/* Make the arguments of the run @index, for a caller that starts it. Errors: QH_ENOMEM, QH_ESYSTEM.
+ */
+QH_RESULT deploy_calls_prepare(struct deploy_calls *calls, unsigned index);
+
+/* Run all scripts, and leave only their own output in the runs. The failure of a script or of ssh
+ * is no error here. Errors: QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT deploy_calls_run(struct deploy_calls *calls);
+
+/* The error output of a failed run, and what the user can do about an error of ssh or sudo. */
+void deploy_calls_explain(const struct process_run *run, char *ret_text, size_t room);
 
 #endif

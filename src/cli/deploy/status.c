@@ -3,49 +3,44 @@
 
 #include <string.h>
 
-#include "base/text.h"
-#include "cli/deploy/gateway.h"
-#include "cli/deploy/gateway_plan.h"
-#include "cli/deploy/gateway_users.h"
-#include "cli/deploy/rolling.h"
-#include "cli/term/progress.h"
+#include "cli/deploy/session.h"
+#include "cli/status/view.h"
 
 static const char *health(const struct deploy_seen *seen)
 {
-    return !seen->reached             ? "not reached"
-           : seen->state[0] != '\0'   ? seen->state
-           : seen->version[0] == '\0' ? "not installed"
-                                      : "does not answer";
+    return !deploy_seen_reached(seen)  ? "not reached"
+           : deploy_seen_answers(seen) ? deploy_state_name(seen->state)
+           : seen->version[0] == '\0'  ? "not installed"
+                                       : "does not answer";
 }
 
-static bool is_well(const struct deploy_seen *seen)
+static const struct facts_node *node_of(const struct deploy *deploy, unsigned index)
 {
-    return strcmp(seen->state, "ready") == 0;
+    return deploy->world.cluster.usable ? deploy_world_node(&deploy->world, index) : NULL;
 }
 
 /* A promotion or a repair may have changed the role that the file gives. */
-static enum node_kind kind_of(const struct deploy_host *host, const struct deploy_seen *seen,
-                              const json_t *state)
+static enum node_kind kind_of(const struct deploy *deploy, unsigned index)
 {
-    const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node", host->name);
+    const struct deploy_seen *seen = &deploy->world.nodes[index];
 
-    if (node != NULL) {
-        return deploy_json_kind(node);
-    }
-    return is_well(seen) ? seen->kind : host->kind;
+    const struct facts_node *node = node_of(deploy, index);
+
+    return node != NULL                ? node->kind
+           : seen->state == HOST_READY ? seen->kind
+                                       : deploy->config->hosts[index].kind;
 }
 
 /* A node stays in the region in which it has joined. */
-static const char *region_of(const struct deploy_host *host, const json_t *state)
+static const char *region_of(const struct deploy *deploy, unsigned index)
 {
-    const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node", host->name);
-    const char *region = cli_json_field_text(node, "region");
+    const struct facts_node *node = node_of(deploy, index);
 
-    return region[0] != '\0' ? region : host->region;
+    return node != NULL && node->region[0] != '\0' ? node->region
+                                                   : deploy->config->hosts[index].region;
 }
 
-static void print_hosts(const struct deploy *deploy, const struct deploy_seen *seen,
-                        const json_t *state)
+static void print_hosts(const struct deploy *deploy, const struct deploy_seen *seen)
 {
     static const char *const heads[] = {"host",    "region", "role", "package",
                                         "service", "node",   "",     NULL};
@@ -54,10 +49,10 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
     table_init(&table, heads);
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         const struct deploy_host *host = &deploy->config->hosts[i];
-        enum node_kind kind = kind_of(host, &seen[i], state);
+        enum node_kind kind = kind_of(deploy, i);
 
         table_cell(&table, STYLE_BOLD, "%s", host->name);
-        table_cell(&table, STYLE_PLAIN, "%s", region_of(host, state));
+        table_cell(&table, STYLE_PLAIN, "%s", region_of(deploy, i));
         if (kind == host->kind) {
             table_cell(&table, STYLE_PLAIN, "%s", node_kind_name(kind));
         } else {
@@ -66,8 +61,9 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
         }
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].service[0] != '\0' ? seen[i].service : "-");
-        table_cell(&table, is_well(&seen[i]) ? STYLE_GOOD : STYLE_WARN, "%s", health(&seen[i]));
-        if (deploy_seen_member(&seen[i]) && deploy_is_former(state, host->name, &seen[i])) {
+        table_cell(&table, seen[i].state == HOST_READY ? STYLE_GOOD : STYLE_WARN, "%s",
+                   health(&seen[i]));
+        if (seen[i].former) {
             table_cell(&table, STYLE_BAD, "no node of the cluster: see `quadhsm deploy plan`");
             continue;
         }
@@ -76,15 +72,14 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
     }
     table_print(&table, &deploy->cli->output, 0, true);
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if (!seen[i].reached) {
+        if (!deploy_seen_reached(&seen[i])) {
             output_say(&deploy->cli->output, "%s: %.*s", deploy->config->hosts[i].name,
                        (int)strcspn(seen[i].error, "\n"), seen[i].error);
         }
     }
 }
 
-static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen *seen,
-                          const json_t *state)
+static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen *seen)
 {
     json_t *hosts = json_array();
 
@@ -95,14 +90,15 @@ static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen 
             hosts,
             json_pack(
                 "{s:o, s:o, s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:b, s:o}", "host",
-                cli_json_text(host->name), "region", cli_json_text(region_of(host, state)), "role",
-                node_kind_name(kind_of(host, &seen[i], state)), "role_in_file",
-                node_kind_name(host->kind), "reached", (int)seen[i].reached, "package",
+                cli_json_text(host->name), "region", cli_json_text(region_of(deploy, i)), "role",
+                node_kind_name(kind_of(deploy, i)), "role_in_file", node_kind_name(host->kind),
+                "reached", (int)deploy_seen_reached(&seen[i]), "package",
                 cli_json_text(seen[i].version), "service", cli_json_text(seen[i].service), "state",
-                cli_json_text(seen[i].state), "version", cli_json_text(seen[i].build),
-                "former_build", (int)seen[i].former_build, "replaced_libraries",
-                (int)seen[i].replaced_libraries, "old_data", (int)seen[i].has_old_data, "leading",
-                (int)seen[i].leading, "error", cli_json_text(seen[i].error)));
+                cli_json_text(deploy_state_name(seen[i].state)), "version",
+                cli_json_text(seen[i].build), "former_build", (int)seen[i].former_build,
+                "replaced_libraries", (int)seen[i].replaced_libraries, "old_data",
+                (int)seen[i].has_old_data, "leading", (int)seen[i].leading, "error",
+                cli_json_text(seen[i].error)));
     }
     return hosts;
 }
@@ -119,8 +115,8 @@ static void print_gateways(const struct deploy *deploy, const struct deploy_seen
     for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
         table_cell(&table, STYLE_BOLD, "%s", deploy->config->gateways[i].host.name);
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");
-        table_cell(&table, strcmp(seen[i].service, "active") == 0 ? STYLE_GOOD : STYLE_WARN, "%s",
-                   seen[i].reached ? seen[i].service : "not reached");
+        table_cell(&table, seen[i].runs ? STYLE_GOOD : STYLE_WARN, "%s",
+                   deploy_seen_reached(&seen[i]) ? seen[i].service : "not reached");
         table_cell(&table, STYLE_PLAIN, "%.*s", (int)strcspn(seen[i].error, "\n"), seen[i].error);
     }
     table_print(&table, &deploy->cli->output, 0, true);
@@ -134,9 +130,9 @@ static json_t *gateways_json(const struct deploy *deploy, const struct deploy_se
         (void)json_array_append_new(
             gateways,
             json_pack("{s:s, s:b, s:o, s:o, s:b, s:o}", "gateway",
-                      deploy->config->gateways[i].host.name, "reached", (int)seen[i].reached,
-                      "package", cli_json_text(seen[i].version), "service",
-                      cli_json_text(seen[i].service), "replaced_libraries",
+                      deploy->config->gateways[i].host.name, "reached",
+                      (int)deploy_seen_reached(&seen[i]), "package", cli_json_text(seen[i].version),
+                      "service", cli_json_text(seen[i].service), "replaced_libraries",
                       (int)seen[i].replaced_libraries, "error", cli_json_text(seen[i].error)));
     }
     return gateways;
@@ -175,99 +171,120 @@ static void print_reminders(const struct deploy *deploy, const struct deploy_see
     }
 }
 
-/* Returns NULL, without a report, if the command fails. Owns: json_decref(). */
-static json_t *try_list(const struct deploy *deploy, const char *group, const char *action)
-{
-    const char *const arguments[] = {group, action, "--json", NULL};
-    SCOPED(process_run_close) struct process_run job = {.out = NULL};
-
-    return deploy_command_run(deploy, false, arguments, &job) == QH_OK
-               ? json_loads(job.out, 0, NULL)
-               : NULL;
-}
-
 /* The status lists only some gateways, so the list of clients tells which were revoked. */
-static bool find_revoked(const struct deploy *deploy, struct deploy_seen *gateways)
+static bool find_revoked(struct deploy *deploy)
 {
-    JSON_SCOPED json_t *clients = try_list(deploy, "client", "list");
-    JSON_SCOPED json_t *revoked = try_list(deploy, "gateway", "revoked");
+    Quadhsm__Response **answer = &deploy->answers[ANSWER_CLIENTS];
+    Quadhsm__ClientList list = {0};
     bool found = false;
 
-    for (unsigned i = 0; json_is_array(clients) && i < deploy->config->gateway_count; i++) {
-        const char *name = deploy->config->gateways[i].host.name, *fault = NULL;
+    if (cli_try(&deploy->link, CLI_OP(client_list, &list), CLI_RESULT(CLIENTS), answer) != QH_OK) {
+        return false;
+    }
+    deploy->world.cluster.clients = *(*answer)->clients;
+    for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
+        struct deploy_seen *seen = &deploy->world.gateways[i];
+        const char *name = deploy->config->gateways[i].host.name;
+        const char *fault =
+            seen->has_data && deploy_world_client(&deploy->world, name, false) == NULL
+                ? "is no client of the cluster: see `quadhsm deploy plan`"
+            : deploy_world_users_wait(&deploy->world, name)
+                ? "lacks its users: see `quadhsm gateway revoked`"
+                : NULL;
 
-        if (gateways[i].has_data && deploy_json_find(clients, "name", name) == NULL) {
-            fault = "is no client of the cluster: see `quadhsm deploy plan`";
-        } else if (deploy_gateway_users_wait(revoked, name)) {
-            fault = "lacks its users: see `quadhsm gateway revoked`";
-        }
         if (fault != NULL) {
-            (void)text_join(gateways[i].error, sizeof(gateways[i].error), "\n", "%s", fault);
+            (void)text_join(seen->error, sizeof(seen->error), "\n", "%s", fault);
             found = true;
         }
     }
     return found;
 }
 
-static int show(struct deploy *deploy, struct deploy_seen *seen, struct deploy_seen *gateways)
+static json_t *job_json(const struct deploy *deploy)
 {
-    JSON_SCOPED json_t *state = NULL;
-    int status = deploy_ask_cluster(deploy, seen, &state);
-    bool down = deploy->config->gateway_count > 0 && deploy_has_quorum(state) &&
-                find_revoked(deploy, gateways);
+    const struct deploy_job *job = &deploy->world.job;
+    char text[DEPLOY_NOTE_ROOM];
+
+    if (!deploy_world_job_open(&deploy->world)) {
+        return json_null();
+    }
+    return json_pack("{s:s, s:o, s:I, s:o}", "command", deploy_job_kinds[job->kind], "user",
+                     cli_json_text(job->user), "began_unix_s", (json_int_t)job->began_unix_s,
+                     "text", cli_json_text(deploy_plan_job_text(&deploy->goal, job, text)));
+}
+
+static void show(const struct deploy *deploy)
+{
+    const struct deploy_world *world = &deploy->world;
+    bool has_state = world->cluster.usable && world->cluster.answered;
+    char text[DEPLOY_NOTE_ROOM];
 
     if (deploy->cli->output.json) {
         output_json(&deploy->cli->output,
-                    json_pack("{s:o, s:o, s:o, s:o}", "cluster",
+                    json_pack("{s:o, s:o, s:o, s:o, s:o, s:O}", "cluster",
                               cli_json_text(deploy->config->cluster), "hosts",
-                              hosts_json(deploy, seen, state), "gateways",
-                              gateways_json(deploy, gateways), "status",
-                              state != NULL ? json_incref(state) : json_null()));
-    } else {
-        print_hosts(deploy, seen, state);
-        print_gateways(deploy, gateways);
-        if (state != NULL) {
-            output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
-                       cli_json_field_text(state, "verdict"));
-        }
-        print_reminders(deploy, seen, gateways);
+                              hosts_json(deploy, world->nodes), "gateways",
+                              gateways_json(deploy, world->gateways), "status",
+                              has_state ? status_view_json(&world->cluster.facts, &deploy->verdict)
+                                        : json_null(),
+                              "job", job_json(deploy), "stolen", deploy->left_out));
+        return;
     }
-    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
-        const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node",
-                                              deploy->config->hosts[i].name);
-
-        status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
-        down = down || (!is_well(&seen[i]) && strcmp(seen[i].state, "drained") != 0) ||
-               deploy_is_former(state, deploy->config->hosts[i].name, &seen[i]) ||
-               (state != NULL && !json_is_true(json_object_get(node, "connected")));
+    print_hosts(deploy, world->nodes);
+    print_gateways(deploy, world->gateways);
+    if (has_state) {
+        SAY(deploy, "%s  %s", deploy->config->cluster, deploy->verdict.headline);
     }
-    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
-        status = gateways[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
-        down = down || strcmp(gateways[i].service, "active") != 0 ||
-               deploy_gateway_is_missing(state, deploy->config->gateways[i].host.name);
+    print_reminders(deploy, world->nodes, world->gateways);
+    if (deploy_world_job_open(world)) {
+        SAY(deploy, "note: %s", deploy_plan_job_text(&deploy->goal, &world->job, text));
     }
-    return status == EXIT_DONE && down ? EXIT_FAILED : status;
 }
 
+static int judge(const struct deploy *deploy, bool down)
+{
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        const struct deploy_seen *seen = &deploy->world.nodes[i];
+
+        const struct facts_node *node = node_of(deploy, i);
+
+        down |= (seen->state != HOST_READY && seen->state != HOST_DRAINED) || seen->former ||
+                (deploy->world.cluster.usable && deploy->world.cluster.answered &&
+                 (node == NULL || !node->connected));
+    }
+    for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
+        down |= !deploy->world.gateways[i].runs ||
+                deploy_world_misses(&deploy->world, deploy->config->gateways[i].host.name);
+    }
+    return (deploy->unreached | deploy->unreached_gateways) != 0 ? EXIT_UNREACHABLE
+           : down                                                ? EXIT_FAILED
+                                                                 : EXIT_DONE;
+}
+
+/* An administrator's client sees everything without a login. */
 static int look(struct deploy *deploy)
 {
-    struct deploy_seen seen[NODES_MAX], gateways[DEPLOY_GATEWAYS_MAX];
-    struct progress *progress;
-    int status;
+    int status, gateways;
+    bool down;
 
-    /* An administrator's client sees everything without a login. */
-    deploy->looks_as_user = deploy_has_user(deploy);
-    status = deploy->looks_as_user ? deploy_ask_password(deploy, false) : EXIT_DONE;
-    if (status == EXIT_DONE) {
-        progress = progress_begin(&deploy->cli->output, true, "looking at the hosts");
-        status = deploy_look(deploy, seen);
-        status = status == EXIT_DONE ? deploy_gateway_look(deploy, false, gateways) : status;
-        progress_end(progress);
+    deploy->only_looks = true;
+    deploy->as_monitor = deploy_has_user(deploy);
+    status = deploy->as_monitor ? deploy_ask_officer(deploy, false) : EXIT_DONE;
+    if (status != EXIT_DONE) {
+        return status;
     }
-    return status == EXIT_DONE ? show(deploy, seen, gateways) : status;
+    status = deploy_observe(deploy);
+    gateways = deploy_gateways_observe(deploy);
+    if (gateways != EXIT_DONE) {
+        return gateways;
+    }
+    down = status == EXIT_DONE && deploy->config->gateway_count > 0 &&
+           deploy->world.cluster.quorum && find_revoked(deploy);
+    show(deploy);
+    return status == EXIT_DONE ? judge(deploy, down) : status;
 }
 
 int deploy_run_status(struct cli *cli)
 {
-    return deploy_session(cli, look);
+    return deploy_session(cli, DEPLOY_APPLY, look);
 }

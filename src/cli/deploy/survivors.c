@@ -1,47 +1,37 @@
-/* Judges the survivors of a lost majority. See survivors.h. */
-#include "cli/deploy/survivors.h"
-
+/* Plans a recovery: whether the majority is really lost, and which survivor becomes the cluster.
+ *
+ * The best survivor restarts as a cluster of its own, in a new generation. The other survivors
+ * serve the applications until it is unlocked, because only an unlocked node can prove to them that
+ * they are left out. They then join it anew, as `deploy replace` would let them. */
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/deploy/node_plan.h"
-
-static bool is_kept(const struct deploy_survivors *survivors, unsigned index)
-{
-    return (survivors->kept & DEPLOY_HOST(index)) != 0;
-}
+#include "cli/deploy/plan.h"
 
 static bool answers(const struct deploy_seen *seen)
 {
-    return deploy_seen_member(seen) && seen->state[0] != '\0';
+    return deploy_seen_member(seen) && deploy_seen_answers(seen);
 }
 
-static const json_t *find_node(const struct deploy_survivors *survivors, const char *name)
+json_t *deploy_plan_others(const struct deploy_plan *plan)
 {
-    return deploy_json_find(json_object_get(survivors->status, "nodes"), "node", name);
-}
-
-json_t *deploy_survivors_others(const struct deploy_survivors *survivors,
-                                const struct deploy_config *config)
-{
-    const json_t *nodes = json_object_get(survivors->status, "nodes");
-    JSON_SCOPED json_t *described = json_array();
+    const struct facts *facts = &plan->world->cluster.facts;
     json_t *others = json_array();
 
-    for (unsigned i = 0; i < config->host_count; i++) {
-        (void)json_array_append_new(described, json_string(config->hosts[i].name));
-        if (!is_kept(survivors, i)) {
-            (void)json_array_append_new(others, json_string(config->hosts[i].name));
-        }
+    for (unsigned i = 0; i < plan->config->host_count; i++) {
+        deploy_names_set(others, plan->config->hosts[i].name, !DEPLOY_HAS(plan->kept, i));
     }
-    for (size_t i = 0; i < json_array_size(nodes); i++) {
-        const char *name = cli_json_field_text(json_array_get(nodes, i), "node");
-
-        if (!deploy_json_has(described, name)) {
-            (void)json_array_append_new(others, json_string(name));
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (deploy_world_index(plan->config, facts->nodes[i].name) == plan->config->host_count) {
+            deploy_names_set(others, facts->nodes[i].name, true);
         }
     }
     return others;
+}
+
+static bool has_majority(const struct deploy_plan *plan)
+{
+    return 2 * plan->world->cluster.answering > plan->world->cluster.voters;
 }
 
 /* ---- the best survivor ---- */
@@ -50,7 +40,7 @@ json_t *deploy_survivors_others(const struct deploy_survivors *survivors,
 static bool can_rekey(const struct deploy_seen *seen)
 {
     return seen->edits.other_unlock && seen->edits.config != SEEN_CONFIG_FOREIGN &&
-           strcmp(seen->state, "locked") != 0 && strcmp(seen->state, "starting") != 0;
+           seen->state != HOST_LOCKED && seen->state != HOST_STARTING;
 }
 
 /* Raft's rule for the newer log, within the newest generation and among nodes with sound records.
@@ -64,7 +54,7 @@ static bool is_better(const struct deploy_seen *one, const struct deploy_seen *o
         {one->survivor.last_index, other->survivor.last_index},
         {!one->survivor.key_lost, !other->survivor.key_lost},
         {can_rekey(one), can_rekey(other)},
-        {strcmp(one->state, "drained") != 0, strcmp(other->state, "drained") != 0},
+        {one->state != HOST_DRAINED, other->state != HOST_DRAINED},
         {!deploy_seen_serves(one), !deploy_seen_serves(other)},
         {node_kind_votes(one->kind), node_kind_votes(other->kind)},
     };
@@ -86,14 +76,14 @@ static bool has_keys(const struct deploy_config *config, const struct deploy_see
 }
 
 /* Returns host_count if no kept host has keys. */
-static unsigned find_best(const struct deploy_survivors *survivors,
-                          const struct deploy_config *config)
+static unsigned find_best(const struct deploy_plan *plan)
 {
-    const struct deploy_seen *seen = survivors->seen;
+    const struct deploy_config *config = plan->config;
+    const struct deploy_seen *seen = plan->world->nodes;
     unsigned best = config->host_count;
 
     for (unsigned i = 0; i < config->host_count; i++) {
-        if (is_kept(survivors, i) && has_keys(config, seen, i) &&
+        if (DEPLOY_HAS(plan->kept, i) && has_keys(config, seen, i) &&
             (best == config->host_count || is_better(&seen[i], &seen[best]))) {
             best = i;
         }
@@ -104,53 +94,71 @@ static unsigned find_best(const struct deploy_survivors *survivors,
 /* ---- is the majority lost? ---- */
 
 /* Does the cluster have a majority only because a recovery has left all other nodes out? */
-static bool is_recovered(const struct deploy_survivors *survivors,
-                         const struct deploy_config *config)
+static bool is_recovered(const struct deploy_plan *plan)
 {
-    JSON_SCOPED json_t *others = deploy_survivors_others(survivors, config);
-    size_t left_out = 0;
+    const struct facts *facts = &plan->world->cluster.facts;
+    JSON_SCOPED json_t *others = deploy_plan_others(plan);
+    bool any = false;
 
-    for (size_t i = 0; i < json_array_size(others); i++) {
-        const json_t *node = find_node(survivors, json_string_value(json_array_get(others, i)));
-
-        if (node != NULL && strcmp(cli_json_field_text(node, "state"), "left out") != 0) {
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (deploy_names_has(others, facts->nodes[i].name) && !facts->nodes[i].left_out) {
             return false;
         }
-        left_out += node != NULL;
+        any |= facts->nodes[i].left_out;
     }
-    return left_out > 0 && deploy_has_quorum(survivors->status);
+    return any && has_majority(plan);
 }
 
 /* The file's roles count only if no node says who votes. */
-static bool has_majority_on_disks(const struct deploy_survivors *survivors,
-                                  const struct deploy_config *config, uint64_t generation)
+static bool has_majority_on_disks(const struct deploy_plan *plan, uint64_t generation)
 {
-    long long voters = cli_json_field(survivors->status, "voters"), described = 0, present = 0;
+    unsigned voters = plan->world->cluster.voters, described = 0, present = 0;
 
-    for (unsigned i = 0; i < config->host_count; i++) {
-        const json_t *node = find_node(survivors, config->hosts[i].name);
-        bool votes = voters > 0 ? json_is_true(json_object_get(node, "voter"))
-                                : node_kind_votes(config->hosts[i].kind);
+    for (unsigned i = 0; i < plan->config->host_count; i++) {
+        const struct facts_node *node = deploy_world_node(plan->world, i);
+        bool votes =
+            voters > 0 ? node != NULL && node->voter : node_kind_votes(plan->config->hosts[i].kind);
 
         described += votes;
-        present += votes && survivors->seen[i].generation == generation;
+        present += votes && plan->world->nodes[i].generation == generation;
     }
     return present * 2 > (voters > 0 ? voters : described);
 }
 
-static void check_majority(const struct deploy_survivors *survivors, struct deploy_plan *plan)
+/* The operator cannot confirm that a node is off while this command sees it run. */
+static void check_others(struct deploy_plan *plan)
+{
+    const struct facts *facts = &plan->world->cluster.facts;
+    JSON_SCOPED json_t *others = deploy_plan_others(plan);
+    const char *name;
+
+    for (size_t i = 0; (name = deploy_names_at(others, i)) != NULL; i++) {
+        int at = facts_find(facts, name);
+        unsigned index = deploy_world_index(plan->config, name);
+        bool runs =
+            (at >= 0 && (facts->nodes[at].connected || facts->nodes[at].state == FACTS_READY)) ||
+            (index < plan->config->host_count && (answers(&plan->world->nodes[index]) ||
+                                                  plan->world->nodes[index].state == HOST_SILENT));
+
+        if (runs && (at < 0 || !facts->nodes[at].left_out)) {
+            CONFLICT(plan, "%s still runs: stop it, or keep it too, for which ssh must reach it",
+                     name);
+        }
+    }
+}
+
+static void check_majority(struct deploy_plan *plan)
 {
     const struct deploy_config *config = plan->config;
 
-    if (deploy_has_quorum(survivors->status)) {
+    if (has_majority(plan)) {
         CONFLICT(plan,
-                 "the cluster has a majority, %lld of %lld voters: rebuild lost hosts with "
+                 "the cluster has a majority, %u of %u voters: rebuild lost hosts with "
                  "`quadhsm deploy replace`",
-                 cli_json_field(survivors->status, "voters_alive"),
-                 cli_json_field(survivors->status, "voters"));
+                 plan->world->cluster.answering, plan->world->cluster.voters);
     }
-    for (unsigned i = 0; plan->conflict_count == 0 && i < config->host_count; i++) {
-        if (answers(&survivors->seen[i]) && !survivors->seen[i].alone) {
+    for (unsigned i = 0; plan->conflicts.count == 0 && i < config->host_count; i++) {
+        if (answers(&plan->world->nodes[i]) && !plan->world->nodes[i].alone) {
             CONFLICT(plan,
                      "%s hears a majority: unlock the nodes if they are locked, and see `quadhsm "
                      "deploy status`",
@@ -159,47 +167,23 @@ static void check_majority(const struct deploy_survivors *survivors, struct depl
     }
 }
 
-/* The operator cannot confirm that a node is off while this command sees it run. */
-static void check_others(const struct deploy_survivors *survivors, struct deploy_plan *plan)
-{
-    const struct deploy_config *config = plan->config;
-    JSON_SCOPED json_t *others = deploy_survivors_others(survivors, config);
-
-    for (size_t i = 0; i < json_array_size(others); i++) {
-        const char *name = json_string_value(json_array_get(others, i));
-        const json_t *node = find_node(survivors, name);
-        const char *state = cli_json_field_text(node, "state");
-        bool runs = json_is_true(json_object_get(node, "connected")) || strcmp(state, "ready") == 0;
-
-        for (unsigned k = 0; k < config->host_count; k++) {
-            runs |= strcmp(config->hosts[k].name, name) == 0 &&
-                    (answers(&survivors->seen[k]) || survivors->seen[k].silent);
-        }
-        if (runs && strcmp(state, "left out") != 0) {
-            CONFLICT(plan, "%s still runs: stop it, or keep it too, for which ssh must reach it",
-                     name);
-        }
-    }
-}
-
 /* All survivors must be of one cluster, and no host may have a later recovery of it. */
-static void check_data(const struct deploy_survivors *survivors, unsigned best,
-                       struct deploy_plan *plan)
+static void check_data(struct deploy_plan *plan, unsigned best)
 {
     const struct deploy_config *config = plan->config;
 
     for (unsigned i = 0; i < config->host_count; i++) {
-        const struct deploy_seen *seen = &survivors->seen[i];
+        const struct deploy_seen *seen = &plan->world->nodes[i];
         const char *name = config->hosts[i].name;
         bool same_cluster =
-            seen->origin == survivors->seen[best].origin &&
+            seen->origin == plan->world->nodes[best].origin &&
             (seen->cluster[0] == '\0' || strcmp(seen->cluster, config->cluster) == 0);
 
-        if (is_kept(survivors, i) && seen->has_data &&
+        if (DEPLOY_HAS(plan->kept, i) && seen->has_data &&
             (!same_cluster || (answers(seen) && strcmp(seen->node, name) != 0))) {
             CONFLICT(plan, "%s has the data of another node or cluster: correct the file", name);
-        } else if (same_cluster && has_keys(config, survivors->seen, i) &&
-                   seen->generation > survivors->seen[best].generation) {
+        } else if (same_cluster && has_keys(config, plan->world->nodes, i) &&
+                   seen->generation > plan->world->nodes[best].generation) {
             CONFLICT(
                 plan,
                 "%s was recovered or restored later than %s: keep that host, or move its data away",
@@ -211,18 +195,17 @@ static void check_data(const struct deploy_survivors *survivors, unsigned best,
 /* ---- the steps ---- */
 
 /* Only the logs of running nodes can be compared. */
-static void plan_starts(const struct deploy_survivors *survivors, unsigned best,
-                        struct deploy_plan *plan)
+static void plan_starts(struct deploy_plan *plan, unsigned best)
 {
     for (unsigned i = 0; i < plan->config->host_count; i++) {
-        const struct deploy_seen *seen = &survivors->seen[i];
+        const struct deploy_seen *seen = &plan->world->nodes[i];
         const char *name = plan->config->hosts[i].name;
 
-        if (!is_kept(survivors, i) || !has_keys(plan->config, survivors->seen, i) ||
-            seen->generation < survivors->seen[best].generation) {
+        if (!DEPLOY_HAS(plan->kept, i) || !has_keys(plan->config, plan->world->nodes, i) ||
+            seen->generation < plan->world->nodes[best].generation) {
             continue;
         }
-        if (seen->silent) {
+        if (seen->state == HOST_SILENT) {
             CONFLICT(plan, "%s runs, but `quadhsm node status` there fails: mend that", name);
         } else if (!answers(seen)) {
             deploy_plan_add(plan, STEP_START_OLD, i);
@@ -237,12 +220,12 @@ static void plan_starts(const struct deploy_survivors *survivors, unsigned best,
 
 /* The recovered node may be lost before the other survivors have joined it. Their old data is then
  * the best that is left. */
-static void plan_old_data(const struct deploy_survivors *survivors, struct deploy_plan *plan)
+static void plan_old_data(struct deploy_plan *plan)
 {
-    check_majority(survivors, plan);
-    check_others(survivors, plan);
+    check_majority(plan);
+    check_others(plan);
     for (unsigned i = 0; i < plan->config->host_count; i++) {
-        if (is_kept(survivors, i) && survivors->seen[i].has_old_data &&
+        if (DEPLOY_HAS(plan->kept, i) && plan->world->nodes[i].has_old_data &&
             node_kind_has_master_key(plan->config->hosts[i].kind)) {
             deploy_plan_add(plan, STEP_TAKE_BACK, i);
         }
@@ -253,11 +236,11 @@ static void plan_old_data(const struct deploy_survivors *survivors, struct deplo
     }
 }
 
-bool deploy_survivors_need_shares(const struct deploy_seen *best, const struct deploy_plan *plan)
+bool deploy_plan_needs_shares(const struct deploy_plan *plan)
 {
-    return strcmp(best->survivor.unlock, "file") != 0 &&
-           deploy_plan_hosts(plan, STEP_KEY_FILE) == 0 &&
-           (deploy_plan_hosts(plan, STEP_RECOVER) | deploy_plan_hosts(plan, STEP_UNLOCK)) != 0;
+    return (deploy_plan_has(plan, STEP_RECOVER) || deploy_plan_has(plan, STEP_UNLOCK)) &&
+           !deploy_plan_has(plan, STEP_KEY_FILE) &&
+           !plan->world->nodes[plan->first].survivor.has_key_file;
 }
 
 /* An owner who has lost the shares writes a key file for the survivor into the deploy file. */
@@ -274,14 +257,13 @@ static void plan_recovery(const struct deploy_seen *seen, unsigned best, struct 
                  "%s would not start again, because its key file is missing or was changed: put "
                  "the file back. If it is lost, make a backup, and run `quadhsm node rekey` there",
                  host->name);
-    } else if (strcmp(seen->survivor.unlock, "file") == 0 &&
-               seen->edits.unlock.method != CONFIG_UNLOCK_FILE) {
+    } else if (seen->survivor.has_key_file && seen->edits.unlock.method != CONFIG_UNLOCK_FILE) {
         CONFLICT(plan,
                  "%s runs with a key file, but its node.yaml names none: put that section back",
                  host->name);
     }
     deploy_plan_add(plan, STEP_RECOVER, best);
-    if (deploy_survivors_need_shares(seen, plan) && seen->survivor.shares[0] == '\0') {
+    if (deploy_plan_needs_shares(plan) && seen->survivor.shares[0] == '\0') {
         CONFLICT(plan,
                  "%s would stay locked, because the cluster has no shares: follow the steps by "
                  "hand in disasters.md",
@@ -299,34 +281,34 @@ static bool is_ahead(const struct deploy_seen *seen, const struct deploy_seen *b
                                                 : log->last_index > chosen->last_index);
 }
 
-static void note_logs(const struct deploy_survivors *survivors, unsigned best,
-                      struct deploy_plan *plan)
+static void note_logs(struct deploy_plan *plan, unsigned best)
 {
     const struct deploy_config *config = plan->config;
     const char *chosen = config->hosts[best].name, *serving = NULL;
 
     for (unsigned i = 0; i < config->host_count; i++) {
-        const struct deploy_seen *seen = &survivors->seen[i];
+        const struct deploy_seen *seen = &plan->world->nodes[i];
         const char *name = config->hosts[i].name;
 
-        if (is_kept(survivors, i) && seen->survivor.known) {
+        if (DEPLOY_HAS(plan->kept, i) && seen->survivor.known) {
             NOTE(plan, "the log of %s ends with entry %" PRIu64 " of term %" PRIu64 "%s", name,
                  seen->survivor.last_index, seen->survivor.last_term,
                  seen->survivor.differs ? ", and its records are damaged" : "");
         }
-        if (is_kept(survivors, i) && is_ahead(seen, &survivors->seen[best])) {
+        if (DEPLOY_HAS(plan->kept, i) && is_ahead(seen, &plan->world->nodes[best])) {
             NOTE(plan,
                  "%s has later changes than %s, which may be acknowledged ones. A RECOVERY LOSES "
                  "THEM, because it cannot use that log. Only the return of a majority keeps them",
                  name, chosen);
         }
-        if (is_kept(survivors, i) && i != best && answers(seen) &&
+        if (DEPLOY_HAS(plan->kept, i) && i != best && answers(seen) &&
             seen->kind == NODE_KIND_REPLICA) {
             NOTE(plan, "%s stays a replica: `quadhsm node promote %s` gives it a vote", name, name);
         }
-        serving = i != best && is_kept(survivors, i) && deploy_seen_serves(seen) ? name : serving;
+        serving =
+            i != best && DEPLOY_HAS(plan->kept, i) && deploy_seen_serves(seen) ? name : serving;
     }
-    if (has_majority_on_disks(survivors, config, survivors->seen[best].generation)) {
+    if (has_majority_on_disks(plan, plan->world->nodes[best].generation)) {
         NOTE(plan, "the hosts that ssh reaches have the data of a majority. If their nodes can "
                    "start and reach each other, let them, and do not recover");
     }
@@ -342,41 +324,69 @@ static void note_logs(const struct deploy_survivors *survivors, unsigned best,
     }
 }
 
-unsigned deploy_survivors_plan(const struct deploy_survivors *survivors, struct deploy_plan *plan)
+/* Starting a survivor needs no consent, because it loses nothing. */
+bool deploy_plan_survivors(struct deploy_plan *plan)
 {
-    const struct deploy_config *config = plan->config;
-    const struct deploy_seen *seen = survivors->seen;
-    unsigned best = find_best(survivors, config);
+    unsigned best = find_best(plan);
+    const struct deploy_seen *seen =
+        &plan->world->nodes[best < plan->config->host_count ? best : 0];
 
-    if (best == config->host_count) {
-        plan_old_data(survivors, plan);
-        return best;
+    if (plan->goal->recovered && has_majority(plan)) {
+        return true;
     }
-    check_data(survivors, best, plan);
-    if (answers(&seen[best]) && seen[best].survivor.recovered) {
-        if (!deploy_seen_serves(&seen[best]) && seen[best].survivor.known) {
-            deploy_plan_add(plan, STEP_UNLOCK, best);
-        }
-        return best;
+    if (best == plan->config->host_count) {
+        plan_old_data(plan);
+        plan->unasked = true;
+        return false;
     }
-    if (is_recovered(survivors, config)) {
-        return best;
+    plan->first = best;
+    check_data(plan, best);
+    if (answers(seen) && seen->survivor.recovered && !deploy_seen_serves(seen) &&
+        seen->survivor.known && !plan->goal->recovered) {
+        deploy_plan_add(plan, STEP_UNLOCK, best);
     }
-    check_majority(survivors, plan);
-    if (plan->conflict_count > 0) {
-        return best;
+    if (plan->goal->recovered || (answers(seen) && seen->survivor.recovered) ||
+        is_recovered(plan)) {
+        return true;
     }
-    check_others(survivors, plan);
-    plan_starts(survivors, best, plan);
-    if (plan->conflict_count > 0 || plan->count > 0) {
-        return best;
+    check_majority(plan);
+    if (plan->conflicts.count == 0) {
+        check_others(plan);
+        plan_starts(plan, best);
     }
-    plan_recovery(&seen[best], best, plan);
-    for (unsigned i = 0; i < config->host_count; i++) {
-        if (is_kept(survivors, i) && i != best) {
-            deploy_node_plan_foresee(&seen[i], i, STEP_REPLACE, plan);
-        }
+    plan->unasked = plan->count > 0;
+    if (plan->conflicts.count == 0 && plan->count == 0) {
+        plan_recovery(seen, best, plan);
+        note_logs(plan, best);
     }
-    note_logs(survivors, best, plan);
-    return best;
+    return false;
+}
+
+void deploy_plan_recover(struct deploy_plan *plan)
+{
+    uint64_t named = deploy_world_nodes(plan->config, plan->goal->names, true);
+    bool recovered;
+
+    plan->kept = named & deploy_world_select(plan->world, deploy_seen_reached);
+    if (plan->kept == 0) {
+        (void)deploy_plan_check_reached(plan, named);
+        return;
+    }
+    recovered = deploy_plan_survivors(plan);
+    if (plan->unasked || plan->conflicts.count > 0) {
+        return;
+    }
+    if (recovered && plan->count == 0 && !plan->world->local.has_client) {
+        deploy_plan_refuse(plan, EXIT_FAILED,
+                           "run this again with the --config of an administrator. If all are lost, "
+                           "enroll one at the recovered node, as disasters.md says",
+                           "the cluster is recovered, but no node can join without an "
+                           "administrator's client.yaml");
+    } else if (recovered && plan->count == 0 && plan->world->cluster.quorum) {
+        deploy_plan_rebuild(plan, plan->kept, 0);
+    } else {
+        plan->partial = true;
+        plan->absent = ~DEPLOY_HOST(plan->first);
+        deploy_plan_foresee_joins(plan, plan->kept & plan->absent, STEP_REPLACE);
+    }
 }

@@ -21,22 +21,16 @@
 
 /* ---- users ---- */
 
-/* The person who runs the command, as named by --user. */
-struct person {
-    const char *name;          /* NULL: log in with the role's shared PIN */
-    struct secret *password;   /* NULL if @signer is used */
-    struct cli_signer *signer; /* the key of --user-key */
-};
-
-static void person_close(struct person *person)
+void login_person_close(struct login_person *person)
 {
     secret_free(person->password);
     cli_signer_close(person->signer);
+    *person = (struct login_person){.name = NULL};
 }
 
 /* @pin_option names the file of the password, or of the key's passphrase or PIN. Every command that
  * logs in must have CLI_USER_OPTIONS. */
-static int person_open(struct cli *cli, const char *pin_option, struct person *ret_person)
+static int person_open(struct cli *cli, const char *pin_option, struct login_person *ret_person)
 {
     struct cli_signer_place place = {.key = options_text(&cli->options, "user-key"),
                                      .module = options_text(&cli->options, "user-module"),
@@ -45,7 +39,7 @@ static int person_open(struct cli *cli, const char *pin_option, struct person *r
                                      .pin_option = pin_option};
     char prompt[USER_NAME_LENGTH_MAX + 16];
 
-    *ret_person = (struct person){.name = options_text(&cli->options, "user")};
+    *ret_person = (struct login_person){.name = options_text(&cli->options, "user")};
     if (ret_person->name == NULL) {
         return place.key == NULL ? EXIT_DONE
                                  : output_misuse(&cli->output, "--user-key needs --user NAME");
@@ -64,7 +58,7 @@ static int person_open(struct cli *cli, const char *pin_option, struct person *r
 }
 
 /* Makes @ret_login, which borrows from @person and @signature. @partition may be NULL. */
-static int person_prove(struct cli *cli, const struct person *person, Quadhsm__Role role,
+static int person_prove(struct cli *cli, const struct login_person *person, Quadhsm__Role role,
                         const uint8_t *partition, uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX],
                         struct login_user *ret_login)
 {
@@ -109,10 +103,18 @@ static int ask_shared(struct cli *cli, struct secret **ret_password)
                              "password of the security officer", ret_password);
 }
 
+int login_person_open(struct cli *cli, struct login_person *ret_person)
+{
+    int status = person_open(cli, "password-file", ret_person);
+
+    return status == EXIT_DONE && ret_person->name == NULL ? ask_shared(cli, &ret_person->password)
+                                                           : status;
+}
+
 int cli_login_secret(struct cli *cli, struct secret **ret_secret)
 {
     const struct secret *secret;
-    SCOPED(person_close) struct person person = {.name = NULL};
+    SCOPED(login_person_close) struct login_person person = {.name = NULL};
     enum qh_err err = QH_OK;
     int status = person_open(cli, "password-file", &person);
 
@@ -148,13 +150,15 @@ static int log_in_shared(struct cli *cli)
 {
     SECRET_SCOPED struct secret *password = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = early_check_officer(cli, "password-file");
+    int status = cli->person == NULL ? early_check_officer(cli, "password-file") : EXIT_DONE;
 
-    if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && cli->person == NULL) {
         status = ask_shared(cli, &password);
     }
     if (status == EXIT_DONE) {
-        Quadhsm__Login login = {.role = QUADHSM__ROLE__ROLE_SO, .pin = cli_borrow(password)};
+        Quadhsm__Login login = {
+            .role = QUADHSM__ROLE__ROLE_SO,
+            .pin = cli_borrow(cli->person != NULL ? cli->person->password : password)};
         char doing[DOING_ROOM];
 
         status = cli_ask(cli, CLI_OP(login, &login), CLI_RESULT(LOGIN),
@@ -163,7 +167,7 @@ static int log_in_shared(struct cli *cli)
     return status == EXIT_DONE ? keep_ticket(cli, response->login) : status;
 }
 
-static int ask_login(struct cli *cli, const struct person *person, Quadhsm__Role role,
+static int ask_login(struct cli *cli, const struct login_person *person, Quadhsm__Role role,
                      enum qh_err *ret_err)
 {
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
@@ -215,7 +219,7 @@ static bool lacks_role(const struct cli *cli)
     return false;
 }
 
-static int ask_token_login(struct cli *cli, const struct person *person, Quadhsm__Role role,
+static int ask_token_login(struct cli *cli, const struct login_person *person, Quadhsm__Role role,
                            struct quadhsm_token *token, enum qh_err *ret_err)
 {
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
@@ -296,11 +300,12 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
     int status;
 
     (void)snprintf(prompt, sizeof(prompt), "PIN of %s", cli_role_name((int)role));
-    status = cli_role_password(cli, (int)role, "pin-file", prompt, &pin);
+    status = cli->person == NULL ? cli_role_password(cli, (int)role, "pin-file", prompt, &pin)
+                                 : EXIT_DONE;
     if (status != EXIT_DONE) {
         return status;
     }
-    login.pin = pin;
+    login.pin = cli->person != NULL ? cli->person->password : pin;
     login.user = role != QUADHSM_PO ? token_configured_user(token) : NULL;
     /* The role of a configured user is a guess. */
     return login.user != NULL ? cli_guess(cli, send_pin, &login) : send_pin(cli, &login);
@@ -329,7 +334,7 @@ static int fail_unknown(struct cli *cli, const char *name, const Quadhsm__Role *
 }
 
 struct person_login {
-    const struct person *person;
+    const struct login_person *person;
     const Quadhsm__Role *roles;
     struct quadhsm_token *token;
     Quadhsm__Role role; /* the last one that was tried */
@@ -338,7 +343,7 @@ struct person_login {
 static int log_in_person(struct cli *cli, void *data)
 {
     struct person_login *login = data;
-    const struct person *person = login->person;
+    const struct login_person *person = login->person;
     const Quadhsm__Role *roles = login->roles;
     enum qh_err err = QH_ENOTFOUND;
     int status = EXIT_DONE;
@@ -364,12 +369,13 @@ static int log_in_person(struct cli *cli, void *data)
 int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
                const char *pin_option, Quadhsm__Role *ret_role)
 {
-    SCOPED(person_close) struct person person = {.name = NULL};
-    int status = person_open(cli, pin_option, &person);
+    SCOPED(login_person_close) struct login_person own = {.name = NULL};
+    const struct login_person *person = cli->person != NULL ? cli->person : &own;
+    int status = cli->person == NULL ? person_open(cli, pin_option, &own) : EXIT_DONE;
 
     *ret_role = roles[0];
-    if (status == EXIT_DONE && person.name != NULL) {
-        struct person_login login = {&person, roles, token, roles[0]};
+    if (status == EXIT_DONE && person->name != NULL) {
+        struct person_login login = {person, roles, token, roles[0]};
 
         status = roles[1] != LOGIN_ROLE(NONE) ? cli_guess(cli, log_in_person, &login)
                                               : log_in_person(cli, &login);
@@ -412,7 +418,10 @@ static int log_in(struct cli *cli, const Quadhsm__Role *kept, const Quadhsm__Rol
     bool found = false;
     int status = cli_open(cli);
 
-    if (status == EXIT_DONE && !cli->at_socket && !has_credential(cli, roles[0], pin_option)) {
+    if (cli->person != NULL) {
+        found = token == NULL && cli->so_ticket_size > 0;
+    } else if (status == EXIT_DONE && !cli->at_socket &&
+               !has_credential(cli, roles[0], pin_option)) {
         status = kept_resume(cli, kept, token, &found);
     }
     return status == EXIT_DONE && !found ? login_anew(cli, roles, token, pin_option, &role)

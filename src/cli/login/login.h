@@ -4,6 +4,17 @@
 
 #include "cli/core/cli.h"
 
+struct login_person {
+    const char *name;          /* NULL: the role's shared password is used */
+    struct secret *password;   /* NULL if @signer is used */
+    struct cli_signer *signer; /* the key of --user-key */
+};
+
+/* Ask for what cli_login_so() needs, for a command that logs in several times as cli->person.
+ * Returns an exit status. Owns: login_person_close(), whatever is returned. */
+int login_person_open(struct cli *cli, struct login_person *ret_person);
+void login_person_close(struct login_person *person);
+
 /* Log in as --user in the first of @roles that has this user, or else with the shared password of
  * the first role. @roles end with ROLE_NONE. @token is needed for roles of a partition, and gets
  * their login. @pin_option names the file of the user's password. No kept login is used.

@@ -99,10 +99,10 @@ static bool is_ignored(const Quadhsm__Rules *wanted, const Quadhsm__PartitionInf
 
 /* Rules that are not given stay as they are in @info, also those of a later version. @token is NULL
  * for the security officer. */
-static int change_rules(struct cli *cli, struct quadhsm_token *token,
-                        const Quadhsm__PartitionInfo *info, struct rules_given *given)
+int partition_rules_change(struct cli *cli, struct quadhsm_token *token,
+                           const Quadhsm__PartitionInfo *info, struct rules_given *given,
+                           Quadhsm__Response **ret_answer)
 {
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__PartitionRules change = {.revision = info->revision};
     struct cli_request request = CLI_OP(partition_rules, &change);
     Quadhsm__Rules rules =
@@ -120,18 +120,27 @@ static int change_rules(struct cli *cli, struct quadhsm_token *token,
     }
     request.token = token;
     request.message.partition = info->partition;
-    status = partition_rules_ask(cli, request, "changing the rules", &answer);
+    status = partition_rules_ask(cli, request, "changing the rules", ret_answer);
     if (status != EXIT_DONE) {
         return status;
     }
-    if (change.rules != NULL && is_ignored(&rules, answer->partitions->partitions[0])) {
+    if (change.rules != NULL && is_ignored(&rules, (*ret_answer)->partitions->partitions[0])) {
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "the node that answered runs an older build: upgrade all nodes, then "
                            "run the command again",
                            "changing the rule so-reset, hand-out or fixed-keys of partition %s",
                            info->name);
     }
-    return say_rules(cli, answer->partitions->partitions[0]);
+    return EXIT_DONE;
+}
+
+static int change_rules(struct cli *cli, struct quadhsm_token *token,
+                        const Quadhsm__PartitionInfo *info, struct rules_given *given)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status = partition_rules_change(cli, token, info, given, &answer);
+
+    return status == EXIT_DONE ? say_rules(cli, answer->partitions->partitions[0]) : status;
 }
 
 static int log_in_po(struct cli *cli, const char *name, struct quadhsm_token **ret_token)

@@ -17,6 +17,13 @@ extern const struct command partition_policy_command;
 int partition_rules_run(struct cli *cli);
 int partition_policy_run(struct cli *cli);
 
+/* Give the partition @info the rules of @given, after a login. @token is NULL for the security
+ * officer. Owns: as cli_ask(). */
+struct rules_given;
+int partition_rules_change(struct cli *cli, struct quadhsm_token *token,
+                           const Quadhsm__PartitionInfo *info, struct rules_given *given,
+                           Quadhsm__Response **ret_answer);
+
 /* Send a request whose answer is a list with one partition. Owns: as cli_ask(). */
 int partition_rules_ask(struct cli *cli, struct cli_request request, const char *doing,
                         Quadhsm__Response **ret_answer);

@@ -2,12 +2,16 @@
 #include "cli/deploy/deploy.h"
 
 #include "cli/backup/reseal_job.h"
-#include "cli/deploy/approvals.h"
-#include "cli/deploy/gateway.h"
-#include "cli/deploy/recover.h"
-#include "cli/resealing/command.h"
 #include "cli/shares/backup_input.h"
 
+#define DEPLOY_WAIT_OPTION(otherwise) \
+    OPT_TEXT("wait", "TIME", "how long to wait for approvals, such as 30m (default: " otherwise ")")
+#define DEPLOY_GATEWAY_OPTIONS                                                                     \
+    OPT_MANY("pin-file", "[P=]FILE", "the PIN of po, to give replaced gateways their users back"), \
+        OPT_MANY("po-user", "[P=]NAME", "the named partition officer whose password that is")
+#define DEPLOY_SHARE_OPTION \
+    OPT_MANY("share", "FILE", "a share of the unlock secret (without it: typed)")
+#define ABORT_OPTION OPT_FLAG("abort", "end the unfinished job, and leave the hosts as they are")
 #define WAIT_OPTION DEPLOY_WAIT_OPTION("1h on a terminal")
 #define PACKAGES_OPTION \
     OPT_TEXT("packages", "DIR", "the folder with the packages (default: packages: in the file)")
@@ -50,6 +54,9 @@ static const struct option_spec recover_options[] = {
 static const struct option_spec restore_options[] = {
     BACKUP_INPUT_RECOVERY,
     BACKUP_INPUT_PUBLIC_KEY,
+    OPT_TEXT("members", "allow", "let members unlock each other, although the backup denies it"),
+    OPT_FLAG("continue", "finish the unfinished restore; this needs no backup"),
+    ABORT_OPTION,
     PACKAGES_OPTION,
     WAIT_OPTION,
     DEPLOY_GATEWAY_OPTIONS,
@@ -61,6 +68,7 @@ static const struct option_spec reseal_options[] = {
     OPT_MANY("stolen", "NODE", "a thief has this node; its machine is never contacted"),
     OPT_FLAG("exposed", "a thief has the master key, but no host of the file"),
     RESEAL_JOB_OPTIONS,
+    OPT_TEXT("new-password-file", "FILE", "the new shared password of so (default: a random one)"),
     OPT_TEXT("backup", "FILE", "reseal this earlier backup, and lose all later changes"),
     OPT_FLAG("continue", "finish the last reseal; after its restore, this needs no secret"),
     OPT_FLAG("abort", "go back, unless the resealed backup was restored"),
@@ -73,9 +81,10 @@ static const struct option_spec reseal_options[] = {
 static const struct option_spec upgrade_options[] = {
     PACKAGES_OPTION,
     OPT_TEXT("back", "DIR", "go back to the older packages in this folder"),
+    ABORT_OPTION,
     OPT_END,
 };
-static const struct option_spec restart_options[] = {OPT_YES, OPT_END};
+static const struct option_spec restart_options[] = {ABORT_OPTION, OPT_YES, OPT_END};
 
 const struct command deploy_commands[] = {
     {"deploy", "plan", "FILE", 1, 1, "Show what `deploy apply` would do, and change nothing.",
@@ -120,10 +129,10 @@ const struct command deploy_commands[] = {
      "has checked its key file, or the shares. `quadhsm deploy replace` later rebuilds the rest.",
      "quadhsm deploy recover quad.yaml --keep west", recover_options, officer_options,
      deploy_run_recover},
-    {"deploy", "restore", "FILE BACKUP", 2, 2, "Bring a lost cluster back on empty hosts.",
+    {"deploy", "restore", "FILE [BACKUP]", 1, 2, "Bring a lost cluster back on empty hosts.",
      "BACKUP is a file, a folder, or REMOTE:PATH of rclone. The command restores it on one host,\n"
      "joins the others, and rebuilds the gateways. Log in as an officer of the backup's time.\n"
-     "The same command goes on after an interruption.\n\n"
+     "The same command or --continue goes on after an interruption, on any machine.\n\n"
      "The command refuses if a host has keys, or if a node of the cluster still answers. The\n"
      "backup and the recovery secret go to the first host through ssh, and are not stored there.",
      "quadhsm deploy restore quad.yaml vault:hsm --recovery recovery.txt", restore_options,
@@ -132,13 +141,13 @@ const struct command deploy_commands[] = {
      "Freezes the cluster, reseals its last backup, restores that on one node, and lets the "
      "others\n"
      "join anew. Applications use their keys all the time, and changes pause. The new secrets\n"
-     "appear in the output folder. The same command goes on after an interruption.\n\n"
+     "appear in the output folder. The same command or --continue goes on, on any machine.\n\n"
      "No node is wiped before the new backup and its secret were read back, and never the last\n"
      "one that serves. So a pair with a stolen node needs a new host in the file. If the stolen\n"
      "nodes have taken the majority, a survivor is recovered first, which may need --share. A\n"
      "gateway on a stolen machine is revoked. No later deploy command contacts that machine.",
      "quadhsm deploy reseal quad.yaml --recovery recovery.txt --stolen gamma --grace 24h",
-     reseal_options, officer_options, resealing_command},
+     reseal_options, officer_options, deploy_run_reseal},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
      "Each node is drained, gets the packages, restarts, and serves clients again before the next\n"
      "one follows. Stops at the first problem. --back returns to older packages, which is "
@@ -158,7 +167,8 @@ const struct command deploy_commands[] = {
      "quadhsm deploy restart quad.yaml", restart_options, officer_options, deploy_run_restart},
     {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",
      "The exit status is 3 if a host was not reached, and 1 if a node or a gateway is down. It\n"
-     "logs in only with --user, as a monitor or a security officer.",
+     "logs in only with --user, as a monitor or a security officer. It also names stolen hosts,\n"
+     "and an unfinished job with the command that goes on with it.",
      "quadhsm deploy status quad.yaml", NULL, officer_options, deploy_run_status},
     {"deploy", "relay", "", 0, 0, "Connect standard input and output with this machine's node.",
      "`deploy apply` runs this on the first host, through ssh. It has no other use.",

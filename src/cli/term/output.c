@@ -281,6 +281,15 @@ static void fail_json(const struct output *output, enum qh_err err, const char *
 {
     const char *reason = detail_reason_name(error_reason_for((int)err));
 
+    if (output->fault != NULL) {
+        *output->fault = (struct output_fault){
+            .err = err, .needs_upgrade = error_has_reason(DETAIL_REASON_UPGRADE_NEEDED)};
+        (void)text_append(output->fault->what, sizeof output->fault->what, "%s", what);
+        (void)text_append(output->fault->detail, sizeof output->fault->detail, "%s",
+                          detail[0] != '\0' ? detail : hint_for(err, detail));
+        return;
+    }
+
     output_error_json(output,
                       json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:s*}", "code", err_name(err),
                                 "what", what, "message", err_message(err), "detail", detail, "hint",

@@ -23,6 +23,13 @@ enum exit_status {
     "exit status: 0 done, 1 refused or failed, 2 usage, 3 no node can\n" \
     "be reached, 4 the login failed, 5 no quorum: changes wait\n"
 
+/* An error that is kept for the caller, who reports it in its own words. */
+struct output_fault {
+    enum qh_err err; /* QH_OK: there is none */
+    bool needs_upgrade;
+    char what[1024], detail[4096];
+};
+
 struct output {
     FILE *out, *err;
     bool json;
@@ -32,6 +39,7 @@ struct output {
     bool local;    /* the command talks to this machine's node, not to a cluster */
     void (*amend)(void *data, json_t *value); /* may add fields in output_json(); may be NULL */
     void *amend_data;
+    struct output_fault *fault; /* With @json, it gets the errors; may be NULL. */
 };
 
 /* Notes whether a result of output_safe() has named something that this system lacks. */

@@ -26,7 +26,7 @@ bool trail_event_read_reseal(const Quadhsm__AuditEvent *event,
                              struct trail_event_reseal *ret_reseal);
 
 /* A trace shows that the cluster has had a name. `quadhsm deploy` needs traces to bring nothing
- * back that was removed (cli/deploy/removed.h), so a reseal carries them over. */
+ * back that was removed (cli/deploy/removed.c), so a reseal carries them over. */
 enum trail_trace_kind {
     TRACE_NODE_REMOVED,
     TRACE_OFFICER_REMOVED,

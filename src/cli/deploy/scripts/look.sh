@@ -24,6 +24,11 @@ if [ -e "$data/identity" ]; then
     # Half the cluster's id, the node's id, generation, starts and flags (raft-glue/disk/identity.c).
     echo "identity=$(od -An -w40 -t u8 --endian=little -j 24 -N 40 "$data/identity")"
 fi
+echo "now=$(date +%s)"
+echo "authority=$(sed -n '/^-----END/q; /^-----BEGIN/!p' "$data/tls/ca.crt" 2>/dev/null | tr -d '\n')"
+for name in job stolen; do
+    [ -z "$(find /etc/quadhsm/deploy.$name -type f -uid 0 -size -256k 2>/dev/null)" ] || echo "$name=$(head -n 1 /etc/quadhsm/deploy.$name)"
+done
 [ ! -e "$data/recovered" ] || echo recovered=yes
 [ ! -e "$data/join-attempt" ] || echo request=yes
 ! ls -d "$data"/set-aside-* >/dev/null 2>&1 || echo aside=yes

@@ -14,6 +14,7 @@ refusal=
 if [ "$recover" = yes ]; then
     systemctl stop quadhsmd </dev/null || exit
     said=$(quadhsm cluster recover --yes --above "$above" 2>&1 >/dev/null </dev/null) || refusal=${said:-it failed}
+    [ -n "$refusal" ] || printf '%s\n' "$said" >&2
     restart_node || fail "quadhsmd does not start: see \`journalctl -u quadhsmd\` there. $refusal"
 fi
 

@@ -4,9 +4,11 @@
 : "${size?}"       # of the secret in bytes
 : "${public_key?}" # the audit key that the backup must be signed with, or empty
 . ./lib/node.sh
+. ./lib/job.sh
 
 secret=$(head -c "$size")
 make_lock
+check_job
 
 # The pipe with the secret becomes descriptor 3, and the backup is standard input again.
 exec 4<&0

@@ -4,6 +4,7 @@
 : "${name?}" # of the node
 : "${key?}"  # its key file, or empty
 . ./lib/node.sh
+. ./lib/job.sh
 
 # The node has recorded uses of keys since the operator's export of the trail.
 save_uses() {
@@ -28,6 +29,7 @@ destroy_data() {
 
 cd / || exit
 make_lock
+check_job
 ! mountpoint -q --nofollow "$data/raft" || fail "$data/raft is a mount point; run \`quadhsm zeroize node\` there"
 save_uses
 stop_node

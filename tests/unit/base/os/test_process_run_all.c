@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/os/process_run.h"
@@ -23,7 +21,7 @@ START_TEST(jobs_run_side_by_side_and_keep_their_results)
         {.arguments.list = {"/there/is/no/such/program"}},
     };
 
-    ck_assert_int_eq(process_run_all(jobs, 3, NULL), QH_OK);
+    ck_assert_int_eq(process_run_all(jobs, 3), QH_OK);
     ck_assert_int_eq(jobs[0].status, 3);
     ck_assert_str_eq(jobs[0].out, "one two");
     ck_assert_str_eq(jobs[0].err, "oops\n");
@@ -54,7 +52,7 @@ START_TEST(large_inputs_come_back_whole_from_memory_and_files)
     ck_assert_int_eq(write(fd, "from a file", 11), 11);
     job.inputs[0] = (struct process_input){.base = big, .size = BIG};
     job.inputs[1] = (struct process_input){.fd = fd, .size = 11};
-    ck_assert_int_eq(process_run_all(&job, 1, NULL), QH_OK);
+    ck_assert_int_eq(process_run_all(&job, 1), QH_OK);
     ck_assert_uint_eq(job.out_size, BIG + 11);
     ck_assert_int_eq(memcmp(job.out, big, BIG), 0);
     ck_assert_str_eq(job.out + BIG, "from a file");
@@ -71,7 +69,7 @@ START_TEST(program_that_reads_nothing_is_no_error)
     char *big = calloc(1, BIG);
 
     job.inputs[0] = (struct process_input){.base = big, .size = BIG};
-    ck_assert_int_eq(process_run_all(&job, 1, NULL), QH_OK);
+    ck_assert_int_eq(process_run_all(&job, 1), QH_OK);
     ck_assert_int_eq(job.status, 0);
     process_run_close(&job);
     free(big);
@@ -84,48 +82,10 @@ START_TEST(only_the_end_of_long_errors_is_kept)
         .arguments.list = {"sh", "-c",
                            "i=0; while [ $i -lt 3000 ]; do echo line $i; i=$((i+1)); done >&2"}};
 
-    ck_assert_int_eq(process_run_all(&job, 1, NULL), QH_OK);
+    ck_assert_int_eq(process_run_all(&job, 1), QH_OK);
     ck_assert_uint_eq(strlen(job.err), PROCESS_ERR_ROOM - 1);
     ck_assert_str_eq(job.err + PROCESS_ERR_ROOM - 1 - 10, "line 2999\n");
     process_run_close(&job);
-}
-END_TEST
-
-/* When run as a job, this program sends a greeting to the socket @path and prints the answer. */
-static int run_visitor(const char *path)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    char answer[16] = "";
-    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
-
-    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
-    if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
-        write(fd, "hello", 5) != 5 || shutdown(fd, SHUT_WR) != 0 ||
-        recv(fd, answer, sizeof(answer) - 1, MSG_WAITALL) < 0) {
-        return 1;
-    }
-    return puts(answer) >= 0 ? 0 : 1;
-}
-
-START_TEST(connection_to_the_listener_gets_a_program)
-{
-    static const char *const visitor[] = {"tr", "a-z", "A-Z", NULL};
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    struct process_listener listener = {.arguments = visitor};
-    struct process_run job = {.arguments.list = {"/proc/self/exe", "visitor", address.sun_path}};
-    char dir[96];
-
-    test_make_dir(dir, sizeof(dir));
-    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s/s", dir);
-    listener.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ck_assert_int_eq(bind(listener.fd, (const struct sockaddr *)&address, sizeof(address)), 0);
-    ck_assert_int_eq(listen(listener.fd, 4), 0);
-    ck_assert_int_eq(process_run_all(&job, 1, &listener), QH_OK);
-    ck_assert_msg(job.status == 0, "%s", job.err);
-    ck_assert_str_eq(job.out, "HELLO\n");
-    process_run_close(&job);
-    (void)close(listener.fd);
-    test_remove_dir(dir);
 }
 END_TEST
 
@@ -134,9 +94,6 @@ TEST_MAIN()
     Suite *suite;
     TCase *tcase;
 
-    if (argc == 3 && strcmp(argv[1], "visitor") == 0) {
-        return run_visitor(argv[2]);
-    }
     suite = suite_create("process_run_all");
     tcase = tcase_create("process_run_all");
 
@@ -145,7 +102,7 @@ TEST_MAIN()
     tcase_add_test(tcase, large_inputs_come_back_whole_from_memory_and_files);
     tcase_add_test(tcase, program_that_reads_nothing_is_no_error);
     tcase_add_test(tcase, only_the_end_of_long_errors_is_kept);
-    tcase_add_test(tcase, connection_to_the_listener_gets_a_program);
+
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -8,11 +8,11 @@
 
 #include "base/os/file.h"
 #include "base/text.h"
-#include "cli/deploy/controls.h"
-#include "cli/deploy/planner.h"
+#include "cli/deploy/plan.h"
 #include "cli/deploy/rules.h"
-#include "cli/deploy/steps.h"
+
 #include "tests/lib/test.h"
+#include "wire/frame.h"
 
 static const char file[] = "cluster: test\nregions: [east, west]\nhosts:\n"
                            "- {name: omega, region: west, address: 10.0.0.3, role: witness}\n"
@@ -22,8 +22,12 @@ static const char file[] = "cluster: test\nregions: [east, west]\nhosts:\n"
                            "clients: [{name: www1, partitions: [web]}]\n";
 
 static struct deploy_config *config;
-static struct deploy_seen seen[NODES_MAX];
-static struct deploy_cluster cluster;
+static struct deploy_world world;
+static struct deploy_goal goal;
+static struct deploy_seen *const seen = world.nodes;
+#define cluster (world.cluster)
+static Quadhsm__PartitionInfo web;
+static Quadhsm__ClientInfo www1;
 static struct deploy_plan plan;
 
 static inline void load(const char *text)
@@ -37,54 +41,90 @@ static inline void load(const char *text)
 static inline void setup(void)
 {
     load(file);
+    memset(&world, 0, sizeof world);
+    world.version = "2";
+    world.job = deploy_job_empty();
+    goal = (struct deploy_goal){
+        .kind = DEPLOY_APPLY, .file = "d.yaml", .names = json_array(), .revoked = json_array()};
     for (unsigned i = 0; i < NODES_MAX; i++) {
-        seen[i] = (struct deploy_seen){.reached = true};
+        seen[i].state = HOST_DOWN;
     }
-    cluster = (struct deploy_cluster){.status = NULL};
 }
 
 static inline void teardown(void)
 {
-    json_decref(cluster.status);
-    json_decref(cluster.partitions);
-    json_decref(cluster.clients);
-    json_decref(cluster.unlocking);
-    json_decref(cluster.backups);
-    json_decref(cluster.approvals);
-    json_decref(cluster.users);
-    json_decref(cluster.removed);
-    json_decref(cluster.officer_keys);
+    for (unsigned i = 0; i < THING_COUNT; i++) {
+        json_decref(cluster.removed[i]);
+    }
+    json_decref(goal.names);
+    json_decref(goal.revoked);
+    deploy_job_close(&world.job);
     deploy_config_free(config);
 }
 
 /* Makes all hosts and the cluster match the file. */
 static inline void be_complete(void)
 {
-    json_t *nodes = json_array();
+    static Quadhsm__PartitionInfo *partitions[] = {&web};
+    static Quadhsm__ClientInfo *clients[] = {&www1};
+    static char name[] = "web", *names[] = {name};
 
     for (unsigned i = 0; i < config->host_count; i++) {
-        seen[i] = (struct deploy_seen){
-            .reached = true,
-            .version = "2",
-            .edits.config = SEEN_CONFIG_SAME,
-            .service = "active",
-            .state = "ready",
-            .cluster_id = "ab",
-        };
+        enum node_kind kind = config->hosts[i].kind;
+
+        seen[i] = (struct deploy_seen){.state = HOST_READY,
+                                       .runs = true,
+                                       .version = "2",
+                                       .edits.config = SEEN_CONFIG_SAME,
+                                       .cluster_id = "ab",
+                                       .kind = kind};
+        cluster.facts.nodes[i] =
+            (struct facts_node){.kind = kind, .voter = node_kind_votes(kind), .state = FACTS_READY};
         (void)snprintf(seen[i].node, sizeof(seen[i].node), "%s", config->hosts[i].name);
-        (void)json_array_append_new(nodes, json_pack("{s:s, s:s}", "node", seen[i].node, "role",
-                                                     node_kind_name(config->hosts[i].kind)));
+        (void)snprintf(cluster.facts.nodes[i].name, sizeof(seen[i].node), "%s", seen[i].node);
     }
-    cluster.status = json_pack("{s:o, s:i, s:i}", "nodes", nodes, "voters", 3, "voters_alive", 2);
-    cluster.partitions = json_loads(
-        "[{\"name\": \"web\", \"export\": \"wrapped\", \"max_staleness_s\": 600}]", 0, NULL);
-    cluster.clients = json_pack("[{s:s, s:[{s:s, s:[sss]}]}]", "name", "www1", "access",
-                                "partition", "web", "roles", "po", "co", "cu");
+    cluster.facts.node_count = config->host_count;
+    cluster.facts.format = formats_version(FEATURE_ENROLL_ROLES);
+    cluster.answered = true;
+    cluster.voters = 3;
+    cluster.answering = 2;
+    web = (Quadhsm__PartitionInfo)QUADHSM__PARTITION_INFO__INIT;
+    web.name = names[0];
+    web.max_staleness_s = 600;
+    www1 =
+        (Quadhsm__ClientInfo){.name = wire_borrow("www1"), .n_partitions = 1, .partitions = names};
+    cluster.partitions = (Quadhsm__PartitionInfoList){.n_partitions = 1, .partitions = partitions};
+    cluster.clients = (Quadhsm__ClientInfoList){.n_clients = 1, .clients = clients};
+}
+
+static inline void give_web_an_officer(void)
+{
+    static Quadhsm__RoleInfo po = {.role = QUADHSM__ROLE__ROLE_PO, .ready = true}, *roles[] = {&po};
+
+    web.n_roles = 1;
+    web.roles = roles;
 }
 
 static inline void make(bool has_client)
 {
-    deploy_plan_make(config, seen, &cluster, "2", has_client, &plan);
+    world.config = config;
+    world.local.has_client = has_client;
+    world.has = 0;
+    deploy_world_judge(&world);
+    do {
+        deploy_plan_make(&goal, &world, &plan);
+        world.has |= plan.needs;
+    } while (plan.needs != 0);
+}
+
+static inline bool is_refused(const char *words)
+{
+    bool found = false;
+
+    for (unsigned i = 0; i < plan.conflicts.count; i++) {
+        found |= strstr(plan.conflicts.all[i], words) != NULL;
+    }
+    return found;
 }
 
 /* Describes the hosts n0, n1, ... with one letter of @roles for each. */
@@ -113,7 +153,7 @@ static inline const char *steps_for(const char *roles, const char *more)
     size_t at = 0;
 
     describe(roles, more);
-    make(cluster.status != NULL);
+    make(cluster.answered);
     all[0] = '\0';
     for (unsigned i = 0; i < plan.count; i++) {
         deploy_step_text(&plan, &plan.steps[i], text);

@@ -1,5 +1,19 @@
 /* Tests the plans for a cluster in production: its controls, and nodes that have left it. */
+#include "cli/login/signer.h"
+#include "wire/effect.h"
 #include "tests/unit/cli/deploy/plan_fixture.h"
+
+static Quadhsm__UserInfo officers[3], *users[] = {officers, officers + 1, officers + 2};
+
+static unsigned bit_of(const char *kind)
+{
+    unsigned i = 0;
+
+    while (strcmp(effect_kinds[i].name, kind) != 0) {
+        i++;
+    }
+    return 1u << effect_kinds[i].kind;
+}
 
 static void describe_production(void)
 {
@@ -23,17 +37,22 @@ static void be_in_production(void)
         seen[i].has_data = seen[i].has_timer = true;
         seen[i].edits.unlock.method = CONFIG_UNLOCK_MEMBER;
     }
+    for (unsigned i = 0; i < 3; i++) {
+        officers[i] = (Quadhsm__UserInfo){.name = wire_borrow(i == 0   ? "ann"
+                                                              : i == 1 ? "bob"
+                                                                       : "eve"),
+                                          .role = QUADHSM__ROLE__ROLE_SO};
+        cli_signer_hash((struct bytes){NULL, 0}, world.local.officer_keys[i]);
+    }
     cluster.unlocking =
-        json_pack("{s:s, s:i, s:i, s:b}", "shares", "X", "needed", 2, "of", 3, "members", 1);
-    cluster.backups = json_pack("{s:s, s:i, s:i}", "recovery_key", "X", "keep_s", 604800,
-                                "last_backup_unix_s", 1);
-    cluster.approvals = json_pack("{s:i, s:[ss], s:[{s:s}]}", "needed", 1, "for", "export",
-                                  "officers", "implied", "kind", "loosen");
-    cluster.users = json_pack("[{s:s, s:s, s:s}, {s:s, s:s, s:s}]", "name", "ann", "role", "so",
-                              "key", "A", "name", "bob", "role", "so", "key", "B");
-    cluster.officer_keys = json_pack("[ss]", "A", "B");
+        (Quadhsm__UnlockState){.shares_id.len = 1, .needed = 2, .shares = 3, .members = true};
+    cluster.kept = (Quadhsm__KeptInfoList){.backup_key_id.len = 1, .keep_s = 604800};
+    cluster.facts.backup_unix_s = 1;
+    cluster.approvals = (Quadhsm__ApprovalPolicy){
+        .needed = 1, .kinds = bit_of("export") | bit_of("loosen"), .implied = bit_of("loosen")};
+    cluster.users = (Quadhsm__UserInfoList){.n_users = 2, .users = users};
     make(true);
-    ck_assert_uint_eq(plan.count + plan.note_count + plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.count + plan.notes.count + plan.conflicts.count, 0);
 }
 
 START_TEST(the_founder_begins_with_a_key_file_and_approvals_come_last)
@@ -57,24 +76,24 @@ END_TEST
 START_TEST(a_removed_officer_is_not_added_again)
 {
     be_in_production();
-    (void)json_array_remove(cluster.users, 1);
-    cluster.removed = json_pack("{s:[s]}", _i == 0 ? "officers" : "clients", "bob");
+    cluster.users.n_users = 1;
+    cluster.removed[_i == 0 ? THING_OFFICER : THING_CLIENT] = json_pack("[s]", "bob");
     make(true);
     ck_assert_uint_eq(plan.count, (unsigned)_i);
-    ck_assert(_i == 1 || strstr(plan.notes[0], "bob was removed") != NULL);
+    ck_assert(_i == 1 || strstr(plan.notes.all[0], "bob was removed") != NULL);
 }
 END_TEST
 
 START_TEST(other_officers_keys_and_shares_are_noted)
 {
     be_in_production();
-    (void)json_array_set_new(cluster.officer_keys, 0, json_string("C"));
-    (void)json_array_append_new(cluster.users,
-                                json_pack("{s:s, s:s}", "name", "eve", "role", "so"));
-    (void)json_object_set_new(cluster.unlocking, "of", json_integer(5));
+    world.local.officer_keys[0][0] = 'C';
+    world.local.officer_keys[0][1] = 'C';
+    cluster.users.n_users = 3;
+    cluster.unlocking.shares = 5;
     make(true);
     ck_assert_uint_eq(plan.count, 0);
-    ck_assert_uint_eq(plan.note_count, 3);
+    ck_assert_uint_eq(plan.notes.count, 3);
 }
 END_TEST
 
@@ -96,10 +115,10 @@ END_TEST
 START_TEST(a_denial_of_the_key_stays_and_stops_restarts)
 {
     be_in_production();
-    (void)json_object_set_new(cluster.unlocking, "members", json_false());
+    cluster.unlocking.members = false;
     make(true);
-    ck_assert_uint_eq(plan.count + plan.conflict_count, 0);
-    ck_assert_uint_eq(plan.note_count, 1);
+    ck_assert_uint_eq(plan.count + plan.conflicts.count, 0);
+    ck_assert_uint_eq(plan.notes.count, 1);
     for (unsigned i = 0; i < config->host_count; i++) { /* The lost node has left the file. */
         seen[i].has_data = false;
     }
@@ -108,17 +127,16 @@ START_TEST(a_denial_of_the_key_stays_and_stops_restarts)
     seen[1].has_data = true;
     seen[1].edits.config = SEEN_CONFIG_OLD;
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "alpha: would stay locked"));
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "alpha: would stay locked"));
     for (unsigned i = 0; i < config->host_count; i++) { /* also on the way to key files */
         config->hosts[i].unlock.method = CONFIG_UNLOCK_FILE;
     }
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "alpha: would stay locked"));
-    for (unsigned i = 0; i < plan.note_count; i++) {
-        ck_assert_ptr_null(strstr(plan.notes[i], "--members allow"));
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "alpha: would stay locked"));
+    for (unsigned i = 0; i < plan.notes.count; i++) {
+        ck_assert_ptr_null(strstr(plan.notes.all[i], "--members allow"));
     }
-    json_decref(cluster.status);
-    cluster.status = NULL;
+    cluster.answering = 0;
     make(true);
     ck_assert(plan.partial);
     ck_assert_uint_eq(plan.count, 0);
@@ -128,7 +146,7 @@ END_TEST
 START_TEST(a_join_that_failed_is_repeated)
 {
     be_complete();
-    (void)snprintf(seen[2].state, sizeof(seen[2].state), "uninitialized");
+    seen[2].state = HOST_EMPTY;
     seen[2].has_request = true;
     make(true);
     ck_assert_uint_eq(plan.count, 1);
@@ -140,7 +158,7 @@ START_TEST(a_node_that_is_down_gets_its_new_file_before_others_restart)
 {
     be_complete();
     seen[1].edits.config = seen[2].edits.config = SEEN_CONFIG_OLD;
-    seen[2].state[0] = '\0';
+    seen[2].state = HOST_DOWN;
     seen[2].has_data = true;
     make(true);
     ck_assert_uint_eq(plan.count, 2);
@@ -157,9 +175,8 @@ START_TEST(a_policy_without_kinds_is_for_all)
     make(true);
     ck_assert_uint_eq(plan.count, 1);
     ck_assert_int_eq(plan.steps[0].kind, STEP_APPROVALS);
-    for (unsigned i = 0; i < DEPLOY_KINDS - 1; i++) {
-        (void)json_array_append_new(json_object_get(cluster.approvals, "for"),
-                                    json_string(deploy_kind_names[i]));
+    for (unsigned i = 0; i < EFFECT_KIND_COUNT; i++) {
+        cluster.approvals.kinds |= 1u << effect_kinds[i].kind;
     }
     make(true);
     ck_assert_uint_eq(plan.count, 0);
@@ -169,25 +186,24 @@ END_TEST
 START_TEST(a_removed_node_is_a_conflict_whether_it_runs_or_not)
 {
     be_complete();
-    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
+    cluster.facts.node_count = 2;
     seen[2].has_data = true;
-    (void)snprintf(seen[2].state, sizeof(seen[2].state), "%s", _i == 0 ? "" : "ready");
+    seen[2].state = _i == 0 ? HOST_DOWN : HOST_READY;
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "beta: has a node's data"));
+    ck_assert_uint_eq(plan.conflicts.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "beta: has a node's data"));
 }
 END_TEST
 
 START_TEST(a_node_that_is_left_out_is_not_started)
 {
     be_complete();
-    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 2), "state",
-                              json_string("left out"));
+    cluster.facts.nodes[2].left_out = true;
     seen[2].has_data = true;
-    seen[2].state[0] = '\0';
+    seen[2].state = HOST_DOWN;
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "left out by a recovery"));
+    ck_assert_uint_eq(plan.conflicts.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "left out by a recovery"));
 }
 END_TEST
 
@@ -195,22 +211,21 @@ END_TEST
 START_TEST(a_replaced_node_is_not_started_while_its_successor_is_down)
 {
     be_complete();
-    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 2),
-                              "raft_id", json_integer(8));
+    cluster.facts.nodes[2].raft_id = 8;
     seen[2] = (struct deploy_seen){
-        .reached = true, .version = "2", .has_data = true, .raft_id = 7u + (unsigned)_i};
+        .state = HOST_DOWN, .version = "2", .has_data = true, .raft_id = 7u + (unsigned)_i};
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, _i == 0);
+    ck_assert_uint_eq(plan.conflicts.count, _i == 0);
 }
 END_TEST
 
 START_TEST(a_list_of_nodes_without_a_quorum_accuses_nobody)
 {
     be_complete();
-    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
-    (void)json_object_set_new(cluster.status, "voters_alive", json_integer(1));
+    cluster.facts.node_count = 2;
+    cluster.answering = 1;
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
 }
 END_TEST
 
@@ -218,16 +233,15 @@ END_TEST
 START_TEST(a_node_of_an_older_generation_is_not_started_while_all_are_down)
 {
     for (unsigned i = 0; i < config->host_count; i++) {
-        seen[i] = (struct deploy_seen){.reached = true,
+        seen[i] = (struct deploy_seen){.state = HOST_DOWN,
                                        .version = "2",
                                        .has_data = true,
                                        .origin = i == 2 ? (unsigned)_i : 0,
                                        .generation = i == 2 ? 1 : 2};
     }
-    deploy_mark_superseded(config, NULL, seen);
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, _i == 0);
-    ck_assert(_i != 0 || strstr(plan.conflicts[0], "beta: has a node's data") != NULL);
+    ck_assert_uint_eq(plan.conflicts.count, _i == 0);
+    ck_assert(_i != 0 || strstr(plan.conflicts.all[0], "beta: has a node's data") != NULL);
 }
 END_TEST
 
@@ -237,32 +251,31 @@ START_TEST(a_survivor_that_the_cluster_has_removed_supersedes_nobody)
     for (unsigned i = 0; i < config->host_count; i++) {
         seen[i].generation = i == 2 ? 3 : 2;
     }
-    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
-    deploy_mark_superseded(config, cluster.status, seen);
+    cluster.facts.node_count = 2;
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "beta: has a node's data"));
+    ck_assert_uint_eq(plan.conflicts.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "beta: has a node's data"));
 }
 END_TEST
 
 START_TEST(a_stopped_host_whose_node_runs_elsewhere_is_not_started)
 {
     be_complete();
-    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 2),
-                              "connected", json_true());
+    cluster.facts.nodes[2].connected = true;
     seen[2].has_data = true;
-    seen[2].state[0] = '\0';
-    (void)snprintf(seen[2].service, sizeof(seen[2].service), "activating");
+    seen[2].state = HOST_DOWN;
+
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "replaced"));
+    ck_assert_uint_eq(plan.conflicts.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "replaced"));
 }
 END_TEST
 
 START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
 {
     const struct deploy_seen gateway = {.version = "2",
-                                        .service = "active",
+                                        .runs = true,
+                                        .state = HOST_DOWN,
                                         .has_data = true,
                                         .other_certificate = true,
                                         .edits.config = SEEN_CONFIG_FOREIGN};
@@ -270,56 +283,60 @@ START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
     describe("hh", "gateways: [{name: www1, address: 10.0.0.9, transit: {listen: '[::]:8200', "
                    "certificate: c, key: k}}]");
     be_complete();
-    cluster.gateways = &gateway;
+    world.gateways[0] = gateway;
     make(true);
     ck_assert_uint_eq(plan.count, 1);
     ck_assert_int_eq(plan.steps[0].kind, STEP_GATEWAY_RELOAD);
-    (void)json_object_set_new(cluster.status, "gateways",
-                              json_pack("[{s:s, s:b}]", "name", "www1", "missing", 1));
+    cluster.facts.gateways = (struct facts_gateways){1, {{.name = "www1", .missing = true}}};
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.notes[1], "www1 runs, but reaches no node"));
-    (void)json_object_set_new(cluster.status, "gateways",
-                              json_pack("[{s:s, s:n}]", "name", "www1", "last_seen_unix_s"));
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[1], "www1 runs, but reaches no node"));
+    cluster.facts.gateways.all[0].missing = false; /* It was never seen. */
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.notes[1], "www1 runs, but reaches no node"));
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[1], "www1 runs, but reaches no node"));
 }
 END_TEST
 
 START_TEST(replace_revokes_no_gateway_while_a_node_would_forget_its_users)
 {
-    const struct deploy_seen gateway = {.replace = true};
+    const struct deploy_seen gateway = {.state = HOST_DOWN};
 
     describe("hh", "gateways: [{name: www1, address: 10.0.0.9, transit: {listen: '[::]:8200', "
                    "certificate: a, key: b}}]");
     be_complete();
-    cluster.gateways = &gateway;
+    world.gateways[0] = gateway;
+    www1.gateway = true;
+    goal.kind = DEPLOY_REPLACE;
+    deploy_names_set(goal.names, "www1", true);
     make(true);
     ck_assert_uint_ne(deploy_plan_hosts(&plan, STEP_GATEWAY_REVOKE), 0);
     seen[1].kind = NODE_KIND_HSM;
     seen[1].forgets_users = true;
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "n1 is too old"));
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "n1 is too old"));
 }
 END_TEST
 
 START_TEST(replace_restarts_a_missed_gateway_only_if_its_client_works)
 {
     const struct deploy_seen gateway = {.version = "2",
-                                        .service = "active",
+                                        .runs = true,
+                                        .state = HOST_DOWN,
                                         .has_data = true,
-                                        .replace = true,
+
                                         .edits.config = SEEN_CONFIG_SAME};
 
     describe("hh", "gateways: [{name: www1, address: 10.0.0.9, transit: {listen: '[::]:8200', "
                    "certificate: c, key: k}}]");
     be_complete();
-    cluster.gateways = &gateway;
-    (void)json_object_set_new(cluster.status, "gateways",
-                              json_pack("[{s:s, s:b}]", "name", "www1", "missing", 1));
+    world.gateways[0] = gateway;
+    www1.gateway = true;
+    goal.kind = DEPLOY_REPLACE;
+    deploy_names_set(goal.names, "www1", true);
+    cluster.facts.gateways = (struct facts_gateways){1, {{.name = "www1", .missing = true}}};
     make(true);
     ck_assert_uint_eq(plan.count, 1);
     ck_assert_int_eq(plan.steps[0].kind, STEP_GATEWAY_START);
-    cluster.gateway_clients[0].unreached = true;
+    world.gateways[0].client_unreached = true;
     make(true);
     ck_assert_uint_eq(plan.count, 0);
 }
@@ -336,24 +353,25 @@ START_TEST(a_timer_that_is_only_enabled_is_switched_off_too)
 }
 END_TEST
 
-START_TEST(only_secrets_that_a_run_has_begun_are_continued)
+START_TEST(a_file_at_the_place_of_a_secret_is_never_given_to_the_cluster)
 {
-    char folder[] = "/tmp/quadhsm-test.XXXXXX", mark[64];
-    struct deploy deploy = {.folder = mkdtemp(folder), .client = folder};
+    describe("hh", "recovery: {out: r}");
+    world.local.recovery = OUT_FOREIGN;
+    make(false);
+    ck_assert(is_refused("r exists, and was not made for"));
+}
+END_TEST
 
-    ck_assert_ptr_nonnull(deploy.folder);
-    describe("hh", "recovery: {out: /dev/null}\nshares: {need: 2, of: 3, out: /dev}");
-    deploy.config = config;
-    (void)snprintf(mark, sizeof mark, "%s/making-shares", folder);
-    for (unsigned i = 0; i < 3; i++) { /* no mark, one for another place, and the right one */
-        ck_assert(i == 0 || file_replace(mark, text_bytes(i == 1 ? "/tmp" : "/dev")) == QH_OK);
-        make(false);
-        deploy_controls_check_secrets(&deploy, &plan);
-        ck_assert_uint_eq(plan.conflict_count, i < 2 ? 2 : 1);
-    }
-    ck_assert_int_eq(unlink(mark), 0);
-    ck_assert_int_eq(rmdir(folder), 0);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "/dev/null exists, and was not made for"));
+START_TEST(a_client_with_roles_is_enrolled_in_one_step_or_not_at_all)
+{
+    describe("hh",
+             "partitions: [{name: web}]\nclients: [{name: shop, partitions: [web], roles: [cu]}]");
+    be_complete();
+    make(true);
+    ck_assert_uint_eq(plan.count + plan.conflicts.count, 1);
+    cluster.facts.format--;
+    make(true);
+    ck_assert(is_refused("would have all roles"));
 }
 END_TEST
 
@@ -383,7 +401,8 @@ TEST_MAIN()
     tcase_add_test(tcase, replace_revokes_no_gateway_while_a_node_would_forget_its_users);
     tcase_add_test(tcase, replace_restarts_a_missed_gateway_only_if_its_client_works);
     tcase_add_test(tcase, a_timer_that_is_only_enabled_is_switched_off_too);
-    tcase_add_test(tcase, only_secrets_that_a_run_has_begun_are_continued);
+    tcase_add_test(tcase, a_file_at_the_place_of_a_secret_is_never_given_to_the_cluster);
+    tcase_add_test(tcase, a_client_with_roles_is_enrolled_in_one_step_or_not_at_all);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "cli/deploy/endpoints.h"
 #include "config/client_config.h"
+#include "cli/term/scoped.h"
 #include "tests/lib/test.h"
 
 #define FILES "ca: a # mine\ncertificate: b\nkey: c\n"

@@ -9,7 +9,7 @@ START_TEST(new_hosts_get_everything_and_an_hsm_begins)
         STEP_INIT,    STEP_JOIN,    STEP_JOIN,    STEP_PARTITION, STEP_CLIENT};
 
     make(false);
-    ck_assert_uint_eq(plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
     ck_assert_uint_eq(plan.count, sizeof(kinds) / sizeof(kinds[0]));
     for (unsigned i = 0; i < plan.count; i++) {
         ck_assert_int_eq(plan.steps[i].kind, kinds[i]);
@@ -25,17 +25,17 @@ START_TEST(complete_cluster_needs_nothing)
     be_complete();
     make(true);
     ck_assert_uint_eq(plan.count, 0);
-    ck_assert_uint_eq(plan.note_count, 0);
-    ck_assert_uint_eq(plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.notes.count, 0);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
 }
 END_TEST
 
 START_TEST(interrupted_run_goes_on)
 {
     be_complete();
-    (void)snprintf(seen[2].state, sizeof(seen[2].state), "uninitialized");
-    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
-    (void)json_array_clear(cluster.clients);
+    seen[2].state = HOST_EMPTY;
+    cluster.facts.node_count = 2;
+    cluster.clients.n_clients = 0;
     make(true);
     ck_assert_uint_eq(plan.count, 2);
     ck_assert_int_eq(plan.steps[0].kind, STEP_JOIN);
@@ -56,7 +56,7 @@ START_TEST(stopped_cluster_is_started_before_it_is_compared)
     }
     make(true);
     ck_assert(plan.partial);
-    ck_assert_uint_eq(plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
     ck_assert_uint_eq(plan.count, 3);
     ck_assert_int_eq(plan.steps[2].kind, STEP_START_OLD);
 }
@@ -67,14 +67,13 @@ START_TEST(changed_file_changes_members_one_by_one_and_policies)
     be_complete();
     seen[1].edits.config = SEEN_CONFIG_OLD;
     seen[2].edits.config = SEEN_CONFIG_FOREIGN;
-    (void)json_object_set_new(json_array_get(cluster.partitions, 0), "max_staleness_s",
-                              json_integer(60));
+    web.max_staleness_s = 60;
     make(true);
     ck_assert_uint_eq(plan.count, 2);
     ck_assert_int_eq(plan.steps[0].kind, STEP_RECONFIGURE);
     ck_assert_int_eq(plan.steps[1].kind, STEP_POLICY);
-    ck_assert_uint_eq(plan.note_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "beta keeps its /etc/quadhsm/node.yaml"));
+    ck_assert_uint_eq(plan.notes.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "beta keeps its /etc/quadhsm/node.yaml"));
 }
 END_TEST
 
@@ -84,20 +83,20 @@ START_TEST(wrong_node_name_or_cluster_is_a_conflict)
     (void)snprintf(seen[1].node, sizeof(seen[1].node), "gamma");
     (void)snprintf(seen[2].cluster_id, sizeof(seen[2].cluster_id), "cd");
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, 2);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "its node is called gamma"));
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[1], "beta: belongs to another cluster"));
+    ck_assert_uint_eq(plan.conflicts.count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "its node is called gamma"));
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[1], "beta: belongs to another cluster"));
 }
 END_TEST
 
 START_TEST(lost_disk_and_lost_credentials_are_conflicts)
 {
     be_complete();
-    (void)snprintf(seen[2].state, sizeof(seen[2].state), "uninitialized");
+    seen[2].state = HOST_EMPTY;
     make(false);
-    ck_assert_uint_eq(plan.conflict_count, 2);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "has no client.yaml"));
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[1], "deploy replace FILE beta"));
+    ck_assert_uint_eq(plan.conflicts.count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "has no client.yaml"));
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[1], "deploy replace FILE beta"));
 }
 END_TEST
 
@@ -108,8 +107,8 @@ START_TEST(other_packages_are_left_to_an_upgrade)
     seen[1].former_build = true;
     make(true);
     ck_assert_uint_eq(plan.count, 0);
-    ck_assert_uint_eq(plan.note_count, 2);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "quadhsm deploy upgrade"));
+    ck_assert_uint_eq(plan.notes.count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "quadhsm deploy upgrade"));
 }
 END_TEST
 
@@ -120,11 +119,11 @@ START_TEST(chaos_is_installed_on_hosts_of_this_build_that_lack_it)
     seen[0].has_chaos = true;
     seen[1].compared = -1;
     make(true);
-    ck_assert_uint_eq(plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
     ck_assert_uint_eq(plan.count, 1);
     ck_assert_int_eq(plan.steps[0].kind, STEP_CHAOS);
     ck_assert_str_eq(deploy_step_place(config, &plan.steps[0]), "beta");
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "quadhsm deploy upgrade"));
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "quadhsm deploy upgrade"));
 }
 END_TEST
 
@@ -143,9 +142,11 @@ START_TEST(chaos_without_packages_is_a_conflict)
 {
     be_complete();
     config->chaos = true;
-    deploy_plan_make(config, seen, &cluster, "", true, &plan);
-    ck_assert_uint_eq(plan.conflict_count, 3);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "omega: lacks quadhsm-chaos, and no packages"));
+    world.version = "";
+    make(true);
+    ck_assert_uint_eq(plan.conflicts.count, 3);
+    ck_assert_ptr_nonnull(
+        strstr(plan.conflicts.all[0], "omega: lacks quadhsm-chaos, and no packages"));
 }
 END_TEST
 
@@ -179,10 +180,10 @@ START_TEST(roles_stay_while_repair_is_on)
 {
     describe("hhr", "");
     be_complete();
-    (void)json_object_set_new(cluster.status, "repair_after_s", json_integer(600));
+    cluster.facts.repair_after_s = 600;
     ck_assert_str_eq(steps_for("hrh", ""), "");
-    ck_assert_uint_eq(plan.note_count, 2);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "`quadhsm node demote n1`"));
+    ck_assert_uint_eq(plan.notes.count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "`quadhsm node demote n1`"));
     ck_assert_str_eq(steps_for("hrh", "repair_after: 10m"), "");
     ck_assert_str_eq(steps_for("hrh", "repair_after: 1h"), "cluster let");
     ck_assert_str_eq(steps_for("hrh", "repair_after: off"),
@@ -194,10 +195,9 @@ START_TEST(a_vote_that_a_drain_has_taken_stays_away)
 {
     describe("hr", "");
     be_complete();
-    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 1),
-                              "vote_moved", json_true());
+    cluster.facts.nodes[1].vote_moved = true;
     ck_assert_str_eq(steps_for("hh", ""), "");
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "`quadhsm node undrain n1`"));
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "`quadhsm node undrain n1`"));
 }
 END_TEST
 
@@ -206,10 +206,10 @@ START_TEST(repair_without_a_replica_gets_a_note)
     describe("hhw", "");
     be_complete();
     ck_assert_str_eq(steps_for("hhw", "repair_after: 10m"), "cluster let");
-    ck_assert_uint_eq(plan.note_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "no replica"));
+    ck_assert_uint_eq(plan.notes.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "no replica"));
     ck_assert_str_eq(steps_for("hhwr", "repair_after: 10m"), "n3 join, cluster let");
-    ck_assert_uint_eq(plan.note_count, 0);
+    ck_assert_uint_eq(plan.notes.count, 0);
 }
 END_TEST
 
@@ -225,12 +225,12 @@ START_TEST(a_first_plan_names_what_would_stop_apply)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)steps_for("hhw", rows[i][0]);
-        ck_assert_uint_eq(plan.note_count, 1);
-        ck_assert_ptr_nonnull(strstr(plan.notes[0], rows[i][1]));
+        ck_assert_uint_eq(plan.notes.count, 1);
+        ck_assert_ptr_nonnull(strstr(plan.notes.all[0], rows[i][1]));
     }
     (void)steps_for("hhw", "recovery: {out: s}\nshares: {need: 2, of: 3, out: s}");
-    ck_assert_uint_eq(plan.conflict_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "the same out"));
+    ck_assert_uint_eq(plan.conflicts.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "the same out"));
 }
 END_TEST
 
@@ -239,7 +239,9 @@ START_TEST(preference_changes_only_if_the_file_has_another)
     describe("hh", "");
     be_complete();
     ck_assert_str_eq(steps_for("hh", "prefer: []\nrepair_after: off"), "");
-    (void)json_object_set_new(cluster.status, "preferred", json_pack("[s, s]", "e", "w"));
+    cluster.facts.preferred_count = 2;
+    cluster.facts.preferred[0][0] = 'e';
+    cluster.facts.preferred[1][0] = 'w';
     ck_assert_str_eq(steps_for("hh", ""), "");
     ck_assert_str_eq(steps_for("hh", "prefer: [e, w]"), "");
     ck_assert_str_eq(steps_for("hh", "prefer: [w, e]"), "cluster keep");
@@ -251,18 +253,16 @@ END_TEST
 START_TEST(a_region_and_a_claim_that_cannot_change_are_noted)
 {
     be_complete();
-    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 0), "region",
-                              json_string("north"));
-    (void)json_object_set_new(json_array_get(cluster.partitions, 0), "claimable", json_true());
+    memcpy(cluster.facts.nodes[0].region, "north", sizeof "north");
+    web.claimable = true;
     make(true);
-    ck_assert_uint_eq(plan.note_count, 2);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "omega stays in the region north"));
+    ck_assert_uint_eq(plan.notes.count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "omega stays in the region north"));
     ck_assert_ptr_null(strstr(plan.survives, "region lost"));
-    ck_assert_ptr_nonnull(strstr(plan.notes[1], "web stays claimable"));
-    (void)json_object_set_new(json_array_get(cluster.partitions, 0), "roles",
-                              json_pack("[{s:s, s:b}]", "role", "po", "has_pin", 1));
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[1], "web stays claimable"));
+    give_web_an_officer();
     make(true);
-    ck_assert_uint_eq(plan.note_count, 1);
+    ck_assert_uint_eq(plan.notes.count, 1);
 }
 END_TEST
 
@@ -271,12 +271,12 @@ START_TEST(a_kept_configuration_does_not_join_in_another_region)
     deploy_edits_judge(config->hosts, "region: north\n", NULL, "region: west\n", false,
                        &seen[0].edits);
     make(false);
-    ck_assert_uint_eq(plan.conflict_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "omega: would join in another region"));
+    ck_assert_uint_eq(plan.conflicts.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "omega: would join in another region"));
     deploy_edits_judge(config->hosts, "region: west\nlog: debug\n", NULL, "region: west\n", false,
                        &seen[0].edits);
     make(false);
-    ck_assert_uint_eq(plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
     ck_assert_ptr_nonnull(strstr(plan.survives, "region lost"));
 }
 END_TEST
@@ -284,11 +284,11 @@ END_TEST
 START_TEST(a_lost_cluster_is_restored_and_then_unlocked)
 {
     make(true);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "deploy restore"));
-    seen[1] = (struct deploy_seen){.reached = true, .state = "starting", .node = "alpha"};
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "deploy restore"));
+    seen[1] = (struct deploy_seen){.state = HOST_STARTING, .node = "alpha"};
     make(true);
-    ck_assert_uint_eq(plan.note_count, 1);
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "alpha is starting, and may be locked"));
+    ck_assert_uint_eq(plan.notes.count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "alpha is starting, and may be locked"));
 }
 END_TEST
 
@@ -297,8 +297,8 @@ START_TEST(witness_never_changes_its_role)
     describe("hhwr", "");
     be_complete();
     ck_assert_str_eq(steps_for("hhrw", ""), "");
-    ck_assert_uint_eq(plan.conflict_count, 2);
-    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "witness, which cannot change to replica"));
+    ck_assert_uint_eq(plan.conflicts.count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts.all[0], "witness, which cannot change to replica"));
 }
 END_TEST
 
@@ -306,12 +306,11 @@ START_TEST(spare_witness_votes_again_after_the_other_promotions)
 {
     describe("hwrh", "");
     be_complete();
-    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 1), "spare",
-                              json_true());
+    cluster.facts.nodes[1].kind = node_kind_with_vote(NODE_KIND_WITNESS, false);
     ck_assert_str_eq(steps_for("hwhh", ""), "n2 promote, n1 promote");
-    (void)json_object_set_new(cluster.status, "repair_after_s", json_integer(600));
+    cluster.facts.repair_after_s = 600;
     ck_assert_str_eq(steps_for("hwrh", ""), "");
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], "role spare witness instead of witness"));
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "role spare witness instead of witness"));
 }
 END_TEST
 

@@ -15,12 +15,17 @@ static const char *example_of(const struct rule *rule, char ret_text[DEPLOY_RULE
 
 static void give_the_cluster_the_rules(void)
 {
-    struct rules rules = deploy_rules_wanted(config->rules);
+    static struct rules_given given;
+    static Quadhsm__Rules rules;
 
-    json_decref(cluster.partitions);
-    cluster.partitions =
-        json_pack("[{s:s, s:[{s:s, s:b}]}]", "name", "web", "roles", "role", "po", "has_pin", 1);
-    partition_rules_add_json(&rules, true, json_array_get(cluster.partitions, 0));
+    given = config->rules[0];
+    rules = (Quadhsm__Rules)QUADHSM__RULES__INIT;
+    web = (Quadhsm__PartitionInfo)QUADHSM__PARTITION_INFO__INIT;
+    web.name = wire_borrow("web");
+    web.rules = &rules;
+    (void)partition_rules_put(&given, &web.base);
+    (void)partition_rules_put(&given, &rules.base);
+    give_web_an_officer();
 }
 
 START_TEST(every_rule_is_set_once_and_stays_when_it_is_left_out)
@@ -39,9 +44,9 @@ START_TEST(every_rule_is_set_once_and_stays_when_it_is_left_out)
     ck_assert_ptr_nonnull(strstr(plan.changes + plan.steps[0].changes, value));
     give_the_cluster_the_rules();
     ck_assert_str_eq(steps_for("hh", line), "");
-    ck_assert_uint_eq(plan.note_count, 0);
+    ck_assert_uint_eq(plan.notes.count, 0);
     ck_assert_str_eq(steps_for("hh", silent), "");
-    ck_assert_ptr_nonnull(strstr(plan.notes[0], key));
+    ck_assert_ptr_nonnull(strstr(plan.notes.all[0], key));
 }
 END_TEST
 

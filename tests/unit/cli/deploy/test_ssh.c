@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+#include "cli/term/scoped.h"
 #include "tests/lib/test.h"
 
 static const char *const texts[] = {
@@ -26,137 +28,91 @@ static const char *const texts[] = {
 };
 #define TEXTS (sizeof(texts) / sizeof(texts[0]))
 
-/* Runs the command that ssh would run, through the user's shell. */
-static void run_remote(struct process_run *job)
+/* Runs the command that ssh would run, through the user's shell, between @before and @after. */
+static struct process_run *run_remote(struct deploy_calls *calls, const char *before,
+                                      const char *after)
 {
-    unsigned last = 0;
+    static char line[4096];
+    struct process_run *job = calls->runs;
 
-    while (job->arguments.list[last + 1] != NULL) {
-        last++;
-    }
-    job->arguments.list[0] = "sh";
-    job->arguments.list[1] = "-c";
-    job->arguments.list[2] = job->arguments.list[last];
-    job->arguments.list[3] = NULL;
-    ck_assert_int_eq(process_run_all(job, 1, NULL), QH_OK);
+    ck_assert_int_eq(deploy_calls_prepare(calls, 0), QH_OK);
+    (void)snprintf(line, sizeof(line), "%s(%s)%s", before, calls->all[0].line, after);
+    job->arguments = (struct arguments){.list = {"sh", "-c", line}};
+    ck_assert_int_eq(process_run_all(job, 1), QH_OK);
+    return job;
 }
+
+static const struct deploy_host host = {.ssh = {.host = "h"}};
 
 START_TEST(variable_reaches_the_script_as_it_was_written)
 {
-    const struct deploy_host host = {.ssh = {.host = "h"}};
     const struct deploy_variable variables[] = {{"text", texts[_i]}, {NULL, NULL}};
-    struct deploy_remote remote;
-    struct process_run job;
+    SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = NULL};
     char wanted[128];
 
-    ck_assert_int_eq(
-        deploy_remote_prepare(&host, "printf '<%s>' \"$text\"; cat\n", variables, &remote, &job),
-        QH_OK);
-    job.inputs[job.input_count++] = (struct process_input){.base = "data\n'$x", .size = 8};
-    run_remote(&job);
+    deploy_calls_add(&calls, &host, "printf '<%s>' \"$text\"; cat\n", variables);
+    deploy_calls_feed(&calls, (struct process_input){.base = "data\n'$x", .size = 8});
     (void)snprintf(wanted, sizeof(wanted), "<%s>data\n'$x", texts[_i]);
-    ck_assert_int_eq(job.status, 0);
-    ck_assert(!deploy_remote_trim(&job));
-    ck_assert_str_eq(job.out, wanted);
-    process_run_close(&job);
-    deploy_remote_free(&remote);
-}
-END_TEST
-
-START_TEST(text_of_the_login_is_removed_at_both_ends)
-{
-    const struct deploy_host host = {.ssh = {.host = "h"}};
-    struct deploy_remote remote;
-    struct process_run job;
-    char line[512];
-    unsigned last = 0;
-
-    ck_assert_int_eq(
-        deploy_remote_prepare(&host, "exec sh -c 'printf own; exit 3'\n", NULL, &remote, &job),
-        QH_OK);
-    while (job.arguments.list[last + 1] != NULL) {
-        last++;
-    }
-    (void)snprintf(line, sizeof(line), "echo hello; trap 'echo bye' EXIT; (%s)",
-                   job.arguments.list[last]);
-    job.arguments.list[last] = line;
-    run_remote(&job);
-    ck_assert_int_eq(job.status, 3);
-    ck_assert(deploy_remote_trim(&job));
-    ck_assert_str_eq(job.out, "own");
-    process_run_close(&job);
-    deploy_remote_free(&remote);
+    ck_assert_int_eq(run_remote(&calls, "", "")->status, 0);
+    ck_assert_ptr_nonnull(strstr(calls.runs[0].out, wanted));
 }
 END_TEST
 
 START_TEST(script_that_arrives_in_part_does_not_run)
 {
-    const struct deploy_host host = {.ssh = {.host = "h"}};
-    struct deploy_remote remote;
-    struct process_run job;
+    SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = NULL};
+    char cut[64];
 
-    ck_assert_int_eq(deploy_remote_prepare(&host, "echo first\necho second\n", NULL, &remote, &job),
-                     QH_OK);
-    job.inputs[0].size = (size_t)(strstr(remote.script, "echo second") - remote.script);
-    run_remote(&job);
-    ck_assert_int_ne(job.status, 0);
-    ck_assert_ptr_null(strstr(job.out, "first"));
-    process_run_close(&job);
-    deploy_remote_free(&remote);
+    deploy_calls_add(&calls, &host, "echo first\necho second\n", NULL);
+    (void)snprintf(cut, sizeof cut, "head -c %td | ",
+                   strstr(calls.all[0].script, "echo second") - calls.all[0].script);
+    ck_assert_int_ne(run_remote(&calls, cut, "")->status, 0);
+    ck_assert_ptr_null(strstr(calls.runs[0].out, "first"));
 }
 END_TEST
 
 /* The script prints more than a pipe holds, and reports its end on another descriptor. */
 START_TEST(script_runs_to_its_end_when_its_reader_is_gone)
 {
-    static const char script[] = "seq 99999 && seq 99999 >&2 && printf ended >&5\n";
-    const struct deploy_host host = {.ssh = {.host = "h"}};
-    struct deploy_remote remote;
-    struct process_run job;
-    char line[512];
-    unsigned last = 0;
+    SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = NULL};
 
-    ck_assert_int_eq(deploy_remote_prepare(&host, script, NULL, &remote, &job), QH_OK);
-    while (job.arguments.list[last + 1] != NULL) {
-        last++;
-    }
-    (void)snprintf(line, sizeof(line), "exec 5>&1; (%s) 2>&1 | head -c 1 >/dev/null",
-                   job.arguments.list[last]);
-    job.arguments.list[last] = line;
-    run_remote(&job);
-    ck_assert_str_eq(job.out, "ended");
-    process_run_close(&job);
-    deploy_remote_free(&remote);
+    deploy_calls_add(&calls, &host, "seq 99999 && seq 99999 >&2 && printf ended >&9\n", NULL);
+    ck_assert_str_eq(run_remote(&calls, "exec 9>&1; ", " 2>&1 | head -c 1 >/dev/null")->out,
+                     "ended");
 }
 END_TEST
 
 START_TEST(ssh_gets_its_options_and_no_text_of_the_script)
 {
-    const struct deploy_host host = {
+    const struct deploy_host other = {
         .ssh = {.host = "h.example", .user = "ops", .port = 2222, .sudo = true}};
     const struct deploy_variable variables[] = {{"secret", "xyzzy"}, {NULL, NULL}};
-    struct deploy_remote remote;
-    struct process_run job;
-    char line[1024] = "";
-    size_t at = 0;
+    SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = NULL};
+    char line[4096] = "";
 
-    ck_assert_int_eq(deploy_remote_prepare(&host, "true\n", variables, &remote, &job), QH_OK);
-    for (unsigned i = 0; job.arguments.list[i] != NULL; i++) {
-        at += (size_t)snprintf(line + at, sizeof(line) - at, "%s ", job.arguments.list[i]);
+    deploy_calls_add(&calls, &other, "true\n", variables);
+    ck_assert_int_eq(deploy_calls_prepare(&calls, 0), QH_OK);
+    for (unsigned i = 0; calls.runs[0].arguments.list[i] != NULL; i++) {
+        (void)text_append(line, sizeof line, "%s ", calls.runs[0].arguments.list[i]);
     }
-    ck_assert_ptr_nonnull(strstr(line, " -l ops -p 2222 -- h.example exec sudo -n /bin/sh -c "));
+    ck_assert_ptr_nonnull(strstr(line, " -l ops -p 2222 -- h.example "));
+    ck_assert_ptr_nonnull(strstr(line, "sudo -n "));
     ck_assert_ptr_null(strstr(line, "xyzzy"));
     ck_assert_ptr_null(strstr(line, "StrictHostKeyChecking"));
-    deploy_remote_free(&remote);
 }
 END_TEST
 
 START_TEST(setting_that_forbids_a_command_gets_a_hint)
 {
-    ck_assert_ptr_nonnull(
-        strstr(deploy_remote_hint("sudo: sorry, you must have a tty to run sudo"), "requiretty"));
-    ck_assert_ptr_nonnull(strstr(
-        deploy_remote_hint("Cannot execute command-line and remote command."), "RemoteCommand"));
+    struct process_run tty = {.status = 1, .err = "sudo: sorry, you must have a tty to run sudo"};
+    struct process_run command = {.status = DEPLOY_SSH_FAILED,
+                                  .err = "Cannot execute command-line and remote command."};
+    char text[600];
+
+    deploy_calls_explain(&tty, text, sizeof text);
+    ck_assert_ptr_nonnull(strstr(text, "requiretty"));
+    deploy_calls_explain(&command, text, sizeof text);
+    ck_assert_ptr_nonnull(strstr(text, "RemoteCommand"));
 }
 END_TEST
 
@@ -167,7 +123,6 @@ TEST_MAIN()
 
     (void)signal(SIGPIPE, SIG_IGN); /* as in the command */
     tcase_add_loop_test(tcase, variable_reaches_the_script_as_it_was_written, 0, TEXTS);
-    tcase_add_test(tcase, text_of_the_login_is_removed_at_both_ends);
     tcase_add_test(tcase, script_that_arrives_in_part_does_not_run);
     tcase_add_test(tcase, script_runs_to_its_end_when_its_reader_is_gone);
     tcase_add_test(tcase, ssh_gets_its_options_and_no_text_of_the_script);

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The lines NAME=VALUE that nodes and gateways have in common. host.c reads them.
+# The lines NAME=VALUE that nodes and gateways have in common. look.c reads them.
 . ./system.sh
 
 command -v systemctl >/dev/null || fail 'this host has no systemd; take another system, or set the host up by hand'
