@@ -67,8 +67,10 @@ const struct scenario scenarios[] = {
     {"faulty-shares-connection", 4, .clients = 1, .callers = 16, .faulty = {true, .familiar = true}},
     {"faulty-shares-batch", 4, .clients = 1, .load = 0.02, .faulty = {true, .items = 16}},
     {"faulty-shares-node", 4, .clients = 16, .callers = 16, .faulty = {true, .dying_ms = 5}},
-    {"faulty-with-deadline", 4, .clients = 1, .deadline_ms = 250, .load = 0.02, .faulty = {true},
-     .faults = {{FAULT_DEAD, 0x2, THROUGHOUT}}, .bounds = {.may_fail = true}},
+    /* The deadline leaves no time to repeat calls apart at a far node. */
+    {"faulty-with-deadline", 4, .clients = 1, .deadline_ms = 250, .load = 0.02,
+     .faulty = {true, .dying_ms = 60}, .faults = {{FAULT_DEAD, 0x2, THROUGHOUT}},
+     .bounds = {.may_fail = true, .may_blame = true}},
     {"faulty-dies-slowly", 4, .clients = 4, .callers = 8, .faulty = {true, .dying_ms = 1500}},
 
     {"line-flaps", 4, .clients = 10, .remote = true, .load = 0.03,

@@ -49,6 +49,7 @@ struct fault {
 /* Zero means that a bound does not apply. */
 struct bounds {
     bool may_fail;       /* Otherwise every call must succeed. */
+    bool may_blame;      /* A sound call may end as one that crashes nodes. */
     double useful;       /* successful uses, as a part of what the live nodes can serve */
     double work;         /* uses that nodes have computed, for each successful one */
     unsigned longest_ms; /* of a call */

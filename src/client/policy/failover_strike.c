@@ -16,7 +16,7 @@
  *             refuses connections as a host without the process does. The call therefore waits for
  *             a new process before it fails, but not for long.
  *
- * The loss of a node must not fail a call, so each wait takes only a part of the call's time. */
+ * The loss of a node must not fail a call, so the other waits take only a part of its time. */
 #include <stdio.h>
 #include <string.h>
 
@@ -74,13 +74,15 @@ static void plan_repeat(struct failover *call, uint64_t now_ms)
 
 /* ---- the repetition ---- */
 
-/* However little time the call has, the news of a death needs a round trip. */
+/* Silence alone takes a part of the call's time, but at least the round trip that the news of a
+ * death needs. After a strike, the call rather misses its deadline than ends a third node. */
 static uint64_t hold_end_ms(const struct failover *call, const struct attempt *attempt)
 {
-    uint64_t left_ms = failover_time_left_ms(call, attempt->begun_ms);
+    uint64_t share_ms =
+        failover_time_left_ms(call, attempt->begun_ms) / (call->strikes.count > 0 ? 1u : 3u);
     uint64_t news_ms = (uint64_t)(attempt->node->round_trip_ms + SPARE_MS);
 
-    return number_max(attempt->begun_ms + number_min(FAILOVER_HOLD_MS, left_ms / 3u),
+    return number_max(attempt->begun_ms + number_min(FAILOVER_HOLD_MS, share_ms),
                       attempt->sent_ms + news_ms);
 }
 
@@ -101,9 +103,10 @@ static uint64_t hold_until_ms(const struct failover *call, const struct failover
         if (!attempt->repeated) {
             second = may_be_dying(attempt) && strikes->count > 0 && strikes->list[0].repeated;
         } else if (strikes->count > 0) {
-            second = may_be_dying(attempt) || attempt->state == ATTEMPT_SLOW;
+            second = attempt->signs.sent && attempt_is_overdue(attempt);
         } else {
-            second = may_be_dying(attempt) && find_dying(call, attempt->node) != NULL;
+            second = attempt->signs.sent && attempt->state >= ATTEMPT_STALLED &&
+                     find_dying(call, attempt->node) != NULL;
         }
         if (second) {
             until_ms = number_max(until_ms, hold_end_ms(call, attempt));
