@@ -35,6 +35,7 @@ colleague_finishes() {
     check_refused "the colleague sees the job" 1 '^note: the reseal after a theft that anna.*--continue' deploy status
     check_refused "and restarts no node meanwhile" 1 'is unfinished' deploy restart --yes
     check_refused "nor rebuilds the stolen host" 1 stolen deploy replace gamma --yes
+    check_refused "the plan says what becomes of the secrets" 2 'make the new secrets anew.*one file' deploy reseal --continue
     check "the colleague finishes it without a file" with_officers deploy reseal --continue --yes
     nodes=(alpha beta)
     check "the cluster is as the file says" soon is_whole
@@ -44,4 +45,9 @@ colleague_finishes() {
     check "the lost one is void" not opens_backups "$work"/lost/*/reseal-1/new/recovery.txt
     check "the cluster knows that they are handed out" prints_no 'pending": true' "$quadhsm" cluster status --json
     check "and that gamma is stolen" prints gamma "$quadhsm" cluster stolen
+
+    run mv "$work/reseal-1" "$work/colleague"
+    run cp -a "$work"/lost/*/reseal-1 "$work/reseal-2"
+    check "the first machine returns, and learns that its secrets are void" prints 'reseal-2/new are void' deploy reseal --continue --yes
+    run mv "$work/colleague" "$work/reseal-1"
 }

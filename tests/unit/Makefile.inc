@@ -151,6 +151,7 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_deploy_rules.c \
 	tests/unit/cli/deploy/test_edits.c \
 	tests/unit/cli/deploy/test_guard.c \
+	tests/unit/cli/deploy/test_job.c \
 	tests/unit/cli/deploy/test_model.c \
 	tests/unit/cli/deploy/test_ssh.c \
 	tests/unit/cli/deploy/test_survivors.c \

@@ -50,6 +50,28 @@ static bool is_no_other_job(const struct subject *s)
            refuse(s, "%s", deploy_plan_job_text(s->plan->goal, &s->world->job, text));
 }
 
+/* The job of a restart would replace that of the upgrade, and nobody would finish it. */
+static bool hides_no_upgrade(const struct subject *s)
+{
+    char text[DEPLOY_NOTE_ROOM];
+
+    return s->plan->goal->kind != DEPLOY_RESTART || s->world->job.kind != DEPLOY_UPGRADE ||
+           !deploy_world_job_open(s->world) ||
+           refuse(s, "%s", deploy_plan_job_text(s->plan->goal, &s->world->job, text));
+}
+
+/* Only the end of a restore records which partitions it has lost. */
+static bool replaces_no_loss(const struct subject *s)
+{
+    char text[DEPLOY_NOTE_ROOM];
+
+    return s->step->kind != STEP_PARTITION || s->world->job.kind != DEPLOY_RESTORE ||
+           !deploy_guard_is_busy(s->plan) ||
+           refuse(s, "the partition %s would return empty, and %s",
+                  s->plan->config->partitions[s->index].name,
+                  deploy_plan_job_text(s->plan->goal, &s->world->job, text));
+}
+
 static bool has_packages(const struct subject *s)
 {
     bool installs = (s->traits & (DOES_STOP | DOES_ADMIT)) == 0 || deploy_seen_outdated(s->seen) ||
@@ -375,6 +397,8 @@ static const struct rule_row {
 } rules[] = {
     {ANY_STEP, ALWAYS, is_not_stolen},
     {CHANGES_NODE, ALWAYS, is_no_other_job},
+    {ANY_STEP, ALWAYS, replaces_no_loss},
+    {ANY_STEP, ALWAYS, hides_no_upgrade},
     {DOES_INSTALL, ALWAYS, has_packages},
     {ANY_STEP, ALWAYS, loosens_on_request},
     {ANY_STEP, ALWAYS, enrolls_with_roles},

@@ -27,6 +27,7 @@ static const struct field {
     FIELD(NUMBER, own_authority), FIELD(NUMBER, denies_members), FIELD(TEXT, grace),
     FIELD(NAMES, revoked), FIELD(NAMES, checked), FIELD(NAMES, removed), FIELD(TEXT, authority),
     FIELD(TEXT, folder), FIELD(NUMBER, flagged), FIELD(TEXT, secret), FIELD(TEXT, audit_key),
+    FIELD(NUMBER, need), FIELD(NUMBER, of), FIELD(NUMBER, has_password),
 };
 /* clang-format on */
 #define FIELDS_END (fields + sizeof fields / sizeof fields[0])
@@ -81,7 +82,8 @@ bool deploy_job_read(const json_t *json, struct deploy_job *ret_job)
         sound = value == NULL || read_field(field, value, (char *)ret_job + field->offset);
     }
     if (sound && ret_job->kind < DEPLOY_KIND_COUNT && ret_job->stage <= STAGE_ENDED &&
-        ret_job->counter < DEPLOY_JOB_COUNTER_MAX) {
+        ret_job->counter < DEPLOY_JOB_COUNTER_MAX && ret_job->need <= ret_job->of &&
+        ret_job->of <= UINT8_MAX) {
         return true;
     }
     deploy_job_close(ret_job);

@@ -46,17 +46,20 @@ struct deploy_job {
     char source[DEPLOY_JOB_TEXT_ROOM], backup[DEPLOY_JOB_TEXT_ROOM]; /* its place and its id */
     uint64_t origin, generation, revision, reseals;
 
-    /* The confirmed options of a reseal. Each number is 0 or 1. */
+    /* The confirmed options of a reseal. Each number is 0 or 1. An upgrade with --back is @earlier.
+     */
     uint64_t theft, earlier, own_authority, denies_members;
     char grace[DEPLOY_JOB_TEXT_ROOM];
     json_t *revoked;
-    json_t *checked; /* the hosts whose data a confirmed plan has judged */
+    json_t *checked; /* the survivors of its own recovery, whose data its plan has judged */
     json_t *removed; /* the nodes that do not join again */
 
     /* Its results. */
     char authority[DEPLOY_JOB_TEXT_ROOM]; /* the fingerprint of the new one */
     char folder[DEPLOY_JOB_TEXT_ROOM];    /* MACHINE:PATH with the new secrets */
-    uint64_t flagged; /* 1: The new cluster knows whether its secrets were handed out. */
+    uint64_t flagged;      /* 1: The new cluster knows whether its secrets were handed out. */
+    uint64_t need, of;     /* how the new recovery secret is split; 0: it is whole */
+    uint64_t has_password; /* 1: The first folder has a generated shared password. */
     char secret[DEPLOY_JOB_TEXT_ROOM], audit_key[DEPLOY_JOB_TEXT_ROOM]; /* the old ones */
 };
 

@@ -102,6 +102,29 @@ static int read_job(struct deploy *deploy, struct deploy_copy *copies)
     return deploy_legacy_load(deploy);
 }
 
+/* A full or read-only disk must not stop a recovery or a reseal at the other hosts. */
+static int check_written(struct deploy *deploy, const struct deploy_calls *calls)
+{
+    unsigned written = 0;
+
+    for (unsigned i = 0; i < calls->count; i++) {
+        const struct deploy_host *host = calls->all[i].host;
+        uint64_t bit = DEPLOY_HOST(host - deploy->config->hosts);
+
+        if (strstr(calls->runs[i].out, "unwritable") == NULL) {
+            written++;
+        } else if ((deploy->unwritable & bit) == 0) {
+            deploy->unwritable |= bit;
+            SAY(deploy, "warning: %s cannot write to /etc/quadhsm, and keeps no copy of the job",
+                host->name);
+        }
+    }
+    return written > 0 || calls->count == 0
+               ? EXIT_DONE
+               : deploy_fail(deploy, EXIT_FAILED, "make room in /etc/quadhsm, or make it writable",
+                             "no host can store the job");
+}
+
 int deploy_job_share(struct deploy *deploy)
 {
     const struct deploy_job *job = &deploy->world.job;
@@ -125,6 +148,7 @@ int deploy_job_share(struct deploy *deploy)
         }
     }
     status = deploy_scripts(deploy, &calls, "writing the job");
+    status = status == EXIT_DONE ? check_written(deploy, &calls) : status;
     if (status == EXIT_DONE) {
         deploy->counter = number_max(deploy->counter, job->counter);
         deploy->unshared = false;
@@ -331,6 +355,10 @@ int deploy_observe(struct deploy *deploy)
         status = observe_once(deploy, &again);
     }
     progress_end(progress);
+    if (status == EXIT_DONE &&
+        deploy->goal.kind != DEPLOY_RESEAL) { /* --stolen is not confirmed. */
+        status = deploy_stolen_save(deploy);
+    }
     return status == EXIT_DONE ? check_cluster(deploy) : status;
 }
 

@@ -54,6 +54,9 @@ struct deploy_job deploy_plan_job(const struct deploy_plan *plan)
         job.began_unix_s = world->unix_s;
         deploy_names_add(job.drained, world->job.drained);
     }
+    if (goal->kind == DEPLOY_UPGRADE) {
+        job.earlier = goal->back;
+    }
     if (opens && goal->kind == DEPLOY_RESTART) {
         deploy_names_add(job.hosts, goal->names);
     }
@@ -75,8 +78,7 @@ struct deploy_job deploy_plan_job(const struct deploy_plan *plan)
             const char *name = plan->config->hosts[i].name;
 
             deploy_names_set(job.checked, name,
-                             deploy_names_has(job.checked, name) ||
-                                 deploy_seen_reached(&world->nodes[i]));
+                             deploy_names_has(job.checked, name) || DEPLOY_HAS(plan->kept, i));
             deploy_names_set(job.removed, name, !DEPLOY_HAS(plan->rebuilt, i));
         }
     }
@@ -360,16 +362,20 @@ const char *deploy_plan_job_text(const struct deploy_goal *goal, const struct de
 {
     const char *kind = deploy_job_kinds[job->kind];
     char began[OUTPUT_TIME_ROOM], names[DEPLOY_NAMES_ROOM];
-    const char *rest = job->kind >= DEPLOY_RESTORE   ? "--continue"
-                       : job->kind == DEPLOY_UPGRADE ? "--packages DIR"
-                                                     : deploy_names_join(job->hosts, " ", names);
+    const char *rest = job->kind >= DEPLOY_RESTORE ? "--continue"
+                       : job->kind == DEPLOY_UPGRADE
+                           ? (job->earlier != 0 ? "--back DIR" : "--packages DIR")
+                           : deploy_names_join(job->hosts, " ", names);
+    const char *otherwise = job->kind == DEPLOY_RESEAL && job->stage >= STAGE_RESTORED
+                                ? "and take hosts that stay away out of the file"
+                                : "or end it with --abort";
 
     ret_text[0] = '\0';
     (void)text_append(ret_text, DEPLOY_NOTE_ROOM,
                       "the %s%s that %s began on %s is unfinished: go on with `quadhsm deploy %s "
-                      "%s%s%s`, or end it with --abort",
+                      "%s%s%s`, %s",
                       kind, job->theft != 0 ? " after a theft" : "", job->user,
                       output_time(job->began_unix_s, TIME_MINUTE, began), kind, goal->file,
-                      rest[0] != '\0' ? " " : "", rest);
+                      rest[0] != '\0' ? " " : "", rest, otherwise);
     return ret_text;
 }

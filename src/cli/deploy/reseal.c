@@ -223,6 +223,37 @@ static void say_next(const struct deploy *deploy, const char *folder)
     }
 }
 
+/* Has a colleague replaced the secrets in this machine's folder? A copy of the job's folder is at
+ * another place too, but has the cluster's secret. */
+static bool is_void(struct deploy *deploy)
+{
+    char place[DEPLOY_JOB_TEXT_ROOM], path[PATH_MAX];
+
+    deploy_reseal_place(deploy, deploy->number, place);
+    return strcmp(place, deploy->world.job.folder) != 0 &&
+           (deploy_controls_observe_kept(deploy) != EXIT_DONE ||
+            !deploy_secret_matches(deploy, deploy_reseal_recovery_path(deploy, path),
+                                   SHAMIR_RECOVERY, deploy->world.cluster.kept.backup_key_id));
+}
+
+/* The folder that has the cluster's secrets. */
+static void find_secrets(struct deploy *deploy, char ret_folder[PATH_MAX])
+{
+    const char *place = deploy->world.job.folder;
+    bool found = deploy_reseal_find(deploy, false);
+    bool here = found && file_exists(deploy_reseal_path(deploy, DEPLOY_RESEAL_NEW, ret_folder));
+
+    if (here && is_void(deploy)) {
+        SAY(deploy,
+            "warning: another run has replaced the secrets, so the recovery secret and the shares "
+            "in %s are void: delete them, and hand none of them out",
+            ret_folder);
+    } else if (here || (found && deploy->plan.repeats)) {
+        return;
+    }
+    (void)snprintf(ret_folder, PATH_MAX, "%s/" DEPLOY_RESEAL_NEW, place);
+}
+
 static int finish(struct deploy *deploy)
 {
     const struct output *output = &deploy->cli->output;
@@ -236,13 +267,7 @@ static int finish(struct deploy *deploy)
         }
         return EXIT_DONE;
     }
-    if (!deploy_reseal_find(deploy, false) ||
-        (!deploy->plan.repeats &&
-         !file_exists(deploy_reseal_path(deploy, DEPLOY_RESEAL_NEW, folder)))) {
-        (void)snprintf(folder, sizeof folder, "%s/" DEPLOY_RESEAL_NEW, deploy->world.job.folder);
-    } else {
-        (void)deploy_reseal_path(deploy, DEPLOY_RESEAL_NEW, folder);
-    }
+    find_secrets(deploy, folder);
     if (deploy->plan.repeats) {
         say_next(deploy, folder);
         return output_result(

@@ -107,18 +107,18 @@ static int replace_secrets(struct deploy *deploy, const struct deploy_step *step
 {
     const struct deploy_world *world = &deploy->world;
     const struct facts_master_key *key = &world->cluster.facts.master_key;
-    const struct deploy_secret *split = &deploy->config->recovery;
+    const struct deploy_job *job = &world->job;
     char path[PATH_MAX];
     struct share_sheets sheets = {
-        path, deploy->config->cluster, SHAMIR_RECOVERY, {split->need, split->of}};
+        path, deploy->config->cluster, SHAMIR_RECOVERY, {(unsigned)job->need, (unsigned)job->of}};
     int status = deploy_reseal_keep_authority(deploy, buffer_bytes(deploy->authority));
 
     (void)step;
     (void)staged_make_folders(deploy_reseal_path(deploy, DEPLOY_RESEAL_NEW, path));
     if (status == EXIT_DONE && key->recovery_pending && world->local.recovery != OUT_OURS) {
         (void)deploy_reseal_path(deploy,
-                                 split->of > 0 ? DEPLOY_RESEAL_NEW "/" RESEAL_FOLDER_RECOVERY_SHARES
-                                               : DEPLOY_RESEAL_NEW "/" RESEAL_FOLDER_RECOVERY,
+                                 job->of > 0 ? DEPLOY_RESEAL_NEW "/" RESEAL_FOLDER_RECOVERY_SHARES
+                                             : DEPLOY_RESEAL_NEW "/" RESEAL_FOLDER_RECOVERY,
                                  path);
         status = deploy_secret_give(deploy, &sheets, true);
     }
@@ -138,6 +138,21 @@ static int replace_secrets(struct deploy *deploy, const struct deploy_step *step
         status = deploy_job_save(deploy, (enum deploy_stage)world->job.stage);
     }
     return status;
+}
+
+static void describe_secrets(const struct deploy_plan *plan, const struct deploy_step *step,
+                             struct text *text)
+{
+    const struct deploy_job *job = &plan->world->job;
+
+    (void)step;
+    text_add(text, "make the new secrets anew, because this machine lacks them; ");
+    if (job->of > 0) {
+        text_add(text, "%" PRIu64 " of %" PRIu64 " shares give the recovery secret", job->need,
+                 job->of);
+    } else {
+        text_add(text, "the recovery secret is one file");
+    }
 }
 
 /* ---- clients ---- */
@@ -218,9 +233,9 @@ const struct deploy_step_type deploy_step_first = {
     .text = "wipe the node, and restore the resealed backup. The applications move here"};
 const struct deploy_step_type deploy_step_trust = {
     AT_CLUSTER, RUNS_LAST, trust, .text = "give the administrator's client the new authority"};
-const struct deploy_step_type deploy_step_secrets = {
-    AT_CLUSTER, RUNS_LOGGED_IN | RUNS_GATE | RUNS_LAST, replace_secrets,
-    .text = "make the new secrets anew, because this machine lacks them"};
+const struct deploy_step_type deploy_step_secrets = {AT_CLUSTER,
+                                                     RUNS_LOGGED_IN | RUNS_GATE | RUNS_LAST,
+                                                     replace_secrets, .describe = describe_secrets};
 const struct deploy_step_type deploy_step_move = {
     AT_NODE, WIPES | RUNS_LOGGED_IN, move, .text = "wipe the node, and join the new cluster"};
 const struct deploy_step_type deploy_step_thaw = {

@@ -439,6 +439,9 @@ static int reseal(struct deploy *deploy, const struct deploy_step *step)
     deploy_fingerprint_der(authority, job->authority);
     deploy_reseal_place(deploy, deploy->number, job->folder);
     job->flagged = deploy->reseal.wish.pending;
+    job->of = deploy->reseal.split.count;
+    job->need = job->of > 0 ? deploy->reseal.split.needed : 0;
+    job->has_password = reseal_made(deploy->reseal.reseal)->so_password != NULL;
     (void)unlink(deploy_reseal_path(deploy, DEPLOY_RESEAL_AUTHORITY, folder));
     status = deploy_job_save(deploy, job->stage >= STAGE_COMMITTED ? STAGE_COMMITTED : STAGE_BEGUN);
     status = status == EXIT_DONE

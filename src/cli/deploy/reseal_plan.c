@@ -26,10 +26,14 @@ static uint64_t serving(const struct deploy_plan *plan, uint64_t generation)
     return hosts;
 }
 
+/* Officers may have forgiven a host that an earlier run has named by mistake. */
 static bool is_named(const struct deploy_plan *plan, const char *name)
 {
+    const struct stolen_host *host = stolen_named(&plan->world->stolen, name, false);
+
     return deploy_names_has(plan->goal->names, name) ||
-           (plan->continues && deploy_names_has(plan->world->job.hosts, name));
+           (plan->continues && deploy_names_has(plan->world->job.hosts, name) &&
+            (host == NULL || !host->forgiven));
 }
 
 static bool is_stolen(const struct deploy_plan *plan, const char *name)
@@ -103,6 +107,32 @@ static void check_data(struct deploy_plan *plan, unsigned index)
     }
 }
 
+/* The restored node moves to its newest format at once, and then refuses older builds. */
+static void check_build(struct deploy_plan *plan, unsigned index)
+{
+    const struct facts_node *node = deploy_world_node(plan->world, index);
+
+    for (unsigned i = 0; node != NULL && node->format != 0 && i < plan->config->host_count; i++) {
+        const struct facts_node *other = deploy_world_node(plan->world, i);
+
+        if (other != NULL && other->format > node->format &&
+            !deploy_seen_outdated(&plan->world->nodes[index])) {
+            CONFLICT(
+                plan,
+                "%s: runs an older build than %s, and could not join again; first run `quadhsm "
+                "deploy upgrade`, or name the newer packages with --packages",
+                node->name, other->name);
+            return;
+        }
+    }
+}
+
+static bool is_in_maintenance(const struct deploy_plan *plan, unsigned index)
+{
+    return plan->world->nodes[index].state == HOST_DRAINED &&
+           !deploy_world_own_drain(plan->world, index);
+}
+
 static void check_hosts(struct deploy_plan *plan)
 {
     const struct facts *facts = &plan->world->cluster.facts;
@@ -127,6 +157,10 @@ static void check_hosts(struct deploy_plan *plan)
         } else {
             check_configuration(name, &seen->edits, plan);
             check_data(plan, i);
+            check_build(plan, i);
+        }
+        if (is_in_maintenance(plan, i)) {
+            NOTE(plan, "the drain of %s ends when it is wiped: drain it again afterwards", name);
         }
     }
     for (const struct facts_node *node = facts->nodes; node < facts->nodes + facts->node_count;
@@ -255,6 +289,9 @@ static unsigned rank_first(const struct deploy_plan *plan, unsigned index, uint6
         (foreseen ? (serves & ~DEPLOY_HOST(index)) == 0 : deploy_guard_wipe(plan, index) != NULL)) {
         return 0;
     }
+    if (is_in_maintenance(plan, index)) {
+        return 1;
+    }
     if (DEPLOY_HAS(serves, index)) {
         return seen->leading ? 3 : 4;
     }
@@ -356,6 +393,10 @@ static bool choose_hosts(struct deploy_plan *plan)
     }
     if (plan->goal->recovered) {
         plan->partial = true;
+    } else if (plan->continues && plan->world->job.authority[0] != '\0' &&
+               strcmp(plan->world->local.authority, plan->world->job.authority) == 0) {
+        CONFLICT(plan, "the administrator's client has the new authority, but no resealed node is "
+                       "left: replace its ca.crt with /var/lib/quadhsm/tls/ca.crt of an old node");
     } else {
         CONFLICT(plan, "ssh reaches no node that serves: start and unlock the nodes, and see "
                        "`quadhsm deploy status`. If all are lost, run `quadhsm backup reseal`, and "
@@ -403,6 +444,19 @@ static void plan_preparation(struct deploy_plan *plan)
     }
 }
 
+static void plan_secrets(struct deploy_plan *plan)
+{
+    const struct deploy_job *job = &plan->world->job;
+
+    deploy_plan_add(plan, STEP_SECRETS, 0);
+    NOTE(plan, "the recovery secret and the shares in %s were never handed out, and become void",
+         job->folder);
+    if (job->has_password != 0) {
+        NOTE(plan, "the shared password of the security officer is only in that folder, and stays "
+                   "valid: if the folder is lost, replace it with `quadhsm role reset`");
+    }
+}
+
 static void plan_following(struct deploy_plan *plan, uint64_t resealed)
 {
     const struct deploy_world *world = plan->world;
@@ -421,8 +475,16 @@ static void plan_following(struct deploy_plan *plan, uint64_t resealed)
         deploy_plan_add(plan, STEP_TRUST, 0);
     }
     if (plan->count > 0 || !runs) {
+        bool replaces = deploy_plan_has(plan, STEP_TRUST) && world->job.flagged != 0 &&
+                        world->job.stage < STAGE_ENDED && deploy_plan_knows(plan, NEED_FOLDER) &&
+                        !world->local.has_resealed;
+
+        if (replaces) {
+            plan_secrets(plan);
+        }
         plan->partial = true;
         foresee_rest(plan, resealed);
+        plan->foreseen += replaces ? 1u : 0u;
         return;
     }
     if (!deploy_plan_knows(plan, NEED_CUSTODY)) {
@@ -430,8 +492,7 @@ static void plan_following(struct deploy_plan *plan, uint64_t resealed)
     }
     if (!world->local.has_secrets &&
         (facts->master_key.recovery_pending || facts->master_key.shares_pending)) {
-        deploy_plan_add(plan, STEP_SECRETS, 0);
-        NOTE(plan, "the secrets in %s were never handed out, and become void", world->job.folder);
+        plan_secrets(plan);
     }
     plan_moves(plan, resealed);
     if (plan->count > 0 || facts->frozen) {

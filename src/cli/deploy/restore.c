@@ -144,7 +144,9 @@ static int confirm(struct deploy *deploy)
 /* A partition that the backup lacks must not return empty with the next `apply`. */
 static void record_losses(struct deploy *deploy)
 {
-    for (unsigned i = 0; i < deploy->config->partition_count; i++) {
+    bool knows = deploy->world.cluster.quorum && (deploy->world.has & NEED_LISTS) != 0;
+
+    for (unsigned i = 0; knows && i < deploy->config->partition_count; i++) {
         const char *name = deploy->config->partitions[i].name;
 
         if (deploy_world_partition(&deploy->world, name) == NULL) {
@@ -181,7 +183,11 @@ static int restore(struct deploy *deploy)
     int status = deploy->goal.names_client ? deploy_need_client(deploy) : EXIT_DONE;
 
     if (deploy->goal.aborts) {
-        return deploy_abort(deploy);
+        status = deploy_abort(deploy);
+        if (status == EXIT_DONE && deploy->plan.continues && !deploy->plan.repeats) {
+            record_losses(deploy);
+        }
+        return status;
     }
     if (deploy->goal.source == NULL && !deploy->goal.continues) {
         return output_misuse(&deploy->cli->output,

@@ -56,6 +56,7 @@ struct deploy {
     Quadhsm__UnlockState *unlocking;
     struct user_pages users;    /* and from these. */
     struct buffer authority;    /* DER, from a resealed node */
+    uint64_t unwritable;        /* the hosts that could not store the job */
     uint64_t counter;           /* of the newest job that this run has seen */
     bool unshared;              /* A host lacks the job, or a stolen host. */
     struct stolen_list vouched; /* those of world.stolen that are more than one host's claim */
