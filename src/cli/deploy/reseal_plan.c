@@ -182,6 +182,28 @@ static void check_hosts(struct deploy_plan *plan)
     }
 }
 
+/* A planned reseal flags no key and ends no login. check_hosts() judges the thefts of members. */
+static void check_earlier_thefts(struct deploy_plan *plan)
+{
+    const struct deploy_world *world = plan->world;
+
+    if (plan->goal->theft || plan->continues) {
+        return;
+    }
+    for (const struct stolen_host *host = world->stolen.hosts;
+         host < world->stolen.hosts + world->stolen.count; host++) {
+        if (host->gateway || host->forgiven || facts_find(&world->cluster.facts, host->name) >= 0) {
+            continue;
+        }
+        if (world->cluster.facts.master_key.reseals == 0) {
+            CONFLICT(plan, "%s was stolen with the present master key: give --exposed", host->name);
+        } else {
+            NOTE(plan, "%s is known as stolen: give --exposed, unless a reseal followed the theft",
+                 host->name);
+        }
+    }
+}
+
 /* A colleague gets the options of the job, as far as it can hold them. */
 static void check_options(struct deploy_plan *plan)
 {
@@ -427,6 +449,7 @@ static void plan_preparation(struct deploy_plan *plan)
                  world->job.folder);
     }
     check_hosts(plan);
+    check_earlier_thefts(plan);
     check_options(plan);
     serves = serving(plan, world->nodes[plan->first].generation);
     if (!committed || !world->cluster.facts.frozen ||

@@ -51,6 +51,23 @@ START_TEST(a_reseal_removes_no_host_that_was_forgiven_meanwhile)
 }
 END_TEST
 
+START_TEST(a_planned_reseal_does_not_pass_over_a_theft)
+{
+    struct stolen_host host = {.name = "gone"};
+
+    ck_assert_int_eq(stolen_merge(&world.stolen, &host), QH_OK);
+    make(true);
+    ck_assert(is_refused("gone was stolen with the present master key"));
+    goal.theft = true;
+    make(true);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
+    goal.theft = false;
+    cluster.facts.master_key.reseals = 1;
+    make(true);
+    ck_assert_uint_eq(plan.conflicts.count, 0);
+}
+END_TEST
+
 START_TEST(a_reseal_refuses_a_host_that_keeps_an_older_build)
 {
     cluster.facts.nodes[1].format--;
@@ -115,6 +132,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, be_three, teardown);
     tcase_add_test(tcase, a_reseal_wipes_no_host_that_a_later_recovery_has_left_out);
     tcase_add_loop_test(tcase, a_reseal_removes_no_host_that_was_forgiven_meanwhile, 0, 2);
+    tcase_add_test(tcase, a_planned_reseal_does_not_pass_over_a_theft);
     tcase_add_test(tcase, a_reseal_refuses_a_host_that_keeps_an_older_build);
     tcase_add_test(tcase, a_reseal_does_not_restore_on_a_host_in_maintenance);
     tcase_add_loop_test(tcase, apply_makes_no_partition_while_a_restore_is_unfinished, 0, 2);
