@@ -282,8 +282,9 @@ static QH_RESULT end_change(struct restored *restored, struct txn_builder *build
 
 Qhrec__RemovedNode restored_removed_node(const struct directory_node *node)
 {
-    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
+    Qhrec__RemovedNode removed;
 
+    qhrec__removed_node__init(&removed);
     removed.raft_id = node->raft_id;
     removed.name = wire_borrow(node->name);
     removed.peer_host = wire_borrow(node->peer_host);

@@ -63,7 +63,7 @@ const struct scenario scenarios[] = {
     {"firewall-resets", 4, .clients = 10, .load = 0.1, .reset_percent = 20},
     {"firewall-rejects", 2, .clients = 1, .callers = 64, .rejecting_ms = 700},
 
-    {"faulty-call", 4, .clients = 1, .load = 0.02, .faulty = {true}},
+    {"faulty-call", 4, .clients = 1, .load = 0.02, .faulty = {.made = true}},
     {"faulty-shares-connection", 4, .clients = 1, .callers = 16, .faulty = {true, .familiar = true}},
     {"faulty-shares-batch", 4, .clients = 1, .load = 0.02, .faulty = {true, .items = 16}},
     {"faulty-shares-node", 4, .clients = 16, .callers = 16, .faulty = {true, .dying_ms = 5}},

@@ -20,10 +20,12 @@ QH_RESULT join_token_ask(struct cli *cli, const struct join_token_order *order,
                          struct secret **ret_text)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    Quadhsm__TokenCreate create = QUADHSM__TOKEN_CREATE__INIT;
-    Quadhsm__NodeReplace replace = QUADHSM__NODE_REPLACE__INIT;
+    Quadhsm__TokenCreate create;
+    Quadhsm__NodeReplace replace;
     enum qh_err err;
 
+    quadhsm__token_create__init(&create);
+    quadhsm__node_replace__init(&replace);
     create.node = replace.node = wire_borrow(order->node != NULL ? order->node : "");
     create.lifetime_s = replace.lifetime_s = order->lifetime_s;
     wire_kind_set(&create.base, order->kind);

@@ -88,7 +88,7 @@ static inline void be_complete(void)
     cluster.answered = true;
     cluster.voters = 3;
     cluster.answering = 2;
-    web = (Quadhsm__PartitionInfo)QUADHSM__PARTITION_INFO__INIT;
+    quadhsm__partition_info__init(&web);
     web.name = names[0];
     web.max_staleness_s = 600;
     www1 =

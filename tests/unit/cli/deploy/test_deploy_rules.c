@@ -20,7 +20,7 @@ static void give_the_cluster_the_rules(void)
 
     given = config->rules[0];
     rules = (Quadhsm__Rules)QUADHSM__RULES__INIT;
-    web = (Quadhsm__PartitionInfo)QUADHSM__PARTITION_INFO__INIT;
+    quadhsm__partition_info__init(&web);
     web.name = wire_borrow("web");
     web.rules = &rules;
     (void)partition_rules_put(&given, &web.base);
