@@ -20,7 +20,7 @@ ONLY_OLDER_NODES = {"OBJECT_PRESENT"}
 FROM_TABLES = {"features[feature].refusal": "UPGRADE_BEFORE"}
 SEARCH = r"\b(?:strstr|strcasestr|strn?(?:case)?cmp|memmem|text_(?:contains|begins|equals))\("
 ERROR_TEXT = r"(?:\w*(?:detail|why|problem)(?:\(\))?|message|error|err|log)"
-FOREIGN_WORDS = {'"sudo"'}
+FOREIGN_WORDS = {'"sudo"', '"Permission denied"'}
 
 
 def arguments(code: str, start: int) -> list[str]:

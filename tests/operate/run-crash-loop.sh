@@ -15,8 +15,7 @@ released_find ccef57a9 || skip "$released"
 caller=${QH_FAULTY_CALLER:-$released/quadhsm}
 node_daemon=([alpha]=$bin/tests/integration/quadhsmd-faulty [beta]=$bin/tests/integration/quadhsmd-faulty)
 
-# Nodes that get their key from each other are locked if they crash together.
-production_without shares
+production_without shares # Nodes that get their key from each other are locked if they crash together.
 
 call_in_a_loop() {
     while :; do
