@@ -104,6 +104,11 @@ host_off() { # NAME...
     done
 }
 
+# With this, node_status and its relatives of cluster.sh work with the name of a host.
+socket() { # NAME
+    printf '/proc/%s/root/run/quadhsm/control.sock' "$(system_leader "$1")"
+}
+
 # Puts empty machines in the place of these hosts, and boots them.
 host_wipe() { # NAME...
     local name

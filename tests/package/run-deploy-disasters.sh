@@ -11,8 +11,6 @@ set -u
 address=([alpha]=10.77.0.1 [beta]=10.77.0.2 [gamma]=10.77.0.3 [delta]=10.77.0.4 [gate1]=10.77.0.8 [gate2]=10.77.0.9
     [store]=10.77.0.20)
 
-node_status() { remote "$1" 'quadhsm node status --json'; } # NAME
-
 # Kills the command when it has finished a step that matches.
 killed_after() { # PATTERN ACTION [ARGUMENT...]
     process_start "$2" "$quadhsm" deploy "$2" "$file" "${@:3}" "${login[@]}"

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A reseal after a theft on hosts under systemd, with sudo, approvals and a gateway, while a program signs. A colleague finishes
 # it. Ends with "N passed, N failed".
-# shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/package/hosts.sh
 . "$(dirname "$0")/hosts.sh"
@@ -10,8 +9,6 @@ set -u
 # shellcheck source=tests/deploy/colleague.sh
 . "$(dirname "$0")/../deploy/colleague.sh"
 address=([alpha]=10.77.0.1 [beta]=10.77.0.2 [gamma]=10.77.0.3 [gate1]=10.77.0.8)
-
-node_status() { remote "$1" 'quadhsm node status --json'; } # NAME
 
 need curl openssl
 hosts_make
