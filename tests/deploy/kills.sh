@@ -32,18 +32,29 @@ killed_until() { # CONDITION ACTION [ARGUMENT...]
     done
 }
 
-# Succeeds if the command does so in the end, and no run has failed except for want of approvals. Each run finds only the
-# credentials and results of the one before. The function in $after_kill may take these away too.
+# Leaves what a colleague has: the deploy file, the files of the command line, and the administrator's client as it was at first.
+# The results of a reseal stay too. colleague.sh also takes these.
+machine_change() {
+    local name
+
+    for name in "${gateways[@]}"; do
+        rm -rf "${work:?}/$name" "$work/$name.csr" || return
+    done
+    rm -rf "$work/admin" && cp -a "$work/points/admin" "$work/admin"
+}
+
+# Succeeds if the command does so in the end, and no run has failed except for want of approvals. Each run is on a new machine,
+# unless $after_kill names another function.
 survives_kills() { # ACTION [ARGUMENT...]
     local kills status
 
-    points_forget || return
+    points_forget && cp -a "$work/admin" "$work/points" || return
     for ((kills = 0; kills < 300; kills++)); do
         echo "---- deploy $* after $kills kills" >>"$work/kills.log"
         with_officers run_to_next_point "$@" >>"$work/kills.log"
         status=$?
         [ "$status" -eq 137 ] || break
-        rm -f "$work/stolen-hosts" && "${after_kill:-true}" || return
+        rm -f "$work/stolen-hosts" && "${after_kill:-machine_change}" || return
     done
     (output_restore && echo "    deploy $1 was killed $kills times")
     cat "$work/asked"
