@@ -79,7 +79,7 @@ tests_integration_quadhsmd_next_SOURCES = src/node/main.c src/hsm/formats.c
 tests_integration_quadhsmd_next_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_AHEAD=1u
 tests_integration_quadhsmd_next_LDADD = $(quadhsmd_LDADD)
 # The daemon with requests that crash it.
-tests_integration_quadhsmd_faulty_SOURCES = src/node/main.c tests/integration/faulty.c
+tests_integration_quadhsmd_faulty_SOURCES = src/node/main.c tests/integration/faulty_node.c
 tests_integration_quadhsmd_faulty_LDADD = $(quadhsmd_LDADD)
 tests_integration_quadhsmd_faulty_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=use_batch_add -Wl,--wrap=descriptor_check -Wl,--wrap=usage_event_describe

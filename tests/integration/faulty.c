@@ -1,75 +1,84 @@
-/* Plants faults in the test daemon quadhsmd-faulty, by wrapping functions of the node. No other
- * program links this file. The data of a key's use chooses the fault:
+/* A scenario builds this PKCS#11 module, which wraps SoftHSM and injects faults. FAULTY in the
+ * environment says what happens when the module has wrapped its Nth key:
  *
- *   crash this node            writes to a forbidden page, when the key is open
- *   crash this node: assert    fails an assertion there
- *   crash this node: overflow  overflows the thread's stack there
- *   crash this node: early     crashes before the request is authorized
- *   crash this node: late      crashes when the answer is recorded, also if it is a refusal */
-#include <sys/mman.h>
+ *   signal N SIGNAL PID   the process gets the signal; 0 is the one that uses the module
+ *   gone N                the token is pulled out
+ *   lie N                 from then on, every signature is a wrong one */
+#include <dlfcn.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
-#include "base/assert.h"
-#include "base/text.h"
-#include "node/object/use_batch.h"
-#include "node/request/descriptor.h"
-#include "node/usage/event.h"
-#include "wire/frame.h"
+#include "base/cryptoki.h"
 
-#define FAULT "crash this node"
+#define SOFTHSM "/usr/lib/softhsm/libsofthsm2.so"
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-__typeof__(use_batch_add) __real_use_batch_add, __wrap_use_batch_add;
-__typeof__(descriptor_check) __real_descriptor_check, __wrap_descriptor_check;
-__typeof__(usage_event_describe) __real_usage_event_describe, __wrap_usage_event_describe;
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+static CK_FUNCTION_LIST *real;
+static CK_FUNCTION_LIST faulty;
+static unsigned wrapped, after;
+static int signal_number, signal_pid;
+static char what[16];
 
-static bool asks_for(const Quadhsm__Request *message, const char *fault)
+static int is_now(const char *fault)
 {
-    return message->op_case == QUADHSM__REQUEST__OP_USE &&
-           text_begins(wire_span(message->use->data), fault);
+    return strcmp(what, fault) == 0 && wrapped >= after;
 }
 
-static void write_forbidden(void)
+static CK_RV wrap(CK_SESSION_HANDLE session, CK_MECHANISM *mechanism, CK_OBJECT_HANDLE wrapping,
+                  CK_OBJECT_HANDLE key, CK_BYTE *out, CK_ULONG *size)
 {
-    volatile char *page = mmap(NULL, 1, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-
-    *page = 1;
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion) */
-static size_t overflow(size_t depth)
-{
-    volatile size_t frame[64] = {depth};
-
-    return depth == SIZE_MAX ? 0 : overflow(depth + 1) + frame[0];
-}
-
-bool __wrap_use_batch_add(struct request *request, struct key *key,
-                          const struct mech_params *params, Quadhsm__Output *output, size_t room)
-{
-    QH_ASSERT(!asks_for(request->message, FAULT ": assert"));
-    if (asks_for(request->message, FAULT ": overflow")) {
-        QH_ASSERT(overflow(0) == 0);
+    if (out != NULL && ++wrapped == after && is_now("signal")) {
+        (void)kill(signal_pid != 0 ? signal_pid : getpid(), signal_number);
     }
-    if (asks_for(request->message, FAULT) && !asks_for(request->message, FAULT ": late")) {
-        write_forbidden();
-    }
-    return __real_use_batch_add(request, key, params, output, room);
+    return is_now("gone") ? CKR_DEVICE_REMOVED
+                          : real->C_WrapKey(session, mechanism, wrapping, key, out, size);
 }
 
-QH_RESULT __wrap_descriptor_check(const struct descriptor *const table[DESCRIPTORS_MAX],
-                                  const Quadhsm__Request *message, const char **ret_detail)
+static CK_RV sign(CK_SESSION_HANDLE session, CK_BYTE *data, CK_ULONG data_size, CK_BYTE *signature,
+                  CK_ULONG *size)
 {
-    if (asks_for(message, FAULT ": early")) {
-        write_forbidden();
+    CK_RV rv = real->C_Sign(session, data, data_size, signature, size);
+
+    if (rv == CKR_OK && signature != NULL && is_now("lie")) {
+        signature[*size - 1] ^= 1;
     }
-    return __real_descriptor_check(table, message, ret_detail);
+    return rv;
 }
 
-bool __wrap_usage_event_describe(const struct request *request, struct use *ret_use)
+static CK_RV read_attributes(CK_SESSION_HANDLE session, CK_OBJECT_HANDLE object,
+                             CK_ATTRIBUTE *attributes, CK_ULONG count)
 {
-    if (asks_for(request->message, FAULT ": late")) {
-        write_forbidden();
+    return is_now("gone") ? CKR_DEVICE_REMOVED
+                          : real->C_GetAttributeValue(session, object, attributes, count);
+}
+
+static CK_RV read_token(CK_SLOT_ID slot, CK_TOKEN_INFO *info)
+{
+    return is_now("gone") ? CKR_DEVICE_REMOVED : real->C_GetTokenInfo(slot, info);
+}
+
+CK_RV C_GetFunctionList(CK_FUNCTION_LIST **ret_list)
+{
+    void *library = dlopen(SOFTHSM, RTLD_NOW);
+    void *symbol = library != NULL ? dlsym(library, "C_GetFunctionList") : NULL;
+    const char *fault = getenv("FAULTY");
+    CK_C_GetFunctionList get_list;
+
+    if (symbol == NULL || fault == NULL ||
+        sscanf(fault, "%15s %u %d %d", what, &after, &signal_number, &signal_pid) < 2) {
+        return CKR_GENERAL_ERROR;
     }
-    return __real_usage_event_describe(request, ret_use);
+    memcpy(&get_list, &symbol, sizeof(get_list));
+    if (get_list(&real) != CKR_OK) {
+        return CKR_GENERAL_ERROR;
+    }
+    faulty = *real;
+    faulty.C_WrapKey = wrap;
+    faulty.C_Sign = sign;
+    faulty.C_GetAttributeValue = read_attributes;
+    faulty.C_GetTokenInfo = read_token;
+    *ret_list = &faulty;
+    return CKR_OK;
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A request crashes a node: the node names it after its restart, and refuses it after the second time. The node is
-# the test daemon of faulty.c. Ends with "N passed, N failed".
+# the test daemon of faulty_node.c. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
