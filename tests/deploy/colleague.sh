@@ -47,7 +47,11 @@ colleague_finishes() {
     check "and that gamma is stolen" prints gamma "$quadhsm" cluster stolen
 
     run mv "$work/reseal-1" "$work/colleague"
+    run cp -a "$work/colleague" "$work/reseal-2"
+    run rm "$work/reseal-2/new/recovery.txt"
+    check "a copy of the folder is not called void, though a sheet is with its keeper" prints_no void deploy reseal --continue --yes
+    run rm -r "$work/reseal-2"
     run cp -a "$work"/lost/*/reseal-1 "$work/reseal-2"
-    check "the first machine returns, and learns that its secrets are void" prints 'reseal-2/new are void' deploy reseal --continue --yes
+    check "the first machine returns, and learns that its secrets are void" prints 'reseal-2/new/recovery.txt is void' deploy reseal --continue --yes
     run mv "$work/colleague" "$work/reseal-1"
 }

@@ -46,19 +46,25 @@ static struct secret *read_secret(struct deploy *deploy, const char *path, enum 
     return secret;
 }
 
-bool deploy_secret_matches(struct deploy *deploy, const char *path, enum shamir_kind kind,
-                           ProtobufCBinaryData id)
+enum deploy_likeness deploy_secret_compare(struct deploy *deploy, const char *path,
+                                           enum shamir_kind kind, ProtobufCBinaryData id)
 {
     SECRET_SCOPED struct secret *secret =
         id.len == RECOVERY_ID_SIZE ? read_secret(deploy, path, kind) : NULL;
     uint8_t public[RECOVERY_PUBLIC_SIZE], own[RECOVERY_ID_SIZE];
 
     if (secret == NULL) {
-        return false;
+        return LIKENESS_UNKNOWN;
     }
     recovery_public(secret, public);
     recovery_id(public, own);
-    return memcmp(own, id.data, sizeof own) == 0;
+    return memcmp(own, id.data, sizeof own) == 0 ? LIKENESS_SAME : LIKENESS_OTHER;
+}
+
+bool deploy_secret_matches(struct deploy *deploy, const char *path, enum shamir_kind kind,
+                           ProtobufCBinaryData id)
+{
+    return deploy_secret_compare(deploy, path, kind, id) == LIKENESS_SAME;
 }
 
 /* Nothing is deleted, because somebody may have taken a part of it away. */

@@ -284,6 +284,30 @@ static bool serves_this_job(const struct deploy_world *world, unsigned index)
            world->nodes[index].generation >= world->job.generation;
 }
 
+static bool is_stopped_old_node(const struct deploy_world *world, unsigned index)
+{
+    const struct deploy_seen *seen = &world->nodes[index];
+
+    return seen->state == HOST_DOWN && seen->has_data && seen->origin == world->job.origin &&
+           seen->generation >= world->job.generation &&
+           !DEPLOY_HAS(deploy_world_restored(world), index);
+}
+
+/* A stopped node does not tell its revision. A change after the last backup has reached a majority,
+ * so deploy_world_ahead() sees it unless the stopped nodes are one. */
+static bool old_majority_is_stopped(const struct deploy_world *world)
+{
+    unsigned voters = 0, stopped = 0;
+
+    for (unsigned i = 0; i < world->config->host_count; i++) {
+        if (node_kind_votes(world->config->hosts[i].kind)) {
+            voters++;
+            stopped += is_stopped_old_node(world, i);
+        }
+    }
+    return 2 * stopped > voters;
+}
+
 const char *deploy_guard_wipe(const struct deploy_plan *plan, unsigned index)
 {
     const struct deploy_world *world = plan->world;
@@ -309,6 +333,10 @@ const char *deploy_guard_wipe(const struct deploy_plan *plan, unsigned index)
     }
     if ((deploy_seen_serves(seen) || seen->state == HOST_SILENT) && !others_serve) {
         return "no other node serves the applications";
+    }
+    if (is_stopped_old_node(world, index) && old_majority_is_stopped(world)) {
+        return "most of the old nodes are stopped, and may have changes that the last backup "
+               "lacks. Start them. If one cannot start, move the files of /var/lib/quadhsm away";
     }
     if (!deploy_names_has(world->job.checked, name) &&
         (seen->has_old_data ||

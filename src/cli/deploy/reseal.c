@@ -196,14 +196,13 @@ static int confirm(struct deploy *deploy)
 
 /* ---- the end ---- */
 
-static void say_next(const struct deploy *deploy, const char *folder)
+static void say_next(const struct deploy *deploy, const char *folder, bool has_void)
 {
     const struct deploy_job *job = &deploy->world.job;
     char path[PATH_MAX];
 
-    SAY(deploy,
-        "next: hand out the new secrets in %s, and delete them here. The cluster has no copy%s",
-        folder,
+    SAY(deploy, "next: hand out %s in %s, and delete them here. The cluster has no copy%s",
+        has_void ? "only the secrets that are not void" : "the new secrets", folder,
         file_exists(deploy_reseal_path(deploy, NEW_FILE(PASSWORD), path))
             ? ". A shared password of the security officer is now that of " RESEAL_FOLDER_PASSWORD
             : "");
@@ -223,41 +222,59 @@ static void say_next(const struct deploy *deploy, const char *folder)
     }
 }
 
-/* Has a colleague replaced the secrets in this machine's folder? A copy of the job's folder is at
- * another place too, but has the cluster's secret. */
-static bool is_void(struct deploy *deploy)
+static bool warn_if_void(struct deploy *deploy, const char *what, const char *path,
+                         enum shamir_kind kind, ProtobufCBinaryData id)
 {
-    char place[DEPLOY_JOB_TEXT_ROOM], path[PATH_MAX];
+    bool is_void = deploy_secret_compare(deploy, path, kind, id) == LIKENESS_OTHER;
 
-    deploy_reseal_place(deploy, deploy->number, place);
-    return strcmp(place, deploy->world.job.folder) != 0 &&
-           (deploy_controls_observe_kept(deploy) != EXIT_DONE ||
-            !deploy_secret_matches(deploy, deploy_reseal_recovery_path(deploy, path),
-                                   SHAMIR_RECOVERY, deploy->world.cluster.kept.backup_key_id));
+    if (is_void) {
+        SAY(deploy, "warning: the cluster has %s, so %s is void: do not hand it out", what, path);
+    }
+    return is_void;
 }
 
-/* The folder that has the cluster's secrets. */
-static void find_secrets(struct deploy *deploy, char ret_folder[PATH_MAX])
+/* A colleague may have replaced either secret in this machine's folder, also by hand. */
+static bool warn_of_void_secrets(struct deploy *deploy)
 {
-    const char *place = deploy->world.job.folder;
+    const struct deploy_cluster *cluster = &deploy->world.cluster;
+    char recovery[PATH_MAX], shares[PATH_MAX];
+    bool any = false;
+
+    if (!cluster->quorum) {
+        return false;
+    }
+    if (file_exists(deploy_reseal_recovery_path(deploy, recovery)) &&
+        deploy_controls_observe_kept(deploy) == EXIT_DONE) {
+        any |= warn_if_void(deploy, "another recovery secret", recovery, SHAMIR_RECOVERY,
+                            cluster->kept.backup_key_id);
+    }
+    if (file_exists(deploy_reseal_path(deploy, NEW_FILE(UNLOCK_SHARES), shares)) &&
+        (deploy->follows || take_password(deploy) == EXIT_DONE) &&
+        deploy_controls_observe_unlocking(deploy) == EXIT_DONE) {
+        any |= warn_if_void(deploy, "other unlock shares", shares, SHAMIR_UNLOCK,
+                            cluster->unlocking.shares_id);
+    }
+    return any;
+}
+
+/* Finds the folder that has the reseal's secrets. Returns whether this machine has void ones. */
+static bool find_secrets(struct deploy *deploy, char ret_folder[PATH_MAX])
+{
     bool found = deploy_reseal_find(deploy, false);
     bool here = found && file_exists(deploy_reseal_path(deploy, DEPLOY_RESEAL_NEW, ret_folder));
+    bool has_void = here && warn_of_void_secrets(deploy);
 
-    if (here && is_void(deploy)) {
-        SAY(deploy,
-            "warning: another run has replaced the secrets, so the recovery secret and the shares "
-            "in %s are void: delete them, and hand none of them out",
-            ret_folder);
-    } else if (here || (found && deploy->plan.repeats)) {
-        return;
+    if (has_void || !(here || (found && deploy->plan.repeats))) {
+        (void)snprintf(ret_folder, PATH_MAX, "%s/" DEPLOY_RESEAL_NEW, deploy->world.job.folder);
     }
-    (void)snprintf(ret_folder, PATH_MAX, "%s/" DEPLOY_RESEAL_NEW, place);
+    return has_void;
 }
 
 static int finish(struct deploy *deploy)
 {
     const struct output *output = &deploy->cli->output;
     char folder[PATH_MAX], recovery[PATH_MAX], shares[PATH_MAX];
+    bool has_void;
     int status;
 
     if (deploy->goal.aborts) {
@@ -267,9 +284,9 @@ static int finish(struct deploy *deploy)
         }
         return EXIT_DONE;
     }
-    find_secrets(deploy, folder);
+    has_void = find_secrets(deploy, folder);
     if (deploy->plan.repeats) {
-        say_next(deploy, folder);
+        say_next(deploy, folder, has_void);
         return output_result(
             output, json_pack("{s:i, s:o}", "changed", 0, "folder", cli_json_text(folder)),
             "nothing is left to do: the cluster is resealed. Another reseal needs the new recovery "
@@ -279,7 +296,7 @@ static int finish(struct deploy *deploy)
     status = deploy_secrets_hand_out(deploy, deploy_reseal_recovery_path(deploy, recovery),
                                      deploy_reseal_path(deploy, NEW_FILE(UNLOCK_SHARES), shares));
     status = status == EXIT_DONE ? deploy_finish_rebuilding(deploy) : status;
-    say_next(deploy, folder);
+    say_next(deploy, folder, has_void);
     if (status == EXIT_DONE && deploy->unreached_gateways != 0) {
         return deploy_fail(
             deploy, EXIT_UNREACHABLE,

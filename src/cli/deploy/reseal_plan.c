@@ -95,8 +95,12 @@ static void check_data(struct deploy_plan *plan, unsigned index)
     } else if (!checked && seen->generation != 0 && seen->generation < old->generation) {
         CONFLICT(plan,
                  "%s: it was left out by a recovery or restore, and may have keys that the cluster "
-                 "lacks; first run `quadhsm deploy replace` for it",
-                 name);
+                 "lacks; %s `quadhsm deploy replace` for it",
+                 name,
+                 !plan->continues ? "first run"
+                 : plan->world->job.stage < STAGE_RESTORED
+                     ? "end the reseal with --abort, and run"
+                     : "take it out of the file until the reseal has ended, and then run");
     } else if (!checked && seen->has_old_data) {
         CONFLICT(plan,
                  "%s: its data that was set aside may have keys that the cluster lacks; read "
@@ -187,7 +191,7 @@ static void check_earlier_thefts(struct deploy_plan *plan)
 {
     const struct deploy_world *world = plan->world;
 
-    if (plan->goal->theft || plan->continues) {
+    if (plan->goal->theft || (plan->continues && world->job.theft != 0)) {
         return;
     }
     for (const struct stolen_host *host = world->stolen.hosts;
@@ -472,8 +476,7 @@ static void plan_secrets(struct deploy_plan *plan)
     const struct deploy_job *job = &plan->world->job;
 
     deploy_plan_add(plan, STEP_SECRETS, 0);
-    NOTE(plan, "the recovery secret and the shares in %s were never handed out, and become void",
-         job->folder);
+    NOTE(plan, "the secrets in %s that were never handed out become void", job->folder);
     if (job->has_password != 0) {
         NOTE(plan, "the shared password of the security officer is only in that folder, and stays "
                    "valid: if the folder is lost, replace it with `quadhsm role reset`");

@@ -259,7 +259,11 @@ int deploy_gateway_clients_observe(struct deploy *deploy);
  * exist. They count as not handed out until deploy_secrets_hand_out(). */
 int deploy_secret_give(struct deploy *deploy, const struct share_sheets *sheets, bool replace);
 
-/* Is the secret at @path the one that the cluster has under @id? */
+/* Is the secret at @path the one that the cluster has under @id? That is unknown if the cluster has
+ * given no id, or too few sheets can be read. */
+enum deploy_likeness { LIKENESS_UNKNOWN, LIKENESS_SAME, LIKENESS_OTHER };
+enum deploy_likeness deploy_secret_compare(struct deploy *deploy, const char *path,
+                                           enum shamir_kind kind, ProtobufCBinaryData id);
 bool deploy_secret_matches(struct deploy *deploy, const char *path, enum shamir_kind kind,
                            ProtobufCBinaryData id);
 int deploy_secrets_hand_out(struct deploy *deploy, const char *recovery, const char *shares);

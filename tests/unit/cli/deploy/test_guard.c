@@ -74,6 +74,17 @@ START_TEST(only_a_drain_of_deploy_is_ended)
 }
 END_TEST
 
+START_TEST(no_wipe_takes_a_stopped_majority_of_the_old_cluster)
+{
+    seen[0].state = seen[1].state = HOST_DOWN;
+    ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
+    seen[2].state = HOST_DOWN;
+    ck_assert_ptr_nonnull(deploy_guard_wipe(&plan, 0));
+    seen[2].state = HOST_LOCKED;
+    ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
+}
+END_TEST
+
 START_TEST(no_wipe_takes_the_last_server_or_foreign_or_unseen_data)
 {
     ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
@@ -121,6 +132,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_wait_ends_when_votes_fit_roles_and_passes_over_left_out_nodes);
     tcase_add_test(tcase, a_key_giver_is_another_data_node_that_works_or_is_expected);
     tcase_add_test(tcase, only_a_drain_of_deploy_is_ended);
+    tcase_add_test(tcase, no_wipe_takes_a_stopped_majority_of_the_old_cluster);
     tcase_add_loop_test(tcase, no_wipe_takes_the_last_server_or_foreign_or_unseen_data, 0, 4);
     tcase_add_loop_test(tcase, a_node_is_ahead_if_it_was_not_frozen_since_the_backup, 0, 2);
     tcase_add_test(tcase, a_job_on_the_hosts_justifies_no_wipe_and_a_stolen_host_gets_no_step);

@@ -34,7 +34,7 @@ START_TEST(a_reseal_wipes_no_host_that_a_later_recovery_has_left_out)
     confirm();
     seen[0].generation = seen[1].generation = cluster.facts.generation = 3;
     make(true);
-    ck_assert(is_refused("n2: it was left out"));
+    ck_assert(is_refused("n2: it was left out") && is_refused("end the reseal with --abort"));
 }
 END_TEST
 
@@ -55,6 +55,9 @@ START_TEST(a_planned_reseal_does_not_pass_over_a_theft)
 {
     struct stolen_host host = {.name = "gone"};
 
+    if (_i == 1) {
+        confirm();
+    }
     ck_assert_int_eq(stolen_merge(&world.stolen, &host), QH_OK);
     make(true);
     ck_assert(is_refused("gone was stolen with the present master key"));
@@ -132,7 +135,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, be_three, teardown);
     tcase_add_test(tcase, a_reseal_wipes_no_host_that_a_later_recovery_has_left_out);
     tcase_add_loop_test(tcase, a_reseal_removes_no_host_that_was_forgiven_meanwhile, 0, 2);
-    tcase_add_test(tcase, a_planned_reseal_does_not_pass_over_a_theft);
+    tcase_add_loop_test(tcase, a_planned_reseal_does_not_pass_over_a_theft, 0, 2);
     tcase_add_test(tcase, a_reseal_refuses_a_host_that_keeps_an_older_build);
     tcase_add_test(tcase, a_reseal_does_not_restore_on_a_host_in_maintenance);
     tcase_add_loop_test(tcase, apply_makes_no_partition_while_a_restore_is_unfinished, 0, 2);
