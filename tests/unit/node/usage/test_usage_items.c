@@ -162,16 +162,19 @@ START_TEST(a_request_has_1_to_256_items_and_each_has_a_use)
 }
 END_TEST
 
-/* The items expire in the queue, so the test computes none of them. */
+/* The items expire in the workers' queue, so the test computes none of them. The requests come one
+ * by one, because they would otherwise expire in the service thread's queue. */
 START_TEST(items_leave_half_of_the_queue_to_single_requests)
 {
-    unsigned queued = BACKLOG_ITEMS_MAX;
+    unsigned queued = 0;
 
     add_rsa(1);
     fixture_block_worker();
     use.request.timeout_ms = 1;
-    for (unsigned i = 0; i < BACKLOG_ITEMS_MAX / USE_ITEMS_MAX; i++) {
+    while (queued < BACKLOG_ITEMS_MAX) {
         send_items(USE_ITEMS_MAX);
+        queued += USE_ITEMS_MAX;
+        ck_assert(fixture_until(are_queued, &queued));
     }
     send_items(2);
     expect_all(2, QH_EBUSY);
