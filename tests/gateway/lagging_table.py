@@ -203,7 +203,9 @@ READS: list[tuple[list[str], list[History], str]] = [
      [History("the user has got a right", f"make LABEL; {LIMITED}", "rights grant {x} manage {x} {po}")], ""),
     (["issuer list {po}"], [History("the issuer is new", "", ISSUER)], ""),
     (["gateway revoked"], [History("a gateway was revoked", GATEWAY, REVOKE)], ""),
-    (["client list", "audit list --operation client_revoke {so}"], [History("a client was revoked", CLIENT, REVOKE)], ""),
+    (["client list", "cluster removed", "audit list --operation client_revoke {so}"],
+     [History("a client was revoked", CLIENT, REVOKE)], ""),
+    (["cluster stolen"], [History("a host was stolen", "", "cluster stolen --add {x} {so}")], ""),
     (["cluster exposure --json {so}"], [History("the list was acknowledged", "", "cluster exposure --acknowledge {so}")], ""),
     (["backup show"], [History("the setting was changed", "", "backup keep 30d {so}")], ""),
     (["cluster limits"], [History("the setting was changed", "", "cluster limits --store-mib 900 {so}")], ""),
@@ -232,9 +234,11 @@ NO_CASE = {
     "it asks only Kubernetes and the probe ports": "cluster roll",
     "it runs again each minute, and the twin test has its requests": "issuer refresh",
     "it acts on one machine, or on a stopped node": """
-        backup restore, cluster prepare, cluster recover, dev, node init, node join, node rekey, node unlock, zeroize node""",
+        backup restore, cluster prepare, cluster recover, dev, node clear-crashes, node init, node join, node rekey, node unlock,
+        zeroize node""",
     "it chooses nothing: it makes something new, or sends its argument as it is": """
-        backup copy, backup record, backup secret, bench, cluster freeze, cluster monitor, cluster token, role reset, zeroize cluster""",
+        backup copy, backup handed-out, backup record, backup secret, bench, cluster freeze, cluster monitor, cluster token,
+        role reset, zeroize cluster""",
     "it would change the nodes, secrets or clients that the other cases depend on": """
         client renew, cluster transfer, cluster unlock-policy, node demote, node drain, node promote, node remove, node replace""",
     "it combines the requests of commands that have cases": """
