@@ -205,7 +205,7 @@ READS: list[tuple[list[str], list[History], str]] = [
     (["gateway revoked"], [History("a gateway was revoked", GATEWAY, REVOKE)], ""),
     (["client list", "cluster removed", "audit list --operation client_revoke {so}"],
      [History("a client was revoked", CLIENT, REVOKE)], ""),
-    (["cluster stolen"], [History("a host was stolen", "", "cluster stolen --add {x} {so}")], ""),
+    (["cluster stolen"], [History("a host was stolen", "", "cluster stolen --add {x}=192.0.2.3 {so}")], ""),
     (["cluster exposure --json {so}"], [History("the list was acknowledged", "", "cluster exposure --acknowledge {so}")], ""),
     (["backup show"], [History("the setting was changed", "", "backup keep 30d {so}")], ""),
     (["cluster limits"], [History("the setting was changed", "", "cluster limits --store-mib 900 {so}")], ""),

@@ -41,13 +41,14 @@ static const char *const read_commands[] = {
     "issuer list", "key deleted", "key export", "key list", "key public", "key show",
     "key trusted", "key versions",
     "partition deleted", "partition list", "partition show", "user list",
-    "gateway revoked", "rights explain", "rights list", "rights who", NULL};
+    "cluster removed", "gateway revoked", "rights explain", "rights list", "rights who", NULL};
 /* clang-format on */
 /* These commands only show a setting, unless they get more than the options of a login. */
-static const char *const show_or_set[] = {
-    "approval policy",  "cluster exposure", "cluster limits",
-    "cluster prefer",   "cluster repair",   "cluster unlock-policy",
-    "partition policy", "partition rules",  NULL};
+static const char *const show_or_set[] = {"approval policy",       "cluster exposure",
+                                          "cluster stolen",        "cluster limits",
+                                          "cluster prefer",        "cluster repair",
+                                          "cluster unlock-policy", "partition policy",
+                                          "partition rules",       NULL};
 static const char *const login_options[] = {
     "config", "json", "password-file", "pin-file", "role", "user", "user-key", "user-module", NULL};
 
