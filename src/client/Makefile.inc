@@ -77,6 +77,7 @@ libqh_client_la_SOURCES = \
 	src/client/policy/failover_next.c \
 	src/client/policy/failover_outcome.c \
 	src/client/policy/failover_private.h \
+	src/client/policy/failover_repeat.c \
 	src/client/policy/failover_strike.c \
 	src/client/policy/failover_time.c \
 	src/client/policy/focus.c src/client/policy/focus.h \

@@ -98,7 +98,8 @@ static bool is_lost(const struct connection *connection, uint64_t at_us)
 /* Returns when a packet arrives that is sent at @at_us. */
 static uint64_t cross(const struct connection *connection, uint64_t at_us)
 {
-    uint64_t round_trip_us = (connection->far ? SCENARIO_FAR_MS : SCENARIO_NEAR_MS) * EVENTS_MS;
+    unsigned near_ms = model.scenario->near_ms != 0 ? model.scenario->near_ms : SCENARIO_NEAR_MS;
+    uint64_t round_trip_us = (connection->far ? SCENARIO_FAR_MS : near_ms) * EVENTS_MS;
 
     for (uint64_t wait_us = round_trip_us + RETRANSMIT_US;
          connection->far && is_lost(connection, at_us); wait_us *= 2u) {
@@ -278,6 +279,7 @@ static void take_request(void *data)
     struct health_pong state = state_of(node);
     bool is_ping = message->kind == MESSAGE_PING || message->kind == MESSAGE_CHECK;
 
+    model.totals.checks += message->kind == MESSAGE_CHECK;
     model.totals.left_out += !is_ping && state.generation == 1;
     if (message->kind == MESSAGE_USE && model.scenario->reset_percent > 0 &&
         events_draw(100) < model.scenario->reset_percent) {

@@ -51,7 +51,7 @@ struct message {
 };
 
 struct cluster_totals {
-    uint64_t computed;
+    uint64_t computed, checks;
     uint64_t left_out; /* calls that have reached a node of an older generation */
     unsigned queue_max;
     unsigned crashes;

@@ -23,7 +23,6 @@
                      */
 #define LAST_CALL_US (END_US + TIMEOUT_US + 2u * SETTLE_US)
 #define TICK_US (200u * EVENTS_MS) /* between two calls of the quiet partition */
-#define FAULTY_US (12u * EVENTS_S) /* between two faulty calls */
 #define LIGHT_LOAD 0.05
 #define NORMAL_MS (SCENARIO_FAR_MS + 40u) /* a light call may still prefer the other region */
 
@@ -137,7 +136,8 @@ static void end_faulty_call(struct client *client, enum qh_err result, uint64_t 
 {
     (void)client;
     (void)begun_us;
-    run.blamed += result == QH_ECRASHED;
+    run.blamed +=
+        result == QH_ECRASHED || (result == QH_ETIMEOUT && run.scenario.bounds.may_expire);
 }
 
 static void end_innocent_item(struct client *client, enum qh_err result, uint64_t begun_us)
@@ -150,10 +150,13 @@ static void end_innocent_item(struct client *client, enum qh_err result, uint64_
 
 static void start_faulty_call(void *unused)
 {
+    unsigned every_s = run.scenario.faulty.every_s;
+    uint64_t next_us = events_now_us() + (every_s != 0 ? every_s : SCENARIO_FAULTY_S) * EVENTS_S;
+
     run.faulty++;
     client_start_faulty(run.clients[0], end_faulty_call, end_innocent_item);
-    if (is_loaded(events_now_us() + FAULTY_US)) {
-        events_add(events_now_us() + FAULTY_US, start_faulty_call, unused);
+    if (is_loaded(next_us)) {
+        events_add(next_us, start_faulty_call, unused);
     }
 }
 
@@ -213,6 +216,9 @@ static const char *find_breach(double useful, double work)
         {run.failed > 0 && !bounds->may_fail, "calls have failed"},
         {useful < bounds->useful, "the useful rate is too low"},
         {bounds->work > 0.0 && work > bounds->work, "too much was computed in vain"},
+        {bounds->checks > 0.0 &&
+             (double)cluster_totals().checks > bounds->checks * (double)run.succeeded,
+         "too many pings were sent"},
         {run.longest_us > longest_us && scenario->faults[0].kind != FAULT_PAUSED,
          "a call took too long"},
         {run.quiet_failed > 0, "calls of the quiet partition have failed"},

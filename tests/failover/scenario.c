@@ -15,6 +15,7 @@
 #define ROLLING {FAULT_DEAD, 0x1, 10000, 10100}, {FAULT_DEAD, 0x2, 12500, 12600}, \
                 {FAULT_DEAD, 0x4, 15000, 15100}, {FAULT_DEAD, 0x8, 17500, 17600}
 #define HOLDS {.useful = 0.9, .work = 1.02}
+#define EXPIRES {.may_fail = true, .may_blame = true, .may_expire = true}
 #define SHEDS {.may_fail = true, .useful = 0.9, .work = 1.02}
 
 const struct scenario scenarios[] = {
@@ -57,20 +58,36 @@ const struct scenario scenarios[] = {
      .faults = {{FAULT_DEAD, FIRST, MIDWAY}}},
     {"two-die-with-deadline", 4, .clients = 10, .deadline_ms = 250, .load = 0.2,
      .faults = {{FAULT_DEAD, FIRST, MIDWAY}}},
+    {"one-freezes-with-deadline", 4, .clients = 2, .deadline_ms = 100, .load = 0.06,
+     .faults = {{FAULT_FROZEN, 0x1, MIDWAY}}, .bounds = {.longest_ms = 60}},
+    {"two-freeze-with-deadline", 4, .clients = 2, .deadline_ms = 120, .load = 0.06,
+     .faults = {{FAULT_FROZEN, FIRST, MIDWAY}}},
+    /* The deadline leaves no time for a check, so both silent nodes have the request. */
+    {"two-freeze-at-a-distance", 4, .clients = 2, .near_ms = 30, .deadline_ms = 160, .load = 0.06,
+     .faults = {{FAULT_FROZEN, FIRST, MIDWAY}}},
     {"rolling-restart", 4, .clients = 4, .callers = 64, .faults = {ROLLING}},
     {"rolling-restart-of-queues", 4, .clients = 4, .callers = 2400, .faults = {ROLLING},
      .bounds = {.may_fail = true}},
     {"firewall-resets", 4, .clients = 10, .load = 0.1, .reset_percent = 20},
-    {"firewall-rejects", 2, .clients = 1, .callers = 64, .rejecting_ms = 700},
+    {"firewall-rejects", 2, .clients = 1, .callers = 64, .rejecting_ms = 700,
+     .bounds = {.checks = 6.0}},
+    {"firewall-rejects-many", 2, .clients = 4, .load = 0.1, .rejecting_ms = 700},
 
     {"faulty-call", 4, .clients = 1, .load = 0.02, .faulty = {.made = true}},
     {"faulty-shares-connection", 4, .clients = 1, .callers = 16, .faulty = {true, .familiar = true}},
+    {"faulty-is-repeated", 4, .clients = 1, .callers = 16,
+     .faulty = {true, .familiar = true, .every_s = 4}},
     {"faulty-shares-batch", 4, .clients = 1, .load = 0.02, .faulty = {true, .items = 16}},
     {"faulty-shares-node", 4, .clients = 16, .callers = 16, .faulty = {true, .dying_ms = 5}},
     /* The deadline leaves no time to repeat calls apart at a far node. */
     {"faulty-with-deadline", 4, .clients = 1, .deadline_ms = 250, .load = 0.02,
      .faulty = {true, .dying_ms = 60}, .faults = {{FAULT_DEAD, 0x2, THROUGHOUT}},
      .bounds = {.may_fail = true, .may_blame = true}},
+    /* The far region is due as soon as the first node is silent. */
+    {"faulty-with-short-deadline", 4, .clients = 1, .deadline_ms = 100, .load = 0.06,
+     .faulty = {true, .dying_ms = 40}, .bounds = EXPIRES},
+    {"faulty-outlasts-deadline", 4, .clients = 1, .deadline_ms = 400, .load = 0.02,
+     .faulty = {true, .dying_ms = 300}, .bounds = EXPIRES},
     {"faulty-dies-slowly", 4, .clients = 4, .callers = 8, .faulty = {true, .dying_ms = 1500}},
 
     {"line-flaps", 4, .clients = 10, .remote = true, .load = 0.03,

@@ -18,6 +18,7 @@
 #define SCENARIO_TIMEOUT_MS 10000u
 #define SCENARIO_COST_US 4000u /* of a use; about RSA-4096 on two processors */
 #define SCENARIO_ITEMS_MAX 16u
+#define SCENARIO_FAULTY_S 12u     /* between two faulty calls */
 #define SCENARIO_RESTART_MS 2000u /* after a crash */
 #define SCENARIO_NEAR_MS 1u       /* the round trip within a region */
 #define SCENARIO_FAR_MS 70u
@@ -50,8 +51,10 @@ struct fault {
 struct bounds {
     bool may_fail;       /* Otherwise every call must succeed. */
     bool may_blame;      /* A sound call may end as one that crashes nodes. */
+    bool may_expire;     /* A faulty call may miss its deadline before its verdict. */
     double useful;       /* successful uses, as a part of what the live nodes can serve */
     double work;         /* uses that nodes have computed, for each successful one */
+    double checks;       /* pings in place of a request, for each successful call */
     unsigned longest_ms; /* of a call */
 };
 
@@ -61,7 +64,8 @@ struct scenario {
     bool released; /* The nodes refuse nothing, and report only the length of their queue. */
 
     unsigned clients;
-    bool remote; /* All clients are in the second region. Otherwise each region has some. */
+    bool remote;      /* All clients are in the second region. Otherwise each region has some. */
+    unsigned near_ms; /* the round trip within a region, if it is not SCENARIO_NEAR_MS */
     unsigned deadline_ms;
     bool changes;     /* The calls are changes with fail_fast_without_quorum, and not uses. */
     double load;      /* offered calls, as a part of what all nodes can serve */
@@ -73,6 +77,7 @@ struct scenario {
         bool familiar;     /* It has the shape of the other calls. */
         unsigned items;    /* It is a batch of so many, of which one is faulty. */
         unsigned dying_ms; /* The node is silent for this time before its connections close. */
+        unsigned every_s;  /* 0: SCENARIO_FAULTY_S */
     } faulty;
     unsigned rejecting_ms;  /* For this part of each second, a firewall resets and refuses all. */
     unsigned reset_percent; /* of the uses; a firewall resets their connections */

@@ -7,7 +7,7 @@
  * an approval only once. A node hands back the items that need one, and they then go one by one.
  *
  * If a node ends while it has a portion, the items go one by one for a while, so that an item which
- * crashes nodes fails alone (policy/failover_strike.c). If that takes too long, the rest of its
+ * crashes nodes fails alone (policy/failover_repeat.c). If that takes too long, the rest of its
  * portion fails with it. A second such portion ends the call.
  *
  * A portion with only symmetric mechanisms costs the client half as much as the node. So the next

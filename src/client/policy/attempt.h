@@ -110,7 +110,7 @@ struct attempt {
     bool concurrent;          /* Another attempt was open when it began. */
     unsigned report_ms;       /* The call must know the node's load after this time; 0: no hurry. */
     size_t size;              /* the largest of its signs */
-    /* These are explained in failover_strike.c. */
+    /* These are explained in failover_repeat.c. */
     bool check;     /* The driver sends a Ping in place of the request. */
     bool verdict;   /* That Ping follows the second strike. */
     bool repeated;  /* The request is suspected, and has the turn at this node. */

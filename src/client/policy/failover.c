@@ -219,6 +219,19 @@ static bool are_queues_too_long(const struct failover *call, uint64_t now_ms)
     return call->open == 0 && call->round.retry_after_ms > failover_time_left_ms(call, now_ms) / 2u;
 }
 
+/* At a fixed interval, each round could meet the same phase of a line that flaps. */
+static uint64_t outage_backoff_ms(const struct failover *call)
+{
+    uint64_t doubled_ms = BACKOFF_FIRST_MS << number_min(call->report.round, 8);
+    uint32_t random = call->options.random;
+
+    for (unsigned i = 0; i < call->report.round % 64u; i++) {
+        random *= 69069u; /* Marsaglia's multiplier gives each round a number of its own. */
+    }
+    return doubled_ms < BACKOFF_MAX_MS ? doubled_ms
+                                       : BACKOFF_MAX_MS - (random >> 16) % (BACKOFF_MAX_MS / 2u);
+}
+
 static uint64_t backoff_ms(const struct failover *call, uint64_t now_ms)
 {
     unsigned half_ms = call->round.retry_after_ms / 2u;
@@ -236,7 +249,7 @@ static uint64_t backoff_ms(const struct failover *call, uint64_t now_ms)
     if (call->round.restarted && call->report.round == 0) {
         return 0; /* the node may answer on a new connection */
     }
-    return number_min(BACKOFF_FIRST_MS << number_min(call->report.round, 8), BACKOFF_MAX_MS);
+    return outage_backoff_ms(call);
 }
 
 static void end_round(struct failover *call, uint64_t now_ms)

@@ -27,7 +27,7 @@
  *   - An attempt on a live connection is not abandoned for being late.
  *   - A hedge, and a new round after overload, need the budget. Leaving a node that is down, silent
  *     or stalled does not.
- *   - A request that crashes nodes is not sent to a third one (failover_strike.c).
+ *   - A request that crashes nodes is not sent to a third one (failover_repeat.c).
  *   - Time in which the process stood still counts neither against the call nor against a node.
  *
  * Thread: all functions need the lock of the balancer. Times must not go backwards. */
@@ -141,7 +141,7 @@ struct failover {
         uint64_t check_ms; /* when @needed may fall next, or ATTEMPT_NEVER */
     } freshness;
 
-    /* failover_strike.c */
+    /* failover_repeat.c and failover_strike.c */
     struct strikes strikes;
     const struct health *checked; /* It has just answered a check; only for comparisons. */
     uint64_t checked_start;

@@ -250,7 +250,7 @@ static struct failover_next choose(struct failover *call, const struct ranking *
     const bool checked = call->checked == entry->node; /* The check has paid. */
 
     next.node = entry->node;
-    if (!failover_strike_admit(call, &next, now_ms)) {
+    if (!failover_repeat_admit(call, &next, now_ms)) {
         return (struct failover_next){.due_ms = next.due_ms};
     }
     if (next.pays && !checked && !failover_next_pay(call, now_ms)) {

@@ -179,7 +179,11 @@ void failover_failed(struct failover *call, size_t slot, const char *node,
 
     if (attempt.check) {
         noted.sent = false;
-        failover_strike_checked(call, &attempt, FAILOVER_CHECK_FAILED, 0);
+        failover_strike_checked(call, &attempt,
+                                failure->sent && attempt.connection != ATTEMPT_NEW
+                                    ? FAILOVER_CHECK_BROKEN
+                                    : FAILOVER_CHECK_REFUSED,
+                                0);
     } else if (failure->sent && failure->err == QH_ECONN && !failure->explained) {
         failover_strike_add(call, &attempt, node, now_ms);
     }

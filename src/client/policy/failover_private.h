@@ -31,21 +31,34 @@ bool failover_next_pay(struct failover *call, uint64_t now_ms);
 /* Keep call->fallback_ms up to date after @attempt has begun, or was checked. */
 void failover_next_plan(struct failover *call, const struct attempt *attempt);
 
-/* ---- failover_strike.c: Does the request crash nodes? ---- */
+/* ---- failover_repeat.c: When may a request go on that may crash nodes? ---- */
 
 /* Returns true if next->node may be asked now, and says in @next how. Otherwise the call has ended,
  * or next->due_ms is set. */
-bool failover_strike_admit(struct failover *call, struct failover_next *next, uint64_t now_ms);
+bool failover_repeat_admit(struct failover *call, struct failover_next *next, uint64_t now_ms);
+/* Begin the pause and the turns of a request that has just become suspected. */
+void failover_repeat_plan(struct failover *call, uint64_t now_ms);
+
+/* ---- failover_strike.c: Does the request crash nodes? ---- */
+
 /* The connection of @attempt has broken after the request was sent. */
 void failover_strike_add(struct failover *call, const struct attempt *attempt, const char *node,
                          uint64_t now_ms);
+/* A call with a strike takes over both strikes of a similar request that was blamed. Returns true
+ * if it has done so. */
+bool failover_strike_adopt(struct failover *call, uint64_t now_ms);
 /* This replaces failover_next() while the call has STRIKES_MAX strikes. It may end the call. */
 struct failover_next failover_strike_judge(struct failover *call, uint64_t now_ms);
 
 /* The time of the call is over. This ends it if the verdict has gone against it so far. */
 void failover_strike_expire(struct failover *call, uint64_t now_ms);
 
-enum failover_check { FAILOVER_CHECK_ANSWERED, FAILOVER_CHECK_FAILED, FAILOVER_CHECK_SILENT };
+enum failover_check {
+    FAILOVER_CHECK_ANSWERED,
+    FAILOVER_CHECK_REFUSED, /* A new connection has failed. */
+    FAILOVER_CHECK_BROKEN,  /* An old one has, which says nothing about the node now. */
+    FAILOVER_CHECK_SILENT,
+};
 /* A check has ended. @start is that of its Pong, or 0. */
 void failover_strike_checked(struct failover *call, const struct attempt *attempt,
                              enum failover_check outcome, uint64_t start);

@@ -82,7 +82,10 @@ static bool has_blamed(const struct strike_memory *memory, uint64_t now_ms)
 void strike_note_blamed(struct strike_memory *memory, const Quadhsm__Request *request,
                         const struct strikes *strikes, uint64_t now_ms)
 {
-    memory->several = has_blamed(memory, now_ms) &&
+    const struct strike *first = &strikes->list[0];
+
+    memory->several = has_blamed(memory, now_ms) && memory->blamed[0].node == first->node &&
+                      memory->blamed[0].start == first->start &&
                       (memory->several || memory->blamed[1].node != strikes->list[1].node);
     memcpy(memory->blamed, strikes->list, sizeof memory->blamed);
     memory->blamed_ms = now_ms;

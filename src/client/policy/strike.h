@@ -20,6 +20,7 @@
 
 #define STRIKES_MAX 2u
 #define STRIKE_SHAPES 4096u     /* Further shapes share a bit. */
+#define STRIKE_OUTLIVED_MS 250u /* A faulty request that need not wait crashes a node sooner. */
 #define STRIKE_MEMORY_MS 10000u /* how long a blamed request counts against similar ones */
 
 /* What pings have shown of the node's process. */
@@ -52,7 +53,7 @@ struct strike_memory {
     struct strike blamed[STRIKES_MAX]; /* of the last request that was blamed, or is about to be */
     uint64_t blamed_ms;
     uint64_t blamed_shape, blamed_data;
-    bool several; /* Just before, another request has crashed another node. */
+    bool several; /* Another request with the same first strike has crashed another node. */
 };
 
 void strike_note_served(struct strike_memory *memory, const Quadhsm__Request *request);
