@@ -9,4 +9,7 @@ set -u
 run hosts_make alpha beta gamma gate1
 describe alpha:east beta:north gamma:west gate1:gateway
 colleague_finishes
+
+host_off beta
+check "without a majority, no secret is taken for good" soon prints 'recovery.txt could not be compared' deploy reseal --continue --yes
 finish

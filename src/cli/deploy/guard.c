@@ -284,28 +284,41 @@ static bool serves_this_job(const struct deploy_world *world, unsigned index)
            world->nodes[index].generation >= world->job.generation;
 }
 
-static bool is_stopped_old_node(const struct deploy_world *world, unsigned index)
+static bool is_quiet_old_node(const struct deploy_world *world, unsigned index)
 {
     const struct deploy_seen *seen = &world->nodes[index];
 
-    return seen->state == HOST_DOWN && seen->has_data && seen->origin == world->job.origin &&
+    return !deploy_seen_answers(seen) && seen->has_data && seen->origin == world->job.origin &&
            seen->generation >= world->job.generation &&
            !DEPLOY_HAS(deploy_world_restored(world), index);
 }
 
-/* A stopped node does not tell its revision. A change after the last backup has reached a majority,
- * so deploy_world_ahead() sees it unless the stopped nodes are one. */
-static bool old_majority_is_stopped(const struct deploy_world *world)
+/* An old node that answers tells its revision, and did so before it was wiped. */
+static bool hides_revision(const struct deploy_world *world, unsigned index)
 {
-    unsigned voters = 0, stopped = 0;
+    return index == world->config->host_count || !deploy_seen_reached(&world->nodes[index]) ||
+           is_quiet_old_node(world, index);
+}
 
-    for (unsigned i = 0; i < world->config->host_count; i++) {
+/* A change after the last backup has reached a majority of the old voters. deploy_world_ahead()
+ * misses it only if all of those hide their revision. The job of an older build lacks the voters.
+ */
+static bool old_majority_hides(const struct deploy_world *world)
+{
+    const json_t *names = world->job.voters;
+    size_t voters = json_array_size(names), hiding = 0;
+
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        hiding +=
+            hides_revision(world, deploy_world_index(world->config, deploy_names_at(names, i)));
+    }
+    for (unsigned i = 0; json_array_size(names) == 0 && i < world->config->host_count; i++) {
         if (node_kind_votes(world->config->hosts[i].kind)) {
             voters++;
-            stopped += is_stopped_old_node(world, i);
+            hiding += hides_revision(world, i);
         }
     }
-    return 2 * stopped > voters;
+    return 2 * hiding > voters;
 }
 
 const char *deploy_guard_wipe(const struct deploy_plan *plan, unsigned index)
@@ -334,9 +347,9 @@ const char *deploy_guard_wipe(const struct deploy_plan *plan, unsigned index)
     if ((deploy_seen_serves(seen) || seen->state == HOST_SILENT) && !others_serve) {
         return "no other node serves the applications";
     }
-    if (is_stopped_old_node(world, index) && old_majority_is_stopped(world)) {
-        return "most of the old nodes are stopped, and may have changes that the last backup "
-               "lacks. Start them. If one cannot start, move the files of /var/lib/quadhsm away";
+    if (is_quiet_old_node(world, index) && old_majority_hides(world)) {
+        return "most of the old voters do not answer, so it may have changes that the last backup "
+               "lacks. Start it. If it cannot start, move the files of /var/lib/quadhsm away";
     }
     if (!deploy_names_has(world->job.checked, name) &&
         (seen->has_old_data ||

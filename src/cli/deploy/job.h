@@ -45,6 +45,9 @@ struct deploy_job {
     /* The backup that is restored, or the last backup of the cluster that is resealed. */
     char source[DEPLOY_JOB_TEXT_ROOM], backup[DEPLOY_JOB_TEXT_ROOM]; /* its place and its id */
     uint64_t origin, generation, revision, reseals;
+    json_t *voters; /* of the cluster that is resealed, at its last backup */
+
+    char version[DEPLOY_JOB_TEXT_ROOM]; /* that an upgrade installs */
 
     /* The confirmed options of a reseal. Each number is 0 or 1. An upgrade with --back is @earlier.
      */

@@ -56,6 +56,7 @@ struct deploy_job deploy_plan_job(const struct deploy_plan *plan)
     }
     if (goal->kind == DEPLOY_UPGRADE) {
         job.earlier = goal->back;
+        (void)snprintf(job.version, sizeof job.version, "%s", world->version);
     }
     if (opens && goal->kind == DEPLOY_RESTART) {
         deploy_names_add(job.hosts, goal->names);
@@ -372,10 +373,13 @@ const char *deploy_plan_job_text(const struct deploy_goal *goal, const struct de
 
     ret_text[0] = '\0';
     (void)text_append(ret_text, DEPLOY_NOTE_ROOM,
-                      "the %s%s that %s began on %s is unfinished: go on with `quadhsm deploy %s "
+                      "the %s%s%s that %s began on %s is unfinished: go on with `quadhsm deploy %s "
                       "%s%s%s`, %s",
-                      kind, job->theft != 0 ? " after a theft" : "", job->user,
-                      output_time(job->began_unix_s, TIME_MINUTE, began), kind, goal->file,
-                      rest[0] != '\0' ? " " : "", rest, otherwise);
+                      kind,
+                      job->theft != 0           ? " after a theft"
+                      : job->version[0] != '\0' ? " to "
+                                                : "",
+                      job->version, job->user, output_time(job->began_unix_s, TIME_MINUTE, began),
+                      kind, goal->file, rest[0] != '\0' ? " " : "", rest, otherwise);
     return ret_text;
 }

@@ -225,34 +225,37 @@ static void say_next(const struct deploy *deploy, const char *folder, bool has_v
 static bool warn_if_void(struct deploy *deploy, const char *what, const char *path,
                          enum shamir_kind kind, ProtobufCBinaryData id)
 {
-    bool is_void = deploy_secret_compare(deploy, path, kind, id) == LIKENESS_OTHER;
+    enum deploy_likeness likeness = deploy_secret_compare(deploy, path, kind, id);
 
-    if (is_void) {
+    if (likeness == LIKENESS_OTHER) {
         SAY(deploy, "warning: the cluster has %s, so %s is void: do not hand it out", what, path);
+    } else if (likeness == LIKENESS_UNKNOWN) {
+        SAY(deploy, "warning: %s could not be compared with the cluster, which may have %s: %s",
+            path, what,
+            id.len == 0 ? "run this again when a majority answers, before you hand it out"
+                        : "too few sheets are left here");
     }
-    return is_void;
+    return likeness == LIKENESS_OTHER;
 }
 
 /* A colleague may have replaced either secret in this machine's folder, also by hand. */
 static bool warn_of_void_secrets(struct deploy *deploy)
 {
+    static const ProtobufCBinaryData unknown = {0, NULL};
     const struct deploy_cluster *cluster = &deploy->world.cluster;
     char recovery[PATH_MAX], shares[PATH_MAX];
-    bool any = false;
+    bool any = false, known;
 
-    if (!cluster->quorum) {
-        return false;
-    }
-    if (file_exists(deploy_reseal_recovery_path(deploy, recovery)) &&
-        deploy_controls_observe_kept(deploy) == EXIT_DONE) {
+    if (file_exists(deploy_reseal_recovery_path(deploy, recovery))) {
+        known = cluster->quorum && deploy_controls_observe_kept(deploy) == EXIT_DONE;
         any |= warn_if_void(deploy, "another recovery secret", recovery, SHAMIR_RECOVERY,
-                            cluster->kept.backup_key_id);
+                            known ? cluster->kept.backup_key_id : unknown);
     }
-    if (file_exists(deploy_reseal_path(deploy, NEW_FILE(UNLOCK_SHARES), shares)) &&
-        (deploy->follows || take_password(deploy) == EXIT_DONE) &&
-        deploy_controls_observe_unlocking(deploy) == EXIT_DONE) {
+    if (file_exists(deploy_reseal_path(deploy, NEW_FILE(UNLOCK_SHARES), shares))) {
+        known = cluster->quorum && (deploy->follows || take_password(deploy) == EXIT_DONE) &&
+                deploy_controls_observe_unlocking(deploy) == EXIT_DONE;
         any |= warn_if_void(deploy, "other unlock shares", shares, SHAMIR_UNLOCK,
-                            cluster->unlocking.shares_id);
+                            known ? cluster->unlocking.shares_id : unknown);
     }
     return any;
 }

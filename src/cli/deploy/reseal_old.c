@@ -227,6 +227,17 @@ static int write_file(struct deploy *deploy, const char *name, struct backup_mad
                            ret_made != NULL ? "making a backup" : "exporting the audit trail");
 }
 
+static void note_voters(struct deploy *deploy)
+{
+    const struct facts *facts = &deploy->world.cluster.facts;
+
+    deploy_observe_cluster(deploy);
+    (void)json_array_clear(deploy->world.job.voters);
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        deploy_names_set(deploy->world.job.voters, facts->nodes[i].name, facts->nodes[i].voter);
+    }
+}
+
 /* The new trail names the backup's last event, so the export comes second. Frozen nodes that have
  * lost their majority to a wipe have all that the earlier last backup had. */
 static int back_up(struct deploy *deploy, const struct deploy_step *step)
@@ -252,6 +263,7 @@ static int back_up(struct deploy *deploy, const struct deploy_step *step)
             job->folder);
         return EXIT_DONE;
     }
+    note_voters(deploy);
     return write_file(deploy, DEPLOY_RESEAL_TRAIL, NULL);
 }
 

@@ -212,12 +212,19 @@ static void plan_gateways(struct deploy_plan *plan)
 
 void deploy_plan_turns(struct deploy_plan *plan)
 {
+    const struct deploy_job *job = &plan->world->job;
+
     plan->continues = continues(plan);
     if (!check_nodes(plan) || !deploy_plan_knows(plan, NEED_GATEWAYS)) {
         return;
     }
-    if (plan->continues && json_array_size(plan->world->job.done) > 0 && !plan->world->holds_job) {
+    if (plan->continues && json_array_size(job->done) > 0 && !plan->world->holds_job) {
         NOTE(plan, "this continues an earlier run; to start anew, first end that with --abort");
+    }
+    if (plan->continues && job->version[0] != '\0' && !plan->goal->back &&
+        strcmp(job->version, plan->world->version) != 0) {
+        NOTE(plan, "%s began an upgrade to %s, and this one takes its place", job->user,
+             job->version);
     }
     plan_nodes(plan);
     plan_gateways(plan);

@@ -380,6 +380,21 @@ uint64_t deploy_world_restored(const struct deploy_world *world)
     return hosts;
 }
 
+/* An upgrade that has stopped before its first installation leaves nothing to finish. A package
+ * that is half installed has no version. */
+static bool has_installed(const struct deploy_world *world)
+{
+    for (unsigned i = 0; i < world->config->host_count; i++) {
+        const struct deploy_seen *seen = &world->nodes[i];
+
+        if (seen->version[0] == '\0' ? seen->has_data || !deploy_seen_reached(seen)
+                                     : strcmp(seen->version, world->job.version) == 0) {
+            return true;
+        }
+    }
+    return world->holds_job || world->job.version[0] == '\0';
+}
+
 /* A job outlasts the data of its hosts. It is void once the hosts have got a cluster in another
  * way.
  */
@@ -388,7 +403,8 @@ bool deploy_world_has_job(const struct deploy_world *world, enum deploy_kind kin
     const struct deploy_job *job = &world->job;
     bool foreign = false, own = false;
 
-    if (job->kind != kind || job->stage == STAGE_NONE) {
+    if (job->kind != kind || job->stage == STAGE_NONE ||
+        (kind == DEPLOY_UPGRADE && !has_installed(world))) {
         return false;
     }
     if (kind < DEPLOY_RESTORE || deploy_world_restored(world) != 0) {

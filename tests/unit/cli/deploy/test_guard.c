@@ -85,6 +85,36 @@ START_TEST(no_wipe_takes_a_stopped_majority_of_the_old_cluster)
 }
 END_TEST
 
+/* The old cluster had three voters, and the file has other hosts besides. */
+START_TEST(no_wipe_takes_a_stopped_node_while_most_old_voters_are_unknown)
+{
+    static const enum deploy_state states[] = {HOST_UNREACHED, HOST_SILENT, HOST_DOWN, HOST_READY};
+
+    deploy_names_set(world.job.voters, "n0", true);
+    deploy_names_set(world.job.voters, "n1", true);
+    deploy_names_set(world.job.voters, "n2", true);
+    seen[0].state = HOST_DOWN;
+    ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
+    seen[1].state = states[_i];
+    deploy_names_set(world.job.voters, "n1", states[_i] != HOST_READY);
+    deploy_names_set(world.job.voters, "not-in-the-file", states[_i] == HOST_READY);
+    ck_assert_ptr_nonnull(deploy_guard_wipe(&plan, 0));
+    ck_assert_ptr_null(deploy_guard_wipe(&plan, 2));
+}
+END_TEST
+
+START_TEST(an_upgrade_is_unfinished_once_a_host_has_its_version)
+{
+    world.job.kind = DEPLOY_UPGRADE;
+    world.job.stage = STAGE_BEGUN;
+    memcpy(world.job.version, "99", sizeof "99");
+    ck_assert(!deploy_world_job_open(&world));
+    (void)snprintf(seen[1].version, sizeof seen[1].version, "%s", _i == 0 ? "99" : "");
+    ck_assert(deploy_world_job_open(&world));
+    ck_assert_ptr_nonnull(strstr(deploy_plan_job_text(&goal, &world.job, why), "upgrade to 99"));
+}
+END_TEST
+
 START_TEST(no_wipe_takes_the_last_server_or_foreign_or_unseen_data)
 {
     ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
@@ -133,6 +163,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_key_giver_is_another_data_node_that_works_or_is_expected);
     tcase_add_test(tcase, only_a_drain_of_deploy_is_ended);
     tcase_add_test(tcase, no_wipe_takes_a_stopped_majority_of_the_old_cluster);
+    tcase_add_loop_test(tcase, no_wipe_takes_a_stopped_node_while_most_old_voters_are_unknown, 0,
+                        4);
+    tcase_add_loop_test(tcase, an_upgrade_is_unfinished_once_a_host_has_its_version, 0, 2);
     tcase_add_loop_test(tcase, no_wipe_takes_the_last_server_or_foreign_or_unseen_data, 0, 4);
     tcase_add_loop_test(tcase, a_node_is_ahead_if_it_was_not_frozen_since_the_backup, 0, 2);
     tcase_add_test(tcase, a_job_on_the_hosts_justifies_no_wipe_and_a_stolen_host_gets_no_step);
