@@ -471,6 +471,12 @@ static unsigned wanted_kinds(const struct deploy_config *config)
     return kinds;
 }
 
+/* The kinds that are in force whether the owner chooses them or not. */
+static unsigned unchosen_kinds(const Quadhsm__ApprovalPolicy *policy)
+{
+    return policy->implied | 1u << QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS;
+}
+
 static void show_policy(struct deploy_plan *plan, const Quadhsm__ApprovalPolicy *policy)
 {
     const struct deploy_config *config = plan->config;
@@ -479,7 +485,7 @@ static void show_policy(struct deploy_plan *plan, const Quadhsm__ApprovalPolicy 
     (void)text_append(before, sizeof before, "need %u%s", policy->needed,
                       policy->needed > 0 ? " for" : "");
     for (unsigned i = 0; policy->needed > 0 && i < EFFECT_KIND_COUNT; i++) {
-        if (DEPLOY_HAS(policy->kinds & ~policy->implied, effect_kinds[i].kind)) {
+        if (DEPLOY_HAS(policy->kinds & ~unchosen_kinds(policy), effect_kinds[i].kind)) {
             (void)text_append(before, sizeof before, " %s", effect_kinds[i].name);
         }
     }
@@ -501,7 +507,7 @@ void deploy_plan_approvals(struct deploy_plan *plan)
 
     if (config->has_approvals && (policy->needed != config->approvals_need ||
                                   (policy->needed > 0 && ((wanted_kinds(config) ^ policy->kinds) &
-                                                          ~policy->implied) != 0))) {
+                                                          ~unchosen_kinds(policy)) != 0))) {
         deploy_plan_add(plan, STEP_APPROVALS, 0);
         show_policy(plan, policy);
         if (config->officer_count == 0 && policy->needed == 0) {

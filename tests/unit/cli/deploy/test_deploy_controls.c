@@ -48,8 +48,10 @@ static void be_in_production(void)
         (Quadhsm__UnlockState){.shares_id.len = 1, .needed = 2, .shares = 3, .members = true};
     cluster.kept = (Quadhsm__KeptInfoList){.backup_key_id.len = 1, .keep_s = 604800};
     cluster.facts.backup_unix_s = 1;
-    cluster.approvals = (Quadhsm__ApprovalPolicy){
-        .needed = 1, .kinds = bit_of("export") | bit_of("loosen"), .implied = bit_of("loosen")};
+    cluster.approvals =
+        (Quadhsm__ApprovalPolicy){.needed = 1,
+                                  .kinds = bit_of("export") | bit_of("loosen") | bit_of("officers"),
+                                  .implied = bit_of("loosen")};
     cluster.users = (Quadhsm__UserInfoList){.n_users = 2, .users = users};
     make(true);
     ck_assert_uint_eq(plan.count + plan.notes.count + plan.conflicts.count, 0);
