@@ -121,16 +121,18 @@ int deploy_reseal_load(struct deploy *deploy, const char *path, const struct sec
 
 /* ---- the members ---- */
 
+/* The removal of a killed run may have been committed after this run's look. */
 static int remove_stolen(struct deploy *deploy, const struct deploy_step *step)
 {
+    const char *name = deploy->world.stolen.hosts[step->index].name;
     int status = deploy_link_open(deploy, true);
 
-    return deploy_link_end(
-        deploy,
-        status == EXIT_DONE
-            ? members_remove(&deploy->link, deploy->world.stolen.hosts[step->index].name)
-            : status,
-        NULL, "removing the stolen node");
+    status = status == EXIT_DONE ? members_remove(&deploy->link, name) : status;
+    if (status != EXIT_DONE && deploy->fault.err == QH_ENOTFOUND) {
+        status = deploy_link_open(deploy, true);
+        status = status == EXIT_DONE ? members_await_removal(&deploy->link, name) : status;
+    }
+    return deploy_link_end(deploy, status, NULL, "removing the stolen node");
 }
 
 static void describe_remove(const struct deploy_plan *plan, const struct deploy_step *step,
