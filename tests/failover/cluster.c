@@ -51,7 +51,8 @@ static const struct fault *fault_now(enum fault_kind kind, unsigned node)
 /* Each death gives the node another process. */
 static uint64_t start_of(unsigned node)
 {
-    uint64_t start = 1u + model.nodes[node].crashes;
+    bool dying = fault_now(FAULT_STALLED, node) == &model.nodes[node].dying;
+    uint64_t start = 1u + model.nodes[node].crashes - dying;
 
     for (size_t i = 0; i < SCENARIO_FAULTS_MAX; i++) {
         const struct fault *fault = &model.scenario->faults[i];
@@ -219,7 +220,8 @@ static const struct fault *crash(struct node *node)
     unsigned now_ms = (unsigned)(events_now_us() / EVENTS_MS);
     unsigned dead_ms = now_ms + 1u + model.scenario->faulty.dying_ms;
 
-    node->dying = (struct fault){FAULT_FROZEN, 0, now_ms, dead_ms};
+    node->dying = (struct fault){model.scenario->faulty.stalls ? FAULT_STALLED : FAULT_FROZEN, 0,
+                                 now_ms, dead_ms};
     node->dead = (struct fault){FAULT_DEAD, 0, dead_ms, dead_ms + SCENARIO_RESTART_MS};
     node->crashes++;
     model.totals.crashes++;

@@ -136,8 +136,7 @@ static void end_faulty_call(struct client *client, enum qh_err result, uint64_t 
 {
     (void)client;
     (void)begun_us;
-    run.blamed +=
-        result == QH_ECRASHED || (result == QH_ETIMEOUT && run.scenario.bounds.may_expire);
+    run.blamed += result == QH_ECRASHED || (result != QH_OK && run.scenario.bounds.may_expire);
 }
 
 static void end_innocent_item(struct client *client, enum qh_err result, uint64_t begun_us)
@@ -212,7 +211,7 @@ static const char *find_breach(double useful, double work)
         {!all_have_ended(), "a call or an attempt has not ended"},
         {cluster_totals().crashes > 2u * run.faulty, "a faulty call has crashed a third node"},
         {run.blamed != run.faulty, "a faulty call has ended with another error"},
-        {run.wronged > 0 && !bounds->may_blame, "a sound call was blamed for crashes"},
+        {run.wronged > 0, "a sound call was blamed for crashes"},
         {run.failed > 0 && !bounds->may_fail, "calls have failed"},
         {useful < bounds->useful, "the useful rate is too low"},
         {bounds->work > 0.0 && work > bounds->work, "too much was computed in vain"},

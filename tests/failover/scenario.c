@@ -15,7 +15,7 @@
 #define ROLLING {FAULT_DEAD, 0x1, 10000, 10100}, {FAULT_DEAD, 0x2, 12500, 12600}, \
                 {FAULT_DEAD, 0x4, 15000, 15100}, {FAULT_DEAD, 0x8, 17500, 17600}
 #define HOLDS {.useful = 0.9, .work = 1.02}
-#define EXPIRES {.may_fail = true, .may_blame = true, .may_expire = true}
+#define EXPIRES {.may_fail = true, .may_expire = true}
 #define SHEDS {.may_fail = true, .useful = 0.9, .work = 1.02}
 
 const struct scenario scenarios[] = {
@@ -82,10 +82,14 @@ const struct scenario scenarios[] = {
     /* The deadline leaves no time to repeat calls apart at a far node. */
     {"faulty-with-deadline", 4, .clients = 1, .deadline_ms = 250, .load = 0.02,
      .faulty = {true, .dying_ms = 60}, .faults = {{FAULT_DEAD, 0x2, THROUGHOUT}},
-     .bounds = {.may_fail = true, .may_blame = true}},
+     .bounds = EXPIRES},
     /* The far region is due as soon as the first node is silent. */
     {"faulty-with-short-deadline", 4, .clients = 1, .deadline_ms = 100, .load = 0.06,
      .faulty = {true, .dying_ms = 40}, .bounds = EXPIRES},
+    {"faulty-stalls-node", 4, .clients = 1, .deadline_ms = 120, .load = 0.02,
+     .faulty = {true, .dying_ms = 130, .stalls = true}, .bounds = EXPIRES},
+    {"faulty-stalls-node-briefly", 4, .clients = 1, .deadline_ms = 200, .load = 0.02,
+     .faulty = {true, .dying_ms = 60, .stalls = true}, .bounds = EXPIRES},
     {"faulty-outlasts-deadline", 4, .clients = 1, .deadline_ms = 400, .load = 0.02,
      .faulty = {true, .dying_ms = 300}, .bounds = EXPIRES},
     {"faulty-dies-slowly", 4, .clients = 4, .callers = 8, .faulty = {true, .dying_ms = 1500}},

@@ -50,7 +50,6 @@ struct fault {
 /* Zero means that a bound does not apply. */
 struct bounds {
     bool may_fail;       /* Otherwise every call must succeed. */
-    bool may_blame;      /* A sound call may end as one that crashes nodes. */
     bool may_expire;     /* A faulty call may miss its deadline before its verdict. */
     double useful;       /* successful uses, as a part of what the live nodes can serve */
     double work;         /* uses that nodes have computed, for each successful one */
@@ -77,6 +76,7 @@ struct scenario {
         bool familiar;     /* It has the shape of the other calls. */
         unsigned items;    /* It is a batch of so many, of which one is faulty. */
         unsigned dying_ms; /* The node is silent for this time before its connections close. */
+        bool stalls;       /* Meanwhile it answers pings instead. */
         unsigned every_s;  /* 0: SCENARIO_FAULTY_S */
     } faulty;
     unsigned rejecting_ms;  /* For this part of each second, a firewall resets and refuses all. */

@@ -145,6 +145,7 @@ struct failover {
     struct strikes strikes;
     const struct health *checked; /* It has just answered a check; only for comparisons. */
     uint64_t checked_start;
+    uint64_t held_ms;  /* It asks no further node before this time. */
     uint64_t doubt_ms; /* until when it waits for its verdict; 0: not both nodes refuse */
     bool blamed;       /* The call has ended because of its strikes. */
 

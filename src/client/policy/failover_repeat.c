@@ -10,7 +10,8 @@
  *   turn      A node has one suspected request of the handle at a time. Batches are split.
  *   check     A ping shows that the node is alive. A node that has died with the first one
  *             therefore never gets the request.
- *   hold      While the request may be crashing two nodes, it goes to no third one.
+ *   hold      While the request may be crashing two nodes, it goes to no third one. This also
+ *             holds for a request that is not suspected, and was hedged at once for a deadline.
  *
  * The loss of a node must not fail a call, so the first three take only a part of its time, and are
  * left out if a far node leaves none. The hold can outlast the call. */
@@ -112,9 +113,9 @@ static uint64_t nearer_check_ms(const struct failover *call, const struct health
 
 /* ---- hold ---- */
 
-/* Returns true if the request may be crashing the node of @attempt. A redial has no node of its
- * own. If the first node has only fallen silent, one that goes on answering does not share its
- * fate. */
+/* Returns true if the request may be crashing the node of @attempt, which can answer pings
+ * meanwhile. Before the first strike, a node that does so for long has outlived the request. A
+ * redial has no node of its own. */
 static bool is_at_risk(const struct failover *call, const struct attempt *attempt)
 {
     if (attempt->node == NULL || attempt->check || attempt->cause == ATTEMPT_REDIAL) {
@@ -125,6 +126,17 @@ static bool is_at_risk(const struct failover *call, const struct attempt *attemp
     }
     return call->strikes.count > 0 ||
            attempt->signs.heard_ms < attempt->sent_ms + STRIKE_OUTLIVED_MS;
+}
+
+/* Returns false if the node has shown life since the first one has had the request. */
+static bool may_be_lost(const struct attempt *attempt)
+{
+    if (attempt->repeated) {
+        return attempt->unchecked;
+    }
+    return attempt->state == ATTEMPT_SILENT ||
+           attempt->signs.heard_ms <=
+               attempt->sent_ms + CHECK_MS + (uint64_t)attempt->node->round_trip_ms;
 }
 
 /* Returns until when @node would be the third. The network is the likelier cause of silence if all
@@ -142,26 +154,35 @@ static uint64_t hold_ms(const struct failover *call, const struct health *node)
             count++;
             last_ms = number_max(last_ms, attempt->begun_ms);
             bad_line &= rank_is_nearer(node, attempt->node);
-            lost_region &=
-                rank_is_nearer(attempt->node, node) && (!attempt->repeated || attempt->unchecked);
+            lost_region &= rank_is_nearer(attempt->node, node) && may_be_lost(attempt);
         }
     }
-    return count < STRIKES_MAX || bad_line || lost_region ? 0 : last_ms + FAILOVER_HOLD_MS;
+    return count < STRIKES_MAX || bad_line || lost_region
+               ? call->held_ms
+               : number_max(call->held_ms, last_ms + FAILOVER_HOLD_MS);
 }
 
 /* ---- the decision ---- */
+
+static bool is_due(struct failover_next *next, uint64_t until_ms, uint64_t now_ms)
+{
+    if (now_ms < until_ms) {
+        next->due_ms = number_min(next->due_ms, until_ms);
+    }
+    return now_ms >= until_ms;
+}
 
 bool failover_repeat_admit(struct failover *call, struct failover_next *next, uint64_t now_ms)
 {
     struct strikes *strikes = &call->strikes;
     const struct attempt *dying = find_dying(call);
     const bool checked = call->checked == next->node;
-    uint64_t until_ms;
+    uint64_t until_ms = hold_ms(call, next->node);
 
     call->checked = NULL;
     call->checked_start = checked ? call->checked_start : 0;
     if (strikes->count == 0 && dying == NULL) {
-        return true;
+        return is_due(next, until_ms, now_ms);
     }
     if (strikes->apart_ms == 0) {
         failover_repeat_plan(call, now_ms);
@@ -176,13 +197,12 @@ bool failover_repeat_admit(struct failover *call, struct failover_next *next, ui
         return false;
     }
     next->unchecked = !checked && !has_time_for_check(call, next->node, now_ms);
-    until_ms = number_max(hold_ms(call, next->node), nearer_check_ms(call, next->node));
+    until_ms = number_max(until_ms, nearer_check_ms(call, next->node));
     /* A call that leaves a bad line has waited long enough. */
     if (!next->unchecked && (strikes->count > 0 || !rank_is_nearer(next->node, dying->node))) {
         until_ms = number_max(until_ms, turn_ms(call, next->node, now_ms));
     }
-    if (now_ms < until_ms) {
-        next->due_ms = number_min(next->due_ms, until_ms);
+    if (!is_due(next, until_ms, now_ms)) {
         return false;
     }
     next->repeated = true;

@@ -13,6 +13,7 @@
 
 #define VERDICT_MS 1000u /* A host whose process is gone refuses a connection sooner. */
 #define VERDICT_POLL_MS 100u
+#define SHORT_DEADLINE_MS 1000u
 
 /* ---- strikes ---- */
 
@@ -44,9 +45,14 @@ void failover_strike_add(struct failover *call, const struct attempt *attempt, c
     if (strikes->count == STRIKES_MAX) {
         return;
     }
-    /* Two nodes that have had the request side by side may have died together. */
+    /* Two nodes that have had the request side by side may have died together. If it has just been
+     * hedged at a live node, that is not likely enough to risk a third. */
     if (strikes->count > 0 && !repeated &&
         !(first->repeated && first->node != health && attempt->state == ATTEMPT_SILENT)) {
+        if (call->terms.has_deadline && !attempt->repeated && attempt->signs.heard &&
+            !first->outlived && !has_outlived(strikes, attempt)) {
+            call->held_ms = now_ms + FAILOVER_HOLD_MS;
+        }
         return;
     }
     strike = &strikes->list[strikes->count++];
@@ -151,12 +157,18 @@ static unsigned count_fates(const struct strikes *strikes, enum strike_fate fate
     return (unsigned)(strikes->list[0].fate == fate) + (unsigned)(strikes->list[1].fate == fate);
 }
 
+/* A short deadline leaves no time to repeat calls apart. A familiar request has then probably only
+ * met the faulty one twice, but has no time left either. */
 static void blame(struct failover *call, uint64_t now_ms)
 {
-    call->strikes.list[0].fate = call->strikes.list[1].fate = STRIKE_ENDED;
-    strike_note_blamed(&call->terms.balancer->strike_memory, call->request, &call->strikes, now_ms);
-    call->blamed = true;
-    failover_cancel(call, QH_ECRASHED);
+    struct strike_memory *memory = &call->terms.balancer->strike_memory;
+    struct strikes *strikes = &call->strikes;
+
+    strikes->list[0].fate = strikes->list[1].fate = STRIKE_ENDED;
+    strike_note_blamed(memory, call->request, strikes, now_ms);
+    call->blamed = !(call->terms.has_deadline && call->terms.limit_ms < SHORT_DEADLINE_MS &&
+                     strike_is_familiar(memory, call->request));
+    failover_cancel(call, call->blamed ? QH_ECRASHED : QH_ETIMEOUT);
 }
 
 void failover_strike_expire(struct failover *call, uint64_t now_ms)
