@@ -187,7 +187,7 @@ OP(EXPOSURE_ACKNOWLEDGE) = {"exposure_acknowledge", CLIENT, NONE, SO, CHANGES, C
     .harmless = "It only ends the warning about exposed keys, and is itself an event."},
 OP(GRACE_END)        = {"grace_end",        CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
     .harmless = "Nobody gains access, and no stored key is lost. The period would end within a week anyway."},
-OP(STOLEN_LIST)      = {"stolen_list",      CLIENT,  NONE, 0,       READS,   QUICK,  DRAINED(ADMINS), .admin = true},
+OP(STOLEN_LIST)      = {"stolen_list",      CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  DRAINED(ADMINS), .admin = true},
 OP(STOLEN_ADD)       = {"stolen_add",       CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
     .harmless = "Members stay as they are. It only stops joins, and the officers who approve a join "
                 "can forgive the host."},

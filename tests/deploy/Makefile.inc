@@ -15,6 +15,7 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-old-data.sh \
 	tests/deploy/run-region.sh \
 	tests/deploy/run-reseal-absent.sh \
+	tests/deploy/run-reseal-late-theft.sh \
 	tests/deploy/run-reseal-pair.sh \
 	tests/deploy/run-reseal-quad.sh \
 	tests/deploy/run-restart.sh \

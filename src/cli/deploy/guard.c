@@ -286,39 +286,34 @@ static bool serves_this_job(const struct deploy_world *world, unsigned index)
 
 static bool is_quiet_old_node(const struct deploy_world *world, unsigned index)
 {
-    const struct deploy_seen *seen = &world->nodes[index];
-
-    return !deploy_seen_answers(seen) && seen->has_data && seen->origin == world->job.origin &&
-           seen->generation >= world->job.generation &&
-           !DEPLOY_HAS(deploy_world_restored(world), index);
+    return deploy_world_is_old(world, index) && !deploy_seen_answers(&world->nodes[index]);
 }
 
-/* An old node that answers tells its revision, and did so before it was wiped. */
-static bool hides_revision(const struct deploy_world *world, unsigned index)
+/* An old node tells its revision while it answers, and the guard has judged those that are wiped. A
+ * host that is empty for another reason has told nothing. */
+static bool hides_revision(const struct deploy_world *world, const char *name)
 {
-    return index == world->config->host_count || !deploy_seen_reached(&world->nodes[index]) ||
-           is_quiet_old_node(world, index);
+    unsigned index = deploy_world_index(world->config, name);
+
+    if (index == world->config->host_count || is_quiet_old_node(world, index)) {
+        return true;
+    }
+    return !deploy_names_has(world->job.done, name) &&
+           !(deploy_world_is_old(world, index) && deploy_seen_answers(&world->nodes[index]));
 }
 
-/* A change after the last backup has reached a majority of the old voters. deploy_world_ahead()
- * misses it only if all of those hide their revision. The job of an older build lacks the voters.
- */
-static bool old_majority_hides(const struct deploy_world *world)
+/* Could the quiet node of the host @index have a change that deploy_world_ahead() misses? A change
+ * after the last backup has reached a majority of its voters, unless a recovery has replaced those.
+ * The job of an older build lacks the voters. */
+static bool may_hide_change(const struct deploy_world *world, unsigned index)
 {
-    const json_t *names = world->job.voters;
-    size_t voters = json_array_size(names), hiding = 0;
+    size_t voters = json_array_size(world->job.voters), hiding = 0;
 
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        hiding +=
-            hides_revision(world, deploy_world_index(world->config, deploy_names_at(names, i)));
+    for (size_t i = 0; i < voters; i++) {
+        hiding += hides_revision(world, deploy_names_at(world->job.voters, i));
     }
-    for (unsigned i = 0; json_array_size(names) == 0 && i < world->config->host_count; i++) {
-        if (node_kind_votes(world->config->hosts[i].kind)) {
-            voters++;
-            hiding += hides_revision(world, i);
-        }
-    }
-    return 2 * hiding > voters;
+    return voters == 0 || 2 * hiding > voters ||
+           world->nodes[index].generation > world->job.generation;
 }
 
 const char *deploy_guard_wipe(const struct deploy_plan *plan, unsigned index)
@@ -347,8 +342,8 @@ const char *deploy_guard_wipe(const struct deploy_plan *plan, unsigned index)
     if ((deploy_seen_serves(seen) || seen->state == HOST_SILENT) && !others_serve) {
         return "no other node serves the applications";
     }
-    if (is_quiet_old_node(world, index) && old_majority_hides(world)) {
-        return "most of the old voters do not answer, so it may have changes that the last backup "
+    if (is_quiet_old_node(world, index) && may_hide_change(world, index)) {
+        return "it does not answer, and may have changes that the last backup "
                "lacks. Start it. If it cannot start, move the files of /var/lib/quadhsm away";
     }
     if (!deploy_names_has(world->job.checked, name) &&

@@ -39,7 +39,7 @@ struct deploy_job {
     uint64_t began_unix_s, ended_unix_s;
     char id[DEPLOY_JOB_TEXT_ROOM], cluster[DEPLOY_JOB_TEXT_ROOM], user[DEPLOY_JOB_TEXT_ROOM];
     json_t *hosts;   /* of the command line; for a reseal, the stolen ones */
-    json_t *done;    /* They have had their restart. */
+    json_t *done;    /* They have had their restart, or a reseal wipes their old nodes. */
     json_t *drained; /* by any command, in a cluster whose drains have no ids */
 
     /* The backup that is restored, or the last backup of the cluster that is resealed. */

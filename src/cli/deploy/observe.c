@@ -330,6 +330,11 @@ static int observe_once(struct deploy *deploy, bool *ret_again)
         return status;
     }
     read_authorities(deploy, copies.all);
+    deploy_stolen_ask_old(deploy);
+    status = deploy_stolen_leave_out(deploy, ret_again);
+    if (status != EXIT_DONE || *ret_again) {
+        return status;
+    }
     deploy_observe_cluster(deploy);
     cluster->lacks_stolen = false;
     if (cluster->quorum && freshness_catch_up(&deploy->link.freshness) &&

@@ -275,6 +275,10 @@ bool deploy_plan_needs_shares(const struct deploy_plan *plan);
 /* Does the job have the theft, the revocations and the backup of the command line? */
 bool deploy_plan_covers(const struct deploy_plan *plan);
 
+/* The name of a node that was stolen since the job began, and that the job does not name, or NULL.
+ */
+const char *deploy_plan_later_theft(const struct deploy_plan *plan);
+
 /* The topics. */
 void deploy_plan_nodes(struct deploy_plan *plan);
 void deploy_plan_placement(struct deploy_plan *plan);

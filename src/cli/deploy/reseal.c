@@ -227,6 +227,11 @@ static bool warn_if_void(struct deploy *deploy, const char *what, const char *pa
 {
     enum deploy_likeness likeness = deploy_secret_compare(deploy, path, kind, id);
 
+    if (likeness != LIKENESS_SAME) {
+        (void)json_array_append_new(
+            json_object_get(deploy->result, likeness == LIKENESS_OTHER ? "void" : "unchecked"),
+            cli_json_text(path));
+    }
     if (likeness == LIKENESS_OTHER) {
         SAY(deploy, "warning: the cluster has %s, so %s is void: do not hand it out", what, path);
     } else if (likeness == LIKENESS_UNKNOWN) {
@@ -291,7 +296,10 @@ static int finish(struct deploy *deploy)
     if (deploy->plan.repeats) {
         say_next(deploy, folder, has_void);
         return output_result(
-            output, json_pack("{s:i, s:o}", "changed", 0, "folder", cli_json_text(folder)),
+            output,
+            json_pack("{s:i, s:o, s:O, s:O}", "changed", 0, "folder", cli_json_text(folder), "void",
+                      json_object_get(deploy->result, "void"), "unchecked",
+                      json_object_get(deploy->result, "unchecked")),
             "nothing is left to do: the cluster is resealed. Another reseal needs the new recovery "
             "secret, and `quadhsm cluster exposure --end-grace` shortens the grace");
     }
@@ -308,6 +316,12 @@ static int finish(struct deploy *deploy)
     }
     status = status == EXIT_DONE ? deploy_check_complete(deploy) : status;
     status = status == EXIT_DONE ? deploy_job_save(deploy, STAGE_ENDED) : status;
+    if (status == EXIT_DONE && deploy_plan_later_theft(&deploy->plan) != NULL) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "reseal again with --exposed, and the new recovery secret",
+                           "the reseal has ended, but does not cover the theft of %s",
+                           deploy_plan_later_theft(&deploy->plan));
+    }
     if (status == EXIT_DONE && !deploy_plan_covers(&deploy->plan)) {
         return deploy_fail(deploy, EXIT_FAILED, "run this again with the new recovery secret",
                            "the reseal has ended, but it had begun without some of these options");
@@ -356,7 +370,17 @@ static int reseal(struct deploy *deploy)
     if (status == EXIT_DONE && goal->theft) { /* The client may know only stolen nodes. */
         status = deploy_endpoints_update(deploy, false);
     }
-    return status == EXIT_DONE ? deploy_run(deploy, &command) : status;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    (void)json_object_update_new(deploy->result, json_pack("{s:[], s:[]}", "void", "unchecked"));
+    status = deploy_run(deploy, &command);
+    /* A colleague may have finished this machine's reseal, and a later job has taken its place. */
+    if (status != EXIT_DONE && !goal->aborts && deploy->world.job.kind != DEPLOY_RESEAL &&
+        deploy->world.cluster.quorum && deploy_reseal_find_last(deploy)) {
+        (void)warn_of_void_secrets(deploy);
+    }
+    return status;
 }
 
 int deploy_run_reseal(struct cli *cli)

@@ -14,14 +14,27 @@
 
 /* ---- the nodes ---- */
 
+static int note_wipe(struct deploy *deploy, unsigned index)
+{
+    struct deploy_job *job = &deploy->world.job;
+    const char *name = deploy->config->hosts[index].name;
+    bool is_new = deploy_world_is_old(&deploy->world, index) && !deploy_names_has(job->done, name);
+
+    if (is_new) {
+        deploy_names_set(job->done, name, true);
+    }
+    if (job->stage < STAGE_COMMITTED) {
+        return deploy_job_save(deploy, STAGE_COMMITTED);
+    }
+    return is_new ? deploy_job_save(deploy, (enum deploy_stage)job->stage) : EXIT_DONE;
+}
+
 /* The guard has passed the step, and the host checks that no other run has taken over. */
 static int wipe(struct deploy *deploy, unsigned index)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
     const struct deploy_seen *seen = &deploy->world.nodes[index];
-    int status = deploy->world.job.stage < STAGE_COMMITTED
-                     ? deploy_job_save(deploy, STAGE_COMMITTED)
-                     : EXIT_DONE;
+    int status = note_wipe(deploy, index);
     MEMORY_SCOPED char *said = NULL;
     char counter[24];
 

@@ -75,6 +75,18 @@ bool deploy_reseal_find(struct deploy *deploy, bool makes)
     return false;
 }
 
+bool deploy_reseal_find_last(struct deploy *deploy)
+{
+    char path[PATH_MAX];
+
+    deploy->number = FOLDERS_MAX;
+    while (deploy->number > 0 &&
+           !file_exists(deploy_reseal_path(deploy, DEPLOY_RESEAL_NEW, path))) {
+        deploy->number--;
+    }
+    return deploy->number > 0;
+}
+
 int deploy_reseal_keep_authority(const struct deploy *deploy, struct bytes der)
 {
     SCOPED(buffer_free) struct buffer pem = {NULL, 0};
@@ -235,6 +247,7 @@ static void note_voters(struct deploy *deploy)
 
     deploy_observe_cluster(deploy);
     (void)json_array_clear(deploy->world.job.voters);
+    (void)json_array_clear(deploy->world.job.done);
     for (unsigned i = 0; i < facts->node_count; i++) {
         deploy_names_set(deploy->world.job.voters, facts->nodes[i].name, facts->nodes[i].voter);
     }

@@ -53,6 +53,20 @@ bool deploy_plan_covers(const struct deploy_plan *plan)
            (goal->source == NULL || job->earlier != 0) && (!goal->theft || job->theft != 0);
 }
 
+const char *deploy_plan_later_theft(const struct deploy_plan *plan)
+{
+    const struct deploy_world *world = plan->world;
+
+    for (const struct stolen_host *host = world->stolen.hosts;
+         host < world->stolen.hosts + world->stolen.count; host++) {
+        if (!host->gateway && !host->forgiven && host->since_unix_s > world->job.began_unix_s &&
+            !deploy_names_has(world->job.hosts, host->name)) {
+            return host->name;
+        }
+    }
+    return NULL;
+}
+
 /* ---- checks before the first wipe ---- */
 
 /* The node gets its configuration from the file, so the file must have all of it. */
@@ -190,6 +204,7 @@ static void check_hosts(struct deploy_plan *plan)
 static void check_earlier_thefts(struct deploy_plan *plan)
 {
     const struct deploy_world *world = plan->world;
+    const struct facts_master_key *key = &world->cluster.facts.master_key;
 
     if (plan->goal->theft || (plan->continues && world->job.theft != 0)) {
         return;
@@ -199,7 +214,7 @@ static void check_earlier_thefts(struct deploy_plan *plan)
         if (host->gateway || host->forgiven || facts_find(&world->cluster.facts, host->name) >= 0) {
             continue;
         }
-        if (world->cluster.facts.master_key.reseals == 0) {
+        if (key->reseals == 0 || (key->made_unix_s != 0 && host->since_unix_s > key->made_unix_s)) {
             CONFLICT(plan, "%s was stolen with the present master key: give --exposed", host->name);
         } else {
             NOTE(plan, "%s is known as stolen: give --exposed, unless a reseal followed the theft",

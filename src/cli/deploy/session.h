@@ -222,6 +222,9 @@ bool deploy_stolen_learn(struct deploy *deploy, const struct stolen_list *list);
 /* Learn from the copies of the hosts. Returns true if one of them lacks an entry. */
 bool deploy_stolen_hear(struct deploy *deploy, const struct deploy_copy copies[NODES_MAX]);
 
+/* Learn from the old nodes of a reseal, which may have been told of a theft after its restore. */
+void deploy_stolen_ask_old(struct deploy *deploy);
+
 /* Leave the stolen hosts out of the file's rows, and let the client avoid them. */
 int deploy_stolen_leave_out(struct deploy *deploy, bool *ret_changed);
 
@@ -316,6 +319,9 @@ const char *deploy_reseal_path(const struct deploy *deploy, const char *name,
 /* Choose the folder whose authority is that of the job, and return true if there is one. With
  * @makes, fall back to the job's own folder, or to a new one. */
 bool deploy_reseal_find(struct deploy *deploy, bool makes);
+
+/* Choose the last folder that has secrets, and return true if there is one. */
+bool deploy_reseal_find_last(struct deploy *deploy);
 
 /* Reseal a backup of the present state in memory, and show what that would do. */
 int deploy_reseal_rehearse(struct deploy *deploy);

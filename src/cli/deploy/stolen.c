@@ -177,6 +177,32 @@ bool deploy_stolen_hear(struct deploy *deploy, const struct deploy_copy copies[N
     return lacking;
 }
 
+/* An older node has no list, or does not tell it at its control socket. */
+static int learn_at_socket(struct deploy *deploy)
+{
+    MEMORY_SCOPED struct stolen_list *list = NULL;
+
+    if (deploy_link_open(deploy, false) == EXIT_DONE && stolen_ask(&deploy->link, &list) == QH_OK) {
+        (void)deploy_stolen_learn(deploy, list);
+    }
+    return EXIT_DONE;
+}
+
+void deploy_stolen_ask_old(struct deploy *deploy)
+{
+    const struct deploy_world *world = &deploy->world;
+
+    if (world->job.kind != DEPLOY_RESEAL || world->job.stage < STAGE_COMMITTED ||
+        !deploy_world_job_open(world) || deploy_world_ahead(world) == NULL) {
+        return;
+    }
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        if (deploy_world_is_old(world, i) && deploy_seen_serves(&world->nodes[i])) {
+            (void)deploy_at_socket(deploy, i, learn_at_socket, "asking for stolen hosts");
+        }
+    }
+}
+
 /* ---- leaving out ---- */
 
 static int avoid(const struct deploy *deploy)

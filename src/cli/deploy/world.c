@@ -380,17 +380,23 @@ uint64_t deploy_world_restored(const struct deploy_world *world)
     return hosts;
 }
 
-/* An upgrade that has stopped before its first installation leaves nothing to finish. A package
- * that is half installed has no version. */
+/* An upgrade that has stopped before its first installation leaves nothing to finish, unless an
+ * earlier one has. A package that is half installed has no version. */
 static bool has_installed(const struct deploy_world *world)
 {
+    const char *other = NULL;
+
     for (unsigned i = 0; i < world->config->host_count; i++) {
         const struct deploy_seen *seen = &world->nodes[i];
 
-        if (seen->version[0] == '\0' ? seen->has_data || !deploy_seen_reached(seen)
-                                     : strcmp(seen->version, world->job.version) == 0) {
+        if (deploy_seen_reached(seen) && !seen->has_data) {
+            continue;
+        }
+        if (seen->version[0] == '\0' || strcmp(seen->version, world->job.version) == 0 ||
+            (other != NULL && strcmp(seen->version, other) != 0)) {
             return true;
         }
+        other = seen->version;
     }
     return world->holds_job || world->job.version[0] == '\0';
 }
@@ -429,19 +435,28 @@ bool deploy_world_job_open(const struct deploy_world *world)
            deploy_world_has_job(world, (enum deploy_kind)world->job.kind);
 }
 
+bool deploy_world_is_old(const struct deploy_world *world, unsigned index)
+{
+    const struct deploy_seen *seen = &world->nodes[index];
+
+    return seen->has_data && seen->origin == world->job.origin &&
+           seen->generation >= world->job.generation &&
+           !DEPLOY_HAS(deploy_world_restored(world), index);
+}
+
+/* A witness is named only if no node with keys has the changes. */
 const char *deploy_world_ahead(const struct deploy_world *world)
 {
-    const struct deploy_job *job = &world->job;
-    uint64_t restored = deploy_world_restored(world);
+    const char *found = NULL;
 
     for (unsigned i = 0; i < world->config->host_count; i++) {
         const struct deploy_seen *seen = &world->nodes[i];
+        const struct deploy_host *host = &world->config->hosts[i];
         uint64_t changed = seen->freeze_revision != 0 ? seen->freeze_revision : seen->revision;
 
-        if (seen->origin == job->origin && seen->generation >= job->generation &&
-            !DEPLOY_HAS(restored, i) && changed > job->revision) {
-            return world->config->hosts[i].name;
+        if (deploy_world_is_old(world, i) && changed > world->job.revision) {
+            found = found == NULL || node_kind_has_master_key(host->kind) ? host->name : found;
         }
     }
-    return NULL;
+    return found;
 }

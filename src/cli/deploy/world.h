@@ -257,6 +257,10 @@ uint64_t deploy_world_restored(const struct deploy_world *world);
 bool deploy_world_has_job(const struct deploy_world *world, enum deploy_kind kind);
 bool deploy_world_job_open(const struct deploy_world *world);
 
+/* Has the host @index a node of the cluster that the job reseals, as of its last backup or later?
+ */
+bool deploy_world_is_old(const struct deploy_world *world, unsigned index);
+
 /* The name of a node with the old master key that has changes which the job's backup lacks, or
  * NULL. That happens if somebody lifts the freeze. */
 const char *deploy_world_ahead(const struct deploy_world *world);

@@ -77,11 +77,23 @@ END_TEST
 START_TEST(no_wipe_takes_a_stopped_majority_of_the_old_cluster)
 {
     seen[0].state = seen[1].state = HOST_DOWN;
+    ck_assert_ptr_nonnull(deploy_guard_wipe(&plan, 0));
+    for (unsigned i = 0; i < 4; i++) {
+        deploy_names_set(world.job.voters, config->hosts[i].name, true);
+    }
     ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
     seen[2].state = HOST_DOWN;
     ck_assert_ptr_nonnull(deploy_guard_wipe(&plan, 0));
     seen[2].state = HOST_LOCKED;
     ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
+
+    seen[2] = (struct deploy_seen){.state = HOST_EMPTY};
+    ck_assert_ptr_nonnull(deploy_guard_wipe(&plan, 0));
+    deploy_names_set(world.job.done, "n2", true);
+    ck_assert_ptr_null(deploy_guard_wipe(&plan, 0));
+
+    seen[0].generation++; /* by a recovery, after which it may be the only voter */
+    ck_assert_ptr_nonnull(deploy_guard_wipe(&plan, 0));
 }
 END_TEST
 
@@ -109,7 +121,8 @@ START_TEST(an_upgrade_is_unfinished_once_a_host_has_its_version)
     world.job.stage = STAGE_BEGUN;
     memcpy(world.job.version, "99", sizeof "99");
     ck_assert(!deploy_world_job_open(&world));
-    (void)snprintf(seen[1].version, sizeof seen[1].version, "%s", _i == 0 ? "99" : "");
+    (void)snprintf(seen[1].version, sizeof seen[1].version, "%s",
+                   (const char *[]){"99", "", "3"}[_i]);
     ck_assert(deploy_world_job_open(&world));
     ck_assert_ptr_nonnull(strstr(deploy_plan_job_text(&goal, &world.job, why), "upgrade to 99"));
 }
@@ -165,7 +178,7 @@ TEST_MAIN()
     tcase_add_test(tcase, no_wipe_takes_a_stopped_majority_of_the_old_cluster);
     tcase_add_loop_test(tcase, no_wipe_takes_a_stopped_node_while_most_old_voters_are_unknown, 0,
                         4);
-    tcase_add_loop_test(tcase, an_upgrade_is_unfinished_once_a_host_has_its_version, 0, 2);
+    tcase_add_loop_test(tcase, an_upgrade_is_unfinished_once_a_host_has_its_version, 0, 3);
     tcase_add_loop_test(tcase, no_wipe_takes_the_last_server_or_foreign_or_unseen_data, 0, 4);
     tcase_add_loop_test(tcase, a_node_is_ahead_if_it_was_not_frozen_since_the_backup, 0, 2);
     tcase_add_test(tcase, a_job_on_the_hosts_justifies_no_wipe_and_a_stolen_host_gets_no_step);
