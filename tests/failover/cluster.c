@@ -100,7 +100,10 @@ static bool is_lost(const struct connection *connection, uint64_t at_us)
 static uint64_t cross(const struct connection *connection, uint64_t at_us)
 {
     unsigned near_ms = model.scenario->near_ms != 0 ? model.scenario->near_ms : SCENARIO_NEAR_MS;
-    uint64_t round_trip_us = (connection->far ? SCENARIO_FAR_MS : near_ms) * EVENTS_MS;
+    uint64_t round_trip_us =
+        (connection->far ? SCENARIO_FAR_MS
+                         : near_ms + connection->node % 2u * model.scenario->second_ms) *
+        EVENTS_MS;
 
     for (uint64_t wait_us = round_trip_us + RETRANSMIT_US;
          connection->far && is_lost(connection, at_us); wait_us *= 2u) {

@@ -86,6 +86,8 @@ const struct scenario scenarios[] = {
     /* The far region is due as soon as the first node is silent. */
     {"faulty-with-short-deadline", 4, .clients = 1, .deadline_ms = 100, .load = 0.06,
      .faulty = {true, .dying_ms = 40}, .bounds = EXPIRES},
+    {"faulty-with-unequal-pair", 4, .clients = 1, .second_ms = 10, .deadline_ms = 100, .load = 0.02,
+     .faulty = {true, .dying_ms = 40}, .bounds = EXPIRES},
     {"faulty-stalls-node", 4, .clients = 1, .deadline_ms = 120, .load = 0.02,
      .faulty = {true, .dying_ms = 130, .stalls = true}, .bounds = EXPIRES},
     {"faulty-stalls-node-briefly", 4, .clients = 1, .deadline_ms = 200, .load = 0.02,

@@ -63,8 +63,9 @@ struct scenario {
     bool released; /* The nodes refuse nothing, and report only the length of their queue. */
 
     unsigned clients;
-    bool remote;      /* All clients are in the second region. Otherwise each region has some. */
-    unsigned near_ms; /* the round trip within a region, if it is not SCENARIO_NEAR_MS */
+    bool remote;        /* All clients are in the second region. Otherwise each region has some. */
+    unsigned near_ms;   /* the round trip within a region, if it is not SCENARIO_NEAR_MS */
+    unsigned second_ms; /* added to it for the second node of each region */
     unsigned deadline_ms;
     bool changes;     /* The calls are changes with fail_fast_without_quorum, and not uses. */
     double load;      /* offered calls, as a part of what all nodes can serve */

@@ -90,7 +90,7 @@ static bool has_time_for_check(const struct failover *call, const struct health 
 {
     double need_ms = (node->listing.connected ? 2.0 : 4.0) * node->round_trip_ms + SPARE_MS;
 
-    return node->round_trip_ms < NEAR_MS ||
+    return health_base_ms(node) < NEAR_MS ||
            2.0 * need_ms <= (double)failover_time_left_ms(call, now_ms);
 }
 
@@ -128,9 +128,13 @@ static bool is_at_risk(const struct failover *call, const struct attempt *attemp
            attempt->signs.heard_ms < attempt->sent_ms + STRIKE_OUTLIVED_MS;
 }
 
-/* Returns false if the node has shown life since the first one has had the request. */
+/* Returns false if the node has shown life since the first one has had the request. A call that
+ * has asked a near node does not count on a lost region, because it could have checked. */
 static bool may_be_lost(const struct attempt *attempt)
 {
+    if (health_base_ms(attempt->node) < NEAR_MS) {
+        return false;
+    }
     if (attempt->repeated) {
         return attempt->unchecked;
     }
