@@ -211,10 +211,10 @@ static void send_all(const struct sending *sendings, unsigned count, unsigned st
             (1 + rows[sendings[i].step->row].slowness) * (1 + (unsigned)sendings[i].item_count) +
             (unsigned)(sendings[i].frame.size / WORK_SIZE);
     }
+    rig_forget();
     if (call_count == 0) {
         return;
     }
-    rig_forget();
     (void)stand_ins_authorized();
     if (state < RIG_LAGS) {
         rig_lag((enum rig_lag)state, world_before());
