@@ -275,9 +275,12 @@ bool deploy_plan_needs_shares(const struct deploy_plan *plan);
 /* Does the job have the theft, the revocations and the backup of the command line? */
 bool deploy_plan_covers(const struct deploy_plan *plan);
 
-/* The name of a node that was stolen since the job began, and that the job does not name, or NULL.
- */
+/* The name of a node whose theft became known during the job's reseal, and which that reseal does
+ * not cover, or NULL. The macro has the advice and the headline for it. */
 const char *deploy_plan_later_theft(const struct deploy_plan *plan);
+#define DEPLOY_LATER_THEFT(plan)                                \
+    "reseal again with --exposed, and the new recovery secret", \
+        "the reseal has ended, but does not cover the theft of %s", deploy_plan_later_theft(plan)
 
 /* The topics. */
 void deploy_plan_nodes(struct deploy_plan *plan);

@@ -317,10 +317,7 @@ static int finish(struct deploy *deploy)
     status = status == EXIT_DONE ? deploy_check_complete(deploy) : status;
     status = status == EXIT_DONE ? deploy_job_save(deploy, STAGE_ENDED) : status;
     if (status == EXIT_DONE && deploy_plan_later_theft(&deploy->plan) != NULL) {
-        return deploy_fail(deploy, EXIT_FAILED,
-                           "reseal again with --exposed, and the new recovery secret",
-                           "the reseal has ended, but does not cover the theft of %s",
-                           deploy_plan_later_theft(&deploy->plan));
+        return deploy_fail(deploy, EXIT_FAILED, DEPLOY_LATER_THEFT(&deploy->plan));
     }
     if (status == EXIT_DONE && !deploy_plan_covers(&deploy->plan)) {
         return deploy_fail(deploy, EXIT_FAILED, "run this again with the new recovery secret",

@@ -53,14 +53,21 @@ bool deploy_plan_covers(const struct deploy_plan *plan)
            (goal->source == NULL || job->earlier != 0) && (!goal->theft || job->theft != 0);
 }
 
+/* The list knows only when a theft was recorded. A reseal after a theft covers each host that has
+ * not got its master key. */
 const char *deploy_plan_later_theft(const struct deploy_plan *plan)
 {
     const struct deploy_world *world = plan->world;
+    const struct deploy_job *job = &world->job;
 
     for (const struct stolen_host *host = world->stolen.hosts;
-         host < world->stolen.hosts + world->stolen.count; host++) {
-        if (!host->gateway && !host->forgiven && host->since_unix_s > world->job.began_unix_s &&
-            !deploy_names_has(world->job.hosts, host->name)) {
+         job->kind == DEPLOY_RESEAL && host < world->stolen.hosts + world->stolen.count; host++) {
+        bool meanwhile = host->since_unix_s > job->began_unix_s &&
+                         (job->ended_unix_s == 0 || host->since_unix_s <= job->ended_unix_s);
+        bool has_key = deploy_names_has(job->done, host->name) ||
+                       facts_find(&world->cluster.facts, host->name) >= 0;
+
+        if (!host->gateway && !host->forgiven && meanwhile && (job->theft == 0 || has_key)) {
             return host->name;
         }
     }
@@ -204,7 +211,7 @@ static void check_hosts(struct deploy_plan *plan)
 static void check_earlier_thefts(struct deploy_plan *plan)
 {
     const struct deploy_world *world = plan->world;
-    const struct facts_master_key *key = &world->cluster.facts.master_key;
+    const char *uncovered = world->job.stage >= STAGE_THAWED ? deploy_plan_later_theft(plan) : NULL;
 
     if (plan->goal->theft || (plan->continues && world->job.theft != 0)) {
         return;
@@ -214,7 +221,7 @@ static void check_earlier_thefts(struct deploy_plan *plan)
         if (host->gateway || host->forgiven || facts_find(&world->cluster.facts, host->name) >= 0) {
             continue;
         }
-        if (key->reseals == 0 || (key->made_unix_s != 0 && host->since_unix_s > key->made_unix_s)) {
+        if (world->cluster.facts.master_key.reseals == 0 || host->name == uncovered) {
             CONFLICT(plan, "%s was stolen with the present master key: give --exposed", host->name);
         } else {
             NOTE(plan, "%s is known as stolen: give --exposed, unless a reseal followed the theft",
@@ -567,6 +574,8 @@ static bool choose_reseal(struct deploy_plan *plan, uint64_t resealed)
                            "reseal again with the new recovery secret. For a client, `quadhsm "
                            "client revoke` is enough",
                            "the last reseal has ended without some of these options");
+    } else if (plan->repeats && deploy_plan_later_theft(plan) != NULL) {
+        deploy_plan_refuse(plan, EXIT_FAILED, DEPLOY_LATER_THEFT(plan));
     } else if (!plan->continues && !ended &&
                (serving(plan, world->job.generation) & ~resealed) != 0) {
         deploy_plan_refuse(

@@ -177,14 +177,22 @@ bool deploy_stolen_hear(struct deploy *deploy, const struct deploy_copy copies[N
     return lacking;
 }
 
-/* An older node has no list, or does not tell it at its control socket. */
+/* The node may have lost its majority to the theft. An older one has no list, or does not tell it
+ * at its control socket. */
 static int learn_at_socket(struct deploy *deploy)
 {
     MEMORY_SCOPED struct stolen_list *list = NULL;
+    struct freshness *freshness = &deploy->link.freshness, before = *freshness;
+    int status = deploy_link_open(deploy, false);
 
-    if (deploy_link_open(deploy, false) == EXIT_DONE && stolen_ask(&deploy->link, &list) == QH_OK) {
+    freshness->kind = FRESHNESS_READ;
+    freshness->state = FRESHNESS_UNCONFIRMED;
+    if (status == EXIT_DONE && stolen_ask(&deploy->link, &list) == QH_OK) {
         (void)deploy_stolen_learn(deploy, list);
+    } else {
+        SAY(deploy, "warning: an old node does not tell whether its later changes record a theft");
     }
+    *freshness = before;
     return EXIT_DONE;
 }
 
