@@ -7,6 +7,7 @@
 #   released-build.sh 4bab16c     quadhsmd and quadhsm
 #   released-build.sh f284199a    quadhsmd, quadhsm, quadhsm-gateway and .libs/libquadhsm-pkcs11.so
 #   released-build.sh ccef57a9    the same
+#   released-build.sh 3531b0ce    the same
 #   released-build.sh ccef57a9-optimised
 #                                 only quadhsmd, with -O2 and this build's hardening, as a reference for benchmarks
 #
@@ -32,7 +33,7 @@ f3f6a33) paths=(src raft-glue proto tests/integration/client.c tests/integration
     paths=(src/{base,cli,client,config,crypto,hsm,node,store,wire} raft-glue proto)
     packages+=' libgfshare libmicrohttpd'
     ;;
-f284199a | ccef57a9)
+f284199a | ccef57a9 | 3531b0ce)
     paths=(src/{base,cli,client,config,crypto,gateway,health,hsm,node,pkcs11,store,wire} raft-glue proto)
     packages+=' libgfshare libmicrohttpd libnghttp2'
     ;;
@@ -104,6 +105,10 @@ link_ccef57a9-optimised() {
     libraries=(common.a $(configured QH_LDFLAGS) $(configured QH_PROGRAM_LDFLAGS) $(pkg-config --libs $packages) -pthread -lm)
     find src/{base,config,crypto,health,hsm,store,wire} proto -name '*.o' -exec ar qcs common.a {} + &&
         "${CC:-gcc}" -o quadhsmd src/node/*.o src/node/*/*.o raft-glue/*.o raft-glue/*/*.o "${libraries[@]}" && rm common.a
+}
+
+link_3531b0ce() {
+    link_f284199a
 }
 
 link_ccef57a9() {
