@@ -35,6 +35,10 @@ confirm: []
 # Set this only for the first install. Without it, empty nodes wait for a join or a restore, and never found a cluster.
 found: false
 
+# With true, the cluster keeps its format after an upgrade, so that you can go back to the older image until you run
+# `quadhsm cluster format --finalize`. We advise that. A hold that has begun stays until `quadhsm cluster format --auto`.
+holdFormat: false
+
 # With `layout`, none or three: those of the first half of the hsm nodes, of the second half, and of the witness. A zone's name
 # becomes its nodes' region. Its storage class must make volumes only there, because the claim state-POD keeps a pod in its zone.
 # zones:

@@ -201,7 +201,7 @@ row browser long alone in_gcc manual,browser \
     "the manual's search in Chromium" 'tests/site/*'
 row containers long large in_gcc cluster,containers \
     'the image in podman and Compose, and the chart with real kubelets; needs root' \
-    tests/containers/run-{podman,compose,guide,pair,quad,regions,released}.sh
+    tests/containers/run-{podman,compose,guide,pair,quad,regions,released,way-back}.sh
 row source long alone in_gcc cluster,containers,system \
     'podman builds the image from a clean clone, and runs the quickstart and a test; needs root' tests/containers/run-source.sh
 row transit long alone in_gcc cluster,gateway \

@@ -69,6 +69,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/cluster.c \
 	src/cli/cluster/commands.c src/cli/cluster/commands.h \
 	src/cli/cluster/datacheck.c \
+	src/cli/cluster/format.c src/cli/cluster/format.h \
 	src/cli/cluster/freeze.c \
 	src/cli/cluster/join_token.c src/cli/cluster/join_token.h \
 	src/cli/cluster/exposure.c \

@@ -110,6 +110,23 @@ bool facts_refuses_all(const struct facts *facts, uint64_t age_ms)
            facts_refused(facts, age_ms, NULL) == facts->partition_count;
 }
 
+unsigned facts_newest_format(const struct facts *facts)
+{
+    unsigned newest = facts->format;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        newest = facts->nodes[i].format > newest ? facts->nodes[i].format : newest;
+    }
+    return newest;
+}
+
+bool facts_holds_format_back(const struct facts *facts, const struct facts_node *node)
+{
+    unsigned newest = facts_newest_format(facts);
+
+    return facts->format < newest && (node->format < newest || !node->connected);
+}
+
 uint64_t facts_all(const struct facts *facts)
 {
     return facts->node_count > 0 ? UINT64_MAX >> (64u - facts->node_count) : 0;

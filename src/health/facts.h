@@ -209,7 +209,13 @@ struct facts {
     uint64_t generation, term, revision, last_index, record_count, data_size;
     uint64_t store_size, store_size_max; /* bytes; 0: an older node answered */
     unsigned client_count, partitions_max;
-    unsigned format;        /* the newest format version that the cluster writes; 0: not known */
+    unsigned format; /* the newest format version that the cluster writes; 0: not known */
+    /* Only the command knows these five: FormatHold of proto/quadhsm.proto. */
+    bool format_hold_known; /* false: the node that gave the facts is too old to know of a hold */
+    bool format_held;
+    bool post_quantum_held; /* All data nodes could use such keys, but the hold forbids them. */
+    unsigned format_limit;
+    uint64_t format_ready_unix_s;
     uint64_t lost_revision; /* A client has seen it, but the cluster has an older one. 0: none */
     char forged_by[64];     /* the node that sent forged log entries; empty: none */
     bool forwarded; /* The command reaches no node at its listed address, but one at another. */
@@ -288,6 +294,13 @@ unsigned facts_refused(const struct facts *facts, uint64_t age_ms, char *ret_nam
 
 /* Returns true if there are partitions, and such a node refuses them all. */
 bool facts_refuses_all(const struct facts *facts, uint64_t age_ms);
+
+/* Returns the newest format version that the cluster writes or that one of its nodes reads. */
+unsigned facts_newest_format(const struct facts *facts);
+
+/* Returns true if this node keeps the cluster from writing that version, because it is too old or
+ * disconnected. */
+bool facts_holds_format_back(const struct facts *facts, const struct facts_node *node);
 
 /* Returns the set of all nodes. */
 uint64_t facts_all(const struct facts *facts);

@@ -440,13 +440,19 @@ static void load_format(struct build *build)
 {
     struct store_record record;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    const Qhrec__Format *format;
 
     build->directory->format = 1;
     if (find_record(build, record_key_format(), &record)) {
         message = open_record(build, &record, &qhrec__format__descriptor);
     }
-    if (message != NULL && ((const Qhrec__Format *)message)->writable > 0) {
-        build->directory->format = ((const Qhrec__Format *)message)->writable;
+    format = (const Qhrec__Format *)message;
+    if (format != NULL && format->writable > 0) {
+        build->directory->format = format->writable;
+        build->directory->hold = (struct directory_hold){.held = format->held,
+                                                         .released = format->released,
+                                                         .abilities = format->abilities,
+                                                         .ready_unix_s = format->ready_unix_s};
     }
 }
 

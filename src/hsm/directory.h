@@ -124,9 +124,19 @@ struct directory_removed {
     enum node_kind kind; /* the default kind if an older build removed it */
 };
 
+/* Keeps the way back to an older build open (formats.h). */
+struct directory_hold {
+    bool held;
+    unsigned released;  /* Officers have let the cluster move up to this version; 0: never. */
+    unsigned abilities; /* Under the hold, the nodes use only these. */
+    uint64_t
+        ready_unix_s; /* Since then, only the hold keeps a newer version back; 0: it does not. */
+};
+
 struct directory {
     uint64_t revision; /* of the store when this was built */
     unsigned format;   /* the newest format version that may be written */
+    struct directory_hold hold;
     char cluster_name[64];
     unsigned partitions_max;
     uint64_t store_size_max;                             /* bytes */

@@ -1,8 +1,12 @@
 /* Tells which format versions nodes read, and which may be written. */
 #include "hsm/formats.h"
 
+#include <limits.h>
+
 #include "base/assert.h"
+#include "base/explain.h"
 #include "base/number.h"
+#include "proto/quadhsm.pb-c.h"
 #include "wire/detail.h"
 
 #define UPGRADE_BEFORE(what)                          \
@@ -139,8 +143,17 @@ QH_RESULT formats_require(const struct directory *directory, enum feature featur
     if (formats_allow(directory, feature)) {
         return QH_OK;
     }
-    *ret_detail = detail_mark(DETAIL_REASON_UPGRADE_NEEDED, features[feature].refusal);
+    *ret_detail = detail_mark(DETAIL_REASON_UPGRADE_NEEDED,
+                              formats_advise(directory, features[feature].refusal));
     return QH_EUNSUPPORTED;
+}
+
+const char *formats_advise(const struct directory *directory, const char *refusal)
+{
+    if (!directory->hold.held || refusal == NULL) {
+        return refusal;
+    }
+    return explain_text("%s; the format is held, so then run " FORMATS_FINALIZE, refusal);
 }
 
 unsigned formats_current(void)
@@ -163,6 +176,22 @@ unsigned formats_common(const struct directory *directory)
     return common;
 }
 
+unsigned formats_newest(const struct directory *directory)
+{
+    unsigned newest = directory->format;
+
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        newest = (unsigned)number_max(newest, directory->nodes[i].format);
+    }
+    return newest;
+}
+
+unsigned formats_limit(const struct directory *directory)
+{
+    return directory->hold.held ? (unsigned)number_max(directory->format, directory->hold.released)
+                                : UINT_MAX;
+}
+
 unsigned formats_abilities(const struct directory *directory)
 {
     unsigned common = ~0u;
@@ -175,4 +204,39 @@ unsigned formats_abilities(const struct directory *directory)
         }
     }
     return any ? common : 0;
+}
+
+unsigned formats_usable_abilities(const struct directory *directory)
+{
+    return formats_abilities(directory) & (directory->hold.held ? directory->hold.abilities : ~0u);
+}
+
+const char formats_needs_openssl[] =
+    "all data nodes need OpenSSL 3.5, which Debian 13 has, before there can be a post-quantum key: "
+    "quadhsm cluster status names those that do not have it";
+
+QH_RESULT formats_require_post_quantum(const struct directory *directory, const char **ret_detail)
+{
+    const unsigned ability = 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM;
+
+    if ((formats_abilities(directory) & ability) == 0) {
+        *ret_detail = formats_advise(directory, formats_needs_openssl);
+        return QH_EUNSUPPORTED;
+    }
+    if ((formats_usable_abilities(directory) & ability) == 0) {
+        *ret_detail = "the format is held, and the nodes' earlier build could not use a "
+                      "post-quantum key: give up the way back with " FORMATS_FINALIZE;
+        return QH_EUNSUPPORTED;
+    }
+    return QH_OK;
+}
+
+void formats_fill_record(unsigned writable, const struct directory_hold *hold,
+                         Qhrec__Format *record)
+{
+    record->writable = writable;
+    record->held = hold->held;
+    record->released = hold->released;
+    record->abilities = hold->abilities;
+    record->ready_unix_s = hold->ready_unix_s;
 }

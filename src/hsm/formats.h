@@ -9,7 +9,11 @@
  * The record n/<raft id> of each node says which version the node reads; the default is 1. When all
  * members read a newer version, the leader writes it to the record c/format
  * (node/jobs/formats.h). From then on the cluster may write this version, and refuses
- * nodes that cannot read it. Pure. Thread: any. */
+ * nodes that cannot read it.
+ *
+ * A hold in that record stops the move until officers finalize it, so that all nodes can go back to
+ * their older build (node/jobs/hold.h). It also keeps the nodes to the abilities that they had when
+ * it began. Pure. Thread: any. */
 #ifndef QH_HSM_FORMATS_H
 #define QH_HSM_FORMATS_H
 
@@ -20,6 +24,10 @@
 #define FORMAT_AHEAD 0u
 #endif
 #define FORMAT_CURRENT (16u + FORMAT_AHEAD)
+
+#define FORMATS_FINALIZE "`quadhsm cluster format --finalize`"
+/* Ends a refusal of the command, which may not know whether there is a hold. */
+#define FORMATS_IF_HELD "; if the format is held, then run " FORMATS_FINALIZE
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -98,6 +106,10 @@ static inline const uint8_t *formats_pin(const struct directory *directory, uint
 QH_RESULT formats_require(const struct directory *directory, enum feature feature,
                           const char **ret_detail);
 
+/* Returns @refusal, which says that something needs a newer version. Under a hold, the result also
+ * names the command that ends the wait, and lasts as long as a text of explain_text(). */
+const char *formats_advise(const struct directory *directory, const char *refusal);
+
 /* The newest version that this build reads. */
 unsigned formats_current(void);
 
@@ -108,9 +120,28 @@ unsigned formats_writable(const struct directory *directory);
  * Members are voters, witnesses and joining nodes. */
 unsigned formats_common(const struct directory *directory);
 
+/* The newest version that any member reads, or that the cluster writes. */
+unsigned formats_newest(const struct directory *directory);
+
+/* The cluster moves to no newer version than this. It is UINT_MAX without a hold. */
+unsigned formats_limit(const struct directory *directory);
+
 /* What all data nodes can do with the libraries that they run with, according to their records:
  * bits 1 << Ability (quadhsm.proto). 0 if there is no data node. This may decrease, when a node
  * goes back to an older system. */
 unsigned formats_abilities(const struct directory *directory);
+
+/* Those of formats_abilities() that the hold does not withhold. */
+unsigned formats_usable_abilities(const struct directory *directory);
+
+extern const char formats_needs_openssl[]; /* refuses a post-quantum key */
+
+/* May the cluster get a post-quantum key?
+ * Errors: QH_EUNSUPPORTED; *ret_detail then tells the user what to do. */
+QH_RESULT formats_require_post_quantum(const struct directory *directory, const char **ret_detail);
+
+/* Set the fields of the record c/format. */
+void formats_fill_record(unsigned writable, const struct directory_hold *hold,
+                         Qhrec__Format *record);
 
 #endif

@@ -52,6 +52,7 @@ libqh_node_a_SOURCES = \
 	src/node/cluster/handle_cluster.c \
 	src/node/cluster/handle_copied.c \
 	src/node/cluster/handle_endpoints.c \
+	src/node/cluster/handle_format.c \
 	src/node/cluster/handle_freeze.c \
 	src/node/cluster/handle_exposure.c \
 	src/node/cluster/handle_removals.c \
@@ -117,6 +118,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/credentials.c \
 	src/node/jobs/events.c src/node/jobs/jobs.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
+	src/node/jobs/hold.c src/node/jobs/hold.h \
 	src/node/jobs/former_keys.c \
 	src/node/jobs/grace.c src/node/jobs/grace.h \
 	src/node/jobs/login_clear.c src/node/jobs/login_clear.h \

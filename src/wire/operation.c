@@ -166,6 +166,8 @@ OP(CLUSTER_PREFER)   = {"cluster_prefer",   CLIENT,  NONE, SO,      CHANGES, COM
     .harmless = "No vote moves, and each officer can also move the leader by hand."},
 OP(CLUSTER_FREEZE)   = {"cluster_freeze",   CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .restricts = true, .admin = true,
     .harmless = "Keys stay usable, and each officer can lift the freeze."},
+OP(FORMAT_POLICY)    = {"format_policy",    CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
+    LEADS_TO(TAKE | LOSE, NODES), .harmless = "A hold only keeps the way back to an older build open, and the status shows it."},
 OP(LEADER_TRANSFER)  = {"leader_transfer",  CLIENT,  NONE, SO,      READS,   QUICK,  DRAINED(ADMINS), .admin = true},
 OP(TOKEN_CREATE)     = {"token_create",     CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
     LEADS_TO(ALL, NODES)},

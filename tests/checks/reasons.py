@@ -17,7 +17,7 @@ from texts import STRING, Check, Tree, code_of
 TABLE = "src/wire/detail.c"
 ONLY_OLDER_NODES = {"OBJECT_PRESENT"}
 # Details from a table, and the macro that words those on which older clients depend.
-FROM_TABLES = {"features[feature].refusal": "UPGRADE_BEFORE"}
+FROM_TABLES = {"formats_advise(directory, features[feature].refusal)": "UPGRADE_BEFORE"}
 SEARCH = r"\b(?:strstr|strcasestr|strn?(?:case)?cmp|memmem|text_(?:contains|begins|equals))\("
 ERROR_TEXT = r"(?:\w*(?:detail|why|problem)(?:\(\))?|message|error|err|log)"
 FOREIGN_WORDS = {'"sudo"', '"Permission denied"'}

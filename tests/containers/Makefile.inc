@@ -4,7 +4,7 @@ CONTAINER_TESTS = \
 	tests/containers/run-chart.sh tests/containers/run-compose.sh tests/containers/run-guide.sh \
 	tests/containers/run-image.sh tests/containers/run-pair.sh tests/containers/run-podman.sh \
 	tests/containers/run-quad.sh tests/containers/run-chart-reseal.sh tests/containers/run-regions.sh \
-	tests/containers/run-released.sh tests/containers/run-roll.sh
+	tests/containers/run-released.sh tests/containers/run-roll.sh tests/containers/run-way-back.sh
 dist_check_SCRIPTS += $(CONTAINER_TESTS)
 TESTS += $(CONTAINER_TESTS)
 EXTRA_DIST += tests/containers/foreign.sh \

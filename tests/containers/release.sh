@@ -55,6 +55,7 @@ upgrade() { guide owner 'upgrade hsm packaging/chart -f values.yaml --wait'; }
 release_install() { # PODS [WORD=VALUE...]
     pod_count=$1
     guide_text example/quadhsm registry.example/quadhsm:1="$first_image" >>values.yaml
+    [ "$first_image" = localhost/quadhsm:latest ] || sed -i /^holdFormat:/d values.yaml # the released charts refuse it
     run guide owner '--out owner' "${@:2}"
     run guide owner '--from-file owner/nodes'
     run guide owner '--set found=true'

@@ -32,6 +32,12 @@ END
 check "the defaults have no fault" helm lint --strict "$chart" --set image=quadhsm
 check "nor has a release with everything" helm lint --strict "$chart" --values all.yaml
 check "by default no node founds" prints '^ *found: false$' render
+check "nor holds the format" prints_no QUADHSM_HOLD_FORMAT render
+check "holdFormat gives the nodes a marker" prints 'name: QUADHSM_HOLD_FORMAT, value: "1"' render --set holdFormat=true
+check "and changes no configuration, which an older image would refuse" \
+    diff <(render) <(render --set holdFormat=true | grep -v 'QUADHSM_HOLD_FORMAT\|older image ignores this')
+check "the values of an older release need no holdFormat" prints_no QUADHSM_HOLD_FORMAT render --set holdFormat=null
+check_refused "it is true or false" 1 holdFormat render --set holdFormat=15
 check "the chart makes no Secret" prints_no '^kind: Secret' render --values all.yaml
 check "the last pod of a quad is the witness" prints 'ROLE_hsm-4, value: witness' render --values all.yaml
 check "the second half is in the second zone" test "$(grep -o 'REGION_hsm-., value: "[a-z]*' printed | sort -u | cut -d '"' -f 2 | xargs)" = \

@@ -200,7 +200,7 @@ def login(options: str) -> str:
 
 def state() -> Iterator[str]:
     for line in ["partition list", "partition deleted", "client list", "backup show", "cluster limits", "cluster prefer",
-                 "cluster repair", f"cluster unlock-policy {SO}", "node list", "approval policy", "approval list",
+                 "cluster repair", "cluster format", f"cluster unlock-policy {SO}", "node list", "approval policy", "approval list",
                  "other key list --partition apps --pin-file pins/co"]:
         yield from listed(line)
     for partition in SHARED:

@@ -154,6 +154,7 @@ PLAIN: list[tuple[list[str], list[History], str]] = [
     setting("cluster limits", "cluster limits --store-mib 1000 {so}", "cluster limits --store-mib 900 --partitions 63 {so}"),
     setting("cluster prefer", "cluster prefer --none {so}", "cluster prefer east {so}"),
     setting("cluster repair", "cluster repair --off --yes {so}", "cluster repair --after 30d --yes {so}"),
+    setting("cluster format", "cluster format --hold {so}", "cluster format --auto --yes {so}"),
     setting("node list", "node undrain rho {so}", "node drain rho {so}"),
     (["cluster unlock-shares --need 2 --of 3 --out {x}.{run} {so}"], [History("nothing has changed", "", "")], "unlock-policy")]
 
@@ -209,6 +210,7 @@ READS: list[tuple[list[str], list[History], str]] = [
     (["cluster exposure --json {so}"], [History("the list was acknowledged", "", "cluster exposure --acknowledge {so}")], ""),
     (["backup show"], [History("the setting was changed", "", "backup keep 30d {so}")], ""),
     (["cluster limits"], [History("the setting was changed", "", "cluster limits --store-mib 900 {so}")], ""),
+    (["cluster format"], [History("the format was held", "cluster format --auto --yes {so}", "cluster format --hold {so}")], ""),
     (["cluster prefer"], [History("the setting was changed", "", "cluster prefer east {so}")], ""),
     (["cluster repair"], [History("the setting was changed", "", "cluster repair --after 30d --yes {so}")], "")]
 # A successful use asks no other node, so it may have taken an older key.

@@ -18,6 +18,9 @@ INTEGRATION = \
 	tests/integration/run-founding.sh \
 	tests/integration/run-freshness.sh \
 	tests/integration/run-frozen.sh \
+	tests/integration/run-hold-pair.sh \
+	tests/integration/run-hold-quad.sh \
+	tests/integration/run-hold-single.sh \
 	tests/integration/run-import.sh \
 	tests/integration/run-import-wrapped.sh \
 	tests/integration/run-init-request.sh \
@@ -61,7 +64,7 @@ dist_check_SCRIPTS += $(INTEGRATION)
 TESTS += $(INTEGRATION)
 EXTRA_DIST += tests/integration/logged-host.py tests/integration/same-commands.py
 EXTRA_DIST += tests/integration/count-trips.py tests/integration/lose-answer.py tests/integration/wrapped_keys.py
-EXTRA_DIST += tests/lib/cluster.sh tests/lib/released-build.sh
+EXTRA_DIST += tests/integration/hold.sh tests/lib/cluster.sh tests/lib/released-build.sh
 
 check_PROGRAMS += tests/integration/qh-client tests/integration/qh-grep-memory \
 	tests/integration/qh-keys tests/integration/qh-levels tests/integration/quadhsmd-next \

@@ -194,6 +194,8 @@ static const struct move cluster[] = {
     {"switches repair on", NULL, "cluster_repair after_s=5", NULL},
     {"switches repair off", NULL, "cluster_repair", NULL},
     {"prefers no region", NULL, "cluster_prefer", NULL},
+    {"holds the format", NULL, "format_policy action=HOLD", NULL},
+    {"ends the hold of the format", NULL, "format_policy action=AUTO", NULL},
     {"freezes the cluster", NULL, "cluster_freeze", NULL},
     {"drains the node that is down, and takes its vote", NULL, "node_drain move_vote=1 node=" RIG_SILENT_NODE, NULL},
     {"drains the node that is down", NULL, "node_drain node=" RIG_SILENT_NODE, NULL},

@@ -439,6 +439,9 @@ static void fill_cluster(Quadhsm__Request *message)
     case QUADHSM__REQUEST__OP_CLIENT_RENEW:
         message->client_renew->csr = some(1);
         break;
+    case QUADHSM__REQUEST__OP_FORMAT_POLICY:
+        message->format_policy->action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_AUTO;
+        break;
     case QUADHSM__REQUEST__OP_CLUSTER_FREEZE:
         message->cluster_freeze->off = true;
         break;

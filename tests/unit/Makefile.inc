@@ -679,6 +679,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_unsaved.c \
 	tests/unit/node/admin/test_wear.c \
 	tests/unit/node/admin/test_witnesses.c \
+	tests/unit/node/admin/test_hold.c \
 	tests/unit/node/admin/test_many_nodes.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)

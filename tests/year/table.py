@@ -149,6 +149,7 @@ EXEMPT = {
     "node unlock": "it follows each start of a node that has no key file",
     "cluster token": "it precedes each join",
     "cluster freeze": "it begins and ends each reseal",
+    "cluster format": "it matters only in an upgrade; tests/integration/hold.sh",
     "cluster stolen": "it stops only joins, and officers can forgive; tests/reseal/run-stolen.sh combines it with restores",
     "cluster removed": READS,
     "backup handed-out": "only `quadhsm deploy` makes secrets that are not handed out",

@@ -60,6 +60,10 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            {{- if $.Values.holdFormat }}
+            # An older image ignores this, but would refuse a key in node.yaml.
+            - {name: QUADHSM_HOLD_FORMAT, value: "1"}
+            {{- end }}
             {{- include "quadhsm.nodeVariables" $ | trim | nindent 12 }}
           ports:
             {{- range $name := list "client" "peer" "metrics" "probe" }}

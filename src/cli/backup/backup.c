@@ -374,7 +374,8 @@ const struct command backup_commands[] = {
      "--stolen marks all keys, PINs and credentials as exposed. Without it, --grace is 7d. The\n"
      "grace counts from this command. The new recovery secret is split like the old one.\n"
      "--stolen-host bans a host as `quadhsm cluster stolen --add` does, and needs nodes that\n"
-     "read format version 16. Without it, the result bans only the hosts that FILE bans.\n\n"
+     "read format version 16. Without it, the result bans only the hosts that FILE bans.\n"
+     "If FILE's format is held at a lower version than the result needs, add --finalize.\n\n"
      "With --like, an older backup gets the secrets of a present one, so that `quadhsm backup\n"
      "restore-key` and `restore-partition` take it. The folder then has only the backup.",
      "quadhsm backup reseal last.qhbackup --recovery recovery.txt --out new", backup_reseal_options,

@@ -85,6 +85,7 @@ static int prepare(struct resealing *resealing)
     struct cli *cli = resealing->cli;
     int status = check_like(cli);
 
+    resealing->job.wish.finalize = options_flag(&cli->options, "finalize");
     if (status == EXIT_DONE) {
         status =
             reseal_job_read_options(cli, options_flag(&cli->options, "stolen"), &resealing->job);
@@ -237,6 +238,7 @@ const struct option_spec backup_reseal_options[] = {
     BACKUP_INPUT_RECOVERY,
     OPT_REQUIRED("out", "DIR", "a new folder for the backup and its secrets"),
     OPT_FLAG("stolen", "a thief has the old master key; needs --grace"),
+    OPT_FLAG("finalize", "let the result have a newer format version than a held backup"),
     OPT_MANY("stolen-host", "NAME[=ADDRESS,...]", "never let the host of this node join again"),
     RESEAL_JOB_OPTIONS,
     OPT_TEXT("like", "FILE", "take the secrets of this backup instead of making new ones"),

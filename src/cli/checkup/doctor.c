@@ -155,6 +155,7 @@ static void ask_anchor(const struct quadhsm *handle, struct needs_facts *facts)
 static json_t *gather_notices(const struct asking *asking)
 {
     json_t *notices = notices_of_zero_ivs(&asking->cluster->zero_ivs);
+    JSON_SCOPED json_t *hold = notices_of_hold(asking->cluster);
     JSON_SCOPED json_t *loose = NULL;
     const Quadhsm__Setup *best = NULL;
 
@@ -169,6 +170,7 @@ static json_t *gather_notices(const struct asking *asking)
     }
     loose = notices_of_loose_keys(best);
     (void)json_array_extend(notices, loose);
+    (void)json_array_extend(notices, hold);
     return notices;
 }
 
@@ -337,7 +339,9 @@ const struct command doctor_commands[] = {
          "\n"
          "Notices name the keys that have repeated an IV of zeroes, and count those that need no\n"
          "login or can be exported. They also name partitions without the rule fixed-keys, and\n"
-         "shared PINs beside limited users. They do not change the exit status.\n"
+         "shared PINs beside limited users. One warns when a hold has kept a newer format back "
+         "for\n"
+         "14 days. They do not change the exit status.\n"
          "\n"
          "Use an administrator's client. A login is needed only to count the officers of nodes\n"
          "that run an older version. For that it uses a kept login, --password-file or --user,\n"

@@ -206,6 +206,13 @@ static const struct option_spec prefer_options[] = {
     OPT_FLAG("none", "prefer no region"),
     OPT_END,
 };
+static const struct option_spec format_options[] = {
+    OPT_FLAG("hold", "move to no newer version until --finalize"),
+    OPT_FLAG("finalize", "move to the version that all nodes read now; the hold stays"),
+    OPT_FLAG("auto", "end the hold: move whenever all nodes read a newer version"),
+    OPT_YES,
+    OPT_END,
+};
 static const struct option_spec freeze_options[] = {
     OPT_FLAG("off", "lift the freeze"),
     OPT_END,
@@ -333,6 +340,17 @@ const struct command cluster_commands[] = {
      "A repair needs a majority, moves one vote at a time, and is in the audit trail. Choose a\n"
      "time that is longer than a reboot. Only a change needs the security officer's login.",
      "quadhsm cluster repair --after 10m", repair_options, cli_so_options, placement_run_repair},
+    {"cluster", "format", "", 0, 0, "Show or decide when the cluster moves to a newer format.",
+     "By default, the cluster moves to a newer format version as soon as all nodes read it. From\n"
+     "then on, no node can go back to its older build. Under a hold, the nodes can run a new\n"
+     "release for weeks, and still go back without losing a change. The features of the newer\n"
+     "version wait, and so do kinds of keys that the nodes could not use when the hold began.\n\n"
+     "--finalize and --auto close the way back, so they ask first, and need an approval if\n"
+     "approvals are on. --finalize needs all nodes upgraded and connected. Backups keep the hold.\n"
+     "Only a change needs the security officer's login.\n\n"
+     "Nodes of an older release do not know this command. Before you upgrade them, make the empty\n"
+     "file hold-format in their data directories.",
+     "quadhsm cluster format --hold", format_options, cli_so_options, cluster_run_format},
     {"cluster", "freeze", "", 0, 0, "Refuse changes, so that the next backup lacks nothing.",
      "A frozen cluster refuses changes of keys, partitions, users, PINs, clients and settings.\n"
      "Scheduled rotations, renewals of clients and the emptying of the trash wait. Keys stay\n"

@@ -53,6 +53,7 @@ int cluster_run_exposure(struct cli *cli);
 int cluster_run_stolen(struct cli *cli);
 int cluster_run_removed(struct cli *cli);
 int cluster_run_limits(struct cli *cli);
+int cluster_run_format(struct cli *cli);
 int cluster_run_freeze(struct cli *cli);
 
 #endif

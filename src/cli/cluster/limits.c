@@ -28,7 +28,7 @@ static int require_retention(struct cli *cli)
         error_set_reason(DETAIL_REASON_UPGRADE_NEEDED);
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "all nodes must run the new version before the audit trail has limits: "
-                           "quadhsm cluster status names those that do not",
+                           "quadhsm cluster status names those that do not" FORMATS_IF_HELD,
                            "changing the limits");
     }
     return status;

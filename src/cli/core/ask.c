@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "cli/core/node_socket.h"
+#include "hsm/formats.h"
 #include "wire/operation.h"
 #include "client/core/error.h"
 
@@ -138,8 +140,12 @@ static int call(struct cli *cli, struct cli_request *request, const char *doing,
     }
     err = send_request(cli, request, ret_answer);
     if (err == QH_EUNSUPPORTED && request->if_unsupported != NULL) {
+        /* Only a node that knows the request can have refused it for the format. */
+        const char *advice = error_has_reason(DETAIL_REASON_UPGRADE_NEEDED) ? FORMATS_IF_HELD : "";
+
         error_set_reason(DETAIL_REASON_UPGRADE_NEEDED);
-        return output_fail(&cli->output, err, request->if_unsupported, "%s", doing);
+        return output_fail(&cli->output, err, explain_text("%s%s", request->if_unsupported, advice),
+                           "%s", doing);
     }
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "%s", doing);
 }

@@ -44,11 +44,17 @@ static const char *const read_commands[] = {
     "cluster removed", "gateway revoked", "rights explain", "rights list", "rights who", NULL};
 /* clang-format on */
 /* These commands only show a setting, unless they get more than the options of a login. */
-static const char *const show_or_set[] = {"approval policy",       "cluster exposure",
-                                          "cluster stolen",        "cluster limits",
-                                          "cluster prefer",        "cluster repair",
-                                          "cluster unlock-policy", "partition policy",
-                                          "partition rules",       NULL};
+static const char *const show_or_set[] = {"approval policy",
+                                          "cluster exposure",
+                                          "cluster stolen",
+                                          "cluster limits",
+                                          "cluster prefer",
+                                          "cluster repair",
+                                          "cluster unlock-policy",
+                                          "partition policy",
+                                          "partition rules",
+                                          "cluster format",
+                                          NULL};
 static const char *const login_options[] = {
     "config", "json", "password-file", "pin-file", "role", "user", "user-key", "user-module", NULL};
 

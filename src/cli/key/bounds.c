@@ -75,10 +75,10 @@ int keybounds_require(struct cli *cli)
     status = ask_format(cli, &format);
     if (status == EXIT_DONE &&
         format < formats_version(has_folder ? FEATURE_RIGHTS : FEATURE_FIXED_KEYS)) {
-        return output_fail(
-            &cli->output, QH_EUNSUPPORTED,
-            "a node runs an older version, so nothing was changed: upgrade all nodes",
-            "giving a key a %s", has_folder ? "folder" : "purpose");
+        return output_fail(&cli->output, QH_EUNSUPPORTED,
+                           "a node runs an older version, so nothing was changed: upgrade all "
+                           "nodes" FORMATS_IF_HELD,
+                           "giving a key a %s", has_folder ? "folder" : "purpose");
     }
     return status;
 }

@@ -297,7 +297,8 @@ int cluster_state_check_format(const struct cli *cli, unsigned format, enum feat
     return output_fail(
         &cli->output, QH_EUNSUPPORTED,
         explain_text("all nodes must run the new version first, because this needs format "
-                     "version %u: upgrade them; `quadhsm cluster status` shows their versions",
+                     "version %u: upgrade them; `quadhsm cluster status` shows their "
+                     "versions" FORMATS_IF_HELD,
                      formats_version(feature)),
         "%s", doing);
 }

@@ -435,6 +435,14 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         .freeze_revision = state->freeze_revision,
         .repair_after_s = state->repair_after_s,
     };
+    if (state->hold != NULL) {
+        facts->format_hold_known = true;
+        facts->format_held = state->hold->held;
+        facts->post_quantum_held =
+            (state->hold->withheld & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0;
+        facts->format_limit = state->hold->limit;
+        facts->format_ready_unix_s = state->hold->ready_unix_s;
+    }
     for (size_t i = 0; i < state->n_preferred && i < PREFERRED_REGIONS_MAX; i++) {
         copy(facts->preferred[facts->preferred_count++], sizeof(facts->preferred[0]),
              state->preferred[i]);

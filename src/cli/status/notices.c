@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "cli/core/cli.h"
+#include "hsm/formats.h"
 
 #define TEXT_ROOM 640u
 
@@ -146,6 +147,28 @@ json_t *notices_of_loose_keys(const Quadhsm__Setup *setup)
             add_shared_pin(notices, loose->partition, "cu");
         }
     }
+    return notices;
+}
+
+/* ---- a long hold ---- */
+
+json_t *notices_of_hold(const struct facts *facts)
+{
+    json_t *notices = json_array();
+    uint64_t since_s = facts->format_ready_unix_s;
+    uint64_t days = facts->now_unix_s > since_s ? (facts->now_unix_s - since_s) / 86400u : 0;
+    char what[TEXT_ROOM];
+
+    if (since_s == 0 || days < NOTICES_HOLD_DAYS) {
+        return notices;
+    }
+    (void)snprintf(what, sizeof what,
+                   "the format is held at version %u, although all nodes have read a newer one for "
+                   "%" PRIu64 " days, so the features and protections of that version are off",
+                   facts->format, days);
+    add(notices, "format_held", what,
+        "if no node needs to go back to its older build, run " FORMATS_FINALIZE,
+        json_pack("{s:I}", "days", (json_int_t)days));
     return notices;
 }
 

@@ -10,6 +10,7 @@
 #include "cli/status/notices.h"
 #include "health/digest.h"
 #include "health/roster.h"
+#include "hsm/formats.h"
 
 /* ---- the state of a node ---- */
 
@@ -60,44 +61,31 @@ static enum output_style readiness_style(const struct facts *facts, const struct
 
 /* ---- what the builds support ---- */
 
-static unsigned newest_format(const struct facts *facts)
-{
-    unsigned newest = facts->format;
-
-    for (unsigned i = 0; i < facts->node_count; i++) {
-        newest = facts->nodes[i].format > newest ? facts->nodes[i].format : newest;
-    }
-    return newest;
-}
-
-/* Return true if this node keeps the cluster from writing the newest format, because it is too old
- * or disconnected. */
-static bool holds_format_back(const struct facts *facts, const struct facts_node *node)
-{
-    unsigned newest = newest_format(facts);
-
-    return facts->format < newest && (node->format < newest || !node->connected);
-}
-
 void status_view_format(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
 {
+    unsigned newest = facts_newest_format(facts);
     struct roster waits = {0};
 
     for (unsigned i = 0; i < facts->node_count; i++) {
         const struct facts_node *node = &facts->nodes[i];
 
-        if (holds_format_back(facts, node)) {
+        if (facts_holds_format_back(facts, node)) {
             roster_add(&waits, node->connected ? "%s (reads %u)" : "%s (not connected)", node->name,
                        node->format);
         }
     }
     if (facts->format == 0) {
         ret_text[0] = '\0';
-    } else if (newest_format(facts) == facts->format) {
-        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u, which all nodes read", facts->format);
+    } else if (newest == facts->format) {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u, %s", facts->format,
+                       facts->format_held ? "held; all nodes read it" : "which all nodes read");
+    } else if (facts->format_held && facts->format_limit < newest && waits.length == 0) {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u, held; %u is ready", facts->format,
+                       newest);
     } else {
-        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u; format %u%s%s", facts->format,
-                       newest_format(facts), waits.length > 0 ? " waits for " : "", waits.text);
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u%s; format %u%s%s", facts->format,
+                       facts->format_held && facts->format_limit < newest ? ", held" : "", newest,
+                       waits.length > 0 ? " waits for " : "", waits.text);
     }
 }
 
@@ -118,6 +106,8 @@ void status_view_post_quantum(const struct facts *facts, char ret_text[FACTS_TEX
     if (one_can && waits.length > 0) {
         (void)snprintf(ret_text, FACTS_TEXT_ROOM, "post-quantum keys wait for OpenSSL 3.5 on %s",
                        waits.text);
+    } else if (facts->post_quantum_held) {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "post-quantum keys wait for " FORMATS_FINALIZE);
     }
 }
 
@@ -468,7 +458,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
     json_t *waits = json_array();
 
     for (unsigned i = 0; i < facts->node_count; i++) {
-        if (holds_format_back(facts, &facts->nodes[i])) {
+        if (facts_holds_format_back(facts, &facts->nodes[i])) {
             (void)json_array_append_new(waits, cli_json_text(facts->nodes[i].name));
         }
     }
@@ -480,7 +470,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
     return json_pack(
         "{s:o, s:s, s:b, s:o, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, "
         "s:o, s:o, "
-        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i, s:o, s:o, s:o}",
+        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i, s:o, s:o, s:o, s:b}",
         "cluster", cli_json_text(facts->cluster), "health", verdict_health_name(verdict->health),
         "frozen", (int)facts->frozen, "freeze_revision", cli_json_nonzero(facts->freeze_revision),
         "verdict", cli_json_text(verdict->headline), "voters", (int)outlook->voters, "voters_alive",
@@ -502,5 +492,5 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         (json_int_t)facts->repair_after_s, "replicas", (int)facts_count(outlook->replicas),
         "replicas_ready", (int)facts_count(outlook->replicas_ready), "gateways",
         faults_gateways_json(facts), "master_key", faults_master_key_json(&facts->master_key),
-        "notices", notices_of_zero_ivs(&facts->zero_ivs));
+        "notices", notices_of_zero_ivs(&facts->zero_ivs), "format_held", (int)facts->format_held);
 }

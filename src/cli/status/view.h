@@ -9,11 +9,12 @@
 #include "cli/term/output.h"
 #include "health/verdict.h"
 
-/* "format 1; format 2 waits for omega (reads 1)". Empty if an older node answered. */
+/* "format 1; format 2 waits for omega (reads 1)", or "format 15, held; 16 is ready". Empty if an
+ * older node answered. */
 void status_view_format(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
 
 /* "post-quantum keys wait for OpenSSL 3.5 on gamma". Empty if all data nodes can use such keys, or
- * none, which is the case as long as all run Debian 12. */
+ * none, which is the case as long as all run Debian 12. A hold can also keep such keys back. */
 void status_view_post_quantum(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
 
 void status_view_print(const struct facts *facts, const struct verdict *verdict,

@@ -360,6 +360,25 @@ static QH_RESULT begin_trail(struct reseal *reseal, const struct reseal_wish *wi
     return reseal_trail_begin(&trail, put_trail, reseal->old);
 }
 
+/* The cluster of @wish->like has closed the way back up to its own version. */
+static QH_RESULT check_hold(const struct reseal *reseal, const struct reseal_wish *wish,
+                            const char **ret_detail)
+{
+    unsigned limit = formats_limit(reseal->old->directory);
+
+    if (reseal->format <= limit || wish->finalize ||
+        (wish->like != NULL && reseal->format <= wish->like->head.format)) {
+        return QH_OK;
+    }
+    *ret_detail =
+        explain_text("the backup's format is held at version %u, but the result needs "
+                     "version %u, which closes the way back to older builds: accept "
+                     "that with `quadhsm backup reseal --finalize`, or run " FORMATS_FINALIZE
+                     " and reseal a new backup",
+                     limit, reseal->format);
+    return QH_EREFUSED;
+}
+
 /* The restored cluster begins frozen, so that no new key rests on its only disk. */
 static QH_RESULT put_state(struct reseal *reseal)
 {
@@ -367,7 +386,7 @@ static QH_RESULT put_state(struct reseal *reseal)
     Qhrec__Freeze freeze = QHREC__FREEZE__INIT;
     enum qh_err err;
 
-    format.writable = reseal->format;
+    formats_fill_record(reseal->format, &reseal->old->directory->hold, &format);
     freeze.since_unix_s = reseal->old->now_unix_ms / 1000;
     freeze.resealed = true;
     err = put(reseal->old, record_key_format(), &format.base);
@@ -388,6 +407,9 @@ QH_RESULT renew_records(struct reseal *reseal, const struct reseal_wish *wish,
     }
     if (err == QH_OK) {
         err = renew_hosts(reseal, wish, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = check_hold(reseal, wish, ret_detail);
     }
     if (err == QH_OK && reseal->format >= formats_version(FEATURE_REMOVALS)) {
         err = note_revocations(reseal, wish);

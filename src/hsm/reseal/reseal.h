@@ -30,6 +30,7 @@ struct reseal_wish {
     /* Each of these two raises the result to the format version of its feature. */
     const struct stolen_list *hosts; /* for stolen_note(); may be NULL */
     bool pending;                    /* The new secrets are not handed out (custody.h). */
+    bool finalize;                   /* The result may have a newer version than a held backup. */
     /* If this is set, nothing is made: the result gets the secrets of this other backup of the
      * cluster. Its keys are exposed unless both backups come after the same theft. */
     const struct restored *like;
@@ -59,7 +60,7 @@ struct reseal;
  * only this reseal from then on.
  * Errors: QH_EVERSION (a record of an unknown kind), QH_ECORRUPT (a damaged record), QH_ENOTFOUND
  *         (a client to revoke, a host), QH_ELIMIT (hosts), QH_EPINRANGE (the password),
- *         QH_EREFUSED (it would break an invariant, or @wish->like does not
+ *         QH_EREFUSED (it would break an invariant or a hold, or @wish->like does not
  *         fit), QH_EINVAL (the owner's authority), QH_ENOMEM, QH_ESYSTEM. *ret_detail may say what
  *         to do (base/explain.h).
  * Owns:   reseal_free(). @old must stay until reseal_write() has returned. */

@@ -298,6 +298,7 @@ static const struct {
     {TRAIL_EVENT_CARRIED, OF_SO},
     {"client_revoke", OF_SO}, /* in a reseal */
     {"cluster_format", OF_SO},
+    {"format_hold", OF_SO},
     {"voters", OF_SO},
     {"repair", OF_SO},
     {"node_rolled_back", OF_SO},

@@ -590,6 +590,18 @@ static QH_RESULT fill_placement(const struct directory *directory, Quadhsm__Clus
     return QH_OK;
 }
 
+static QH_RESULT fill_hold(const struct directory *directory, Quadhsm__ClusterState *state)
+{
+    state->hold = wire_message_new(&quadhsm__format_hold__descriptor);
+    if (state->hold != NULL && directory->hold.held) {
+        state->hold->held = true;
+        state->hold->limit = formats_limit(directory);
+        state->hold->withheld = formats_abilities(directory) & ~formats_usable_abilities(directory);
+        state->hold->ready_unix_s = directory->hold.ready_unix_s;
+    }
+    return state->hold != NULL ? QH_OK : QH_ENOMEM;
+}
+
 static QH_RESULT fill_cluster(struct request *request)
 {
     Quadhsm__ClusterState *state =
@@ -629,6 +641,7 @@ static QH_RESULT fill_cluster(struct request *request)
     fill_ends(request, directory, state);
     fill_backup(request->node, state);
     return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
+                   fill_hold(directory, state) == QH_OK &&
                    fill_setup(request, directory, state) == QH_OK &&
                    fill_copy(request, directory, state) == QH_OK &&
                    fill_master_key(request, directory, state) == QH_OK &&

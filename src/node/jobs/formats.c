@@ -1,8 +1,8 @@
 /* The leader writes into each node's record which version the node announced when it connected,
  * whether that is higher or lower than before. It also writes the pin of a node that joined without
- * one. When all members read a newer version, the leader raises the version that may be written. A
- * node cannot do this for itself, because a witness has no key, and because a build that is older
- * than these records does not know them. */
+ * one. When all members read a newer version, the leader raises the version that may be written, as
+ * far as a hold allows. A node cannot state its version itself, because a witness has no key, and
+ * because a build that is older than these records does not know them. */
 #include "node/jobs/formats.h"
 
 #include <sodium.h>
@@ -11,14 +11,21 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/number.h"
 #include "crypto/key/pq.h"
 #include "hsm/formats.h"
 #include "node/audit/event.h"
 #include "node/disk/box.h"
 #include "node/disk/tls_key.h"
+#include "node/jobs/hold.h"
 #include "node/jobs/membership.h"
 #include "node/jobs/voters.h"
 #include "wire/frame.h"
+
+struct state {
+    unsigned noted; /* the version that the replica was told it may write */
+    struct hold_marker marker;
+};
 
 /* Write c/format again as it is. This makes a raise fail that was computed before @list. */
 static QH_RESULT fence_raise(const struct job *job, struct change_list *list)
@@ -116,22 +123,22 @@ static void compare_members(const struct store *store, const struct directory *d
 
 /* The transaction is refused if a member's version or the set of members has changed meanwhile. */
 static QH_RESULT build_raise(const struct job *job, const struct directory *directory,
-                             struct change_list *list)
+                             unsigned format, struct change_list *list)
 {
-    struct record_key key = record_key_format();
-    Qhrec__Format format = QHREC__FORMAT__INIT;
     char details[32];
+    enum qh_err err;
 
-    format.writable = formats_common(directory);
-    (void)snprintf(details, sizeof details, "format=%u", format.writable);
+    (void)snprintf(details, sizeof details, "format=%u", format);
     compare_members(control_store(job->control), directory, list);
-    return audit_own_update(list, job->node, &key, &format.base, "cluster_format", details);
+    err = hold_update_record(list, job->control, format, &directory->hold);
+    return err == QH_OK ? audit_own_put(list, job->node, "cluster_format", details) : err;
 }
 
 /* Errors: QH_ENOTFOUND if the records are as they should be. */
 static QH_RESULT build_next(const struct job *job, const struct directory *directory,
                             const struct replica_status *status, struct change_list *list)
 {
+    unsigned target = (unsigned)number_min(formats_common(directory), formats_limit(directory));
     bool all_connected = true;
 
     for (unsigned i = 0; i < directory->node_count; i++) {
@@ -145,8 +152,8 @@ static QH_RESULT build_next(const struct job *job, const struct directory *direc
         all_connected = all_connected && format != 0;
     }
     /* A disconnected node may come back with an older build. */
-    if (all_connected && formats_common(directory) > formats_writable(directory)) {
-        return build_raise(job, directory, list);
+    if (all_connected && target > formats_writable(directory)) {
+        return build_raise(job, directory, target, list);
     }
     return membership_is_changing(job->control) ? QH_ENOTFOUND
                                                 : voters_build(job->node, status, list);
@@ -155,9 +162,14 @@ static QH_RESULT build_next(const struct job *job, const struct directory *direc
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     const struct directory *directory = view_directory(job->node->view);
+    struct state *state = job->state;
     struct replica_status status;
-    enum qh_err err;
+    enum qh_err err = hold_build(&state->marker, job->node, list);
 
+    if (err != QH_ENOTFOUND || hold_is_due(&state->marker, job->node)) {
+        return err;
+    }
+    hold_tidy(&state->marker, job->node);
     control_status(job->control, &status);
     err = build_abilities(job, directory, status.id, list);
     return err == QH_ENOTFOUND && status.ready ? build_next(job, directory, &status, list) : err;
@@ -166,18 +178,21 @@ static enum qh_err build(struct job *job, struct change_list *list)
 const struct job_type formats_job = {
     .every_ms = 200,
     .needs = JOB_UNLOCKED,
-    .state_size = sizeof(unsigned),
+    .state_size = sizeof(struct state),
     .build = build,
 };
 
 void formats_job_changed(struct control *control, const struct directory *directory)
 {
     const struct job *job = job_find(control, &formats_job);
-    unsigned *noted = job->state; /* the version that the replica was told it may write */
+    struct state *state = job->state;
     unsigned format = formats_writable(directory);
 
+    if (!node_kind_serves(job->node->config->kind)) { /* a witness never runs the job */
+        hold_tidy(&state->marker, job->node);
+    }
     /* A locked node cannot check the record's signature yet. This is called again when it can. */
-    if (format <= *noted || control_is_locked(control)) {
+    if (format <= state->noted || control_is_locked(control)) {
         return;
     }
     if (format > formats_current()) {
@@ -199,5 +214,5 @@ void formats_job_changed(struct control *control, const struct directory *direct
                        !replica_has_pin(control_replica(control), 0));
         tls_key_hide(job->node->config, control_cluster(control));
     }
-    *noted = format;
+    state->noted = format;
 }

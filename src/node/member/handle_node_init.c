@@ -18,6 +18,7 @@
 #include "node/disk/boot_watch.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/formats.h"
+#include "node/jobs/hold.h"
 #include "node/jobs/names.h"
 #include "node/life/founding.h"
 #include "node/life/thread.h"
@@ -275,12 +276,15 @@ static QH_RESULT put_settings(struct request *request, struct change_list *list)
 }
 
 /* A new cluster starts with the current format, because it has no older nodes. write_directory()
- * relies on this, since an older build cannot use the sealed TLS key. */
+ * relies on this, since an older build cannot use the sealed TLS key. A marker holds the format
+ * from then on. */
 static QH_RESULT put_format(struct request *request, struct change_list *list)
 {
     Qhrec__Format format = QHREC__FORMAT__INIT;
 
     format.writable = formats_current();
+    format.held = hold_has_marker(request->node->config);
+    format.abilities = format.held ? formats_job_abilities() : 0;
     return put_message(request, list, record_key_format(), &format.base);
 }
 

@@ -226,6 +226,8 @@ void show_cluster(const struct show *show)
     directory = view_directory(show->node->view);
     show_gauge(show, "quadhsm_format_version", "The newest format version that the cluster writes.",
                formats_writable(directory));
+    show_gauge(show, "quadhsm_format_held", "1 if the cluster moves to no newer format by itself.",
+               directory->hold.held);
     show_reached(show, directory);
     show_members(show, directory);
 }

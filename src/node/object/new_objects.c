@@ -73,18 +73,12 @@ QH_RESULT new_objects_test(const struct request *request, const struct new_objec
     return why != NULL ? QH_ESYSTEM : err;
 }
 
-static const char needs_openssl[] =
-    "all data nodes need OpenSSL 3.5, which Debian 13 has, before there can be a post-quantum key: "
-    "quadhsm cluster status names those that do not have it";
-
 /* Check that the partition accepts keys of these kinds, and that all nodes can use them. */
 static QH_RESULT check_kinds(const struct request *request, const struct object_context *context,
                              const struct new_objects *new_objects, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
     unsigned format = formats_writable(directory);
-    bool post_quantum =
-        (formats_abilities(directory) & 1u << QUADHSM__ABILITY__ABILITY_POST_QUANTUM) != 0;
 
     for (unsigned i = 0; i < new_objects->count; i++) {
         const struct object *object = new_objects->objects[i];
@@ -108,12 +102,14 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
         if (object_format(object) > format) {
             *ret_detail = detail_mark(
                 DETAIL_REASON_UPGRADE_NEEDED,
-                "all nodes must run the new version before there can be a key of this kind: "
-                "quadhsm cluster status names those that do not");
+                formats_advise(
+                    directory,
+                    "all nodes must run the new version before there can be a key of this kind: "
+                    "quadhsm cluster status names those that do not"));
             return QH_EUNSUPPORTED;
         }
-        if (pq_set_is_type(object->key_type) && !post_quantum) {
-            *ret_detail = needs_openssl;
+        if (pq_set_is_type(object->key_type) &&
+            formats_require_post_quantum(directory, ret_detail) != QH_OK) {
             return QH_EUNSUPPORTED;
         }
     }
@@ -482,7 +478,7 @@ void new_objects_finish(struct request *request, enum qh_err err)
         err = answer_session(request, new_objects, &detail);
     }
     if (err == QH_EUNSUPPORTED && detail == NULL) {
-        detail = needs_openssl;
+        detail = formats_needs_openssl;
     }
     if (err == QH_ELIMIT && request->used_keys != NULL && request->used_keys->count > ORIGINS_MAX) {
         detail = "the new key would hold bytes of more than 8 keys in the token: make it from the "

@@ -47,7 +47,7 @@ static void fill_slot(const struct request *request, const struct directory_part
     slot->roles = roles;
     slot->claimable =
         partition->claimable && view_object_count(request->node->view, partition->id) == 0;
-    slot->abilities = formats_abilities(view_directory(request->node->view));
+    slot->abilities = formats_usable_abilities(view_directory(request->node->view));
     (void)rules_write(&partition->rules, &slot->base); /* omitted if memory runs out */
     slot->unrecorded = request->node->usage != NULL &&
                        usage_judge(request->node->usage, &partition->rules) != QH_OK;

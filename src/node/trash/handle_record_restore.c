@@ -5,6 +5,7 @@
 
 #include "base/explain.h"
 #include "base/text.h"
+#include "crypto/key/pq_set.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "hsm/named.h"
@@ -232,10 +233,11 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
     enum qh_err err;
 
     if (!view_allows(view, FEATURE_USERS)) {
-        *restoring->ret_detail =
-            detail_mark(DETAIL_REASON_UPGRADE_NEEDED,
-                        "all nodes must run the new version before users can be restored: "
-                        "quadhsm cluster status names those that do not");
+        *restoring->ret_detail = detail_mark(
+            DETAIL_REASON_UPGRADE_NEEDED,
+            formats_advise(view_directory(view),
+                           "all nodes must run the new version before users can be restored: "
+                           "quadhsm cluster status names those that do not"));
         return QH_EUNSUPPORTED;
     }
     err = record_open(view_keyring(view), key, value, &qhrec__user__descriptor, &message);
@@ -365,10 +367,16 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
     /* A cluster that was restored from an older backup may be behind the one that made this key. */
     if (object_format(object) > formats_writable(directory) ||
         (object->was_compact && !formats_allow(directory, FEATURE_COMPACT_OBJECTS))) {
-        *restoring->ret_detail =
-            detail_mark(DETAIL_REASON_UPGRADE_NEEDED,
-                        "all nodes must run the new version before this key can be restored: "
-                        "quadhsm cluster status names those that do not");
+        *restoring->ret_detail = detail_mark(
+            DETAIL_REASON_UPGRADE_NEEDED,
+            formats_advise(directory,
+                           "all nodes must run the new version before this key can be restored: "
+                           "quadhsm cluster status names those that do not"));
+        return QH_EUNSUPPORTED;
+    }
+    /* Without a hold, a key may return before the nodes can use it. */
+    if (directory->hold.held && pq_set_is_type(object->key_type) &&
+        formats_require_post_quantum(directory, restoring->ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     return bring_back_answer(&restoring->back, object, &result, restoring->answer);

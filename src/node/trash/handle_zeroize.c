@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "hsm/formats.h"
 #include "hsm/named_return.h"
 #include "hsm/object.h"
 #include "node/admin/admin.h"
@@ -247,15 +248,22 @@ static enum qh_err build_cluster(struct request *request, const struct store *st
 
 /* ---- the requests ---- */
 
+static const char *explain_format(const struct view *view)
+{
+    VIEW_SCOPED;
+
+    return formats_advise(view_directory(view),
+                          "a node runs an older version, which would keep the keys on its disk: "
+                          "`quadhsm cluster status` names it");
+}
+
 static void handle_zeroize(struct request *request)
 {
     const Quadhsm__Zeroize *zeroize = request->message->zeroize;
     bool in_partition = request->message->partition.len > 0;
 
     if (!view_allows(request->node->view, FEATURE_ZEROIZE)) {
-        request_answer(request, QH_EUNSUPPORTED,
-                       "a node runs an older version, which would keep the keys on its disk: "
-                       "`quadhsm cluster status` names it");
+        request_answer(request, QH_EUNSUPPORTED, explain_format(request->node->view));
     } else if (in_partition && request->ticket.role == HSM_ROLE_SO) {
         request_answer(request, QH_EPERM, "log in to the partition as co or po to zeroize a key");
     } else if (in_partition) {

@@ -490,6 +490,24 @@ START_TEST(only_a_wish_for_it_leaves_the_secrets_pending)
 }
 END_TEST
 
+START_TEST(a_held_format_is_lifted_only_on_request_and_stays_held)
+{
+    const struct directory_hold hold = {.held = true, .abilities = 1};
+    Qhrec__Format format = QHREC__FORMAT__INIT;
+
+    formats_fill_record(formats_version(FEATURE_RESEAL) - 1, &hold, &format);
+    put(record_key_format(), &format.base);
+    ck_assert_int_eq(reseal_store(), QH_EREFUSED);
+    ck_assert_ptr_nonnull(strstr(detail, "--finalize"));
+    wish.finalize = true;
+    ck_assert_int_eq(reseal_store(), QH_OK);
+    wish.finalize = false;
+    reseal_result();
+    ck_assert_uint_eq(formats_limit(result.directory), formats_version(FEATURE_RESEAL));
+    ck_assert_uint_eq(result.directory->hold.abilities, 1);
+}
+END_TEST
+
 START_TEST(the_owner_may_give_the_new_password)
 {
     SECRET_SCOPED struct secret *password = NULL;
@@ -525,6 +543,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_backup_of_another_cluster_or_an_older_format_gives_no_secrets, 0,
                         2);
     tcase_add_test(tcase, only_a_wish_for_it_leaves_the_secrets_pending);
+    tcase_add_test(tcase, a_held_format_is_lifted_only_on_request_and_stays_held);
     tcase_add_loop_test(tcase, the_owner_may_give_the_new_password, 7, 9);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -241,6 +241,8 @@ Quadhsm__Request *operation_message_new(unsigned index)
         message->key_name->name = wire_string("name");
         message->key_name->key =
             wire_bytes((struct bytes){(const uint8_t *)"an id of 16 byte", 16});
+    } else if (message->op_case == QUADHSM__REQUEST__OP_FORMAT_POLICY) {
+        message->format_policy->action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_HOLD;
     } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE) {
         message->key_rotate->name = wire_string("name");
     } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE) {

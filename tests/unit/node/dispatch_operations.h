@@ -53,6 +53,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_CLUSTER_PREFER, &quadhsm__cluster_prefer__descriptor},
     {QUADHSM__REQUEST__OP_CLUSTER_REPAIR, &quadhsm__cluster_repair__descriptor},
     {QUADHSM__REQUEST__OP_CLUSTER_FREEZE, &quadhsm__cluster_freeze__descriptor},
+    {QUADHSM__REQUEST__OP_FORMAT_POLICY, &quadhsm__format_policy__descriptor},
     {QUADHSM__REQUEST__OP_LEADER_TRANSFER, &quadhsm__leader_transfer__descriptor},
     {QUADHSM__REQUEST__OP_NODE_STATUS, &quadhsm__node_status__descriptor},
     {QUADHSM__REQUEST__OP_NODE_INIT, &quadhsm__node_init__descriptor},

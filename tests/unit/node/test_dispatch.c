@@ -216,7 +216,8 @@ START_TEST(a_client_that_is_no_administrator_administers_nothing)
         QUADHSM__REQUEST__OP_NODE_PROMOTE,     QUADHSM__REQUEST__OP_NODE_DEMOTE,
         QUADHSM__REQUEST__OP_CLUSTER_PREFER,   QUADHSM__REQUEST__OP_CLUSTER_REPAIR,
         QUADHSM__REQUEST__OP_CLUSTER_FREEZE,   QUADHSM__REQUEST__OP_NODE_DRAIN,
-        QUADHSM__REQUEST__OP_LEADER_TRANSFER,  QUADHSM__REQUEST__OP_CLIENT_ACCESS};
+        QUADHSM__REQUEST__OP_LEADER_TRANSFER,  QUADHSM__REQUEST__OP_CLIENT_ACCESS,
+        QUADHSM__REQUEST__OP_FORMAT_POLICY};
     const unsigned count = sizeof admins / sizeof admins[0];
 
     for (unsigned i = 0; i < count; i++) {
@@ -250,7 +251,7 @@ START_TEST(changes_of_the_cluster_need_the_security_officer)
         QUADHSM__REQUEST__OP_NODE_PROMOTE,     QUADHSM__REQUEST__OP_NODE_DEMOTE,
         QUADHSM__REQUEST__OP_CLUSTER_PREFER,   QUADHSM__REQUEST__OP_CLUSTER_REPAIR,
         QUADHSM__REQUEST__OP_CLUSTER_FREEZE,   QUADHSM__REQUEST__OP_NODE_DRAIN,
-        QUADHSM__REQUEST__OP_LEADER_TRANSFER};
+        QUADHSM__REQUEST__OP_LEADER_TRANSFER,  QUADHSM__REQUEST__OP_FORMAT_POLICY};
     struct side po = {.role = HSM_ROLE_PO, .partition = true};
 
     fixture_enroll("app", 1, true, 0);

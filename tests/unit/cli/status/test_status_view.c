@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/clocks.h"
 #include "cli/status/fill.h"
+#include "cli/status/notices.h"
 #include "cli/status/view.h"
 #include "tests/lib/test.h"
 
@@ -328,6 +329,36 @@ START_TEST(nodes_that_hold_a_new_format_back_are_named)
     status_view_format(&view, verdict);
     ck_assert_str_eq(verdict,
                      "format 1; format 2 waits for delta (not connected), gamma (reads 1)");
+}
+END_TEST
+
+START_TEST(a_held_format_is_healthy_and_gets_a_notice_after_two_weeks)
+{
+    Quadhsm__FormatHold hold = {.held = true, .limit = 1, .withheld = ~0u, .ready_unix_s = 1000};
+
+    state.format = 1;
+    state.hold = &hold;
+    for (unsigned i = 0; i < NODES; i++) {
+        nodes[i].format = 2;
+    }
+    (void)judge();
+    state.hold = NULL;
+    ck_assert_uint_eq(judged.findings.count, 0);
+    status_view_format(&view, verdict);
+    ck_assert_str_eq(verdict, "format 1, held; 2 is ready");
+    status_view_post_quantum(&view, verdict);
+    ck_assert_str_eq(verdict, "post-quantum keys wait for `quadhsm cluster format --finalize`");
+    view.nodes[0].format = 1;
+    status_view_format(&view, verdict);
+    ck_assert_str_eq(verdict, "format 1, held; format 2 waits for alpha (reads 1)");
+    for (unsigned late = 0; late < 2; late++) {
+        json_t *notices;
+
+        view.now_unix_s = 1000 + NOTICES_HOLD_DAYS * 86400u - 1 + late;
+        notices = notices_of_hold(&view);
+        ck_assert_uint_eq(json_array_size(notices), late);
+        json_decref(notices);
+    }
 }
 END_TEST
 
@@ -707,6 +738,7 @@ TEST_MAIN()
     tcase_add_test(tcase, joining_node_is_not_counted_as_a_voter);
     tcase_add_test(tcase, a_clock_that_differs_is_named);
     tcase_add_test(tcase, nodes_that_hold_a_new_format_back_are_named);
+    tcase_add_test(tcase, a_held_format_is_healthy_and_gets_a_notice_after_two_weeks);
     tcase_add_test(tcase, nodes_without_post_quantum_keys_are_named_if_others_have_them);
     tcase_add_test(tcase, text_groups_regions_with_the_witness_last);
     tcase_add_test(tcase, a_member_that_has_refused_a_ping_is_not_uninitialized);

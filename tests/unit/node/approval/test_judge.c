@@ -123,6 +123,19 @@ START_TEST(a_change_whose_row_says_nothing_needs_an_approval)
 }
 END_TEST
 
+START_TEST(a_hold_needs_no_approval_but_its_end_does)
+{
+    Quadhsm__FormatPolicy policy = {.action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_HOLD};
+
+    fixture_write_policy(2, WEAKEST);
+    ck_assert_int_eq(JUDGE(FORMAT_POLICY, .format_policy = &policy), KIND(NONE));
+    policy.action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_FINALIZE;
+    ck_assert_int_eq(JUDGE(FORMAT_POLICY, .format_policy = &policy), KIND(NODES));
+    policy.action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_AUTO;
+    ck_assert_int_eq(JUDGE(FORMAT_POLICY, .format_policy = &policy), KIND(NODES));
+}
+END_TEST
+
 START_TEST(the_weakest_policy_guards_the_ways_to_the_master_key)
 {
     Quadhsm__BackupSettings secret = {.key = THE_KEY};
@@ -649,6 +662,7 @@ TEST_MAIN()
     tcase_set_timeout(test, 120);
     tcase_add_test(test, a_row_with_harmless_cases_has_a_judge);
     tcase_add_test(test, a_change_whose_row_says_nothing_needs_an_approval);
+    tcase_add_test(test, a_hold_needs_no_approval_but_its_end_does);
     tcase_add_test(test, the_weakest_policy_guards_the_ways_to_the_master_key);
     tcase_add_test(test, renewing_and_backups_never_need_an_approval);
     tcase_add_test(test, a_marked_key_is_not_destroyed_or_changed_under_any_policy);

@@ -144,6 +144,11 @@ static const struct {
      "from a region that has had half of the votes, for 10m"},
     {HSM_ROLE_SO, NULL, "cluster_repair", "switch repair off, so that only officers move votes"},
     {HSM_ROLE_SO, NULL, "cluster_prefer", "prefer no region for the leader"},
+    {HSM_ROLE_SO, NULL, "format_policy action=1",
+     "hold the format version, so that nodes can go back after an upgrade"},
+    {HSM_ROLE_SO, NULL, "format_policy action=3",
+     "let the cluster move to each newer format version, after which no node can go back to an "
+     "older build"},
     {HSM_ROLE_SO, NULL, "cluster_freeze", "freeze the cluster, so that it refuses changes"},
     {HSM_ROLE_SO, "cluster_freeze", "cluster_freeze off=1", "lift the freeze of the cluster"},
     {HSM_ROLE_SO, NULL, "node_drain node=beta",

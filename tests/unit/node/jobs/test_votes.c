@@ -195,7 +195,9 @@ static void make_repairing(const char *layout)
 
 static void setup(void)
 {
-    static const struct node_config config = {.node = "1", .request_timeout_ms = 60000};
+    static char data[] = "/nonexistent";
+    static const struct node_config config = {
+        .node = "1", .data = data, .request_timeout_ms = 60000};
 
     fixture_setup();
     fixture_write_format(FORMAT_CURRENT);

@@ -44,6 +44,24 @@ START_TEST(there_is_no_key_before_all_data_nodes_can_use_it)
 }
 END_TEST
 
+/* Each new key passes the same check. Without OpenSSL 3.5, its making fails before that. */
+START_TEST(a_hold_keeps_out_the_keys_that_it_does_not_allow)
+{
+    static const uint8_t seed[32] = {4};
+    enum qh_err expected = _i == 1 && key_pq_available() ? QH_OK : QH_EUNSUPPORTED;
+    struct template template;
+
+    set_hold((unsigned)_i);
+    set_abilities(1, 1);
+    generate(CKM_ML_DSA_KEY_PAIR_GEN, CKP_ML_DSA_44, true, expected);
+    generate(CKM_ML_DSA_KEY_PAIR_GEN, CKP_ML_DSA_44, false, expected);
+    begin(&template, CKO_PRIVATE_KEY, CKK_ML_DSA);
+    with_ulong(&template, CKA_PARAMETER_SET, CKP_ML_DSA_44);
+    with(&template, CKA_SEED, span(seed, sizeof seed));
+    run_create(HSM_ROLE_CO, &template, expected);
+}
+END_TEST
+
 START_TEST(a_key_is_imported_on_a_worker)
 {
     static const uint8_t seed[32] = {4};
@@ -128,6 +146,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tests, setup, teardown);
     tcase_set_timeout(tests, 60);
     tcase_add_test(tests, there_is_no_key_before_all_data_nodes_can_use_it);
+    tcase_add_loop_test(tests, a_hold_keeps_out_the_keys_that_it_does_not_allow, 0, 2);
     tcase_add_test(tests, a_key_is_imported_on_a_worker);
     tcase_add_test(tests, a_large_signature_fits_into_the_answer);
     tcase_add_test(tests, both_sides_of_an_encapsulation_get_the_same_key);

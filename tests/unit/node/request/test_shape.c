@@ -376,6 +376,20 @@ START_TEST(a_repair_is_off_or_has_a_time_in_range)
 }
 END_TEST
 
+START_TEST(a_format_policy_has_an_action_and_only_a_finalize_has_a_version)
+{
+    REQUEST(request, FORMAT_POLICY, format_policy, FormatPolicy);
+    quadhsm__format_policy__init(&operation);
+    ck_assert_int_eq(check(&request), QH_EINVAL);
+    operation.action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_AUTO;
+    ck_assert_int_eq(check(&request), QH_OK);
+    operation.format = 16;
+    ck_assert_int_eq(check(&request), QH_EINVAL);
+    operation.action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_FINALIZE;
+    ck_assert_int_eq(check(&request), QH_OK);
+}
+END_TEST
+
 START_TEST(preferred_regions_are_few_and_differ)
 {
     char *regions[PREFERRED_REGIONS_MAX + 1];
@@ -495,6 +509,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, pins_and_roles_are_in_range);
     tcase_add_test(group, names_and_certificate_requests_are_bounded);
     tcase_add_test(group, a_repair_is_off_or_has_a_time_in_range);
+    tcase_add_test(group, a_format_policy_has_an_action_and_only_a_finalize_has_a_version);
     tcase_add_test(group, preferred_regions_are_few_and_differ);
     tcase_add_test(group, a_token_is_not_for_a_witness_without_a_vote);
     tcase_add_test(group, a_join_has_fields_of_their_size);
