@@ -54,6 +54,7 @@ stage_files() {
 # Scanners for vulnerabilities find linked libraries by the names bundled(LIBRARY).
 make_rpm() {
     bundled_versions | sed -E 's/(.*) ([0-9]+:)?([^-+]*).*/Provides: bundled(\1) = \3/' >"$stage.provides" &&
+        { [ "$kind" = client ] || say "Provides: quadhsm-format = $format" >>"$stage.provides"; } &&
         SOURCE_DATE_EPOCH=$epoch rpmbuild -bb --target "$processor-linux" "packaging/rpm/$name.spec" \
             --define "qh_version $version" --define "qh_stage $stage" --define "_topdir $built/rpm" \
             --define "_dbpath $built/rpm/db" --define "_tmppath $built/rpm/tmp" --define "_rpmdir $output" \
@@ -100,7 +101,7 @@ done
 packages_install "${packages[@]}"
 find_version
 version=${QH_PACKAGE_VERSION:-$version}
-mkdir -p "$output" || exit 1
+format=$(scripts/packaging/format.sh) && mkdir -p "$output" || exit 1
 for processor in "$@"; do
     build
 done

@@ -48,7 +48,7 @@ server_stage() {
 
 server_fill_in() { # FILE
     sed "s/@version@/$version/g; s/@processor@/$processor/g; s/@architecture@/${debian_architecture[$processor]}/g
-        s/@glibc@/${glibc_version[server]}/g; s/@size@/$(du -sk --apparent-size "$stage" | cut -f 1)/" "$1"
+        s/@glibc@/${glibc_version[server]}/g; s/@format@/$format/; s/@size@/$(du -sk --apparent-size "$stage" | cut -f 1)/" "$1"
 }
 
 # The package has no Replaces, so dpkg removes the native packages before it unpacks this one. In the other order it would delete
@@ -67,11 +67,13 @@ server_make_deb() {
         SOURCE_DATE_EPOCH=$epoch dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$output"
 }
 
+# The files that come after the list "files" are not installed.
 server_add_installer() { # FOLDER
     sed -i -E 's,=/usr/(s?bin/quadhsm),=/usr/local/\1,' "$1"/lib/systemd/system/*.service &&
         install packaging/server/uninstall "$1/lib/quadhsm" &&
         : >"$1/lib/quadhsm/files" &&
         find "$1" ! -type d -printf '%P\n' | sort >"$1/lib/quadhsm/files" &&
+        say "$format" >"$1/FORMAT" &&
         server_fill_in packaging/server/install >"$1/install" &&
         chmod +x "$1/install"
 }

@@ -122,7 +122,15 @@ private_sources() {
         xargs dpkg-query -W -f '${source:Package}\n' | sort -u
 }
 
+deb_states_format() { # FILE
+    dpkg-deb -f "$1" Provides | grep -E "(^|, )quadhsm-format \(= $(format_current)\)(,|\$)"
+}
+
 check_server_files() {
+    check "the .deb states the newest format that it reads" deb_states_format "${rpm%/*}"/*.deb
+    check "so does the RPM" prints "^quadhsm-format = $(format_current)\$" rpm_query --provides
+    check "and the tarball" cmp "$client/FORMAT" <(format_current)
+    check "which does not install that file" not grep FORMAT "$client/lib/quadhsm/files"
     check "the command, the library and the module need no library except glibc" need_only_glibc
     # shellcheck disable=SC2046 # the names are words
     check "the SBOM lists each library" sbom_lists server raft $(private_sources)
@@ -138,6 +146,7 @@ check_files() {
     check "they export what this build exports" export_like_this_build
     check "the RPM has the same programs as the tarball" rpm_has_the_same_programs
     check "it requires only glibc" rpm_needs_only_glibc
+    check "it states no format, because it has no node" prints_no quadhsm-format rpm_query --provides
     check "both have the licences of the linked libraries" has_licences
     check "both list them in an SBOM" sbom_lists client
     check "the man page has the commands" grep -F 'key generate' "$client/share/man/man1/quadhsm.1"

@@ -125,6 +125,7 @@ check_life() { # KIND: version 1 is installed
 [ "$(id -u)" -eq 0 ] || skip "this needs root"
 need debootstrap systemd-nspawn
 compgen -G "$native/quadhsm-node_*.deb" >/dev/null || skip "$native has no packages: run scripts/package"
+check "the native node states the newest format that it reads" deb_states_format "$native"/quadhsm-node_*.deb
 for version in 1 2; do
     QH_PACKAGE_VERSION=$version make_packages server x86_64 '-O2 -Werror'
     run mv "${rpm%/*}" "$work/$version"
