@@ -11,6 +11,8 @@ cluster: example
 admin: ops
 output: example
 packages: packages
+# After an upgrade, the nodes can go back until `quadhsm cluster format --finalize` (doc/upgrading.md).
+hold_format: true
 
 regions: [east, west, europe, asia]
 

@@ -104,6 +104,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
 	src/cli/deploy/backups.c \
+	src/cli/deploy/builds/builds.c src/cli/deploy/builds/builds.h \
+	src/cli/deploy/builds/way_back.c \
 	src/cli/deploy/controls.c \
 	src/cli/deploy/deploy.h \
 	src/cli/deploy/edits.c src/cli/deploy/edits.h \

@@ -268,6 +268,7 @@ static const struct config_key cluster_keys[] = {
     {"output", value_home_path, CLUSTER(output), .example = "example"},
     {"packages", value_home_path, CLUSTER(packages), .example = "build/package"},
     {"chaos", value_bool, CLUSTER(chaos), .preset = "false"},
+    {"hold_format", value_bool, CLUSTER(hold_format), .preset = "false"},
     {"timing", value_choice, CLUSTER(cross_region), .choices = timings, .example = "region"},
     {"client_port", value_number, CLUSTER(client_port), .min = 1, .max = UINT16_MAX,
      .preset = "7600"},

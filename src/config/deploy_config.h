@@ -144,7 +144,7 @@ struct deploy_config {
     struct deploy_officer officers[DEPLOY_OFFICERS_MAX];
     bool has_keep, has_timer, has_approvals; /* like has_prefer */
     uint32_t keep_s;
-    bool backup_timer;
+    bool backup_timer, hold_format;
     struct deploy_backups backups;
     unsigned approvals_need, kind_count; /* no kinds: the policy keeps its own */
     unsigned kinds[DEPLOY_KINDS];        /* indexes of deploy_kind_names */

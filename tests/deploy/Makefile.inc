@@ -23,7 +23,8 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-second-loss.sh \
 	tests/deploy/run-second-recovery.sh \
 	tests/deploy/run-survivors.sh \
-	tests/deploy/run-unfinished.sh
+	tests/deploy/run-unfinished.sh \
+	tests/deploy/run-way-back.sh
 dist_check_SCRIPTS += $(DEPLOY_SCENARIOS)
 TESTS += $(DEPLOY_SCENARIOS)
 EXTRA_DIST += tests/deploy/host tests/deploy/hosts.sh tests/deploy/killing-ssh.sh tests/deploy/kills.sh tests/deploy/operator.sh \

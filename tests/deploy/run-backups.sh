@@ -36,6 +36,14 @@ check "and warns of a shorter one" prints 'daily: 14 -> 7, which deletes' deploy
 check "a number that is left out stays" prints '^note: the backups keep .monthly: 84' deploy apply
 check "also in the job" grep -r -e '--daily 7 --monthly 84' hosts/beta/etc/systemd/system/quadhsm-backup.service.d
 
+# beta's job is as the tarball has left it, before a package took its place.
+# shellcheck disable=SC2016 # the host expands it
+run remote beta 'cd /etc/quadhsm-backup && unit=/etc/systemd/system/quadhsm-backup.service.d/deploy.conf &&
+    sed -i "s|^ExecStart=/usr/sbin|ExecStart=/usr/local/bin|" $unit &&
+    printf "%s\n" "$(head -n 1 stamp)" "$(sha256sum $unit $PWD/rclone*)" >stamp.new && mv stamp.new stamp'
+check "another kind of package gets a new job" prints '^done: beta: copy backups' deploy apply
+check "which works" remote beta 'systemctl start quadhsm-backup'
+
 run rm hosts/beta/etc/quadhsm-backup/rclone-file-0
 run install /bin/true hosts/beta/usr/sbin/rclone
 check_refused "an rclone that lacks an option is refused" 1 'older than 1.56' deploy apply

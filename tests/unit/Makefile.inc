@@ -143,6 +143,7 @@ tests_unit_cli_core_unit_LDADD = $(CLI_TEST_LIBS)
 UNIT_TESTS += tests/unit/cli/deploy/unit
 tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/plan_fixture.h \
+	tests/unit/cli/deploy/test_builds.c \
 	tests/unit/cli/deploy/test_deploy_controls.c \
 	tests/unit/cli/deploy/test_deploy_listen.c \
 	tests/unit/cli/deploy/test_deploy_endpoints.c \

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "cli/deploy/builds/builds.h"
+
 /* A step, and the host that it is for. */
 struct subject {
     const struct deploy_plan *plan;
@@ -74,8 +76,9 @@ static bool replaces_no_loss(const struct subject *s)
 
 static bool has_packages(const struct subject *s)
 {
-    bool installs = (s->traits & (DOES_STOP | DOES_ADMIT)) == 0 || deploy_seen_outdated(s->seen) ||
-                    (s->step->kind == STEP_UPGRADE && s->step->parts != 0);
+    bool installs = (s->traits & (DOES_STOP | DOES_ADMIT)) == 0 ||
+                    (s->step->kind == STEP_UPGRADE ? s->step->parts != 0
+                                                   : deploy_builds_installs(s->plan, s->index));
 
     if (installs && s->seen->version[0] == '\0' && s->world->version[0] == '\0' &&
         deploy_seen_reached(s->seen)) {
@@ -86,6 +89,14 @@ static bool has_packages(const struct subject *s)
     }
     return !installs || s->seen->refusal[0] == '\0' ||
            refuse(s, "%s: %s", s->host->name, s->seen->refusal);
+}
+
+static bool has_fitting_build(const struct subject *s)
+{
+    char why[DEPLOY_NOTE_ROOM];
+
+    return deploy_step_type(s->step)->place != AT_NODE ||
+           deploy_builds_fit(s->plan, s->step, why) || refuse(s, "%s", why);
 }
 
 /* ---- policies ---- */
@@ -131,7 +142,7 @@ static bool enrolls_with_roles(const struct subject *s)
            deploy_world_allows(s->world, FEATURE_ENROLL_ROLES) ||
            refuse(s,
                   "%s: would have all roles for a moment, because a node runs an older build; "
-                  "first run `quadhsm deploy upgrade`",
+                  "first run `quadhsm deploy upgrade`" FORMATS_IF_HELD,
                   s->host != NULL ? s->host->name : s->plan->config->clients[s->index].name);
 }
 
@@ -435,6 +446,7 @@ static const struct rule_row {
     {CHANGES_NODE, ALWAYS, is_no_other_job},
     {ANY_STEP, ALWAYS, replaces_no_loss},
     {ANY_STEP, ALWAYS, hides_no_upgrade},
+    {DOES_INSTALL | DOES_ADMIT, ALWAYS, has_fitting_build},
     {DOES_INSTALL, ALWAYS, has_packages},
     {ANY_STEP, ALWAYS, loosens_on_request},
     {ANY_STEP, ALWAYS, enrolls_with_roles},

@@ -28,7 +28,7 @@ static const struct field {
     FIELD(NAMES, revoked), FIELD(NAMES, checked), FIELD(NAMES, removed), FIELD(TEXT, authority),
     FIELD(TEXT, folder), FIELD(NUMBER, flagged), FIELD(TEXT, secret), FIELD(TEXT, audit_key),
     FIELD(NUMBER, need), FIELD(NUMBER, of), FIELD(NUMBER, has_password),
-    FIELD(NAMES, voters), FIELD(TEXT, version),
+    FIELD(NAMES, voters), FIELD(TEXT, version), FIELD(NUMBER, hold), FIELD(NAMES, builds),
 };
 /* clang-format on */
 #define FIELDS_END (fields + sizeof fields / sizeof fields[0])

@@ -48,6 +48,8 @@ struct deploy_job {
     json_t *voters; /* of the cluster that is resealed, at its last backup */
 
     char version[DEPLOY_JOB_TEXT_ROOM]; /* that an upgrade installs */
+    uint64_t hold;                      /* 1: It holds the format. */
+    json_t *builds;                     /* of all jobs; see builds/builds.h */
 
     /* The confirmed options of a reseal. Each number is 0 or 1. An upgrade with --back is @earlier.
      */

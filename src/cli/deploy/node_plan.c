@@ -1,6 +1,7 @@
 /* Plans packages, configurations, joins and roles. node_steps.c runs these steps. */
 #include <string.h>
 
+#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 static const char *unlock_text(const struct deploy_unlock *unlock)
@@ -58,13 +59,18 @@ static void plan_package(struct deploy_plan *plan, unsigned index)
                  "scripts/package, and name their folder with --packages or packages:",
                  name);
     }
-    if (empty ||
-        (DEPLOY_HAS(plan->rebuilt, index) && seen->compared < 0 && !deploy_seen_member(seen))) {
+    if (empty || (!deploy_seen_member(seen) && deploy_builds_installs(plan, index))) {
         deploy_plan_add(plan, STEP_INSTALL, index);
-    } else if (seen->compared != 0) {
+    } else if (seen->compared > 0) {
+        NOTE(plan,
+             "%s has %s, which is newer than the packages %s: name its packages as packages: in "
+             "the file",
+             name, seen->version, plan->world->version);
+    } else if (seen->compared < 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
              name, seen->version, plan->world->version);
-    } else if (seen->former_build) {
+        deploy_builds_note_way_back(plan);
+    } else if (seen->former_build && deploy_seen_member(seen)) {
         NOTE(plan,
              "%s still runs the build from before %s was installed: `quadhsm deploy upgrade` "
              "restarts it",
@@ -114,7 +120,8 @@ static void plan_start(struct deploy_plan *plan, unsigned index, bool founds)
     if (writes) { /* A node that is down starts first, because the other restarts wait for it. */
         deploy_plan_add(
             plan, is_member && deploy_seen_answers(seen) ? STEP_RECONFIGURE : STEP_START, index);
-    } else if (!deploy_seen_answers(seen)) {
+    } else if (!deploy_seen_answers(seen) ||
+               (!is_member && (seen->former_build || deploy_builds_installs(plan, index)))) {
         deploy_plan_add(plan, STEP_START_OLD, index);
     }
     if (edits->other_unlock && (!is_member || plan->world->cluster.quorum)) {
@@ -225,7 +232,7 @@ void deploy_plan_foresee(struct deploy_plan *plan, unsigned index, enum deploy_s
     if (deploy_seen_member(seen)) {
         deploy_plan_add(plan, STEP_SET_ASIDE, index);
     }
-    if (deploy_seen_outdated(seen)) {
+    if (deploy_builds_installs(plan, index)) {
         deploy_plan_add(plan, STEP_INSTALL, index);
     }
     deploy_plan_add(plan, STEP_START, index);

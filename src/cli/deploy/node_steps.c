@@ -5,6 +5,7 @@
 #include "cli/access/credentials.h"
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
+#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/session.h"
 
 /* ---- installing and starting ---- */
@@ -16,8 +17,9 @@ int deploy_install(struct deploy *deploy, uint64_t hosts, bool gateways)
 
     for (unsigned i = 0; i < (gateways ? config->gateway_count : config->host_count); i++) {
         const struct deploy_host *host = gateways ? &config->gateways[i].host : &config->hosts[i];
-        const struct deploy_choice *choice =
-            gateways ? &deploy->world.gateways[i].choice : &deploy->world.nodes[i].choice;
+        const struct deploy_seen *seen =
+            gateways ? &deploy->world.gateways[i] : &deploy->world.nodes[i];
+        const struct deploy_choice *choice = &seen->choice;
         char files[DEPLOY_CHOICE_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)] = "";
 
         if (!DEPLOY_HAS(hosts, i)) {
@@ -32,11 +34,12 @@ int deploy_install(struct deploy *deploy, uint64_t hosts, bool gateways)
             (void)text_append(files, sizeof(files), "%s %zu ", choice->files[k]->file,
                               choice->files[k]->size);
         }
-        deploy_calls_add(&calls, host, choice->script,
-                         DEPLOY_VARIABLES({"files", files}, {"version", deploy->packages.version},
-                                          {"back", deploy->goal.back ? "yes" : "no"},
-                                          {"chaos", config->chaos ? "yes" : "no"},
-                                          {"gateway", gateways ? "yes" : "no"}));
+        deploy_calls_add(
+            &calls, host, choice->script,
+            DEPLOY_VARIABLES(
+                {"files", files}, {"version", deploy->packages.version},
+                {"back", deploy->goal.back || (!gateways && seen->compared > 0) ? "yes" : "no"},
+                {"chaos", config->chaos ? "yes" : "no"}, {"gateway", gateways ? "yes" : "no"}));
         for (unsigned k = 0; k < choice->count; k++) {
             deploy_calls_feed(&calls, (struct process_input){.fd = choice->files[k]->fd,
                                                              .size = choice->files[k]->size});
@@ -83,8 +86,9 @@ int deploy_start(struct deploy *deploy, uint64_t hosts, bool writes)
 int deploy_start_empty(struct deploy *deploy, unsigned index, struct deploy_unlock unlock)
 {
     const struct deploy_seen *seen = &deploy->world.nodes[index];
-    int status =
-        deploy_seen_outdated(seen) ? deploy_install(deploy, DEPLOY_HOST(index), false) : EXIT_DONE;
+    int status = deploy_builds_installs(&deploy->plan, index)
+                     ? deploy_install(deploy, DEPLOY_HOST(index), false)
+                     : EXIT_DONE;
 
     deploy->plan.edits[index] = seen->edits;
     deploy->plan.edits[index].unlock = unlock;
@@ -170,9 +174,10 @@ static int ask_token(struct deploy *deploy, unsigned index, struct secret **ret_
     }
     if (deploy->world.cluster.answered && host->kind == NODE_KIND_REPLICA &&
         !deploy_world_allows(&deploy->world, FEATURE_REPLICAS)) {
-        return deploy_fail(deploy, EXIT_FAILED,
-                           "a node runs an older build: first run `quadhsm deploy upgrade`",
-                           "%s cannot join as a replica", host->name);
+        return deploy_fail(
+            deploy, EXIT_FAILED,
+            "a node runs an older build: first run `quadhsm deploy upgrade`" FORMATS_IF_HELD,
+            "%s cannot join as a replica", host->name);
     }
     if (deploy->world.cluster.answered && !order.replaces &&
         !deploy_world_allows(&deploy->world, FEATURE_BOUND_APPROVALS)) {

@@ -354,7 +354,7 @@ int deploy_observe(struct deploy *deploy)
     int status = EXIT_DONE;
 
     deploy_observe_close(deploy);
-    deploy->world.has &= NEED_BACKUP | NEED_SECRET;
+    deploy->world.has &= NEED_BACKUP | NEED_SECRET | NEED_FORMAT;
     deploy->world.unix_s = clock_unix_ms() / 1000;
     while (status == EXIT_DONE && again) {
         status = observe_once(deploy, &again);
@@ -413,6 +413,7 @@ int deploy_observe_more(struct deploy *deploy, unsigned needs)
     enum deploy_need need = (enum deploy_need)(needs & -needs);
     bool changed = false;
     int status = need == NEED_GATEWAYS    ? deploy_gateways_observe(deploy)
+                 : need == NEED_FORMAT    ? deploy_format_observe(deploy)
                  : need == NEED_LISTS     ? observe_lists(deploy)
                  : need == NEED_UNLOCKING ? deploy_controls_observe_unlocking(deploy)
                                           : deploy->command->read(deploy, need);

@@ -353,6 +353,7 @@ struct deploy_choice deploy_packages_choose(const struct deploy_packages *packag
         return choice;
     }
     choice.script = format->script;
+    choice.node = find(packages, system, format, format->family->node);
     for (const char *const *name = format->family->names; *name != NULL; name++) {
         const struct deploy_package *package = find(packages, system, format, *name);
 

@@ -48,6 +48,7 @@ struct deploy_choice {
     const char *script; /* installs them */
     unsigned count;
     const struct deploy_package *files[DEPLOY_CHOICE_MAX];
+    const struct deploy_package *node; /* the one with that program, or NULL */
 };
 
 /* Open the packages in @folder, which must include a node and, with @chaos, quadhsm-chaos.

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "cli/deploy/builds/builds.h"
 
 /* ---- making ---- */
 
@@ -26,6 +27,9 @@ void deploy_plan_make(const struct deploy_goal *goal, const struct deploy_world 
     deploy_config_survives(plan->config, plan->survives);
     if (goal->aborts && goal->kind != DEPLOY_RESEAL) {
         plan->continues = deploy_world_job_open(world) && world->job.kind == goal->kind;
+        return;
+    }
+    if (!deploy_builds_known(plan)) {
         return;
     }
     planners[goal->kind](plan);
@@ -54,8 +58,10 @@ struct deploy_job deploy_plan_job(const struct deploy_plan *plan)
         job.began_unix_s = world->unix_s;
         deploy_names_add(job.drained, world->job.drained);
     }
+    deploy_builds_remember(world, &job);
     if (goal->kind == DEPLOY_UPGRADE) {
         job.earlier = goal->back;
+        job.hold |= goal->hold || plan->config->hold_format;
         (void)snprintf(job.version, sizeof job.version, "%s", world->version);
     }
     if (opens && goal->kind == DEPLOY_RESTART) {

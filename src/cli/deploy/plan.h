@@ -17,7 +17,8 @@ struct deploy_goal {
     json_t *names;      /* of the arguments, of --keep or of --stolen */
     json_t *revoked;    /* of --revoke */
     const char *source; /* the backup of a restore, or that of --backup; may be NULL */
-    bool aborts, continues, back, theft, own_authority, names_client, has_chaos;
+    bool aborts, continues, back, hold, theft, own_authority, names_client, names_packages,
+        has_chaos;
     enum deploy_members members;
 
     /* What the operator has agreed to. Later plans must destroy nothing else. */
@@ -43,8 +44,9 @@ struct deploy_goal {
     X(RECONFIGURE, reconfigure) \
     X(REKEY, rekey) /* alone, because a start with a new key ends the way back */ \
     X(PREFER, prefer) X(REPAIR, repair) /* after all nodes have their roles and have restarted */ \
-    X(RECOVERY, recovery) X(KEEP, keep) X(OFFICER, officer) X(PARTITION, partition) \
-    X(POLICY, policy) X(CLIENT, client) X(LIMIT, limit) X(GRANT, grant) X(TIMER, timer) \
+    X(HOLD, hold) X(RECOVERY, recovery) X(KEEP, keep) X(OFFICER, officer) \
+    X(PARTITION, partition) X(POLICY, policy) X(CLIENT, client) X(LIMIT, limit) \
+    X(GRANT, grant) X(TIMER, timer) \
     X(GATEWAY_INSTALL, gateway_install) X(GATEWAY_REVOKE, gateway_revoke) \
     X(GATEWAY_SUCCEED, gateway_succeed) X(GATEWAY_ENROLL, gateway_enroll) \
     X(GATEWAY_LIMIT, gateway_limit) X(GATEWAY_GRANT, gateway_grant) \
@@ -55,7 +57,8 @@ struct deploy_goal {
     X(APPROVALS, approvals) /* after all steps that would need one */ \
     X(COPIES, copies) X(BACKUP, backup) \
     /* The planners of the other commands choose the order of these. */ \
-    X(RESTART, restart) X(UPGRADE, upgrade) X(GATEWAY_RESTART, gateway_restart) \
+    X(WAY_BACK, way_back) X(RESTART, restart) X(UPGRADE, upgrade) \
+    X(GATEWAY_RESTART, gateway_restart) \
     X(GATEWAY_UPGRADE, gateway_upgrade) X(TAKE_BACK, take_back) X(KEY_FILE, key_file) \
     X(RECOVER, recover) X(UNLOCK, unlock) X(RESTORE, restore) X(ADMIN, admin) X(REMOVE, remove) \
     X(SECOND, second) X(FREEZE, freeze) X(LAST_BACKUP, last_backup) X(RESEAL, reseal) \

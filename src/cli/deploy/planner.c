@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
+#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 static void note_ports(struct deploy_plan *plan)
@@ -249,6 +250,7 @@ static void plan_hosts(struct deploy_plan *plan, uint64_t nodes, uint64_t gatewa
     if (!plan->partial) {
         deploy_plan_undrains(plan);
         deploy_plan_placement(plan);
+        deploy_builds_plan_hold(plan);
         deploy_plan_partitions(plan);
         deploy_plan_clients(plan);
         deploy_plan_controls(plan);

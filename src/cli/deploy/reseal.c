@@ -157,8 +157,8 @@ static int confirm_beginning(struct deploy *deploy)
                     ", and destroyed keys, revoked clients and replaced PINs are back");
     }
     SAY(deploy, "who can finish if this machine is lost: %s",
-        !deploy->reseal.wish.pending ? "nobody after the first restore, because a node runs an "
-                                       "older build: keep a copy of that folder"
+        !deploy->reseal.wish.pending ? "nobody after the first restore, because the cluster has an "
+                                       "older format: keep a copy of that folder"
         : reseal_made(deploy->reseal.reseal)->so_password != NULL
             ? "any named officer. The new shared password is only in that folder, unless you "
               "choose it with --new-password-file"

@@ -20,6 +20,7 @@
 #define FOLDERS_MAX 999u
 #define FORMAT_WAIT_MS 15000u
 #define AGAIN_US 500000u
+#define PART "export.part"
 
 /* ---- the folder ---- */
 
@@ -217,28 +218,35 @@ static int go_back(struct deploy *deploy, const struct deploy_step *step)
 
 /* ---- the last backup ---- */
 
-/* The file of an earlier run stays until the new one is whole. */
-static int write_file(struct deploy *deploy, const char *name, struct backup_made *ret_made)
+int deploy_export(struct deploy *deploy, const char *folder, const char *name,
+                  struct backup_made *ret_made)
 {
     SCOPED(staged_close) struct staged file = {.fd = -1};
     char path[PATH_MAX];
     int status = deploy_link_open(deploy, ret_made == NULL), errnum;
 
-    (void)staged_make_folders(deploy_reseal_path(deploy, "", path));
-    errnum = staged_begin(&file, deploy_reseal_path(deploy, "part", path), 0600);
+    (void)staged_make_folders(folder);
+    (void)snprintf(path, sizeof path, "%s/" PART, folder);
+    errnum = staged_begin(&file, path, 0600);
     (void)unlink(path);
     if (status == EXIT_DONE && errnum == 0) {
         status = ret_made != NULL ? backup_make_into(&deploy->link, &file, ret_made)
                                   : audit_export_commit(&deploy->link, &file);
         errnum = status == EXIT_DONE && ret_made != NULL ? staged_commit(&file, true) : 0;
     }
-    if (status == EXIT_DONE && (errnum != 0 || folder_rename(deploy_reseal_path(deploy, "", path),
-                                                             "part", name) != QH_OK)) {
+    if (status == EXIT_DONE && (errnum != 0 || folder_rename(folder, PART, name) != QH_OK)) {
         return output_fail(&deploy->cli->output, QH_EIO, strerror(errnum != 0 ? errnum : errno),
-                           "writing %s", deploy_reseal_path(deploy, name, path));
+                           "writing %s in %s", name, folder);
     }
     return deploy_link_end(deploy, status, NULL,
                            ret_made != NULL ? "making a backup" : "exporting the audit trail");
+}
+
+static int write_file(struct deploy *deploy, const char *name, struct backup_made *ret_made)
+{
+    char folder[PATH_MAX];
+
+    return deploy_export(deploy, deploy_reseal_path(deploy, "", folder), name, ret_made);
 }
 
 static void note_voters(struct deploy *deploy)
@@ -402,6 +410,7 @@ static void complete_wish(struct deploy *deploy, const struct directory *directo
                                                                             : wish->members;
     wish->pending = formats_allow(directory, FEATURE_STOLEN_HOSTS) ||
                     deploy_world_allows(&deploy->world, FEATURE_STOLEN_HOSTS);
+    wish->finalize = wish->pending; /* An earlier backup gets the format that the cluster has. */
     wish->hosts = wish->pending ? &deploy->vouched : NULL;
     wish->so_password = deploy->password;
 }

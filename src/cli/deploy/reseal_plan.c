@@ -7,6 +7,7 @@
  * any machine can begin again at the last backup. Afterwards, any can go on without a file. */
 #include <string.h>
 
+#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 #define REPEAT_S 86400u /* For this long after its end, the same reseal is a mere repetition. */
@@ -140,8 +141,7 @@ static void check_build(struct deploy_plan *plan, unsigned index)
     for (unsigned i = 0; node != NULL && node->format != 0 && i < plan->config->host_count; i++) {
         const struct facts_node *other = deploy_world_node(plan->world, i);
 
-        if (other != NULL && other->format > node->format &&
-            !deploy_seen_outdated(&plan->world->nodes[index])) {
+        if (other != NULL && other->format > node->format && !deploy_builds_installs(plan, index)) {
             CONFLICT(
                 plan,
                 "%s: runs an older build than %s, and could not join again; first run `quadhsm "

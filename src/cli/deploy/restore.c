@@ -95,6 +95,7 @@ static int read_backup(struct deploy *deploy, enum deploy_need need)
     }
     (void)snprintf(world->backup.id, sizeof world->backup.id, "%s", backup->id);
     world->backup.made_unix_s = backup->head.made_unix_s;
+    world->backup.format = formats_writable(backup->directory);
     world->backup.anchored = is_anchored(deploy, backup);
     world->backup.has_admin =
         directory_client_by_name(backup->directory, deploy->config->admin) != NULL;

@@ -95,6 +95,8 @@ static int read_goal(struct deploy *deploy, enum deploy_kind kind)
         .aborts = options_maybe_given(options, "abort"),
         .continues = options_maybe_given(options, "continue"),
         .back = options_maybe_given(options, "back"),
+        .hold = options_maybe_given(options, "hold"),
+        .names_packages = options_maybe_given(options, "packages"),
         .theft = options_maybe_given(options, "stolen") || options_maybe_given(options, "exposed"),
         .own_authority = options_maybe_given(options, "ca-cert"),
         .names_client = options_maybe_given(options, "config"),

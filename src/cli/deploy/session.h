@@ -8,6 +8,7 @@
 #include <limits.h>
 
 #include "cli/access/user_pages.h"
+#include "cli/backup/make.h"
 #include "cli/backup/reseal_job.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/scripts.h"
@@ -20,7 +21,7 @@ enum { ANSWER_PARTITIONS, ANSWER_CLIENTS, ANSWER_KEPT, ANSWER_APPROVALS, DEPLOY_
 /* What a command adds to the loop. Each function may be NULL. */
 struct deploy_command {
     const char *refusal;                                       /* the headline of its conflicts */
-    int (*read)(struct deploy *deploy, enum deploy_need need); /* from NEED_BACKUP on */
+    int (*read)(struct deploy *deploy, enum deploy_need need); /* the backup, and local files */
     int (*confirm)(struct deploy *deploy);                     /* It shows the plan, and asks. */
     int (*finish)(struct deploy *deploy); /* It prints the result, and ends the job. */
 };
@@ -255,6 +256,7 @@ int deploy_controls_observe_kept(struct deploy *deploy);
 int deploy_controls_observe_users(struct deploy *deploy);
 int deploy_controls_observe_unlocking(struct deploy *deploy);
 void deploy_backups_observe(struct deploy *deploy);
+int deploy_format_observe(struct deploy *deploy);
 int deploy_gateways_observe(struct deploy *deploy);
 int deploy_gateway_clients_observe(struct deploy *deploy);
 
@@ -278,6 +280,14 @@ int deploy_enroll(struct deploy *deploy, const struct deploy_step *step, const c
 
 /* Remove the key that an interrupted enrollment has left without a certificate. */
 void deploy_remove_leftover(const char *folder);
+
+/* Write a backup to @folder/@name, or the audit trail if @ret_made is NULL. An earlier file stays
+ * until the new one is whole. */
+int deploy_export(struct deploy *deploy, const char *folder, const char *name,
+                  struct backup_made *ret_made);
+
+/* Before its upgrade, give the node of the host @index the marker of a hold, if one is wanted. */
+int deploy_format_mark(struct deploy *deploy, unsigned index);
 
 /* Install the packages on nodes or on a gateway. */
 int deploy_install(struct deploy *deploy, uint64_t hosts, bool gateways);

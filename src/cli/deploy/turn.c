@@ -220,9 +220,11 @@ static int restart(struct deploy *deploy, const struct deploy_step *step)
 {
     const struct deploy_seen *seen = &deploy->world.nodes[step->index];
     const char *name = deploy->config->hosts[step->index].name;
-    int status =
-        step->parts != 0 ? deploy_install(deploy, DEPLOY_HOST(step->index), false) : EXIT_DONE;
+    int status = step->kind == STEP_UPGRADE ? deploy_format_mark(deploy, step->index) : EXIT_DONE;
 
+    if (status == EXIT_DONE && step->parts != 0) {
+        status = deploy_install(deploy, DEPLOY_HOST(step->index), false);
+    }
     status = status == EXIT_DONE ? deploy_start(deploy, DEPLOY_HOST(step->index), false) : status;
     /* A node that asks the others for its key is starting, until it finds that it stays locked. */
     for (unsigned i = 0; status == EXIT_DONE && i < STARTING_LOOKS; i++) {

@@ -13,6 +13,11 @@ static const char *remark(const struct deploy_seen *seen)
                                       : "";
 }
 
+static bool is_turn(const struct deploy_step *step)
+{
+    return deploy_step_type(step)->place != AT_CLUSTER && step->kind != STEP_UNDRAIN;
+}
+
 static int confirm(struct deploy *deploy)
 {
     const struct deploy_plan *plan = &deploy->plan;
@@ -38,7 +43,7 @@ static int confirm(struct deploy *deploy)
                                              ? &deploy->world.nodes[step->index]
                                              : &deploy->world.gateways[step->index];
 
-        if (step->kind != STEP_UNDRAIN) {
+        if (is_turn(step)) {
             SAY(deploy, "  %-*s%s", width, deploy_step_place(deploy->config, step),
                 upgrades ? seen->version : remark(seen));
         }
@@ -75,6 +80,19 @@ static int fail_missed(const struct deploy *deploy)
     return deploy_fail(deploy, EXIT_UNREACHABLE, deploy->plan.unreached, "passed over %s", names);
 }
 
+static void say_next(const struct deploy *deploy)
+{
+    const struct facts *facts = &deploy->world.cluster.facts;
+
+    if (deploy->config->packages != NULL && (deploy->goal.names_packages || deploy->goal.back)) {
+        SAY(deploy, "next: see that packages: in the file has %s, for new and rebuilt hosts",
+            deploy->packages.version);
+    }
+    if (facts->format_held && facts->format < facts_newest_format(facts)) {
+        SAY(deploy, "next: when you no longer need the way back, run " FORMATS_FINALIZE);
+    }
+}
+
 static int finish(struct deploy *deploy)
 {
     bool upgrades = deploy->goal.kind == DEPLOY_UPGRADE;
@@ -82,15 +100,15 @@ static int finish(struct deploy *deploy)
                          (deploy->world.holds_job && deploy->world.job.kind == deploy->goal.kind)
                      ? deploy_job_save(deploy, STAGE_ENDED)
                      : EXIT_DONE;
-    json_t *changed;
+    JSON_SCOPED json_t *changed = json_array();
+    json_t *result;
 
     if (status != EXIT_DONE || deploy->plan.unreached[0] != '\0') {
         return status != EXIT_DONE ? status : fail_missed(deploy);
     }
-    changed = json_array();
     for (const struct deploy_step *step = deploy->done; step < deploy->done + deploy->done_count;
          step++) {
-        if (step->kind != STEP_UNDRAIN) {
+        if (is_turn(step)) {
             (void)json_array_append_new(changed,
                                         cli_json_text(deploy_step_place(deploy->config, step)));
         }
@@ -98,10 +116,15 @@ static int finish(struct deploy *deploy)
     if (upgrades && json_array_size(changed) == 0) {
         SAY(deploy, "nothing was changed: all nodes run %s", deploy->packages.version);
     }
-    return deploy_say_health(deploy, json_pack("{s:o, s:s*, s:o}", "cluster",
-                                               cli_json_text(deploy->config->cluster), "version",
-                                               upgrades ? deploy->packages.version : NULL,
-                                               "changed", changed));
+    result = json_pack(
+        "{s:o, s:s*, s:O*, s:O, s:O}", "cluster", cli_json_text(deploy->config->cluster), "version",
+        upgrades ? deploy->packages.version : NULL, "backup",
+        json_object_get(deploy->result, "backup"), "changed", changed, "notes", deploy->notes);
+    status = deploy_say_health(deploy, result);
+    if (status == EXIT_DONE && upgrades && json_array_size(changed) > 0) {
+        say_next(deploy);
+    }
+    return status;
 }
 
 static int run(struct deploy *deploy)
@@ -137,6 +160,9 @@ int deploy_run_upgrade(struct cli *cli)
     if (cli_given(cli, "back") && cli_given(cli, "packages")) {
         return output_misuse(&cli->output,
                              "--back names the packages itself; leave --packages out");
+    }
+    if (cli_given(cli, "back") && cli_given(cli, "hold")) {
+        return output_misuse(&cli->output, "--back moves to no newer format; leave --hold out");
     }
     return deploy_session(cli, DEPLOY_UPGRADE, run);
 }

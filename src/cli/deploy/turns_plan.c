@@ -1,6 +1,7 @@
 /* Plans `restart` and `upgrade`: which hosts take a turn, and in which order. */
 #include <string.h>
 
+#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 #define RESUME_S 86400u /* A later restart has a reason of its own, and starts anew. */
@@ -178,6 +179,40 @@ static void plan_nodes(struct deploy_plan *plan)
     }
 }
 
+/* ---- the way back ---- */
+
+static bool changes_build(const struct deploy_seen *seen)
+{
+    return deploy_seen_reached(seen) &&
+           (seen->compared != 0 || seen->version[0] == '\0' || seen->former_build);
+}
+
+static void plan_way_back(struct deploy_plan *plan)
+{
+    const struct deploy_world *world = plan->world;
+    bool changes = deploy_world_select(world, changes_build) != 0;
+
+    if (plan->goal->back) {
+        if (changes && (deploy_builds_format(world, world->version) == 0 ||
+                        world->cluster.facts.format == 0)) {
+            NOTE(plan,
+                 "it is not known whether %s reads the cluster's format. If the first node "
+                 "does not start, upgrade it again",
+                 world->version);
+        }
+        return;
+    }
+    if (changes && world->cluster.quorum) {
+        deploy_plan_add(plan, STEP_WAY_BACK, 0);
+    } else if (changes) {
+        NOTE(plan, "no backup is made, because no majority of the voters answers");
+    }
+    deploy_builds_plan_hold(plan);
+    if (changes) {
+        deploy_builds_note_way_back(plan);
+    }
+}
+
 /* ---- gateways ---- */
 
 /* Gateways that are down go first, because they then serve during the other turns. A wrong file
@@ -225,6 +260,9 @@ void deploy_plan_turns(struct deploy_plan *plan)
         strcmp(job->version, plan->world->version) != 0) {
         NOTE(plan, "%s began an upgrade to %s, and this one takes its place", job->user,
              job->version);
+    }
+    if (plan->goal->kind == DEPLOY_UPGRADE) {
+        plan_way_back(plan);
     }
     plan_nodes(plan);
     plan_gateways(plan);

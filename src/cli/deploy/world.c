@@ -33,11 +33,6 @@ bool deploy_seen_unlocked(const struct deploy_seen *seen)
     return seen->state > HOST_EMPTY && seen->state != HOST_LOCKED;
 }
 
-bool deploy_seen_outdated(const struct deploy_seen *seen)
-{
-    return seen->version[0] == '\0' || seen->compared < 0;
-}
-
 const char *deploy_state_name(enum deploy_state state)
 {
     static const char *const names[] = {"uninitialized", "starting", "locked",   "ready",

@@ -105,7 +105,6 @@ bool deploy_seen_answers(const struct deploy_seen *seen);
 bool deploy_seen_member(const struct deploy_seen *seen); /* of any cluster, running or not */
 bool deploy_seen_serves(const struct deploy_seen *seen);
 bool deploy_seen_unlocked(const struct deploy_seen *seen); /* A starting node may be. */
-bool deploy_seen_outdated(const struct deploy_seen *seen); /* It has no package, or an older one. */
 
 /* The word of `node status` for @state, or "" for a node that does not answer. */
 const char *deploy_state_name(enum deploy_state state);
@@ -121,6 +120,7 @@ enum deploy_need {
     NEED_SECRET = 16,   /* the name of the secret in --recovery */
     NEED_FOLDER = 32,   /* Has this machine the resealed backup of the job? */
     NEED_CUSTODY = 64,  /* Has it the secrets of the resealed cluster? */
+    NEED_FORMAT = 128,  /* that the packages state; this is also read once */
 };
 
 enum deploy_thing {
@@ -157,7 +157,8 @@ struct deploy_cluster {
 
 struct deploy_world {
     const struct deploy_config *config;
-    const char *version; /* of the packages, or "" */
+    const char *version;    /* of the packages, or "" */
+    unsigned stated_format; /* the newest that they read; 0: they do not say it */
     uint64_t unix_s;
     unsigned has; /* enum deploy_need */
     struct deploy_seen nodes[NODES_MAX], gateways[DEPLOY_GATEWAYS_MAX];
@@ -169,6 +170,7 @@ struct deploy_world {
     struct {
         char id[DEPLOY_JOB_TEXT_ROOM];
         uint64_t made_unix_s;
+        unsigned format;
         bool anchored;  /* The operator's client accepts its authority. */
         bool has_admin; /* of the file */
         bool members;   /* Its nodes unlock each other. */

@@ -80,6 +80,7 @@ static const struct option_spec reseal_options[] = {
 };
 static const struct option_spec upgrade_options[] = {
     PACKAGES_OPTION,
+    OPT_FLAG("hold", "hold the format, so that the nodes can go back without a loss"),
     OPT_TEXT("back", "DIR", "go back to the older packages in this folder"),
     ABORT_OPTION,
     OPT_END,
@@ -150,13 +151,13 @@ const struct command deploy_commands[] = {
      reseal_options, officer_options, deploy_run_reseal},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
      "Each node is drained, gets the packages, restarts, and serves clients again before the next\n"
-     "one follows. Stops at the first problem. --back returns to older packages, which is "
-     "possible\n"
-     "until all nodes have run the newer build (quadhsmd(8)).\n"
+     "one follows. Stops at the first problem. The command first writes a backup to the output\n"
+     "folder. --back returns to older packages until the cluster moves to a newer format. It does\n"
+     "so after the last node, unless --hold or hold_format: in the file holds the format.\n"
      "The node at which the command stops stays drained. A host that is not reached is passed\n"
      "over while that costs no majority, and the exit status is then 3. Gateways follow the nodes.",
-     "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
-     deploy_run_upgrade},
+     "quadhsm deploy upgrade quad.yaml --packages build/package --hold", upgrade_options,
+     officer_options, deploy_run_upgrade},
     {"deploy", "restart", "FILE [HOST...]", 1, OPTIONS_ARGUMENTS_MAX,
      "Restart nodes and gateways, one after the other.",
      "Use it after the hosts got new libraries. Without HOST, all nodes and gateways restart.\n"

@@ -107,7 +107,7 @@ START_TEST(other_packages_are_left_to_an_upgrade)
     seen[1].former_build = true;
     make(true);
     ck_assert_uint_eq(plan.count, 0);
-    ck_assert_uint_eq(plan.notes.count, 2);
+    ck_assert_uint_eq(plan.notes.count, 3);
     ck_assert_ptr_nonnull(strstr(plan.notes.all[0], "quadhsm deploy upgrade"));
 }
 END_TEST

@@ -13,9 +13,10 @@ copies_stamp() { # STAMP
     (umask 077 && printf '%s\n' "$1" "$(copies_sums)" >$copies_home/stamp)
 }
 
-# Prints that stamp, unless a file has changed since, or rclone is needed and gone.
+# Prints that stamp, unless a file has changed since, another kind of package has moved the command, or rclone is needed and gone.
 show_copies() {
     [ -e $copies_home/stamp ] && [ "$(sed 1d $copies_home/stamp)" = "$(copies_sums)" ] || return 0
+    grep -qF "ExecStart=$(command -v quadhsm) " $copies_unit || return 0
     [ ! -e $copies_home/rclone.conf ] || command -v rclone >/dev/null || return 0
     echo "copies=$(head -n 1 $copies_home/stamp)"
 }

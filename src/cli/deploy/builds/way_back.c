@@ -1,0 +1,112 @@
+/* Reads the format that the packages state, and runs the steps that keep a way back from an
+ * upgrade: the backup, and the hold of the format. builds.h has their rules. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/number.h"
+#include "cli/cluster/format.h"
+#include "cli/deploy/builds/builds.h"
+#include "cli/deploy/session.h"
+
+/* A host reads the package, because this machine may have no package manager. */
+int deploy_format_observe(struct deploy *deploy)
+{
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        const struct deploy_package *package = deploy->world.nodes[i].choice.node;
+        SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = &deploy->pool};
+        char files[DEPLOY_PACKAGE_NAME_MAX + 32u];
+        uint64_t format = 0;
+        struct bytes said;
+        enum qh_err err;
+
+        if (package == NULL) {
+            continue;
+        }
+        (void)snprintf(files, sizeof files, "%s %zu", package->file, package->size);
+        deploy_calls_add(&calls, &deploy->config->hosts[i], deploy_script_package_format,
+                         DEPLOY_VARIABLES({"files", files}));
+        deploy_calls_feed(&calls, (struct process_input){.fd = package->fd, .size = package->size});
+        err = deploy_calls_run(&calls);
+        if (err != QH_OK) {
+            return output_fail(&deploy->cli->output, err, NULL, "reading %s", package->file);
+        }
+        if (calls.runs[0].status == 0) { /* Otherwise this host's disk may be full. */
+            said = text_bytes(calls.runs[0].out);
+            deploy->world.stated_format =
+                number_take(&said, UINT16_MAX, &format) ? (unsigned)format : 0;
+            break;
+        }
+    }
+    return EXIT_DONE;
+}
+
+/* ---- the backup ---- */
+
+static const char *backup_name(const struct deploy_plan *plan, char ret_name[NAME_MAX + 1])
+{
+    (void)snprintf(ret_name, NAME_MAX + 1, "before-%.200s.qhbackup", plan->world->version);
+    return ret_name;
+}
+
+/* An upgrade may be what mends the cluster, so it needs the backup only if it closes the way back.
+ */
+static int back_up(struct deploy *deploy, const struct deploy_step *step)
+{
+    struct backup_made made = {.doubt = NULL};
+    char name[NAME_MAX + 1];
+    int status = deploy_controls_observe_kept(deploy);
+
+    (void)step;
+    if (status == EXIT_DONE && deploy->world.cluster.kept.backup_key_id.len == 0) {
+        SAY(deploy, "warning: no backup is made, because the cluster has no recovery secret");
+        return EXIT_DONE;
+    }
+    status = status == EXIT_DONE ? deploy_export(deploy, deploy->config->output,
+                                                 backup_name(&deploy->plan, name), &made)
+                                 : status;
+    if (status != EXIT_DONE) {
+        bool needed = deploy_builds_may_move(&deploy->plan);
+
+        SAY(deploy, needed ? "no node was changed. With --hold, the upgrade needs no backup"
+                           : "warning: the upgrade goes on without a backup");
+        return needed ? status : EXIT_DONE;
+    }
+    SAY(deploy, "done: the backup is in %s/%s. Keep it with the older packages%s%s",
+        deploy->config->output, name, made.doubt != NULL ? "; " : "",
+        made.doubt != NULL ? made.doubt : "");
+    (void)json_object_set_new(deploy->result, "backup",
+                              json_sprintf("%s/%s", deploy->config->output, name));
+    return EXIT_DONE;
+}
+
+/* ---- the hold ---- */
+
+/* Nodes of a build without holds get a marker before their upgrade instead. */
+static int hold(struct deploy *deploy, const struct deploy_step *step)
+{
+    MEMORY_SCOPED struct facts *view = calloc(1, sizeof *view);
+    int status = view != NULL ? deploy_link_open(deploy, true)
+                              : output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "starting");
+
+    (void)step;
+    status = status == EXIT_DONE ? format_ask(&deploy->link, view) : status;
+    if (status == EXIT_DONE && view->format_hold_known) {
+        status = format_change(&deploy->link, FORMAT_HOLD, view);
+    }
+    return deploy_link_end(deploy, status, NULL, "holding the format");
+}
+
+int deploy_format_mark(struct deploy *deploy, unsigned index)
+{
+    return deploy->goal.back || !deploy_builds_holds(&deploy->plan) ||
+                   deploy->world.cluster.facts.format_held
+               ? EXIT_DONE
+               : deploy_script(deploy, &deploy->config->hosts[index], deploy_script_hold, NULL,
+                               DEPLOY_NO_INPUT, "holding the format", NULL);
+}
+
+const struct deploy_step_type deploy_step_way_back = {AT_CLUSTER, RUNS_QUIETLY, back_up,
+                                                      .text = "make a backup"};
+const struct deploy_step_type deploy_step_hold = {
+    AT_CLUSTER, RUNS_LOGGED_IN, hold,
+    .text = "hold the format, so that an upgrade leaves a way back"};

@@ -1,0 +1,6 @@
+# shellcheck shell=sh
+# Leaves the marker with which a newer build holds the cluster's format (node/jobs/hold.h). Older builds ignore it.
+. ./lib/node.sh
+
+make_lock
+as_node sh -c "umask 077 && : >>$data/hold-format" && sync "$data/hold-format" "$data"
