@@ -56,11 +56,12 @@ host_packages=(openssh-client openssh-server systemd-container iptables e2fsprog
 tpm_packages=(swtpm tpm2-tools) # with the libraries that systemd-creds loads
 system_packages=(debootstrap xz-utils)
 deploy_packages=(prometheus python3-yaml rclone)
-mirrors_packages=(gpg gpg-agent)
+mirrors_packages=(gpg gpg-agent dpkg-dev patch)
 guides_packages=(sudo)
-portable_packages=(rpm debian-archive-keyring) # scripts/package --portable and --server
+source_packages=(debian-archive-keyring dpkg-dev patch perl xz-utils) # scripts/packaging/sources.sh
+portable_packages=(rpm "${source_packages[@]}") # scripts/package --portable and --server
 arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyring)
-windows_packages=(gcc-mingw-w64-x86-64-win32 debian-archive-keyring perl xz-utils zip) # scripts/package --windows
+windows_packages=(gcc-mingw-w64-x86-64-win32 zip "${source_packages[@]}") # scripts/package --windows
 # Without the preloader, a randomly placed heap can cover an address that Wine needs, and Wine then exits silently with 1.
 wine_packages=(wine64 wine64-preloader unzip opensc)
 emulator_packages=(qemu-user)

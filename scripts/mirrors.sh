@@ -1,7 +1,7 @@
 # Downloads from Debian's suites, also from one that has left the mirrors. Sourced by bash, not run. Nothing here needs root, or
 # changes the system's APT sources.
 #
-#   QH_DEBIAN_FOLDER   a folder with packages of Debian 12, which is tried before any server
+#   QH_DEBIAN_FOLDER   a folder with packages of Debian 12 and source packages of Debian 13, which is tried before any server
 #   QH_DEBIAN_MIRROR   a mirror that is tried before the others
 # shellcheck shell=bash
 
@@ -54,8 +54,8 @@ suite_mirror() { # SUITE
 
 # ---- packages that a signed index vouches for
 
-# Print a line for sources.list. Nobody signs a suite's index again after its end, and Debian retires its keys. Before that day, an
-# expired index could hide a security update.
+# Print a line for sources.list, without its type. Nobody signs a suite's index again after its end, and Debian retires its keys. Before
+# that day, an expired index could hide a security update.
 suite_source() { # SUITE
     local mirror options=signed-by=$debian_keyrings/debian-archive-keyring.gpg
 
@@ -63,23 +63,33 @@ suite_source() { # SUITE
     if [[ $1 == bookworm* && $(date +%F) > $bookworm_end ]]; then
         options+=",$debian_keyrings/debian-archive-removed-keys.gpg check-valid-until=no"
     fi
-    echo "deb [$options] $mirror $1 main"
+    echo "[$options] $mirror $1 main"
+}
+
+# Run apt-get in FOLDER, as on a system that knows only these suites and has no package.
+suite_apt() { # deb|deb-src FOLDER ARCHITECTURE 'SUITE...' ARGUMENT...
+    local suite line
+    local -a options=(
+        -q -o Acquire::Retries=3 -o Acquire::Languages=none -o APT::Sandbox::User=root
+        -o Dir::Etc::SourceList="$2/sources.list" -o Dir::Etc::SourceParts=/dev/null
+        -o Dir::State::Lists="$2/lists" -o Dir::State::Status=/dev/null -o Dir::Cache="$2/cache"
+        -o APT::Architecture="$3" -o APT::Architectures="$3"
+    )
+
+    mkdir -p "$2/lists/partial" "$2/cache/archives/partial" || return
+    for suite in $4; do
+        line=$(suite_source "$suite") && echo "$1 $line" || return
+    done >"$2/sources.list"
+    apt-get "${options[@]}" --error-on=any update && (cd "$2" && apt-get "${options[@]}" "${@:5}")
 }
 
 suite_download() { # FOLDER ARCHITECTURE 'SUITE...' PACKAGE...
-    local suite
-    local -a options=(
-        -q -o Acquire::Retries=3 -o Acquire::Languages=none -o APT::Sandbox::User=root
-        -o Dir::Etc::SourceList="$1/sources.list" -o Dir::Etc::SourceParts=/dev/null
-        -o Dir::State::Lists="$1/lists" -o Dir::State::Status=/dev/null -o Dir::Cache="$1/cache"
-        -o APT::Architecture="$2" -o APT::Architectures="$2"
-    )
+    suite_apt deb "$1" "$2" "$3" download "${@:4}"
+}
 
-    mkdir -p "$1/lists/partial" "$1/cache/archives/partial" || return
-    for suite in $3; do
-        suite_source "$suite" || return
-    done >"$1/sources.list"
-    apt-get "${options[@]}" --error-on=any update && (cd "$1" && apt-get "${options[@]}" download "${@:4}")
+# Put source packages of Debian 13 into FOLDER, with their security updates.
+trixie_download_sources() { # FOLDER SOURCE...
+    suite_apt deb-src "$1" "$(dpkg --print-architecture)" 'trixie trixie-security' source --only-source --download-only "${@:2}"
 }
 
 # ---- packages of Debian 12

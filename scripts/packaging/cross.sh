@@ -3,17 +3,19 @@
 #   portable_configure client aarch64 -O2     sets $built, the build folder
 #   cross_make -O2 all
 #
-# A KIND is client or server, and a PROCESSOR is x86_64 or aarch64. The libraries are always those of Debian 12, with its security
-# updates, because the archives of later releases need functions that glibc 2.28 lacks.
+# A KIND is client or server, and a PROCESSOR is x86_64 or aarch64. OpenSSL is built from Debian 13's source. The other libraries are
+# always those of Debian 12, with its security updates, because the archives of later releases need functions that glibc 2.28 lacks.
 # shellcheck shell=bash disable=SC2034
 # shellcheck source=scripts/packaging/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/packaging/sources.sh
+. "$top/scripts/packaging/sources.sh"
 
 declare -A glibc_version=([client]=2.28 [server]=2.34)
 declare -A debian_architecture=([x86_64]=amd64 [aarch64]=arm64)
 declare -A sysroot_package=([x86_64]=sysroot_linux-64 [aarch64]=sysroot_linux-aarch64)
 # The packages whose archives are linked into the programs, and those that only have headers or a licence for them.
-bundled_packages=(libssl-dev libsodium-dev libyaml-dev libprotobuf-c-dev libjansson-dev libgfshare-dev)
+bundled_packages=(libsodium-dev libyaml-dev libprotobuf-c-dev libjansson-dev libgfshare-dev)
 other_packages=(libnss3-dev libnspr4-dev libgfshare2)
 # The shared libraries that the node and the gateway bring with them. The second line is what libmicrohttpd needs.
 shared_packages=(libraft2 liblz4-1 libuv1 liburcu8 libhttp-parser2.9 libnghttp2-14 libmicrohttpd12
@@ -54,17 +56,17 @@ cross_rules() {
     make -C "$built" Makefile >>"$built.log" 2>&1 </dev/null && sha256sum <"$built/Makefile"
 }
 
-# Configure $built with $libraries, anew if the arguments, the libraries or the Makefile have changed. Only unit tests need Check.
+# Configure $built with $libraries and $openssl, anew if the arguments, the libraries or the Makefile have changed. Only unit tests need Check.
 cross_configure() { # PROCESSOR COMPILER ARGUMENT...
     local triplet=$1-linux-gnu wanted
     local -a arguments=(
         --host="$triplet" --build="$(uname -m)-linux-gnu" CC="$2" "${@:3}" CHECK_CFLAGS=' ' CHECK_LIBS=' '
         CPPFLAGS="-isystem $libraries/usr/include -isystem $libraries/usr/include/$triplet -ffile-prefix-map=$top=."
         PKG_CONFIG="env PKG_CONFIG_SYSROOT_DIR=$libraries pkg-config"
-        PKG_CONFIG_PATH= PKG_CONFIG_LIBDIR="$libraries/usr/lib/$triplet/pkgconfig"
+        PKG_CONFIG_PATH= PKG_CONFIG_LIBDIR="$libraries/usr/lib/$triplet/pkgconfig:$libraries/usr/lib/pkgconfig"
     )
 
-    wanted=$(say "${arguments[*]}" && cat "$libraries/../versions")
+    wanted=$(say "${arguments[*]} $openssl" && cat "$libraries/../versions")
     : >"$built.log"
     [[ ! -f $built/arguments || $(cat "$built/arguments") != "$(say "$wanted" && cross_rules)" ]] || return 0
     need_configure
@@ -94,6 +96,13 @@ portable_tools() { # PROCESSOR GLIBC
     [ "$1" = "$(uname -m)" ] || emulator=("qemu-$1" -L "$sysroot")
 }
 
+# Set $openssl to a folder of library_build. The one for the client's older glibc also serves the node.
+portable_openssl() { # PROCESSOR
+    portable_tools "$1" "${glibc_version[client]}"
+    library_build openssl "$1-linux-gnu" "$portable_cc" "$(ls "$sysroot/../../conda-meta")"
+    openssl=$library
+}
+
 # Set $built to a configured build folder.
 portable_configure() { # KIND PROCESSOR CFLAGS
     local folder
@@ -104,8 +113,10 @@ portable_configure() { # KIND PROCESSOR CFLAGS
         # pkg-config would want the headers of GnuTLS.
         options=(MICROHTTPD_CFLAGS=' ' MICROHTTPD_LIBS=-lmicrohttpd)
     fi
+    portable_openssl "$2"
     portable_tools "$2" "${glibc_version[$1]}"
     debian_libraries "$1" "$2" "${packages[@]}"
+    cp -a "$openssl/usr" "$libraries" || exit 1
     folder=$libraries/usr/lib/$2-linux-gnu
     # Without its link to a shared library, the linker takes a package's archive.
     find "$folder" -name '*.so' \( -xtype l -o -name libgfshare.so \) -delete

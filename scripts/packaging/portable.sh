@@ -20,9 +20,13 @@ if [ "$kind" = server ]; then
     output+=/server # Its .deb conflicts with the native ones, so one *.deb must not match both.
 fi
 
-# Prints "LIBRARY VERSION" for each library in the package, as Debian names its source.
-bundled_versions() {
+# Prints "LIBRARY VERSION" for each library in the package that is Debian 12's, as Debian names its source.
+bookworm_versions() {
     grep -f <(printf '^%s \n' "${contained[@]}") "$libraries/../versions" | cut -d ' ' -f 2,3 | sort -u
+}
+
+bundled_versions() {
+    bookworm_versions | sort - "$openssl/version"
 }
 
 stage_documents() {
@@ -32,10 +36,12 @@ stage_documents() {
     for package in "${contained[@]}"; do
         install -m 644 "$libraries/usr/share/doc/$package/copyright" "$licences/${package%-dev}.copyright" || return
     done
-    install -m 644 /usr/share/common-licenses/Apache-2.0 "$licences" &&
-        say "The package contains these libraries of Debian 12. Their sources are at https://snapshot.debian.org/" >"$licences/LIBRARIES" &&
+    install -m 644 "$openssl/copyright" "$licences/libssl.copyright" && install -m 644 /usr/share/common-licenses/Apache-2.0 "$licences" &&
+        say "The package contains OpenSSL, built from Debian 13's source, and other libraries of Debian 12." >"$licences/LIBRARIES" &&
+        say "Their sources are at https://snapshot.debian.org/" >>"$licences/LIBRARIES" &&
         bundled_versions >>"$licences/LIBRARIES" &&
-        bundled_versions | sbom_from_debian debian 12 | sbom_write application "$name" "$version" "$epoch" >"$sbom/$name.cdx.json"
+        { bookworm_versions | sbom_from_debian debian 12 && sbom_from_debian debian 13 <"$openssl/version"; } |
+        sbom_write application "$name" "$version" "$epoch" >"$sbom/$name.cdx.json"
 }
 
 client_stage() {

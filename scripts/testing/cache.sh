@@ -5,6 +5,7 @@
 #   verdicts/    files in which a linter found nothing, by their includes, its settings and its version (tests/checks/verdicts.py)
 #   mypy/ go/    the caches of these programs
 #   systems/     Debian systems, by their recipe
+#   libraries/   the libraries that the packages bring, by their source, recipe and compiler (scripts/packaging/sources.sh)
 #   released/    the programs of the releases, by their recipe, compiler and libraries (tests/lib/released-build.sh)
 #   history/     the records of all jobs, in a journal for each day (history.py)
 #   failures/    the log and the files of each job that has failed
@@ -18,7 +19,8 @@
 cache_objects_max=5G
 cache_verdicts_max=50000
 cache_program_mib_max=1024 # for each of mypy and Go
-cache_systems_max=8
+cache_systems_max=9
+cache_libraries_max=30
 cache_releases_max=20
 cache_history_days_max=90
 cache_failures_max=50
@@ -69,6 +71,7 @@ cache_trim() {
 
     cache_oldest "$QH_CACHE/verdicts" "$cache_verdicts_max" | xargs -r -d '\n' rm -f
     {
+        cache_oldest "$QH_CACHE/libraries" "$cache_libraries_max"
         cache_oldest "$QH_CACHE/released" "$cache_releases_max"
         cache_oldest "$QH_CACHE/history" "$cache_history_days_max"
         cache_oldest "$QH_CACHE/failures" "$cache_failures_max"
@@ -86,20 +89,24 @@ cache_trim() {
     done
 }
 
-# Print the folder of a system. If there is none for this RECIPE, a text, COMMAND gets a new path to make it at.
-# Without QH_CACHE, the systems stay in TREE/build/.
-cache_system() { # TREE NAME RECIPE COMMAND...
-    local systems=${QH_CACHE:-$1/build}/systems folder
+# Print a folder in the cache KIND. If there is none for this RECIPE, a text, COMMAND gets a new path to make it at.
+# Without QH_CACHE, the folders stay in TREE/build/.
+cache_folder() { # KIND TREE NAME RECIPE COMMAND...
+    local parent=${QH_CACHE:-$2/build}/$1 folder
 
-    folder=$systems/$2-$(sha256sum <<<"$3 ${QH_DEBIAN_MIRROR-}" | cut -c 1-12)
-    mkdir -p "$systems" || return
+    folder=$parent/$3-$(sha256sum <<<"$4 ${QH_DEBIAN_MIRROR-}" | cut -c 1-12)
+    mkdir -p "$parent" || return
     [ -d "$folder" ] || (
         flock 9 || exit
         [ ! -d "$folder" ] || exit 0
-        rm -rf --one-file-system "$folder.new" && mkdir "$folder.new" && "${@:4}" "$folder.new/root" >&2 9<&- &&
+        rm -rf --one-file-system "$folder.new" && mkdir "$folder.new" && "${@:5}" "$folder.new/root" >&2 9<&- &&
             date +%s%N >"$folder.new/made" && mv "$folder.new" "$folder"
-    ) 9<"$systems" || return
+    ) 9<"$parent" || return
     printf '%s\n' "$folder/root"
+}
+
+cache_system() { # TREE NAME RECIPE COMMAND...
+    cache_folder systems "$@"
 }
 
 # The recipe of a system that is made from this one, and is of no use with its successor.

@@ -213,8 +213,8 @@ row portable long alone in_gcc cluster,portable,arm64,emulator \
     'the tarball and the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' \
     tests/ports/run-{signers,portable,rpm,arm64}.sh
 row server long alone in_gcc cluster,portable,arm64,emulator,machine \
-    'the portable node: the drill on glibc 2.34, an emulated ARM64 machine, and its packages; needs root' \
-    tests/ports/run-server{,-arm64}.sh
+    'the portable node: the drill on glibc 2.34, OpenSSL 3.5, an emulated ARM64 machine, and its packages; needs root' \
+    tests/ports/run-server{,-arm64,-openssl}.sh
 row server long alone with_packages cluster,portable,host,system,debian '' tests/ports/run-server-packages.sh \
     tests/package/run-deploy-mixed.sh
 row windows long alone in_gcc cluster,windows,wine \

@@ -192,8 +192,9 @@ PATH=$work/other:$PATH check_refused "another version reads the file, and its cr
 opens() (cache_open "$tree")
 entries() { find "$QH_CACHE/$1" -mindepth 1 -maxdepth 1 | wc -l; }
 system() { cache_system "$tree" one "$1" mkdir; }
-cache_verdicts_max=2 cache_systems_max=2 cache_program_mib_max=1 cache_releases_max=2 cache_history_days_max=2 cache_failures_max=2
-mkdir -p "$QH_CACHE"/{released,history,failures}/{a,b,c}/d
+cache_verdicts_max=2 cache_systems_max=2 cache_program_mib_max=1 cache_releases_max=2 cache_libraries_max=2
+cache_history_days_max=2 cache_failures_max=2
+mkdir -p "$QH_CACHE"/{libraries,released,history,failures}/{a,b,c}/d
 mkdir "$QH_CACHE/go" && head -c 2M /dev/urandom >"$QH_CACHE/go/large" && touch "$QH_CACHE"/verdicts/{a,b,c}
 check "a system is made once for its recipe" test "$(system a)" = "$(cache_system "$tree" one a false)" -a -d "$(system a)"
 check "a recipe that fails leaves no system" not cache_system "$tree" one b false
@@ -207,6 +208,7 @@ exec 8<&-
 run opens
 check "the caches are trimmed to their limits" test "$(entries systems) $(entries verdicts)" = '2 2' -a ! -e "$QH_CACHE/go"
 check "so are the releases, the history and the failures" test "$(entries released) $(entries history) $(entries failures)" = '2 2 2'
+check "and the libraries" test "$(entries libraries)" -eq 2
 touch -d '8 days ago' "$QH_CACHE"/systems/*
 run opens
 check "an old system is made anew" test "$(entries systems)" -eq 0

@@ -7,6 +7,7 @@ PORT_SCENARIOS = \
 	tests/ports/run-portable.sh \
 	tests/ports/run-rpm.sh \
 	tests/ports/run-server-arm64.sh \
+	tests/ports/run-server-openssl.sh \
 	tests/ports/run-server-packages.sh \
 	tests/ports/run-server.sh \
 	tests/ports/run-signers.sh

@@ -103,16 +103,18 @@ has_licences() {
             rpm_query --licensefiles | grep "/lib$library.copyright" || return
     done
     grep 'TERMS AND CONDITIONS' "$client/share/licenses/quadhsm-client/Apache-2.0" &&
-        rpm_query --provides | grep -E '^bundled\(openssl\) = 3\.0\.[0-9]+$'
+        rpm_query --provides | grep -E '^bundled\(openssl\) = 3\.5\.[0-9]+$'
 }
 
 sbom_lists() { # client|server LIBRARY...
-    local library file=share/quadhsm/sbom/quadhsm-$1.cdx.json
+    local library version file=share/quadhsm/sbom/quadhsm-$1.cdx.json
 
     rpm_query --list | grep -x "/usr/$file" && python3 -m json.tool "$client/$file" >"$work/sbom" || return
-    for library in openssl libsodium libyaml protobuf-c jansson libgfshare "${@:2}"; do
-        grep "\"purl\": \"pkg:deb/debian/$library@[0-9]" "$work/sbom" || return
+    for library in libsodium libyaml protobuf-c jansson libgfshare "${@:2}"; do
+        grep "\"purl\": \"pkg:deb/debian/$library@[0-9].*debian-12" "$work/sbom" || return
     done
+    version=$(sed -n 's|.*"pkg:deb/debian/openssl@\(3\.5\.[0-9]*\)-.*debian-13.*|\1|p' "$work/sbom" | grep .) &&
+        grep -aqF "$version" "$client/bin/quadhsm"
 }
 
 # This machine has the same libraries, so its dpkg knows their sources.

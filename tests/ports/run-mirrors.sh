@@ -1,13 +1,13 @@
 #!/bin/bash
-# How the scripts get packages of Debian 12 after the mirrors have dropped it. The real APT talks to a server on loopback, which
-# stands in for a mirror and for Debian's archive. Nothing is installed.
+# How the scripts get packages of Debian 12 after the mirrors have dropped it, and sources of Debian 13. The real APT talks to a server
+# on loopback, which stands in for a mirror and for Debian's archive. Nothing is installed.
 #
 # Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/lib/scenario.sh
 . "$(dirname "$0")/../lib/scenario.sh"
-need apt-get dpkg-deb gpg gpgconf python3
+need apt-get dpkg-deb dpkg-source gpg gpgconf python3
 unset QH_DEBIAN_FOLDER QH_DEBIAN_MIRROR {http,https,all}_proxy LD_PRELOAD
 cd "$work" || exit 1
 mkdir -p www/{mirror,archive} keys empty 'my folder' && mkdir -m 700 gnupg
@@ -32,6 +32,13 @@ make_package() { # FOLDER NAME VERSION ARCHITECTURE
 
 sha256() { sha256sum <"$1" | cut -d ' ' -f 1; }
 
+sign_suite() { # TREE SUITE KEY LIST [FIELD]
+    local list=www/$1/dists/$2/$4
+
+    printf '%s\n' "Codename: $2" 'Date: Sat, 01 Jan 2000 00:00:00 UTC' "${@:5}" 'Architectures: arm64' 'Components: main' \
+        SHA256: " $(sha256 "$list") $(wc -c <"$list") $4" | gpg --batch --local-user "$3" --clearsign >"www/$1/dists/$2/InRelease"
+}
+
 # The suite has one package, libssl-dev for arm64.
 make_suite() { # TREE SUITE VERSION KEY [FIELD]
     local file=pool/libssl-dev_${3}_arm64.deb list=www/$1/dists/$2/main/binary-arm64/Packages
@@ -39,9 +46,32 @@ make_suite() { # TREE SUITE VERSION KEY [FIELD]
     make_package "www/$1/pool" libssl-dev "$3" arm64 && mkdir -p "${list%/*}" || return
     printf '%s\n' "$(cat package/DEBIAN/control)" "Filename: $file" "Size: $(wc -c <"www/$1/$file")" \
         "SHA256: $(sha256 "www/$1/$file")" >"$list"
-    printf '%s\n' "Codename: $2" 'Date: Sat, 01 Jan 2000 00:00:00 UTC' "${@:5}" 'Architectures: arm64' 'Components: main' SHA256: \
-        " $(sha256 "$list") $(wc -c <"$list") main/binary-arm64/Packages" |
-        gpg --batch --local-user "$4" --clearsign >"www/$1/dists/$2/InRelease"
+    sign_suite "$1" "$2" "$4" main/binary-arm64/Packages "${@:5}"
+}
+
+list_files() { # PROGRAM FILE...
+    local file
+
+    for file in "${@:2}"; do
+        echo " $("$1" <"$file" | cut -d ' ' -f 1) $(wc -c <"$file") ${file##*/}"
+    done
+}
+
+# The suite has one source package, "word". Its patch writes the version into the file "text".
+make_source_suite() { # TREE SUITE VERSION KEY
+    local list=www/$1/dists/$2/main/source/Sources pool=www/$1/pool
+    local -a files=("$pool"/word_{1.orig,"$3".debian}.tar.gz)
+
+    mkdir -p "$pool" "${list%/*}" word/debian/patches && echo upstream >word/text && tar -czf "${files[0]}" word/text &&
+        printf '%s\n' '--- a/text' '+++ b/text' '@@ -1 +1 @@' -upstream "+$3" >word/debian/patches/fix &&
+        echo fix >word/debian/patches/series && : >word/debian/copyright &&
+        printf 'word (%s) trixie; urgency=low\n\n  * None.\n\n -- None <none@example.org>  Sat, 01 Jan 2000 00:00:00 +0000\n' "$3" \
+            >word/debian/changelog && tar -czf "${files[1]}" -C word debian || return
+    printf '%s\n' 'Format: 3.0 (quilt)' 'Source: word' "Version: $3" Files: "$(list_files md5sum "${files[@]}")" \
+        Checksums-Sha256: "$(list_files sha256sum "${files[@]}")" >"$pool/word_$3.dsc"
+    printf '%s\n' 'Package: word' "Version: $3" 'Directory: pool' \
+        Checksums-Sha256: "$(list_files sha256sum "${files[@]}" "$pool/word_$3.dsc")" >"$list"
+    sign_suite "$1" "$2" "$4" main/source/Sources
 }
 
 # Runs a function of the scripts, which knows only the stand-ins. The folder got/ is empty before.
@@ -61,6 +91,18 @@ gets() { # FILE
 
     scripts bookworm_download "$work/got" "${architecture%.deb}" "${1%%_*}" && test -s "got/$1"
 }
+
+# The library's one header has the text of the source. The downloads are older than a day.
+word_built() ( # RECIPE
+    # shellcheck source=scripts/packaging/lib.sh
+    . "$top_srcdir/scripts/packaging/lib.sh"
+    # shellcheck source=scripts/packaging/sources.sh
+    . "$top_srcdir/scripts/packaging/sources.sh"
+    debian_servers=("$server/mirror") debian_keyrings=$work/keys ports=$work/ports QH_CACHE=$work/cache
+    build_word() { cp text "$root/usr/include"; }
+    touch -c -d '2 days ago' "$ports/sources/word/complete"
+    library_build word host bash "$1" && cat "$library/usr/include/text"
+)
 
 process_start server python3 -u -m http.server --bind 127.0.0.1 --directory www 0
 run process_soon server grep -q ' port [0-9]* ' server.log
@@ -109,4 +151,19 @@ check_refused "but never with an unknown key" 100 'not signed' gets libssl-dev_3
 run make_package 'my folder' libssl-dev 9 arm64
 run make_package 'my folder' libssl-dev 10 arm64
 QH_DEBIAN_FOLDER="$work/my folder" check "a folder gives its newest version" gets libssl-dev_10_arm64.deb
+
+# ---- sources
+
+run make_source_suite mirror/debian trixie 1-1 keyring
+run make_source_suite mirror/debian-security trixie-security 1-2 stranger
+check_refused "a source needs Debian's signature" 1 'not signed' word_built one
+run make_source_suite mirror/debian-security trixie-security 1-2 keyring
+check "a library gets the patches of the security update" prints '^1-2$' word_built one
+check "it is built once" prints_no building word_built one
+check "and again for another recipe" prints building word_built two
+run make_source_suite mirror/debian-security trixie-security 1-3 keyring
+check "or for a new patch" prints '^1-3$' word_built one
+QH_DEBIAN_FOLDER=$work/www/mirror/debian/pool check "a folder comes before the mirror" prints '^1-1$' word_built one
+run byte_invert www/mirror/debian-security/pool/word_1.orig.tar.gz 5
+check_refused "a changed source is refused" 1 'Hash Sum mismatch' word_built one
 finish

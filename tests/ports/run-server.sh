@@ -51,6 +51,17 @@ check_services() {
     process_stop gateway
 }
 
+# FIPS 204 gives the size of the signature.
+check_post_quantum() {
+    echo text >message
+    check "it makes an ML-DSA key" key generate --type ml-dsa-65 --label pq
+    check "it signs" key sign pq --in "$work/message" --out "$work/signature"
+    check "the signature has the size of ML-DSA-65" prints '^3309$' stat -c %s signature
+    check "it is verified" key verify pq --in "$work/message" --signature "$work/signature"
+    echo more >>message
+    check_refused "but not for another message" 1 'the signature is invalid' key verify pq --in "$work/message" --signature "$work/signature"
+}
+
 check_authorities() {
     local bundle
 
@@ -88,6 +99,7 @@ check "the node finds its libraries where \$ORIGIN does not work" chroot "$guest
 run use_root
 run write_openssl_cnf
 check_services
+check_post_quantum
 check_authorities
 node_stop alpha
 run add_drill

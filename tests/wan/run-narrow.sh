@@ -1,6 +1,6 @@
 #!/bin/bash
 # Nodes, a join and clients work on a path that drops large packets, and the status names it for as long as it does.
-# Ends with "N passed, N failed".
+# QH_TLS_GROUP names a key exchange group that all nodes must use. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/wan/distance.sh
 . "$(dirname "$0")/distance.sh"
@@ -32,4 +32,6 @@ timed "a new client makes a large change" soon rsa_make
 timed "its status names the paths" wait_for 60 names_narrow omega 'alpha, gamma'
 check "and reaches every node" soon prints '3 of 3 voters' "$quadhsm" cluster status
 check "no firewall is blamed" test "$(cat "$work"/{alpha,gamma,omega}.log | grep -c 'has forgotten')" = 0
+[ -z "${QH_TLS_GROUP-}" ] || check "each handshake of the nodes has used $QH_TLS_GROUP" \
+    test "$(sed -n 's/.*connected to a peer.* group=//p' "$work"/{alpha,gamma,omega}.log | sort -u)" = "$QH_TLS_GROUP"
 finish
