@@ -5,7 +5,7 @@
 # A library is a line "NAME VERSION PURL". Debian's libraries have the names of their source packages, as in its advisories.
 # shellcheck shell=bash
 
-# Both turn lines "NAME VERSION" into libraries.
+# Turn lines "NAME VERSION" into libraries.
 sbom_from_debian() { # VENDOR RELEASE
     local name version encoded
 
@@ -13,10 +13,6 @@ sbom_from_debian() { # VENDOR RELEASE
         encoded=${name}@$version
         echo "$name $version pkg:deb/$1/${encoded//+/%2B}?arch=source&distro=$1-$2"
     done
-}
-
-sbom_from_upstream() {
-    awk '{ encoded = $2; gsub(/\+/, "%2B", encoded); print $1, $2, "pkg:generic/" $1 "@" encoded }'
 }
 
 # Print the libraries of packages that are installed here, or nothing if one is not. libraft is Debian 12's on each system.

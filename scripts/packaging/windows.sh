@@ -13,10 +13,10 @@ copy_files() { # FOLDER
     for entry in $(make -s --no-print-directory -C "$objects" -f "$top/packaging/windows/Makefile" list); do
         mkdir -p "$1/${entry%%:*}" && (cd "$objects" && cp "${entry#*:}" "$1/${entry%%:*}/") || return
     done
-    mkdir "$1/licenses" && cp "$libraries"/licenses/*.txt "$1/licenses/" &&
+    cp -r "$libraries/licenses" "$1" && cp /usr/share/common-licenses/Apache-2.0 "$1/licenses/Apache-2.0.txt" &&
         cp /usr/share/doc/mingw-w64-common/copyright "$1/licenses/mingw-w64.txt" &&
-        { say "quadhsm $version" && cut -d ' ' -f 1,2 "$libraries"/*.stamp; } | sed 's/$/\r/' >"$1/VERSIONS.txt" &&
-        cat "$libraries"/*.stamp | sbom_from_upstream | cat - <(sbom_installed mingw-w64-common) |
+        { say "quadhsm $version" && cat "$libraries/versions"; } | sed 's/$/\r/' >"$1/VERSIONS.txt" &&
+        { sbom_from_debian debian 13 <"$libraries/versions" && sbom_installed mingw-w64-common; } |
         sbom_write application quadhsm-client "$version" "$epoch" >"$1/quadhsm-client.cdx.json" &&
         SOURCE_DATE_EPOCH=$epoch x86_64-w64-mingw32-strip "$1"/*.{dll,exe}
 }

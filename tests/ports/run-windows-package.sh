@@ -69,8 +69,13 @@ done
 check "the module exports what it does on Linux" exports_as_on_linux "$installed/quadhsm-pkcs11.dll" "$MODULE"
 check "so does the library" exports_as_on_linux "$installed/quadhsm.dll" "$bin/.libs/libquadhsm.so"
 check "the file has the key storage provider, its command and its check" ls "$installed"/{quadhsm-ksp.{dll,exe},check-ksp.ps1}
-check "the package names its OpenSSL" grep '^openssl 3\.' "$installed/VERSIONS.txt"
-check "so does its SBOM" prints '"pkg:generic/openssl@3\.' python3 -m json.tool "$installed/quadhsm-client.cdx.json"
+check "the package names its OpenSSL, with Debian's revision" grep -E '^openssl 3\.5\.[0-9]+-' "$installed/VERSIONS.txt"
+check "the command has that version" grep -aqF "$(awk -F '[ -]' '$1 == "openssl" { print $2 }' "$installed/VERSIONS.txt")" "$installed/quadhsm.exe"
+for library in jansson libsodium libyaml openssl protobuf-c; do
+    check "its SBOM has Debian 13's $library" \
+        prints "\"pkg:deb/debian/$library@.*debian-13" python3 -m json.tool "$installed/quadhsm-client.cdx.json"
+    check "the licence of $library is there" grep -i '^License:' "$installed/licenses/$library.txt"
+done
 
 # ---- a new client
 
