@@ -1,10 +1,12 @@
 #!/bin/bash
 # Build the container image. scripts/package calls this and describes it.
 #
-# The image has the three programs, the module, and this machine's copies of the libraries that they load. Its archive is an
-# OCI layout, which also has the manifest.json that older releases of Docker need.
+# The image has the three programs, the module, and Debian 13's copies of the libraries that they load, wherever they were
+# built. Its archive is an OCI layout, which also has the manifest.json that older releases of Docker need.
 set -u -o pipefail
+debian= # a folder of image-libraries.sh
 [ $# -eq 0 ] || given=$(realpath -m -- "$1")
+[ -z "${QH_IMAGE_LIBRARIES-}" ] || debian=$(realpath -m -- "$QH_IMAGE_LIBRARIES")
 # shellcheck source=scripts/packaging/lib.sh
 . "$(dirname "$0")/lib.sh"
 name=localhost/quadhsm:latest
@@ -35,45 +37,52 @@ add_product() {
 }
 
 # Scanners for vulnerabilities read the versions in status.d, and the licences ask for the copyright files.
-add_library() { # PATH
-    local file package
+add_file() { # PATH: below usr/
+    local list package
 
-    file=$(realpath "$1") && install -D "$file" "$tree$1" || return
-    # Debian 12 lists some files of /usr/lib under /lib.
-    package=$({ dpkg-query -S "$file" || dpkg-query -S "${file#/usr}"; } 2>/dev/null | sed -n '1s/: .*//p') ||
-        die "$1 belongs to no Debian package: build the image on a machine without private copies of libraries"
-    [ ! -e "$tree/var/lib/dpkg/status.d/${package%:*}" ] || return 0
-    dpkg-query -s "$package" >"$tree/var/lib/dpkg/status.d/${package%:*}" || return
-    file=/usr/share/doc/${package%:*}/copyright
-    [ ! -e "$file" ] || install -D -m 644 "$file" "$tree$file"
+    list=$(grep -lxF "./$1" "$debian"/packages/*.list) ||
+        die "$debian lacks $1: name its package in scripts/packaging/image-libraries.sh, and make that folder again"
+    install -D "$debian/$1" "$tree/$1" && package=$(basename "$list" .list) || return
+    [ ! -e "$tree/var/lib/dpkg/status.d/$package" ] || return 0
+    sed '1a Status: install ok installed' "$debian/packages/$package.control" >"$tree/var/lib/dpkg/status.d/$package" &&
+        cat "$debian/packages/$package.source" >>"$work/sources" &&
+        install -D -m 644 {"$debian","$tree"}/usr/share/doc/"$package"/copyright
 }
 
-add_libraries() {
-    local needed file
+add_needed() { # FILE...
+    local library
 
-    needed=$(LD_PRELOAD='' LD_LIBRARY_PATH=$tree/$libraries/quadhsm ldd "$tree"/usr/*bin/* "$tree/$libraries"/pkcs11/*) || return
-    ! grep 'not found' <<<"$needed" >&2 || die "this machine lacks libraries of the packages: run scripts/install-deps --build"
-    # glibc loads libgcc_s when a thread is cancelled, and OpenSSL loads its legacy provider for old key files.
-    # `quadhsm support` runs gzip, which needs only glibc.
-    for file in $(awk '/\(0x/ && !/libraft|vdso/ { print $(NF - 1) }' <<<"$needed" | sort -u) \
-        "/$libraries"/{libgcc_s.so.1,ossl-modules/legacy.so} /usr/bin/gzip; do
-        add_library "$file" || return
+    for library in $(readelf -dW "$@" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' | sort -u); do
+        [[ ! -e $tree/$libraries/$library && ! -e $tree/$libraries/quadhsm/$library ]] || continue
+        add_file "$libraries/$library" && add_needed "$tree/$libraries/$library" || return
     done
+}
+
+# glibc loads libgcc_s when a thread is cancelled, and OpenSSL loads its legacy provider for old key files. `quadhsm support` runs gzip.
+add_libraries() {
+    local file
+
+    loader=usr$(readelf -lW "$tree/usr/bin/quadhsm" | sed -n 's/.*interpreter: \(.*\)\]/\1/p') || return
+    for file in "$loader" "$libraries"/{libgcc_s.so.1,ossl-modules/legacy.so} usr/bin/gzip; do
+        add_file "$file" || return
+    done
+    add_needed "$tree"/usr/*bin/* "$tree/$libraries"/{pkcs11,quadhsm,ossl-modules}/*
 }
 
 # The packages may be of another version than this tree.
 add_sbom() {
     local folder=$tree/usr/share/quadhsm/sbom version
-    local -a packages=("$tree"/var/lib/dpkg/status.d/*)
 
-    version=$("$tree/usr/bin/quadhsm" --version | awk 'NR == 1 { print $2 }') && mkdir -p "$folder" &&
-        sbom_installed libraft2 "${packages[@]##*/}" | sbom_write container quadhsm "$version" "$epoch" >"$folder/quadhsm-image.cdx.json"
+    version=$(LD_PRELOAD='' "$tree/$loader" --library-path "$tree/$libraries" "$tree/usr/bin/quadhsm" --version | awk 'NR == 1 { print $2 }') ||
+        die "the programs do not run with the libraries of Debian 13: build them on Debian 12 or 13"
+    mkdir -p "$folder" && { sbom_installed libraft2 && sbom_from_debian debian 13 <"$work/sources"; } |
+        sbom_write container quadhsm "$version" "$epoch" >"$folder/quadhsm-image.cdx.json"
 }
 
 make_root() {
     mkdir -p "$tree" && cd "$tree" &&
         mkdir -p usr/lib usr/lib64 var/lib/dpkg/status.d dev proc sys tmp "${user_folders[@]}" &&
-        chmod 1777 tmp && chmod g+w "${user_folders[@]}" && ln -s usr/lib usr/lib64 . && cp -L /etc/os-release etc/ &&
+        chmod 1777 tmp && chmod g+w "${user_folders[@]}" && ln -s usr/lib usr/lib64 . && cp "$debian/usr/lib/os-release" etc/ &&
         printf '%s\n' root:x:0:0::/:/nonexistent "quadhsm:x:$user:$user::/var/lib/quadhsm:/nonexistent" >etc/passwd &&
         printf '%s\n' root:x:0: "quadhsm:x:$user:" >etc/group &&
         echo 'hosts: files dns' >etc/nsswitch.conf && cd "$top" && add_product && add_libraries && add_sbom
@@ -123,7 +132,7 @@ END
 
 [ $# -le 1 ] || die "usage: scripts/package --image [FOLDER]"
 [ $# -eq 1 ] || scripts/packaging/debian.sh || exit
-packages_install "${build_packages[@]}"
+packages_install "${build_packages[@]}" debian-archive-keyring
 umask 022
 work=$(mktemp -d) && mkdir -p "$output" || exit 1
 trap 'rm -rf "$work"' EXIT
@@ -132,6 +141,10 @@ libraries=usr/lib/$(gcc -print-multiarch)
 if [ ! -d "$installed/usr" ]; then
     installed=$work/installed
     unpack "${given:-$output}" || die "the packages cannot be unpacked: see above"
+fi
+if [ -z "$debian" ]; then
+    debian=$work/debian
+    scripts/packaging/image-libraries.sh "$debian" || die "the libraries of Debian 13 cannot be downloaded: see above, and run this again"
 fi
 epoch=$(stat -c %Y "$installed/usr/bin/quadhsm") && make_root || die "the image's files cannot be collected: see above"
 archive 0 -c -f "$output/quadhsm-root.tar" -C "$tree" "${user_folders[@]/#/--exclude=}" . &&

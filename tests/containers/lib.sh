@@ -12,6 +12,12 @@ if [ -z "${QH_OWN_NETWORK:-}" ]; then
         echo "skipped: this user may not make namespaces; run the scenario as root"
         exit 77
     fi
+    # The image's libraries come from Debian's mirror. If that fails, only image_make does.
+    QH_IMAGE_LIBRARIES=$(
+        top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd) && fetch=$top/scripts/packaging/image-libraries.sh
+        # shellcheck source=scripts/testing/cache.sh
+        . "$top/scripts/testing/cache.sh" && [ -z "${online-}" ] && cache_system "$top" image-libraries "$(cat "$fetch")" "$fetch"
+    ) && export QH_IMAGE_LIBRARIES
     QH_OWN_NETWORK=yes exec unshare "${namespaces[@]}" "$0" "$@"
 fi
 unset LD_PRELOAD

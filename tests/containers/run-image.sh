@@ -33,6 +33,8 @@ import json, sys
 sbom = json.load(open("root/usr/share/quadhsm/sbom/quadhsm-image.cdx.json"))
 assert sbom["metadata"]["component"]["version"] in sys.argv[1].split()
 assert {"glibc", "gzip", "libuv1", "openssl", "raft"} <= {component["name"] for component in sbom["components"]}
+for component in sbom["components"]:
+    assert component["purl"].endswith("debian-12" if component["name"] == "raft" else "debian-13"), component
 END
 }
 
@@ -53,10 +55,11 @@ check "the archive's digests are right" prints '^layout/blobs/sha256/' layer_fin
 run tar -x -p -f "$(cat printed)" -C root
 check "the image has four programs, and no shell" test "$(cd root/usr && echo *bin/*)" = 'bin/gzip bin/quadhsm sbin/quadhsm-gateway sbin/quadhsmd'
 check "it has the module" test -s root/usr/lib/*/pkcs11/libquadhsm-pkcs11.so
-check "it names the version of OpenSSL" grep '^Version: 3' root/var/lib/dpkg/status.d/libssl3*
+check "it names the version of OpenSSL" grep '^Version: 3\.5\.' root/var/lib/dpkg/status.d/libssl3*
+check "and of Debian" grep -x 'VERSION_ID="13"' root/etc/os-release
 check "its SBOM lists the libraries" sbom_is_whole
-check "its user runs a node and a gateway, and makes a key" \
-    inside 7600:7600 dev --gateway --dir /var/lib/quadhsm -- quadhsm key generate --type ec:P-256 --label site
+check "its user runs a node and a gateway, and makes a post-quantum key" \
+    inside 7600:7600 dev --gateway --dir /var/lib/quadhsm -- quadhsm key generate --type ml-dsa-65 --label site
 check "and a support bundle" inside 7600:7600 dev --dir /var/lib/quadhsm -- quadhsm support --out /tmp/support.tar.gz
 check "a user without a name, as on OpenShift, does so too" \
     inside 1000680000:0 dev --gateway --dir /var/lib/quadhsm/other -- quadhsm support --out /var/lib/quadhsm-state/support.tar.gz
