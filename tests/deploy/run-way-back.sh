@@ -51,6 +51,7 @@ check "which has the later key" prints later key list
 check "no signature has failed" signer_is_content
 
 run deploy upgrade --packages "$work/packages-2"
+check "a second backup leaves the first" ls "$work"/before-2{,_2}.qhbackup
 check "the hold outlasts that" has_format 15 true
 run officer cluster format --auto --yes
 stops=$(node_stops "${nodes[@]}")
@@ -89,4 +90,8 @@ run sed -i 's/^packages: packages$/packages: packages-2\nhold_format: true/' "$f
 check "the file holds the format" prints '^done: cluster: hold the format' deploy apply
 check "for good" has_format "$format" true
 check "and nothing else is left" soon is_whole
+
+run host_wipe "${nodes[@]}"
+run deploy restore "$work/before-2.qhbackup" "${recovery[@]}" --yes
+check "the file also holds a cluster that a newer build restores" has_format 15 true
 finish

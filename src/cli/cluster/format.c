@@ -90,9 +90,11 @@ static int check(const struct cli *cli, enum format_action action, const struct 
         return EXIT_DONE;
     }
     status_view_format(view, format);
-    return output_fail(&cli->output, QH_EREFUSED,
-                       explain_text("%s: upgrade or start these nodes first", format), "%s",
-                       actions[action].doing);
+    return output_fail(
+        &cli->output, QH_EREFUSED,
+        explain_text("%s: upgrade or start these nodes first, and remove lost or stolen ones",
+                     format),
+        "%s", actions[action].doing);
 }
 
 static bool is_done(enum format_action action, const struct facts *view)
@@ -163,8 +165,8 @@ static const char *explain_state(const struct facts *view)
         return "the cluster moves to a newer format as soon as all nodes read it";
     }
     return view->post_quantum_held
-               ? "a newer format and post-quantum keys wait for " FORMATS_FINALIZE
-               : "a newer format waits for " FORMATS_FINALIZE;
+               ? "post-quantum keys and each newer format wait for " FORMATS_FINALIZE
+               : "each newer format waits for " FORMATS_FINALIZE;
 }
 
 static int show(const struct cli *cli, const struct facts *view)

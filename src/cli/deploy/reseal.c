@@ -214,6 +214,11 @@ static void say_next(const struct deploy *deploy, const char *folder, bool has_v
         "next: give the auditors the key of `quadhsm audit key`. Keep the old recovery secret %s "
         "for older backups, and the old audit key %s for older exports",
         job->secret, job->audit_key);
+    if (json_array_size(job->hosts) > 0 && deploy->world.cluster.answered &&
+        !deploy_world_allows(&deploy->world, FEATURE_STOLEN_HOSTS)) {
+        SAY(deploy, "next: the cluster's format cannot ban the stolen hosts yet. Upgrade all "
+                    "nodes" FORMATS_IF_HELD ". `quadhsm deploy apply` then bans them");
+    }
     if (job->theft != 0) {
         SAY(deploy, "next: replace what `quadhsm cluster exposure` lists%s",
             deploy->config->backups.rclone_config != NULL

@@ -286,8 +286,10 @@ void deploy_remove_leftover(const char *folder);
 int deploy_export(struct deploy *deploy, const char *folder, const char *name,
                   struct backup_made *ret_made);
 
-/* Before its upgrade, give the node of the host @index the marker of a hold, if one is wanted. */
-int deploy_format_mark(struct deploy *deploy, unsigned index);
+/* Give the nodes of @hosts the marker of a hold, if one is wanted and not in force. Each start may
+ * be the one that lets the format move, because a host can have a newer build than its node runs.
+ */
+int deploy_format_mark(struct deploy *deploy, uint64_t hosts);
 
 /* Install the packages on nodes or on a gateway. */
 int deploy_install(struct deploy *deploy, uint64_t hosts, bool gateways);

@@ -220,7 +220,8 @@ static int restart(struct deploy *deploy, const struct deploy_step *step)
 {
     const struct deploy_seen *seen = &deploy->world.nodes[step->index];
     const char *name = deploy->config->hosts[step->index].name;
-    int status = step->kind == STEP_UPGRADE ? deploy_format_mark(deploy, step->index) : EXIT_DONE;
+    int status =
+        step->parts != 0 ? deploy_format_mark(deploy, DEPLOY_HOST(step->index)) : EXIT_DONE;
 
     if (status == EXIT_DONE && step->parts != 0) {
         status = deploy_install(deploy, DEPLOY_HOST(step->index), false);

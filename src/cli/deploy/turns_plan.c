@@ -187,12 +187,18 @@ static bool changes_build(const struct deploy_seen *seen)
            (seen->compared != 0 || seen->version[0] == '\0' || seen->former_build);
 }
 
+static bool is_older(const struct deploy_seen *seen)
+{
+    return seen->compared < 0;
+}
+
+/* --back also installs newer packages. */
 static void plan_way_back(struct deploy_plan *plan)
 {
     const struct deploy_world *world = plan->world;
     bool changes = deploy_world_select(world, changes_build) != 0;
 
-    if (plan->goal->back) {
+    if (plan->goal->back && deploy_world_select(world, is_older) == 0) {
         if (changes && (deploy_builds_format(world, world->version) == 0 ||
                         world->cluster.facts.format == 0)) {
             NOTE(plan,

@@ -85,11 +85,17 @@ bool deploy_builds_known(struct deploy_plan *plan)
 
 /* ---- which build a host gets ---- */
 
+/* It is 0 for a new cluster. */
+static unsigned needed_format(const struct deploy_world *world)
+{
+    return (unsigned)number_max(world->cluster.facts.format, world->backup.format);
+}
+
 static bool is_too_old(const struct deploy_world *world, const char *version)
 {
     unsigned format = deploy_builds_format(world, version);
 
-    return format != 0 && format < number_max(world->cluster.facts.format, world->backup.format);
+    return format != 0 && format < needed_format(world);
 }
 
 /* Returns a member if all members besides the host @index have a newer build than @version, and
@@ -114,8 +120,8 @@ static unsigned find_newer(const struct deploy_world *world, unsigned index, con
     return found;
 }
 
-/* The file may still name the packages from before an upgrade. They do not replace a newer build
- * that the cluster needs. */
+/* The file may still name the packages from before an upgrade. They replace a newer build only if
+ * they are known to suffice. */
 bool deploy_builds_installs(const struct deploy_plan *plan, unsigned index)
 {
     const struct deploy_world *world = plan->world;
@@ -125,7 +131,8 @@ bool deploy_builds_installs(const struct deploy_plan *plan, unsigned index)
         return seen->version[0] == '\0' || seen->compared < 0;
     }
     return plan->goal->names_packages ||
-           (seen->choice.count > 0 && !is_too_old(world, world->version) &&
+           (seen->choice.count > 0 &&
+            deploy_builds_format(world, world->version) >= needed_format(world) &&
             find_newer(world, index, world->version) == world->config->host_count);
 }
 
@@ -134,16 +141,15 @@ static bool refuse_too_old(const struct deploy_plan *plan, const char *version, 
     const struct deploy_world *world = plan->world;
     bool restores = world->backup.format > world->cluster.facts.format;
 
-    (void)snprintf(ret_why, DEPLOY_NOTE_ROOM,
-                   "%s reads only format %u, and the %s has format %u: %s", version,
-                   deploy_builds_format(world, version), restores ? "backup" : "cluster",
-                   restores ? world->backup.format : world->cluster.facts.format,
-                   plan->goal->back ? "the way back is closed. Stay with the newer build, or "
-                                      "restore the backup from before the upgrade with `quadhsm "
-                                      "deploy restore --packages`, which loses all later changes"
-                   : restores ? "name newer packages with --packages, or take an earlier backup"
-                              : "name the packages of the other nodes with --packages, or as "
-                                "packages: in the file");
+    (void)snprintf(
+        ret_why, DEPLOY_NOTE_ROOM, "%s reads only format %u, and the %s has format %u: %s", version,
+        deploy_builds_format(world, version), restores ? "backup" : "cluster", needed_format(world),
+        plan->goal->back ? "the way back is closed. Stay with the newer build, or "
+                           "restore the backup from before the upgrade with `quadhsm "
+                           "deploy restore --packages`, which loses all later changes"
+        : restores       ? "name newer packages with --packages, or take an earlier backup"
+                         : "name the packages of the other nodes with --packages, or as "
+                           "packages: in the file");
     return false;
 }
 
@@ -185,18 +191,25 @@ bool deploy_builds_holds(const struct deploy_plan *plan)
 {
     return plan->goal->hold || plan->config->hold_format ||
            plan->world->cluster.facts.format_held ||
-           (plan->continues && plan->world->job.hold != 0);
+           (plan->world->job.hold != 0 && deploy_world_job_open(plan->world));
 }
 
-/* During an upgrade, the node that has given the facts may be the only one without holds. */
+static bool runs_packages(const struct deploy_seen *seen)
+{
+    return deploy_seen_serves(seen) && seen->compared == 0 && !seen->former_build;
+}
+
+/* During an upgrade, the node that has given the facts may lack holds while another one has them. A
+ * marker would not do, because it has no effect after an officer has ended a hold. */
 void deploy_builds_plan_hold(struct deploy_plan *plan)
 {
     const struct deploy_cluster *cluster = &plan->world->cluster;
+    bool can = plan->goal->kind != DEPLOY_UPGRADE
+                   ? !cluster->answered || cluster->facts.format_hold_known
+                   : cluster->quorum && (cluster->facts.format_hold_known ||
+                                         deploy_world_select(plan->world, runs_packages) != 0);
 
-    if (deploy_builds_holds(plan) && !cluster->facts.format_held &&
-        (plan->goal->kind == DEPLOY_UPGRADE
-             ? cluster->quorum
-             : !cluster->answered || cluster->facts.format_hold_known)) {
+    if (can && deploy_builds_holds(plan) && !cluster->facts.format_held) {
         deploy_plan_add(plan, STEP_HOLD, 0);
     }
 }

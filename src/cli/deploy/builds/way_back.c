@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "base/os/folder.h"
 #include "cli/cluster/format.h"
 #include "cli/deploy/builds/builds.h"
 #include "cli/deploy/session.h"
@@ -42,9 +43,15 @@ int deploy_format_observe(struct deploy *deploy)
 
 /* ---- the backup ---- */
 
-static const char *backup_name(const struct deploy_plan *plan, char ret_name[NAME_MAX + 1])
+/* An earlier file may be the only one that the older build can restore. */
+static const char *backup_name(const struct deploy *deploy, char ret_name[NAME_MAX + 1])
 {
-    (void)snprintf(ret_name, NAME_MAX + 1, "before-%.200s.qhbackup", plan->world->version);
+    const char *version = deploy->packages.version;
+
+    (void)snprintf(ret_name, NAME_MAX + 1, "before-%.200s.qhbackup", version);
+    for (unsigned number = 2; folder_has(deploy->config->output, ret_name); number++) {
+        (void)snprintf(ret_name, NAME_MAX + 1, "before-%.200s_%u.qhbackup", version, number);
+    }
     return ret_name;
 }
 
@@ -61,9 +68,9 @@ static int back_up(struct deploy *deploy, const struct deploy_step *step)
         SAY(deploy, "warning: no backup is made, because the cluster has no recovery secret");
         return EXIT_DONE;
     }
-    status = status == EXIT_DONE ? deploy_export(deploy, deploy->config->output,
-                                                 backup_name(&deploy->plan, name), &made)
-                                 : status;
+    status = status == EXIT_DONE
+                 ? deploy_export(deploy, deploy->config->output, backup_name(deploy, name), &made)
+                 : status;
     if (status != EXIT_DONE) {
         bool needed = deploy_builds_may_move(&deploy->plan);
 
@@ -81,7 +88,6 @@ static int back_up(struct deploy *deploy, const struct deploy_step *step)
 
 /* ---- the hold ---- */
 
-/* Nodes of a build without holds get a marker before their upgrade instead. */
 static int hold(struct deploy *deploy, const struct deploy_step *step)
 {
     MEMORY_SCOPED struct facts *view = calloc(1, sizeof *view);
@@ -93,20 +99,32 @@ static int hold(struct deploy *deploy, const struct deploy_step *step)
     if (status == EXIT_DONE && view->format_hold_known) {
         status = format_change(&deploy->link, FORMAT_HOLD, view);
     }
+    if (status == EXIT_DONE) {
+        SAY(deploy, "%s",
+            view->format_hold_known ? "done: cluster: hold the format"
+                                    : "note: the nodes' build has no holds, so the format is held "
+                                      "from a later upgrade on");
+    }
     return deploy_link_end(deploy, status, NULL, "holding the format");
 }
 
-int deploy_format_mark(struct deploy *deploy, unsigned index)
+int deploy_format_mark(struct deploy *deploy, uint64_t hosts)
 {
-    return deploy->goal.back || !deploy_builds_holds(&deploy->plan) ||
-                   deploy->world.cluster.facts.format_held
-               ? EXIT_DONE
-               : deploy_script(deploy, &deploy->config->hosts[index], deploy_script_hold, NULL,
-                               DEPLOY_NO_INPUT, "holding the format", NULL);
+    SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = &deploy->pool};
+
+    if (!deploy_builds_holds(&deploy->plan) || deploy->world.cluster.facts.format_held) {
+        return EXIT_DONE;
+    }
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        if (DEPLOY_HAS(hosts, i)) {
+            deploy_calls_add(&calls, &deploy->config->hosts[i], deploy_script_hold, NULL);
+        }
+    }
+    return deploy_scripts(deploy, &calls, "holding the format");
 }
 
 const struct deploy_step_type deploy_step_way_back = {AT_CLUSTER, RUNS_QUIETLY, back_up,
                                                       .text = "make a backup"};
 const struct deploy_step_type deploy_step_hold = {
-    AT_CLUSTER, RUNS_LOGGED_IN, hold,
+    AT_CLUSTER, RUNS_LOGGED_IN | RUNS_QUIETLY, hold,
     .text = "hold the format, so that an upgrade leaves a way back"};

@@ -3,4 +3,5 @@
 . ./lib/node.sh
 
 make_lock
+[ -d "$data" ] || install -d -m 700 -o quadhsm -g quadhsm "$data" || exit
 as_node sh -c "umask 077 && : >>$data/hold-format" && sync "$data/hold-format" "$data"

@@ -84,6 +84,19 @@ START_TEST(old_packages_of_the_file_leave_a_host_its_newer_build)
 }
 END_TEST
 
+START_TEST(a_restore_takes_older_packages_of_the_file_only_if_they_read_the_backup)
+{
+    memset(&cluster.facts, 0, sizeof cluster.facts);
+    for (unsigned i = 0; i < config->host_count; i++) {
+        seen[i] = (struct deploy_seen){.state = HOST_EMPTY, .version = "2"};
+    }
+    world.backup.format = FORMAT;
+    name_packages("1", (const unsigned[]){0, FORMAT - 1, FORMAT}[_i]);
+    make(true);
+    ck_assert(deploy_builds_installs(&plan, BETA) == (_i == 2));
+}
+END_TEST
+
 START_TEST(the_way_back_needs_a_build_that_reads_the_format)
 {
     goal.kind = DEPLOY_UPGRADE;
@@ -141,6 +154,7 @@ START_TEST(an_upgrade_begins_with_a_backup_and_says_whether_the_way_back_closes)
 
     goal.kind = DEPLOY_UPGRADE;
     goal.hold = rows[_i].hold;
+    goal.back = _i == 1; /* with newer packages, by mistake */
     name_packages("3", rows[_i].format);
     make(true);
     ck_assert_int_eq(plan.steps[0].kind, STEP_WAY_BACK);
@@ -171,6 +185,8 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, an_empty_host_gets_the_members_build_and_restarts, 0, 2);
     tcase_add_loop_test(tcase, a_build_that_is_older_than_the_members_does_not_join, 0, 3);
     tcase_add_test(tcase, old_packages_of_the_file_leave_a_host_its_newer_build);
+    tcase_add_loop_test(
+        tcase, a_restore_takes_older_packages_of_the_file_only_if_they_read_the_backup, 0, 3);
     tcase_add_test(tcase, the_way_back_needs_a_build_that_reads_the_format);
     tcase_add_test(tcase, a_job_remembers_the_newest_builds);
     tcase_add_loop_test(tcase, an_upgrade_begins_with_a_backup_and_says_whether_the_way_back_closes,
