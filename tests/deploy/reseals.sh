@@ -144,7 +144,8 @@ check_resealed() {
     run has_new_backup
     reseals=$((reseals + 1))
     recovery=(--recovery "$new/recovery.txt")
-    [ "${login[0]}" != --password-file ] || so_password=$new/so-password login=(--password-file "$new/so-password")
+    so_password=$new/so-password
+    [ "${login[0]}" != --password-file ] || login=(--password-file "$so_password")
     check "the master key has changed $reseals times" prints "\"reseals\": $reseals\\b" "$quadhsm" cluster status --json
     check "the cluster is as the file says" soon is_whole
     check_applications
