@@ -104,11 +104,10 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
 	src/cli/deploy/backups.c \
-	src/cli/deploy/builds/builds.c src/cli/deploy/builds/builds.h \
-	src/cli/deploy/builds/way_back.c \
+	src/cli/deploy/builds.c \
 	src/cli/deploy/controls.c \
 	src/cli/deploy/deploy.h \
-	src/cli/deploy/edits.c src/cli/deploy/edits.h \
+	src/cli/deploy/edits/edits.c src/cli/deploy/edits/edits.h \
 	src/cli/deploy/endpoints.c src/cli/deploy/endpoints.h \
 	src/cli/deploy/gateway.c \
 	src/cli/deploy/gateway_client.c \
@@ -116,7 +115,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/gateway_users.c \
 	src/cli/deploy/guard.c \
 	src/cli/deploy/job.c src/cli/deploy/job.h \
-	src/cli/deploy/kept.c src/cli/deploy/kept.h \
+	src/cli/deploy/edits/kept.c src/cli/deploy/edits/kept.h \
 	src/cli/deploy/legacy.c \
 	src/cli/deploy/link.c \
 	src/cli/deploy/look.c \
@@ -150,6 +149,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/turn.c \
 	src/cli/deploy/turns.c \
 	src/cli/deploy/turns_plan.c \
+	src/cli/deploy/way_back.c \
 	src/cli/deploy/world.c src/cli/deploy/world.h \
 	src/cli/dev/children.c \
 	src/cli/dev/cluster.c \

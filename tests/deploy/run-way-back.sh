@@ -12,7 +12,7 @@ need dpkg-deb
 packages_make() { # VERSION [FORMAT]
     local folder=$work/packages-$1
 
-    mkdir -p -m 755 "$folder" "$folder/root/DEBIAN" && touch "$folder"/quadhsm{,-node}_"$1"_all.deb || return
+    install -d "$folder/root/DEBIAN" && touch "$folder"/quadhsm{,-node}_"$1"_all.deb || return
     printf '%s\n' 'Package: quadhsm-node' "Version: $1" 'Architecture: all' 'Maintainer: none' 'Description: none' \
         ${2:+"Provides: quadhsm-format (= $2)"} >"$folder/root/DEBIAN/control"
     dpkg-deb -b "$folder/root" "$folder/quadhsm-node_$1_all.deb"

@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "cli/deploy/edits.h"
+#include "cli/deploy/edits/edits.h"
 #include "cli/deploy/endpoints.h"
 #include "cli/deploy/session.h"
 #include "cli/deploy/rules.h"

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "cli/deploy/builds/builds.h"
-
 /* A step, and the host that it is for. */
 struct subject {
     const struct deploy_plan *plan;

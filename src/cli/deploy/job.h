@@ -49,7 +49,7 @@ struct deploy_job {
 
     char version[DEPLOY_JOB_TEXT_ROOM]; /* that an upgrade installs */
     uint64_t hold;                      /* 1: It holds the format. */
-    json_t *builds;                     /* of all jobs; see builds/builds.h */
+    json_t *builds;                     /* of all jobs; see builds.c */
 
     /* The confirmed options of a reseal. Each number is 0 or 1. An upgrade with --back is @earlier.
      */

@@ -1,7 +1,6 @@
 /* Plans packages, configurations, joins and roles. node_steps.c runs these steps. */
 #include <string.h>
 
-#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 static const char *unlock_text(const struct deploy_unlock *unlock)

@@ -5,7 +5,6 @@
 #include "cli/access/credentials.h"
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
-#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/session.h"
 
 /* ---- installing and starting ---- */

@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
-#include "cli/deploy/builds/builds.h"
 
 /* ---- making ---- */
 

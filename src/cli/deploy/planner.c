@@ -3,7 +3,6 @@
 #include <netinet/in.h>
 #include <string.h>
 
-#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 static void note_ports(struct deploy_plan *plan)

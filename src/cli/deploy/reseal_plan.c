@@ -7,7 +7,6 @@
  * any machine can begin again at the last backup. Afterwards, any can go on without a file. */
 #include <string.h>
 
-#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 #define REPEAT_S 86400u /* For this long after its end, the same reseal is a mere repetition. */

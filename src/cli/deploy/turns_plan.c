@@ -1,7 +1,6 @@
 /* Plans `restart` and `upgrade`: which hosts take a turn, and in which order. */
 #include <string.h>
 
-#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/plan.h"
 
 #define RESUME_S 86400u /* A later restart has a reason of its own, and starts anew. */

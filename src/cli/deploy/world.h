@@ -3,7 +3,7 @@
 #ifndef QH_CLI_DEPLOY_WORLD_H
 #define QH_CLI_DEPLOY_WORLD_H
 
-#include "cli/deploy/edits.h"
+#include "cli/deploy/edits/edits.h"
 #include "cli/deploy/job.h"
 #include "cli/deploy/packages.h"
 #include "crypto/recovery/recovery.h"

@@ -1,5 +1,4 @@
 /* Tests which build a host gets, and what a plan says about the way back. */
-#include "cli/deploy/builds/builds.h"
 #include "tests/unit/cli/deploy/plan_fixture.h"
 
 #define FORMAT 20u

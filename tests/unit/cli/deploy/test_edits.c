@@ -1,7 +1,7 @@
 /* Tests which configurations `quadhsm deploy apply` may replace. */
 #include <string.h>
 
-#include "cli/deploy/edits.h"
+#include "cli/deploy/edits/edits.h"
 #include "tests/lib/test.h"
 
 #define BODY "node: a\ndata: /var/lib/quadhsm\ncontrol: /run/quadhsm/control.sock\n"

@@ -1,5 +1,5 @@
 /* A three-way comparison of settings. See edits.h. */
-#include "cli/deploy/edits.h"
+#include "cli/deploy/edits/edits.h"
 
 #include <fnmatch.h>
 #include <string.h>

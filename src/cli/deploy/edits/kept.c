@@ -1,5 +1,5 @@
 /* Carries settings from a host's configuration over to its next one. See kept.h. */
-#include "cli/deploy/kept.h"
+#include "cli/deploy/edits/kept.h"
 
 #include <stdlib.h>
 #include <string.h>

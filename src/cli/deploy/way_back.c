@@ -1,12 +1,11 @@
 /* Reads the format that the packages state, and runs the steps that keep a way back from an
- * upgrade: the backup, and the hold of the format. builds.h has their rules. */
+ * upgrade: the backup, and the hold of the format. builds.c has their rules. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/number.h"
 #include "base/os/folder.h"
 #include "cli/cluster/format.h"
-#include "cli/deploy/builds/builds.h"
 #include "cli/deploy/session.h"
 
 /* A host reads the package, because this machine may have no package manager. */

@@ -4,7 +4,7 @@
 #ifndef QH_CLI_DEPLOY_EDITS_H
 #define QH_CLI_DEPLOY_EDITS_H
 
-#include "cli/deploy/kept.h"
+#include "cli/deploy/edits/kept.h"
 
 #define DEPLOY_CHANGES_ROOM 480u
 

@@ -1,5 +1,9 @@
-/* Compares builds with the cluster and with its members. See builds.h. */
-#include "cli/deploy/builds/builds.h"
+/* Decides which build a host gets, and whether that build can serve the cluster.
+ *
+ * A package states the newest format version that it reads. Those of 3531b0ce and earlier do not,
+ * so the format that a node of their version has reported counts instead. The job remembers it
+ * after the last such node is gone. See plan.h. */
+#include "cli/deploy/plan.h"
 
 #include <string.h>
 
