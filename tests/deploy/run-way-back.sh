@@ -92,6 +92,7 @@ check "for good" has_format "$format" true
 check "and nothing else is left" soon is_whole
 
 run host_wipe "${nodes[@]}"
+run remote alpha 'mkdir /var/lib/quadhsm' # as a disk of its own, which belongs to root
 run deploy restore "$work/before-2.qhbackup" "${recovery[@]}" --yes
 check "the file also holds a cluster that a newer build restores" has_format 15 true
 finish

@@ -9,6 +9,8 @@
 
 #include "base/number.h"
 
+#define FIRST_FORMAT_WITH_HOLDS 16u
+
 /* ---- which format a build reads ---- */
 
 /* The format that the node of the host @index reports for its installed build, or 0. */
@@ -218,22 +220,48 @@ void deploy_builds_plan_hold(struct deploy_plan *plan)
     }
 }
 
+/* A marker at a node that moves nothing would only withhold the abilities of a restored cluster. */
+bool deploy_builds_marks(const struct deploy_plan *plan, unsigned index)
+{
+    const struct deploy_world *world = plan->world;
+    unsigned format = deploy_builds_format(
+        world, deploy_builds_installs(plan, index) ? world->version : world->nodes[index].version);
+
+    return deploy_builds_holds(plan) && !world->cluster.facts.format_held &&
+           (format == 0 || format > needed_format(world) || world->nodes[index].former_build);
+}
+
+static bool will_be_held(const struct deploy_plan *plan)
+{
+    return deploy_builds_holds(plan) &&
+           (plan->world->cluster.facts.format_hold_known ||
+            deploy_builds_format(plan->world, plan->world->version) >= FIRST_FORMAT_WITH_HOLDS);
+}
+
 bool deploy_builds_may_move(const struct deploy_plan *plan)
 {
     unsigned format = deploy_builds_format(plan->world, plan->world->version);
 
-    return !deploy_builds_holds(plan) &&
-           (format == 0 || format > plan->world->cluster.facts.format);
+    return !will_be_held(plan) && (format == 0 || format > plan->world->cluster.facts.format);
+}
+
+static bool has_marker(const struct deploy_seen *seen)
+{
+    return seen->has_marker;
 }
 
 void deploy_builds_note_way_back(struct deploy_plan *plan)
 {
-    static const char keep[] = "`quadhsm deploy upgrade --hold` keeps it open";
     const struct deploy_world *world = plan->world;
     unsigned format = deploy_builds_format(world, world->version);
+    const char *keep = deploy_builds_holds(plan) ? "Only builds after 3531b0ce can hold the format"
+                       : deploy_world_select(world, has_marker) != 0
+                           ? "But a host has the marker hold-format, which may hold it"
+                           : "`quadhsm deploy upgrade --hold` keeps it open";
 
-    if (deploy_builds_holds(plan)) {
-        NOTE(plan, "the way back stays open, because the format is held until " FORMATS_FINALIZE);
+    if (will_be_held(plan)) {
+        NOTE(plan, "the way back stays open, because an upgrade leaves the format held "
+                   "until " FORMATS_FINALIZE);
     } else if (!deploy_builds_may_move(plan)) {
         NOTE(plan, "the way back stays open, because %s has no newer format", world->version);
     } else if (format == 0 || world->cluster.facts.format == 0) {

@@ -166,6 +166,7 @@ void deploy_look_read(const struct deploy_host *host, const char *text, const ch
         .replaced_libraries = says(text, "libraries", "replaced"),
         .has_old_data = says(text, "aside", "yes"),
         .has_data = says(text, "data", "yes"),
+        .has_marker = says(text, "marker", "yes"),
         .has_request = says(text, "request", "yes"),
         .other_certificate = says(text, "certificate", "other"),
         .unstarted = says(text, "unstarted", "yes"),

@@ -233,6 +233,10 @@ void deploy_plan_foresee(struct deploy_plan *plan, unsigned index, enum deploy_s
     }
     if (deploy_builds_installs(plan, index)) {
         deploy_plan_add(plan, STEP_INSTALL, index);
+    } else if (seen->compared > 0) {
+        NOTE(plan,
+             "%s keeps %s, which is newer than the packages: to install those, give --packages",
+             plan->config->hosts[index].name, seen->version);
     }
     deploy_plan_add(plan, STEP_START, index);
     deploy_plan_add(plan, last, index);

@@ -247,6 +247,9 @@ bool deploy_builds_holds(const struct deploy_plan *plan);
 /* Add the step that holds it, unless it is held. */
 void deploy_builds_plan_hold(struct deploy_plan *plan);
 
+/* Does the host @index need the marker of a hold before its node starts? */
+bool deploy_builds_marks(const struct deploy_plan *plan, unsigned index);
+
 /* Could an upgrade to the packages move the cluster to a newer format? */
 bool deploy_builds_may_move(const struct deploy_plan *plan);
 

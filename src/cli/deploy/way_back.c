@@ -73,7 +73,7 @@ static int back_up(struct deploy *deploy, const struct deploy_step *step)
     if (status != EXIT_DONE) {
         bool needed = deploy_builds_may_move(&deploy->plan);
 
-        SAY(deploy, needed ? "no node was changed. With --hold, the upgrade needs no backup"
+        SAY(deploy, needed ? "no node was changed. An upgrade that holds the format needs no backup"
                            : "warning: the upgrade goes on without a backup");
         return needed ? status : EXIT_DONE;
     }
@@ -100,9 +100,9 @@ static int hold(struct deploy *deploy, const struct deploy_step *step)
     }
     if (status == EXIT_DONE) {
         SAY(deploy, "%s",
-            view->format_hold_known ? "done: cluster: hold the format"
-                                    : "note: the nodes' build has no holds, so the format is held "
-                                      "from a later upgrade on");
+            view->format_hold_known
+                ? "done: cluster: hold the format"
+                : "note: the format is not held, because the nodes' build has no holds");
     }
     return deploy_link_end(deploy, status, NULL, "holding the format");
 }
@@ -111,15 +111,12 @@ int deploy_format_mark(struct deploy *deploy, uint64_t hosts)
 {
     SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = &deploy->pool};
 
-    if (!deploy_builds_holds(&deploy->plan) || deploy->world.cluster.facts.format_held) {
-        return EXIT_DONE;
-    }
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if (DEPLOY_HAS(hosts, i)) {
+        if (DEPLOY_HAS(hosts, i) && deploy_builds_marks(&deploy->plan, i)) {
             deploy_calls_add(&calls, &deploy->config->hosts[i], deploy_script_hold, NULL);
         }
     }
-    return deploy_scripts(deploy, &calls, "holding the format");
+    return calls.count > 0 ? deploy_scripts(deploy, &calls, "holding the format") : EXIT_DONE;
 }
 
 const struct deploy_step_type deploy_step_way_back = {AT_CLUSTER, RUNS_QUIETLY, back_up,

@@ -75,6 +75,7 @@ struct deploy_seen {
 
     bool has_data;     /* of a cluster; a gateway has its client */
     bool has_old_data; /* that was set aside */
+    bool has_marker;   /* of a hold of the format */
     bool has_request;  /* A node has begun to join; a gateway has made a certificate request. */
     bool former;       /* The cluster has left the node behind; see deploy_world_judge(). */
     uint64_t origin, raft_id, generation;    /* from the data; @origin is half the cluster's id */

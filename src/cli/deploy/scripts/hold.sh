@@ -4,4 +4,5 @@
 
 make_lock
 [ -d "$data" ] || install -d -m 700 -o quadhsm -g quadhsm "$data" || exit
-as_node sh -c "umask 077 && : >>$data/hold-format" && sync "$data/hold-format" "$data"
+# A disk that was mounted there belongs to root until the service has started.
+runuser -u "$(stat -L -c %U "$data")" -- sh -c "umask 077 && : >>$data/hold-format" && sync "$data/hold-format" "$data"

@@ -29,6 +29,7 @@ echo "authority=$(sed -n '/^-----END/q; /^-----BEGIN/!p' "$data/tls/ca.crt" 2>/d
 for name in job stolen; do
     [ -z "$(find /etc/quadhsm/deploy.$name -type f -uid 0 -size -256k 2>/dev/null)" ] || echo "$name=$(head -n 1 /etc/quadhsm/deploy.$name)"
 done
+[ ! -e "$data/hold-format" ] || echo marker=yes
 [ ! -e "$data/recovered" ] || echo recovered=yes
 [ ! -e "$data/join-attempt" ] || echo request=yes
 ! ls -d "$data"/set-aside-* >/dev/null 2>&1 || echo aside=yes

@@ -148,7 +148,7 @@ START_TEST(an_upgrade_begins_with_a_backup_and_says_whether_the_way_back_closes)
         {FORMAT + 1, false, "closes with the last node's upgrade, because the cluster then moves"},
         {0, false, "closes with the last node's upgrade if 3 has a newer format"},
         {FORMAT, false, "stays open, because 3 has no newer format"},
-        {FORMAT + 1, true, "stays open, because the format is held"},
+        {FORMAT + 1, true, "stays open, because an upgrade leaves the format held"},
     };
 
     goal.kind = DEPLOY_UPGRADE;
@@ -159,6 +159,28 @@ START_TEST(an_upgrade_begins_with_a_backup_and_says_whether_the_way_back_closes)
     ck_assert_int_eq(plan.steps[0].kind, STEP_WAY_BACK);
     ck_assert((plan.steps[1].kind == STEP_HOLD) == rows[_i].hold);
     ck_assert(has_note(rows[_i].note));
+}
+END_TEST
+
+START_TEST(a_hold_is_promised_only_of_a_build_that_has_holds)
+{
+    cluster.facts.format_hold_known = false;
+    goal.kind = DEPLOY_UPGRADE;
+    goal.hold = _i == 0;
+    seen[BETA].has_marker = true;
+    name_packages("3", 0);
+    make(true);
+    ck_assert(has_note(_i == 0 ? "Only builds after 3531b0ce" : "has the marker hold-format"));
+}
+END_TEST
+
+START_TEST(only_a_build_that_may_move_the_format_gets_a_marker)
+{
+    config->hold_format = true;
+    replace_beta("");
+    name_packages("3", (const unsigned[]){FORMAT, FORMAT + 1, 0}[_i]);
+    make(true);
+    ck_assert(deploy_builds_marks(&plan, BETA) == (_i > 0));
 }
 END_TEST
 
@@ -190,6 +212,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_job_remembers_the_newest_builds);
     tcase_add_loop_test(tcase, an_upgrade_begins_with_a_backup_and_says_whether_the_way_back_closes,
                         0, 4);
+    tcase_add_loop_test(tcase, a_hold_is_promised_only_of_a_build_that_has_holds, 0, 2);
+    tcase_add_loop_test(tcase, only_a_build_that_may_move_the_format_gets_a_marker, 0, 3);
     tcase_add_test(tcase, a_colleague_keeps_the_hold_of_an_upgrade);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
