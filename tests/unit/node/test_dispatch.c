@@ -139,7 +139,8 @@ START_TEST(the_control_socket_gets_its_own_operations_alone)
         QUADHSM__REQUEST__OP_APPROVAL_LIST,  QUADHSM__REQUEST__OP_APPROVAL_SIGN,
         QUADHSM__REQUEST__OP_BACKUP_DONE,    QUADHSM__REQUEST__OP_BACKUP_COPIED,
         QUADHSM__REQUEST__OP_AUDIT_READ,     QUADHSM__REQUEST__OP_USES_READ,
-        QUADHSM__REQUEST__OP_KEY_ROTATE_DUE, QUADHSM__REQUEST__OP_NODE_CLEAR_CRASHES};
+        QUADHSM__REQUEST__OP_KEY_ROTATE_DUE, QUADHSM__REQUEST__OP_NODE_CLEAR_CRASHES,
+        QUADHSM__REQUEST__OP_STOLEN_LIST};
     static const Quadhsm__Request__OpCase officers[] = {QUADHSM__REQUEST__OP_CLIENT_ENROLL,
                                                         QUADHSM__REQUEST__OP_MONITOR_ENROLL,
                                                         QUADHSM__REQUEST__OP_GATEWAY_ENROLL};
