@@ -124,6 +124,15 @@ static const struct {
     [FEATURE_ENROLL_ROLES] = {16, UPGRADE_BEFORE("a client can be enrolled with roles")},
     /* The later recovery of an older node could never outrank such a generation. */
     [FEATURE_CLOCK_GENERATIONS] = {16, NULL},
+
+    /* An older node would match no right with such a key. */
+    [FEATURE_FORMER_LABELS] = {17, NULL},
+    /* An older node would let the approval cover other objects too. */
+    [FEATURE_EXACT_APPROVALS] = {17, NULL},
+    /* An older node would use the version at once. */
+    [FEATURE_PENDING_VERSIONS] = {17, UPGRADE_BEFORE("a rotation can have two steps")},
+    /* Older builds would drop the rule. */
+    [FEATURE_UNIQUE_LABELS] = {17, UPGRADE_BEFORE("a partition can have the rule unique-labels")},
 };
 
 unsigned formats_version(enum feature feature)

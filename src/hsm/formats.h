@@ -23,7 +23,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (16u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (17u + FORMAT_AHEAD)
 
 #define FORMATS_FINALIZE "`quadhsm cluster format --finalize`"
 /* Ends a refusal of the command, which may not know whether there is a hold. */
@@ -82,6 +82,10 @@ enum feature {
     FEATURE_DRAIN_IDS,         /* a program knows its own drain */
     FEATURE_ENROLL_ROLES,      /* a client is limited to roles when it is enrolled */
     FEATURE_CLOCK_GENERATIONS, /* a recovery draws its generation from the clock */
+    FEATURE_FORMER_LABELS,     /* a replaced key keeps its last label for the sake of rights */
+    FEATURE_EXACT_APPROVALS,   /* an approval names the folders and the objects that it covers */
+    FEATURE_PENDING_VERSIONS,  /* a version that is made, and not current yet */
+    FEATURE_UNIQUE_LABELS,     /* the rule unique-labels */
     FEATURE_COUNT
 };
 

@@ -121,7 +121,8 @@ START_TEST(each_feature_is_allowed_from_its_version_on)
                                                     [14] = FEATURE_ISSUERS,
                                                     [15] = FEATURE_FIXED_KEYS,
                                                     [16] = FEATURE_STOLEN_HOSTS,
-                                                    [17] = FEATURE_COUNT};
+                                                    [17] = FEATURE_FORMER_LABELS,
+                                                    [18] = FEATURE_COUNT};
 
     for (unsigned version = 2; version <= formats_current(); version++) {
         for (enum feature feature = first_of_version[version];
