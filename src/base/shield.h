@@ -29,7 +29,8 @@ unsigned shield_depth(void);
 /* Pass this to setjmp() directly after shield_raise(). */
 jmp_buf *shield_point(void);
 
-/* Note that this thread has taken @lock, which a jump gives to @release, or has released it. */
+/* Note that this thread has taken @lock, which a jump gives to @release, or has released it. A
+ * jump releases the newest first, and while the stack is still whole. */
 void shield_hold(void *lock, void (*release)(void *lock));
 void shield_drop(void *lock);
 

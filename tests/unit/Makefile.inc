@@ -456,11 +456,13 @@ tests_unit_host_unit_SOURCES = \
 	$(CLIENT_FIXTURE)
 tests_unit_host_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 tests_unit_host_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS) \
+	-Wl,--wrap=channel_put \
 	-Wl,--wrap=channel_take \
 	-Wl,--wrap=handle_find \
 	-Wl,--wrap=pool_leave \
 	-Wl,--wrap=pool_take \
-	-Wl,--wrap=prober_reset_wakeup
+	-Wl,--wrap=prober_reset_wakeup \
+	-Wl,--wrap=shared_channel_wait
 EXTRA_tests_unit_host_unit_DEPENDENCIES = libquadhsm-pkcs11.la
 
 UNIT_TESTS += tests/unit/hsm/unit

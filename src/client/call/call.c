@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/number.h"
 #include "base/os/fork.h"
+#include "base/shield.h"
 #include "client/call/call_private.h"
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
@@ -225,9 +226,23 @@ struct call_result call_complete(struct call *call)
     return result;
 }
 
+/* Other threads write to the exchanges of a call. A jump gives the stack that has them back to the
+ * program, so it must wait for those that have not noticed the fault yet. */
+static void leave_stack(void *data)
+{
+    struct call *call = data;
+
+    for (size_t slot = 0; slot < FAILOVER_ATTEMPTS_MAX; slot++) {
+        if (call->links[slot].shared != NULL) {
+            shared_channel_await_others(call->links[slot].shared);
+        }
+    }
+}
+
 struct call_result call_once(struct quadhsm *handle, const char *node, Quadhsm__Request *request)
 {
     struct call call;
+    struct call_limits limits;
     struct call_result result;
 
     error_clear();
@@ -235,8 +250,11 @@ struct call_result call_once(struct quadhsm *handle, const char *node, Quadhsm__
         guest_explain();
         return (struct call_result){.err = QH_ESYSTEM};
     }
-    call_open(&call, handle, node, request, usual_limits(handle));
+    limits = usual_limits(handle);
+    shield_hold(&call, leave_stack); /* before any lock, so that it is the last to be released */
+    call_open(&call, handle, node, request, limits);
     result = call_complete(&call);
+    shield_drop(&call);
     if (result.err == QH_OK && call.policy.terms.traits.changes) {
         confirm_change(handle, request, result.response->revision, result.expiry_ms);
     }

@@ -15,7 +15,8 @@
 #define LOOK_NS 50000u     /* how long a thread looks for its answer before it sleeps */
 #define HOLD_NS 1000000u   /* how long after answers new frames are left to the woken threads */
 #define WAKEUPS_LACK_MS 5u /* how long a thread polls that nothing can wake */
-#define SOCKETS_MAX 254u   /* in one poll, as on Windows; further channels wait for their turn */
+#define WAKING_POLL_US 100u
+#define SOCKETS_MAX 254u /* in one poll, as on Windows; further channels wait for their turn */
 
 struct shared_channel {
     struct channel *channel; /* which owns this */
@@ -24,6 +25,7 @@ struct shared_channel {
     struct exchange *first, **last;
     struct exchange *reader;
     struct exchange *woken; /* to be woken without the lock */
+    atomic_uint waking;     /* threads that are doing that */
     bool sending;
     atomic_uint returning; /* threads that were woken with their answer, and have not run yet */
     uint64_t woken_ns;     /* when the last of them was woken */
@@ -81,13 +83,29 @@ static void unlock(struct shared_channel *shared)
 {
     struct exchange *woken = shared->woken;
 
+    if (woken == NULL) {
+        mutex_unlock(&shared->lock);
+        return;
+    }
     shared->woken = NULL;
+    atomic_fetch_add(&shared->waking, 1);
     mutex_unlock(&shared->lock);
     while (woken != NULL) {
         struct exchange *exchange = woken;
 
         woken = exchange->woken_next;
         semaphore_post(&exchange->wake);
+    }
+    atomic_fetch_sub(&shared->waking, 1);
+}
+
+/* Whoever takes the lock after this jumps, before it can touch an exchange. */
+void shared_channel_await_others(struct shared_channel *shared)
+{
+    mutex_lock(&shared->lock);
+    mutex_unlock(&shared->lock);
+    while (atomic_load(&shared->waking) > 0) {
+        thread_sleep_us(WAKING_POLL_US);
     }
 }
 

@@ -89,6 +89,10 @@ Quadhsm__Response *shared_channel_take(struct exchange *exchange);
  * node may have received the request, or may still receive it. Otherwise it is never sent. */
 bool shared_channel_end(struct exchange *exchange);
 
+/* For a thread that jumps (base/shield.h), and cannot end its exchange. Returns when no other
+ * thread can still write to that exchange. */
+void shared_channel_await_others(struct shared_channel *shared);
+
 /* Returns true if the node may have received the request. */
 bool shared_channel_sent(const struct exchange *exchange);
 

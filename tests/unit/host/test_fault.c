@@ -7,6 +7,8 @@
 #include <sys/wait.h>
 
 #include "base/assert.h"
+#include "base/shield.h"
+#include "client/net/shared_channel.h"
 #include "pkcs11/table/handle.h"
 #include "tests/unit/fixture/host_fixture.h"
 
@@ -57,6 +59,51 @@ struct handle_item *__wrap_handle_find(const struct handle_table *table, uint64_
     return __real_handle_find(table, number);
 }
 
+/* One thread fails between its request and the answer. Another has the lock of its channel then. */
+static atomic_bool fails_beside_lock, lock_is_taken, has_returned;
+static _Atomic(const struct channel *) channel_of_fault;
+static _Thread_local bool has_fault;
+static pthread_t pinger;
+
+static void *ping_until_lock_is_taken(void *shared)
+{
+    while (!atomic_load(&lock_is_taken)) {
+        shared_channel_ping(shared, UINT32_MAX);
+        nap(1);
+    }
+    return NULL;
+}
+
+TEST_WRAPS(shared_channel_wait);
+__typeof__(shared_channel_wait) __real_shared_channel_wait;
+void __wrap_shared_channel_wait(struct exchange *const exchanges[], size_t count, uint64_t until_ms)
+{
+    if (atomic_exchange(&fails_beside_lock, false)) {
+        has_fault = true;
+        atomic_store(&channel_of_fault, shared_channel_channel(exchanges[0]->shared));
+        NEED(pthread_create(&pinger, NULL, ping_until_lock_is_taken, exchanges[0]->shared) == 0);
+        while (!atomic_load(&lock_is_taken)) {
+            nap(1);
+        }
+        QH_ASSERT(!has_fault);
+    }
+    __real_shared_channel_wait(exchanges, count, until_ms);
+}
+
+TEST_WRAPS(channel_put);
+__typeof__(channel_put) __real_channel_put;
+QH_RESULT __wrap_channel_put(struct channel *channel, const uint8_t *frame, size_t size)
+{
+    if (channel == atomic_load(&channel_of_fault) && !atomic_exchange(&lock_is_taken, true)) {
+        while (shield_first_fault()[0] == '\0') {
+            nap(1);
+        }
+        nap(200);
+        NEED(!atomic_load(&has_returned));
+    }
+    return __real_channel_put(channel, frame, size);
+}
+
 static void *call_until_it_fails(void *unused)
 {
     uint8_t bytes[16];
@@ -73,6 +120,9 @@ static void *call_until_it_fails(void *unused)
             atomic_fetch_add(&answers, 1);
         }
         NEED(error == QUADHSM_ESYSTEM);
+        if (has_fault) {
+            atomic_store(&has_returned, true);
+        }
     }
     NEED(strstr(quadhsm_error_detail(), "test_fault.c") != NULL);
     return unused;
@@ -89,9 +139,11 @@ static void fail_among_threads(enum place place)
         nap(1);
     }
     atomic_store(&trap, place);
+    atomic_store(&fails_beside_lock, place == NOWHERE);
     for (size_t i = 0; i < CALLERS; i++) {
         NEED(pthread_join(threads[i], NULL) == 0);
     }
+    NEED(place != NOWHERE || pthread_join(pinger, NULL) == 0);
     (void)call_until_it_fails(NULL);
 }
 
@@ -143,6 +195,12 @@ START_TEST(an_assertion_fails_the_handle_and_a_new_one_works)
 }
 END_TEST
 
+START_TEST(a_failed_call_returns_when_no_other_thread_can_write_to_its_stack)
+{
+    host_in_new_program((char[]){'l', (char)('0' + NOWHERE), '\0'});
+}
+END_TEST
+
 START_TEST(an_assertion_outside_a_call_still_aborts)
 {
     (void)close(STDERR_FILENO);
@@ -168,6 +226,7 @@ TEST_MAIN_WITH_THREADS()
                         HANDLE_LOCK, PLACES);
     tcase_add_loop_test(tcase, an_assertion_fails_the_handle_and_a_new_one_works, HANDLE_LOCK,
                         MODULE_LOCK);
+    tcase_add_test(tcase, a_failed_call_returns_when_no_other_thread_can_write_to_its_stack);
     suite_add_tcase(suite, tcase);
     tcase = tcase_create("program");
     tcase_add_test_raise_signal(tcase, an_assertion_outside_a_call_still_aborts, SIGABRT);
