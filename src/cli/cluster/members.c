@@ -59,7 +59,7 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
     int status = preview_ask(cli, before);
 
     if (status == EXIT_DONE) {
-        status = preview_await_disks(cli, before);
+        status = preview_await_majority(cli, before);
     }
     if (status == EXIT_DONE && preview_find(before, name) == NULL) {
         status = preview_confirm(cli, before);
@@ -366,7 +366,7 @@ static int drain_node(struct cli *cli, Quadhsm__NodeDrain drain, struct facts *v
     const struct facts_node *node;
 
     if (status == EXIT_DONE && drain.move_vote) {
-        status = preview_await_disks(cli, view);
+        status = preview_await_majority(cli, view);
     }
     node = status == EXIT_DONE ? preview_find(view, name) : NULL;
     if (node != NULL && drain.move_vote) {

@@ -197,7 +197,7 @@ static int move_vote(struct cli *cli, const char *name, bool votes, bool talks)
                                             votes ? "promoting a node" : "demoting a node");
     }
     if (status == EXIT_DONE) {
-        status = preview_await_disks(cli, &before);
+        status = preview_await_majority(cli, &before);
     }
     node = preview_find(&before, name);
     if (status == EXIT_DONE && (node == NULL || node_kind_votes(node->kind) == votes)) {

@@ -10,6 +10,7 @@
 #include "client/core/error.h"
 
 #define AGAIN_MS 100u
+#define ELECTION_WAIT_MS 4000u
 #define DISK_HANGS_MS 5000u                  /* A disk with a write of this age is not just slow. */
 #define DISK_WAIT_MS (DISK_HANGS_MS + 2000u) /* The nodes report once a second. */
 
@@ -65,13 +66,28 @@ static uint32_t majority_wait_ms(const struct facts *view)
     return preview_outlook(view).majority ? 0 : wait_ms;
 }
 
-int preview_await_disks(struct cli *cli, struct facts *view)
+/* How long the lack of a majority in @view may still prove to be none. Just after the leader has
+ * ended, the others may be connecting to each other, and their reports are old. */
+static uint32_t patience_ms(const struct facts *view)
 {
-    uint64_t until_ms = clock_monotonic_ms() + DISK_WAIT_MS;
+    uint32_t disk_wait_ms = majority_wait_ms(view);
+    int leader = facts_leader(view);
+
+    if (disk_wait_ms > 0) {
+        return disk_wait_ms < DISK_HANGS_MS ? DISK_WAIT_MS : 0;
+    }
+    if (preview_outlook(view).majority || (leader >= 0 && view->nodes[leader].connected)) {
+        return 0;
+    }
+    return ELECTION_WAIT_MS;
+}
+
+int preview_await_majority(struct cli *cli, struct facts *view)
+{
+    uint64_t begun_ms = clock_monotonic_ms();
     int status = EXIT_DONE;
 
-    while (status == EXIT_DONE && majority_wait_ms(view) > 0 &&
-           majority_wait_ms(view) < DISK_HANGS_MS && clock_monotonic_ms() < until_ms) {
+    while (status == EXIT_DONE && clock_monotonic_ms() - begun_ms < patience_ms(view)) {
         status = preview_ask_later(cli, view);
     }
     return status;

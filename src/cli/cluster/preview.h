@@ -16,9 +16,9 @@ int preview_confirm(struct cli *cli, struct facts *view);
 /* Ask again, at once or after a short pause. */
 int preview_ask_again(struct cli *cli, struct facts *ret_view);
 int preview_ask_later(struct cli *cli, struct facts *ret_view);
-/* If the majority needs a disk that has stalled, ask again until it is clear whether that disk
- * hangs. A disk that is only slow can still store the change. */
-int preview_await_disks(struct cli *cli, struct facts *view);
+/* If @view has no majority, ask again for as long as the cause may be an election, or a disk that
+ * is only slow and can still store the change. */
+int preview_await_majority(struct cli *cli, struct facts *view);
 
 /* Returns NULL if there is no such node. */
 const struct facts_node *preview_find(const struct facts *view, const char *name);
