@@ -2,6 +2,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "client/core/error.h"
 #include "client/policy/failover.h"
@@ -20,9 +21,12 @@ static struct quadhsm_token *token;
 static struct quadhsm_item items[ITEMS];
 static uint32_t numbers[ITEMS];
 static struct echo echoes[ITEMS];
+static atomic_uint *deaths; /* of the faulty use; the nodes' processes share it */
 
 static void set_up_items(void)
 {
+    deaths = mmap(NULL, sizeof *deaths, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    ck_assert_ptr_ne(deaths, MAP_FAILED);
     set_up();
     open_ready(PEERS);
     ck_assert_int_eq(quadhsm_token_open(handle, partition, &token), QUADHSM_OK);
@@ -70,6 +74,7 @@ static uint32_t dies_of_one(unsigned asked, const Quadhsm__Request *request,
 
     for (size_t i = 0; i < (many ? request->use_many->n_items : 1); i++) {
         if (is_faulty(many ? request->use_many->items[i]->use : request->use)) {
+            atomic_fetch_add(deaths, 1);
             return PEER_DIES;
         }
     }
@@ -186,10 +191,14 @@ END_TEST
 static atomic_bool stopping;
 static atomic_uint signed_count, failed_count;
 
+/* Busy threads slow the steady clock, by which the faulty call waits after the second death. */
 static void *sign_in_loop(void *unused)
 {
     while (!atomic_load(&stopping)) {
         atomic_fetch_add(sign(0) == QUADHSM_OK ? &signed_count : &failed_count, 1);
+        if (atomic_load(deaths) >= 2) {
+            nap(5);
+        }
     }
     return unused;
 }
