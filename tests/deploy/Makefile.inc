@@ -4,6 +4,7 @@ DEPLOY_SCENARIOS = \
 	tests/deploy/run-colleague.sh \
 	tests/deploy/run-file.sh \
 	tests/deploy/run-gateways.sh \
+	tests/deploy/run-hold-rekey.sh \
 	tests/deploy/run-interface.sh \
 	tests/deploy/run-killed-colleague.sh \
 	tests/deploy/run-killed-pair.sh \

@@ -186,11 +186,15 @@ static void explain(const struct process_run *run, char ret_text[DEPLOY_NOTE_ROO
 int deploy_scripts(struct deploy *deploy, struct deploy_calls *calls, const char *doing)
 {
     char one[DEPLOY_NOTE_ROOM * 2], all[4 * DEPLOY_DETAIL_ROOM] = "";
-    enum qh_err err = deploy_calls_run(calls);
     const char *name = NULL;
     unsigned count = 0;
-    int status = EXIT_DONE;
+    int status = deploy_format_mark_starts(deploy, calls);
+    enum qh_err err;
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = deploy_calls_run(calls);
     if (err != QH_OK) {
         return output_fail(&deploy->cli->output, err, NULL, "%s", doing);
     }

@@ -72,7 +72,6 @@ static void add_start(const struct deploy *deploy, struct deploy_calls *calls,
 int deploy_start(struct deploy *deploy, uint64_t hosts, bool writes)
 {
     SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = &deploy->pool};
-    int status = deploy_format_mark(deploy, hosts);
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (DEPLOY_HAS(hosts, i)) {
@@ -80,7 +79,7 @@ int deploy_start(struct deploy *deploy, uint64_t hosts, bool writes)
                       writes ? &deploy->plan.edits[i] : NULL, "");
         }
     }
-    return status == EXIT_DONE ? deploy_scripts(deploy, &calls, "starting the node") : status;
+    return deploy_scripts(deploy, &calls, "starting the node");
 }
 
 int deploy_start_empty(struct deploy *deploy, unsigned index, struct deploy_unlock unlock)

@@ -55,7 +55,6 @@ static int recover_node(struct deploy *deploy, const struct deploy_step *step)
     }
     (void)snprintf(size, sizeof size, "%zu", shares.size);
     (void)snprintf(above, sizeof above, "%" PRIu64, known);
-    status = status == EXIT_DONE ? deploy_format_mark(deploy, DEPLOY_HOST(step->index)) : status;
     if (status == EXIT_DONE) {
         status =
             deploy_script(deploy, &deploy->config->hosts[step->index], deploy_script_recover,

@@ -286,10 +286,11 @@ void deploy_remove_leftover(const char *folder);
 int deploy_export(struct deploy *deploy, const char *folder, const char *name,
                   struct backup_made *ret_made);
 
-/* Give the nodes of @hosts the marker of a hold, if one is wanted and not in force. Each start may
- * be the one that lets the format move, because a host can have a newer build than its node runs.
- */
+/* Give the nodes of @hosts the marker of a hold, if one is wanted and not in force. */
 int deploy_format_mark(struct deploy *deploy, uint64_t hosts);
+/* The same for the nodes that @calls will start; deploy_scripts() does this. Each start may be the
+ * one that lets the format move, because a host can have a newer build than its node runs. */
+int deploy_format_mark_starts(struct deploy *deploy, const struct deploy_calls *calls);
 
 /* Install the packages on nodes or on a gateway. */
 int deploy_install(struct deploy *deploy, uint64_t hosts, bool gateways);

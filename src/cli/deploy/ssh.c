@@ -164,6 +164,7 @@ void deploy_calls_add(struct deploy_calls *calls, const struct deploy_host *host
         return;
     }
     call->host = host;
+    call->source = script;
     call->script = write_script(script, variables, call->streams);
     calls->count++;
     calls->err = call->script != NULL ? QH_OK : QH_ENOMEM;

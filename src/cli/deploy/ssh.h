@@ -42,6 +42,7 @@ struct deploy_calls {
     struct process_run runs[NODES_MAX];
     struct deploy_call {
         const struct deploy_host *host;
+        const char *source; /* one of scripts.h */
         char *script, *line;
         char socket[64];
         bool streams; /* The caller sets it for a script whose output must not be held back. */

@@ -107,6 +107,24 @@ static int hold(struct deploy *deploy, const struct deploy_step *step)
     return deploy_link_end(deploy, status, NULL, "holding the format");
 }
 
+static bool starts_node(const struct deploy_call *call)
+{
+    return call->source == deploy_script_start || call->source == deploy_script_back ||
+           call->source == deploy_script_recover;
+}
+
+int deploy_format_mark_starts(struct deploy *deploy, const struct deploy_calls *calls)
+{
+    uint64_t hosts = 0;
+
+    for (unsigned i = 0; i < calls->count; i++) {
+        if (starts_node(&calls->all[i])) {
+            hosts |= DEPLOY_HOST((unsigned)(calls->all[i].host - deploy->config->hosts));
+        }
+    }
+    return deploy_format_mark(deploy, hosts);
+}
+
 int deploy_format_mark(struct deploy *deploy, uint64_t hosts)
 {
     SCOPED(deploy_calls_close) struct deploy_calls calls = {.pool = &deploy->pool};
