@@ -8,6 +8,7 @@ libqh_base_la_SOURCES = \
 	src/base/clock.h \
 	src/base/clocks.c src/base/clocks.h \
 	src/base/cryptoki.h src/base/cryptoki32.h src/base/cryptoki_search.h \
+	src/base/cryptoki_former.h \
 	src/base/dialect.c src/base/dialect.h \
 	src/base/distance.c src/base/distance.h \
 	src/base/duration.c src/base/duration.h \

@@ -127,6 +127,9 @@ static const struct {
 
     /* An older node would match no right with such a key. */
     [FEATURE_FORMER_LABELS] = {17, NULL},
+    /* An older node would keep both, and ignore them. */
+    [FEATURE_EVENT_FOLDERS] = {17, NULL},
+    [FEATURE_MOVED_OBJECTS] = {17, NULL},
     /* An older node would let the approval cover other objects too. */
     [FEATURE_EXACT_APPROVALS] = {17, NULL},
     /* An older node would use the version at once. */

@@ -83,6 +83,8 @@ enum feature {
     FEATURE_ENROLL_ROLES,      /* a client is limited to roles when it is enrolled */
     FEATURE_CLOCK_GENERATIONS, /* a recovery draws its generation from the clock */
     FEATURE_FORMER_LABELS,     /* a replaced key keeps its last label for the sake of rights */
+    FEATURE_EVENT_FOLDERS,     /* events have the folders and the names of their objects */
+    FEATURE_MOVED_OBJECTS,     /* an object notes that it got its folder later */
     FEATURE_EXACT_APPROVALS,   /* an approval names the folders and the objects that it covers */
     FEATURE_PENDING_VERSIONS,  /* a version that is made, and not current yet */
     FEATURE_UNIQUE_LABELS,     /* the rule unique-labels */

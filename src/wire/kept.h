@@ -1,4 +1,4 @@
-/* What the node and the command share about KeptRestore (proto/backup.proto). */
+/* What the node and the command share about restores (proto/backup.proto). */
 #ifndef QH_WIRE_KEPT_H
 #define QH_WIRE_KEPT_H
 
@@ -9,5 +9,9 @@
  * It advises no purge, because the same argument may stand for keys that are only in the trash. */
 #define KEPT_IN_USE \
     "the same key is there already: undelete others by their objects from `quadhsm key deleted`"
+
+/* Objects in KeptRestore.listed. The text of an approval has room for these. */
+#define KEPT_LISTED_MAX 128u
+#define KEPT_FOLDERS_MAX 8u /* in RecordRestore.folders */
 
 #endif

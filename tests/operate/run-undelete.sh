@@ -91,7 +91,7 @@ for _ in $(seq 9); do
     run key rotate turned
 done
 run key destroy turned --yes
-check_refused "the purge of a name with 21 objects says what it asks for" 1 "covers the whole trash" \
+check_refused "the purge of a name with 21 objects waits for officers" 1 "must approve" \
     "$quadhsm" key purge turned --partition old --pin-file "$pins/po" --yes
 
 run officer approval policy --for restore

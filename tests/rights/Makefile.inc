@@ -2,6 +2,7 @@
 RIGHTS_SCENARIOS = \
 	tests/rights/run-commands.sh \
 	tests/rights/run-cut-off.sh \
+	tests/rights/run-exact.sh \
 	tests/rights/run-fixed.sh \
 	tests/rights/run-folders.sh \
 	tests/rights/run-guide.sh \

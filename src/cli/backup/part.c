@@ -37,6 +37,7 @@ struct restoring {
     bool closed;       /* it is incomplete there, or this command brings it back so */
     bool can_close;    /* the cluster has FEATURE_INCOMPLETE */
     bool has_rights;   /* the cluster has FEATURE_RIGHTS */
+    bool is_exact;     /* the cluster has FEATURE_EXACT_APPROVALS */
     bool has_namesake; /* another partition has its name there */
     struct returned returned;
     uint64_t restored; /* objects */
@@ -78,12 +79,14 @@ static QH_RESULT send_batch(struct restoring *restoring, struct batch *batch,
                             Quadhsm__Response **ret_response)
 {
     ProtobufCBinaryData ids[BACKUP_PLAN_COMPANIONS_MAX + 1];
+    char *folders[KEPT_FOLDERS_MAX];
     Quadhsm__RecordRestore restore = {
         .records = batch->list,
         .n_records = batch->count,
         .label =
             wire_borrow(restoring->plan.label[0] != '\0' ? restoring->plan.label : restoring->key),
         .ids = ids,
+        .folders = folders,
         .begins = batch->begins,
         .ends = batch->ends};
 
@@ -92,6 +95,9 @@ static QH_RESULT send_batch(struct restoring *restoring, struct batch *batch,
     }
     for (size_t i = 0; i < restoring->plan.companion_count; i++) {
         ids[restore.n_ids++] = (ProtobufCBinaryData){OBJECT_ID_SIZE, restoring->plan.companions[i]};
+    }
+    for (size_t i = 0; restoring->is_exact && i < restoring->plan.folder_count; i++) {
+        folders[restore.n_folders++] = restoring->plan.folders[i];
     }
     return cli_try(restoring->cli, CLI_OP(record_restore, &restore), CLI_RESULT(KEPT),
                    ret_response);
@@ -409,6 +415,7 @@ static int ask_cluster(struct restoring *restoring)
     }
     restoring->can_close = response->cluster->format >= formats_version(FEATURE_INCOMPLETE);
     restoring->has_rights = response->cluster->format >= formats_version(FEATURE_RIGHTS);
+    restoring->is_exact = response->cluster->format >= formats_version(FEATURE_EXACT_APPROVALS);
     return cli_ask(restoring->cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS),
                    "asking for the partitions", &restoring->listed);
 }

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 #include "cli/object/find.h"
+#include "hsm/object_origin.h"
 
 /* ---- walking ---- */
 
@@ -15,6 +17,7 @@ struct walk {
     const struct directory_partition *partition;
     backup_plan_visit visit;
     void *data;
+    unsigned origin_count; /* of the object that is being visited */
     uint64_t damaged_count;
     enum qh_err err;
 };
@@ -27,6 +30,7 @@ static QH_RESULT visit_opened(struct walk *walk, const struct store_record *reco
         calloc(from->attribute_count + 1u, sizeof *attributes);
     struct quadhsm_object object = {.attributes = attributes,
                                     .attribute_count = from->attribute_count};
+    struct origins origins;
 
     if (attributes == NULL) {
         return QH_ENOMEM;
@@ -39,6 +43,8 @@ static QH_RESULT visit_opened(struct walk *walk, const struct store_record *reco
     if (from->exposed) {
         attributes[object.attribute_count++] = quadhsm_flag(CKA_QUADHSM_EXPOSED, true);
     }
+    object_origins(from, &origins);
+    walk->origin_count = origins.count;
     return walk->visit(walk->data, record, &object);
 }
 
@@ -81,7 +87,15 @@ struct search {
     const struct directory_partition *partition;
     bool whole;            /* all objects are chosen */
     struct keyref_set set; /* The sources are elements of plan->objects. */
+    struct walk walk;
+    uint8_t *origin_counts; /* for each element of plan->objects */
 };
+
+static void search_close(struct search *search)
+{
+    keyref_close(&search->set);
+    free(search->origin_counts);
+}
 
 /* The order matters only within names, so a whole partition needs no other descriptions. */
 static QH_RESULT note_object(void *data, const struct store_record *record,
@@ -91,6 +105,7 @@ static QH_RESULT note_object(void *data, const struct store_record *record,
     struct keyref_object described;
 
     keyfind_describe(object, &described);
+    search->origin_counts[search->plan->object_count] = (uint8_t)search->walk.origin_count;
     described.source = &search->plan->objects[search->plan->object_count++];
     described.mark = KEYREF_NAMED;
     *(struct store_record *)described.source = *record;
@@ -110,19 +125,25 @@ static bool visit_destroyed(void *data, const struct store_record *record)
 
 static QH_RESULT search_all(struct search *search, const struct restored *backup)
 {
+    const struct record_key objects = record_prefix_objects(search->partition->id);
+    const size_t room = record_count(backup->store, objects) + 1;
     struct backup_plan *plan = search->plan;
 
     record_scan(backup->store, record_prefix("k"), visit_destroyed, search);
-    plan->objects =
-        calloc(record_count(backup->store, record_prefix_objects(search->partition->id)) + 1,
-               sizeof *plan->objects);
-    return plan->objects != NULL ? backup_plan_walk(backup, search->partition, note_object, search,
-                                                    &plan->damaged_count)
-                                 : QH_ENOMEM;
+    plan->objects = calloc(room, sizeof *plan->objects);
+    search->origin_counts = calloc(room, sizeof *search->origin_counts);
+    if (plan->objects == NULL || search->origin_counts == NULL) {
+        return QH_ENOMEM;
+    }
+    search->walk = (struct walk){
+        .backup = backup, .partition = search->partition, .visit = note_object, .data = search};
+    record_scan(backup->store, objects, visit_record, &search->walk);
+    plan->damaged_count = search->walk.damaged_count;
+    return search->walk.err;
 }
 
 /* Put the marked objects first, in the order of keyref_sort(). Those without a description follow.
- */
+ * A copy comes after its origins, because they decide whether the node calls it usable. */
 static QH_RESULT order_objects(struct search *search)
 {
     struct backup_plan *plan = search->plan;
@@ -141,9 +162,11 @@ static QH_RESULT order_objects(struct search *search)
         }
         record->key.size = 0;
     }
-    for (size_t i = 0; i < plan->object_count; i++) {
-        if (plan->objects[i].key.size > 0) {
-            ordered[count++] = plan->objects[i];
+    for (unsigned origin_count = 0; origin_count <= ORIGINS_MAX; origin_count++) {
+        for (size_t i = 0; i < plan->object_count; i++) {
+            if (plan->objects[i].key.size > 0 && search->origin_counts[i] == origin_count) {
+                ordered[count++] = plan->objects[i];
+            }
         }
     }
     free(plan->objects);
@@ -178,7 +201,7 @@ QH_RESULT backup_plan_partition(struct backup_plan *plan, const struct restored 
     }
     err = search_all(&search, backup);
     err = err == QH_OK ? order_objects(&search) : err;
-    keyref_close(&search.set);
+    search_close(&search);
     return err;
 }
 
@@ -231,6 +254,34 @@ static QH_RESULT note_companions(struct backup_plan *plan, const struct keyref_s
     return QH_OK;
 }
 
+/* Labels, names and ids repeat in other folders, which an approval must not cover. */
+static QH_RESULT note_folders(struct backup_plan *plan, const struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        const struct bytes folder = set->list[i].folder;
+        size_t at = 0;
+
+        while (at < plan->folder_count && !text_equals(folder, plan->folders[at])) {
+            at++;
+        }
+        if (set->list[i].mark == KEYREF_UNRELATED || at < plan->folder_count) {
+            continue;
+        }
+        if (at == KEPT_FOLDERS_MAX) {
+            return explain_limit(NULL,
+                                 "the objects are in more than %u folders, which is the limit: "
+                                 "name the key by its object id",
+                                 KEPT_FOLDERS_MAX);
+        }
+        if (folder.size > 0) {
+            (void)snprintf(plan->folders[at], sizeof plan->folders[at], "%.*s", (int)folder.size,
+                           (const char *)folder.base);
+        }
+        plan->folder_count++;
+    }
+    return QH_OK;
+}
+
 QH_RESULT backup_plan_key(struct backup_plan *plan, const struct restored *backup,
                           const struct directory_partition *partition, const char *text)
 {
@@ -244,8 +295,11 @@ QH_RESULT backup_plan_key(struct backup_plan *plan, const struct restored *backu
         (void)keyref_explain_folder(&search.set, text, NULL, plan->folder_advice);
         err = note_companions(plan, &search.set, text);
     }
+    if (err == QH_OK) {
+        err = note_folders(plan, &search.set);
+    }
     err = err == QH_OK ? order_objects(&search) : err;
-    keyref_close(&search.set);
+    search_close(&search);
     return err;
 }
 

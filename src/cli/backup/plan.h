@@ -6,18 +6,21 @@
 #include "cli/object/keyref.h"
 #include "client/quadhsm.h"
 #include "hsm/restored.h"
+#include "wire/kept.h"
 
 #define BACKUP_PLAN_COMPANIONS_MAX 64u
 
 struct backup_plan { /* all zero at first; the records point into the backup's store */
     struct store_record partition;
-    struct store_record *users, *objects; /* Name objects come before their versions. */
+    struct store_record *users, *objects; /* Name objects come first, and copies last. */
     size_t user_count, object_count;
     /* For a key: the label or name by which a node passes its objects, and the objects that have
      * neither this nor the id that was given. */
     char label[KEY_NAME_LABEL_ROOM]; /* empty: the text that was given */
     uint8_t companions[BACKUP_PLAN_COMPANIONS_MAX][OBJECT_ID_SIZE];
     size_t companion_count;
+    char folders[KEPT_FOLDERS_MAX][KEY_NAME_FOLDER_SIZE_MAX + 1]; /* of the objects; "": none */
+    size_t folder_count;
     bool has_name;
     char folder_advice[KEYREF_DETAIL_ROOM]; /* if the text would fit with FOLDER/; or empty */
     uint64_t damaged_count;   /* objects of the partition that do not open, and are not chosen */
@@ -31,7 +34,8 @@ QH_RESULT backup_plan_partition(struct backup_plan *plan, const struct restored 
 
 /* Choose all objects that @text fits (cli/object/keyref.h), with their other parts, their name
  * objects and their certificates.
- * Errors: QH_ELIMIT (more than BACKUP_PLAN_COMPANIONS_MAX of these), QH_ENOMEM, QH_ESYSTEM.
+ * Errors: QH_ELIMIT (more than BACKUP_PLAN_COMPANIONS_MAX of these, or KEPT_FOLDERS_MAX folders),
+ * QH_ENOMEM, QH_ESYSTEM.
  * Owns: backup_plan_close(), whatever is returned. */
 QH_RESULT backup_plan_key(struct backup_plan *plan, const struct restored *backup,
                           const struct directory_partition *partition, const char *text);

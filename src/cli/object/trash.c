@@ -7,14 +7,17 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/os/thread.h"
 #include "cli/core/ask.h"
 #include "cli/object/trash_private.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/reach/unreached.h"
 #include "cli/term/progress.h"
 #include "client/api/client.h"
 #include "wire/frame.h"
 #include "client/core/error.h"
+#include "wire/kept.h"
 
 #define POLL_MS 200u
 #define BATCH_MAX 20u      /* keys in one change */
@@ -101,35 +104,49 @@ void trash_close_asking(struct trash_asking *asking)
     quadhsm_token_close(asking->token);
 }
 
-/* Restore up to BATCH_MAX items from the start of @list, or purge them if @discard is set.
- * *ret_done is the number of items that fitted into the change. If the partition has the first key
- * already, that is 0. */
-static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, size_t count,
-                      bool discard, const char *rename, size_t *ret_done)
+/* The items that one approval is for. */
+struct group {
+    Quadhsm__KeptItem items[KEPT_LISTED_MAX];
+    Quadhsm__KeptItem *pointers[KEPT_LISTED_MAX];
+    size_t count;
+    bool is_listed; /* Otherwise an approval of BATCH_MAX items is for the whole trash. */
+};
+
+static void fill_group(struct group *group, Quadhsm__KeptInfo **list, size_t count)
 {
-    Quadhsm__KeptItem items[BATCH_MAX];
-    Quadhsm__KeptItem *pointers[BATCH_MAX];
+    group->count = count;
+    for (size_t i = 0; i < count; i++) {
+        quadhsm__kept_item__init(&group->items[i]);
+        group->items[i].id = list[i]->object.len > 0 ? list[i]->object : list[i]->partition;
+        group->items[i].until_unix_s = list[i]->until_unix_s;
+        group->pointers[i] = &group->items[i];
+    }
+}
+
+/* Restore up to BATCH_MAX items of @group from @first on, or purge them if @discard is set. @list
+ * begins with these items. *ret_done is the number of items that fitted into the change. If the
+ * partition has the first key already, that is 0. */
+static int send_batch(struct trash_asking *asking, struct group *group, size_t first,
+                      Quadhsm__KeptInfo **list, bool discard, const char *rename, size_t *ret_done)
+{
     Quadhsm__Response *answer = NULL;
-    Quadhsm__KeptRestore restore = {
-        .items = pointers, .discard = discard, .rename = wire_borrow(rename)};
+    Quadhsm__KeptRestore restore = {.items = group->pointers + first,
+                                    .n_items = number_min(group->count - first, BATCH_MAX),
+                                    .listed = group->pointers,
+                                    .n_listed = group->is_listed ? group->count : 0,
+                                    .discard = discard,
+                                    .rename = wire_borrow(rename)};
     struct cli_request request = CLI_OP(kept_restore, &restore);
     enum qh_err err;
     int status;
 
-    for (size_t i = 0; i < count && i < BATCH_MAX; i++) {
-        quadhsm__kept_item__init(&items[i]);
-        items[i].id = list[i]->object.len > 0 ? list[i]->object : list[i]->partition;
-        items[i].until_unix_s = list[i]->until_unix_s;
-        pointers[i] = &items[i];
-        restore.n_items++;
-    }
     request.token = asking->token;
     err = cli_try(asking->cli, request, CLI_RESULT(KEPT), &answer);
     if (err == QH_EEXIST && error_has_reason(DETAIL_REASON_KEY_PRESENT)) {
         *ret_done = 0;
         return EXIT_DONE;
     }
-    if (err == QH_EAPPROVAL && restore.n_items == BATCH_MAX &&
+    if (err == QH_EAPPROVAL && restore.n_items == BATCH_MAX && !group->is_listed &&
         !options_flag(&asking->cli->options, "all")) {
         cli_notice(asking->cli, "this approval covers the whole trash of the partition: to avoid "
                                 "that, give single objects from `quadhsm key deleted`");
@@ -162,15 +179,35 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
     return EXIT_DONE;
 }
 
+/* Must the requests list their objects? With --all, the whole trash is meant. */
+static int ask_if_listed(struct cli *cli, size_t count, bool *ret_listed)
+{
+    ANSWER_SCOPED Quadhsm__Response *state = NULL;
+    bool is_needed = count >= BATCH_MAX && !options_flag(&cli->options, "all");
+    int status = is_needed ? cluster_state_get(cli, "the nodes' versions", &state) : EXIT_DONE;
+
+    *ret_listed =
+        state != NULL && state->cluster->format >= formats_version(FEATURE_EXACT_APPROVALS);
+    return status;
+}
+
 int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, size_t count,
                        bool discard, const char *rename)
 {
-    struct progress *progress = progress_begin(&asking->cli->output, true, "changing the keys");
+    struct group group = {.count = 0};
     char text[PROGRESS_TEXT_ROOM];
-    int status = EXIT_DONE;
+    bool lists;
+    int status = ask_if_listed(asking->cli, count, &lists);
+    struct progress *progress = progress_begin(&asking->cli->output, true, "changing the keys");
 
-    for (size_t at = 0, done = 0; status == EXIT_DONE && at < count; at += done) {
-        status = send_batch(asking, list + at, count - at, discard, rename, &done);
+    for (size_t at = 0, begin = 0, done = 0; status == EXIT_DONE && at < count; at += done) {
+        /* A small rest has no list, like the repeated command that finds only this rest. */
+        if (!group.is_listed || at == begin + group.count) {
+            begin = at;
+            fill_group(&group, list + at, number_min(count - at, KEPT_LISTED_MAX));
+            group.is_listed = lists && group.count >= BATCH_MAX;
+        }
+        status = send_batch(asking, &group, at - begin, list + at, discard, rename, &done);
         if (status == EXIT_DONE && done == 0) {
             list[at]->until_unix_s = 0;
             done = 1;

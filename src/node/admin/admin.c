@@ -139,9 +139,19 @@ Quadhsm__KeptInfo *admin_items_add(Quadhsm__KeptInfoList *list, const uint8_t *p
     return info;
 }
 
+/* Returns false if memory runs out. An empty @value leaves the field as it is. */
+static bool copy_text(char **field, struct bytes value)
+{
+    char *text = value.size > 0 ? wire_zalloc(value.size + 1) : NULL;
+
+    if (text != NULL) {
+        *field = memcpy(text, value.base, value.size);
+    }
+    return text != NULL || value.size == 0;
+}
+
 QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *object)
 {
-    struct bytes label = object_bytes(object, CKA_LABEL);
     struct bytes series = object_bytes(object, CKA_QUADHSM_SERIES);
 
     info->object_class = object->object_class;
@@ -156,15 +166,10 @@ QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *obje
         }
     }
     info->id = wire_bytes(object_bytes(object, CKA_ID));
-    if (label.size > 0) {
-        char *text = wire_zalloc(label.size + 1);
-
-        if (text == NULL) {
-            return QH_ENOMEM;
-        }
-        info->label = memcpy(text, label.base, label.size);
-    }
-    return QH_OK;
+    return copy_text(&info->label, object_bytes(object, CKA_LABEL)) &&
+                   copy_text(&info->folder, object_bytes(object, CKA_QUADHSM_FOLDER))
+               ? QH_OK
+               : QH_ENOMEM;
 }
 
 QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,

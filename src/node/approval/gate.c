@@ -20,8 +20,8 @@ struct subject {
     const struct request *request;
     Quadhsm__ApprovalKind kind;
     struct sentence *sentence;
-    bool whole_trash;
-    uint64_t destroyed_revision; /* with @whole_trash: of the request's newest item */
+    bool whole_command;
+    uint64_t destroyed_revision; /* with @whole_command: of the request's newest item */
     uint8_t login[SEAL_MAC_SIZE];
 };
 
@@ -42,7 +42,7 @@ static bool is_meant(const Quadhsm__Approval *approval, const void *data)
         return is_same(approval->binding, subject->sentence->binding) &&
                subject->destroyed_revision <= approval->revision;
     }
-    approval_legacy_subject(subject->request, approval->kind, subject->whole_trash, legacy);
+    approval_legacy_subject(subject->request, approval->kind, subject->whole_command, legacy);
     return approval_legacy_fits(subject->request, legacy, approval);
 }
 
@@ -68,28 +68,29 @@ static uint64_t newest_item(const Quadhsm__Request *message, const struct store 
     return newest;
 }
 
-static QH_RESULT describe(struct subject *subject, const struct store *store, bool whole_trash,
+static QH_RESULT describe(struct subject *subject, const struct store *store, bool whole_command,
                           const char **ret_detail)
 {
     free(subject->sentence);
     subject->sentence = NULL;
-    subject->whole_trash = whole_trash;
-    subject->destroyed_revision = whole_trash ? newest_item(subject->request->message, store) : 0;
-    return sentence_of_request(subject->request, store, whole_trash, &subject->sentence,
+    subject->whole_command = whole_command;
+    subject->destroyed_revision = whole_command ? newest_item(subject->request->message, store) : 0;
+    return sentence_of_request(subject->request, store, whole_command, &subject->sentence,
                                ret_detail);
 }
 
 /* A command that restores or purges many destroyed objects sends full requests, and then one with
- * the rest. The approval of the first request is therefore for all objects that the trash of the
- * partition has at that time. */
+ * the rest. The approval of the first request is therefore for all objects that it lists. Without
+ * a list, it is for all objects that the trash of the partition has at that time. */
 static QH_RESULT describe_trash(struct subject *subject, const struct store *store,
                                 const char **ret_detail)
 {
     struct approval_officers officers;
+    const Quadhsm__KeptRestore *restore = subject->request->message->kept_restore;
     SCOPED(approval_record_close) struct approval_record record = {0};
     enum qh_err err = describe(subject, store, true, ret_detail);
 
-    if (err != QH_OK || subject->request->message->kept_restore->n_items == TRASH_ITEMS_MAX) {
+    if (err != QH_OK || restore->n_listed > 0 || restore->n_items == TRASH_ITEMS_MAX) {
         return err;
     }
     err = approval_record_find(subject->request, store, is_taken, subject, &record, &officers);
@@ -128,7 +129,7 @@ static QH_RESULT propose(struct request *request, const struct store *store,
             PARTITION_ID_SIZE, request->message->record_restore->records[0]->key.data + 2};
     }
     approval.binding = wire_lend((struct bytes){subject->sentence->binding, SEAL_MAC_SIZE});
-    approval_legacy_subject(request, subject->kind, subject->whole_trash, legacy);
+    approval_legacy_subject(request, subject->kind, subject->whole_command, legacy);
     approval_legacy_offer(request, legacy, &approval);
     err = approval_record_propose(request, store, &approval, subject->sentence, list, ret_detail);
     return err == QH_OK ? approval_record_refuse(request, &approval, 0) : err;

@@ -43,7 +43,7 @@ static const uint8_t *partition_of(const struct request *request)
 }
 
 void approval_legacy_subject(const struct request *request, Quadhsm__ApprovalKind kind,
-                             bool whole_trash, uint8_t ret_subject[SEAL_MAC_SIZE])
+                             bool whole_command, uint8_t ret_subject[SEAL_MAC_SIZE])
 {
     const ProtobufCMessage *message = operation_message(request->message);
     const uint8_t *partition = partition_of(request);
@@ -55,7 +55,7 @@ void approval_legacy_subject(const struct request *request, Quadhsm__ApprovalKin
         restore = *request->message->record_restore;
         restore.n_records = 0;
         message = &restore.base;
-    } else if (whole_trash) {
+    } else if (whole_command) {
         trash = *request->message->kept_restore;
         trash.n_items = 0;
         message = &trash.base;

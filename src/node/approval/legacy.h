@@ -14,9 +14,9 @@
 #include "hsm/object.h"
 #include "node/request/request.h"
 
-/* The subject of a change. @whole_trash is as for sentence_of_request(). */
+/* The subject of a change. @whole_command is as for sentence_of_request(). */
 void approval_legacy_subject(const struct request *request, Quadhsm__ApprovalKind kind,
-                             bool whole_trash, uint8_t ret_subject[SEAL_MAC_SIZE]);
+                             bool whole_command, uint8_t ret_subject[SEAL_MAC_SIZE]);
 /* The subject of an export. Errors: QH_ENOMEM. */
 QH_RESULT approval_legacy_export(const struct request *request, const struct object *key,
                                  const struct object *wrapping, uint8_t ret_subject[SEAL_MAC_SIZE]);

@@ -5,8 +5,11 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/cryptoki_former.h"
 #include "base/role.h"
+#include "hsm/formats.h"
 #include "hsm/join_token.h"
+#include "hsm/named.h"
 #include "hsm/object_origin.h"
 #include "hsm/rule.h"
 #include "node/approval/judge.h"
@@ -109,6 +112,30 @@ void phrase_role(struct draft *draft, unsigned role)
 
 /* ---- objects ---- */
 
+static void say_folder(struct draft *draft, const struct object *object)
+{
+    if (object_bytes(object, CKA_QUADHSM_FOLDER).size > 0) {
+        SAY(draft, " in the folder ");
+        approval_text_quote(draft->text, object_bytes(object, CKA_QUADHSM_FOLDER));
+    }
+}
+
+/* The newest version of a name object changes by itself, so the sentence leaves it out. */
+static void say_name(struct draft *draft, const struct object *object)
+{
+    if (named_name(object).size > 0) {
+        if (named_is_head(object)) {
+            SAY(draft, ", of the name ");
+        } else {
+            SAY(draft, ", version %" PRIu64 " of the name ", named_version(object));
+        }
+        approval_text_quote(draft->text, named_name(object));
+    } else if (object_bytes(object, CKA_QUADHSM_FORMER_LABEL).size > 0) {
+        SAY(draft, ", formerly ");
+        approval_text_quote(draft->text, object_bytes(object, CKA_QUADHSM_FORMER_LABEL));
+    }
+}
+
 /* The label of today counts, because a key can have had another one just while it was copied. */
 static void say_origin(struct draft *draft, const struct origin *origin)
 {
@@ -120,6 +147,9 @@ static void say_origin(struct draft *draft, const struct origin *origin)
     SAY(draft, found != NULL ? "the key " : "the destroyed key ");
     if (!draft->text->brief) {
         approval_text_quote(draft->text, label != NULL ? label->value : origin->label);
+        if (found != NULL && formats_allow(draft->directory, FEATURE_EXACT_APPROVALS)) {
+            say_folder(draft, found->object);
+        }
         SAY(draft, " ");
     }
     SAY(draft, "(object ");
@@ -155,15 +185,16 @@ void phrase_object(struct draft *draft, const struct object *object,
     SAY(draft, "the %s%s ", approval_guards(draft->request, object) ? "guarded " : "",
         cryptoki_class_noun(object->object_class));
     approval_text_quote(draft->text, object_bytes(object, CKA_LABEL));
-    if (object_bytes(object, CKA_QUADHSM_FOLDER).size > 0) {
-        SAY(draft, " in the folder ");
-        approval_text_quote(draft->text, object_bytes(object, CKA_QUADHSM_FOLDER));
-    }
+    say_folder(draft, object);
     SAY(draft, " (object ");
     approval_text_hex(draft->text, (struct bytes){id, OBJECT_ID_SIZE});
     if (key_id.size > 0) {
         SAY(draft, ", id ");
         approval_text_hex(draft->text, key_id);
+    }
+    /* Old and new nodes must write the same sentence, because the binding has it. */
+    if (formats_allow(draft->directory, FEATURE_EXACT_APPROVALS)) {
+        say_name(draft, object);
     }
     say_origins(draft, object);
     SAY(draft, ")");

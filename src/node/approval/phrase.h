@@ -15,7 +15,8 @@ struct draft {
     const struct directory *directory;
     const struct store *store;           /* NULL for an export */
     const struct object *key, *wrapping; /* of an export */
-    bool whole_trash;
+    bool whole_command;
+    size_t bound_length; /* The binding has only so much of the text. 0: it has all. */
 
     struct approval_text *text;
     unsigned clauses;

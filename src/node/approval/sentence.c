@@ -156,8 +156,9 @@ static void asker_id(const struct request *request, uint8_t ret_id[ASKER_ID_SIZE
     }
 }
 
-static QH_RESULT bind_all(const struct request *request, struct sentence *sentence)
+static QH_RESULT bind_all(const struct draft *draft, struct sentence *sentence)
 {
+    const struct request *request = draft->request;
     struct {
         uint8_t asker[ASKER_ID_SIZE];
         uint8_t fields[APPROVAL_HASH_SIZE];
@@ -172,7 +173,7 @@ static QH_RESULT bind_all(const struct request *request, struct sentence *senten
     }
     asker_id(request, parts.asker);
     (void)crypto_hash_sha256(parts.text, (const uint8_t *)sentence->text.base,
-                             sentence->text.length);
+                             draft->bound_length > 0 ? draft->bound_length : sentence->text.length);
     memcpy(parts.pin, request->new_pin_mac, sizeof parts.pin);
     seal_mac(keyring_once_key(view_keyring(request->node->view)),
              (struct bytes){(const uint8_t *)&parts, sizeof parts}, sentence->binding);
@@ -195,7 +196,7 @@ static bool write_once(struct draft *draft, struct sentence *sentence, bool brie
 {
     Quadhsm__Request__OpCase op_case = draft->message->op_case;
 
-    sentence->by_login = draft->whole_trash || op_case == QUADHSM__REQUEST__OP_RECORD_RESTORE;
+    sentence->by_login = draft->whole_command || op_case == QUADHSM__REQUEST__OP_RECORD_RESTORE;
     approval_text_begin(&sentence->text, brief);
     draft->text = &sentence->text;
     draft->clauses = 0;
@@ -221,15 +222,15 @@ static void write_sentence(struct draft *draft, struct sentence *sentence)
                                    "text can have %u characters: ask for less at once",
                                    APPROVAL_TEXT_LENGTH_MAX);
     } else if (draft->err == QH_OK) {
-        draft->err = bind_all(draft->request, sentence);
+        draft->err = bind_all(draft, sentence);
     }
 }
 
 QH_RESULT sentence_of_request(const struct request *request, const struct store *store,
-                              bool whole_trash, struct sentence **ret_sentence,
+                              bool whole_command, struct sentence **ret_sentence,
                               const char **ret_detail)
 {
-    struct draft draft = {.request = request, .store = store, .whole_trash = whole_trash};
+    struct draft draft = {.request = request, .store = store, .whole_command = whole_command};
     struct sentence *sentence = calloc(1, sizeof *sentence);
 
     if (sentence == NULL) {

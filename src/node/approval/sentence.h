@@ -9,6 +9,7 @@
  * a new PIN. A repeated request gets its sentence from the state of that time. An approval
  * therefore stops fitting when a name has passed to another object, or an old value has changed. So
  * a sentence must not show a value that changes by itself, such as the time or a count of objects.
+ * Only a list of destroyed objects is bound by the request's fields instead of its words.
  *
  * Thread: control, inside view_enter(); any thread for exports. */
 #ifndef QH_NODE_APPROVAL_SENTENCE_H
@@ -28,13 +29,13 @@ struct sentence {
 };
 
 /* The sentence of a change that was just built, so that request->response has its answer. With
- * @whole_trash, a KeptRestore stands for all destroyed objects of its partition.
+ * @whole_command, a KeptRestore stands for its listed objects, or else for the partition's trash.
  *
  * Errors: with a detail, QH_EUNSUPPORTED (the operation has no sentence, or the request has a
  *         field that the sentence does not know), QH_ELIMIT (too long) and QH_EINVAL; QH_ENOMEM.
  * Owns:   free(). */
 QH_RESULT sentence_of_request(const struct request *request, const struct store *store,
-                              bool whole_trash, struct sentence **ret_sentence,
+                              bool whole_command, struct sentence **ret_sentence,
                               const char **ret_detail);
 /* Fill the zeroed @sentence for a Wrap of the stored @key. @wrapping is a stored key or a public
  * key. Errors: as above. */

@@ -18,6 +18,7 @@
 #include "node/trash/bring_back.h"
 #include "wire/frame.h"
 #include "wire/detail.h"
+#include "wire/kept.h"
 
 struct restoring { /* the state of one restore request; inside view_enter() */
     struct request *request;
@@ -329,6 +330,16 @@ static QH_RESULT restore_issuer(struct restoring *restoring, struct bytes key, s
 
 /* ---- objects ---- */
 
+static bool is_in_folders(const Quadhsm__RecordRestore *restore, const struct object *object)
+{
+    for (size_t i = 0; i < restore->n_folders; i++) {
+        if (text_equals(object_bytes(object, CKA_QUADHSM_FOLDER), restore->folders[i])) {
+            return true;
+        }
+    }
+    return restore->n_folders == 0;
+}
+
 static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct object *object,
                          const uint8_t *own_id)
 {
@@ -338,6 +349,9 @@ static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct obj
 
     if (restore->n_ids == 0 && wanted.size == 0) {
         return true;
+    }
+    if (!is_in_folders(restore, object)) {
+        return false;
     }
     /* A name stands for all its versions, without which old data would stay closed. */
     if (wanted.size > 0 && (bytes_compare(object_bytes(object, CKA_LABEL), wanted) == 0 ||
@@ -540,6 +554,20 @@ static void say_wanted(struct draft *draft, const Quadhsm__RecordRestore *restor
         SAY(draft, i > 0 || restore->label[0] != '\0' ? " or the id " : "the id ");
         approval_text_hex(draft->text, wire_span(restore->ids[i]));
     }
+    for (size_t i = 0; i < restore->n_folders; i++) {
+        SAY(draft, i > 0 ? " or " : ", only ");
+        if (restore->folders[i][0] != '\0') {
+            SAY(draft, "in the folder ");
+            approval_text_name(draft->text, restore->folders[i]);
+        } else {
+            SAY(draft, "outside all folders");
+        }
+    }
+    if (restore->n_folders > 0) {
+        SAY(draft, ",");
+    } else if (formats_allow(draft->directory, FEATURE_EXACT_APPROVALS)) {
+        SAY(draft, ", in any folder or none,");
+    }
 }
 
 /* The sentence is the same for all requests of one restore, although the first one may bring the
@@ -582,6 +610,13 @@ static void sentence_record_restore(struct draft *draft)
     SAY(draft, "; a key can lack marks and restrictions that it got after the backup");
 }
 
+static bool has_key_for_folders(const void *message)
+{
+    const Quadhsm__RecordRestore *restore = message;
+
+    return restore->n_folders == 0 || restore->n_ids > 0 || restore->label[0] != '\0';
+}
+
 #define LIMIT_LIST(max)                                                                            \
     BETWEEN(0, max, QH_ELIMIT,                                                                     \
             "one request restores at most %u records, and names at most %u ids", STORE_WRITES_MAX, \
@@ -597,13 +632,20 @@ static const struct shape_row record_shape[] = {
 };
 
 const struct descriptor descriptor_record_restore = {
-    .shape = SHAPE(SHAPE_COUNT(RecordRestore, records, LIMIT_LIST(STORE_WRITES_MAX)),
-                   SHAPE_COUNT(RecordRestore, ids, LIMIT_LIST(SHAPE_FIND_LIMIT_MAX)),
-                   SHAPE_EACH_MESSAGE(RecordRestore, records, record_shape),
-                   SHAPE_EACH(RecordRestore, ids,
-                              AT_MOST(ATTRIBUTE_SIZE_MAX, QH_ELIMIT, "an id has at most %u bytes")),
-                   FIELD(RecordRestore, label,
-                         AT_MOST(ATTRIBUTE_SIZE_MAX, QH_ELIMIT, "a label has at most %u bytes"))),
+    .shape = SHAPE(
+        SHAPE_COUNT(RecordRestore, records, LIMIT_LIST(STORE_WRITES_MAX)),
+        SHAPE_COUNT(RecordRestore, ids, LIMIT_LIST(SHAPE_FIND_LIMIT_MAX)),
+        SHAPE_EACH_MESSAGE(RecordRestore, records, record_shape),
+        SHAPE_EACH(RecordRestore, ids,
+                   AT_MOST(ATTRIBUTE_SIZE_MAX, QH_ELIMIT, "an id has at most %u bytes")),
+        FIELD(RecordRestore, label,
+              AT_MOST(ATTRIBUTE_SIZE_MAX, QH_ELIMIT, "a label has at most %u bytes")),
+        SHAPE_COUNT(RecordRestore, folders,
+                    AT_MOST(KEPT_FOLDERS_MAX, QH_ELIMIT, "a restore names at most %u folders")),
+        SHAPE_EACH(RecordRestore, folders,
+                   AT_MOST(KEY_NAME_FOLDER_SIZE_MAX, QH_EINVAL, "a folder has at most %u bytes")),
+        SHAPE_RULE(has_key_for_folders, "folders go with a label or with ids")),
     .handle = handle_record_restore,
-    .sentence = {sentence_record_restore, .fields = "ids label", .varying = "records begins ends"},
+    .sentence = {sentence_record_restore, .fields = "ids label folders",
+                 .varying = "records begins ends"},
 };

@@ -84,17 +84,6 @@ static QH_RESULT add_other_id(const struct object_context *context, const uint8_
     return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
-static QH_RESULT add_folder(const struct object *object, Quadhsm__KeptInfo *info)
-{
-    struct bytes folder = object_bytes(object, CKA_QUADHSM_FOLDER);
-    char *text = folder.size > 0 ? wire_zalloc(folder.size + 1) : NULL;
-
-    if (text != NULL) {
-        info->folder = memcpy(text, folder.base, folder.size);
-    }
-    return text != NULL || folder.size == 0 ? QH_OK : QH_ENOMEM;
-}
-
 static void add_object(struct listing *listing, const struct record_trash *trash,
                        const struct store_record *record)
 {
@@ -118,9 +107,6 @@ static void add_object(struct listing *listing, const struct record_trash *trash
     }
     info->destroyed_revision = record->mod_revision;
     listing->err = admin_item_describe(info, object);
-    if (listing->err == QH_OK) {
-        listing->err = add_folder(object, info);
-    }
     if (listing->err == QH_OK && named_part(object) != KEY_NAME_PARTS) {
         listing->err = add_other_id(&context, trash->object, record->value, info);
     }
@@ -488,8 +474,9 @@ static void say_item(struct draft *draft, const Quadhsm__KeptItem *item)
             : record_key_deleted(item->until_unix_s, item->id.data);
     struct store_record record = {.value = {NULL, 0}};
 
-    /* The handler may have stopped before this item. */
-    if (!store_get(draft->store, record_key_bytes(&key), &record)) {
+    /* The handler may have stopped before this item. An earlier request may have taken a listed
+     * one, which then has only its id. */
+    if (!store_get(draft->store, record_key_bytes(&key), &record) && !draft->whole_command) {
         draft->err = QH_ENOTFOUND;
         draft->detail = "it cannot be restored: the period for which it was kept may be over";
         return;
@@ -515,7 +502,16 @@ static void sentence_kept_restore(struct draft *draft)
         phrase_partition(draft, draft->message->partition.data);
     }
     SAY(draft, ": ");
-    if (draft->whole_trash) {
+    if (draft->whole_command && restore->n_listed > 0) {
+        /* The objects leave the trash one request after the other, so their descriptions cannot be
+         * bound. The list is, and the gate excludes records that are newer than the approval. */
+        draft->bound_length = draft->text->length;
+        for (size_t i = 0; i < restore->n_listed; i++) {
+            say_item(draft, restore->listed[i]);
+        }
+        return;
+    }
+    if (draft->whole_command) {
         SAY(draft, "all objects that were destroyed before this approval was asked for");
         return;
     }
@@ -537,6 +533,35 @@ static enum qh_err check_one_partition(const Quadhsm__Request *message, const ch
                : shape_fail(QH_EINVAL, WRONG_COUNT, ret_detail);
 }
 
+static bool is_listed(const Quadhsm__KeptRestore *restore, const Quadhsm__KeptItem *item)
+{
+    for (size_t i = 0; i < restore->n_listed; i++) {
+        if (restore->listed[i]->until_unix_s == item->until_unix_s &&
+            bytes_compare(wire_span(restore->listed[i]->id), wire_span(item->id)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum qh_err check_listed(const Quadhsm__Request *message, const char **ret_detail)
+{
+    const Quadhsm__KeptRestore *restore = message->kept_restore;
+
+    for (size_t i = 0; restore->n_listed > 0 && i < restore->n_items; i++) {
+        if (message->partition.len == 0 || !is_listed(restore, restore->items[i])) {
+            return shape_fail(QH_EINVAL, "a list is of objects, and has all items of its request",
+                              ret_detail);
+        }
+    }
+    return QH_OK;
+}
+
+static const struct shape_row item_shape[] = {
+    FIELD(KeptItem, id, EXACTLY(OBJECT_ID_SIZE, "an id has %u bytes")),
+    {.kind = SHAPE_KIND_END},
+};
+
 const struct descriptor descriptor_kept_list = {
     .shape = SHAPE(FIELD(KeptList, after, AT_MOST(STORE_KEY_SIZE_MAX, QH_EINVAL, NULL))),
     .rated = true,
@@ -546,13 +571,13 @@ const struct descriptor descriptor_kept_list = {
 const struct descriptor descriptor_kept_restore = {
     .shape =
         SHAPE(SHAPE_COUNT(KeptRestore, items, BETWEEN(1, TRASH_ITEMS_MAX, QH_EINVAL, WRONG_COUNT)),
-              SHAPE_CHECK(check_one_partition),
-              SHAPE_EACH_MESSAGE(
-                  KeptRestore, items,
-                  SHAPE(FIELD(KeptItem, id, EXACTLY(OBJECT_ID_SIZE, "an id has %u bytes")))),
+              SHAPE_CHECK(check_one_partition), SHAPE_EACH_MESSAGE(KeptRestore, items, item_shape),
+              SHAPE_COUNT(KeptRestore, listed,
+                          AT_MOST(KEPT_LISTED_MAX, QH_ELIMIT, "a list has at most %u objects")),
+              SHAPE_EACH_MESSAGE(KeptRestore, listed, item_shape), SHAPE_CHECK(check_listed),
               FIELD(KeptRestore, rename,
                     AT_MOST(PARTITION_NAME_LENGTH_MAX, QH_EINVAL,
                             "a partition's name has 1 to %u bytes"))),
     .handle = handle_trash_restore,
-    .sentence = {sentence_kept_restore, .fields = "discard rename", .varying = "items"},
+    .sentence = {sentence_kept_restore, .fields = "discard rename listed", .varying = "items"},
 };

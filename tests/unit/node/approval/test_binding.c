@@ -1,5 +1,6 @@
 /* Tests that an approval fits only its asker, its objects, their old values and its secrets, also
  * across an upgrade. */
+#include <limits.h>
 #include <sodium.h>
 
 #include "node/approval/legacy.h"
@@ -263,6 +264,81 @@ START_TEST(a_purge_of_the_whole_trash_spares_what_is_destroyed_later)
 }
 END_TEST
 
+/* A purge of @count objects of the trash from @first on, which lists the first @listed ones. */
+static Quadhsm__Request *purge_listed(unsigned listed, unsigned first, unsigned count)
+{
+    Quadhsm__Request *message = asking_trash(listed, true), *all = asking_trash(UINT_MAX, true);
+    Quadhsm__KeptRestore *restore = message->kept_restore;
+
+    restore->listed = restore->items;
+    restore->n_listed = restore->n_items;
+    restore->items = wire_zalloc(count * sizeof(Quadhsm__KeptItem *));
+    for (restore->n_items = 0; restore->n_items < count; restore->n_items++) {
+        const Quadhsm__KeptItem *from = all->kept_restore->items[first + restore->n_items];
+        Quadhsm__KeptItem *item = wire_message_new(&quadhsm__kept_item__descriptor);
+
+        item->id = wire_bytes(wire_span(from->id));
+        item->until_unix_s = from->until_unix_s;
+        restore->items[restore->n_items] = item;
+    }
+    wire_message_free(&all->base);
+    return message;
+}
+
+START_TEST(a_purge_of_listed_objects_covers_no_others)
+{
+    const unsigned listed = TRASH_ITEMS_MAX + 1;
+    Quadhsm__Request *rest, *unlisted;
+    const char *detail;
+
+    asking_prepare("backup_settings keep_s=864000");
+    destroy_new_keys(listed + 1);
+    ck_assert_int_eq(asking_send(purge_listed(listed, 0, TRASH_ITEMS_MAX)), QH_EAPPROVAL);
+    ck_assert_ptr_null(strstr(asking_text(), "all objects"));
+    asking_sign();
+    unlisted = purge_listed(listed, listed, 1);
+    ck_assert_int_eq(descriptor_check(descriptors, unlisted, &detail), QH_EINVAL);
+    wire_message_free(&unlisted->base);
+    ck_assert_int_eq(asking_send(purge_listed(listed + 1, listed, 1)), QH_EAPPROVAL);
+    ck_assert_int_eq(asking_send(asking_trash(TRASH_ITEMS_MAX, true)), QH_EAPPROVAL);
+    rest = purge_listed(listed, TRASH_ITEMS_MAX, 1);
+    ck_assert_int_eq(asking_send(purge_listed(listed, 0, TRASH_ITEMS_MAX)), QH_OK);
+    ck_assert_int_eq(asking_send(rest), QH_OK);
+    ck_assert_int_eq(asking_send(asking_trash(1, true)), QH_EAPPROVAL);
+}
+END_TEST
+
+static Quadhsm__Request *restore_into(const char *words, struct record_key key, struct bytes value)
+{
+    Quadhsm__Request *message = asking_message(words);
+
+    message->record_restore->records[0]->key = wire_bytes(record_key_bytes(&key));
+    message->record_restore->records[0]->value = wire_bytes(value);
+    return message;
+}
+
+START_TEST(a_restore_for_a_folder_passes_no_key_outside_it)
+{
+    const char *words = "record_restore records= label=root folders=db1";
+    Quadhsm__Request *first, *again;
+    struct store_record record;
+    struct record_key key;
+
+    asking_put_key(hsm_text("root"), false);
+    key = record_key_object(fixture_partition(3)->id, asking.key);
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    first = restore_into(words, key, record.value);
+    again = restore_into(words, key, record.value);
+    asking.role = HSM_ROLE_CO;
+    asking_prepare("destroy in=3 id=@key");
+    asking.role = HSM_ROLE_SO;
+    ck_assert_int_eq(asking_send(first), QH_EAPPROVAL);
+    asking_sign();
+    ck_assert_int_eq(asking_send(again), QH_OK);
+    ck_assert(!store_get(fixture.store, record_key_bytes(&key), &record));
+}
+END_TEST
+
 /* ---- secrets ---- */
 
 static const struct {
@@ -467,6 +543,8 @@ TEST_MAIN()
     tcase_add_test(test, an_approval_survives_changes_that_its_sentence_does_not_show);
     tcase_add_test(test, a_given_certificate_request_is_bound);
     tcase_add_test(test, a_purge_of_the_whole_trash_spares_what_is_destroyed_later);
+    tcase_add_test(test, a_purge_of_listed_objects_covers_no_others);
+    tcase_add_test(test, a_restore_for_a_folder_passes_no_key_outside_it);
     tcase_add_loop_test(test, a_secret_is_bound_by_its_value_and_never_shown, 0, 2);
     tcase_add_test(test, an_approval_of_an_older_node_works_for_its_asker);
     tcase_add_test(test, an_approval_of_an_older_node_allows_no_override);

@@ -420,15 +420,21 @@ START_TEST(a_restore_from_a_backup_names_the_partition_and_what_is_wanted)
     struct record_key partition = record_key_partition(fixture_partition(3)->id);
     Quadhsm__Request *whole = back_up(partition, "record_restore records=");
     Quadhsm__Request *mixed = back_up(partition, "record_restore records= label=root");
-    Quadhsm__Request *key;
+    Quadhsm__Request *key, *elsewhere;
 
     asking_put_key(hsm_text("root"), false);
+    elsewhere = back_up(record_key_object(fixture_partition(3)->id, asking.key),
+                        "record_restore records= label=root folders=db1");
     key = back_up(record_key_object(fixture_partition(3)->id, asking.key),
                   "record_restore records= label=root ids=ab");
     asking.role = HSM_ROLE_CO;
     asking_prepare("destroy in=3 id=@key");
     asking.role = HSM_ROLE_SO;
-    says(key, RESTORE "the objects with the label or name \"root\" or the id 6162 in " FIRST OLDER);
+    says(
+        elsewhere, RESTORE
+        "the objects with the label or name \"root\", only in the folder \"db1\", in " FIRST OLDER);
+    says(key, RESTORE "the objects with the label or name \"root\" or the id 6162, in any folder "
+                      "or none, in " FIRST OLDER);
     asking_prepare("partition_delete name=first");
     ck_assert_int_eq(asking_send(mixed), QH_EINVAL);
     says(whole,
