@@ -27,6 +27,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/filter.c src/cli/audit/filter.h \
 	src/cli/audit/kept.c \
 	src/cli/audit/keys.c src/cli/audit/keys.h \
+	src/cli/audit/keys_older.c src/cli/audit/keys_older.h \
 	src/cli/audit/list.c \
 	src/cli/audit/live.c src/cli/audit/live.h \
 	src/cli/audit/merge.c src/cli/audit/merge.h \

@@ -9,37 +9,16 @@
 #include "base/cryptoki.h"
 #include "base/number.h"
 #include "base/text.h"
+#include "cli/audit/keys_older.h"
 #include "hsm/object_origin.h"
 #include "wire/frame.h"
 
 #define NAME_FIELD "name=\""
 #define LABEL_FIELD "CKA_LABEL from \""
-#define CUT_MARK "..." /* ends traits that were too long */
-#define FOLDER_FIELD " folder="
-#define VERSION_FIELD "\", version="
 
-/* An event that adds a version has its name and number in the details. Its objects begin with those
- * of the version, of which the secret or private key is the last. */
-static void add_details(const Quadhsm__AuditEvent *event, size_t index,
-                        struct keyref_object *object)
+static bool has_place(const Quadhsm__AuditObject *object)
 {
-    const char *name = event->details, *rest;
-
-    if (strncmp(name, NAME_FIELD, strlen(NAME_FIELD)) != 0) {
-        return;
-    }
-    name += strlen(NAME_FIELD);
-    rest = name + strcspn(name, "\"");
-    for (size_t i = 0; i < index; i++) {
-        if (event->objects[i]->object_class == CKO_SECRET_KEY ||
-            event->objects[i]->object_class == CKO_PRIVATE_KEY) {
-            return;
-        }
-    }
-    if (strncmp(rest, VERSION_FIELD, strlen(VERSION_FIELD)) == 0) {
-        object->name = (struct bytes){(const uint8_t *)name, (size_t)(rest - name)};
-        object->version = (uint32_t)strtoul(rest + strlen(VERSION_FIELD), NULL, 10);
-    }
+    return object->place_case == QUADHSM__AUDIT_OBJECT__PLACE_FOLDER;
 }
 
 static void describe(const Quadhsm__AuditEvent *event, size_t index,
@@ -53,8 +32,13 @@ static void describe(const Quadhsm__AuditEvent *event, size_t index,
     if (from->object.len == OBJECT_ID_SIZE) {
         memcpy(ret_object->id, from->object.data, OBJECT_ID_SIZE);
     }
-    keyref_guess(ret_object);
-    add_details(event, index, ret_object);
+    keyref_guess(ret_object); /* No event tells which part of its version an object is. */
+    if (has_place(from)) {
+        ret_object->name = wire_span(from->name);
+        ret_object->version = (uint32_t)from->version;
+    } else {
+        keys_older_name(event, index, ret_object);
+    }
 }
 
 /* Returns true if @id is known. *ret_index is its place in any case. */
@@ -85,7 +69,7 @@ static bool has_name(const struct audit_keys *keys, struct bytes name)
     return false;
 }
 
-/* An event has as much of a label and of a CKA_ID as an origin has, and no folder. */
+/* An event has as much of a label and of a CKA_ID as an origin has. This ignores folders. */
 static unsigned cut_hits(struct keyref ref, const struct keyref_object *object)
 {
     struct keyref_object placed = *object;
@@ -103,11 +87,7 @@ static unsigned hits_of(const struct audit_keys *keys, const struct keyref_objec
     const struct bytes name = {(const uint8_t *)keys->version_name, strlen(keys->version_name)};
     bool is_part = keys->version > 0 && !keyref_is_head(object) &&
                    object->version == keys->version && bytes_compare(object->name, name) == 0;
-    size_t index;
 
-    if (find(&keys->others, object->id, &index)) {
-        return 0;
-    }
     return (cut_hits(keys->ref, object) & ~KEYREF_BY_SERIES) |
            (is_part || has_name(keys, object->name) ? KEYREF_BY_NAME : 0);
 }
@@ -127,29 +107,26 @@ static void note_id(struct audit_keys *keys, struct audit_ids *ids, ProtobufCBin
     memcpy(ids->list[index], id.data, OBJECT_ID_SIZE);
 }
 
-static bool are_whole(struct bytes traits)
+/* A label may have a slash, and then counts in all folders. */
+static bool folder_counts(const struct audit_keys *keys, const struct keyref_object *object)
 {
-    return traits.size >= strlen(CUT_MARK) &&
-           memcmp(traits.base + traits.size - strlen(CUT_MARK), CUT_MARK, strlen(CUT_MARK)) != 0;
+    return keys->ref.folder.size > 0 && bytes_compare(object->label, keys->ref.text) != 0;
 }
 
-/* Only an event that makes or changes a key has its folder, as the last of its traits. A key
- * outside may get a folder later. */
+/* Older events that tell no folder rely on the other events of their object. The name objects of
+ * one spelling share their id in all folders, so their id tells nothing. */
 static void note_folder(struct audit_keys *keys, const Quadhsm__AuditObject *from,
                         const struct keyref_object *object)
 {
-    char ending[sizeof FOLDER_FIELD + KEY_NAME_FOLDER_SIZE_MAX];
-    const struct bytes folder = keys->ref.folder, traits = wire_span(from->traits);
     struct audit_ids *others = &keys->others;
-    size_t size, index;
+    struct bytes folder = wire_span(from->folder);
+    size_t index;
 
-    if (folder.size == 0 || !are_whole(traits) ||
-        bytes_compare(object->label, keys->ref.text) == 0) {
+    if (!folder_counts(keys, object) || keyref_is_head(object) ||
+        !(has_place(from) || keys_older_folder(from, &folder))) {
         return;
     }
-    size = (size_t)snprintf(ending, sizeof ending, FOLDER_FIELD "%.*s", (int)folder.size,
-                            (const char *)folder.base);
-    if (traits.size < size || memcmp(traits.base + traits.size - size, ending, size) != 0) {
+    if (bytes_compare(folder, keys->ref.folder) != 0) {
         if (cut_hits(keys->ref, object) != 0) {
             note_id(keys, others, from->object);
         }
@@ -157,6 +134,41 @@ static void note_folder(struct audit_keys *keys, const Quadhsm__AuditObject *fro
         memmove(others->list + index, others->list + index + 1,
                 (--others->count - index) * OBJECT_ID_SIZE);
     }
+}
+
+/* In an older event, a name object has the folder of the key beside it. */
+static bool is_among_others(const struct audit_keys *keys, const Quadhsm__AuditEvent *event,
+                            const struct keyref_object *object)
+{
+    size_t index;
+
+    for (size_t i = 0; keyref_is_head(object) && i < event->n_objects; i++) {
+        if (event->objects[i]->object.len == OBJECT_ID_SIZE &&
+            find(&keys->others, event->objects[i]->object.data, &index)) {
+            return true;
+        }
+    }
+    return find(&keys->others, object->id, &index);
+}
+
+/* Is @object, which has the index @at in @event, outside the given folder? A key without a name may
+ * get its folder later, and then keeps its earlier events. */
+static bool is_elsewhere(const struct audit_keys *keys, const Quadhsm__AuditEvent *event, size_t at,
+                         const struct keyref_object *object)
+{
+    const struct bytes folder = wire_span(event->objects[at]->folder);
+    size_t index;
+
+    if (!folder_counts(keys, object)) {
+        return false;
+    }
+    if (!has_place(event->objects[at])) {
+        return is_among_others(keys, event, object);
+    }
+    if (folder.size == 0 && !keyref_is_head(object)) {
+        return !find(&keys->ids, object->id, &index) || find(&keys->others, object->id, &index);
+    }
+    return bytes_compare(folder, keys->ref.folder) != 0;
 }
 
 /* The nodes' own labels have a colon, and stand for one object of a name. */
@@ -206,12 +218,15 @@ static bool relabels_newest(const Quadhsm__AuditEvent *event)
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;
+    bool adds_version = strncmp(event->details, NAME_FIELD, strlen(NAME_FIELD)) == 0;
     bool by_label = false;
 
     for (size_t i = 0; i < event->n_objects; i++) {
         describe(event, i, &object);
         note_folder(keys, event->objects[i], &object);
-        note_version(keys, &object);
+        if (!is_elsewhere(keys, event, i, &object)) {
+            note_version(keys, &object);
+        }
     }
     for (size_t i = 0; i < event->n_objects; i++) {
         size_t index;
@@ -220,17 +235,17 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 
         describe(event, i, &object);
         is_new = !find(&keys->ids, object.id, &index);
-        hits = hits_of(keys, &object);
+        hits = is_elsewhere(keys, event, i, &object) ? 0 : hits_of(keys, &object);
         if (hits != 0) {
             note_id(keys, &keys->ids, event->objects[i]->object);
         }
         by_label = by_label || (hits & KEYREF_BY_LABEL) != 0;
-        if ((hits & KEYREF_BY_LABEL) != 0 ||
-            (keys->relabelled && find(&keys->ids, object.id, &index))) {
-            note_name(keys, &object);
-        }
         if ((hits & KEYREF_BY_LABEL) != 0 && is_new && relabels_newest(event)) {
             keys->relabelled = true;
+        }
+        if (((hits & KEYREF_BY_LABEL) != 0 && adds_version) ||
+            (keys->relabelled && find(&keys->ids, object.id, &index))) {
+            note_name(keys, &object);
         }
     }
     /* Re-key has moved the label from the old key, whose earlier events may be gone. */
@@ -277,21 +292,6 @@ static bool asks_for_name(const struct audit_keys *keys, const Quadhsm__AuditEve
     return false;
 }
 
-/* A name object has no traits, so its folder is that of the key beside it. */
-static bool is_of_other_name(const struct audit_keys *keys, const Quadhsm__AuditEvent *event,
-                             const struct keyref_object *object)
-{
-    size_t index;
-
-    for (size_t i = 0; keyref_is_head(object) && i < event->n_objects; i++) {
-        if (event->objects[i]->object.len == OBJECT_ID_SIZE &&
-            find(&keys->others, event->objects[i]->object.data, &index)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;
@@ -299,14 +299,14 @@ bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *e
 
     for (size_t i = 0; i < event->n_objects; i++) {
         describe(event, i, &object);
-        /* The newest version has its name as its label. The event of its creation, which says
-         * so, may have been dropped or left behind by a reseal. */
+        /* In an older event, the label of the newest version stands in for its name. The event
+         * of its creation may have been dropped or left behind by a reseal. */
         if (object.name.size == 0 && event->objects[i]->version > 0) {
             object.name = object.label;
             object.version = (uint32_t)event->objects[i]->version;
         }
         if ((hits_of(keys, &object) != 0 || find(&keys->ids, object.id, &index)) &&
-            !is_of_other_name(keys, event, &object)) {
+            !is_elsewhere(keys, event, i, &object)) {
             return true;
         }
     }

@@ -120,6 +120,12 @@ static void show(const struct cli *cli, const char *path, const struct audit_rec
                output_time(event->unix_ms / 1000, TIME_SECOND, time));
     if (event->n_objects > 0) {
         show_text(cli, "key", wire_span(event->objects[0]->label));
+        if (event->objects[0]->folder.len > 0) {
+            show_text(cli, "folder", wire_span(event->objects[0]->folder));
+        }
+        if (event->objects[0]->name.len > 0) {
+            show_text(cli, "name", wire_span(event->objects[0]->name));
+        }
         show_hex(cli, "key id", event->objects[0]->id);
     }
     show_hex(cli, "public key", receipt->body->public_key);

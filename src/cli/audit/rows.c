@@ -9,9 +9,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "crypto/mech/mech.h"
 
 #define SENTENCE_ROOM 1024u
+#define OBJECT_ROOM 512u
 
 /* Events of the cluster's trail have a revision, uses of keys have none. */
 static bool is_use(const Quadhsm__AuditEvent *event)
@@ -58,6 +60,8 @@ static json_t *objects_json(const Quadhsm__AuditEvent *event)
                                  hex_json(object->id), "label", label_json(object->label), "class",
                                  (json_int_t)object->object_class);
 
+        add_text(json, "folder", object->folder);
+        add_text(json, "name", object->name);
         if (object->version > 0) {
             (void)json_object_set_new(json, "version", json_integer((json_int_t)object->version));
         }
@@ -171,14 +175,33 @@ static bool needs_sentence(const Quadhsm__AuditEvent *event)
            strchr(event->details, '"') == NULL;
 }
 
+/* Write the label as commands take it, and the name unless the label begins with it. */
+static void describe_object(const Quadhsm__AuditObject *object, char ret_text[OBJECT_ROOM])
+{
+    const size_t size = object->name.len;
+    char label[160], folder[160], name[160];
+    bool label_tells =
+        size == 0 ||
+        (object->label.len >= size && memcmp(object->label.data, object->name.data, size) == 0 &&
+         (object->label.len == size || object->label.data[size] == ':'));
+
+    output_safe((const char *)object->label.data, object->label.len, label, sizeof label);
+    output_safe((const char *)object->folder.data, object->folder.len, folder, sizeof folder);
+    output_safe((const char *)object->name.data, size, name, sizeof name);
+    (void)snprintf(ret_text, OBJECT_ROOM, "\"%s%s%s\"", folder, folder[0] != '\0' ? "/" : "",
+                   label);
+    if (!label_tells) {
+        (void)text_append(ret_text, OBJECT_ROOM, " (%s:v%" PRIu64 ")", name, object->version);
+    }
+}
+
 static void cell_what(struct table *table, const Quadhsm__AuditEvent *event)
 {
     const char *between = event->details[0] != '\0' ? " " : "";
-    char label[160] = "", times[48] = "", mechanism[AUDIT_MECHANISM_ROOM] = "";
+    char object[OBJECT_ROOM] = "", times[48] = "", mechanism[AUDIT_MECHANISM_ROOM] = "";
 
     if (event->n_objects > 0) {
-        output_safe((const char *)event->objects[0]->label.data, event->objects[0]->label.len,
-                    label, sizeof label);
+        describe_object(event->objects[0], object);
     }
     if (event->mechanism > 0) {
         audit_mechanism_text(event->mechanism, mechanism);
@@ -187,7 +210,7 @@ static void cell_what(struct table *table, const Quadhsm__AuditEvent *event)
         (void)snprintf(times, sizeof times, ", %" PRIu64 " times", event->count);
     }
     if (event->n_objects > 0) {
-        table_cell(table, STYLE_PLAIN, "%s%s\"%s\"%s%s%s%s", event->details, between, label,
+        table_cell(table, STYLE_PLAIN, "%s%s%s%s%s%s%s", event->details, between, object,
                    event->n_objects > 1 ? " ..." : "", mechanism[0] != '\0' ? " " : "", mechanism,
                    times);
     } else if (needs_sentence(event)) {

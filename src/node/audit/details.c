@@ -491,6 +491,9 @@ void audit_describe_key(const Quadhsm__Object *answer, char room[AUDIT_TRAITS_RO
     key.count = 0;
     if (answered_visit(answer, list_answered, &key) == QH_OK) {
         object->version = object_number_of(answered(&key, CKA_QUADHSM_VERSION));
+        object->place_case = QUADHSM__AUDIT_OBJECT__PLACE_FOLDER;
+        object->folder = wire_lend(answered(&key, CKA_QUADHSM_FOLDER));
+        object->name = wire_lend(answered(&key, CKA_QUADHSM_NAME));
         object->traits = wire_lend(traits_of(&key, room));
     }
 }

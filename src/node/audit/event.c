@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/role.h"
 #include "hsm/directory_credential.h"
+#include "hsm/named.h"
 #include "node/audit/details.h"
 #include "node/audit/recovery.h"
 #include "node/audit/retention.h"
@@ -78,12 +79,20 @@ static void add_answered(struct event *event, Quadhsm__Object *const *list, size
     }
 }
 
+static void set_place(Quadhsm__AuditObject *object, struct bytes folder, struct bytes name)
+{
+    object->place_case = QUADHSM__AUDIT_OBJECT__PLACE_FOLDER;
+    object->folder = wire_lend(folder);
+    object->name = wire_lend(name);
+}
+
 void audit_object_name(const struct object *from, Quadhsm__AuditObject *object)
 {
     object->object_class = from->object_class;
     object->version = object_ulong(from, CKA_QUADHSM_VERSION, 0);
     object->label = cut(wire_lend(object_bytes(from, CKA_LABEL)), AUDIT_LABEL_SIZE_MAX);
     object->id = cut(wire_lend(object_bytes(from, CKA_ID)), AUDIT_ID_SIZE_MAX);
+    set_place(object, object_bytes(from, CKA_QUADHSM_FOLDER), named_name(from));
 }
 
 void audit_object_used(const struct used_key *from, Quadhsm__AuditObject *object)
@@ -93,6 +102,19 @@ void audit_object_used(const struct used_key *from, Quadhsm__AuditObject *object
     object->object_class = from->object_class;
     object->label = wire_lend((struct bytes){from->label, from->label_size});
     object->id = wire_lend((struct bytes){from->id, from->id_size});
+    object->version = from->version;
+    if (from->has_place) {
+        set_place(object, (struct bytes){from->folder, from->folder_size},
+                  (struct bytes){from->name, from->name_size});
+    }
+}
+
+void audit_event_fit_format(Quadhsm__AuditEvent *event, const struct view *view)
+{
+    for (size_t i = 0; i < event->n_objects && !view_allows(view, FEATURE_EVENT_FOLDERS); i++) {
+        event->objects[i]->place_case = QUADHSM__AUDIT_OBJECT__PLACE__NOT_SET;
+        event->objects[i]->folder.len = event->objects[i]->name.len = 0;
+    }
 }
 
 static bool names(const Quadhsm__AuditEvent *event, const uint8_t id[OBJECT_ID_SIZE])
@@ -169,6 +191,8 @@ static void add_restored_item(struct event *event, const Quadhsm__KeptInfo *info
     if (is_object) {
         object->id = cut(info->id, AUDIT_ID_SIZE_MAX);
         object->object_class = info->object_class;
+        object->version = info->version;
+        set_place(object, text_bytes(info->folder), wire_span(info->key_name));
     }
 }
 
@@ -338,6 +362,7 @@ static void fill(struct event *event, const struct request *request)
     write_details(request, event->details);
     message->details = event->details;
     add_objects(event, request);
+    audit_event_fit_format(message, request->node->view);
 }
 
 /* An event on its way, packed. It has no number yet, because an event gets its number when it is

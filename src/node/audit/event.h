@@ -14,6 +14,8 @@
 #include "node/request/used_keys.h"
 #include "proto/audit.pb-c.h"
 
+struct view;
+
 #define AUDIT_OBJECTS_MAX 48u     /* objects that one event names: as many as a change can have */
 #define AUDIT_LABEL_SIZE_MAX 128u /* bytes of a CKA_LABEL; the rest is cut off */
 #define AUDIT_ID_SIZE_MAX 64u     /* bytes of a CKA_ID; the rest is cut off */
@@ -37,8 +39,8 @@ const struct directory_partition *audit_event_partition(const struct request *re
  * requests, and lacks what can differ between them. The fields point into @request. */
 void audit_event_set_asker(Quadhsm__AuditEvent *event, const struct request *request, bool single);
 
-/* Fill in what an event says of an object: its class, CKA_LABEL and CKA_ID, cut to the maximum
- * sizes. The fields point into @from. */
+/* Fill in what an event says of an object: its class, folder and name, and its CKA_LABEL and
+ * CKA_ID, cut to the maximum sizes. The fields point into @from. */
 void audit_object_name(const struct object *from, Quadhsm__AuditObject *object);
 
 /* The same for a key that a request has noted. The fields point into @from. */
@@ -48,6 +50,8 @@ void audit_object_used(const struct used_key *from, Quadhsm__AuditObject *object
  */
 void audit_event_add_used(Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room,
                           const struct request *request);
+/* Leave out of the objects of @event what the cluster's format does not have yet. */
+void audit_event_fit_format(Quadhsm__AuditEvent *event, const struct view *view);
 
 /* Write the outcome of @request to the node's log, without names of keys, and pass the whole event
  * to node->tell. This happens in every format version. */

@@ -76,15 +76,19 @@ static void put_objects(struct text *line, const Quadhsm__AuditEvent *event)
     text_add(line, ",\"objects\":[");
     for (size_t i = 0; i < event->n_objects && i < OBJECTS_MAX; i++) {
         const Quadhsm__AuditObject *object = event->objects[i];
+        size_t size =
+            object->label.len + object->folder.len + object->name.len + object->traits.len;
 
         /* An escaped control character takes five bytes. */
-        if (AUDIT_JSON_ROOM - line->length < 5 * (object->label.len + object->traits.len) + 1024) {
+        if (AUDIT_JSON_ROOM - line->length < 5 * size + 1024) {
             break;
         }
         text_add(line, "%s{\"class\":%" PRIu64, used++ > 0 ? "," : "", object->object_class);
         put_hex(line, "object", object->object);
         put_hex(line, "id", object->id);
         put_text(line, "label", (const char *)object->label.data, object->label.len);
+        put_bytes(line, "folder", object->folder);
+        put_bytes(line, "name", object->name);
         if (object->version > 0) {
             text_add(line, ",\"version\":%" PRIu64, object->version);
         }

@@ -4,10 +4,29 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/cryptoki.h"
 #include "base/explain.h"
 #include "base/number.h"
+#include "base/text.h"
+#include "hsm/named.h"
 #include "node/request/node.h"
+#include "wire/frame.h"
+
+/* Where a key is, and which version. */
+struct place {
+    bool is_known;
+    struct bytes folder, name;
+    uint64_t version;
+};
+
+static struct place place_of(const struct object *key)
+{
+    const struct bytes name = named_name(key);
+
+    return (struct place){true, object_bytes(key, CKA_QUADHSM_FOLDER), name,
+                          name.size > 0 ? named_version(key) : 0};
+}
 
 static size_t copy_name(uint8_t *to, struct bytes from)
 {
@@ -18,7 +37,7 @@ static size_t copy_name(uint8_t *to, struct bytes from)
 }
 
 static QH_RESULT add(struct request *request, const Quadhsm__ObjectRef *ref,
-                     const struct origin *origin, CK_OBJECT_CLASS object_class)
+                     const struct origin *origin, CK_OBJECT_CLASS object_class, struct place place)
 {
     struct used_keys *keys = request->used_keys;
     struct used_key *key;
@@ -46,6 +65,11 @@ static QH_RESULT add(struct request *request, const Quadhsm__ObjectRef *ref,
     key->object_class = object_class;
     key->label_size = copy_name(key->label, origin->label);
     key->id_size = copy_name(key->id, origin->key_id);
+    QH_ASSERT(place.folder.size <= sizeof key->folder && place.name.size <= sizeof key->name);
+    key->has_place = place.is_known;
+    key->folder_size = copy_name(key->folder, place.folder);
+    key->name_size = copy_name(key->name, place.name);
+    key->version = place.version;
     return QH_OK;
 }
 
@@ -58,7 +82,7 @@ QH_RESULT used_keys_add(struct request *request, const Quadhsm__ObjectRef *ref,
     enum qh_err err = QH_OK;
 
     if (object->key_type != CK_UNAVAILABLE_INFORMATION && object_as_origin(object, &itself)) {
-        err = add(request, ref, &itself, object->object_class);
+        err = add(request, ref, &itself, object->object_class, place_of(object));
     }
     object_origins(object, &origins);
     for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
@@ -72,7 +96,8 @@ QH_RESULT used_keys_add(struct request *request, const Quadhsm__ObjectRef *ref,
         if (found != NULL) {
             (void)object_as_origin(found->object, origin);
         }
-        err = add(request, ref, origin, object->object_class);
+        err = add(request, ref, origin, object->object_class,
+                  found != NULL ? place_of(found->object) : (struct place){.is_known = false});
     }
     if (err == QH_ELIMIT) {
         request->used_keys->count = before;
@@ -97,7 +122,9 @@ QH_RESULT used_keys_add_kept(struct request *request)
         if (info->object.len == OBJECT_ID_SIZE && info->name != NULL && info->name[0] == '\0' &&
             (request->used_keys == NULL || request->used_keys->count < USED_KEYS_MAX)) {
             memcpy(key.id, info->object.data, OBJECT_ID_SIZE);
-            err = add(request, NULL, &key, info->object_class);
+            err = add(request, NULL, &key, info->object_class,
+                      (struct place){true, text_bytes(info->folder), wire_span(info->key_name),
+                                     info->version});
         }
     }
     return err;

@@ -4,6 +4,7 @@
 #ifndef QH_NODE_REQUEST_USED_KEYS_H
 #define QH_NODE_REQUEST_USED_KEYS_H
 
+#include "base/key_name.h"
 #include "hsm/object_origin.h"
 #include "node/request/request.h"
 
@@ -13,9 +14,13 @@ struct used_key {
     const Quadhsm__ObjectRef *ref; /* the field of the request that led to the key, or NULL */
     uint8_t object[OBJECT_ID_SIZE];
     CK_OBJECT_CLASS object_class;
-    size_t label_size, id_size;
+    bool has_place; /* the folder, the name and the version are known */
+    uint64_t version;
+    size_t label_size, id_size, folder_size, name_size;
     uint8_t label[ORIGIN_LABEL_SIZE_MAX];
     uint8_t id[ORIGIN_ID_SIZE_MAX];
+    uint8_t folder[KEY_NAME_FOLDER_SIZE_MAX];
+    uint8_t name[KEY_NAME_SIZE_MAX];
 };
 
 struct used_keys {

@@ -394,12 +394,18 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
     event.mechanism = use->mechanism;
     event.objects = list;
     fill_objects(request, use, &event, objects);
+    audit_event_fit_format(&event, request->node->view);
     fill_details(request, use, counted, details);
     event.details = details;
     if (!counted) {
         fill_once(request, use, &event, digest);
     }
     size = quadhsm__audit_event__get_packed_size(&event);
+    /* Many origins with long names must not keep a use out of the log. */
+    for (size_t i = event.n_objects; size > room && i-- > 0;) {
+        list[i]->name.len = 0;
+        size = quadhsm__audit_event__get_packed_size(&event);
+    }
     if (size > room) {
         return QH_EROOM;
     }
