@@ -76,3 +76,15 @@ QH_RESULT amendment_apply(const struct amendment *amendment, const struct object
     }
     return err == QH_OK ? draft_finish(&draft, ret_object) : err;
 }
+
+QH_RESULT amendment_replace(const struct amendment *amendment, struct object **object)
+{
+    struct object *amended = NULL;
+    enum qh_err err = amendment->count > 0 ? amendment_apply(amendment, *object, &amended) : QH_OK;
+
+    if (amended != NULL) {
+        object_free(*object);
+        *object = amended;
+    }
+    return err;
+}

@@ -31,5 +31,8 @@ void amendment_put_id(struct amendment *amendment, const uint8_t id[OBJECT_ID_SI
  * Errors: QH_ETEMPLATE, QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM. Owns: object_free(). */
 QH_RESULT amendment_apply(const struct amendment *amendment, const struct object *object,
                           struct object **ret_object);
+/* The same for amendment->object itself, which is *object. It is replaced, unless the amendment is
+ * empty or fails. */
+QH_RESULT amendment_replace(const struct amendment *amendment, struct object **object);
 
 #endif

@@ -1,4 +1,5 @@
 /* C_SetAttributeValue and C_CopyObject, which both make a changed copy. */
+#include "base/cryptoki_former.h"
 #include "base/scoped.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
@@ -93,6 +94,9 @@ static QH_RESULT change_one(struct draft *draft, const struct object *object,
         draft_remove(draft, change->type);
         return QH_OK;
     }
+    if (change->type == CKA_LABEL && change->value.size > 0) {
+        draft_remove(draft, CKA_QUADHSM_FORMER_LABEL);
+    }
     draft_put(draft, change->type, change->value);
     return QH_OK;
 }
@@ -122,6 +126,8 @@ static QH_RESULT make_copy(struct draft *draft, const struct object *object,
     draft_remove(draft, NAMED_RETURN_EARLY);
     draft_remove(draft, CKA_QUADHSM_REPLACES);
     draft_remove(draft, CKA_QUADHSM_REPLACED_BY);
+    draft_remove(draft, CKA_QUADHSM_FORMER_LABEL);
+    draft_remove(draft, CKA_QUADHSM_MOVED);
     if (origins.base != NULL) {
         draft_put(draft, OBJECT_WAS_TOKEN, origins);
     }

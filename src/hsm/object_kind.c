@@ -1,6 +1,7 @@
 /* Recognizes keys that not every partition accepts, or that not every build knows. */
 #include "hsm/object.h"
 
+#include "base/cryptoki_former.h"
 #include "crypto/key/material.h"
 #include "crypto/key/pq_set.h"
 #include "hsm/formats.h"
@@ -54,6 +55,9 @@ unsigned object_format(const struct object *object)
     bool released = is_released_type(object->key_type) && !object_is_weak(object) &&
                     (params == NULL || is_released_curve(params->value));
 
+    if (object_attribute(object, CKA_QUADHSM_FORMER_LABEL) != NULL) {
+        return formats_version(FEATURE_FORMER_LABELS);
+    }
     if (object_attribute(object, CKA_QUADHSM_FOLDER) != NULL) {
         return formats_version(FEATURE_RIGHTS);
     }

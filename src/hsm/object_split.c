@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/cryptoki_former.h"
 #include "hsm/object_private.h"
 
 /* Attributes that differ in almost all objects, although their values are often short. */
@@ -23,6 +24,7 @@ static bool names_object(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_NAME:
     case CKA_QUADHSM_VERSION:
     case CKA_QUADHSM_TAGS:
+    case CKA_QUADHSM_FORMER_LABEL:
         return true;
     default:
         return type >= CKA_QUADHSM_CREATED_AT && type <= CKA_QUADHSM_REPLACED_BY;

@@ -185,6 +185,18 @@ def a_folder_keeps_keys_without_a_name_and_replaced_ones() -> None:
 
 
 @claim
+def rights_on_a_name_follow_both_keys_through_rekey() -> None:
+    db1, shop = Kmip("db1.crt"), Kmip()
+    command.limit("shop", "export:db1/volume", "all:pool-*")
+    old = create(db1, attribute("Name", "volume"))
+    for uid in old, db1.ask("Rekey", old)["UniqueIdentifier"]:
+        shop.ask("Get", uid)
+    own = create(shop, attribute("Name", "pool-1"))
+    shop.ask("Rekey", own)
+    shop.ask("Get", own)
+
+
+@claim
 def a_key_of_kmip_that_stays_is_fixed() -> None:
     assert purpose_of(object_of(create(Kmip("db1.crt"), attribute("Extractable", False)))) == "general"
 

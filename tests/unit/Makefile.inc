@@ -832,6 +832,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_origin.c \
 	tests/unit/node/object/test_rules_objects.c \
 	tests/unit/node/object/test_soundness.c \
+	tests/unit/node/object/test_former_label.c \
 	tests/unit/node/object/test_tag_names.c \
 	tests/unit/fixture/handler_answers.c \
 	tests/unit/fixture/handler_records.c \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/cryptoki_former.h"
 #include "base/explain.h"
 #include "base/key_name.h"
 #include "crypto/core/seal.h"
@@ -118,6 +119,20 @@ static QH_RESULT finish_lifecycle(const struct request *request, struct object *
     return err == QH_OK ? lifecycle_stamp(object, false, node_unix_ms(request->node) / 1000u) : err;
 }
 
+/* An import that is repeated recognizes its objects by this flag. */
+static QH_RESULT note_move(const struct request *request, const struct object *before,
+                           struct object **after)
+{
+    struct amendment amendment = {.object = *after};
+
+    if (object_bytes(before, CKA_QUADHSM_FOLDER).size == 0 &&
+        object_bytes(*after, CKA_QUADHSM_FOLDER).size > 0 &&
+        view_allows(request->node->view, FEATURE_MOVED_OBJECTS)) {
+        amendment_put_flag(&amendment, CKA_QUADHSM_MOVED, true);
+    }
+    return amendment_replace(&amendment, after);
+}
+
 /* *object first gets the marks of its origins, so that the changed object keeps them. @revision is
  * that of its record, or 0. The caller frees *ret_object, also after an error. */
 static QH_RESULT change_object(struct request *request, struct object **object, uint64_t revision,
@@ -143,6 +158,9 @@ static QH_RESULT change_object(struct request *request, struct object **object, 
         err = object_change(*object, template, officer, ret_object);
     }
     err = err == QH_OK ? named_return_check_room(*ret_object, *object) : err;
+    if (err == QH_OK) {
+        err = note_move(request, *object, ret_object);
+    }
     return err == QH_OK ? finish_lifecycle(request, ret_object, ret_detail) : err;
 }
 

@@ -149,21 +149,13 @@ static QH_RESULT amend(const struct request *request, const struct imposed *due,
                        struct object **object, const char **ret_detail)
 {
     struct amendment amendment = {.object = *object};
-    struct object *amended = NULL;
     enum qh_err err =
         due->purpose != PURPOSE_NONE ? fix(request, due->purpose, &amendment, ret_detail) : QH_OK;
 
     if (due->has_folder && (*object)->token) {
         amendment_put_folder(&amendment, text_bytes(due->folder));
     }
-    if (err == QH_OK && amendment.count > 0) {
-        err = amendment_apply(&amendment, *object, &amended);
-    }
-    if (amended != NULL) {
-        object_free(*object);
-        *object = amended;
-    }
-    return err;
+    return err == QH_OK ? amendment_replace(&amendment, object) : err;
 }
 
 static enum purpose asked_for(const struct request *request, const struct object *key)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/cryptoki_former.h"
 #include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "crypto/key/pq_set.h"
@@ -174,6 +175,19 @@ static QH_RESULT change_old(const struct versions *work, const struct object *ol
     return err == QH_OK ? object_change(old, changes, false, ret_changed) : err;
 }
 
+/* Those who could use the key need it for their old data, as with the old versions of a name. */
+static QH_RESULT keep_label(const struct versions *work, const struct object *old,
+                            struct object **changed)
+{
+    struct amendment amendment = {.object = *changed};
+
+    if (object_bytes(old, CKA_LABEL).size > 0 && object_bytes(*changed, CKA_LABEL).size == 0 &&
+        view_allows(work->request->node->view, FEATURE_FORMER_LABELS)) {
+        amendment_put(&amendment, CKA_QUADHSM_FORMER_LABEL, object_bytes(old, CKA_LABEL));
+    }
+    return amendment_replace(&amendment, changed);
+}
+
 static QH_RESULT check_request(const struct versions *work, const struct store_record *record)
 {
     const Quadhsm__Replace *replace = work->request->message->replace;
@@ -212,6 +226,7 @@ static QH_RESULT replaced_put(const struct versions *work, const struct object *
     err = err == QH_OK ? versions_load(work, id, &old) : err;
     err = err == QH_OK ? check_old(work, old) : err;
     err = err == QH_OK ? change_old(work, old, ret_old) : err;
+    err = err == QH_OK ? keep_label(work, old, ret_old) : err;
     err = err == QH_OK ? named_return_check_room(*ret_old, old) : err;
     err = err == QH_OK ? lifecycle_link(ret_old, CKA_QUADHSM_REPLACED_BY, successor_id) : err;
     if (err == QH_OK && !tag_names_are_among(*ret_old, old)) {

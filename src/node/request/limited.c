@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/cryptoki_former.h"
 #include "base/explain.h"
 #include "hsm/named.h"
 #include "node/request/node.h"
@@ -27,10 +28,15 @@ const struct key_rights *limited_rights(const struct request *request)
 
 struct key_rights_target limited_target(const struct object *object)
 {
-    struct bytes name = named_name(object);
+    struct bytes text = named_name(object);
 
-    return (struct key_rights_target){object_bytes(object, CKA_QUADHSM_FOLDER),
-                                      name.size > 0 ? name : object_bytes(object, CKA_LABEL)};
+    if (text.size == 0) {
+        text = object_bytes(object, CKA_LABEL);
+    }
+    if (text.size == 0) {
+        text = object_bytes(object, CKA_QUADHSM_FORMER_LABEL);
+    }
+    return (struct key_rights_target){object_bytes(object, CKA_QUADHSM_FOLDER), text};
 }
 
 static const char *explain_missing(const char *user, struct key_rights_target target, unsigned uses)
