@@ -166,6 +166,7 @@ libqh_node_a_SOURCES = \
 	src/node/login/rights_explain.c \
 	src/node/login/rights_keys.c src/node/login/rights_keys.h \
 	src/node/login/rights_list.c src/node/login/rights_list.h \
+	src/node/login/rights_patterns.c src/node/login/rights_patterns.h \
 	src/node/login/role_record.c src/node/login/role_record.h \
 	src/node/login/sealed_pin.c src/node/login/sealed_pin.h \
 	src/node/login/ticket_judge.c src/node/login/ticket_judge.h \

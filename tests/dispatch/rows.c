@@ -112,7 +112,7 @@ static const struct row own[] = {
     {.partition = "vault", .request = "partition_init pin=" PIN}, {.partition = "empty", .request = "partition_init label=claimed pin=" PIN},
     APPS("user_list"), CLUSTER("user_list"),
     APPS("rights_set role=CO name=tina" START_RIGHT("use", "team/*") " rights.folder=team"), APPS("rights_set role=CO name=tina unlimited=1"),
-    APPS("rights_list"), APPS("rights_list key=data"), APPS("rights_explain role=CO name=tina use=encrypt key=data"),
+    APPS("rights_list"), APPS("rights_list key=data"), APPS("rights_list patterns=data:v1"), APPS("rights_explain role=CO name=tina use=encrypt key=data"),
     APPS("rights_explain role=CO name=shop use=sign key=ec mechanism=CKM_ECDSA"),
     APPS("program_set role=CO name=robot gateways=gate"), APPS("program_set role=CO name=service change=1 gateways=gate"),
     APPS(CREDENTIAL "kind=TOKEN token=qht_" TOKEN_DIGITS), APPS(CREDENTIAL "kind=KEY token=qhak" TOKEN_DIGITS),

@@ -99,6 +99,10 @@ static int run_edit(struct cli *cli, struct edit *edit)
             status = edit->apply(cli, edit, &user);
         }
         if (status == EXIT_DONE) {
+            /* A file may be the saved list of a user, which must load as it is. */
+            status = rights_ask_check(cli, token, user.rights, edit->after, edit->file == NULL);
+        }
+        if (status == EXIT_DONE) {
             status = confirm(cli, edit, &user);
         }
         if (status == EXIT_DONE) {
@@ -301,6 +305,8 @@ static int run_set(struct cli *cli)
         OPT_PO_PIN
 
 static const struct option_spec edit_options[] = {USER_OPTIONS, OPT_YES, CLI_USER_OPTIONS, OPT_END};
+static const struct option_spec grant_options[] = {USER_OPTIONS, RIGHTS_ASK_OPT_FORCE, OPT_YES,
+                                                   CLI_USER_OPTIONS, OPT_END};
 static const struct option_spec set_options[] = {
     OPT_TEXT("from", "FILE", "the rights, as `quadhsm rights list USER --json` prints them"),
     OPT_FLAG("unlimited", "let the user do all that its role allows"),
@@ -329,8 +335,11 @@ const struct command rights_commands[] = {
      "every mechanism. AES-GCM encryption through PKCS#11 needs use.\n\n"
      "PATTERN is a name, or the label of a key without one, with an optional final *. FOLDER/ "
      "before\n"
-     "it matches the keys of that folder. Without a folder, it matches only keys that are in none.",
-     "quadhsm rights grant shop encrypt 'orders*' --partition payments", edit_options,
+     "it matches the keys of that folder. Without a folder, it matches only keys that are in "
+     "none.\n"
+     "The key need not exist yet. The command refuses a pattern that matches nothing and seems to\n"
+     "mean something else, such as a version, a list, or a name without its folder.",
+     "quadhsm rights grant shop encrypt 'orders*' --partition payments", grant_options,
      cli_client_options, run_grant},
     {"rights", "revoke", "USER USES PATTERN", 3, 3, "Take uses of some keys from a user.",
      "Takes the uses from each right whose pattern is PATTERN or narrower. If a wider right still\n"

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
+
 const char rights_ask_upgrade[] =
     "all nodes must run the new version before there can be rights or folders: quadhsm cluster "
     "status names those that do not";
@@ -39,6 +41,58 @@ int rights_ask_options(struct cli *cli, const char *usual, struct key_rights **d
     return EXIT_DONE;
 }
 
+static bool has_pattern(const struct key_rights *rights, const struct key_right *right)
+{
+    for (unsigned i = 0; rights != NULL && i < rights->count; i++) {
+        if (key_rights_same_pattern(&rights->list[i], right)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int report_doubts(struct cli *cli, const Quadhsm__RightsInfoList *answer, bool strict)
+{
+    for (size_t i = 0; i < answer->n_doubts; i++) {
+        const Quadhsm__PatternDoubt *doubt = answer->doubts[i];
+
+        if (strict && doubt->refused && !options_flag(&cli->options, "force")) {
+            return output_fail(
+                &cli->output, QH_EINVAL,
+                explain_text("%s\nif a later key will have just this label, give --force",
+                             doubt->advice),
+                "the pattern '%s' matches nothing", doubt->pattern);
+        }
+        cli_notice(cli, "warning: the pattern '%s' matches nothing yet; %s", doubt->pattern,
+                   doubt->advice);
+    }
+    return EXIT_DONE;
+}
+
+int rights_ask_check(struct cli *cli, struct quadhsm_token *token, const struct key_rights *before,
+                     const struct key_rights *after, bool strict)
+{
+    char texts[KEY_RIGHTS_MAX][KEY_RIGHTS_PATTERN_ROOM], *patterns[KEY_RIGHTS_MAX];
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__RightsList list = {.patterns = patterns};
+    struct cli_request request = CLI_OP(rights_list, &list);
+    int status;
+
+    for (unsigned i = 0; after != NULL && i < after->count; i++) {
+        if (after->list[i].text_size > 0 && !has_pattern(before, &after->list[i])) {
+            (void)key_rights_pattern_text(&after->list[i], texts[i]);
+            patterns[list.n_patterns++] = texts[i];
+        }
+    }
+    if (list.n_patterns == 0) {
+        return EXIT_DONE;
+    }
+    request.token = token;
+    request.if_unsupported = rights_ask_upgrade;
+    status = cli_ask(cli, request, CLI_RESULT(RIGHTS), "checking the patterns", &answer);
+    return status == EXIT_DONE ? report_doubts(cli, answer->rights, strict) : status;
+}
+
 int rights_ask_with(struct cli *cli, struct cli_request request, const struct key_rights *rights,
                     const char *doing, Quadhsm__Response **ret_answer)
 {
@@ -46,8 +100,11 @@ int rights_ask_with(struct cli *cli, struct cli_request request, const struct ke
     Quadhsm__Rights **field =
         is_program ? &request.message.program_set->rights : &request.message.user_set->rights;
     MESSAGE_SCOPED Quadhsm__Rights *message = NULL;
-    int status;
+    int status = rights_ask_check(cli, request.token, NULL, rights, true);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     if (key_rights_write(rights, &message) != QH_OK) {
         return output_fail(&cli->output, QH_ENOMEM, NULL, "%s", doing);
     }

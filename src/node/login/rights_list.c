@@ -6,6 +6,7 @@
 
 #include "node/login/credential_list.h"
 #include "node/login/rights_keys.h"
+#include "node/login/rights_patterns.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 
@@ -171,8 +172,30 @@ static QH_RESULT fill_all(struct request *request)
     return err;
 }
 
+static QH_RESULT fill_doubts(struct request *request)
+{
+    const Quadhsm__RightsList *ask = request->message->rights_list;
+    const struct view *view = request->node->view;
+    const struct directory_partition *partition =
+        directory_partition(view_directory(view), request->message->partition.data);
+    Quadhsm__RightsInfoList *list =
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_RIGHTS, 1);
+    enum qh_err err = list != NULL ? QH_OK : QH_ENOMEM;
+
+    if (partition == NULL) {
+        return QH_ENOTFOUND;
+    }
+    for (size_t i = 0; err == QH_OK && i < ask->n_patterns; i++) {
+        err = rights_patterns_judge(view, partition, ask->patterns[i], list);
+    }
+    return err;
+}
+
 static QH_RESULT fill(struct request *request)
 {
+    if (request->message->rights_list->n_patterns > 0) {
+        return fill_doubts(request);
+    }
     return request->ticket.role == HSM_ROLE_CO ? fill_own(request) : fill_all(request);
 }
 
@@ -180,6 +203,10 @@ static enum qh_err admit(struct request *request, const char **ret_detail)
 {
     const bool has_key = request->message->rights_list->key[0] != '\0';
 
+    if (request->message->rights_list->n_patterns > 0 && request->ticket.role != HSM_ROLE_PO) {
+        *ret_detail = "only the partition officer grants rights: log in as po";
+        return QH_EPERM;
+    }
     if (has_key && request->ticket.role == HSM_ROLE_CO) {
         *ret_detail = "co does not see the rights of others: log in as po or as an auditor";
         return QH_EPERM;
@@ -195,7 +222,10 @@ static enum qh_err admit(struct request *request, const char **ret_detail)
 const struct descriptor descriptor_rights_list = {
     .shape =
         SHAPE(FIELD(RightsList, user, LIMIT_USER_NAME), FIELD(RightsList, from, LIMIT_USER_FROM),
-              FIELD(RightsList, key, LIMIT_RIGHTS_KEY)),
+              FIELD(RightsList, key, LIMIT_RIGHTS_KEY),
+              SHAPE_COUNT(RightsList, patterns,
+                          AT_MOST(KEY_RIGHTS_MAX, QH_ELIMIT, "a user has at most %u rights")),
+              SHAPE_EACH(RightsList, patterns, LIMIT_RIGHTS_KEY)),
     .admit = admit,
     .read = fill,
 };

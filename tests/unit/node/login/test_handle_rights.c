@@ -215,6 +215,49 @@ START_TEST(list_takes_pages_for_users_with_long_rights)
 }
 END_TEST
 
+static void come_as_anna(struct request *request)
+{
+    const struct directory_user *anna = directory_user_by_name(
+        view_directory(fixture.node.view), HSM_ROLE_CO, fixture_partition(PARTITION)->id, "anna");
+
+    memcpy(request->ticket.user, anna->id, USER_ID_SIZE);
+    dispatch_handle(request);
+}
+
+static enum qh_err list_as_co(const char *user, const char *pattern,
+                              void (*handle)(struct request *request))
+{
+    Quadhsm__Request *message = message_of(QUADHSM__REQUEST__OP_RIGHTS_LIST);
+    Quadhsm__RightsList *list = message->rights_list;
+
+    list->user = wire_string(user);
+    ck_assert(pattern == NULL || request_append_text(&list->patterns, &list->n_patterns, pattern));
+    return fixture_ask(message, ADMIN, HSM_ROLE_CO, handle);
+}
+
+START_TEST(a_co_reads_only_its_own_rights)
+{
+    static const char *const names[] = {"anna", "ben", "", "shop"};
+
+    for (unsigned i = 0; i < 2; i++) {
+        Quadhsm__Request *message = adding(names[i], rights_of(i + 1));
+
+        message->program_set->role = QUADHSM__ROLE__ROLE_CO;
+        ck_assert_int_eq(ask(message), QH_OK);
+    }
+    ck_assert_int_eq(ask(adding("shop", rights_of(3))), QH_OK);
+    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+        ck_assert_int_eq(list_as_co(names[i], NULL, come_as_anna), QH_OK);
+        ck_assert_uint_eq(fixture.answer->rights->n_users, 1);
+        ck_assert_str_eq(fixture.answer->rights->users[0]->name, "anna");
+        ck_assert_uint_eq(fixture.answer->rights->users[0]->rights->n_rights, 1);
+        ck_assert_int_eq(list_as_co(names[i], NULL, dispatch_handle), QH_OK);
+        ck_assert_uint_eq(fixture.answer->rights->n_users, 0);
+    }
+    ck_assert_int_eq(list_as_co("", "orders", come_as_anna), QH_EPERM);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("handle_rights");
@@ -227,6 +270,7 @@ TEST_MAIN()
     tcase_add_test(tcase, set_checks_the_revision_writes_the_settings_and_keeps_the_epoch);
     tcase_add_test(tcase, a_user_holds_the_most_rights_credentials_and_gateways_together);
     tcase_add_test(tcase, list_takes_pages_for_users_with_long_rights);
+    tcase_add_test(tcase, a_co_reads_only_its_own_rights);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
