@@ -12,15 +12,42 @@
 #include "node/object/to_trash.h"
 #include "node/request/node.h"
 #include "node/trash/bring_back.h"
+#include "node/view/view_origin.h"
 #include "wire/frame.h"
 
-static bool allows(const struct bring_back *back, const struct object *key, enum object_use use)
+static bool allows_itself(const struct bring_back *back, const struct object *key,
+                          enum object_use use, uint64_t now_unix_s)
 {
     const struct object *head = edits_head_of(&back->edits, key);
     const char *why = NULL;
 
     return (head == NULL || named_may(head, key, use, false, &why) == QH_OK) &&
-           lifecycle_may(key, use, node_unix_ms(back->edits.request->node) / 1000u, &why) == QH_OK;
+           lifecycle_may(key, use, now_unix_s, &why) == QH_OK;
+}
+
+/* This is view_origin_may() for the state after the change, which may bring origins back. */
+static bool allows(const struct bring_back *back, const struct object *key, enum object_use use)
+{
+    const struct node *node = back->edits.request->node;
+    const uint64_t now_unix_s = node_unix_ms(node) / 1000u;
+    bool allowed = allows_itself(back, key, use, now_unix_s);
+    struct origins origins;
+    const char *why = NULL;
+
+    object_origins(key, &origins);
+    for (unsigned i = 0; allowed && i < origins.count; i++) {
+        const struct object *origin = edits_get(&back->edits, origins.list[i].id);
+
+        if (origin != NULL) {
+            allowed = allows_itself(back, origin, use, now_unix_s);
+        } else {
+            struct tombstone remains = view_origin_remains(
+                node->view, back->edits.context.partition->id, key, origins.list[i].id);
+
+            allowed = tombstone_may(&remains, use, now_unix_s, &why) == QH_OK;
+        }
+    }
+    return allowed;
 }
 
 static QH_RESULT describe(const struct bring_back *back, const struct object *object,

@@ -244,6 +244,19 @@ enum qh_err naming_set(struct naming_id id, const struct template *changes)
     return ask(message);
 }
 
+enum qh_err naming_copy(struct naming_id id, const char *label)
+{
+    Quadhsm__Request *message = OP(COPY, 3, copy_object);
+    Quadhsm__CopyObject *copy = message->copy;
+    struct template changes = {.count = 0};
+
+    with_text(&changes, CKA_LABEL, label);
+    copy->ref = wire_message_new(&quadhsm__object_ref__descriptor);
+    copy->ref->id = id_bytes(id);
+    copy->template_ = list_of(&changes, &copy->n_template_);
+    return ask(message);
+}
+
 enum qh_err naming_set_flag(struct naming_id id, CK_ATTRIBUTE_TYPE type, bool flag)
 {
     struct template changes = {.count = 0};

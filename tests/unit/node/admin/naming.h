@@ -50,6 +50,7 @@ enum qh_err naming_adopt(struct naming_id id, const char *name);
 /* Returns the new version. */
 uint64_t naming_rotate(const char *name);
 enum qh_err naming_set(struct naming_id id, const struct template *changes);
+enum qh_err naming_copy(struct naming_id id, const char *label);
 enum qh_err naming_set_flag(struct naming_id id, CK_ATTRIBUTE_TYPE type, bool flag);
 enum qh_err naming_set_number(struct naming_id id, CK_ATTRIBUTE_TYPE type, uint64_t number);
 enum qh_err naming_destroy(struct naming_id id);

@@ -175,6 +175,32 @@ START_TEST(the_halves_of_a_displaced_pair_stay_together)
 }
 END_TEST
 
+START_TEST(a_copy_is_only_as_usable_as_its_origin)
+{
+    const struct naming_backup *backup;
+    struct naming_id origin, copy;
+
+    naming_generate(NULL, false);
+    origin = naming_labelled("plain");
+    ck_assert_int_eq(naming_copy(origin, "copy"), QH_OK);
+    copy = naming_labelled("copy");
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_destroy(copy), QH_OK);
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    ck_assert_int_eq(answer_about(copy)->usable, QUADHSM__USABLE__USABLE_FULLY);
+
+    ck_assert_int_eq(naming_set_flag(origin, CKA_QUADHSM_DISABLED, true), QH_OK);
+    ck_assert_int_eq(naming_destroy(copy), QH_OK);
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    ck_assert_int_eq(answer_about(copy)->usable, QUADHSM__USABLE__USABLE_NOT);
+
+    ck_assert_int_eq(naming_destroy(origin), QH_OK);
+    ck_assert_int_eq(naming_destroy(copy), QH_OK);
+    ck_assert_int_eq(naming_undelete(copy), QH_OK);
+    ck_assert_int_eq(answer_about(copy)->usable, QUADHSM__USABLE__USABLE_NOT);
+}
+END_TEST
+
 START_TEST(a_version_of_an_earlier_name_keeps_the_settings_of_that_name)
 {
     struct naming_id first, second;
@@ -716,6 +742,7 @@ TEST_MAIN()
     tcase_add_loop_test(
         test, a_second_key_with_one_number_gets_a_spare_name_until_its_place_is_free, 0, 2);
     tcase_add_test(test, the_halves_of_a_displaced_pair_stay_together);
+    tcase_add_test(test, a_copy_is_only_as_usable_as_its_origin);
     tcase_add_test(test, a_version_of_an_earlier_name_keeps_the_settings_of_that_name);
     tcase_add_test(test, a_version_whose_name_was_purged_comes_back_disabled);
     tcase_add_test(test, a_backup_does_not_loosen_what_the_trash_knows);
