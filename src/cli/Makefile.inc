@@ -166,6 +166,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/key/commands.h \
 	src/cli/key/destroy.c \
 	src/cli/key/export.c \
+	src/cli/key/derive.c src/cli/key/derive.h \
 	src/cli/key/folder.c \
 	src/cli/key/import.c \
 	src/cli/key/importer.c src/cli/key/importer.h \

@@ -96,7 +96,7 @@ change_keys() {
         key generate --type ec:P-256 --label off && key tag off --set team=blue && key disable off &&
         openssl rand -out "$work/imported.key" 32 && key import "$work/imported.key" --secret aes --label imported &&
         key destroy imported --yes && key generate --type aes:256 --label back && key destroy back --yes && catch_up &&
-        as_po key undelete back
+        as_po key undelete back && key generate --type aes:256 --label moved && key set moved --folder db1
 }
 
 change_access() {
@@ -218,6 +218,8 @@ live() {
     run signer_start
     check "settings change" change_settings
     check "so do keys" change_keys
+    check "events have the older form" prints_no '"(folder|name)":' officer audit list --key db1/moved --json
+    check "which still tells the folder" prints set_attributes officer audit list --key db1/moved
     check "and users, credentials and clients" change_access
     check "each node writes a snapshot" snapshots_are_made
     check "nodes join and leave" nodes_join

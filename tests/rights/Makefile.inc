@@ -10,6 +10,7 @@ RIGHTS_SCENARIOS = \
 	tests/rights/run-objects.sh \
 	tests/rights/run-officers.sh \
 	tests/rights/run-patterns.sh \
+	tests/rights/run-places.sh \
 	tests/rights/run-plaintext.sh \
 	tests/rights/run-released.sh \
 	tests/rights/run-restore-older.sh

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "cli/key/bounds.h"
+#include "cli/key/derive.h"
 #include "cli/key/importer.h"
 #include "cli/key/names.h"
 #include "cli/key/wrap_form.h"
@@ -44,6 +45,7 @@ const struct option_spec keyimport_options[] = {
     OPT_FLAG("transport", "make an AES key that only wraps and unwraps other keys"),
     OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
     OPT_FLAG("sign-only", "do not allow an RSA key to decrypt"),
+    KEYDERIVE_OPT,
     OPT_END,
 };
 
@@ -367,13 +369,16 @@ static int import_certificate(struct import *import, const struct keyfile_certif
     if (status == EXIT_DONE) {
         status = importer_query(importer, &template, "certificates", &found);
     }
+    attrlist_add_text(&template, CKA_LABEL, label);
+    if (status == EXIT_DONE) {
+        status = importer_query_moved(importer, &template, &found);
+    }
     if (found.count > 0) {
         importer_add(importer, found.list[--found.count], false);
         return EXIT_DONE;
     }
     keybounds_add(importer->cli, CKO_CERTIFICATE, &template);
     attrlist_add_number(&template, CKA_CERTIFICATE_TYPE, CKC_X_509);
-    attrlist_add_text(&template, CKA_LABEL, label);
     if (!has_id) {
         attrlist_add(&template, CKA_ID, certificate->id, sizeof(certificate->id));
     }
@@ -406,7 +411,10 @@ static int import_one(struct import *import, unsigned number)
                              "--sign-only out to import it for decrypting existing data",
                              import->label);
     }
-    status = choose_id(import);
+    status = keyderive_check(import->importer.cli, import->key->key_type);
+    if (status == EXIT_DONE) {
+        status = choose_id(import);
+    }
     if (status == EXIT_DONE && object_class != CKO_PUBLIC_KEY) {
         status = look_for(import, object_class, &has_hidden);
     }

@@ -2,8 +2,10 @@
 #include "cli/key/importer.h"
 
 #include "base/assert.h"
+#include "base/cryptoki_former.h"
 #include "cli/core/pace.h"
 #include "cli/key/bounds.h"
+#include "cli/key/derive.h"
 #include "cli/key/names.h"
 #include "cli/object/describe.h"
 
@@ -15,6 +17,35 @@ int importer_query(const struct importer *importer, const struct attrlist *query
     attrlist_add_all(&scoped, query);
     keybounds_add_scope(importer->folder, &scoped);
     return keyfind_query(importer->cli, importer->token, &scoped, name, ret_found);
+}
+
+int importer_query_moved(const struct importer *importer, const struct attrlist *query,
+                         struct objects *found)
+{
+    OBJECTS_SCOPED struct objects moved = {0};
+    struct attrlist marked = {.count = 0};
+    struct keyinfo info;
+    int status;
+
+    if (found->count > 0 || importer->folder == NULL || importer->folder[0] != '\0') {
+        return EXIT_DONE;
+    }
+    attrlist_add_all(&marked, query);
+    attrlist_add_flag(&marked, CKA_QUADHSM_MOVED, true);
+    status =
+        keyfind_query_visible(importer->cli, importer->token, &marked, importer->label, &moved);
+    if (moved.count > 0) {
+        const struct objects none = *found;
+
+        keyinfo_of(moved.list[0], &info);
+        if (!importer->trial) {
+            cli_notice(importer->cli, "%s %s was put into the folder %s, and is not imported again",
+                       info.type, info.label, info.folder);
+        }
+        *found = moved;
+        moved = none;
+    }
+    return status;
 }
 
 /* A version gets the folder of its name, whose user then has the key. */
@@ -104,6 +135,7 @@ void importer_add_uses(const struct importer *importer, uint64_t object_class, u
     /* A trial may read the key as one of another type, which need not fit the purpose. */
     if (!importer->trial) {
         keybounds_add(importer->cli, object_class, template);
+        keyderive_add(importer->cli, object_class, key_type, template);
     }
 }
 
@@ -163,6 +195,13 @@ int importer_look(const struct importer *importer, enum importer_place place,
                                "importing %s", importer->label);
         }
     }
+    if (place == IMPORTER_BY_ID) {
+        attrlist_add_from(&query, template, CKA_LABEL);
+        attrlist_add_all(&query, identity);
+    }
+    if (status == EXIT_DONE && place != IMPORTER_BY_VERSION) {
+        status = importer_query_moved(importer, &query, &found);
+    }
     if (found.count > 0) {
         size_t index = place == IMPORTER_BY_VERSION ? found.count - 1 : 0;
 
@@ -220,6 +259,7 @@ void importer_add(struct importer *importer, struct quadhsm_object *object, bool
                    importer->label);
     }
     keybounds_warn(importer->cli, object);
+    keyderive_warn(importer->cli, object);
     importer->objects[importer->count] = object;
     importer->made[importer->count++] = made;
 }

@@ -30,6 +30,10 @@ void importer_close(struct importer *importer);
 /* keyfind_query() in the folder of the new objects. */
 int importer_query(const struct importer *importer, const struct attrlist *query, const char *name,
                    struct objects *ret_found);
+/* If @found is empty, fill it with the objects that fit @query, and that `key set --folder` has
+ * taken away from outside all folders. With --folder, none count. */
+int importer_query_moved(const struct importer *importer, const struct attrlist *query,
+                         struct objects *found);
 
 /* Add the attributes of the present key to @template, except its uses and its value. */
 void importer_describe(const struct importer *importer, uint64_t object_class, uint64_t key_type,

@@ -5,6 +5,7 @@
 #include "cli/core/cli.h"
 #include "cli/key/bounds.h"
 #include "cli/key/commands.h"
+#include "cli/key/derive.h"
 #include "cli/key/names.h"
 #include "cli/key/trust.h"
 #include "cli/object/attrlist.h"
@@ -249,6 +250,17 @@ static int add_hand_out(struct cli *cli, struct keyplan *plan, uint8_t tags[QUAD
     return EXIT_DONE;
 }
 
+static int add_derive(struct cli *cli, struct keyplan *plan)
+{
+    const uint64_t key_type = plan->mechanism.type == CKM_EC_KEY_PAIR_GEN ? CKK_EC
+                              : plan->mechanism.type == CKM_EC_MONTGOMERY_KEY_PAIR_GEN
+                                  ? CKK_EC_MONTGOMERY
+                                  : CK_UNAVAILABLE_INFORMATION;
+
+    keyderive_add(cli, CKO_PRIVATE_KEY, key_type, &plan->private);
+    return keyderive_check(cli, key_type);
+}
+
 static int run_generate(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
@@ -282,6 +294,9 @@ static int run_generate(struct cli *cli)
     }
     keynames_add_name(cli, plan.pair ? &plan.private : &plan.first);
     status = keynames_add_settings(cli, plan.pair ? &plan.private : &plan.first);
+    if (status == EXIT_DONE) {
+        status = add_derive(cli, &plan);
+    }
     if (status == EXIT_DONE && options_flag(&cli->options, "hand-out")) {
         status = add_hand_out(cli, &plan, tags);
     }
@@ -320,6 +335,7 @@ static const struct option_spec generate_options[] = {
              "CKA_ID, the same for both halves of a pair (default: SHA-1 of the public key)"),
     KEYBOUNDS_OPT_PURPOSE,
     KEYBOUNDS_OPT_FOLDER,
+    KEYDERIVE_OPT,
     OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
     OPT_FLAG("hand-out", "programs may fetch this secret key, by KMIP with its label as Name"),
     OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask"),
@@ -445,11 +461,13 @@ const struct command key_commands[] = {
      "quadhsm key name data --partition payments", NULL, common_options, keynames_run_name},
     {"key", "versions", "[NAME]", 0, 1, "List the versions of a name, or all names.", NULL,
      "quadhsm key versions data --partition payments", NULL, common_options, keynames_run_versions},
-    {"key", "set", "NAME|LABEL|ID", 1, 1, "Change a name's settings, or give a key its folder.",
+    {"key", "set", "NAME|LABEL|ID", 1, 1, "Change a name's settings, or a key's folder or uses.",
      "Each setting of a name can be changed back, because no version is destroyed.\n\n"
      "--folder is for a key, certificate or data object without a name, and cannot be undone.\n"
      "It changes all objects with this label or id, and needs an unlimited co. Afterwards only\n"
-     "the rights on that folder match them.",
+     "the rights on that folder match them.\n\n"
+     "--derive and --no-derive change one key. A name means its newest version, which passes\n"
+     "the use on to later ones.",
      "quadhsm key set data --rotate-every 90d --min-decrypt-version 3", keynames_set_options,
      common_options, keynames_run_set},
     {"key", "disable", "NAME|LABEL|ID", 1, 1, "Stop all uses of a key until it is enabled.",

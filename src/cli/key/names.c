@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "cli/key/bounds.h"
 #include "cli/key/commands.h"
+#include "cli/key/derive.h"
 #include "cli/object/describe.h"
 #include "cli/term/progress.h"
 #include "cli/use/usekey.h"
@@ -26,6 +27,8 @@ const struct option_spec keynames_set_options[] = {
     KEYNAMES_OPT_EVERY,
     KEYNAMES_OPT_HMAC,
     KEYBOUNDS_OPT_FOLDER,
+    KEYDERIVE_OPT,
+    OPT_FLAG("no-derive", "undo --derive"),
     OPT_END,
 };
 
@@ -119,10 +122,13 @@ int keynames_add_settings(struct cli *cli, struct attrlist *list)
 static json_t *head_json(const struct quadhsm_object *head)
 {
     char name[NAME_ROOM];
+    struct keyinfo info;
 
     name_of(head, name);
+    keyinfo_of(head, &info);
     return json_pack(
-        "{s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b}", "name", name, "version",
+        "{s:s, s:s*, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b}", "name", name, "folder",
+        info.folder[0] != '\0' ? info.folder : NULL, "version",
         (json_int_t)number_of(head, CKA_QUADHSM_VERSION), "min_decrypt_version",
         (json_int_t)number_of(head, CKA_QUADHSM_MIN_DECRYPT_VERSION), "min_encrypt_version",
         (json_int_t)number_of(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION), "rotate_every_s",
@@ -130,6 +136,14 @@ static json_t *head_json(const struct quadhsm_object *head)
         (json_int_t)number_of(head, CKA_QUADHSM_ROTATED_AT), "revision", (json_int_t)head->revision,
         "hmac", (int)quadhsm_object_flag(head, CKA_QUADHSM_WITH_HMAC), "disabled",
         (int)quadhsm_object_flag(head, CKA_QUADHSM_DISABLED));
+}
+
+static void cell_name(struct table *table, const json_t *row)
+{
+    const char *folder = json_string_value(json_object_get(row, "folder"));
+
+    table_cell(table, STYLE_BOLD, "%s%s%s", folder != NULL ? folder : "", folder != NULL ? "/" : "",
+               cli_json_field_text(row, "name"));
 }
 
 static void cell_time(struct table *table, const json_t *value)
@@ -156,7 +170,7 @@ static void cell_disabled(struct table *table, const json_t *value)
 }
 
 static const struct column head_columns[] = {
-    {"name", "name", STYLE_BOLD, NULL},
+    {"name", NULL, STYLE_BOLD, cell_name},
     {">version", "version", STYLE_PLAIN, NULL},
     {"rotated (UTC)", "rotated_unix_s", STYLE_PLAIN, cell_time},
     {"every", "rotate_every_s", STYLE_PLAIN, cell_every},
@@ -323,7 +337,8 @@ static int adopt(const struct usekey *key, const char *name, struct quadhsm_obje
         }
         return status;
     }
-    output_say(&key->cli->output, "key %s is version 1 of the name %s", key->info.label, name);
+    output_say(&key->cli->output, "key %s%s%s is version 1 of the name %s",
+               KEYINFO_WITH_FOLDER(key->info, label), name);
     return EXIT_DONE;
 }
 
@@ -388,10 +403,12 @@ static int rotate(struct cli *cli, struct quadhsm_token *token, const struct qua
     OBJECT_SCOPED struct quadhsm_object *head = NULL;
     uint64_t version, skipped;
     char name[NAME_ROOM];
+    struct keyinfo info;
     json_t *json;
     int err;
 
     name_of(before, name);
+    keyinfo_of(before, &info);
     err = object_rotate(token, name, 0, keybounds_purpose(cli), &head);
     progress_end(progress);
     if (err != QUADHSM_OK) {
@@ -402,7 +419,8 @@ static int rotate(struct cli *cli, struct quadhsm_token *token, const struct qua
     json = head_json(head);
     (void)json_object_set_new(json, "skipped", json_integer((json_int_t)skipped));
     (void)output_result(
-        &cli->output, json, "%s has version %" PRIu64 " now; %s", name, version,
+        &cli->output, json, "%s%s%s has version %" PRIu64 " now; %s", info.folder,
+        info.folder[0] != '\0' ? "/" : "", name, version,
         number_of(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION) > 0
             ? "applications get it when they look for the key again"
             : "older versions only decrypt and verify, so applications that hold one must look "
@@ -465,6 +483,13 @@ int keynames_run_set(struct cli *cli)
     struct attrlist changes = {.count = 0};
     int status = keynames_add_settings(cli, &changes), err;
 
+    if (status == EXIT_DONE &&
+        (options_flag(&cli->options, "derive") || options_flag(&cli->options, "no-derive"))) {
+        return changes.count == 0 && !cli_given(cli, "folder")
+                   ? keyderive_run(cli)
+                   : output_misuse(&cli->output,
+                                   "a use is changed by itself: leave the other settings out");
+    }
     if (status == EXIT_DONE && cli_given(cli, "folder")) {
         return changes.count == 0
                    ? keyfolder_run(cli)

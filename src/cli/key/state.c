@@ -278,8 +278,9 @@ static int write_tags(struct usekey *key, struct tagging *tagging)
     if (err != QUADHSM_OK) {
         return cli_fail(key->cli, err, "tagging key %s", key->name);
     }
-    return output_result(&key->cli->output, keyinfo_object_json(changed), "%s has %zu tag%s",
-                         key->info.label, tagging->count, tagging->count == 1 ? "" : "s");
+    return output_result(&key->cli->output, keyinfo_object_json(changed), "%s%s%s has %zu tag%s",
+                         KEYINFO_WITH_FOLDER(key->info, label), tagging->count,
+                         tagging->count == 1 ? "" : "s");
 }
 
 int keystate_run_tag(struct cli *cli)

@@ -4,6 +4,7 @@
 
 #include "cli/core/outfile.h"
 #include "cli/key/bounds.h"
+#include "cli/key/derive.h"
 #include "cli/key/importer.h"
 #include "cli/key/names.h"
 #include "cli/key/unwrap.h"
@@ -19,9 +20,10 @@
 
 const struct option_spec keywrapped_options[] = {
     OPT_REQUIRED("out", "FILE", "a new file for the public key, as PEM"),
-    OPT_TEXT("label", "L", "of the pair (default: " DEFAULT_LABEL ")"),
+    OPT_TEXT("label", "L", "of the pair, or FOLDER/L (default: " DEFAULT_LABEL ")"),
     OPT_NUMBER("bits", "N", 2048, 8192,
                "the size of a new pair (default: 3072, or as the rules ask)"),
+    KEYBOUNDS_OPT_FOLDER,
     OPT_END,
 };
 
@@ -32,13 +34,16 @@ static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *l
 {
     unsigned bits = options_number(&cli->options, "bits", 0) / 8u * 8u;
     const struct keyplan_id id = keyplan_random_id();
-    const struct attrlist *both =
-        ATTRLIST(quadhsm_text(CKA_LABEL, label), quadhsm_bytes(CKA_ID, id.bytes, id.size),
-                 quadhsm_flag(CKA_TOKEN, true));
+    struct attrlist both = {.count = 0};
     OBJECT_SCOPED struct quadhsm_object *made = NULL;
     struct progress *progress = progress_begin(&cli->output, false, "making a wrapping key pair");
-    int err = transfer_generate(token, bits, both, ret_public, &made);
+    int err;
 
+    attrlist_add_text(&both, CKA_LABEL, label);
+    attrlist_add(&both, CKA_ID, id.bytes, id.size);
+    attrlist_add_flag(&both, CKA_TOKEN, true);
+    keybounds_add(cli, CKO_PRIVATE_KEY, &both);
+    err = transfer_generate(token, bits, &both, ret_public, &made);
     progress_end(progress);
     if (err == QUADHSM_EKEYSIZE) {
         return output_fail(&cli->output, QH_EKEYSIZE,
@@ -58,6 +63,7 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, co
     const char *path = options_text(&cli->options, "out");
     unsigned bits = material_bits(attribute_bytes(object, CKA_MODULUS));
     struct key_public public = {.block = NULL};
+    struct keyinfo info;
     enum qh_err err = key_import_rsa_public(attribute_bytes(object, CKA_MODULUS),
                                             attribute_bytes(object, CKA_PUBLIC_EXPONENT), &public);
     int status = err == QH_OK ? outfile_write_public(cli, public.spki)
@@ -73,11 +79,14 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, co
                       "new pair; name one with --label\n",
                       bits);
     }
+    keyinfo_of(object, &info);
     return output_result(&cli->output,
-                         json_pack("{s:o, s:b, s:o}", "label", cli_json_text(label), "made",
-                                   (int)made, "public_key", cli_json_text(path)),
-                         "wrapping key %s %s; its public half is in %s", label,
-                         made ? "is made" : "was there already", path);
+                         json_pack("{s:o, s:s*, s:b, s:o}", "label", cli_json_text(label), "folder",
+                                   info.folder[0] != '\0' ? info.folder : NULL, "made", (int)made,
+                                   "public_key", cli_json_text(path)),
+                         "wrapping key %s%s%s %s; its public half is in %s",
+                         KEYINFO_WITH_FOLDER(info, label), made ? "is made" : "was there already",
+                         path);
 }
 
 /* Find only the private half, because it also has all public components. */
@@ -113,15 +122,49 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
     return write_public(cli, found.list[0], label, false);
 }
 
+/* FOLDER/LABEL means the same as in --wrapping-key, unless a private key has all of it as its
+ * label. The option --folder then borrows @folder. */
+static int split_label(struct cli *cli, struct quadhsm_token *token, const char **label,
+                       char folder[KEY_NAME_FOLDER_SIZE_MAX + 1])
+{
+    const struct attrlist *query =
+        ATTRLIST(quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY), quadhsm_text(CKA_LABEL, *label));
+    OBJECTS_SCOPED struct objects found = {0};
+    struct keyref ref;
+    int status;
+
+    keyref_read(*label, &ref);
+    if (ref.folder.size == 0 || cli_given(cli, "folder")) {
+        return EXIT_DONE;
+    }
+    status = keyfind_query_visible(cli, token, query, *label, &found);
+    if (status == EXIT_DONE && found.count == 0) {
+        (void)snprintf(folder, KEY_NAME_FOLDER_SIZE_MAX + 1, "%.*s", (int)ref.folder.size, *label);
+        options_supply(&cli->options, "folder", folder);
+        *label += ref.folder.size + 1;
+    }
+    return status;
+}
+
 int keywrapped_run(struct cli *cli)
 {
     const char *label =
         cli_given(cli, "label") ? options_text(&cli->options, "label") : DEFAULT_LABEL;
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    int status = outfile_check(cli);
+    char folder[KEY_NAME_FOLDER_SIZE_MAX + 1];
+    int status = keybounds_check(cli);
 
     if (status == EXIT_DONE) {
+        status = outfile_check(cli);
+    }
+    if (status == EXIT_DONE) {
         status = cli_open_logged_in(cli, QUADHSM_CO, &token);
+    }
+    if (status == EXIT_DONE) {
+        status = split_label(cli, token, &label, folder);
+    }
+    if (status == EXIT_DONE) {
+        status = keybounds_require(cli);
     }
     return status == EXIT_DONE ? use_pair(cli, token, label) : status;
 }
@@ -374,6 +417,9 @@ int keywrapped_import(struct cli *cli)
     status = wrap_input_read(cli, &input);
     if (status == EXIT_DONE) {
         status = importer_check_transport(&importer, input.clues.type->key_type);
+    }
+    if (status == EXIT_DONE) {
+        status = keyderive_check(cli, input.clues.type->key_type);
     }
     if (status == EXIT_DONE) {
         status = importer_open(&importer);

@@ -361,6 +361,13 @@ static int log_in_person(struct cli *cli, void *data)
     if (err == QH_ENOTFOUND && i > 1) {
         return fail_unknown(cli, person->name, roles);
     }
+    if (err == QH_ENOTFOUND && roles[0] == LOGIN_ROLE(PO)) {
+        (void)cli_refuse(cli, err,
+                         "this command is for the partition officer, and the role po has no such "
+                         "user: log in as po, or see `quadhsm user list --partition P`",
+                         "logging in as %s", person->name);
+        return EXIT_LOGIN;
+    }
     status = cli_fail(cli, (int)err, "logging in as %s", person->name);
     /* A wrong signature and an unknown name get the same exit status as a wrong password. */
     return err == QH_ESIGNATURE || err == QH_ENOTFOUND ? EXIT_LOGIN : status;
