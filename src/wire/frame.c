@@ -144,28 +144,29 @@ static bool is_operation(const ProtobufCFieldDescriptor *field)
     return field != NULL && (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
 }
 
-/* The other fields have their numbers below and above those of all operations. The result is in
- * @room, and can only be measured and packed. */
+/* The other fields are in two runs: below all operations, and from the number SECOND_RUN on. The
+ * result is in @room, and can only be measured and packed. */
+#define SECOND_RUN 200u
 static const ProtobufCMessage *shorten(const Quadhsm__Request *request, struct short_request *room)
 {
     const ProtobufCMessageDescriptor *whole = &quadhsm__request__descriptor;
     const ProtobufCFieldDescriptor *operation =
         protobuf_c_message_descriptor_get_field(whole, request->op_case);
-    unsigned count = 0, above = whole->n_fields;
+    const ProtobufCFieldDescriptor *above =
+        protobuf_c_message_descriptor_get_field(whole, SECOND_RUN);
+    unsigned count = 0;
 
     while (!is_operation(&whole->fields[count])) {
         count++;
     }
-    while (!is_operation(&whole->fields[above - 1])) {
-        above--;
-    }
-    QH_ASSERT(count + 1 + (whole->n_fields - above) <= SHORT_FIELDS_MAX);
+    QH_ASSERT(count < SHORT_FIELDS_MAX);
     memcpy(room->fields, whole->fields, count * sizeof room->fields[0]);
     if (is_operation(operation)) {
         room->fields[count++] = *operation;
     }
-    while (above < whole->n_fields) {
-        room->fields[count++] = whole->fields[above++];
+    while (above < whole->fields + whole->n_fields && !is_operation(above)) {
+        QH_ASSERT(count < SHORT_FIELDS_MAX);
+        room->fields[count++] = *above++;
     }
     room->type = (ProtobufCMessageDescriptor){
         .magic = PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC, .n_fields = count, .fields = room->fields};
