@@ -5,6 +5,7 @@ libqh_wire_la_SOURCES = \
 	src/wire/detail.c src/wire/detail.h \
 	src/wire/effect.c src/wire/effect.h \
 	src/wire/frame.c src/wire/frame.h \
+	src/wire/key_reach.c src/wire/key_reach.h \
 	src/wire/key_rights.c src/wire/key_rights.h \
 	src/wire/kind.c src/wire/kind.h \
 	src/wire/login_text.c src/wire/login_text.h \

@@ -129,9 +129,13 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
 {
     Quadhsm__Find find = QUADHSM__FIND__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(FIND, find, &find);
+    const char *user = token_configured_user(token);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
+    if (user != NULL) {
+        find.user = message_bytes(user, strlen(user));
+    }
     find.template_ = template->list;
     find.n_template_ = template->count;
     find.limit = (uint32_t)(limit > 0 && limit < FIND_PAGE ? limit : FIND_PAGE);

@@ -167,9 +167,12 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
     }
     if (err == QH_OK) {
         query.partition = context.partition->id;
-        find_filter_attach(&find->filter, request, room, &query);
-        err = view_find(request->node->view, &query, &page);
+        err = find_filter_attach(&find->filter, request, room, &query);
     }
+    if (err != QH_OK || !find->filter.is_surveyed) {
+        return err;
+    }
+    err = view_find(request->node->view, &query, &page);
     if (err != QH_OK) {
         return err;
     }
@@ -244,7 +247,7 @@ const struct descriptor descriptor_find = {
         SHAPE(FIELD(Find, after, LIMIT_OBJECT_ID_OR_NONE),
               FIELD(Find, limit,
                     AT_MOST(SHAPE_FIND_LIMIT_MAX, QH_ELIMIT, "an answer has at most %u objects")),
-              SHAPE_TEMPLATE(Find, template_)),
+              FIELD(Find, user, LIMIT_USER_NAME), SHAPE_TEMPLATE(Find, template_)),
     .rated = true,
     .handle = handle_find,
 };
