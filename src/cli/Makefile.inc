@@ -216,9 +216,9 @@ libqh_cli_a_SOURCES = \
 	src/cli/object/attrlist.c src/cli/object/attrlist.h \
 	src/cli/object/describe.c src/cli/object/describe.h \
 	src/cli/object/find.c src/cli/object/find.h \
-	src/cli/object/keyref.c src/cli/object/keyref.h \
+	src/cli/object/keyref.h \
 	src/cli/object/keyref_copies.c \
-	src/cli/object/keyref_text.c \
+	src/cli/object/keyref_explain.c \
 	src/cli/object/listing.c src/cli/object/listing.h \
 	src/cli/object/returned.c src/cli/object/returned.h \
 	src/cli/object/template.c src/cli/object/template.h \

@@ -12,6 +12,7 @@ libqh_client_la_SOURCES = \
 	src/client/api/login_user.c src/client/api/login_user.h \
 	src/client/api/mechanism.c \
 	src/client/api/name.c \
+	src/client/api/resolve.c src/client/api/resolve.h \
 	src/client/api/object.c src/client/api/object.h \
 	src/client/api/parameter_set.c src/client/api/parameter_set.h \
 	src/client/api/serving.c src/client/api/serving.h \

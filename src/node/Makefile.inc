@@ -207,6 +207,9 @@ libqh_node_a_SOURCES = \
 	src/node/object/parts.c src/node/object/parts.h \
 	src/node/object/shapes.c src/node/object/shapes.h \
 	src/node/object/find_filter.c src/node/object/find_filter.h \
+	src/node/object/found_pack.c src/node/object/found_pack.h \
+	src/node/object/handle_resolve.c \
+	src/node/object/resolve.c src/node/object/resolve.h \
 	src/node/object/slot_list.c src/node/object/slot_list.h \
 	src/node/object/tag_names.c src/node/object/tag_names.h \
 	src/node/object/to_trash.c src/node/object/to_trash.h \

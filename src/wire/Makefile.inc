@@ -7,6 +7,9 @@ libqh_wire_la_SOURCES = \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/key_reach.c src/wire/key_reach.h \
 	src/wire/key_rights.c src/wire/key_rights.h \
+	src/wire/keyref.c src/wire/keyref.h \
+	src/wire/keyref_gather.c src/wire/keyref_gather.h \
+	src/wire/keyref_text.c \
 	src/wire/kind.c src/wire/kind.h \
 	src/wire/login_text.c src/wire/login_text.h \
 	src/wire/kept.h \

@@ -92,12 +92,12 @@ static bool continues_stream(const Quadhsm__Request *request)
            (request->use_long->pass > 0 || request->use_long->offset > 0);
 }
 
-static bool is_class_of_keys(const Quadhsm__Attribute *attribute)
+static bool is_class_of_keys(ProtobufCBinaryData value)
 {
     struct bytes_reader reader;
     uint64_t object_class;
 
-    bytes_reader_init(&reader, attribute->value.data, attribute->value.len);
+    bytes_reader_init(&reader, value.data, value.len);
     object_class = bytes_read_u64(&reader);
     return object_class == CKO_SECRET_KEY || object_class == CKO_PRIVATE_KEY ||
            object_class == CKO_PUBLIC_KEY;
@@ -118,7 +118,7 @@ static bool names_key(const Quadhsm__Find *find)
         if (attribute->type == CKA_LABEL || attribute->type == CKA_ID) {
             named = true;
         } else if (attribute->type == CKA_CLASS) {
-            may_be_key = is_class_of_keys(attribute);
+            may_be_key = is_class_of_keys(attribute->value);
         }
     }
     return named && may_be_key;
@@ -150,6 +150,11 @@ bool basis_is_no(const Quadhsm__Request *request, enum qh_err err,
 {
     if (err == QH_OK && request->op_case == QUADHSM__REQUEST__OP_SLOTS) {
         return lacks_partition(request->slots, response);
+    }
+    if (err == QH_OK && request->op_case == QUADHSM__REQUEST__OP_RESOLVE) {
+        return is_empty(response) && (request->confirm == QUADHSM__CONFIRM__CONFIRM_ANY_SEARCH ||
+                                      request->resolve->object_class.len == 0 ||
+                                      is_class_of_keys(request->resolve->object_class));
     }
     if (err == QH_OK) {
         return request->op_case == QUADHSM__REQUEST__OP_FIND && request->find->after.len == 0 &&

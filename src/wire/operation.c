@@ -67,6 +67,7 @@ OP(CLIENT_RENEW)     = {"client_renew",     CLIENT,  NONE, 0,       CHANGES, COM
 OP(HEALTH_CHECK)     = {"health_check",     CLIENT,  MUST, 0,       READS,   QUICK,  IF_NO, DRAINED(ADMINS)},
 
 OP(FIND)             = {"find",             CLIENT,  MUST, 0,       READS,   QUICK,  IF_NO, .objects = true, .ticket_optional = true},
+OP(RESOLVE)          = {"resolve",          CLIENT,  MUST, 0,       READS,   QUICK,  IF_NO, .objects = true, .ticket_optional = true},
 OP(CREATE)           = {"create",           CLIENT,  MUST, 0,       CHANGES, COMMIT, IF_NO, .objects = true, .ticket_optional = true,
     .harmless = new_key},
 OP(GENERATE)         = {"generate",         CLIENT,  MUST, 0,       CHANGES, COMMIT, IF_NO, .objects = true, .ticket_optional = true,
@@ -202,6 +203,7 @@ OP(REMOVAL_LIST)     = {"removal_list",     CLIENT,  NONE, 0,       READS,   QUI
 OP(REMOVAL_ADD)      = {"removal_add",      CLIENT,  NONE, SO,      CHANGES, COMMIT, DRAINED(ADMINS), .admin = true,
     .harmless = "It removes nothing, and only keeps `quadhsm deploy` from adding the name."},
 OP(AUDIT_READ)       = {"audit_read",       CLIENT | LOCAL, NONE, SO | AUDITOR, READS, QUICK, DRAINED(ADMINS), .local_without_login = true},
+OP(AUDIT_RESOLVE)    = {"audit_resolve",    CLIENT | LOCAL, NONE, SO | AUDITOR, READS, QUICK, DRAINED(ADMINS), .local_without_login = true},
 OP(USES_READ)        = {"uses_read",        CLIENT | LOCAL, NONE, SO | AUDITOR, READS, QUICK, NEVER, DRAINED(ALWAYS), .local_without_login = true},
 OP(AUDIT_EXPORTED)   = {"audit_exported",   CLIENT,  NONE, SO | AUDITOR, CHANGES, COMMIT, DRAINED(ADMINS),
     .harmless = "It only ends the warning about unexported events, and is itself an event."},

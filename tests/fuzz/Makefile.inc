@@ -114,7 +114,7 @@ tests_fuzz_fuzz_cloud_SOURCES = tests/fuzz/fuzz_cloud.c
 tests_fuzz_fuzz_cloud_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
 tests_fuzz_fuzz_cloud_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=use_item_call -Wl,--wrap=quadhsm_find_name -Wl,--wrap=quadhsm_find \
-	-Wl,--wrap=quadhsm_read -Wl,--wrap=work_caller
+	-Wl,--wrap=resolve_call -Wl,--wrap=quadhsm_read -Wl,--wrap=work_caller
 FUZZ_TESTS += tests/fuzz/fuzz_http tests/fuzz/fuzz_transit
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c
 tests_fuzz_fuzz_http_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
@@ -131,4 +131,4 @@ tests_fuzz_fuzz_kmip_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=quadhsm_token_role -Wl,--wrap=quadhsm_object_free -Wl,--wrap=quadhsm_objects_free \
 	-Wl,--wrap=quadhsm_read -Wl,--wrap=quadhsm_find_page -Wl,--wrap=quadhsm_create -Wl,--wrap=quadhsm_generate \
 	-Wl,--wrap=conditional_replace -Wl,--wrap=quadhsm_set_attributes_if -Wl,--wrap=conditional_destroy \
-	-Wl,--wrap=quadhsm_hand_out -Wl,--wrap=quadhsm_encrypt -Wl,--wrap=quadhsm_decrypt
+	-Wl,--wrap=resolve_call -Wl,--wrap=quadhsm_hand_out -Wl,--wrap=quadhsm_encrypt -Wl,--wrap=quadhsm_decrypt

@@ -3,6 +3,7 @@
  * can be read. A call ends with either an output or a fault that its cloud has a name for. */
 #include <string.h>
 
+#include "client/api/resolve.h"
 #include "base/assert.h"
 #include "base/key_name.h"
 #include "client/api/use_item.h"
@@ -16,6 +17,7 @@
 __typeof__(use_item_call) __wrap_use_item_call;
 __typeof__(quadhsm_find_name) __wrap_quadhsm_find_name;
 __typeof__(quadhsm_find) __wrap_quadhsm_find;
+__typeof__(resolve_call) __wrap_resolve_call;
 __typeof__(quadhsm_read) __wrap_quadhsm_read;
 __typeof__(work_caller) __wrap_work_caller;
 
@@ -59,6 +61,15 @@ int __wrap_quadhsm_find(struct quadhsm_token *token, const struct quadhsm_attrib
     (void)limit;
     *ret_list = NULL;
     *ret_count = 0;
+    return QUADHSM_ECONN;
+}
+
+int __wrap_resolve_call(struct quadhsm_token *token, struct resolve_question question,
+                        struct resolve_answer *ret_answer)
+{
+    (void)token;
+    (void)ret_answer;
+    QH_ASSERT(question.text.size <= QUADHSM_NAME_SIZE_MAX);
     return QUADHSM_ECONN;
 }
 

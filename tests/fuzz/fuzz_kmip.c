@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/api/resolve.h"
 #include "base/assert.h"
 #include "base/tags.h"
 #include "client/api/conditional.h"
@@ -18,6 +19,7 @@ __typeof__(quadhsm_object_free) __wrap_quadhsm_object_free;
 __typeof__(quadhsm_objects_free) __wrap_quadhsm_objects_free;
 __typeof__(quadhsm_read) __wrap_quadhsm_read;
 __typeof__(quadhsm_find_page) __wrap_quadhsm_find_page;
+__typeof__(resolve_call) __wrap_resolve_call;
 __typeof__(quadhsm_create) __wrap_quadhsm_create;
 __typeof__(quadhsm_generate) __wrap_quadhsm_generate;
 __typeof__(conditional_replace) __wrap_conditional_replace;
@@ -89,6 +91,13 @@ int __wrap_quadhsm_find_page(struct quadhsm_token *token, const struct quadhsm_a
     *ret_count = 1;
     *ret_more = after == NULL;
     return QUADHSM_OK;
+}
+
+int __wrap_resolve_call(struct quadhsm_token *token, struct resolve_question question,
+                        struct resolve_answer *ret_answer)
+{
+    return __wrap_quadhsm_find_page(token, question.object_class, 1, &(struct quadhsm_place){0}, 0,
+                                    &ret_answer->list, &ret_answer->count, &ret_answer->more);
 }
 
 int __wrap_quadhsm_set_attributes_if(struct quadhsm_token *token,

@@ -166,6 +166,9 @@ class Library:
         self.call("find", *template(attributes), c_size_t(0), byref(found), byref(count))
         return [Object(pointer) for pointer in found[:count.value]]
 
+    def find_key(self, label: str) -> Object:
+        return self.make("find_key", c_uint64(NUMBERS["CKO_SECRET_KEY"]), label.encode())
+
     def create(self, **attributes: Value) -> Object:
         return self.make("create", *template(attributes))
 

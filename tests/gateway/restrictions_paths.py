@@ -204,6 +204,8 @@ def native_paths() -> Iterator[Path]:
                 yield from material_paths(interface, kind, target)
     yield Path("library", "read a search", "node find", [Use("read", "plain", "key")],
                lambda c, k: c.library.value_in(c.library.find(LABEL=k.name)[0]), "no value")
+    yield Path("library", "read by label", "node resolve", [Use("read", "plain", "key")],
+               lambda c, k: c.library.value_in(c.library.find_key(k.name)), "no value")
     yield Path("library", "be a salt", "node derive", [Use("join", "generic", "key")],
                lambda c, k: c.library.derive(c.secret, Mech("HKDF_DERIVE", second=k.objects["key"])))
     yield Path("library", "sign much", "node use_long", [Use("sign", "aes", "hmac", mechanism=HMAC.name)],

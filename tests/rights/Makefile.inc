@@ -7,6 +7,7 @@ RIGHTS_SCENARIOS = \
 	tests/rights/run-folders.sh \
 	tests/rights/run-guide.sh \
 	tests/rights/run-interfaces.sh \
+	tests/rights/run-names.sh \
 	tests/rights/run-objects.sh \
 	tests/rights/run-officers.sh \
 	tests/rights/run-patterns.sh \
@@ -18,3 +19,4 @@ dist_check_SCRIPTS += $(RIGHTS_SCENARIOS)
 TESTS += $(RIGHTS_SCENARIOS)
 EXTRA_DIST += tests/rights/lib.sh tests/rights/bed.py tests/rights/fixed.py tests/rights/interfaces.py tests/rights/objects.py \
 	tests/rights/plaintext.py tests/rights/released.py
+EXTRA_DIST += tests/rights/names.py

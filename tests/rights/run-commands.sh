@@ -135,7 +135,7 @@ check "who finds all versions of a name" prints '^2 cora shop$' \
 check "an auditor finds a key by its CKA_ID" prints "^db1 \(co\): verify" auditor rights who 0a0b
 check "and by its object's id" prints "on 'site'" auditor rights who "$(field 'j["keys"][0]["object"]' po rights who site)"
 check "a label may have a slash" prints "on '/a/b'" po rights who a/b
-check_refused "a label in two folders is refused" 1 'write FOLDER/' po rights who master
+check_refused "a label in two folders is refused" 1 "'db1/master' or 'db2/master'" po rights who master
 check "a folder chooses one" prints_no db1 po rights who db2/master
 check_refused "an unknown key is refused" 1 'no key has' po rights who orders:v3
 check_refused "the security officer learns no names of keys" 1 'does not see the keys' officer rights who orders

@@ -62,7 +62,8 @@ check "and so does its user" encrypts db1 vault
 run user_add db3 --folder db3 --allow 'verify,encrypt:*'
 run aes --label stock --user db3
 run aes --name stock
-check "a name outside diverts no use of a folder's key" fails_with 1 'in the folder db3' encrypts db3 stock
+run encrypts db3 stock
+check "a name outside diverts no use of a folder's key" key decrypt db3/stock --in "$work/db3-stock.cms"
 check "which has its full name" key encrypt db3/stock --user db3 --in "$pins/cu" --out "$work/stock.cms"
 
 run aes --label invoices --user db2
@@ -94,7 +95,7 @@ run key destroy master --yes
 check "a repeated command takes no key of a folder" fails_with 1 'write db[12]/master' key destroy master --yes
 run zeroize master
 check "nor does a repeated zeroize" fails_with 1 'write db[12]/master' zeroize master
-check "nor a use" fails_with 1 'write db[12]/master' key encrypt master --in "$pins/cu" --out "$work/diverted"
+check "a use does not choose between folders" fails_with 1 'db2/[0-9a-f]+  AES' key encrypt master --in "$pins/cu" --out "$work/diverted"
 check "a key of another folder is refused by its full name" fails_with 1 "has no right" key show db2/master --user db1
 check "the result names the folder" prints 'db1/master is destroyed' key destroy db1/master --yes
 run key destroy db2/master --yes
@@ -189,11 +190,11 @@ run aes --label data --id 01 --user db1
 run key name data mine --user db1
 run aes --name data --id 01
 check "a forbidden name does not block settings" key set data --rotate-every 9d --user db1
-check "with rights on both, they are refused" fails_with 1 'several keys' key set data --rotate-every 8d --user both
-check "and so is the question about a use" fails_with 1 'several keys' po rights explain both encrypt data
-check "equal CKA_IDs are told apart by object ids" fails_with 1 '^ *[0-9a-f]{32}  AES' encrypts both 01
+check "with rights on both, the own key gets them" prints mine key set data --rotate-every 8d --user both
+check "and the question about a use is about it" prints db1/mine po rights explain both encrypt data
+check "equal CKA_IDs are told apart by object ids" fails_with 1 '^ *[0-9a-f]{32}  a ' key destroy 01 --yes --user both
 check "a question takes the folder before a CKA_ID" prints db1/mine po rights who db1/01
-check "and finds no key of another folder without it" fails_with 1 'write FOLDER/' po rights explain db2 encrypt mine
+check "a forbidden name is judged as in Transit" fails_with 1 "right encrypt on 'db1/mine'" po rights explain db2 encrypt mine
 check "the id of a name object does not call the name destroyed" fails_with 1 'no key that the command can use' \
     encrypts db1 "$(key show db1/mine:versions | awk '$1 == "object" { print $2 }')"
 run key rotate mine --user db1

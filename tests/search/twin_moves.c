@@ -26,6 +26,7 @@ static const struct move cluster[] = {
     APPS("user_list"), APPS("kept_list"), APPS("credential_list"), APPS("health_check"),
     APPS("issuer_list"), CLUSTER("issuer_assigned"),
     APPS("find CKA_LABEL:made"), APPS("find CKA_LABEL:destroyed"),
+    APPS("resolve key=made"), CLUSTER("audit_resolve key=made"),
     {.partition = "more", .request = "health_check"},
 
     /* Logins */
@@ -214,10 +215,10 @@ bool twin_moves_is_local(unsigned operation)
 {
     /* The last six can make session objects, which need no commit. */
     static const unsigned local[] = {
-        OP(SLOTS),    OP(HEALTH_CHECK),  OP(LOGIN),    OP(USER_LOGIN), OP(CREDENTIAL_LOGIN),
-        OP(FIND),     OP(USE),           OP(USE_LONG), OP(USE_MANY),   OP(WRAP),
-        OP(HAND_OUT), OP(CREATE),        OP(GENERATE), OP(COPY),       OP(UNWRAP),
-        OP(DERIVE),   OP(SET_ATTRIBUTES)};
+        OP(SLOTS),  OP(HEALTH_CHECK), OP(LOGIN),         OP(USER_LOGIN), OP(CREDENTIAL_LOGIN),
+        OP(FIND),   OP(RESOLVE),      OP(USE),           OP(USE_LONG),   OP(USE_MANY),
+        OP(WRAP),   OP(HAND_OUT),     OP(CREATE),        OP(GENERATE),   OP(COPY),
+        OP(UNWRAP), OP(DERIVE),       OP(SET_ATTRIBUTES)};
 
     for (size_t i = 0; i < COUNT(local); i++) {
         if (local[i] == operation) {

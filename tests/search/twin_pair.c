@@ -103,11 +103,13 @@ static struct seen ask(const struct twin_pair *pair, const struct state *cluster
         survey_take(&survey);
         seen.records = survey.digest;
     } else if (seen.err == QH_OK) {
-        seen.empty = request->op_case == QUADHSM__REQUEST__OP_FIND &&
-                     request->find->n_template_ > 0 &&
-                     protobuf_c_message_get_packed_size(&response->objects->base) == 0;
+        seen.empty =
+            (request->op_case == QUADHSM__REQUEST__OP_RESOLVE ||
+             (request->op_case == QUADHSM__REQUEST__OP_FIND && request->find->n_template_ > 0)) &&
+            protobuf_c_message_get_packed_size(&response->objects->base) == 0;
         if (!twin_moves_is_local(request->op_case) ||
             request->op_case == QUADHSM__REQUEST__OP_FIND ||
+            request->op_case == QUADHSM__REQUEST__OP_RESOLVE ||
             request->op_case == QUADHSM__REQUEST__OP_SLOTS) {
             seen.result = digest_of(response);
         }

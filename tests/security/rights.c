@@ -17,6 +17,7 @@ static const struct right rights[] = {
 {OP(LOGIN), "with the PIN of the role", EVERY, 0, QH_OK},
 {OP(FIND), "public objects", EVERY, 0, QH_OK},
 {OP(FIND), "private objects; an auditor only keys and certificates", AUDITOR | CO | CU, ABOUT_PRIVATE, QH_OK},
+{OP(RESOLVE), "a private key; an auditor only keys and certificates", AUDITOR | CO | CU, ABOUT_PRIVATE, QH_OK},
 {OP(CREATE), "a public session object", EVERY, 0, QH_OK},
 {OP(CREATE), "a private session object", CO | CU, ABOUT_PRIVATE, QH_OK},
 {OP(CREATE), "a public token object", CO | PO, ABOUT_KEPT, QH_OK},

@@ -1,6 +1,7 @@
 /* Builds a request for every operation. */
 #include "tests/security/rights_fill.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -197,9 +198,15 @@ static void fill_replace(Quadhsm__Replace *replace)
 static bool fill_object(Quadhsm__Request *message, const struct rights_scenario *scenario,
                         unsigned about)
 {
+    char hex[2 * OBJECT_ID_SIZE + 1];
+
     switch ((int)message->op_case) {
     case QUADHSM__REQUEST__OP_FIND:
         add_flag(LIST(message->find, template_), CKA_PRIVATE, (about & ABOUT_PRIVATE) != 0);
+        return true;
+    case QUADHSM__REQUEST__OP_RESOLVE:
+        (void)sodium_bin2hex(hex, sizeof hex, target(scenario, about), OBJECT_ID_SIZE);
+        message->resolve->key = wire_bytes((struct bytes){(const uint8_t *)hex, sizeof hex - 1});
         return true;
     case QUADHSM__REQUEST__OP_DESTROY:
         message->destroy->id = wire_bytes((struct bytes){target(scenario, about), OBJECT_ID_SIZE});

@@ -223,7 +223,8 @@ static void restore_scenario(unsigned op)
 /* A search succeeds for every role, but hides objects from some roles. */
 static bool shows_nothing(unsigned op, const Quadhsm__Response *response)
 {
-    return (op == QUADHSM__REQUEST__OP_FIND && response->objects->n_objects == 0) ||
+    return ((op == QUADHSM__REQUEST__OP_FIND || op == QUADHSM__REQUEST__OP_RESOLVE) &&
+            response->objects->n_objects == 0) ||
            (op == QUADHSM__REQUEST__OP_KEPT_LIST && response->kept->n_kept == 0);
 }
 

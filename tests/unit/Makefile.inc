@@ -616,7 +616,8 @@ tests_unit_gateway_kmip_unit_SOURCES = \
 tests_unit_gateway_kmip_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 tests_unit_gateway_kmip_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=quadhsm_token_role -Wl,--wrap=latest_for_thread -Wl,--wrap=quadhsm_object_free \
-	-Wl,--wrap=quadhsm_objects_free -Wl,--wrap=quadhsm_read -Wl,--wrap=quadhsm_find_page -Wl,--wrap=conditional_destroy
+	-Wl,--wrap=quadhsm_objects_free -Wl,--wrap=quadhsm_read -Wl,--wrap=quadhsm_find_page -Wl,--wrap=conditional_destroy \
+	-Wl,--wrap=resolve_call
 
 UNIT_TESTS += tests/unit/gateway/kubernetes/unit
 tests_unit_gateway_kubernetes_unit_SOURCES = \

@@ -318,6 +318,9 @@ static int show_verdicts(struct cli *cli, const Quadhsm__RightsInfoList *list)
     for (size_t i = 0; i < list->n_keys; i++) {
         say_verdict(cli, list->keys[i], list->n_keys > 1);
     }
+    if (list->remark.len > 0) {
+        cli_notice(cli, "%.*s", (int)list->remark.len, (const char *)list->remark.data);
+    }
     output_say(&cli->output, "%s (%s) %s", list->users[0]->name, role_of(list->users[0]),
                rights == NULL                          ? "is unlimited"
                : key_rights_allow(rights, target) != 0 ? "has these rights on it:"

@@ -258,6 +258,15 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
     }
 }
 
+void audit_keys_add(struct audit_keys *keys, const Quadhsm__ObjectList *list)
+{
+    for (size_t i = 0; i < list->n_objects; i++) {
+        if (list->objects[i]->ref != NULL) {
+            note_id(keys, &keys->ids, list->objects[i]->ref->id);
+        }
+    }
+}
+
 bool audit_keys_found_name(const struct audit_keys *keys)
 {
     return keys->relabelled || keys->name_count > (has_name(keys, keys->ref.text) ? 1u : 0u);

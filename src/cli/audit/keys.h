@@ -5,7 +5,7 @@
 #define QH_CLI_AUDIT_KEYS_H
 
 #include "cli/object/keyref.h"
-#include "proto/audit.pb-c.h"
+#include "proto/quadhsm.pb-c.h"
 
 struct audit_ids { /* sorted */
     uint8_t (*list)[OBJECT_ID_SIZE];
@@ -27,6 +27,8 @@ struct audit_keys { /* all zero at first, except @ref */
 };
 
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event);
+/* Also count the objects of an answer to audit_resolve. */
+void audit_keys_add(struct audit_keys *keys, const Quadhsm__ObjectList *list);
 /* May events that were learnt before the label led to a name tell more? */
 bool audit_keys_found_name(const struct audit_keys *keys);
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event);

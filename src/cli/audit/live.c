@@ -29,6 +29,21 @@ static int learn_keys(struct audit_live *live)
                : status;
 }
 
+/* No event has the further KMIP Names of a key. An older node cannot tell them. */
+static int resolve_key(struct cli *cli, struct audit_keys *keys)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__Resolve ask = {.key = wire_lend(keys->ref.text),
+                            .as = QUADHSM__RESOLVE_AS__RESOLVE_AS_KMIP_NAME};
+    enum qh_err err = cli_try(cli, CLI_OP(audit_resolve, &ask), CLI_RESULT(OBJECTS), &answer);
+
+    if (err == QH_OK) {
+        audit_keys_add(keys, answer->objects);
+    }
+    return err == QH_OK || err == QH_EUNSUPPORTED ? EXIT_DONE
+                                                  : cli_fail(cli, (int)err, "looking for the key");
+}
+
 int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filter *filter)
 {
     int status;
@@ -37,6 +52,9 @@ int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filte
     live->filter = filter;
     status = audit_source_open(
         cli, audit_filter_wants_usage(filter) ? AUDIT_NEED_USES : AUDIT_NEED_TRAIL, &live->source);
+    if (status == EXIT_DONE && filter->key != NULL) {
+        status = resolve_key(cli, &filter->keys);
+    }
     if (status == EXIT_DONE && filter->key != NULL) {
         status = learn_keys(live);
     }

@@ -14,6 +14,7 @@
 #include "cli/reach/cluster_state.h"
 #include "cli/reach/unreached.h"
 #include "cli/term/progress.h"
+#include "client/api/token.h"
 
 #define WAIT_MS 30000u /* the answer comes when the other nodes have followed */
 #define KEYS_MAX 2u    /* in one request */
@@ -96,7 +97,7 @@ static bool needs_own_folder(const struct zeroizing *zeroizing)
     return false;
 }
 
-/* A search cannot tell it, because the user's key may be only in the trash. */
+/* An older node does not tell it at the login. */
 static int ask_own_folder(struct zeroizing *zeroizing)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
@@ -122,6 +123,7 @@ static int describe_all(struct zeroizing *zeroizing, const struct keyfind *found
     int status;
 
     keyref_close(set);
+    memcpy(set->elsewhere, found->set.elsewhere, sizeof set->elsewhere);
     for (size_t i = 0; err == QH_OK && i < found->set.count; i++) {
         err = keyref_add(set, &found->set.list[i]);
     }
@@ -144,7 +146,8 @@ static int find_keys(struct zeroizing *zeroizing)
     struct cli *cli = zeroizing->cli;
     const struct keyref_object *member;
     SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    int status = keyfind_open_unchecked(cli, zeroizing->token, zeroizing->name, &found);
+    int status =
+        keyfind_open_unchecked(cli, zeroizing->token, zeroizing->name, KEYFIND_DESTROY, &found);
 
     if (status == EXIT_DONE) {
         status = found.more ? keyfind_fail_none(cli, &found, zeroizing->name)
@@ -152,6 +155,9 @@ static int find_keys(struct zeroizing *zeroizing)
     }
     if (status == EXIT_DONE) {
         status = keyfind_check_rights(cli, &found, &zeroizing->set, zeroizing->name);
+    }
+    if (status == EXIT_DONE && zeroizing->set.kind == KEYREF_NOTHING) {
+        status = trash_check_rights(cli, zeroizing->token, zeroizing->name);
     }
     member = status == EXIT_DONE ? keyref_member(&zeroizing->set) : NULL;
     if (member != NULL) {
@@ -456,6 +462,7 @@ static int run_key(struct cli *cli)
 
     if (status == EXIT_DONE) {
         (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
+        (void)token_folder(zeroizing.token, zeroizing.own_folder);
     }
     status = status == EXIT_DONE ? find_keys(&zeroizing) : status;
     status = status == EXIT_DONE ? find_whole(&zeroizing) : status;

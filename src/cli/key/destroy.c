@@ -205,7 +205,7 @@ static void say_destroyed(const struct destroying *destroying, uint32_t period_s
 int keydestroy_run(struct cli *cli)
 {
     struct destroying destroying = {.destroyed = json_array()};
-    int status = usekey_open_parts(cli, &destroying.key);
+    int status = usekey_open_strictly(cli, &destroying.key);
     uint32_t period_s = 0;
 
     if (status == EXIT_DONE) {

@@ -26,23 +26,24 @@ static const char *obstacle_of(const struct quadhsm_object *object, const char *
     return NULL;
 }
 
-/* A repeated command finds the key only in its folder. */
+/* A repeated command finds the key in its folder, and those with its label in other folders. */
 static bool was_moved(const struct usekey *key, const char *folder)
 {
-    const struct keyref_set *set = &key->found.set;
+    bool has_moved = false;
 
-    for (size_t i = 0; i < set->count; i++) {
-        if (set->list[i].needs_folder && text_equals(set->list[i].folder, folder)) {
-            return true;
+    for (size_t i = 0; key->found.set.straddles && i < key->found.count; i++) {
+        if (attribute_bytes(key->found.objects[i], CKA_QUADHSM_FOLDER).size == 0) {
+            return false;
         }
+        has_moved = has_moved || is_in(key->found.objects[i], folder);
     }
-    return false;
+    return has_moved;
 }
 
 /* All objects are checked first, so that the halves of a pair do not end in different folders. */
 static int check_all(const struct usekey *key, const char *folder)
 {
-    if (key->found.more || (key->found.count == 0 && !was_moved(key, folder))) {
+    if (key->found.more || key->found.count == 0) {
         return keyfind_fail_none(key->cli, &key->found, key->name);
     }
     if (key->found.set.several) {
@@ -122,7 +123,9 @@ int keyfolder_run(struct cli *cli)
     if (status == EXIT_DONE) {
         status = keybounds_require(cli);
     }
-    if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && was_moved(&key, folder)) {
+        key.found.count = 0;
+    } else if (status == EXIT_DONE) {
         status = check_all(&key, folder);
     }
     return status == EXIT_DONE ? change_all(&key, folder) : status;

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/cryptoki.h"
 #include "base/duration.h"
+#include "base/explain.h"
 #include "base/key_name.h"
 #include "base/text.h"
 #include "cli/key/bounds.h"
@@ -232,15 +233,20 @@ static int find_head(struct cli *cli, struct quadhsm_token *token, const char *t
                      struct quadhsm_object **ret_head)
 {
     SCOPED(keyfind_close) struct keyfind found = {.count = 0};
-    char name[NAME_ROOM];
+    char name[KEYREF_NAME_ROOM];
     int status = keyfind_open_name(cli, token, text, &found), err;
 
     if (status != EXIT_DONE) {
         return status;
     }
     if (found.head != NULL) {
-        name_of(found.head, name);
-        text = name;
+        text = keyfind_full_name(found.head, name);
+    } else if (found.count > 0) {
+        return cli_refuse(cli, QH_ENOTFOUND,
+                          explain_text("%.128s is not a name here, but a label or an id: give the "
+                                       "key a name with `quadhsm key name %.128s NAME`",
+                                       text, text),
+                          "looking for the name %s", text);
     }
     /* Without a name, this tells why there is none. */
     err = quadhsm_find_name(token, text, ret_head);
@@ -261,13 +267,12 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
     OBJECTS_SCOPED struct objects keys = {0};
     OBJECT_SCOPED struct quadhsm_object *head = NULL;
     int status = find_head(cli, token, text, &head), err;
-    char name[NAME_ROOM];
+    char name[KEYREF_NAME_ROOM];
 
     if (status != EXIT_DONE) {
         return status;
     }
-    name_of(head, name);
-    err = quadhsm_find_versions(token, name, &keys.list, &keys.count);
+    err = quadhsm_find_versions(token, keyfind_full_name(head, name), &keys.list, &keys.count);
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "listing the versions of %s", name);
     }
@@ -308,6 +313,7 @@ static int name_pair(const struct usekey *key, const char *name, struct quadhsm_
         attrlist_add_flag(&query, CKA_MODIFIABLE, true);
         attrlist_add_bytes(&query, CKA_ID, attribute_bytes(key->hidden, CKA_ID));
         attrlist_add_bytes(&query, CKA_PUBLIC_KEY_INFO, info);
+        keyfind_add_folder(&query, key->hidden);
         err = quadhsm_find(key->token, query.list, query.count, KEYREF_KEYS_MAX, &found.list,
                            &found.count);
     }
@@ -327,6 +333,14 @@ static int adopt(const struct usekey *key, const char *name, struct quadhsm_obje
     if (key->hidden == NULL) {
         return output_fail(&key->cli->output, QH_EKEYTYPE,
                            "this is only a public key: name a secret or a private key",
+                           "naming key %s", key->name);
+    }
+    /* The node would advise a rotation, which may be this very command. */
+    if (err == QUADHSM_EEXIST && key->found.head == NULL && key->info.folder[0] != '\0') {
+        return output_fail(&key->cli->output, QH_EEXIST,
+                           explain_text("the name %.128s is taken, perhaps in another folder: "
+                                        "choose another one with `quadhsm key name %.200s NAME`",
+                                        name, key->name),
                            "naming key %s", key->name);
     }
     if (err != QUADHSM_OK) {
@@ -372,11 +386,14 @@ static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t vers
 static void warn_of_namesake(const struct cli *cli, struct quadhsm_token *token,
                              const struct quadhsm_object *head, const char *name)
 {
-    const struct quadhsm_attribute wanted = quadhsm_text(CKA_LABEL, name);
     OBJECTS_SCOPED struct objects found = {0};
+    struct attrlist query = {.count = 0};
     bool has_own = false, has_other = false;
 
-    if (quadhsm_find(token, &wanted, 1, KEYREF_KEYS_MAX, &found.list, &found.count) != QUADHSM_OK) {
+    attrlist_add_text(&query, CKA_LABEL, name);
+    keyfind_add_folder(&query, head);
+    if (quadhsm_find(token, query.list, query.count, KEYREF_KEYS_MAX, &found.list, &found.count) !=
+        QUADHSM_OK) {
         return;
     }
     for (size_t i = 0; i < found.count; i++) {

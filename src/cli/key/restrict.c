@@ -44,14 +44,16 @@ static int find_extractable(const struct usekey *key, const struct quadhsm_objec
                             uint64_t type, struct objects *ret_found)
 {
     const struct bytes value = attribute_bytes(like, type);
-    const struct quadhsm_attribute wanted[] = {quadhsm_bytes(type, value.base, value.size),
-                                               quadhsm_flag(CKA_EXTRACTABLE, true)};
+    struct attrlist query = {.count = 0};
     int err;
 
     if (value.size == 0) {
         return EXIT_DONE;
     }
-    err = quadhsm_find(key->token, wanted, 2, 0, &ret_found->list, &ret_found->count);
+    attrlist_add_bytes(&query, type, value);
+    attrlist_add_flag(&query, CKA_EXTRACTABLE, true);
+    keyfind_add_folder(&query, like);
+    err = quadhsm_find(key->token, query.list, query.count, 0, &ret_found->list, &ret_found->count);
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(key->cli, err, "looking for %s", key->name);
 }
 

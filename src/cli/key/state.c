@@ -203,7 +203,7 @@ int keystate_run_state(struct cli *cli)
     if (state > QUADHSM_COMPROMISED) {
         return output_misuse(&cli->output, "the state is active, deactivated or compromised");
     }
-    status = usekey_open_parts(cli, &key);
+    status = usekey_open_strictly(cli, &key);
     if (status == EXIT_DONE) {
         status = keyfind_check_label(cli, key.token, key.name, &key.found);
     }

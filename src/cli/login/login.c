@@ -477,7 +477,7 @@ int cli_open_as_auditor(struct cli *cli, struct quadhsm_token **ret_token)
     }
     client_token_ticket(*ret_token, &ticket); /* for its partition */
     if (!found || tickets_take((ProtobufCBinaryData){cli->so_ticket_size, cli->so_ticket}, 0,
-                               &ticket) != QH_OK) {
+                               (ProtobufCBinaryData){0}, &ticket) != QH_OK) {
         return output_misuse(&cli->output,
                              "an auditor gives --user, or runs `quadhsm login` first");
     }

@@ -11,6 +11,7 @@
 #include "base/key_name.h"
 #include "base/text.h"
 #include "cli/object/describe.h"
+#include "client/api/resolve.h"
 #include "client/core/error.h"
 
 /* ---- asking ---- */
@@ -39,26 +40,26 @@ int keyfind_query_visible(struct cli *cli, struct quadhsm_token *token,
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
 }
 
-/* The first error ends a search. Later steps then do nothing. */
-struct search {
-    struct quadhsm_token *token;
-    struct keyref ref;
-    struct keyfind *found;
-    int err;
-};
+/* ---- finding ---- */
+
+void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object)
+{
+    resolve_describe_object(object, ret_object);
+}
 
 /* Move the objects of @list into the pool, except those that it has already. */
-static void take(struct search *search, struct quadhsm_object **list, size_t count)
+static int take(struct keyfind *found, struct quadhsm_object **list, size_t *count)
 {
-    struct keyfind *found = search->found;
     const size_t before = found->pool_count;
     struct quadhsm_object **pool =
-        reallocarray(found->pool, before + count + 1, sizeof(struct quadhsm_object *));
+        reallocarray(found->pool, before + *count + 1, sizeof(struct quadhsm_object *));
 
-    found->pool = pool != NULL ? pool : found->pool;
-    search->err = pool != NULL ? search->err : QUADHSM_ENOMEM;
-    for (size_t i = 0; i < count; i++) {
-        bool is_new = pool != NULL;
+    if (pool == NULL) {
+        return QUADHSM_ENOMEM;
+    }
+    found->pool = pool;
+    for (size_t i = 0; i < *count; i++) {
+        bool is_new = true;
 
         for (size_t k = 0; is_new && k < before; k++) {
             is_new = memcmp(pool[k]->id, list[i]->id, QUADHSM_OBJECT_ID_SIZE) != 0;
@@ -69,327 +70,91 @@ static void take(struct search *search, struct quadhsm_object **list, size_t cou
             quadhsm_object_free(list[i]);
         }
     }
+    *count = 0;
+    return QUADHSM_OK;
 }
 
-/* A text may also fit a key on which the user has no right, such as a name in another folder. That
- * is an error only if nothing else fits. */
-static void defer_refusal(struct search *search)
+/* Mark the objects of the pool, whose folders the node has chosen. */
+static int choose(const struct cli *cli, const char *name, struct keyfind *found)
 {
-    if (search->err != QUADHSM_OK && error_reason_for(search->err) == DETAIL_REASON_RIGHT_MISSING) {
-        char *refusal = search->found->refusal;
+    struct keyref_set set = {.scope = KEYREF_ANYWHERE};
+    const struct keyref_object *member, *head;
+    enum qh_err err = freshness_check(&cli->freshness);
 
-        if (refusal[0] == '\0') {
-            (void)snprintf(refusal, sizeof search->found->refusal, "%s", quadhsm_error_detail());
-        }
-        search->err = QUADHSM_OK;
+    for (size_t i = 0; err == QH_OK && i < found->pool_count; i++) {
+        struct keyref_object object;
+
+        keyfind_describe(found->pool[i], &object);
+        object.source = found->pool[i];
+        err = keyref_add(&set, &object);
     }
-}
-
-/* Read up to @limit objects with these attributes, or all of them if @limit is 0. */
-static void read_with(struct search *search, const struct attrlist *query, size_t limit)
-{
-    MEMORY_SCOPED struct quadhsm_object **list = NULL;
-    size_t count = 0;
-
-    if (search->err == QUADHSM_OK) {
-        search->err = quadhsm_find(search->token, query->list, query->count, limit, &list, &count);
-        defer_refusal(search);
-    }
-    take(search, list, count);
-}
-
-/* The same for @wanted in @folder, or in any folder if that is empty. */
-static void read_in(struct search *search, struct bytes folder, const struct attrlist *wanted)
-{
-    struct attrlist query = {.count = 0};
-
-    attrlist_add_all(&query, wanted);
-    if (folder.size > 0) {
-        attrlist_add_bytes(&query, CKA_QUADHSM_FOLDER, folder);
-    }
-    read_with(search, &query, KEYFIND_MAX + 1);
-}
-
-static void read_object(struct search *search)
-{
-    struct quadhsm_object *object = NULL;
-    int err = search->err == QUADHSM_OK ? quadhsm_read(search->token, search->ref.id, &object)
-                                        : search->err;
-
-    search->err = err == QUADHSM_ENOTFOUND ? QUADHSM_OK : err;
-    take(search, &object, object != NULL ? 1 : 0);
-}
-
-/* ---- names ---- */
-
-void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object)
-{
-    struct bytes series = attribute_bytes(object, CKA_QUADHSM_SERIES);
-
-    *ret_object = (struct keyref_object){.object_class = CK_UNAVAILABLE_INFORMATION,
-                                         .label = attribute_bytes(object, CKA_LABEL),
-                                         .key_id = attribute_bytes(object, CKA_ID),
-                                         .folder = attribute_bytes(object, CKA_QUADHSM_FOLDER)};
-    memcpy(ret_object->id, object->id, sizeof ret_object->id);
-    (void)quadhsm_object_number(object, CKA_CLASS, &ret_object->object_class);
-    ret_object->needs_officers = quadhsm_object_flag(object, CKA_QUADHSM_APPROVAL);
-    ret_object->is_permanent = quadhsm_object_attribute(object, CKA_DESTROYABLE) != NULL &&
-                               !quadhsm_object_flag(object, CKA_DESTROYABLE);
-    if (series.size > KEY_NAME_SERIES_SIZE) {
-        memcpy(ret_object->series, series.base, KEY_NAME_SERIES_SIZE);
-        ret_object->name = attribute_bytes(object, CKA_QUADHSM_NAME);
-        (void)quadhsm_object_number(object, CKA_QUADHSM_CREATED_AT, &ret_object->created_unix_s);
-        ret_object->version = (uint32_t)attribute_number(object, CKA_QUADHSM_VERSION, 0);
-    }
-    if (series.size == KEY_NAME_SERIES_SIZE + 1) {
-        ret_object->part = (enum key_name_part)series.base[KEY_NAME_SERIES_SIZE];
-    }
-}
-
-static const struct quadhsm_object *head_of(const struct keyfind *found, struct bytes name)
-{
-    for (size_t i = 0; name.size > 0 && i < found->pool_count; i++) {
-        if (attrlist_class_is(found->pool[i], CKO_DATA) &&
-            bytes_compare(attribute_bytes(found->pool[i], CKA_QUADHSM_NAME), name) == 0) {
-            return found->pool[i];
-        }
-    }
-    return NULL;
-}
-
-/* Read the name object of @name and the parts of @version, which is 0 for the newest one. */
-static void read_version(struct search *search, struct bytes folder, struct bytes name,
-                         uint64_t version)
-{
-    const struct quadhsm_attribute named = quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size);
-    const struct quadhsm_object *head;
-    char label[KEY_NAME_LABEL_ROOM];
-
-    (void)snprintf(label, sizeof label, "%.*s" KEY_NAME_SUFFIX, (int)name.size,
-                   (const char *)name.base);
-    read_in(search, folder, ATTRLIST(named, quadhsm_text(CKA_LABEL, label)));
-    head = head_of(search->found, name);
-    if (head != NULL &&
-        (version > 0 || quadhsm_object_number(head, CKA_QUADHSM_VERSION, &version))) {
-        read_with(search, ATTRLIST(named, quadhsm_number(CKA_QUADHSM_VERSION, version)),
-                  KEYFIND_MAX);
-    }
-}
-
-/* No index has the series, but a partition has few names. */
-static void read_series(struct search *search)
-{
-    OBJECTS_SCOPED struct objects heads = {0};
-    struct keyref_object head;
-
-    if (search->err == QUADHSM_OK) {
-        search->err = quadhsm_find_names(search->token, &heads.list, &heads.count);
-    }
-    for (size_t i = 0; i < heads.count; i++) {
-        keyfind_describe(heads.list[i], &head);
-        if ((keyref_hits(&search->ref, &head) & KEYREF_BY_SERIES) != 0 &&
-            search->found->pool_count == 0) {
-            read_version(search, head.folder, head.name, 0);
-        }
-    }
-}
-
-/* ---- choosing ---- */
-
-/* Older nodes bring the versions of an earlier name back as ordinary keys with their labels. Beside
- * the present name, only an id finds such a key. */
-static QH_RESULT add_described(struct keyfind *found, struct quadhsm_object *object)
-{
-    struct keyref_object described, head;
-
-    keyfind_describe(object, &described);
-    described.source = object;
-    if (described.name.size > 0) {
-        const struct quadhsm_object *present = head_of(found, described.name);
-
-        if (present != NULL) {
-            keyfind_describe(present, &head);
-        }
-        if (present == NULL || memcmp(head.series, described.series, sizeof head.series) != 0) {
-            described.label.size = present == NULL ? described.label.size : 0;
-            described.name.size = 0;
-        }
-    }
-    return keyref_add(&found->set, &described);
-}
-
-static void choose(const struct cli *cli, struct search *search)
-{
-    struct keyfind *found = search->found;
-    const struct keyref_object *member;
-
-    if (search->err == QUADHSM_OK) {
-        search->err = (int)freshness_check(&cli->freshness);
-    }
+    memcpy(set.elsewhere, found->set.elsewhere, sizeof set.elsewhere);
+    keyref_drop_orphans(&set);
+    keyref_resolve(&set, name);
     keyref_close(&found->set);
-    found->set.own_folder = text_bytes(found->own_folder);
-    for (size_t i = 0; search->err == QUADHSM_OK && i < found->pool_count; i++) {
-        search->err = (int)add_described(found, found->pool[i]);
-    }
-    keyref_resolve(&found->set, (const char *)search->ref.text.base);
-    member = keyref_member(&found->set);
-    found->head = member != NULL ? head_of(found, member->name) : NULL;
+    found->set = set;
+    member = keyref_member(&set);
+    head = member != NULL ? keyref_head_of(&set, member->name) : NULL;
+    found->head = head != NULL ? head->source : NULL;
     found->count = 0;
-    for (size_t i = 0; i < found->set.count; i++) {
-        if (found->set.list[i].mark == KEYREF_NAMED && found->count == KEYFIND_MAX) {
+    for (size_t i = 0; i < set.count; i++) {
+        if (set.list[i].mark == KEYREF_NAMED && found->count == KEYFIND_MAX) {
             found->more = true;
-        } else if (found->set.list[i].mark == KEYREF_NAMED) {
-            found->objects[found->count++] = found->set.list[i].source;
+        } else if (set.list[i].mark == KEYREF_NAMED) {
+            found->objects[found->count++] = set.list[i].source;
         }
     }
+    return (int)err;
 }
 
-/* An id or a label may stand for a part of a version, whose name has not been read yet. */
-static void read_rest(struct search *search)
+/* A missing right is kept for keyfind_check_rights(), because the trash may have the key. */
+static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name,
+                      enum keyfind_aim aim, struct keyfind *ret_found)
 {
-    const size_t count = search->found->pool_count;
-    struct keyref_object object;
+    const struct resolve_question question = {.text = text_bytes(name),
+                                              .with_parts = aim != KEYFIND_USE,
+                                              .strict = aim == KEYFIND_DESTROY};
+    SCOPED(resolve_answer_close) struct resolve_answer answer = {.list = NULL};
+    int err = name[0] != '\0' ? resolve_call(token, question, &answer) : QUADHSM_OK;
 
-    for (size_t i = 0; i < count; i++) {
-        unsigned hits;
-
-        keyfind_describe(search->found->pool[i], &object);
-        hits = keyref_hits(&search->ref, &object);
-        if (object.name.size > 0 && hits != 0 && (hits & KEYREF_BY_NAME) == 0) {
-            read_version(search, object.folder, object.name, object.version);
-            return;
-        }
+    *ret_found = (struct keyfind){.more = answer.more};
+    memcpy(ret_found->set.elsewhere, answer.elsewhere, sizeof answer.elsewhere);
+    if (err != QUADHSM_OK && error_reason_for(err) == DETAIL_REASON_RIGHT_MISSING) {
+        (void)snprintf(ret_found->refusal, sizeof ret_found->refusal, "%s", quadhsm_error_detail());
+        err = QUADHSM_OK;
     }
-}
-
-/* ---- folders ---- */
-
-static bool has_folders(const struct keyfind *found)
-{
-    for (size_t i = 0; i < found->pool_count; i++) {
-        if (attribute_bytes(found->pool[i], CKA_QUADHSM_FOLDER).size > 0) {
-            return true;
-        }
+    if (err == QUADHSM_OK) {
+        err = take(ret_found, answer.list, &answer.count);
     }
-    return false;
-}
-
-/* Only the node knows the user's folder, for which an empty one stands in a search. Asking for it
- * also finds the user's objects if others with their label are too many, or are forbidden. */
-static void read_own(struct search *search, struct quadhsm_attribute wanted)
-{
-    const struct quadhsm_attribute query[] = {wanted, quadhsm_text(CKA_QUADHSM_FOLDER, "")};
-    MEMORY_SCOPED struct quadhsm_object **list = NULL;
-    char *own_folder = search->found->own_folder;
-    struct bytes folder = {0};
-    size_t count = 0;
-
-    if (search->err == QUADHSM_OK &&
-        (has_folders(search->found) || search->found->refusal[0] != '\0')) {
-        search->err = quadhsm_find(search->token, query, 2, KEYFIND_MAX + 1, &list, &count);
-        defer_refusal(search);
+    if (err == QUADHSM_OK) {
+        err = choose(cli, name, ret_found);
     }
-    if (count > 0) {
-        folder = attribute_bytes(list[0], CKA_QUADHSM_FOLDER);
-    }
-    if (folder.size > 0) {
-        (void)snprintf(own_folder, sizeof search->found->own_folder, "%.*s", (int)folder.size,
-                       (const char *)folder.base);
-        search->ref.own_folder = text_bytes(own_folder);
-    }
-    take(search, list, count);
-}
-
-/* ---- finding ---- */
-
-/* Read the objects that have the text as their label, name or CKA_ID. */
-static void read_chosen(struct search *search)
-{
-    const struct keyref *ref = &search->ref;
-    const struct quadhsm_attribute label = quadhsm_bytes(CKA_LABEL, ref->text.base, ref->text.size);
-    const struct quadhsm_attribute id = quadhsm_bytes(CKA_ID, ref->id, ref->id_size);
-
-    read_with(search, ATTRLIST(label), KEYFIND_MAX + 1);
-    read_own(search, label);
-    if (ref->folder.size > 0) {
-        read_in(search, ref->folder,
-                ATTRLIST(quadhsm_bytes(CKA_LABEL, ref->label.base, ref->label.size)));
-    }
-    if (ref->name.size > 0) {
-        read_version(search, ref->folder, ref->name, ref->version);
-    }
-    if (ref->name.size > 0 && ref->folder.size == 0 && ref->own_folder.size == 0) {
-        read_own(search, quadhsm_bytes(CKA_QUADHSM_NAME, ref->name.base, ref->name.size));
-    }
-    if (ref->id_size > 0) {
-        read_in(search, ref->folder, ATTRLIST(id));
-    }
-    if (ref->id_size > 0 && ref->folder.size == 0) {
-        read_own(search, id);
-    }
-}
-
-static size_t count_by_label(const struct search *search)
-{
-    struct keyref_object object;
-    size_t count = 0;
-
-    for (size_t i = 0; i < search->found->pool_count; i++) {
-        keyfind_describe(search->found->pool[i], &object);
-        count += (keyref_hits(&search->ref, &object) & KEYREF_BY_LABEL) != 0;
-    }
-    return count;
-}
-
-static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name, bool parts,
-                      struct keyfind *ret_found)
-{
-    struct search search = {.token = token, .found = ret_found};
-    const struct keyref *ref = &search.ref;
-
-    *ret_found = (struct keyfind){.count = 0};
-    keyref_read(name, &search.ref);
-    if (ref->text.size == 0) {
-        return EXIT_DONE;
-    }
-    read_chosen(&search);
-    ret_found->more = count_by_label(&search) > KEYFIND_MAX;
-    if (ref->id_size == QUADHSM_OBJECT_ID_SIZE) {
-        read_object(&search);
-    }
-    if (parts && ref->id_size == KEY_NAME_SERIES_SIZE && ret_found->pool_count == 0) {
-        read_series(&search);
-    }
-    if (parts) {
-        read_rest(&search);
-    }
-    choose(cli, &search);
-    return search.err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, search.err, "looking for %s", name);
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
 }
 
 int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
                          const char *name, struct keyfind *found)
 {
-    struct search search = {.token = token, .found = found};
+    const struct quadhsm_attribute named =
+        quadhsm_bytes(CKA_QUADHSM_NAME, key_name.base, key_name.size);
+    OBJECTS_SCOPED struct objects versions = {0};
+    int err = quadhsm_find(token, &named, 1, 0, &versions.list, &versions.count);
 
-    keyref_read(name, &search.ref);
-    read_with(&search, ATTRLIST(quadhsm_bytes(CKA_QUADHSM_NAME, key_name.base, key_name.size)), 0);
-    choose(cli, &search);
-    return search.err == QUADHSM_OK ? EXIT_DONE
-                                    : cli_fail(cli, search.err, "listing the versions of %s", name);
+    if (err == QUADHSM_OK || error_reason_for(err) == DETAIL_REASON_RIGHT_MISSING) {
+        err = take(found, versions.list, &versions.count);
+    }
+    if (err == QUADHSM_OK) {
+        err = choose(cli, name, found);
+    }
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "listing the versions of %s", name);
 }
 
-/* The gateway follows a name, and PKCS#11 applications follow a label. If these are different keys,
- * neither is a safe guess. A use needs the id of a version, and not that of a whole name. */
+/* A use needs the id of a version, and not that of a whole name. */
 static int refuse_lost_name(struct cli *cli, struct keyref_set *set, const char *name, bool parts)
 {
     char detail[KEYREF_DETAIL_ROOM];
-    bool lost = false;
+    bool lost = keyref_has_lost_name(set);
 
-    for (size_t i = 0; i < set->count; i++) {
-        lost = lost ||
-               (set->list[i].mark == KEYREF_RIVAL && (set->list[i].hits & KEYREF_BY_NAME) != 0);
-    }
     for (size_t i = 0; lost && !parts && i < set->count; i++) {
         struct keyref_object *object = &set->list[i];
 
@@ -400,12 +165,13 @@ static int refuse_lost_name(struct cli *cli, struct keyref_set *set, const char 
                 : EXIT_DONE;
 }
 
-static int open_named(struct cli *cli, struct quadhsm_token *token, const char *name, bool parts,
-                      struct keyfind *ret_found)
+static int open_named(struct cli *cli, struct quadhsm_token *token, const char *name,
+                      enum keyfind_aim aim, struct keyfind *ret_found)
 {
-    int status = find_named(cli, token, name, parts, ret_found);
+    int status = find_named(cli, token, name, aim, ret_found);
 
-    return status == EXIT_DONE ? refuse_lost_name(cli, &ret_found->set, name, parts) : status;
+    return status == EXIT_DONE ? refuse_lost_name(cli, &ret_found->set, name, aim != KEYFIND_USE)
+                               : status;
 }
 
 int keyfind_check_rights(struct cli *cli, const struct keyfind *found, const struct keyref_set *set,
@@ -422,7 +188,7 @@ int keyfind_check_rights(struct cli *cli, const struct keyfind *found, const str
 int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
                  struct keyfind *ret_found)
 {
-    int status = open_named(cli, token, name, false, ret_found);
+    int status = open_named(cli, token, name, KEYFIND_USE, ret_found);
 
     return status == EXIT_DONE ? keyfind_check_rights(cli, ret_found, &ret_found->set, name)
                                : status;
@@ -434,16 +200,35 @@ bool keyfind_same_folder(const struct quadhsm_object *object, const struct quadh
                          attribute_bytes(other, CKA_QUADHSM_FOLDER)) == 0;
 }
 
+void keyfind_add_folder(struct attrlist *query, const struct quadhsm_object *object)
+{
+    const struct bytes folder = attribute_bytes(object, CKA_QUADHSM_FOLDER);
+
+    if (folder.size > 0) {
+        attrlist_add_bytes(query, CKA_QUADHSM_FOLDER, folder);
+    }
+}
+
+const char *keyfind_full_name(const struct quadhsm_object *object, char ret_name[KEYREF_NAME_ROOM])
+{
+    struct keyref_object described;
+
+    keyfind_describe(object, &described);
+    return keyref_full_name(&described, ret_name);
+}
+
 bool keyfind_private_of(struct quadhsm_token *token, const struct quadhsm_object *object,
                         struct keyinfo *ret_info)
 {
     const struct bytes id = attribute_bytes(object, CKA_ID);
-    const struct quadhsm_attribute wanted[] = {quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY),
-                                               quadhsm_bytes(CKA_ID, id.base, id.size)};
     OBJECTS_SCOPED struct objects keys = {0};
+    struct attrlist query = {.count = 0};
 
-    if (id.size == 0 ||
-        quadhsm_find(token, wanted, 2, KEYFIND_MAX, &keys.list, &keys.count) != QUADHSM_OK) {
+    attrlist_add_number(&query, CKA_CLASS, CKO_PRIVATE_KEY);
+    attrlist_add_bytes(&query, CKA_ID, id);
+    keyfind_add_folder(&query, object);
+    if (id.size == 0 || quadhsm_find(token, query.list, query.count, KEYFIND_MAX, &keys.list,
+                                     &keys.count) != QUADHSM_OK) {
         return false;
     }
     for (size_t i = 0; i < keys.count; i++) {
@@ -471,9 +256,9 @@ static void warn_of_private(const struct cli *cli, struct quadhsm_token *token,
 }
 
 int keyfind_open_unchecked(struct cli *cli, struct quadhsm_token *token, const char *name,
-                           struct keyfind *ret_found)
+                           enum keyfind_aim aim, struct keyfind *ret_found)
 {
-    int status = open_named(cli, token, name, true, ret_found);
+    int status = open_named(cli, token, name, aim, ret_found);
     const struct quadhsm_object *public = NULL;
     bool has_private = false;
 
@@ -490,9 +275,9 @@ int keyfind_open_unchecked(struct cli *cli, struct quadhsm_token *token, const c
 }
 
 int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
-                       struct keyfind *ret_found)
+                       enum keyfind_aim aim, struct keyfind *ret_found)
 {
-    int status = keyfind_open_unchecked(cli, token, name, ret_found);
+    int status = keyfind_open_unchecked(cli, token, name, aim, ret_found);
 
     return status == EXIT_DONE ? keyfind_check_rights(cli, ret_found, &ret_found->set, name)
                                : status;
@@ -503,8 +288,11 @@ int keyfind_open_name(struct cli *cli, struct quadhsm_token *token, const char *
 {
     const struct keyref_set *set = &ret_found->set;
     char detail[KEYREF_DETAIL_ROOM];
-    int status = find_named(cli, token, name, true, ret_found);
+    int status = find_named(cli, token, name, KEYFIND_CHANGE, ret_found);
 
+    if (status == EXIT_DONE) {
+        status = keyfind_check_rights(cli, ret_found, set, name);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -689,8 +477,7 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
     if (gone == NULL) {
         return 0;
     }
-    (void)snprintf(name, sizeof name, "%.*s", (int)gone->name.size, (const char *)gone->name.base);
-    if (quadhsm_find_name(token, name, &head) == QUADHSM_OK) {
+    if (quadhsm_find_name(token, keyref_full_name(gone, name), &head) == QUADHSM_OK) {
         (void)quadhsm_object_number(head, CKA_QUADHSM_VERSION, &newest);
     }
     if (newest == gone->version) {
@@ -699,7 +486,6 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
     if (newest == 0 || newest >= gone->version) {
         return 0;
     }
-    (void)keyref_full_name(gone, name);
     output_say(&cli->output,
                "version %" PRIu64 " is the newest of %s again, and has its label unless it has "
                "its own; if it must not encrypt or sign, run `quadhsm key rotate %s`",

@@ -1,5 +1,4 @@
-/* Reads the live objects that a user's text can mean, and lets keyref.h choose among them. Each
- * search uses the cluster's index, so its cost does not depend on the number of objects. */
+/* Asks a node which live objects a user's text means, and marks them with keyref.h. */
 #ifndef QH_CLI_OBJECT_FIND_H
 #define QH_CLI_OBJECT_FIND_H
 
@@ -20,21 +19,22 @@ struct keyfind {
     const struct quadhsm_object *head; /* the name object of the version or name, or NULL */
     struct quadhsm_object **pool;
     size_t pool_count;
-    char own_folder[KEY_NAME_FOLDER_SIZE_MAX + 1]; /* empty also if nothing was found in it */
-    char refusal[ERROR_DETAIL_ROOM]; /* of the first search that lacked a right; or empty */
+    char refusal[ERROR_DETAIL_ROOM]; /* for a missing right; or empty */
 };
+
+enum keyfind_aim { KEYFIND_USE, KEYFIND_CHANGE, KEYFIND_DESTROY /* KEYREF_STRICT */ };
 
 /* Find the objects of any class with this name. Finding none is not an error. A name is refused if
  * only another key has it as its label. Returns an exit status.
  *
- * Some searches are in vain, so a command that only uses the key calls this in cli_guess().
+ * A command that only uses the key calls this in cli_guess().
  * Owns: keyfind_close(), whatever was returned. */
 int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
                  struct keyfind *ret_found);
 /* The same for a command that changes the key. It also reads the other parts of a version, and its
  * name object. */
 int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
-                       struct keyfind *ret_found);
+                       enum keyfind_aim aim, struct keyfind *ret_found);
 /* The same for a command about a name, which also wins over other keys with this label.
  * ret_found->head is NULL if @name means neither a name nor one version. */
 int keyfind_open_name(struct cli *cli, struct quadhsm_token *token, const char *name,
@@ -42,7 +42,7 @@ int keyfind_open_name(struct cli *cli, struct quadhsm_token *token, const char *
 /* The two steps of keyfind_open_parts(), for a command that adds the trash in between. The second
  * one reports a missing right if @name means nothing in @set. */
 int keyfind_open_unchecked(struct cli *cli, struct quadhsm_token *token, const char *name,
-                           struct keyfind *ret_found);
+                           enum keyfind_aim aim, struct keyfind *ret_found);
 int keyfind_check_rights(struct cli *cli, const struct keyfind *found, const struct keyref_set *set,
                          const char *name);
 /* Also read all objects of @key_name, and choose again for @name. */
@@ -65,6 +65,11 @@ struct keyinfo;
 bool keyfind_same_folder(const struct quadhsm_object *object, const struct quadhsm_object *other);
 bool keyfind_private_of(struct quadhsm_token *token, const struct quadhsm_object *object,
                         struct keyinfo *ret_info);
+
+/* Keep a search for related objects in the folder of @object, which may not be the nearest one. */
+void keyfind_add_folder(struct attrlist *query, const struct quadhsm_object *object);
+/* keyref_full_name() of a name object or a version. No label hides it. */
+const char *keyfind_full_name(const struct quadhsm_object *object, char ret_name[KEYREF_NAME_ROOM]);
 
 /* For commands that cannot be undone. These two return an exit status. The first one refuses the
  * label of a name with several versions, and may choose again as keyfind_add_versions() does. */

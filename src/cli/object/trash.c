@@ -66,7 +66,7 @@ static int keep(struct trash_asking *asking, Quadhsm__Response *response)
 
 int trash_ask_all(struct trash_asking *asking)
 {
-    Quadhsm__KeptList list = {0};
+    Quadhsm__KeptList list = {.key = wire_lend(asking->key)};
 
     do {
         struct cli_request request = CLI_OP(kept_list, &list);

@@ -31,6 +31,10 @@ void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *com
 int trash_describe_keys(struct cli *cli, struct quadhsm_token *token, const char *name,
                         struct keyref_set *set);
 
+/* A list leaves out the keys on which the user has no right. Report the missing right if @name fits
+ * such a key in the trash. Returns an exit status. */
+int trash_check_rights(struct cli *cli, struct quadhsm_token *token, const char *name);
+
 /* Wait until applications can use @wanted objects of the restored partition @name, because the
  * nodes read them in step by step. Returns the number of usable objects, and writes what
  * listing_count_text() says about them. Returns TRASH_NO_PARTITION if it has gone meanwhile. */

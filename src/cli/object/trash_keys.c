@@ -185,6 +185,16 @@ int trash_describe_keys(struct cli *cli, struct quadhsm_token *token, const char
     return status;
 }
 
+int trash_check_rights(struct cli *cli, struct quadhsm_token *token, const char *name)
+{
+    SCOPED(trash_close_asking)
+    struct trash_asking asking = {.cli = cli, .token = token, .key = text_bytes(name)};
+    int status = trash_ask_all(&asking);
+
+    asking.token = NULL; /* the caller owns the token */
+    return status;
+}
+
 /* Leave a mark only on the objects that the command changes. A key comes back with its companions,
  * unless it has no name and its object id was given. */
 static int choose_named(struct cli *cli, const char *name, bool discard, struct keyref_set *set)

@@ -10,6 +10,7 @@
 struct trash_asking {
     struct cli *cli;
     struct quadhsm_token *token;
+    struct bytes key;          /* KeptList.key */
     Quadhsm__KeptInfo **found; /* borrowed from the responses */
     size_t count;
     Quadhsm__Response **responses;

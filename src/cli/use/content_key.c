@@ -54,7 +54,7 @@ static QH_RESULT read_versions(struct search *search)
     struct objects *versions = &search->versions[search->source];
     const struct usekey *key = search->key;
     OBJECT_SCOPED struct quadhsm_object *fresh = NULL;
-    char text[KEY_NAME_SIZE_MAX + 1];
+    char text[KEYREF_NAME_ROOM];
     struct bytes name;
     int err;
 
@@ -73,8 +73,9 @@ static QH_RESULT read_versions(struct search *search)
     if (search->source == SOURCE_GIVEN || name.size == 0) {
         return QH_OK;
     }
-    (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
-    err = quadhsm_find_versions(key->token, text, &versions->list, &versions->count);
+    err = quadhsm_find_versions(key->token,
+                                keyfind_full_name(fresh != NULL ? fresh : key->object, text),
+                                &versions->list, &versions->count);
     return err == QUADHSM_ENOTFOUND ? QH_OK : (enum qh_err)err;
 }
 

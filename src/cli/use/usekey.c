@@ -180,15 +180,25 @@ int usekey_pick(struct usekey *key)
     return EXIT_DONE;
 }
 
-int usekey_open_parts(struct cli *cli, struct usekey *ret_key)
+static int open_parts(struct cli *cli, enum keyfind_aim aim, struct usekey *ret_key)
 {
     int status;
 
     *ret_key = (struct usekey){.cli = cli, .name = options_argument(&cli->options, 0)};
     status = usekey_login(cli, &ret_key->token);
     return status == EXIT_DONE
-               ? keyfind_open_parts(cli, ret_key->token, ret_key->name, &ret_key->found)
+               ? keyfind_open_parts(cli, ret_key->token, ret_key->name, aim, &ret_key->found)
                : status;
+}
+
+int usekey_open_parts(struct cli *cli, struct usekey *ret_key)
+{
+    return open_parts(cli, KEYFIND_CHANGE, ret_key);
+}
+
+int usekey_open_strictly(struct cli *cli, struct usekey *ret_key)
+{
+    return open_parts(cli, KEYFIND_DESTROY, ret_key);
 }
 
 int usekey_public_info(const struct usekey *key, struct bytes *ret_der)

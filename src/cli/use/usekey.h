@@ -42,6 +42,8 @@ void usekey_close(struct usekey *key);
 int usekey_confirm(struct usekey *key, bool *ret_changed);
 /* Log in and call keyfind_open_parts(). Owns: usekey_close(), whatever was returned. */
 int usekey_open_parts(struct cli *cli, struct usekey *ret_key);
+/* The same with KEYFIND_DESTROY, for a command that ends the use of a key. */
+int usekey_open_strictly(struct cli *cli, struct usekey *ret_key);
 /* Then set the halves and the description, or fail unless the named objects are one key. */
 int usekey_pick(struct usekey *key);
 /* Report with @err that the text fits several keys. @doing precedes the text. */

@@ -52,7 +52,7 @@ static int open_token(struct quadhsm *handle, const Quadhsm__Response *response,
     int error;
 
     if (!is_complete(response, signs) ||
-        tickets_take(done->ticket, done->lifetime_ms, &ticket) != QH_OK) {
+        tickets_take(done->ticket, done->lifetime_ms, done->folder, &ticket) != QH_OK) {
         return error_public(QH_EMALFORMED);
     }
     error = quadhsm_token_open(handle, done->partition.data, ret_token);

@@ -1,11 +1,12 @@
 /* Finds, names and rotates keys by their names. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
+#include "base/text.h"
 #include "client/api/functions.h"
+#include "client/api/resolve.h"
 #include "client/api/token.h"
 #include "client/api/object.h"
 #include "client/cluster/handle.h"
@@ -26,6 +27,11 @@ static QH_RESULT check_name(const char *name)
     return QH_EINVAL;
 }
 
+static const char *without_folder(const char *name)
+{
+    return name != NULL ? (const char *)key_reach_split(text_bytes(name)).text.base : NULL;
+}
+
 static QH_RESULT check_login(struct quadhsm_token *token)
 {
     enum quadhsm_role role = impl_quadhsm_token_role(token);
@@ -39,54 +45,32 @@ static QH_RESULT check_login(struct quadhsm_token *token)
 
 /* ---- finding ---- */
 
-static QH_RESULT find_name(struct quadhsm_token *token, const char *name,
-                           Quadhsm__Response **ret_response)
-{
-    Quadhsm__Find find = QUADHSM__FIND__INIT;
-    Quadhsm__Request request = MESSAGE_REQUEST(FIND, find, &find);
-    struct message_template template;
-    char label[KEY_NAME_LABEL_ROOM];
-    enum qh_err err;
-
-    /* The label is in the nodes' index, and no version has it. */
-    (void)snprintf(label, sizeof label, "%s" KEY_NAME_SUFFIX, name);
-    err = message_template(
-        (const struct quadhsm_attribute[]){quadhsm_number(QUADHSM_CKA_CLASS, QUADHSM_CKO_DATA),
-                                           quadhsm_text(QUADHSM_CKA_LABEL, label),
-                                           quadhsm_text(QUADHSM_CKA_NAME, name)},
-        3, &template);
-    request.confirm = QUADHSM__CONFIRM__CONFIRM_ANY_SEARCH; /* at each level of the handle */
-    find.template_ = template.list;
-    find.n_template_ = template.count;
-    return err == QH_OK ? token_call(token, &request, ret_response) : err;
-}
-
 int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
                            struct quadhsm_object **ret_name)
 {
-    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
-    enum qh_err err = check_name(name);
+    const struct resolve_question question = {
+        .text = text_bytes(name != NULL ? name : ""),
+        .as = QUADHSM__RESOLVE_AS__RESOLVE_AS_NAME,
+        .confirm = QUADHSM__CONFIRM__CONFIRM_ANY_SEARCH}; /* at each level of the handle */
+    SCOPED(resolve_answer_close) struct resolve_answer answer = {.list = NULL};
+    int error = error_public(check_name(without_folder(name)));
 
-    if (err == QH_OK) {
-        err = check_login(token);
+    if (error == QUADHSM_OK) {
+        error = error_public(check_login(token));
     }
-    if (err == QH_OK) {
-        err = find_name(token, name, &response);
+    if (error == QUADHSM_OK) {
+        error = resolve_call(token, question, &answer);
     }
-    if (err != QH_OK) {
-        return error_public(err);
+    if (error != QUADHSM_OK) {
+        return error;
     }
-    if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS &&
-        response->objects->n_objects == 0) {
+    if (answer.count == 0) {
         error_set_detail(KEY_NAME_ABSENT, name);
         error_set_reason(DETAIL_REASON_NAME_ABSENT);
-        err = QH_ENOTFOUND;
-    } else {
-        err = response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS
-                  ? message_to_object(response->objects->objects[0], ret_name)
-                  : QH_EMALFORMED;
+        return QUADHSM_ENOTFOUND;
     }
-    return error_public(err);
+    *ret_name = answer.list[--answer.count];
+    return QUADHSM_OK;
 }
 
 int impl_quadhsm_find_names(struct quadhsm_token *token, struct quadhsm_object ***ret_list,
@@ -143,7 +127,7 @@ int impl_quadhsm_find_versions(struct quadhsm_token *token, const char *name,
         memcpy(series, own->value, KEY_NAME_SERIES_SIZE);
     }
     quadhsm_object_free(head);
-    wanted[0] = quadhsm_text(QUADHSM_CKA_NAME, name);
+    wanted[0] = quadhsm_text(QUADHSM_CKA_NAME, without_folder(name));
     wanted[1] = quadhsm_bytes(CKA_QUADHSM_SERIES, series, sizeof series);
     error = impl_quadhsm_find(token, wanted, 2, 0, ret_list, ret_count);
     if (error == QUADHSM_OK) {
@@ -195,8 +179,18 @@ int object_rotate(struct quadhsm_token *token, const char *name, uint64_t revisi
     return object_call_first(token, &request, ret_name);
 }
 
+/* A node rotates a name in any folder, so the text is resolved first if folders can matter. */
 int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
                         struct quadhsm_object **ret_name)
 {
-    return object_rotate(token, name, revision, PURPOSE_NONE, ret_name);
+    char folder[KEY_NAME_FOLDER_SIZE_MAX + 1];
+    struct quadhsm_object *head = NULL;
+    int error = token_folder(token, folder)[0] != '\0' || without_folder(name) != name
+                    ? impl_quadhsm_find_name(token, name, &head)
+                    : QUADHSM_OK;
+
+    quadhsm_object_free(head);
+    return error == QUADHSM_OK
+               ? object_rotate(token, without_folder(name), revision, PURPOSE_NONE, ret_name)
+               : error;
 }

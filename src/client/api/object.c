@@ -7,7 +7,9 @@
 
 #include "base/array.h"
 #include "base/cryptoki.h"
+#include "base/text.h"
 #include "client/api/functions.h"
+#include "client/api/resolve.h"
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
@@ -105,18 +107,20 @@ int object_call_with(struct quadhsm_token *token, Quadhsm__Request *request,
 struct found {
     struct quadhsm_object **list;
     size_t count;
+    Quadhsm__Confirm confirm;
 };
 
-static QH_RESULT append_all(struct found *found, const Quadhsm__ObjectList *list)
+QH_RESULT object_append_all(const Quadhsm__ObjectList *objects, struct quadhsm_object ***list,
+                            size_t *count)
 {
     enum qh_err err = QH_OK;
 
-    for (size_t i = 0; i < list->n_objects && err == QH_OK; i++) {
-        if (!ARRAY_GROW(found->list, found->count)) {
+    for (size_t i = 0; i < objects->n_objects && err == QH_OK; i++) {
+        if (!ARRAY_GROW(*list, *count)) {
             return QH_ENOMEM;
         }
-        err = message_to_object(list->objects[i], &found->list[found->count]);
-        found->count += err == QH_OK;
+        err = message_to_object(objects->objects[i], &(*list)[*count]);
+        *count += err == QH_OK;
     }
     return err;
 }
@@ -136,6 +140,7 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
     if (user != NULL) {
         find.user = message_bytes(user, strlen(user));
     }
+    request.confirm = found->confirm;
     find.template_ = template->list;
     find.n_template_ = template->count;
     find.limit = (uint32_t)(limit > 0 && limit < FIND_PAGE ? limit : FIND_PAGE);
@@ -149,7 +154,7 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
     }
     err = QH_EMALFORMED;
     if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS) {
-        err = append_all(found, response->objects);
+        err = object_append_all(response->objects, &found->list, &found->count);
         *ret_more = response->objects->more && response->objects->n_objects > 0;
     }
     return err;
@@ -158,18 +163,37 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
 static QH_RESULT find_all(struct quadhsm_token *token, struct message_template *template,
                           size_t limit, struct found *found)
 {
+    const size_t first = found->count;
     struct quadhsm_place after;
     bool more = true;
     enum qh_err err = QH_OK;
 
-    while (err == QH_OK && more && (limit == 0 || found->count < limit)) {
-        err = find_page(token, template, found->count > 0 ? &after : NULL,
-                        limit == 0 ? 0 : limit - found->count, found, &more);
-        if (found->count > 0) {
+    while (err == QH_OK && more && (limit == 0 || found->count - first < limit)) {
+        err = find_page(token, template, found->count > first ? &after : NULL,
+                        limit == 0 ? 0 : limit - (found->count - first), found, &more);
+        if (found->count > first) {
             after.created = found->list[found->count - 1]->created;
             memcpy(after.id, found->list[found->count - 1]->id, sizeof after.id);
         }
     }
+    return err;
+}
+
+QH_RESULT object_find_more(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
+                           size_t attribute_count, size_t limit, Quadhsm__Confirm confirm,
+                           struct quadhsm_object ***list, size_t *count)
+{
+    struct found found = {*list, *count, confirm};
+    struct message_template template;
+    enum qh_err err;
+
+    error_clear();
+    err = message_template(attributes, attribute_count, &template);
+    if (err == QH_OK) {
+        err = find_all(token, &template, limit, &found);
+    }
+    *list = found.list;
+    *count = found.count;
     return err;
 }
 
@@ -194,40 +218,58 @@ int impl_quadhsm_find(struct quadhsm_token *token, const struct quadhsm_attribut
                       size_t count, size_t limit, struct quadhsm_object ***ret_list,
                       size_t *ret_count)
 {
-    struct message_template template;
     struct found found = {0};
-    enum qh_err err;
+    enum qh_err err = object_find_more(token, attributes, count, limit,
+                                       QUADHSM__CONFIRM__CONFIRM_USUAL, &found.list, &found.count);
 
-    error_clear();
-    err = message_template(attributes, count, &template);
-    if (err == QH_OK) {
-        err = find_all(token, &template, limit, &found);
-    }
     return end_find(err, &found, ret_list, ret_count);
 }
 
+static int fail_several(const struct resolve_answer *answer, uint64_t object_class,
+                        const char *label)
+{
+    char names[ERROR_DETAIL_ROOM / 2] = "";
+    struct keyref_object object;
+    bool has_folders = false;
+
+    for (size_t i = 0; i < answer->count; i++) {
+        resolve_describe_object(answer->list[i], &object);
+        has_folders = has_folders || object.folder.size > 0;
+        if (object.label.size > 0) {
+            (void)text_join(names, sizeof names, ", ", "%.*s%s%.*s", (int)object.folder.size,
+                            object.folder.size > 0 ? (const char *)object.folder.base : "",
+                            object.folder.size > 0 ? "/" : "", (int)object.label.size,
+                            (const char *)object.label.base);
+        }
+    }
+    error_set_detail("more than one %s has the label \"%s\"%s%s", cryptoki_class_noun(object_class),
+                     label, has_folders ? ": " : "", has_folders ? names : "");
+    return QUADHSM_EINVAL;
+}
+
+/* Only a search takes an empty label, and knows the user before the login. */
 int impl_quadhsm_find_key(struct quadhsm_token *token, uint64_t object_class, const char *label,
                           struct quadhsm_object **ret_object)
 {
     const struct quadhsm_attribute wanted[] = {quadhsm_number(QUADHSM_CKA_CLASS, object_class),
                                                quadhsm_text(QUADHSM_CKA_LABEL, label)};
-    struct quadhsm_object **list;
-    size_t count;
-    int error = quadhsm_find(token, wanted, sizeof wanted / sizeof wanted[0], 2, &list, &count);
+    const struct resolve_question question = {.text = text_bytes(label),
+                                              .as = QUADHSM__RESOLVE_AS__RESOLVE_AS_LABEL,
+                                              .object_class = &wanted[0]};
+    SCOPED(resolve_answer_close) struct resolve_answer answer = {.list = NULL};
+    int error = label[0] != '\0' && quadhsm_token_role(token) != QUADHSM_ROLE_NONE
+                    ? resolve_call(token, question, &answer)
+                    : quadhsm_find(token, wanted, 2, 2, &answer.list, &answer.count);
 
     if (error != QUADHSM_OK) {
         return error;
     }
-    if (count == 1) {
-        *ret_object = list[0];
-        free(list);
-        return QUADHSM_OK;
+    if (answer.count > 1 || answer.more) {
+        return fail_several(&answer, object_class, label);
     }
-    quadhsm_objects_free(list, count);
-    if (count > 1) {
-        error_set_detail("more than one %s has the label \"%s\"", cryptoki_class_noun(object_class),
-                         label);
-        return QUADHSM_EINVAL;
+    if (answer.count == 1) {
+        *ret_object = answer.list[--answer.count];
+        return QUADHSM_OK;
     }
     error_set_detail("no %s has the label \"%s\"%s", cryptoki_class_noun(object_class), label,
                      quadhsm_token_role(token) == QUADHSM_ROLE_NONE

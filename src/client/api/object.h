@@ -4,6 +4,7 @@
 
 #include <stddef.h>
 
+#include "base/err.h"
 #include "base/purpose.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
@@ -14,6 +15,14 @@ int object_call(struct quadhsm_token *token, Quadhsm__Request *request, size_t c
 /* The same for a change that returns one object or more. Only the first is kept. */
 int object_call_first(struct quadhsm_token *token, Quadhsm__Request *request,
                       struct quadhsm_object **ret_object);
+
+/* Append the objects of an answer, or the results of quadhsm_find(), to a list that ARRAY_GROW()
+ * has made. Owns: the caller frees the list, also after an error. */
+QH_RESULT object_append_all(const Quadhsm__ObjectList *objects, struct quadhsm_object ***list,
+                            size_t *count);
+QH_RESULT object_find_more(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
+                           size_t attribute_count, size_t limit, Quadhsm__Confirm confirm,
+                           struct quadhsm_object ***list, size_t *count);
 
 /* quadhsm_rotate() with the purpose of the new version. PURPOSE_NONE keeps that of the last one.
  * An older node ignores @purpose, so the caller checks the cluster's format version first. */

@@ -89,6 +89,14 @@ void client_token_ticket(struct quadhsm_token *token, struct client_ticket *ret_
     handle_unlock(token->handle);
 }
 
+const char *token_folder(struct quadhsm_token *token, char ret_folder[KEY_NAME_FOLDER_SIZE_MAX + 1])
+{
+    handle_lock(token->handle);
+    memcpy(ret_folder, token->login.ticket.folder, sizeof token->login.ticket.folder);
+    handle_unlock(token->handle);
+    return ret_folder;
+}
+
 enum quadhsm_role impl_quadhsm_token_role(struct quadhsm_token *token)
 {
     enum quadhsm_role role;

@@ -64,6 +64,10 @@ int token_login_user(struct quadhsm_token *token, const struct login_user *user)
  * "" for the role's own PIN. */
 void token_set_login(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
                      struct client_ticket *ticket, uint64_t revision);
+/* The user's folder at its login. It is empty without one, and with an older node. Returns
+ * @ret_folder. */
+const char *token_folder(struct quadhsm_token *token,
+                         char ret_folder[KEY_NAME_FOLDER_SIZE_MAX + 1]);
 /* The user that the configuration names for logins as CO and CU, or NULL. */
 const char *token_configured_user(const struct quadhsm_token *token);
 

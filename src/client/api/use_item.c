@@ -13,6 +13,7 @@
 #include "client/core/output.h"
 #include "client/core/use_receipt.h"
 #include "wire/frame.h"
+#include "wire/key_reach.h"
 
 static bool lacks_parameter(const struct quadhsm_mechanism *mechanism)
 {
@@ -44,7 +45,7 @@ static const char *fault_of(const struct quadhsm_item *item)
     }
     if (item->key == NULL &&
         (use->name == NULL ||
-         !key_name_valid((struct bytes){(const uint8_t *)use->name, strlen(use->name)}))) {
+         !key_reach_is_name((struct bytes){(const uint8_t *)use->name, strlen(use->name)}))) {
         return key_name_rule;
     }
     if ((unsigned)use->kind > QUADHSM_DECRYPT) {

@@ -393,7 +393,8 @@ static struct call_result search_majority(struct quadhsm *handle, Quadhsm__Reque
 
 struct call_result latest_call(struct quadhsm *handle, const char *node, Quadhsm__Request *request)
 {
-    const bool searches = request->op_case == QUADHSM__REQUEST__OP_FIND;
+    const bool searches = request->op_case == QUADHSM__REQUEST__OP_FIND ||
+                          request->op_case == QUADHSM__REQUEST__OP_RESOLVE;
     const Quadhsm__Confirm given = request->confirm;
     struct call_result result;
 

@@ -52,14 +52,20 @@ void tickets_end(struct quadhsm *handle, struct tickets *login)
     login->number = 0;
     sodium_memzero(login->ticket.ticket, sizeof login->ticket.ticket);
     login->ticket.ticket_size = 0;
+    login->ticket.folder[0] = '\0';
     handle_unlock(handle);
 }
 
-QH_RESULT tickets_take(ProtobufCBinaryData sealed, uint64_t lifetime_ms,
+QH_RESULT tickets_take(ProtobufCBinaryData sealed, uint64_t lifetime_ms, ProtobufCBinaryData folder,
                        struct client_ticket *ret_ticket)
 {
-    if (sealed.len == 0 || sealed.len > CLIENT_TICKET_ROOM) {
+    if (sealed.len == 0 || sealed.len > CLIENT_TICKET_ROOM ||
+        folder.len >= sizeof ret_ticket->folder) {
         return QH_EMALFORMED;
+    }
+    memset(ret_ticket->folder, 0, sizeof ret_ticket->folder);
+    if (folder.len > 0) {
+        memcpy(ret_ticket->folder, folder.data, folder.len);
     }
     memcpy(ret_ticket->ticket, sealed.data, sealed.len);
     ret_ticket->ticket_size = sealed.len;
@@ -72,7 +78,8 @@ QH_RESULT tickets_take(ProtobufCBinaryData sealed, uint64_t lifetime_ms,
 QH_RESULT tickets_take_ticket(const Quadhsm__Response *response, struct client_ticket *ret_ticket)
 {
     return response->result_case == QUADHSM__RESPONSE__RESULT_LOGIN
-               ? tickets_take(response->login->ticket, response->login->lifetime_ms, ret_ticket)
+               ? tickets_take(response->login->ticket, response->login->lifetime_ms,
+                              response->login->folder, ret_ticket)
                : QH_EMALFORMED;
 }
 

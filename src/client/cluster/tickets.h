@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/key_name.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -21,6 +22,7 @@ struct client_ticket {
     size_t ticket_size; /* 0: no login */
     uint64_t renew_ms;  /* by the monotonic clock: when to renew it */
     uint64_t ends_ms;   /* by the same clock: when it expires; 0: not known */
+    char folder[KEY_NAME_FOLDER_SIZE_MAX + 1]; /* of the user, when the node gave the ticket */
 };
 
 /* The login of a token. */
@@ -45,8 +47,8 @@ void tickets_end(struct quadhsm *handle, struct tickets *login);
 /* Get the ticket from the response to a Login, without its partition.
  * Errors: QH_EMALFORMED. */
 QH_RESULT tickets_take_ticket(const Quadhsm__Response *response, struct client_ticket *ret_ticket);
-/* The same from the two fields of any answer. */
-QH_RESULT tickets_take(ProtobufCBinaryData sealed, uint64_t lifetime_ms,
+/* The same from the fields of any answer. */
+QH_RESULT tickets_take(ProtobufCBinaryData sealed, uint64_t lifetime_ms, ProtobufCBinaryData folder,
                        struct client_ticket *ret_ticket);
 
 /* The remaining time, at least 1; 0 if it is not known. */

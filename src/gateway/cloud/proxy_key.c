@@ -1,11 +1,13 @@
 /* The keys of a cloud's requests. See proxy_key.h. */
 #include "gateway/cloud/proxy_key.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/key_name.h"
+#include "base/scoped.h"
+#include "base/text.h"
 #include "client/api/attribute.h"
+#include "client/api/resolve.h"
 #include "client/call/latest.h"
 
 bool proxy_key_name(struct proxy_call *call, struct bytes part)
@@ -21,26 +23,21 @@ bool proxy_key_name(struct proxy_call *call, struct bytes part)
 /* A search also succeeds if another request has just lost the login, so the role is checked. */
 bool proxy_key_is_named(struct proxy_call *call)
 {
-    char label[KEY_NAME_LABEL_ROOM];
-    struct quadhsm_attribute wanted[2];
-    struct quadhsm_object **found;
-    size_t count;
+    const struct resolve_question question = {.text = text_bytes(call->key),
+                                              .as = QUADHSM__RESOLVE_AS__RESOLVE_AS_NAME};
+    SCOPED(resolve_answer_close) struct resolve_answer answer = {.list = NULL};
     int err;
 
-    (void)snprintf(label, sizeof label, "%s" KEY_NAME_SUFFIX, call->key);
-    wanted[0] = quadhsm_text(QUADHSM_CKA_LABEL, label);
-    wanted[1] = quadhsm_text(QUADHSM_CKA_NAME, call->key);
     latest_for_thread(LATEST_NEAREST);
-    err = quadhsm_find(call->login->token, wanted, 2, 1, &found, &count);
+    err = resolve_call(call->login->token, question, &answer);
     latest_for_thread(LATEST_USUAL);
     if (!proxy_call_check(call, err)) {
         return false;
     }
-    quadhsm_objects_free(found, count);
     if (quadhsm_token_role(call->login->token) == QUADHSM_ROLE_NONE) {
         return proxy_call_fail_with(call, QUADHSM_ETICKET, "");
     }
-    return count > 0;
+    return answer.count > 0;
 }
 
 static int find_version(struct quadhsm_token *token, const struct quadhsm_object *head,

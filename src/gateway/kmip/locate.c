@@ -3,6 +3,10 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "base/scoped.h"
+#include "base/tags.h"
+#include "client/api/attribute.h"
+#include "client/api/resolve.h"
 #include "client/call/latest.h"
 #include "gateway/kmip/verbs.h"
 
@@ -189,15 +193,54 @@ static bool scan_by_tags(struct search *search)
            scan(search, wanted, count > 0 ? 2 : 1);
 }
 
-/* The name of a foreign key is its label. */
-static bool scan_by_name(struct search *search, struct bytes name)
+/* Consider the keys of @answer for the Name @text. A key with the tag hides those with the label.
+ */
+static bool consider_named(struct search *search, const struct resolve_answer *answer,
+                           struct bytes text)
 {
-    const struct quadhsm_attribute wanted[] = {
-        quadhsm_number(QUADHSM_CKA_CLASS, QUADHSM_CKO_SECRET_KEY),
-        quadhsm_bytes(QUADHSM_CKA_LABEL, name.base, name.size)};
+    bool done = true;
 
-    return scan_by_tags(search) && (found(search) > 0 || name.size == 0 ||
-                                    name.size > QUADHSM_TAGS_SIZE_MAX || scan(search, wanted, 2));
+    for (int tagged = 1; done && tagged >= 0 && found(search) == 0; tagged--) {
+        for (size_t i = 0; done && i < answer->count; i++) {
+            const struct bytes tags = attribute_bytes(answer->list[i], QUADHSM_CKA_TAGS);
+
+            done = tags_have_name(tags, text) != tagged || consider(search, answer->list[i]);
+        }
+    }
+    return done;
+}
+
+/* The Name of a foreign key is its label, which more keys may have than one answer holds. No key
+ * has its folder in its Name, so FOLDER/NAME is compared without it. */
+static bool scan_by_name(struct search *search, const struct attr *name)
+{
+    struct attrs *filter = &search->item->given;
+    struct bytes *wanted = &filter->list[name - filter->list].item.value;
+    const struct bytes whole = *wanted, texts[] = {whole, key_reach_split(whole).text};
+    const struct quadhsm_attribute labelled[] = {
+        quadhsm_number(QUADHSM_CKA_CLASS, QUADHSM_CKO_SECRET_KEY),
+        quadhsm_bytes(QUADHSM_CKA_LABEL, whole.base, whole.size)};
+    const struct resolve_question question = {.text = whole,
+                                              .as = QUADHSM__RESOLVE_AS__RESOLVE_AS_KMIP_NAME,
+                                              .object_class = &labelled[0]};
+    SCOPED(resolve_answer_close) struct resolve_answer answer = {.list = NULL};
+    bool done;
+
+    if (whole.size == 0 || whole.size > QUADHSM_TAGS_SIZE_MAX) {
+        return scan_by_tags(search);
+    }
+    done = fault_check(&search->item->fault, resolve_call(search->item->token, question, &answer));
+    latest_for_thread(LATEST_NEAREST);
+    for (size_t i = 0; done && found(search) == 0 && i < 1u + (texts[1].size < whole.size); i++) {
+        *wanted = texts[i];
+        if (answer.more) {
+            done = scan(search, labelled, 2);
+        } else {
+            done = consider_named(search, &answer, texts[i]);
+        }
+    }
+    *wanted = whole;
+    return done;
 }
 
 static bool read_by_id(struct search *search, struct bytes text)
@@ -223,7 +266,7 @@ static bool find_all(struct search *search)
     const struct attr *name = attrs_find(filter, KMIP_NAME);
 
     if (id == NULL && name != NULL) {
-        if (!scan_by_name(search, name->item.value)) {
+        if (!scan_by_name(search, name)) {
             return false;
         }
         if (found(search) > 0) {
@@ -233,7 +276,7 @@ static bool find_all(struct search *search)
     latest_for_thread(LATEST_MAJORITY);
     search->doubtful = true;
     return id != NULL     ? read_by_id(search, id->item.value)
-           : name != NULL ? scan_by_name(search, name->item.value)
+           : name != NULL ? scan_by_name(search, name)
                           : scan_by_tags(search);
 }
 

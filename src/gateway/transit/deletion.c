@@ -5,7 +5,10 @@
 #include "base/key_name.h"
 #include "base/number.h"
 #include "base/tags.h"
+#include "base/scoped.h"
+#include "base/text.h"
 #include "client/api/conditional.h"
+#include "client/api/resolve.h"
 #include "client/call/latest.h"
 #include "client/call/confirm.h"
 #include "gateway/transit/kind.h"
@@ -106,13 +109,18 @@ static void destroy_all(struct call *call, struct quadhsm_object **objects, size
 void deletion_run(struct call *call)
 {
     const struct quadhsm_attribute wanted = quadhsm_text(QUADHSM_CKA_NAME, call->route->key);
+    const struct resolve_question question = {.text = text_bytes(call->route->key),
+                                              .as = QUADHSM__RESOLVE_AS__RESOLVE_AS_NAME};
+    SCOPED(resolve_answer_close) struct resolve_answer name = {.list = NULL};
     struct quadhsm_object **objects = NULL;
     size_t count = 0;
 
     /* After a majority's answer, the check of the cluster's setting is not outdated either. */
     latest_for_thread(LATEST_MAJORITY);
     if (call->gateway->config->allow_deletion &&
-        call_check(call, quadhsm_find(call->login->token, &wanted, 1, 0, &objects, &count)) &&
+        call_check(call, resolve_call(call->login->token, question, &name)) &&
+        (name.count == 0 ||
+         call_check(call, quadhsm_find(call->login->token, &wanted, 1, 0, &objects, &count))) &&
         call_check(call, latest_check()) && count > 0) {
         qsort(objects, count, sizeof(struct quadhsm_object *), by_turn);
     }

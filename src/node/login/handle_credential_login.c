@@ -16,6 +16,7 @@
 #include "hsm/succession.h"
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
+#include "node/login/login.h"
 #include "wire/frame.h"
 #include "wire/detail.h"
 
@@ -348,7 +349,7 @@ static QH_RESULT add_ticket(const struct search *search, Quadhsm__CredentialLogi
     }
     done->ticket = wire_bytes((struct bytes){sealed, size});
     done->lifetime_ms = ticket.expires_unix_ms - search->now_unix_ms;
-    return done->ticket.data != NULL ? QH_OK : QH_ENOMEM;
+    return done->ticket.data != NULL ? login_give_folder(user, &done->folder) : QH_ENOMEM;
 }
 
 /* Only their ends tell session tokens apart, so each ends a little before @latest_unix_ms. The

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/distance.h"
 #include "base/number.h"
+#include "base/text.h"
 #include "crypto/core/signer.h"
 #include "node/control/control.h"
 #include "node/control/reserve.h"
@@ -14,6 +15,7 @@
 #include "node/request/descriptor.h"
 #include "wire/detail.h"
 #include "wire/frame.h"
+#include "wire/key_rights.h"
 
 /* A login with the right PIN waits this long for a majority to clear earlier failures. */
 #define CLEAR_WAIT_MS 1000u
@@ -67,6 +69,15 @@ static uint64_t lifetime_of(const struct request *request, const struct ticket *
     return lifetime_ms;
 }
 
+QH_RESULT login_give_folder(const struct directory_user *user, ProtobufCBinaryData *folder)
+{
+    if (user == NULL || user->rights == NULL || user->rights->folder[0] == '\0') {
+        return QH_OK;
+    }
+    *folder = wire_bytes(text_bytes(user->rights->folder));
+    return folder->data != NULL ? QH_OK : QH_ENOMEM;
+}
+
 /* Inside view_enter(). A ticket whose expires_unix_ms is 0 is new. Any other ticket is renewed.
  * @wanted_ms shortens its lifetime, unless it is 0. */
 static QH_RESULT answer_ticket(struct request *request, struct ticket *ticket, uint64_t wanted_ms)
@@ -77,7 +88,9 @@ static QH_RESULT answer_ticket(struct request *request, struct ticket *ticket, u
     size_t size;
     enum qh_err err;
 
-    if (done == NULL) {
+    if (done == NULL ||
+        login_give_folder(directory_user(view_directory(request->node->view), ticket->user),
+                          &done->folder) != QH_OK) {
         return QH_ENOMEM;
     }
     if (wanted_ms > 0 && wanted_ms < lifetime_ms) {

@@ -138,4 +138,7 @@ QH_RESULT login_build(struct request *request, const struct keyring *keyring,
 QH_RESULT login_record(struct request *request, const struct store *store, struct change_list *list,
                        const char **ret_detail);
 
+/* Set the field @folder of a login's answer. @user may be NULL. Errors: QH_ENOMEM. */
+QH_RESULT login_give_folder(const struct directory_user *user, ProtobufCBinaryData *folder);
+
 #endif

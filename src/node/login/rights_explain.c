@@ -3,6 +3,7 @@
  * The node makes up the request that the user would send, and puts it through the gate of real
  * requests. It opens no key, and counts no use. Where the officer leaves a choice, such as the
  * mechanism, the node tries each possibility and reports the one that gets furthest. */
+#include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "node/object/key_gate.h"
 #include "node/object/key_use.h"
 #include "node/object/object_context.h"
+#include "node/object/resolve.h"
 #include "node/object/versions.h"
 #include "node/request/limited.h"
 #include "node/view/view_named.h"
@@ -476,6 +478,7 @@ static QH_RESULT rehearse(struct rehearsal *rehearsal, struct request *request,
     make_up_request(rehearsal, request);
     keys->view = request->node->view;
     keys->partition = directory_partition(view_directory(keys->view), rehearsal->user->partition);
+    keys->rights = rights;
     keys->home = text_bytes(rights != NULL ? rights->folder : "");
     keys->public_half = rehearsal->deed->public_half;
     if (keys->partition == NULL) {
@@ -493,12 +496,46 @@ static QH_RESULT rehearse(struct rehearsal *rehearsal, struct request *request,
     return err == QH_OK ? judge_keys(rehearsal, keys, request) : err;
 }
 
+/* A use by name looks only at names, and a name is unique in the partition. Returns NULL if the
+ * verdict also holds for the text as a name. */
+static const char *remark_on_name(const struct rehearsal *rehearsal)
+{
+    const struct rights_keys *keys = &rehearsal->keys;
+    const bool creates = (rehearsal->deed->rights & KEY_RIGHT_CREATE) != 0;
+    const struct view_object *head = NULL;
+    const char *why = NULL;
+    char name[NAMED_FULL_NAME_ROOM];
+
+    if (creates) {
+        head = view_named_head(keys->view, keys->partition,
+                               rights_keys_split(rehearsal->ask->key).text);
+    } else if (rehearsal->message.op_case != QUADHSM__REQUEST__OP_USE ||
+               resolve_name(&rehearsal->request, keys->partition, text_bytes(rehearsal->ask->key),
+                            &head, &why) != QH_OK) {
+        return why != NULL ? "a use by name, as in Transit, is refused, because a label in the "
+                             "user's folder hides the name in another folder"
+                           : NULL;
+    }
+    if (head == NULL ||
+        (keys->by_name && !(creates && keys->home.size > 0 &&
+                            bytes_compare(limited_target(head->object).folder, keys->home) != 0))) {
+        return NULL;
+    }
+    (void)named_full_name(head->object, name);
+    return creates ? explain_text("the name is taken by %s, so another key can have this text only "
+                                  "as its label",
+                                  name)
+                   : explain_text(
+                         "a use by name, as in Transit, means another key: ask about %s:v%" PRIu64,
+                         name, named_version(head->object));
+}
+
 /* A worker runs this, because the search for trusted keys examines all objects. */
 static void handle_explain(struct request *request)
 {
     const Quadhsm__RightsExplain *ask = request->message->rights_explain;
     struct rehearsal rehearsal = {.ask = ask};
-    const char *detail = NULL;
+    const char *detail = NULL, *remark;
     enum qh_err err = find_deed(&rehearsal, &detail);
 
     view_enter();
@@ -507,6 +544,10 @@ static void handle_explain(struct request *request)
     }
     if (err == QH_OK) {
         err = rehearse(&rehearsal, request, &detail);
+    }
+    remark = err == QH_OK ? remark_on_name(&rehearsal) : NULL;
+    if (remark != NULL) {
+        request->response->rights->remark = wire_bytes(text_bytes(remark));
     }
     view_leave();
     free(rehearsal.trusted.list);

@@ -6,18 +6,17 @@
 #include <string.h>
 
 #include "base/explain.h"
-#include "base/paste.h"
 #include "base/text.h"
 #include "node/object/key_gate.h"
+#include "node/object/resolve.h"
 #include "node/request/limited.h"
 #include "node/view/view_named.h"
 #include "wire/frame.h"
 
-enum { CLASS_OTHER = 1, CLASS_OTHER_HALF, CLASS_WANTED, RANK_OF_NAME };
+enum { CLASS_OTHER = 1, CLASS_OTHER_HALF, CLASS_WANTED };
 
 struct search {
     struct rights_keys *keys;
-    struct bytes folder;               /* base NULL: the user's own one, or none */
     unsigned rank;                     /* of the keys so far */
     const struct object *rival;        /* has that rank, and another target */
     const struct object *other_folder; /* has any rank, and another folder */
@@ -49,17 +48,6 @@ static unsigned rank_of_class(const struct rights_keys *keys, const struct objec
     return object->object_class == CKO_SECRET_KEY ? CLASS_WANTED : CLASS_OTHER;
 }
 
-/* Returns 0 for an object that is not meant. Auditors must not learn of data objects. */
-static unsigned rank_of(const struct search *search, const struct object *object)
-{
-    struct bytes folder = limited_target(object).folder;
-    bool in_reach = search->folder.base != NULL
-                        ? bytes_compare(folder, search->folder) == 0
-                        : folder.size == 0 || bytes_compare(folder, search->keys->home) == 0;
-
-    return object->object_class != CKO_DATA && in_reach ? rank_of_class(search->keys, object) : 0;
-}
-
 static bool is_same_target(const struct object *one, const struct object *other)
 {
     struct key_rights_target a = limited_target(one), b = limited_target(other);
@@ -67,11 +55,13 @@ static bool is_same_target(const struct object *one, const struct object *other)
     return bytes_compare(a.folder, b.folder) == 0 && bytes_compare(a.text, b.text) == 0;
 }
 
-/* @found may be NULL. */
+/* @found may be NULL. Auditors must not learn of data objects. */
 static void offer(struct search *search, const struct view_object *found)
 {
     struct rights_keys *keys = search->keys;
-    unsigned rank = found != NULL ? rank_of(search, found->object) : 0;
+    unsigned rank = found != NULL && found->object->object_class != CKO_DATA
+                        ? rank_of_class(keys, found->object)
+                        : 0;
 
     if (rank > 0 && keys->count > 0 &&
         bytes_compare(limited_target(keys->list[0]->object).folder,
@@ -97,7 +87,7 @@ static void offer(struct search *search, const struct view_object *found)
     }
 }
 
-/* ---- the readings ---- */
+/* ---- what the text means ---- */
 
 static QH_RESULT offer_all(struct search *search, CK_ATTRIBUTE_TYPE type, struct bytes value)
 {
@@ -126,72 +116,81 @@ static QH_RESULT offer_all(struct search *search, CK_ATTRIBUTE_TYPE type, struct
     return QH_OK;
 }
 
-/* Returns 0 unless @suffix is ":vN". */
-static uint64_t version_in(const char *suffix)
-{
-    bool is_version =
-        strncmp(suffix, ":v", 2) == 0 && suffix[2 + strspn(suffix + 2, "0123456789")] == '\0';
-
-    return is_version ? strtoull(suffix + 2, NULL, 10) : 0;
-}
-
-static QH_RESULT offer_name(struct search *search, const char *text)
+/* @member is an object of the name. @version is 0 for the whole name. */
+static QH_RESULT offer_name(struct search *search, const struct keyref_object *member,
+                            uint64_t version)
 {
     struct rights_keys *keys = search->keys;
-    const struct bytes name = {(const uint8_t *)text, strcspn(text, ":")};
-    const struct view_object *head =
-        key_name_valid(name) ? view_named_head(keys->view, keys->partition, name) : NULL;
-    uint64_t version = version_in(text + name.size);
+    const struct view_object *head = view_named_head(keys->view, keys->partition, member->name);
 
-    if (head == NULL || (version == 0 && text[name.size] != '\0')) {
-        return QH_OK;
-    }
     if (version == 0 && keys->all_versions) {
-        return offer_all(search, CKA_QUADHSM_NAME, name);
+        return offer_all(search, CKA_QUADHSM_NAME, member->name);
     }
-    keys->version = version;
-    version = version > 0 ? version : named_version(head->object);
-    offer(search, view_named_part(keys->view, keys->partition->id,
-                                  (struct named_place){head->object, version, KEY_NAME_KEY}));
+    if (head != NULL) {
+        keys->version = version;
+        version = version > 0 ? version : named_version(head->object);
+        offer(search, view_named_part(keys->view, keys->partition->id,
+                                      (struct named_place){head->object, version, KEY_NAME_KEY}));
+    }
     return QH_OK;
 }
 
-static QH_RESULT offer_id(struct search *search, const char *text)
+static QH_RESULT offer_meant(struct search *search, const struct keyref_set *set)
 {
-    uint8_t id[RIGHTS_KEYS_TEXT_LENGTH_MAX / 2];
-    size_t size = paste_id(text, id, sizeof id);
-    const struct view_object *found =
-        size == OBJECT_ID_SIZE ? view_object(search->keys->view, search->keys->partition->id, id)
-                               : NULL;
+    const struct keyref_object *member = keyref_member(set);
+    struct rights_keys *keys = search->keys;
+    enum qh_err err = QH_OK;
 
-    if (found != NULL && search->folder.base == NULL) {
-        search->folder = object_bytes(found->object, CKA_QUADHSM_FOLDER);
+    if (member != NULL && (member->hits & (KEYREF_BY_NAME | KEYREF_BY_SERIES)) != 0) {
+        err = offer_name(search, member, set->kind == KEYREF_VERSION ? member->version : 0);
+        keys->by_name = keys->count > 0;
     }
-    offer(search, found);
-    return search->keys->count > 0 ? QH_OK : offer_all(search, CKA_ID, (struct bytes){id, size});
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if (object->mark == KEYREF_NAMED && keyref_is_key(object) &&
+            !(keys->by_name && keyref_same_name(member, object))) {
+            offer(search, object->stored);
+        }
+    }
+    for (size_t i = 0; search->rank <= CLASS_OTHER && i < set->count; i++) {
+        if (set->list[i].mark == KEYREF_NAMED) {
+            offer(search, set->list[i].stored);
+        }
+    }
+    return err;
 }
 
-static QH_RESULT offer_readings(struct search *search, const char *text)
+/* As in a pattern, a leading '/' means a key outside all folders. If the user's own request would
+ * be refused for a missing right, the question is about that key. */
+static QH_RESULT resolve_for_user(const struct rights_keys *keys, const char *text,
+                                  struct resolve *resolve)
 {
-    struct rights_keys *keys = search->keys;
-    struct key_rights_target target = rights_keys_split(text);
-    const char *rest = text + strlen(text) - target.text.size;
+    const bool is_outside = text[0] == '/';
+    Quadhsm__Resolve ask = {
+        .key = wire_lend(text_bytes(text + is_outside)), .with_parts = true, .strict = is_outside};
     enum qh_err err;
 
-    search->folder = target.folder;
-    err = offer_name(search, rest);
-    keys->by_name = keys->count > 0;
-    keys->version = keys->by_name ? keys->version : 0;
-    search->rank = keys->by_name ? RANK_OF_NAME : 0;
-    if (err == QH_OK) {
-        err = offer_all(search, CKA_LABEL, target.text);
+    *resolve = (struct resolve){.view = keys->view,
+                                .partition = keys->partition->id,
+                                .rights = keys->rights,
+                                .own_folder = is_outside ? (struct bytes){NULL, 0} : keys->home,
+                                .with_private = true,
+                                .is_auditor = true,
+                                .with_all = true,
+                                .steps = UINT_MAX};
+    err = resolve_run(resolve, &ask);
+    if (err == QH_OK && resolve->set.kind == KEYREF_NOTHING && resolve->forbidden == NULL &&
+        is_outside) {
+        resolve_close(resolve);
+        ask = (Quadhsm__Resolve){.key = wire_lend(text_bytes(text)), .with_parts = true};
+        resolve->own_folder = keys->home;
+        err = resolve_run(resolve, &ask);
     }
-    if (err == QH_OK && keys->count == 0) {
-        err = offer_id(search, rest);
-    }
-    search->folder = (struct bytes){NULL, 0};
-    if (err == QH_OK && keys->count == 0 && target.folder.base != NULL) {
-        err = offer_all(search, CKA_LABEL, text_bytes(text)); /* A label may have a '/'. */
+    if (err == QH_OK && resolve->forbidden != NULL) {
+        resolve_close(resolve);
+        resolve->with_forbidden = true;
+        err = resolve_run(resolve, &ask);
     }
     return err;
 }
@@ -200,8 +199,17 @@ QH_RESULT rights_keys_find(struct rights_keys *keys, const char *text, const cha
 {
     char one[KEY_RIGHTS_PATTERN_ROOM], other[KEY_RIGHTS_PATTERN_ROOM];
     struct search search = {.keys = keys};
-    enum qh_err err = offer_readings(&search, text);
+    SCOPED(resolve_close) struct resolve resolve = {.view = NULL};
+    enum qh_err err = resolve_for_user(keys, text, &resolve);
 
+    if (err == QH_OK && keyref_has_lost_name(&resolve.set)) {
+        *ret_detail = "several keys match, one by its name and another by its label: give NAME:vN, "
+                      "or an id from quadhsm key list";
+        return QH_EINVAL;
+    }
+    if (err == QH_OK) {
+        err = offer_meant(&search, &resolve.set);
+    }
     if (err != QH_OK) {
         return err;
     }

@@ -1,9 +1,8 @@
 /* Finds the keys that an officer means in a question about rights. The command cannot do this,
  * because the partition's officer finds no private objects.
  *
- * The first of these readings that has an object wins: NAME with an optional :vN, a label, an
- * object's id, a CKA_ID. They need FOLDER/ as in commands (cli/object/keyref.h). Secret and private
- * keys hide public keys, and these hide certificates.
+ * The text means what it would mean in the user's own command (node/object/resolve.h). Of its
+ * objects, secret and private keys hide public keys, and these hide certificates.
  *
  * Thread: any, inside view_enter(). */
 #ifndef QH_NODE_LOGIN_RIGHTS_KEYS_H
@@ -22,7 +21,8 @@ struct rights_keys {
     /* The caller sets these fields, and zeroes the others. */
     const struct view *view;
     const struct directory_partition *partition;
-    struct bytes home; /* the folder that need not be given; empty: none */
+    const struct key_rights *rights; /* of the user; NULL: it is unlimited, or there is none */
+    struct bytes home;               /* its folder; empty: none */
     bool all_versions; /* a name without :vN stands for all versions, not only for the newest */
     bool public_half;  /* a public key hides a private key, unless they are found by name */
 

@@ -152,13 +152,13 @@ static struct key_reach_object reach_of(const struct find_filter *filter,
 {
     const struct key_rights_target target = limited_target(object);
 
-    return (struct key_reach_object){
-        .folder = target.folder,
-        .right = target.folder.size > 0 || !limited_guards(object)
-                     ? key_reach_right_of(filter->rights, target)
-                     : KEY_REACH_EXACT,
-        .is_key = object_has_secret(object) || object->object_class == CKO_PUBLIC_KEY ||
-                  named_is_head(object)};
+    return (struct key_reach_object){.folder = target.folder,
+                                     .right = target.folder.size > 0 || !limited_guards(object)
+                                                  ? key_reach_right_of(filter->rights, target)
+                                                  : KEY_REACH_EXACT,
+                                     .is_key = object_has_secret(object) ||
+                                               object->object_class == CKO_PUBLIC_KEY ||
+                                               named_is_head(object)};
 }
 
 static bool admit_nearest(void *data, const struct object *object)

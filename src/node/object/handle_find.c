@@ -11,11 +11,9 @@
 #include <string.h>
 
 #include "node/object/find_filter.h"
-#include "node/object/object_context.h"
-#include "node/object/object_pack.h"
+#include "node/object/found_pack.h"
 #include "node/object/shapes.h"
-#include "node/request/used_keys.h"
-#include "node/view/view_origin.h"
+#include "node/request/node.h"
 
 #define FIND_PAGE_OBJECTS 1000u
 /* The maximum bytes of a page, which the service thread must encrypt and send. The largest object
@@ -31,87 +29,21 @@ static const struct slice worker_slice = {.objects = 256, .steps = 4096, .patien
 
 /* A page that is being built. */
 struct find {
-    struct object_pack pack;
+    struct found_pack pack;
     unsigned count, limit;
     uint8_t after[OBJECT_ID_SIZE];
     uint64_t after_created;
     bool from_start; /* after is not set */
     bool more;
     struct find_filter filter;
-    bool has_value; /* of a key; the request itself has counted for the first one */
 };
 
 static void find_free(void *state)
 {
     struct find *find = state;
 
-    object_pack_close(&find->pack);
+    object_pack_close(&find->pack.objects);
     free(find);
-}
-
-/* Add a key with its value. Errors: QH_ELIMIT also if the event has no room for the key. */
-static QH_RESULT add_shown(struct request *request, const struct object_context *context,
-                           const struct view_object *found)
-{
-    struct find *find = request->state;
-    HSM_OBJECT_SCOPED struct object *opened = NULL;
-    enum qh_err err = object_context_unseal(context, found->id, found->sealed, true, &opened);
-
-    if (err == QH_OK && (context->partition->rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL ||
-                         object_flag(opened, CKA_QUADHSM_HAND_OUT))) {
-        err = used_keys_add(request, NULL, opened);
-    }
-    if (err == QH_OK) {
-        find->has_value = true;
-        err = object_pack_add(&find->pack, object_context_show(context, opened), found,
-                              FIND_PAGE_SIZE);
-    }
-    return err;
-}
-
-/* Except for AES and DES3, a key's check value is a hash, which would give a short secret away. */
-static struct key_shown censor(const struct request *request, struct key_shown shown,
-                               struct attribute room[ATTRIBUTES_MAX])
-{
-    const struct object *object = &shown.object;
-    unsigned count = 0;
-
-    if (request->ticket.role != HSM_ROLE_AUDITOR || object->object_class != CKO_SECRET_KEY ||
-        object->key_type == CKK_AES || object->key_type == CKK_DES3) {
-        return shown;
-    }
-    for (unsigned i = 0; i < object->attribute_count && count < ATTRIBUTES_MAX; i++) {
-        if (object->attributes[i].type != CKA_CHECK_VALUE) {
-            room[count++] = object->attributes[i];
-        }
-    }
-    shown.object.attributes = room;
-    shown.object.attribute_count = count;
-    return shown;
-}
-
-/* Key material is decrypted only if the gate allows it to be read. Errors: also QH_EBUSY, if the
- * partition's rate allows no further value. */
-static QH_RESULT add_found(struct request *request, const struct object_context *context,
-                           const struct view_object *found)
-{
-    struct find *find = request->state;
-    HSM_OBJECT_SCOPED struct object *marked = NULL;
-    enum qh_err err = key_gate_read(request, context->partition, found->object, find->has_value);
-
-    if (err == QH_OK || err == QH_EBUSY) {
-        return err == QH_OK ? add_shown(request, context, found) : err;
-    }
-    err = view_origin_apply(request->node->view, context->partition->id, found->object, &marked);
-    if (err == QH_OK) {
-        const struct object *object = marked != NULL ? marked : found->object;
-        struct attribute room[ATTRIBUTES_MAX];
-
-        err = object_pack_add(&find->pack,
-                              censor(request, object_context_show(context, object), room), found,
-                              FIND_PAGE_SIZE);
-    }
-    return err;
 }
 
 static void go_on_after(struct find *find, const struct view_object *object)
@@ -128,7 +60,7 @@ static QH_RESULT add_page(struct request *request, const struct object_context *
     struct find *find = request->state;
 
     for (unsigned i = 0; i < page->count; i++) {
-        enum qh_err err = add_found(request, context, page->list[i]);
+        enum qh_err err = found_pack_add(&find->pack, request, context, page->list[i]);
 
         if ((err == QH_ELIMIT || err == QH_EBUSY) && find->count > 0) {
             *ret_full = true;
@@ -213,7 +145,7 @@ static void find_on(struct request *request, const struct slice *slice)
     }
     if (err == QH_OK) {
         answer.list->more = find->more;
-        err = object_pack_move(&find->pack, &answer.list->base);
+        err = object_pack_move(&find->pack.objects, &answer.list->base);
     }
     object_context_answer(request, err, detail);
 }
@@ -233,6 +165,7 @@ static void handle_find(struct request *request)
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
+    find->pack.size_max = FIND_PAGE_SIZE;
     find->limit = message->limit > 0 ? message->limit : FIND_PAGE_OBJECTS;
     find->from_start = message->after.len == 0;
     if (!find->from_start) {

@@ -16,6 +16,7 @@
 #include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
 #include "node/object/object_context.h"
+#include "node/object/resolve.h"
 #include "node/object/shapes.h"
 #include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
@@ -226,16 +227,15 @@ static QH_RESULT explain_missing(const char *name, uint64_t version, enum key_na
 }
 
 static QH_RESULT find_key(const struct request *request, const struct object_context *context,
-                          const struct view_object **ret_key, const char **ret_detail)
+                          const struct view_object *head, const struct view_object **ret_key,
+                          const char **ret_detail)
 {
     const Quadhsm__Use *use = request->message->use;
     const struct view *view = request->node->view;
-    const struct view_object *head =
-        view_named_head(view, context->partition, wire_span(use->name));
     const struct view_object *key;
     enum key_name_part part;
     uint64_t version;
-    char name[KEY_NAME_SIZE_MAX + 1] = "";
+    char name[NAMED_FULL_NAME_ROOM] = "";
 
     memcpy(name, use->name.data, use->name.len); /* shape_check() has seen its size */
     if (head == NULL) {
@@ -260,12 +260,9 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
 }
 
 /* A user without a right on a name does not learn which of its versions are missing. */
-static QH_RESULT hide_versions(const struct request *request, const struct object_context *context,
+static QH_RESULT hide_versions(const struct request *request, const struct view_object *head,
                                enum qh_err err, const char **ret_detail)
 {
-    const struct view_object *head = view_named_head(request->node->view, context->partition,
-                                                     wire_span(request->message->use->name));
-
     return head != NULL &&
                    limited_require(request, head->object, LIMITED_ANY_USE, ret_detail) != QH_OK
                ? QH_EPOLICY
@@ -287,7 +284,7 @@ static void set_ref(struct request *request, const uint8_t id[OBJECT_ID_SIZE])
  * Errors: QH_ENOLOGIN, QH_EPERM, QH_ENOTFOUND, QH_EKEYTYPE, QH_EPOLICY, QH_ELOCKED; *ret_detail. */
 static QH_RESULT use_name_resolve(struct request *request, const char **ret_detail)
 {
-    const struct view_object *key = NULL;
+    const struct view_object *head = NULL, *key = NULL;
     struct object_context context;
     enum qh_err err = object_context_may_read(request, true);
 
@@ -297,14 +294,18 @@ static QH_RESULT use_name_resolve(struct request *request, const char **ret_deta
     }
     VIEW_SCOPED;
     err = object_context_open(request, &context);
+    if (err == QH_OK) {
+        err = resolve_name(request, context.partition, wire_span(request->message->use->name),
+                           &head, ret_detail);
+    }
     if (err != QH_OK) {
         return err;
     }
-    err = find_key(request, &context, &key, ret_detail);
+    err = find_key(request, &context, head, &key, ret_detail);
     if (err == QH_OK) {
         set_ref(request, key->id);
     } else {
-        err = hide_versions(request, &context, err, ret_detail);
+        err = hide_versions(request, head, err, ret_detail);
     }
     return err;
 }

@@ -4,6 +4,7 @@
 #include "base/explain.h"
 #include "base/key_name.h"
 #include "wire/frame.h"
+#include "wire/key_reach.h"
 
 const struct shape_row shapes_attribute[] = {
     FIELD(Attribute, value,
@@ -65,7 +66,7 @@ static enum qh_err check_key(const Quadhsm__Request *message, const char **ret_d
     if (use->name.len == 0) {
         return use->ref != NULL ? QH_OK : shape_fail(QH_EINVAL, SHAPES_NO_REF, ret_detail);
     }
-    if (!key_name_valid(wire_span(use->name))) {
+    if (!key_reach_is_name(wire_span(use->name))) {
         return shape_fail(QH_EINVAL, key_name_rule, ret_detail);
     }
     return use->ref == NULL && whole

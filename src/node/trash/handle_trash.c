@@ -2,6 +2,7 @@
  * them early. */
 #include <string.h>
 
+#include "base/text.h"
 #include "crypto/recovery/recovery.h"
 #include "hsm/named.h"
 #include "hsm/named_return.h"
@@ -11,6 +12,7 @@
 #include "node/control/control.h"
 #include "node/control/trash.h"
 #include "node/login/credential_return.h"
+#include "node/object/resolve.h"
 #include "node/request/limited.h"
 #include "node/trash/bring_back.h"
 #include "raft-glue/replica.h"
@@ -37,6 +39,7 @@ struct listing {
     struct record_key last; /* the last record examined */
     bool more;
     enum qh_err err;
+    const char *refusal;
 };
 
 static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *trash)
@@ -84,6 +87,20 @@ static QH_RESULT add_other_id(const struct object_context *context, const uint8_
     return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
+static void refuse_if_named(struct listing *listing, const uint8_t *id, const struct object *object,
+                            const struct key_rights *rights)
+{
+    const struct request *request = listing->request;
+    const struct keyref_object described = resolve_describe(id, object);
+    struct keyref ref;
+
+    keyref_read_bytes(wire_span(request->message->kept_list->key), &ref);
+    ref.own_folder = text_bytes(rights->folder);
+    if (ref.text.size > 0 && keyref_hits(&ref, &described) != 0) {
+        listing->err = limited_require(request, object, LIMITED_ANY_USE, &listing->refusal);
+    }
+}
+
 static void add_object(struct listing *listing, const struct record_trash *trash,
                        const struct store_record *record)
 {
@@ -95,6 +112,9 @@ static void add_object(struct listing *listing, const struct record_trash *trash
         object_context_unseal(&context, trash->object, record->value, false, &object) == QH_OK;
 
     if (rights != NULL && !(opens && limited_sees(rights, object))) {
+        if (opens) {
+            refuse_if_named(listing, trash->object, object, rights);
+        }
         return;
     }
     info = add_info(listing, trash);
@@ -143,7 +163,10 @@ static QH_RESULT list_trash(struct request *request, struct listing *listing)
     struct record_key prefix = record_prefix(listing->partition != NULL ? "k" : "d");
 
     store_scan(listing->store, record_key_bytes(&prefix), wire_span(*after), visit_trash, listing);
-    if (listing->more) {
+    /* request_answer() keeps the detail only in a response without a result. */
+    if (listing->refusal != NULL && request_reset_response(request) == QH_OK) {
+        request_explain(request, listing->refusal);
+    } else if (listing->more) {
         listing->list->next = wire_bytes(record_key_bytes(&listing->last));
     }
     return listing->err;
@@ -563,7 +586,8 @@ static const struct shape_row item_shape[] = {
 };
 
 const struct descriptor descriptor_kept_list = {
-    .shape = SHAPE(FIELD(KeptList, after, AT_MOST(STORE_KEY_SIZE_MAX, QH_EINVAL, NULL))),
+    .shape = SHAPE(FIELD(KeptList, after, AT_MOST(STORE_KEY_SIZE_MAX, QH_EINVAL, NULL)),
+                   FIELD(KeptList, key, LIMIT_FRAME)),
     .rated = true,
     .read_store = fill_list,
 };

@@ -242,6 +242,7 @@ bool usage_event_describe(const struct request *request, struct use *ret_use)
     case QUADHSM__REQUEST__OP_COPY:
     case QUADHSM__REQUEST__OP_SET_ATTRIBUTES:
     case QUADHSM__REQUEST__OP_FIND:
+    case QUADHSM__REQUEST__OP_RESOLVE:
         is_use = describe_revealed(request, &use);
         break;
     default:

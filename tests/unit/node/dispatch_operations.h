@@ -114,6 +114,8 @@ static const struct {
     {QUADHSM__REQUEST__OP_LIMITED_USER_ADD, &quadhsm__user_set__descriptor},
     {QUADHSM__REQUEST__OP_LIMITED_PROGRAM_ADD, &quadhsm__program_set__descriptor},
     {QUADHSM__REQUEST__OP_RIGHTS_SET, &quadhsm__rights_set__descriptor},
+    {QUADHSM__REQUEST__OP_RESOLVE, &quadhsm__resolve__descriptor},
+    {QUADHSM__REQUEST__OP_AUDIT_RESOLVE, &quadhsm__resolve__descriptor},
     {QUADHSM__REQUEST__OP_RIGHTS_LIST, &quadhsm__rights_list__descriptor},
     {QUADHSM__REQUEST__OP_RIGHTS_EXPLAIN, &quadhsm__rights_explain__descriptor},
     {QUADHSM__REQUEST__OP_APPROVAL_POLICY, &quadhsm__approval_policy__descriptor},

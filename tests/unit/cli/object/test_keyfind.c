@@ -61,6 +61,12 @@ static uint32_t up_to_date(unsigned asked, const Quadhsm__Request *request,
     return give_list(response, true);
 }
 
+static uint32_t older(unsigned asked, const Quadhsm__Request *request, Quadhsm__Response *response)
+{
+    return request->op_case == QUADHSM__REQUEST__OP_RESOLVE ? QH_EUNSUPPORTED
+                                                            : up_to_date(asked, request, response);
+}
+
 /* This node learns of the key only when a request makes it ask the majority. */
 static uint32_t behind(unsigned asked, const Quadhsm__Request *request, Quadhsm__Response *response)
 {
@@ -96,12 +102,21 @@ static int look_up(struct cli *command, void *data)
                                                    : status;
 }
 
-START_TEST(a_label_takes_a_search_for_it_and_one_for_the_name)
+START_TEST(a_label_takes_one_request)
 {
     peer_set_answer(peers[0], up_to_date);
     ck_assert_int_eq(cli_guess(&cli, look_up, NULL), EXIT_DONE);
     ck_assert_uint_eq(found.count, 1);
-    ck_assert_uint_eq(peer_asked(peers[0]), 2);
+    ck_assert_uint_eq(peer_asked(peers[0]), 1);
+}
+END_TEST
+
+START_TEST(an_older_node_gets_a_search_for_the_label_and_one_for_the_name)
+{
+    peer_set_answer(peers[0], older);
+    ck_assert_int_eq(cli_guess(&cli, look_up, NULL), EXIT_DONE);
+    ck_assert_uint_eq(found.count, 1);
+    ck_assert_uint_eq(peer_asked(peers[0]), 3);
 }
 END_TEST
 
@@ -143,7 +158,8 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, set_up_command, tear_down_command);
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_label_takes_a_search_for_it_and_one_for_the_name);
+    tcase_add_test(tcase, a_label_takes_one_request);
+    tcase_add_test(tcase, an_older_node_gets_a_search_for_the_label_and_one_for_the_name);
     tcase_add_test(tcase, a_node_that_is_behind_catches_up_before_a_key_counts_as_missing);
     tcase_add_test(tcase, without_a_majority_a_key_does_not_count_as_missing);
     tcase_add_test(tcase, a_change_chooses_no_key_from_data_before_its_barrier);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/api/resolve.h"
 #include "client/api/conditional.h"
 #include "client/call/latest.h"
 #include "gateway/kmip/verbs.h"
@@ -26,6 +27,7 @@ __typeof__(quadhsm_object_free) __wrap_quadhsm_object_free;
 __typeof__(quadhsm_objects_free) __wrap_quadhsm_objects_free;
 __typeof__(quadhsm_read) __wrap_quadhsm_read;
 __typeof__(quadhsm_find_page) __wrap_quadhsm_find_page;
+__typeof__(resolve_call) __wrap_resolve_call;
 __typeof__(conditional_destroy) __wrap_conditional_destroy;
 
 /* A node that is behind has not seen the revocation. */
@@ -94,6 +96,13 @@ int __wrap_quadhsm_find_page(struct quadhsm_token *token, const struct quadhsm_a
     *ret_count = cluster.objects;
     *ret_more = false;
     return QUADHSM_OK;
+}
+
+int __wrap_resolve_call(struct quadhsm_token *token, struct resolve_question question,
+                        struct resolve_answer *ret_answer)
+{
+    return __wrap_quadhsm_find_page(token, question.object_class, 1, &(struct quadhsm_place){0}, 0,
+                                    &ret_answer->list, &ret_answer->count, &ret_answer->more);
 }
 
 int __wrap_conditional_destroy(struct quadhsm_token *token, const struct quadhsm_object *object)

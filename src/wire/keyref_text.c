@@ -1,12 +1,11 @@
 /* Reads and writes the texts that stand for keys, and reads the labels that nodes give. See
  * keyref.h. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/paste.h"
 #include "base/text.h"
-#include "cli/object/keyref.h"
+#include "wire/keyref.h"
 
 /* Split @text at its first colon. Returns false if no valid name comes first. */
 static bool split(struct bytes text, struct bytes *ret_name, struct bytes *ret_rest)
@@ -41,20 +40,35 @@ static uint32_t version_after(struct bytes rest, const char *prefix)
     return version;
 }
 
+/* No id is longer than this, even with a separator after each byte. */
+static size_t read_id(struct bytes text, uint8_t ret_id[KEYREF_ID_SIZE_MAX])
+{
+    char digits[4 * KEYREF_ID_SIZE_MAX] = "";
+
+    if (text.size == 0 || text.size >= sizeof digits || memchr(text.base, 0, text.size) != NULL) {
+        return 0;
+    }
+    memcpy(digits, text.base, text.size);
+    return paste_id(digits, ret_id, KEYREF_ID_SIZE_MAX);
+}
+
 void keyref_read(const char *text, struct keyref *ret_ref)
 {
-    const struct bytes folder = {(const uint8_t *)text, strcspn(text, "/")};
+    keyref_read_bytes(text_bytes(text), ret_ref);
+}
+
+void keyref_read_bytes(struct bytes text, struct keyref *ret_ref)
+{
+    const struct key_rights_target target = key_reach_split(text);
     struct bytes name, rest;
 
-    *ret_ref = (struct keyref){.text = text_bytes(text)};
-    if (folder.size + 1 < ret_ref->text.size && key_name_is_folder(folder)) {
-        ret_ref->folder = folder;
-        ret_ref->label = text_bytes(text + folder.size + 1);
+    *ret_ref = (struct keyref){.text = text};
+    if (target.folder.size > 0) {
+        ret_ref->folder = target.folder;
+        ret_ref->label = target.text;
     }
-    ret_ref->id_size = paste_id(ret_ref->folder.size > 0 ? text + folder.size + 1 : text,
-                                ret_ref->id, sizeof ret_ref->id);
-    if (split(ret_ref->folder.size > 0 ? ret_ref->label : ret_ref->text, &name, &rest) &&
-        (rest.size == 0 || version_after(rest, ":v") > 0)) {
+    ret_ref->id_size = read_id(target.text, ret_ref->id);
+    if (split(target.text, &name, &rest) && (rest.size == 0 || version_after(rest, ":v") > 0)) {
         ret_ref->name = name;
         ret_ref->version = version_after(rest, ":v");
     }
@@ -94,18 +108,15 @@ const char *keyref_full_name(const struct keyref_object *object, char ret_name[K
     return ret_name;
 }
 
-const char *keyref_explain_folder(const struct keyref_set *set, const char *text,
-                                  const char *otherwise, char ret_detail[KEYREF_DETAIL_ROOM])
+struct bytes keyref_elsewhere(const struct keyref_set *set)
 {
-    for (size_t i = 0; i < set->count; i++) {
-        const struct bytes folder = set->list[i].folder;
+    struct bytes folder = text_bytes(set->elsewhere);
 
-        if (set->list[i].needs_folder) {
-            (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
-                           "there is such a key only in a folder: if you mean it, write %.*s/%s",
-                           (int)folder.size, (const char *)folder.base, text);
-            return ret_detail;
+    for (size_t i = 0; folder.size == 0 && i < set->count; i++) {
+        if (set->list[i].needs_folder &&
+            (set->kind == KEYREF_NOTHING || keyref_is_head(&set->list[i]))) {
+            folder = set->list[i].folder;
         }
     }
-    return otherwise;
+    return folder;
 }

@@ -1,18 +1,17 @@
 /* Decides which objects a text means. See keyref.h. */
-#include "cli/object/keyref.h"
+#include "wire/keyref.h"
 
-#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/cryptoki.h"
+#include "base/tags.h"
 #include "base/text.h"
-#include "cli/term/output.h"
 
-#define SHOWN_MAX 8u          /* keys that an error lists */
-#define SHOWN_ID_SIZE_MAX 64u /* as in the lists of keys */
+#define BY_LABEL (KEYREF_BY_LABEL | KEYREF_BY_TAG)
+#define BY_CHOSEN (KEYREF_BY_NAME | BY_LABEL | KEYREF_BY_KEY_ID) /* what users choose */
 #define BY_ID (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT | KEYREF_BY_SERIES)
 
 /* ---- objects ---- */
@@ -27,7 +26,7 @@ bool keyref_is_head(const struct keyref_object *object)
     return object->name.size > 0 && object->object_class == CKO_DATA;
 }
 
-static bool is_version(const struct keyref_object *object)
+bool keyref_is_version(const struct keyref_object *object)
 {
     return object->name.size > 0 && object->object_class != CKO_DATA;
 }
@@ -44,7 +43,7 @@ static bool is_of_pair(const struct keyref_object *object)
            is_certificate(object);
 }
 
-static bool is_key(const struct keyref_object *object)
+bool keyref_is_key(const struct keyref_object *object)
 {
     return object->object_class == CKO_SECRET_KEY ||
            (is_of_pair(object) && !is_certificate(object));
@@ -60,7 +59,7 @@ static bool same_folder(const struct keyref_object *object, const struct keyref_
     return bytes_compare(object->folder, other->folder) == 0;
 }
 
-static bool same_name(const struct keyref_object *object, const struct keyref_object *other)
+bool keyref_same_name(const struct keyref_object *object, const struct keyref_object *other)
 {
     return is_same(object->name, other->name) &&
            memcmp(object->series, other->series, KEY_NAME_SERIES_SIZE) == 0;
@@ -68,8 +67,8 @@ static bool same_name(const struct keyref_object *object, const struct keyref_ob
 
 static bool same_version(const struct keyref_object *object, const struct keyref_object *other)
 {
-    return is_version(object) && is_version(other) && object->version > 0 &&
-           object->version == other->version && same_name(object, other);
+    return keyref_is_version(object) && keyref_is_version(other) && object->version > 0 &&
+           object->version == other->version && keyref_same_name(object, other);
 }
 
 static bool has_other_id(const struct keyref_object *object)
@@ -86,10 +85,10 @@ bool keyref_are_twins(const struct keyref_object *object, const struct keyref_ob
 bool keyref_is_copy(const struct keyref_object *object, const struct keyref_object *other)
 {
     if (keyref_is_head(object) && keyref_is_head(other)) {
-        return same_name(object, other);
+        return keyref_same_name(object, other);
     }
     return keyref_same_id(object, other) && !keyref_are_twins(object, other) &&
-           (!is_version(object) || !is_version(other) ||
+           (!keyref_is_version(object) || !keyref_is_version(other) ||
             bytes_compare(object->key_id, other->key_id) == 0);
 }
 
@@ -99,8 +98,9 @@ unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *objec
     bool in_given_folder = is_same(ref->folder, object->folder);
     bool in_reach = ref->folder.size > 0 ? in_given_folder : needs_no_folder;
     const struct bytes id = {ref->id, ref->folder.size == 0 || in_given_folder ? ref->id_size : 0};
-    bool by_name = in_reach && is_same(ref->name, object->name) &&
-                   (ref->version == 0 || (is_version(object) && ref->version == object->version));
+    bool by_name =
+        in_reach && is_same(ref->name, object->name) &&
+        (ref->version == 0 || (keyref_is_version(object) && ref->version == object->version));
     bool by_label = (needs_no_folder && is_same(ref->text, object->label)) ||
                     (in_given_folder && is_same(ref->label, object->label));
     bool by_object = is_same(id, (struct bytes){object->id, sizeof object->id}) ||
@@ -108,11 +108,14 @@ unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *objec
                       is_same(id, (struct bytes){object->other_id, sizeof object->other_id}));
     bool by_series =
         object->name.size > 0 && is_same(id, (struct bytes){object->series, sizeof object->series});
+    bool by_tag =
+        object->tags.size > 0 && ((needs_no_folder && tags_have_name(object->tags, ref->text)) ||
+                                  (in_given_folder && tags_have_name(object->tags, ref->label)));
 
-    return (by_name ? KEYREF_BY_NAME : 0) | (by_series ? KEYREF_BY_SERIES : 0) |
-           (by_label ? KEYREF_BY_LABEL : 0) |
-           (in_reach && is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
-           (by_object ? KEYREF_BY_OBJECT : 0);
+    return ~ref->ignored & ((by_name ? KEYREF_BY_NAME : 0) | (by_series ? KEYREF_BY_SERIES : 0) |
+                            (by_label ? KEYREF_BY_LABEL : 0) | (by_tag ? KEYREF_BY_TAG : 0) |
+                            (in_reach && is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
+                            (by_object ? KEYREF_BY_OBJECT : 0));
 }
 
 /* ---- sets ---- */
@@ -135,7 +138,7 @@ QH_RESULT keyref_add(struct keyref_set *set, const struct keyref_object *object)
         return QH_ENOMEM;
     }
     added.copy = at = malloc(object->label.size + object->key_id.size + object->name.size +
-                             object->folder.size + 1);
+                             object->folder.size + object->tags.size + 1);
     if (at == NULL) {
         return QH_ENOMEM;
     }
@@ -143,6 +146,7 @@ QH_RESULT keyref_add(struct keyref_set *set, const struct keyref_object *object)
     added.key_id = copy_to(&at, object->key_id);
     added.name = copy_to(&at, object->name);
     added.folder = copy_to(&at, object->folder);
+    added.tags = copy_to(&at, object->tags);
     set->list[set->count++] = added;
     return QH_OK;
 }
@@ -156,7 +160,68 @@ void keyref_close(struct keyref_set *set)
     *set = (struct keyref_set){0};
 }
 
+const struct keyref_object *keyref_head_of(const struct keyref_set *set, struct bytes name)
+{
+    for (size_t i = 0; name.size > 0 && i < set->count; i++) {
+        if (keyref_is_head(&set->list[i]) && is_same(set->list[i].name, name)) {
+            return &set->list[i];
+        }
+    }
+    return NULL;
+}
+
+void keyref_drop_orphans(struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        struct keyref_object *object = &set->list[i];
+        const struct keyref_object *head =
+            keyref_is_version(object) ? keyref_head_of(set, object->name) : object;
+
+        if (head == NULL) {
+            object->name.size = 0;
+        } else if (head != object && !keyref_same_name(head, object)) {
+            object->name.size = object->label.size = 0;
+        }
+    }
+}
+
 /* ---- what the text fits ---- */
+
+/* An object in the folder that the text spells counts like one outside all folders. So a label
+ * with a '/' in a third folder cannot take its place. */
+static struct key_reach_object reach_of(const struct keyref *ref,
+                                        const struct keyref_object *object)
+{
+    return (struct key_reach_object){
+        .folder = is_same(ref->folder, object->folder) ? (struct bytes){NULL, 0} : object->folder,
+        .right = object->right,
+        .is_key = keyref_is_key(object) || keyref_is_head(object),
+        .by_name = (object->hits & (KEYREF_BY_NAME | KEYREF_BY_TAG)) != 0};
+}
+
+/* The objects have their hits for any folder. Leave these only where the scope reaches. */
+static void limit_hits(struct keyref_set *set, const struct keyref *ref)
+{
+    struct key_reach reach = {.own_folder = set->own_folder};
+
+    for (size_t i = 0; i < set->count; i++) {
+        if ((set->list[i].hits & BY_CHOSEN) != 0) {
+            key_reach_offer(&reach, reach_of(ref, &set->list[i]));
+        }
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        struct keyref_object *object = &set->list[i];
+        const unsigned anywhere = object->hits;
+
+        if (set->scope == KEYREF_STRICT) {
+            object->hits = keyref_hits(ref, object);
+        } else if (set->scope == KEYREF_NEAREST && !is_same(ref->folder, object->folder) &&
+                   !key_reach_takes(&reach, reach_of(ref, object))) {
+            object->hits &= ~BY_CHOSEN;
+        }
+        object->needs_folder = object->hits == 0 && anywhere != 0 && object->folder.size > 0;
+    }
+}
 
 /* Note the hits. A label such as "db 01" is taken for a pasted id only if no object has it. */
 static void note_hits(struct keyref_set *set, const struct keyref *ref)
@@ -165,13 +230,13 @@ static void note_hits(struct keyref_set *set, const struct keyref *ref)
     unsigned seen = 0;
 
     for (size_t i = 0; i < set->count; i++) {
-        struct keyref_object *object = &set->list[i];
-
-        object->mark = KEYREF_UNRELATED;
-        object->hits = keyref_hits(ref, object);
-        seen |= object->hits;
-        inside.own_folder = object->folder;
-        object->needs_folder = object->hits == 0 && keyref_hits(&inside, object) != 0;
+        inside.own_folder = set->list[i].folder;
+        set->list[i].mark = KEYREF_UNRELATED;
+        set->list[i].hits = keyref_hits(&inside, &set->list[i]);
+    }
+    limit_hits(set, ref);
+    for (size_t i = 0; i < set->count; i++) {
+        seen |= set->list[i].hits;
     }
     if ((seen & ~BY_ID) != 0 &&
         (ref->folder.size > 0 ? ref->label : ref->text).size != 2 * ref->id_size) {
@@ -195,7 +260,7 @@ static bool does_name_win(const struct keyref_set *set)
     for (size_t i = 0; member != NULL && i < set->count; i++) {
         const struct keyref_object *object = &set->list[i];
 
-        if ((object->hits & KEYREF_BY_LABEL) == 0 || !is_key(object)) {
+        if ((object->hits & BY_LABEL) == 0 || !keyref_is_key(object)) {
             continue;
         }
         if ((object->hits & KEYREF_BY_NAME) != 0) {
@@ -248,8 +313,8 @@ static enum keyref_mark first_mark(const struct keyref *ref, const struct keyref
                : ref->version > 0 && object->part != KEY_NAME_HMAC ? KEYREF_NAMED
                                                                    : KEYREF_PART;
     }
-    if ((object->hits & KEYREF_BY_LABEL) != 0) {
-        return name_wins && is_key(object) ? KEYREF_RIVAL : KEYREF_NAMED;
+    if ((object->hits & BY_LABEL) != 0) {
+        return name_wins && keyref_is_key(object) ? KEYREF_RIVAL : KEYREF_NAMED;
     }
     return KEYREF_UNRELATED;
 }
@@ -269,7 +334,7 @@ static uint32_t newest_of(const struct keyref_set *set, const struct keyref_obje
                         : live && (object->hits & KEYREF_BY_LABEL) != 0 ? 0
                                                                         : 3;
 
-        if (same_name(member, object) && object->version > newest[rank]) {
+        if (keyref_same_name(member, object) && object->version > newest[rank]) {
             newest[rank] = object->version;
         }
     }
@@ -288,13 +353,13 @@ static void mark_name(struct keyref_set *set, const struct keyref_object *member
     for (size_t i = 0; i < set->count; i++) {
         struct keyref_object *object = &set->list[i];
 
-        if (!same_name(member, object)) {
+        if (!keyref_same_name(member, object)) {
             object->mark = object->mark == KEYREF_PART ? KEYREF_RIVAL : object->mark;
             set->several = set->several || (object->mark == KEYREF_NAMED &&
-                                            (is_key(object) || keyref_is_head(object)));
+                                            (keyref_is_key(object) || keyref_is_head(object)));
             continue;
         }
-        if (object->mark == KEYREF_PART && is_version(object) && object->version == newest &&
+        if (object->mark == KEYREF_PART && keyref_is_version(object) && object->version == newest &&
             object->part != KEY_NAME_HMAC) {
             object->mark = KEYREF_NAMED;
         }
@@ -302,7 +367,7 @@ static void mark_name(struct keyref_set *set, const struct keyref_object *member
         has_named = has_named || object->mark == KEYREF_NAMED;
     }
     for (size_t i = 0; !has_named && i < set->count; i++) {
-        if (keyref_is_head(&set->list[i]) && same_name(member, &set->list[i])) {
+        if (keyref_is_head(&set->list[i]) && keyref_same_name(member, &set->list[i])) {
             set->list[i].mark = KEYREF_NAMED;
         }
     }
@@ -310,16 +375,16 @@ static void mark_name(struct keyref_set *set, const struct keyref_object *member
 
 /* ---- a key or a version ---- */
 
-/* Do two objects that the text fits make one key? Live halves need a CKA_ID to prove it. */
-static bool is_one_key(const struct keyref_object *object, const struct keyref_object *other)
+/* Live halves need a CKA_ID to prove it. */
+bool keyref_is_one_key(const struct keyref_object *object, const struct keyref_object *other)
 {
     bool kept = object->until_unix_s > 0 && other->until_unix_s > 0;
 
     if (keyref_is_copy(object, other)) {
         return true;
     }
-    if (is_version(object) && is_version(other)) {
-        return same_name(object, other) && object->version == other->version &&
+    if (keyref_is_version(object) && keyref_is_version(other)) {
+        return keyref_same_name(object, other) && object->version == other->version &&
                object->part != other->part;
     }
     if (bytes_compare(object->key_id, other->key_id) != 0) {
@@ -344,7 +409,7 @@ static bool are_one_key(struct keyref_object *const *named, size_t count)
             bool stays = (is_certificate(named[i]) && named[i]->until_unix_s == 0) ||
                          (is_certificate(named[k]) && named[k]->until_unix_s == 0);
 
-            if (!(stays && has_other) && !is_one_key(named[i], named[k])) {
+            if (!(stays && has_other) && !keyref_is_one_key(named[i], named[k])) {
                 return false;
             }
         }
@@ -430,7 +495,8 @@ static bool is_companion(const struct keyref_set *set, struct keyref_object *con
     for (size_t i = 0; i < count; i++) {
         if (same_folder(chosen[i], object) && is_of_pair(chosen[i]) &&
             is_same(chosen[i]->key_id, object->key_id) &&
-            !(is_version(chosen[i]) && is_version(object) && !same_name(chosen[i], object))) {
+            !(keyref_is_version(chosen[i]) && keyref_is_version(object) &&
+              !keyref_same_name(chosen[i], object))) {
             if (chosen[i]->object_class == object->object_class && !is_certificate(object)) {
                 return false;
             }
@@ -490,7 +556,7 @@ static void mark_key(struct keyref_set *set)
         }
     }
     for (size_t i = 0; i < count; i++) {
-        if (is_version(named[i])) {
+        if (keyref_is_version(named[i])) {
             set->kind = KEYREF_VERSION;
             mark_parts(set, named[i]);
         }
@@ -523,7 +589,7 @@ static bool straddles(const struct keyref_set *set)
     for (size_t i = 0; i < set->count; i++) {
         const struct keyref_object *object = &set->list[i];
 
-        if ((object->hits & (KEYREF_BY_NAME | KEYREF_BY_LABEL | KEYREF_BY_KEY_ID)) != 0) {
+        if ((object->hits & BY_CHOSEN) != 0) {
             first = first != NULL ? first : object;
             if (!same_folder(first, object) && !keyref_is_copy(first, object)) {
                 return true;
@@ -533,13 +599,11 @@ static bool straddles(const struct keyref_set *set)
     return false;
 }
 
-void keyref_resolve(struct keyref_set *set, const char *text)
+void keyref_choose(struct keyref_set *set, struct keyref ref)
 {
     const struct keyref_object *whole;
-    struct keyref ref;
     bool name_wins;
 
-    keyref_read(text, &ref);
     ref.own_folder = set->own_folder;
     note_hits(set, &ref);
     name_wins = does_name_win(set);
@@ -568,6 +632,24 @@ void keyref_resolve(struct keyref_set *set, const char *text)
     set->several = set->several || set->contested || set->straddles;
 }
 
+void keyref_resolve(struct keyref_set *set, const char *text)
+{
+    struct keyref ref;
+
+    keyref_read(text, &ref);
+    keyref_choose(set, ref);
+}
+
+bool keyref_has_lost_name(const struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->list[i].mark == KEYREF_RIVAL && (set->list[i].hits & KEYREF_BY_NAME) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct keyref_object *keyref_member(const struct keyref_set *set)
 {
     for (size_t i = 0; set->kind >= KEYREF_VERSION && i < set->count; i++) {
@@ -575,7 +657,7 @@ const struct keyref_object *keyref_member(const struct keyref_set *set)
 
         if (object->mark >= KEYREF_PART &&
             (set->kind == KEYREF_NAME ? (object->hits & KEYREF_BY_SERIES) != 0
-                                      : is_version(object))) {
+                                      : keyref_is_version(object))) {
             return object;
         }
     }
@@ -585,195 +667,5 @@ const struct keyref_object *keyref_member(const struct keyref_set *set)
 bool keyref_is_meant(const struct keyref_set *set, const struct keyref_object *object)
 {
     return object->mark >= KEYREF_PART &&
-           (set->kind == KEYREF_KEY || object->name.size > 0 || is_key(object));
-}
-
-/* ---- several keys ---- */
-
-static bool is_shown_whole(const struct keyref_object *object)
-{
-    return keyref_is_head(object) || (object->hits & KEYREF_BY_SERIES) != 0;
-}
-
-static bool is_shown_with(const struct keyref_object *object, const struct keyref_object *shown)
-{
-    return is_shown_whole(object) || is_shown_whole(shown) ? same_name(object, shown)
-                                                           : is_one_key(object, shown);
-}
-
-/* Return an id that stands only for the key or name of @shown. */
-static struct bytes id_among(const struct keyref_set *set, const struct keyref_object *shown)
-{
-    const struct bytes own = {shown->id, sizeof shown->id};
-    const struct bytes series = {shown->series, sizeof shown->series};
-    bool whole = is_shown_whole(shown);
-
-    for (size_t i = 0; !whole && i < set->count; i++) {
-        if (keyref_are_twins(shown, &set->list[i])) {
-            return (struct bytes){shown->other_id, sizeof shown->other_id};
-        }
-    }
-    if (whole ? !keyref_is_head(shown)
-              : shown->key_id.size == 0 || shown->key_id.size > SHOWN_ID_SIZE_MAX) {
-        return whole ? series : own;
-    }
-    for (size_t i = 0; i < set->count; i++) {
-        const struct keyref_object *other = &set->list[i];
-
-        if (whole && keyref_same_id(shown, other) && !same_name(shown, other)) {
-            return series;
-        }
-        if (!whole && !is_one_key(shown, other) &&
-            (is_same(shown->key_id, other->key_id) ||
-             ((shown->hits & KEYREF_BY_KEY_ID) != 0 && other->hits != 0))) {
-            return own;
-        }
-    }
-    return whole ? own : shown->key_id;
-}
-
-static void show(const struct keyref_set *set, const struct keyref_object *shown,
-                 char detail[KEYREF_DETAIL_ROOM])
-{
-    char hex[2 * SHOWN_ID_SIZE_MAX + 1], until[OUTPUT_TIME_ROOM] = "", what[128];
-    struct bytes id = id_among(set, shown);
-    const struct bytes folder = id.base == shown->key_id.base ? shown->folder : (struct bytes){0};
-    size_t versions = 0;
-
-    for (size_t i = 0; i < set->count; i++) {
-        const struct keyref_object *other = &set->list[i];
-
-        versions += is_version(other) && other->part == KEY_NAME_KEY && same_name(shown, other);
-    }
-    if (keyref_live_copy(set, shown) != NULL) {
-        (void)snprintf(what, sizeof what, "an old record of a key that is in use again");
-    } else if (is_shown_whole(shown) && shown->until_unix_s > 0) {
-        (void)snprintf(what, sizeof what, "a name with %zu version%s", versions,
-                       versions == 1 ? "" : "s");
-    } else {
-        (void)snprintf(what, sizeof what, "%s",
-                       is_shown_whole(shown) ? "a name with all its versions"
-                       : is_version(shown)   ? "a version of a name"
-                       : is_key(shown)       ? "a key without a name"
-                                             : "an object that is no key");
-    }
-    if (shown->folder.size > 0) {
-        (void)text_append(what, sizeof what, " in the folder %.*s", (int)shown->folder.size,
-                          (const char *)shown->folder.base);
-    }
-    if (shown->until_unix_s > 0) {
-        (void)output_time(shown->until_unix_s, TIME_SECOND, until);
-    }
-    (void)text_append(detail, KEYREF_DETAIL_ROOM, "\n%.*s%s%s  %s%s%s%s", (int)folder.size,
-                      folder.size > 0 ? (const char *)folder.base : "", folder.size > 0 ? "/" : "",
-                      sodium_bin2hex(hex, sizeof hex, id.base, id.size), what,
-                      until[0] != '\0' ? ", destroyed and kept until " : "", until,
-                      until[0] != '\0' ? " UTC" : "");
-}
-
-/* A key is shown by its most telling object. */
-static unsigned rank_of(const struct keyref_object *object)
-{
-    return keyref_is_head(object)                                     ? 0
-           : is_key(object) && object->object_class != CKO_PUBLIC_KEY ? 1
-                                                                      : 2;
-}
-
-/* Within a rank, live keys come first, and then the key that was destroyed last. */
-static bool is_shown_before(const struct keyref_object *object, const struct keyref_object *other)
-{
-    if (rank_of(object) != rank_of(other)) {
-        return rank_of(object) < rank_of(other);
-    }
-    if (object->until_unix_s == 0 || other->until_unix_s == 0) {
-        return other->until_unix_s > 0;
-    }
-    return object->destroyed_revision != other->destroyed_revision
-               ? object->destroyed_revision > other->destroyed_revision
-               : object->until_unix_s > other->until_unix_s;
-}
-
-const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM])
-{
-    const struct keyref_object *shown[SHOWN_MAX + 1] = {NULL};
-
-    (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
-                   "this name matches several keys; give one of these ids instead:");
-    for (size_t count = 0; count <= SHOWN_MAX; count++) {
-        for (size_t i = 0; i < set->count; i++) {
-            const struct keyref_object *object = &set->list[i];
-            bool is_next = object->hits != 0 && object->mark != KEYREF_UNRELATED &&
-                           (shown[count] == NULL || is_shown_before(object, shown[count]));
-
-            for (size_t k = 0; is_next && k < count; k++) {
-                is_next = !is_shown_with(object, shown[k]);
-            }
-            shown[count] = is_next ? object : shown[count];
-        }
-        if (shown[count] == NULL) {
-            return ret_detail;
-        }
-        if (count < SHOWN_MAX) {
-            show(set, shown[count], ret_detail);
-        }
-    }
-    (void)text_append(ret_detail, KEYREF_DETAIL_ROOM,
-                      "\nand more, which `quadhsm key list` and `quadhsm key deleted` show");
-    return ret_detail;
-}
-
-/* ---- the label of a name ---- */
-
-/* An older version keeps a label that somebody has chosen for it. */
-static bool is_older(const struct keyref_set *set, const struct keyref_object *object)
-{
-    for (size_t i = 0; object->until_unix_s == 0 && i < set->count; i++) {
-        const struct keyref_object *head = &set->list[i];
-
-        if (keyref_is_head(head) && head->until_unix_s == 0 && same_name(head, object)) {
-            return object->version != head->version;
-        }
-    }
-    return false;
-}
-
-const struct keyref_object *keyref_label_holder(const struct keyref_set *set)
-{
-    const struct keyref_object *holder = NULL;
-
-    for (size_t i = 0; set->kind == KEYREF_VERSION && !set->contested && i < set->count; i++) {
-        const struct keyref_object *object = &set->list[i];
-
-        if (object->mark != KEYREF_NAMED || !is_key(object)) {
-            continue;
-        }
-        if (object->hits != KEYREF_BY_LABEL || !is_version(object) ||
-            object->part == KEY_NAME_HMAC || is_older(set, object) ||
-            (holder != NULL && !same_name(holder, object))) {
-            return NULL;
-        }
-        holder = holder == NULL || object->until_unix_s == 0 ? object : holder;
-    }
-    return holder;
-}
-
-const char *keyref_explain_label(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM])
-{
-    const struct keyref_object *holder = keyref_label_holder(set);
-
-    for (size_t i = 0; holder != NULL && i < set->count; i++) {
-        const struct keyref_object *other = &set->list[i];
-
-        if (is_version(other) && same_name(holder, other) && other->version != holder->version) {
-            char name[KEYREF_NAME_ROOM];
-
-            (void)keyref_full_name(holder, name);
-            (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
-                           "nothing was changed, because this label moves between the versions of "
-                           "a name: give the name %s, or one version such as %s:v%" PRIu32,
-                           name, name, holder->version);
-            return ret_detail;
-        }
-    }
-    return NULL;
+           (set->kind == KEYREF_KEY || object->name.size > 0 || keyref_is_key(object));
 }
