@@ -122,6 +122,13 @@ bench-rights: all tests/integration/qh-keys
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' $(srcdir)/tests/bench/run-rights.sh
 .PHONY: bench-rights
 
+# The rule for folders, beside the daemon QH_BASE.
+dist_check_SCRIPTS += tests/bench/run-names.sh
+EXTRA_DIST += tests/bench/names.py
+bench-names: all tests/integration/qh-keys
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' $(srcdir)/tests/bench/run-names.sh
+.PHONY: bench-names
+
 # A full partition, beside one with a tenth of its keys.
 dist_check_SCRIPTS += tests/bench/run-million.sh
 bench-million: all tests/integration/qh-keys
