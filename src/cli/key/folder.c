@@ -1,6 +1,8 @@
 /* `quadhsm key set --folder` puts existing objects into a folder. */
 #include "cli/key/commands.h"
 
+#include <string.h>
+
 #include "base/cryptoki.h"
 #include "base/text.h"
 #include "cli/key/bounds.h"
@@ -26,10 +28,11 @@ static const char *obstacle_of(const struct quadhsm_object *object, const char *
     return NULL;
 }
 
-/* A repeated command finds the key in its folder, and those with its label in other folders. */
+/* A repeated command finds the key in its folder, and those with its label in other folders. With
+ * an older node, it learns only the folder. */
 static bool was_moved(const struct usekey *key, const char *folder)
 {
-    bool has_moved = false;
+    bool has_moved = key->found.count == 0 && strcmp(key->found.set.elsewhere, folder) == 0;
 
     for (size_t i = 0; key->found.set.straddles && i < key->found.count; i++) {
         if (attribute_bytes(key->found.objects[i], CKA_QUADHSM_FOLDER).size == 0) {
