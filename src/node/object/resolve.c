@@ -193,13 +193,12 @@ static bool is_visible_key(void *data, const struct object *object)
 /* Commands and searches take the key in the user's folder, so a use must not take another one. A
  * user without a right on the name is refused for that reason. */
 static QH_RESULT refuse_hidden(const struct request *request, const uint8_t *partition,
-                               const struct object *head, const char **ret_detail)
+                               const struct key_rights *rights, const struct object *head,
+                               const char **ret_detail)
 {
-    const struct key_rights *rights = limited_rights(request);
     const struct key_rights_target target = limited_target(head);
-    const struct attribute wanted[] = {
-        {CKA_LABEL, target.text},
-        {CKA_QUADHSM_FOLDER, text_bytes(rights != NULL ? rights->folder : "")}};
+    const struct attribute wanted[] = {{CKA_LABEL, target.text},
+                                       {CKA_QUADHSM_FOLDER, text_bytes(rights->folder)}};
     const struct view_query query = {.partition = partition,
                                      .template = {wanted, 2},
                                      .with_private = true,
@@ -211,8 +210,7 @@ static QH_RESULT refuse_hidden(const struct request *request, const uint8_t *par
     char name[NAMED_FULL_NAME_ROOM];
     enum qh_err err;
 
-    if (rights == NULL || rights->folder[0] == '\0' || text_equals(target.folder, rights->folder) ||
-        !limited_sees(rights, head)) {
+    if (!limited_sees(rights, head)) {
         return QH_OK;
     }
     err = view_find(request->node->view, &query, &page);
@@ -233,14 +231,18 @@ QH_RESULT resolve_name(const struct request *request, const struct directory_par
 {
     const struct key_rights_target target = key_reach_split(text);
     const struct view_object *head = view_named_head(request->node->view, partition, target.text);
-    const struct bytes folder =
-        head != NULL ? object_bytes(head->object, CKA_QUADHSM_FOLDER) : target.folder;
+    const struct key_rights *rights = limited_rights(request);
+    const bool has_own = rights != NULL && rights->folder[0] != '\0';
     enum qh_err err = QH_OK;
 
-    if (target.folder.size > 0) {
-        head = bytes_compare(folder, target.folder) == 0 ? head : NULL;
-    } else if (folder.size > 0) {
-        err = refuse_hidden(request, partition->id, head->object, ret_detail);
+    if (head != NULL && (target.folder.size > 0 || has_own)) {
+        const struct bytes folder = object_bytes(head->object, CKA_QUADHSM_FOLDER);
+
+        if (target.folder.size > 0) {
+            head = bytes_compare(folder, target.folder) == 0 ? head : NULL;
+        } else if (folder.size > 0 && !text_equals(folder, rights->folder)) {
+            err = refuse_hidden(request, partition->id, rights, head->object, ret_detail);
+        }
     }
     if (err == QH_OK) {
         *ret_head = head;
