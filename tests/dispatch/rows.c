@@ -36,7 +36,7 @@
 static const struct row own[] = {
     CLUSTER("ping receipt=$receipt"), CLUSTER("random size=16"), APPS("health_check"),
 
-    APPS("resolve key=data with_parts=1"), APPS("resolve key=data as=3"), CLUSTER("audit_resolve key=data as=2"),
+    APPS("resolve key=data with_parts=1"), APPS("resolve key=data as=LABEL"), CLUSTER("audit_resolve key=data as=NAME"),
 
     /* Uses of keys */
     APPS("use kind=ENCRYPT name=data data=$zeros mechanism.node_iv=1 mechanism.tag_bits=128" TYPE("AES_GCM")),

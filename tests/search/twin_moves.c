@@ -26,7 +26,7 @@ static const struct move cluster[] = {
     APPS("user_list"), APPS("kept_list"), APPS("credential_list"), APPS("health_check"),
     APPS("issuer_list"), CLUSTER("issuer_assigned"),
     APPS("find CKA_LABEL:made"), APPS("find CKA_LABEL:destroyed"),
-    APPS("resolve key=made"), CLUSTER("audit_resolve key=made"),
+    APPS("resolve key=made"),
     {.partition = "more", .request = "health_check"},
 
     /* Logins */
@@ -163,6 +163,7 @@ static const struct exception left_out[] = {
     {OP(ENCAPSULATE), no_kem},
     {OP(DECAPSULATE), no_kem},
     {OP(ANNOUNCE), no_client},
+    {OP(AUDIT_RESOLVE), "No move gives a key a KMIP Name. It always waits for a barrier."},
     {OP(CLIENT_REISSUE), no_client},
     {OP(JOIN), no_client},
     {OP(KEY_ROTATE_DUE), no_client},
