@@ -151,14 +151,15 @@ def draw_keys(dice: random.Random, words: list[str], ids: list[str]) -> list[Key
     before = {key.id for key in library.find()}
     names = {word: dice.choice(FOLDERS) for word in dice.sample(words, 2)}
     for name, folder in names.items():
-        make_aes(NAME=name, LABEL=dice.choice([name, name, name + "-label"]), ID=bytes.fromhex(dice.choice(ids)),
+        make_aes("ENCRYPT DECRYPT", library, NAME=name, LABEL=dice.choice([name, name, name + "-label"]), ID=bytes.fromhex(dice.choice(ids)),
                  **({"FOLDER": folder} if folder else {}))
         if dice.random() < 0.5:
             library.make("rotate", name.encode(), None)
     for _ in range(7):
         label, folder = dice.choice(words), dice.choice(FOLDERS)
         if names.get(label) != folder:
-            make_aes(LABEL=label, ID=bytes.fromhex(dice.choice(ids)), **({"FOLDER": folder} if folder else {}))
+            make_aes("ENCRYPT DECRYPT", library, LABEL=label, ID=bytes.fromhex(dice.choice(ids)),
+                     **({"FOLDER": folder} if folder else {}))
     return [Key(key.id.hex(), text_of(key, "FOLDER"), text_of(key, "LABEL"), (library.attribute(key, "ID") or b"").hex(),
                 text_of(key, "NAME"), int.from_bytes(library.attribute(key, "VERSION") or b"", "little"))
             for key in library.find(CLASS="CKO_SECRET_KEY") if key.id not in before]
